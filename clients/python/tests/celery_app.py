@@ -64,7 +64,7 @@ def on_worker_init(**_: object) -> None:
 
 def on_child_init(**_: object) -> None:
     """Runs in each child."""
-    log_event("forked" if client._handle._session is not None else "unused")
+    log_event("forked" if client._handle._sessions is not None else "unused")
 
 
 def on_worker_ready(**_: object) -> None:

@@ -176,7 +176,10 @@ def test_a_task_that_is_cancelled_after_its_grant_returns_the_slot(
     async def main() -> None:
         async with AsyncTurnstile([shared_node.address]) as client:
             connection = limited(name, window=60)
-            session, before = client._handle.session, metric(shared_node, "turnstile_grants_total")
+            session, before = (
+                client._handle.sessions.first,
+                metric(shared_node, "turnstile_grants_total"),
+            )
             waiter = asyncio.create_task(client.acquire(connection))
             # One iteration of the loop sends the request. `wait_until` then blocks the loop, so the
             # task is cancelled before it sees the grant.

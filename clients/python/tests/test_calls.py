@@ -133,7 +133,7 @@ def test_a_deleted_permit_ends_once(
     client: Turnstile, name: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     ended: list[HeldSlot] = []
-    monkeypatch.setattr(client._handle.session, "done", ended.append)
+    monkeypatch.setattr(client._handle.sessions.first, "done", ended.append)
     with client.acquire(limited(name, count=2)):
         pass
     assert len(ended) == 1
@@ -175,7 +175,9 @@ def test_lower_niceness_is_served_first(client: Turnstile, name: str) -> None:
     threads = [threading.Thread(target=wait, args=(niceness,)) for niceness in (9, 0, 5)]
     for thread in threads:
         thread.start()
-    wait_until(lambda: len(client._handle.session._protocol._pending) == 3, what="a queue of three")
+    wait_until(
+        lambda: len(client._handle.sessions.first._protocol._pending) == 3, what="a queue of three"
+    )
     assert order == []
     for thread in threads:
         thread.join(10)
@@ -211,7 +213,7 @@ def test_an_interrupted_request_leaves_the_queue(client: Turnstile, name: str) -
             client.acquire(connection)
     finally:
         signal.signal(signal.SIGALRM, former)
-    wait_until(lambda: client._handle.session._protocol.is_idle, what="an empty queue")
+    wait_until(lambda: client._handle.sessions.first._protocol.is_idle, what="an empty queue")
 
 
 def test_a_call_after_the_sessions_closed_at_exit_fails() -> None:
@@ -271,7 +273,7 @@ def test_a_try_never_overtakes_a_waiting_request(client: Turnstile, name: str) -
         with client.acquire(connection, cost=cost, timeout=10):
             served.append(name)
 
-    protocol = client._handle.session._protocol
+    protocol = client._handle.sessions.first._protocol
     waiters = [threading.Thread(target=wait, args=args) for args in (("first", 2), ("second", 1))]
     for count, waiter in enumerate(waiters, start=1):
         waiter.start()
@@ -291,7 +293,7 @@ def test_all_clients_of_a_process_share_one_session(client: Turnstile, name: str
     other = Turnstile(client.nodes)
     client.acquire(limited(name)).done()
     other.acquire(limited(name)).done()
-    assert other._handle.session is client._handle.session
+    assert other._handle.sessions.first is client._handle.sessions.first
     other.close()
     with pytest.raises(turnstile.Closed):
         other.acquire(limited(name))
@@ -312,7 +314,7 @@ def test_a_client_closed_during_its_first_call_starts_no_session(name: str) -> N
     with _process._registry.lock:
         caller.start()
         wait_until(
-            lambda: sys._current_frames()[caller.ident or 0].f_code.co_name == "session",
+            lambda: sys._current_frames()[caller.ident or 0].f_code.co_name == "sessions",
             what="a call that waits for the lock",
         )
         # Like `close`, which also needs the lock.
@@ -335,7 +337,7 @@ def test_closing_a_session_ends_its_waiting_requests(name: str, client: Turnstil
 
     waiter = threading.Thread(target=wait)
     waiter.start()
-    session = mine._handle.session
+    session = mine._handle.sessions.first
     wait_until(lambda: not session._protocol.is_idle, what="a waiting request")
     mine.close()
     waiter.join(5)

@@ -184,7 +184,7 @@ def test_an_idle_session_counts_as_available_while_its_node_answers_pings(
         caplog.at_level("INFO", "turnstile"),
     ):
         client.acquire(connection).done()
-        session = client._handle.session
+        session = client._handle.sessions.first
         node.kill()
         wait_until(lambda: session._failed_attempts >= 2, what="the loss of all nodes")
         node.spawn()
@@ -201,7 +201,9 @@ def test_a_waiting_request_is_served_when_the_node_starts(name: str) -> None:
             target=lambda: client.acquire(Connection("test", name, rate_limit=SLOW)).done()
         )
         waiter.start()
-        wait_until(lambda: client._handle.session._failed_attempts > 2, what="three attempts")
+        wait_until(
+            lambda: client._handle.sessions.first._failed_attempts > 2, what="three attempts"
+        )
         node.spawn()
         try:
             node.wait_until_serving()
@@ -232,7 +234,7 @@ def test_a_waiting_request_survives_a_restart_of_its_node(node: NodeProcess, nam
         served = threading.Event()
         waiter = threading.Thread(target=lambda: client.throttle(connection, served.set))
         waiter.start()
-        session = client._handle.session
+        session = client._handle.sessions.first
         wait_until(lambda: session._protocol._pending, what="a waiting request")
         node.kill()
         wait_until(lambda: session._link is None, what="the loss of the node")
@@ -270,7 +272,9 @@ def test_a_timeout_also_ends_a_request_without_a_node(node: NodeProcess, name: s
 
         waiter = threading.Thread(target=wait)
         waiter.start()
-        wait_until(lambda: client._handle.session._protocol._pending, what="a waiting request")
+        wait_until(
+            lambda: client._handle.sessions.first._protocol._pending, what="a waiting request"
+        )
         node.kill()
         waiter.join(5)
         assert len(ended) == 1
@@ -283,7 +287,7 @@ def test_reconciles_of_a_lost_session_are_sent_in_the_next_one(
     model = Connection("test", name, rate_limit=RateLimit(1000, 60, "tokens"))
     with Turnstile([node.address]) as client:
         permits = [client.acquire(model, tokens=2) for _ in range(300)]
-        session = client._handle.session
+        session = client._handle.sessions.first
         node.pause()
         refunds: list[int] = []
         threads = [
@@ -308,7 +312,7 @@ def test_a_slot_can_be_given_back_in_a_later_session(node: NodeProcess, name: st
     connection = Connection("test", name, rate_limit=SLOW)
     with Turnstile([node.address]) as client:
         permit = client.acquire(connection)
-        session = client._handle.session
+        session = client._handle.sessions.first
         # Breaks the connection, while the node continues.
         assert session._link is not None
         session._link.socket.shutdown(socket.SHUT_RDWR)
@@ -324,7 +328,7 @@ def test_a_slot_can_be_given_back_in_a_later_session(node: NodeProcess, name: st
 
 def test_a_late_grant_of_a_lost_session_is_granted_again(node: NodeProcess, name: str) -> None:
     with Turnstile([node.address]) as client:
-        session = client._handle.session
+        session = client._handle.sessions.first
         pending = PendingAcquire.of(
             Connection("test", name, rate_limit=SLOW), request_id=uuid.uuid4()
         )

@@ -79,12 +79,12 @@ def test_forks_during_calls_disturb_neither_parent_nor_child(node: NodeProcess, 
         threads = [threading.Thread(target=call) for _ in range(4)]
         for thread in threads:
             thread.start()
-        session = client._handle.session
+        session = client._handle.sessions.first
         for _ in range(20):
 
             def child() -> None:
                 assert client.throttle(busy, lambda: "child") == "child"
-                assert client._handle.session is not session
+                assert client._handle.sessions.first is not session
 
             assert exit_code(fork(child)) == 0
         is_over.set()
@@ -93,7 +93,7 @@ def test_forks_during_calls_disturb_neither_parent_nor_child(node: NodeProcess, 
         assert not errors
         assert len(made) == 4
         # The parent still has its first session.
-        assert client._handle.session is session
+        assert client._handle.sessions.first is session
         assert session._protocol._session_number == 1
         MEASUREMENTS.append(f"20 forks while {sum(made)} calls were made")
 

@@ -37,14 +37,14 @@ def break_down(session: Session) -> None:
 @pytest.mark.filterwarnings("ignore::pytest.PytestUnhandledThreadExceptionWarning")
 def test_a_failed_session_is_replaced() -> None:
     handle, other, late = nowhere(), nowhere(), nowhere()
-    former = handle.session
-    assert other.session is former
+    former = handle.sessions.first
+    assert other.sessions.first is former
     break_down(former)
-    session = handle.session
+    session = handle.sessions.first
     assert session is not former
     assert session._thread.is_alive()
-    assert late.session is session
-    # `other` still refers to the failed session, but counts as a user of the new one.
+    assert late.sessions.first is session
+    # `other` has not used the new session, but counts as its user.
     handle.close()
     late.close()
     assert session._thread.is_alive()
@@ -54,7 +54,7 @@ def test_a_failed_session_is_replaced() -> None:
 
 def test_a_client_can_be_closed_after_all_sessions_were_closed() -> None:
     handle = nowhere()
-    session = handle.session
+    session = handle.sessions.first
     _process._close_all()
     handle.close()
     assert not session._thread.is_alive()
@@ -62,7 +62,7 @@ def test_a_client_can_be_closed_after_all_sessions_were_closed() -> None:
 
 def test_calls_in_a_closed_session_fail() -> None:
     handle = nowhere()
-    session = handle.session
+    session = handle.sessions.first
     handle.close()
     assert session.call(UnaryCall("Release", b"", 0)).exception(10) is not None
 
@@ -85,5 +85,5 @@ def test_a_session_that_could_not_start_is_tried_again(
         with monkeypatch.context() as refusing:
             refusing.setattr(owner, name, refuse)
             with pytest.raises(Unavailable, match="can't start a session"):
-                _ = handle.session
-    assert handle.session._thread.is_alive()
+                _ = handle.sessions.first
+    assert handle.sessions.first._thread.is_alive()

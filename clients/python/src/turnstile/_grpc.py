@@ -39,6 +39,8 @@ class Opened:
     """The peer has accepted a stream."""
 
     stream: int
+    node_id: int = 0
+    """The id that the node has stated; 0 if it has stated none."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -182,7 +184,9 @@ class GrpcConnection:
                     )
                 ]
             # A response without a body has its gRPC status in the headers.
-            return self._status(stream, headers) if "grpc-status" in headers else [Opened(stream)]
+            if "grpc-status" in headers:
+                return self._status(stream, headers)
+            return [Opened(stream, int(headers.get("turnstile-node", "0"), 16))]
         if isinstance(event, h2.events.DataReceived):
             if event.flow_controlled_length:
                 self._http.acknowledge_received_data(event.flow_controlled_length, stream)

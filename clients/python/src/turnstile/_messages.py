@@ -76,6 +76,8 @@ class Grant:
     """The earliest possible time of the grant, in nanoseconds of the monotonic clock."""
     report_start: bool = False
     """Whether other requests wait, so that the start of the call must be reported at once."""
+    owner_node: int = 0
+    """The id of the node that owns the connection; 0 if it is the node of the session."""
 
     @classmethod
     def of(cls, message: v1.Granted) -> Grant:
@@ -98,6 +100,7 @@ class Grant:
             delivery_nanos=_duration_nanos(grant.margin.delivery),
             granted_at=message.stamp_nanos - _duration_nanos(message.age),
             report_start=message.report_start,
+            owner_node=message.owner_node,
         )
 
     def age_nanos(self) -> int:

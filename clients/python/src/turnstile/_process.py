@@ -1,4 +1,4 @@
-"""The sessions of this process: one per target. A forked child starts its own."""
+"""The sessions of this process, by target. A forked child starts its own."""
 
 from __future__ import annotations
 
@@ -10,12 +10,12 @@ from dataclasses import dataclass, field
 
 from . import _check
 from ._link import split_address
+from ._owner_sessions import OwnerSessions
 from ._penalty import penalize
-from ._session import Session
 from ._started_nodes import OwnNode, address_for_others, find_binary, is_started_here
 from .connection import Connection
 from .credentials import Credentials, check_credentials
-from .errors import Closed, InvalidInput, Unavailable, WrongType
+from .errors import Closed, InvalidInput, WrongType
 
 DEFAULT_NODE = "127.0.0.1:7878"
 
@@ -33,17 +33,17 @@ class _SessionRegistry:
     """
 
     lock: threading.Lock = field(default_factory=threading.Lock)
-    sessions: dict[_Target, tuple[Session, int]] = field(default_factory=dict)
-    """The session of each target, and the number of clients that use it."""
+    sessions: dict[_Target, tuple[OwnerSessions, int]] = field(default_factory=dict)
+    """The sessions of each target, and the number of clients that use them."""
 
 
 _registry = _SessionRegistry()
 
 
 class SessionHandle:
-    """A client's reference to the session that all clients with the same target share.
+    """A client's reference to the sessions that all clients with the same target share.
 
-    The session starts when a client first uses it, and ends when the last handle is closed.
+    They start when a client first uses them, and end when the last handle is closed.
     """
 
     def __init__(
@@ -59,32 +59,31 @@ class SessionHandle:
         self.nodes = check_nodes(nodes)
         self._own_node = own_node
         self._target = (self.nodes, check_credentials(credentials, self.nodes))
-        self._session: Session | None = None
+        self._sessions: OwnerSessions | None = None
         self._registry: _SessionRegistry | None = None
         """The registry that counts this handle."""
         self._is_closed = False
 
     @property
-    def session(self) -> Session:
-        """The session.
+    def sessions(self) -> OwnerSessions:
+        """The sessions.
 
-        Raises :class:`Closed` after :meth:`close`, and :class:`Unavailable` if the process can't
-        open another thread or socket.
+        Raises :class:`Closed` after :meth:`close`, and :class:`~turnstile.Unavailable` if the
+        process can't open another thread or socket.
         """
-        session = self._session
-        if session is not None and self._registry is _registry and not session.has_failed:
-            return session
+        sessions = self._sessions
+        if sessions is not None and self._registry is _registry and not sessions.first.has_failed:
+            return sessions
         with _registry.lock:
             if self._is_closed:
                 raise Closed("the client was closed")
-            is_new = self._session is None or self._registry is not _registry
-            if self._session is None or is_new or self._session.has_failed:
-                session, users = _registry.sessions.get(self._target, (None, 0))
-                if session is None or session.has_failed:
-                    session = _start_session(self._target)
-                _registry.sessions[self._target] = (session, max(users + is_new, 1))
-                self._session, self._registry = session, _registry
-            return self._session
+            if self._sessions is None or self._registry is not _registry:
+                sessions, users = _registry.sessions.get(self._target, (None, 0))
+                sessions = sessions or OwnerSessions(*self._target)
+                _registry.sessions[self._target] = (sessions, users + 1)
+                self._sessions, self._registry = sessions, _registry
+            self._sessions.replace_failed()
+            return self._sessions
 
     def __reduce__(self) -> tuple[type[SessionHandle], _Target]:
         # Unpickling in another process creates a handle to a session of that process.
@@ -103,35 +102,20 @@ class SessionHandle:
 
     def _close(self) -> None:
         with _registry.lock:
-            session, self._session, self._is_closed = self._session, None, True
+            sessions, self._sessions, self._is_closed = self._sessions, None, True
             # Before Python exits, `_close_all` has already removed all sessions.
             if (
-                session is None
+                sessions is None
                 or self._registry is not _registry
                 or self._target not in _registry.sessions
             ):
                 return
-            # If this handle's session has failed, another one may have replaced it.
-            session, users = _registry.sessions[self._target]
+            sessions, users = _registry.sessions[self._target]
             if users > 1:
-                _registry.sessions[self._target] = (session, users - 1)
+                _registry.sessions[self._target] = (sessions, users - 1)
                 return
             del _registry.sessions[self._target]
-        session.close()
-
-
-def _start_session(target: _Target) -> Session:
-    try:
-        session = Session(*target)
-    except OSError as error:
-        raise Unavailable(f"can't start a session: {error}") from error
-    try:
-        session.start()
-    except RuntimeError as error:
-        # The process has reached its limit of threads, or is about to exit.
-        session.abandon()
-        raise Unavailable(f"can't start a session: {error}") from error
-    return session
+        sessions.close()
 
 
 def check_nodes(nodes: Sequence[str] | None) -> tuple[str, ...]:

@@ -12,6 +12,7 @@ own.
 from __future__ import annotations
 
 import logging
+import math
 import selectors
 import socket
 import threading
@@ -19,6 +20,7 @@ import time
 from collections import deque
 from collections.abc import Callable, Sequence
 from concurrent.futures import Future
+from contextlib import suppress
 from functools import partial
 from random import randrange
 
@@ -52,7 +54,10 @@ _Selector = getattr(selectors, "PollSelector", selectors.SelectSelector)
 class Session:
     """A session with one of several nodes. All methods may be called from any thread."""
 
-    def __init__(self, nodes: Sequence[str], credentials: Credentials) -> None:
+    def __init__(
+        self, nodes: Sequence[str], credentials: Credentials, idle_seconds: float = math.inf
+    ) -> None:
+        """After ``idle_seconds`` without requests, the session disconnects until the next one."""
         self.nodes = tuple(nodes)
         self._credentials = credentials
         self._protocol = SessionProtocol(len(self.nodes))
@@ -78,9 +83,25 @@ class Session:
         self._failed_attempts = 0
         """The number of attempts in a row after which no node served."""
         self._is_connecting = False
+        self._idle_seconds = idle_seconds
+        self._used_at = time.monotonic()
         self._attempt_at = 0.0
         self._answer_due_at = 0.0
         self._thread = threading.Thread(target=self._run, name="turnstile-session", daemon=True)
+
+    @property
+    def address(self) -> str:
+        """The address of the last attempt to connect."""
+        return self.nodes[(self._attempt - 1) % len(self.nodes)]
+
+    @property
+    def node_id(self) -> int:
+        """The id of the connected node; 0 if there is none."""
+        return self._protocol.node_id if self._protocol.is_open and self._error is None else 0
+
+    def move_to(self, address: str) -> None:
+        """Continues with this one of its nodes, unless requests are pending."""
+        self._post(partial(self._move_to, address))
 
     def start(self) -> None:
         """Starts the thread."""
@@ -133,6 +154,9 @@ class Session:
         self._is_exiting = is_exiting
         self._is_closing = True
         self._wake()
+
+    def wait_closed(self) -> None:
+        """Waits for the end of the thread, after :meth:`close`."""
         if self._thread.is_alive() and self._thread is not threading.current_thread():
             self._thread.join(2 * ANSWER_TIMEOUT_SECONDS)
 
@@ -195,6 +219,12 @@ class Session:
         if self._protocol.has_pending_acquires and self._interrupts.is_interrupted(now):
             self._protocol.interrupt()
         next_at = self._protocol.poll(now)
+        if not self._protocol.is_idle:
+            self._used_at = now
+        elif now - self._used_at >= self._idle_seconds:
+            self._leave_node()
+            self._wait_for_events(next_at - now)
+            return
         if self._protocol.has_pending_acquires:
             next_at = min(next_at, self._interrupts.next_check_at())
         if self._link is None:
@@ -256,8 +286,8 @@ class Session:
         """Starts to connect to the next node when the pause is over. Returns when to call again."""
         if self._is_connecting:
             if now >= self._answer_due_at:
-                timeout = connect_timeout(self._node)
-                self._disconnect(f"{self._node}: no connection within {timeout:g} s")
+                timeout = connect_timeout(self.address)
+                self._disconnect(f"{self.address}: no connection within {timeout:g} s")
             return self._answer_due_at
         pause = _MIN_PAUSE_SECONDS
         rounds, tried = divmod(self._failed_attempts, len(self.nodes))
@@ -269,9 +299,9 @@ class Session:
             return self._attempt_at + pause
         self._attempt += 1
         self._attempt_at = now
-        self._answer_due_at = now + connect_timeout(self._node)
+        self._answer_due_at = now + connect_timeout(self.address)
         self._is_connecting = True
-        arguments = (self._attempt, self._node)
+        arguments = (self._attempt, self.address)
         try:
             threading.Thread(
                 target=self._connect, args=arguments, name="turnstile-connect", daemon=True
@@ -279,13 +309,30 @@ class Session:
         except RuntimeError as error:
             # The process has reached its limit of threads. This is handled like a failed node,
             # because it can pass.
-            self._disconnect(f"{self._node}: {error}")
+            self._disconnect(f"{self.address}: {error}")
             return now
         return self._answer_due_at
 
-    @property
-    def _node(self) -> str:
-        return self.nodes[(self._attempt - 1) % len(self.nodes)]
+    def _move_to(self, address: str) -> None:
+        is_there = self._link is not None and self._link.node == address
+        if is_there or self._is_connecting or not self._protocol.is_idle:
+            return
+        self._leave_node()
+        self._used_at = time.monotonic()
+        self._attempt += (self.nodes.index(address) - self._attempt) % len(self.nodes)
+
+    def _leave_node(self) -> None:
+        """Disconnects from a node that has not failed."""
+        if self._link is not None:
+            with suppress(NodeFailed):
+                self._link.write()
+            self._close_link(self._link)
+            self._protocol.disconnected("")
+
+    def _close_link(self, link: Link) -> None:
+        self._selector.unregister(link.socket)
+        link.close()
+        self._link = None
 
     def _connect(self, attempt: int, node: str) -> None:
         """Connects in a thread of its own, because name resolution has no timeout."""
@@ -314,10 +361,8 @@ class Session:
 
     def _disconnect(self, reason: str) -> None:
         if self._link is not None:
-            self._selector.unregister(self._link.socket)
-            self._link.close()
             reason = f"{self._link.node}: {reason}"
-        self._link = None
+            self._close_link(self._link)
         self._is_connecting = False
         self._attempt_at = time.monotonic()
         self._failed_attempts += 1

@@ -70,6 +70,8 @@ class SessionProtocol:
         """The number of sessions so far."""
         self._stamped_at = 0.0
         self._is_open = False
+        self.node_id = 0
+        """The id of the node that has last accepted a session."""
         self.has_answered = False
         """Whether the node has answered a request in this session, other than that it can't serve.
         """
@@ -220,7 +222,7 @@ class SessionProtocol:
             return
         match event:
             case Opened():
-                self._is_open = True
+                self._is_open, self.node_id = True, event.node_id
                 self._send_calls()
             case Ended():
                 raise NodeFailed(

@@ -62,10 +62,12 @@ class AsyncTurnstile(AsyncThrottling):
         await asyncio.to_thread(self._handle.penalize, Connection.of(connection), seconds)
 
     async def _acquire(self, pending: PendingAcquire) -> Slot:
-        session = self._handle.session
+        sessions = self._handle.sessions
+        session = sessions.session_for(pending)
         try:
             session.acquire(pending)
             held = await asyncio.wrap_future(pending.future)
+            sessions.learn(pending.connection, held.grant)
             # The grant may have become too old on its way from the session's thread to this task.
             while held.grant.is_stale:
                 session.reacquire(pending, held)

@@ -32,6 +32,8 @@ class Turnstile(BlockingThrottling):
 
     The client connects at its first call. All clients of one process with the same nodes share one
     session, which ends when the last of them is closed. A forked process starts its own session.
+    A busy process also connects to the other nodes, and sends each request to the node that owns
+    its connection.
     """
 
     def __init__(
@@ -117,11 +119,13 @@ class Turnstile(BlockingThrottling):
         self._handle.penalize(Connection.of(connection), seconds)
 
     def _acquire(self, pending: PendingAcquire) -> Slot:
-        session = self._handle.session
+        sessions = self._handle.sessions
+        session = sessions.session_for(pending)
         pending.blocks_exit = blocks_exit(threading.current_thread())
         try:
             session.acquire(pending)
             held = pending.future.result()
+            sessions.learn(pending.connection, held.grant)
             # The grant may have become too old on its way from the session's thread to this one.
             while held.grant.is_stale:
                 session.reacquire(pending, held)

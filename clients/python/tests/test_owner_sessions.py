@@ -1,0 +1,68 @@
+"""A busy client sends each acquire to the node that owns its connection."""
+
+from __future__ import annotations
+
+import threading
+
+import pytest
+
+from turnstile import Connection, RateLimit, RequestIdReused, Turnstile
+
+from .support import Cluster, metric, wait_until
+
+CONNECTIONS = [
+    Connection("owners", str(number), rate_limit=RateLimit(1_000_000, 1)) for number in range(60)
+]
+
+
+def use_all(client: Turnstile) -> None:
+    for connection in CONNECTIONS:
+        client.throttle(connection, lambda: None, timeout=30)
+
+
+def takes_no_detour(client: Turnstile, cluster: Cluster) -> bool:
+    """Uses all connections. Returns whether each node has granted what it has received."""
+
+    def count(name: str) -> list[float]:
+        return [metric(node, name) for node in cluster.nodes]
+
+    names = "turnstile_grants_total", 'turnstile_requests_total{result="granted"}'
+    before = [count(name) for name in names]
+    use_all(client)
+    use_all(client)
+    granted, received = (
+        [now - then for then, now in zip(counts, count(name), strict=True)]
+        for name, counts in zip(names, before, strict=True)
+    )
+    return granted == received and all(granted)
+
+
+def test_a_busy_client_uses_the_owners_also_after_a_restart(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("turnstile._owner_sessions._RECONNECT_SECONDS", 0.1)
+    monkeypatch.setattr("turnstile._owner_sessions._IDLE_SECONDS", 1.0)
+    threads_before = set(threading.enumerate())
+    with Turnstile(cluster.addresses) as client:
+        wait_until(lambda: takes_no_detour(client, cluster), what="acquires without a detour")
+
+        # An id is in use for the whole process, whichever nodes own the connections.
+        permit = client.acquire(CONNECTIONS[0], request_id="one")
+        for connection in CONNECTIONS:
+            with pytest.raises(RequestIdReused):
+                client.acquire(connection, request_id="one")
+        permit.done()
+
+        lost = cluster.nodes[1]
+        lost.kill()
+        use_all(client)
+        lost.spawn()
+        lost.wait_until_serving()
+        wait_until(lambda: takes_no_detour(client, cluster), what="a session with the new run")
+
+        def sessions() -> float:
+            return sum(metric(node, "turnstile_sessions") for node in cluster.nodes)
+
+        wait_until(lambda: sessions() == 1, what="the end of idle sessions")
+        wait_until(lambda: takes_no_detour(client, cluster), what="sessions that are used again")
+    wait_until(lambda: set(threading.enumerate()) <= threads_before, what="the end of all threads")
