@@ -21,7 +21,8 @@ mod route_error;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::OptionFuture;
+use futures_util::FutureExt as _;
+use futures_util::future::{BoxFuture, OptionFuture, Shared};
 use tokio::runtime::Handle;
 use tokio::sync::watch;
 use tokio::task::coop;
@@ -57,6 +58,8 @@ pub(crate) struct Router {
     sessions: PeerSessions,
     proposer: Proposer,
     stopped: StopReceiver,
+    /// One wait for all requests. A wait of its own would take each of them 120 bytes.
+    until_stopped: Shared<BoxFuture<'static, ()>>,
     clock: Clock,
     admission: Admission,
     runtime: Handle,
@@ -84,12 +87,17 @@ impl Router {
         max_in_flight: usize,
     ) -> Self {
         let (admission, runtime) = (Admission::new(max_in_flight), Handle::current());
+        let mut reason = stopped.clone();
+        // The channel may also close without a reason.
+        let until_stopped = async move { drop(reason.wait_for(Option::is_some).await) };
         Self {
             owners,
             ring,
             sessions,
             proposer,
             stopped,
+            // A task without cooperative budget would wake all others that share the wait.
+            until_stopped: coop::unconstrained(until_stopped).boxed().shared(),
             clock,
             admission,
             runtime,
@@ -113,10 +121,8 @@ impl Router {
     }
 
     /// Returns when the node has stopped serving. Cancel-safe.
-    #[cfg(feature = "server")]
-    pub(crate) async fn stopped(&self) {
-        // The channel may also close without a reason.
-        drop(self.stopped.clone().wait_for(Option::is_some).await);
+    pub(crate) fn stopped(&self) -> impl Future<Output = ()> + Send + use<> {
+        self.until_stopped.clone()
     }
 
     /// Waits for a slot. The first poll sends the request to its owner, so the acquires of one task
@@ -129,47 +135,37 @@ impl Router {
         &'a self,
         request: &'a AcquireRequest,
     ) -> impl Future<Output = Result<RoutedGrant, RouteError>> + Send + 'a {
-        async move {
+        // Without `unconstrained`, an acquire could be overtaken by a later one when its task has
+        // used up its cooperative budget. It never completes at its first poll, so other tasks
+        // still get their turn.
+        coop::unconstrained(async move {
             let guard = self.metrics.start_request();
-            // Without `unconstrained`, an acquire could be overtaken by a later one when its task
-            // has used up its cooperative budget. It never completes at its first poll, so other
-            // tasks still get their turn.
-            let routed = coop::unconstrained(self.acquire_until_deadline(request)).await;
-            guard.finish(request.niceness, &routed);
-            routed
-        }
-    }
-
-    fn acquire_until_deadline<'a>(
-        &'a self,
-        request: &'a AcquireRequest,
-    ) -> impl Future<Output = Result<RoutedGrant, RouteError>> + Send + 'a {
-        async move {
-            let ticket = self.admit()?;
             let now = self.clock.now();
-            let mut attempts = Attempts::new(request, now);
-            // Boxed, because timers are large, and many requests have none.
-            let mut timer = Attempts::end_of(request, now)
-                .map(|ends_at| Box::pin(self.clock.sleep_until(ends_at)));
-            let mut stopped = self.stopped.clone();
             let answer = tokio::select! {
                 // Prefer the owner's answer, even if it arrives late.
                 biased;
-                answer = self.acquire_from_owner(request, &mut attempts, ticket) => answer,
+                answer = self.acquire_from_owner(request, Attempts::new(request, now)) => answer,
                 // Normally the owner refuses waiters when their patience ends. This branch is for
                 // an owner that cannot answer.
-                Some(()) = OptionFuture::from(timer.as_mut()) => {
-                    Err(self.timeout_error(request, attempts.began_at()))
+                Some(()) = self.timer(Attempts::end_of(request, now)) => {
+                    Err(self.timeout_error(request, now.saturating_sub(request.waited)))
                 }
-                _ = stopped.changed() => {
-                    Err(RouteError::Stopped { reason: StopReason::ShutDown })
-                }
+                () = self.stopped() => Err(RouteError::Stopped { reason: StopReason::ShutDown }),
             };
-            match answer {
-                Ok(routed) => Ok(routed),
-                Err(error) => Err(Box::pin(self.with_stop_reason(error)).await),
-            }
-        }
+            let routed = match answer {
+                Err(error @ RouteError::Stopped { .. }) => {
+                    Err(Box::pin(self.with_stop_reason(error)).await)
+                }
+                answer => answer,
+            };
+            guard.finish(request.niceness, &routed);
+            routed
+        })
+    }
+
+    /// Boxed, because timers are large, and many requests have none.
+    fn timer(&self, ends_at: Option<Timestamp>) -> impl Future<Output = Option<()>> {
+        OptionFuture::from(ends_at.map(|at| Box::pin(self.clock.sleep_until(at))))
     }
 
     fn admit(&self) -> Result<Ticket, RouteError> {
@@ -193,10 +189,10 @@ impl Router {
     fn acquire_from_owner<'a>(
         &'a self,
         request: &'a AcquireRequest,
-        attempts: &'a mut Attempts,
-        mut ticket: Ticket,
+        mut attempts: Attempts,
     ) -> impl Future<Output = Result<RoutedGrant, RouteError>> + Send + 'a {
         async move {
+            let mut ticket = self.admit()?;
             let mut target = Target::Owner(self.owner_of(&request.key).await?);
             loop {
                 let mut pending = self.enqueue(request, target, attempts.next(request), ticket);
@@ -268,12 +264,17 @@ impl Router {
         key: &'a ConnectionKey,
     ) -> impl Future<Output = Result<Owner, RouteError>> + Send + 'a {
         async move {
-            let owner = self.ring.borrow().owner(key);
-            if let Some(owner) = self.local_owner(owner) {
+            if let Some(owner) = self.reachable_owner(key) {
                 return Ok(owner);
             }
             Box::pin(self.await_owner(key)).await
         }
+    }
+
+    /// The connection's owner, if an acquire can be sent there at once.
+    fn reachable_owner(&self, key: &ConnectionKey) -> Option<Owner> {
+        let owner = self.ring.borrow().owner(key);
+        self.local_owner(owner).or_else(|| self.sessions.with(owner?.node).map(Owner::Remote))
     }
 
     fn local_owner(&self, owner: Option<ShardId>) -> Option<Owner> {

@@ -120,6 +120,6 @@ mod tests {
             size_of::<F>()
         }
         // In bytes. There may be 100,000 of them.
-        assert!(output_size(run_acquire) <= 576);
+        assert!(output_size(run_acquire) <= 408);
     }
 }

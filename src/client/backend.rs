@@ -69,14 +69,26 @@ impl Backend {
     }
 
     /// Waits for a slot. Dropping the future leaves the queue.
-    pub(super) async fn acquire(&self, request: &AcquireRequest) -> Result<Permit, AcquireError> {
-        match self {
-            #[cfg(feature = "node")]
-            Self::Embedded(router) => {
-                Ok(Permit::of_router(router.acquire(request).await?, Arc::clone(router)))
+    #[expect(clippy::manual_async_fn, reason = "an async fn keeps its arguments twice")]
+    pub(super) fn acquire(
+        &self,
+        request: &AcquireRequest,
+    ) -> impl Future<Output = Result<Permit, AcquireError>> + Send {
+        async move {
+            match self {
+                #[cfg(feature = "node")]
+                Self::Embedded(router) => {
+                    Ok(Permit::of_router(router.acquire(request).await?, Arc::clone(router)))
+                }
+                #[cfg(feature = "client")]
+                Self::Remote(remote) => {
+                    let acquire = remote.acquire(request);
+                    // Otherwise, each request that waits in a node would have room for this future.
+                    #[cfg(feature = "node")]
+                    let acquire = Box::pin(acquire);
+                    acquire.await
+                }
             }
-            #[cfg(feature = "client")]
-            Self::Remote(remote) => remote.acquire(request).await,
         }
     }
 

@@ -14,6 +14,8 @@ use crate::engine::time::{LedgerTime, Timestamp};
 /// With the feature `node`, any text of 1 to 256 bytes can be parsed as an id.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+// With the alignment of `u128`, every waiting request would be padded in several places.
+#[repr(Rust, packed(8))]
 pub struct RequestId(u128);
 
 impl RequestId {

@@ -1,7 +1,8 @@
 //! The key of a connection: its platform and its name on that platform.
 
 use std::fmt;
-use std::sync::Arc;
+
+use arcstr::ArcStr;
 
 use crate::engine::invalid::InvalidInput;
 
@@ -17,8 +18,9 @@ const SEPARATOR: &str = "\0";
 /// to clone, and ordered by platform, then by connection.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ConnectionKey {
-    /// `platform NUL connection`. Names contain no NUL, so this orders by platform first.
-    text: Arc<str>,
+    /// `platform NUL connection`. Names contain no NUL, so this orders by platform first. The pointer
+    /// is half the size of an `Arc<str>`, and a node has several for each connection.
+    text: ArcStr,
 }
 
 impl ConnectionKey {
@@ -45,7 +47,10 @@ impl ConnectionKey {
     }
 
     fn parts(&self) -> (&str, &str) {
-        self.text.split_once(SEPARATOR).unwrap_or((&self.text, ""))
+        // Names are short, so this is several times as fast as a search for a pattern.
+        let end = self.text.bytes().position(|byte| byte == 0).unwrap_or(self.text.len());
+        let (platform, rest) = self.text.split_at(end);
+        (platform, rest.strip_prefix(SEPARATOR).unwrap_or_default())
     }
 
     /// A lower bound for all key texts that start with `prefix`. It is not the key of a

@@ -169,7 +169,7 @@ impl<'a> OwnerSession<'a> {
                 self.explain(number, &key, request);
             }
             Some(Task::Leave(acquire, waiter)) => leave(acquire, waiter),
-            Some(Task::Requeue(acquire, slot)) => self.requeue(number, acquire, slot),
+            Some(Task::Requeue(acquire, slot)) => self.requeue(number, acquire, *slot),
             Some(Task::GiveBack(_, mut slot)) => slot.give_back(),
             Some(Task::Used(_, mut slot, Some(age))) => slot.report_start(age),
             Some(Task::Used(_, slot, None)) => drop(slot),
@@ -216,7 +216,7 @@ impl<'a> OwnerSession<'a> {
         self.requests.wait(number, open, Waiter { shard, caller });
     }
 
-    fn requeue(&mut self, number: u64, open: OpenAcquire, mut slot: Box<GrantedSlot>) {
+    fn requeue(&mut self, number: u64, open: OpenAcquire, mut slot: GrantedSlot) {
         let Some(shard) = self.local.shard_of(&open.acquire.key) else {
             slot.give_back();
             return self.refuse(number, &RoutedRefusal::Moved(self.local.epoch()));

@@ -42,6 +42,11 @@ impl PeerSessions {
         }
     }
 
+    /// The session with `node`, if there is one.
+    pub(crate) fn with(&self, node: NodeId) -> Option<Arc<RouterSession>> {
+        self.peers.as_ref()?.session_with(node)
+    }
+
     /// Waits until there is a session with `node`. Cancel-safe.
     pub(crate) async fn wait_for(&self, node: NodeId) -> Arc<RouterSession> {
         let Some(peers) = &self.peers else { return std::future::pending().await };
