@@ -24,10 +24,12 @@ pub(super) enum ChunkError {
 
 /// Encodes a snapshot in chunks of about 1 MiB.
 pub(super) fn encode(
-    snapshot: &LedgerSnapshot,
-) -> impl Iterator<Item = Result<Vec<u8>, CodecError>> + '_ {
+    snapshot: LedgerSnapshot,
+) -> impl Iterator<Item = Result<Vec<u8>, CodecError>> {
     let level = snapshot.level().get().to_le_bytes();
-    snapshot.chunks().map(move |chunk: SnapshotChunk| codec::encode_with_prefix(&level, &chunk))
+    snapshot
+        .into_chunks()
+        .map(move |chunk: SnapshotChunk| codec::encode_with_prefix(&level, &chunk))
 }
 
 /// Decodes the next chunk and adds it to a snapshot.
@@ -48,7 +50,7 @@ mod tests {
 
     #[test]
     fn a_snapshot_is_read_back_and_a_later_level_is_refused() {
-        let mut chunks: Vec<Vec<u8>> = encode(&Ledger::new().snapshot())
+        let mut chunks: Vec<Vec<u8>> = encode(Ledger::new().snapshot())
             .map(|chunk| chunk.expect("the snapshot is small"))
             .collect();
         assert_eq!(chunks.len(), 1);

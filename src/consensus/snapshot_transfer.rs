@@ -111,7 +111,7 @@ fn encode_ahead(snapshot: Box<LedgerSnapshot>) -> mpsc::Receiver<Result<Vec<u8>,
     let (sender, chunks) = mpsc::channel(MAX_ENCODED_AHEAD);
     tokio::task::spawn_blocking(move || {
         // The send fails if the transfer has ended.
-        snapshot_codec::encode(&snapshot).try_for_each(|chunk| sender.blocking_send(chunk)).ok();
+        snapshot_codec::encode(*snapshot).try_for_each(|chunk| sender.blocking_send(chunk)).ok();
     });
     chunks
 }

@@ -91,7 +91,7 @@ impl SnapshotBuilder {
             (self.meta.clone(), std::mem::take(&mut self.ledger), Arc::clone(&self.snapshots));
         in_background(move || {
             let error = |error| StorageIOError::write_snapshot(Some(meta.signature()), &error);
-            snapshots.save(&meta, at_half_speed(snapshot_codec::encode(&ledger))).map_err(error)?;
+            snapshots.save(&meta, at_half_speed(snapshot_codec::encode(ledger))).map_err(error)?;
             Ok(meta)
         })
         .await

@@ -6,9 +6,10 @@
 mod reader;
 
 use std::any::Any;
-use std::panic::{self, AssertUnwindSafe};
+use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 
+use futures_util::FutureExt as _;
 use openraft::storage::RaftStateMachine;
 use openraft::{
     EmptyNode, Entry, EntryPayload, LogId, Snapshot, StorageError, StorageIOError, StoredMembership,
@@ -19,7 +20,7 @@ use tokio::sync::watch;
 pub(crate) use self::reader::LedgerReader;
 use super::snapshot_codec;
 use super::snapshots::{self, Meta, SnapshotBuilder, Snapshots, blocking};
-use super::storage::{self, SnapshotStore};
+use super::storage::{self, ENTRIES_PER_TURN, SnapshotStore};
 use super::types::TypeConfig;
 use crate::clock::Clock;
 use crate::engine::grant::LogIndex;
@@ -208,11 +209,20 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
                 if let EntryPayload::Normal(body) = &entry.payload { body.check() } else { Ok(()) };
             check.map_err(|level| unknown = Some(level)).is_ok().then_some(entry)
         });
+        let apply_all = async {
+            let mut answers = Vec::new();
+            for entry in known {
+                // The lock is taken for each entry, so that readers never wait for a whole batch.
+                answers.push(self.applied.lock().apply(entry, now));
+                if answers.len().is_multiple_of(ENTRIES_PER_TURN) {
+                    tokio::task::yield_now().await;
+                }
+            }
+            answers
+        };
         // openraft would wait for ever if this task panicked, so a panic becomes an error. The
-        // half-applied ledger is not used after that. The lock is taken for each entry, so that
-        // readers never wait for a whole batch.
-        let apply = |entry| self.applied.lock().apply(entry, now);
-        let answers = panic::catch_unwind(AssertUnwindSafe(|| known.map(apply).collect()));
+        // half-applied ledger is not used after that.
+        let answers = AssertUnwindSafe(apply_all).catch_unwind().await;
         let answers = answers
             .map_err(|panic| StorageIOError::write_state_machine(&LedgerPanicked::of(&*panic)))?;
         self.publish_changes();
@@ -240,11 +250,13 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         let (snapshots, saved) = (Arc::clone(&self.snapshots), meta.clone());
         let failure = self.failure.clone();
         let installed = blocking(move || {
-            snapshots.save(&saved, snapshot_codec::encode(&snapshot)).map_err(|error| {
-                let text = StorageIOError::write_snapshot(Some(saved.signature()), &error);
-                failure.send_replace(Some(Arc::new(error)));
-                text
-            })?;
+            snapshots.save(&saved, snapshot_codec::encode((*snapshot).clone())).map_err(
+                |error| {
+                    let text = StorageIOError::write_snapshot(Some(saved.signature()), &error);
+                    failure.send_replace(Some(Arc::new(error)));
+                    text
+                },
+            )?;
             Ok(snapshot.into_ledger())
         });
         let ledger = installed.await?;

@@ -36,6 +36,7 @@ pub mod grant;
 mod growth;
 pub mod invalid;
 pub mod key;
+mod key_map;
 pub mod leadership;
 pub mod ledger;
 pub mod limiter;

@@ -1,7 +1,7 @@
 //! A sorted map with cheap clones that share their content.
 //!
 //! A clone copies one pointer per chunk of about a thousand entries. A later change copies the
-//! affected chunk and value, unless no other clone shares them.
+//! affected chunk, unless no other clone shares it.
 //!
 //! ```text
 //!   (lowest key, chunk) … ──► sorted (key, value) …, at most MAX_CHUNK of them
@@ -107,34 +107,22 @@ impl<K: Ord + Clone, V> PersistentMap<K, V> {
         }
     }
 
-    /// Inserts an entry at a position. Returns its position afterwards, which differs if the chunk
-    /// was split.
-    fn insert_at(&mut self, (index, position): Position, key: K, value: Arc<V>) -> Position {
+    /// Inserts an entry at a position.
+    fn insert_at(&mut self, (index, position): Position, key: K, value: Arc<V>) {
         self.len += 1;
         let Some((_, chunk)) = self.chunks.get_mut(index) else {
             self.chunks.push((key.clone(), Arc::new(vec![(key, value)])));
-            return (index, position);
+            return;
         };
         let chunk = Arc::make_mut(chunk);
         chunk.insert(position, (key, value));
         if chunk.len() <= MAX_CHUNK {
-            return (index, position);
+            return;
         }
         let upper = chunk.split_off(MAX_CHUNK / 2);
-        let lower = chunk.len();
         if let Some((lowest, _)) = upper.first() {
             self.chunks.insert(index + 1, (lowest.clone(), Arc::new(upper)));
         }
-        if position < lower { (index, position) } else { (index + 1, position - lower) }
-    }
-
-    /// Adds an entry. Its key must be higher than all others.
-    pub(crate) fn push(&mut self, key: K, value: Arc<V>) {
-        match self.chunks.last_mut().filter(|(_, last)| last.len() < MAX_CHUNK) {
-            Some((_, last)) => Arc::make_mut(last).push((key, value)),
-            None => self.chunks.push((key.clone(), Arc::new(vec![(key, value)]))),
-        }
-        self.len += 1;
     }
 
     /// Removes `key`. Returns whether it was there.
@@ -186,28 +174,6 @@ impl<K: Ord + Clone, V> PersistentMap<K, V> {
             .iter()
             .filter(move |(_, chunk)| !is_shared(chunk))
             .flat_map(|(_, chunk)| chunk.iter())
-    }
-}
-
-impl<K: Ord + Clone, V: Clone> PersistentMap<K, V> {
-    pub(crate) fn get_mut<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<&mut V>
-    where
-        K: Borrow<Q>,
-    {
-        let position = self.find(key).ok()?;
-        self.value_mut(position).map(Arc::make_mut)
-    }
-
-    /// The value of `key`. Inserts the default value if the key is missing.
-    pub(crate) fn get_or_default(&mut self, key: &K) -> &mut V
-    where
-        V: Default,
-    {
-        let position = self
-            .find(key)
-            .unwrap_or_else(|position| self.insert_at(position, key.clone(), Arc::default()));
-        #[expect(clippy::expect_used, reason = "it was found or inserted there")]
-        self.value_mut(position).map(Arc::make_mut).expect("an entry at its position")
     }
 }
 

@@ -17,14 +17,6 @@ use crate::engine::time::Timestamp;
 /// How long a shard may take to reply.
 pub(super) const REPLY_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// The minimum number of connections in a batch.
-const MIN_BATCH: usize = 256;
-
-/// The maximum number of batches per shard. Each batch must first skip all connections of the
-/// previous ones, so a scan of many connections uses larger batches. With a million connections in
-/// one shard, a batch takes milliseconds.
-const MAX_BATCHES: usize = 64;
-
 /// Processes the connections of a scan.
 pub(crate) trait Visitor: Clone {
     /// Processes one connection. `utilization` is the highest of its limits.
@@ -35,24 +27,20 @@ pub(crate) trait Visitor: Clone {
 #[derive(Debug)]
 pub(crate) struct ScanRequest<O> {
     visitor: O,
-    /// The number of connections to skip, because previous batches contained them.
-    skip: usize,
-    /// Returns the visitor, and the number to skip in the next batch if there is one.
+    /// Where the batch begins.
+    cursor: usize,
+    /// Returns the visitor, and the cursor of the next batch if there is one.
     reply: oneshot::Sender<(O, Option<usize>)>,
 }
 
 impl<O: Visitor> ScanRequest<O> {
     /// Scans the batch.
     pub(super) fn run<T: ReplyChannel>(self, shard: &Shard<T>, now: Timestamp) {
-        let Self { mut visitor, skip, reply } = self;
-        let batch_size = (shard.loaded() / MAX_BATCHES).max(MIN_BATCH);
-        let mut visited = 0;
-        shard.scan(now, skip, batch_size, |key, queue, utilization| {
-            visitor.visit(key, queue, utilization);
-            visited += 1;
-        });
+        let Self { mut visitor, cursor, reply } = self;
+        let next = shard
+            .scan(now, cursor, |key, queue, utilization| visitor.visit(key, queue, utilization));
         // The receiver is gone if the scan was cancelled.
-        reply.send((visitor, (visited == batch_size).then_some(skip + visited))).ok();
+        reply.send((visitor, next)).ok();
     }
 }
 
@@ -60,8 +48,7 @@ impl OwnersHandle {
     /// Passes all connections in memory to the visitor.
     ///
     /// The result is approximate: connections that are loaded or unloaded during the scan may be
-    /// missing or counted twice. If a shard crashes or does not reply in time, the rest of its
-    /// connections is missing.
+    /// missing. So is the rest of a shard that crashes or does not reply in time.
     pub(super) async fn scan<O: Visitor>(
         &self,
         mut visitor: O,
@@ -69,9 +56,9 @@ impl OwnersHandle {
     ) -> O {
         for shard in self.all() {
             let mut next = Some(0);
-            while let Some(skip) = next {
+            while let Some(cursor) = next {
                 let (reply, answer) = oneshot::channel();
-                drop(shard.cast(message(ScanRequest { visitor: visitor.clone(), skip, reply })));
+                drop(shard.cast(message(ScanRequest { visitor: visitor.clone(), cursor, reply })));
                 let Ok(Ok(reply)) = clock::timeout(REPLY_TIMEOUT, answer).await else { break };
                 (visitor, next) = reply;
                 // Yield between batches. If the shard sent the next batch to itself, it would keep

@@ -16,7 +16,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 /// The first byte of every encoded value.
-pub(crate) const VERSION: u8 = 7;
+pub(crate) const VERSION: u8 = 8;
 
 /// Maximum length of one encoded value in bytes, without its version byte.
 pub(crate) const MAX_ENCODED_BYTES: usize = 1 << 30;

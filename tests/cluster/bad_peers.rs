@@ -126,7 +126,7 @@ async fn a_sender_that_is_not_a_member_is_refused_with_the_reason() {
 }
 
 /// The version of the nodes' own encoding.
-const VERSION: u8 = 7;
+const VERSION: u8 = 8;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_invalid_call_is_refused_with_the_name_of_its_field() {

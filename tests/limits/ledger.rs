@@ -22,7 +22,8 @@ const fn at(millis: u64) -> LedgerTime {
 
 fn bytes_of(ledger: &Ledger) -> Vec<u8> {
     let mut bytes = Vec::new();
-    ciborium::into_writer(&ledger.snapshot().chunks().collect::<Vec<_>>(), &mut bytes).unwrap();
+    ciborium::into_writer(&ledger.snapshot().into_chunks().collect::<Vec<_>>(), &mut bytes)
+        .unwrap();
     bytes
 }
 

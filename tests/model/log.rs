@@ -312,7 +312,7 @@ impl Log {
         let ledger = Arc::make_mut(&mut self.ledger);
         let answers = ledger.apply(LogIndex(self.length), &LedgerEntry { stamp, commands });
         let mut snapshot = Vec::new();
-        ciborium::into_writer(&ledger.snapshot().chunks().collect::<Vec<_>>(), &mut snapshot)
+        ciborium::into_writer(&ledger.snapshot().into_chunks().collect::<Vec<_>>(), &mut snapshot)
             .unwrap();
         let mut digest = DefaultHasher::new();
         snapshot.hash(&mut digest);

@@ -77,7 +77,7 @@ async fn snapshot(machine: &mut StateMachine) -> (Meta, Vec<u8>) {
 }
 
 fn bytes_of(snapshot: &LedgerSnapshot) -> Vec<u8> {
-    snapshot_codec::encode(snapshot).collect::<Result<Vec<_>, _>>().unwrap().concat()
+    snapshot_codec::encode(snapshot.clone()).collect::<Result<Vec<_>, _>>().unwrap().concat()
 }
 
 #[tokio::test]
@@ -160,9 +160,8 @@ async fn the_ledger_can_be_read_while_a_ring_waits_to_be_published() {
     let (sender, read) = std::sync::mpsc::channel();
     // As long as this is held, no other ring can be published.
     let held = rings.borrow();
-    let publishing = std::thread::spawn(move || {
-        futures_util::future::FutureExt::now_or_never(machine.apply(log())).unwrap().unwrap();
-    });
+    let runtime = tokio::runtime::Handle::current();
+    let publishing = std::thread::spawn(move || runtime.block_on(machine.apply(log())).unwrap());
     std::thread::spawn(move || {
         while reader.members().is_empty() {}
         // Meanwhile the other thread applies the rest and begins to publish.
@@ -175,4 +174,11 @@ async fn the_ledger_can_be_read_while_a_ring_waits_to_be_published() {
     drop(held);
     publishing.join().unwrap();
     assert_eq!(was_read, Ok(()), "the ledger was locked while the ring was published");
+}
+
+#[tokio::test]
+async fn other_tasks_run_while_a_long_log_is_applied() {
+    let other = tokio::spawn(async {});
+    machine(log()).await;
+    assert!(other.is_finished());
 }

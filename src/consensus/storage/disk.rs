@@ -3,6 +3,7 @@
 //! Promises: each call returns after its change is durable. After the first failure of any file,
 //! every later call returns that failure.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use openraft::{LogId, Vote};
@@ -79,6 +80,11 @@ impl Disk {
         })
     }
 
+    /// Reads the entries with an index in the range.
+    pub(super) fn read(&mut self, indices: &Range<u64>) -> WalResult<Vec<Record>> {
+        self.guarded(|disk| Ok(disk.wal.read(indices)?))
+    }
+
     /// Removes the entries from `index` on.
     pub(super) fn truncate_from(&mut self, index: u64) -> WalResult {
         self.guarded(|disk| disk.wal.truncate_from(index))
@@ -107,7 +113,7 @@ impl Disk {
         self.wal.begin_at(purge_point.begin)
     }
 
-    fn guarded(&mut self, change: impl FnOnce(&mut Self) -> WalResult) -> WalResult {
+    fn guarded<T>(&mut self, change: impl FnOnce(&mut Self) -> WalResult<T>) -> WalResult<T> {
         if let Some(failure) = self.failure.borrow().as_ref() {
             return Err(Arc::clone(failure));
         }

@@ -1,8 +1,7 @@
 //! The Raft log behind openraft's storage traits, in memory or on disk.
 //!
-//! Reads are served from memory, so a snapshot policy must bound the log's size: see
-//! [`LogStore::log_bytes`]. On disk, every change also goes through one writer thread, which syncs
-//! all queued appends at once.
+//! A snapshot policy must bound the log's size: see [`LogStore::log_bytes`]. On disk, every change
+//! goes through one writer thread, which syncs all queued appends at once.
 //!
 //! Promises: an append's callback reports success only after its entries are durable. Vote,
 //! truncate and purge return only after they are durable. After the first failure every change
@@ -19,20 +18,17 @@ use openraft::{
     Entry, ErrorSubject, ErrorVerb, LogId, LogState, OptionalSend, RaftLogReader, RaftTypeConfig,
     StorageError as RaftError, Vote,
 };
-use parking_lot::Mutex;
 use tokio::sync::{oneshot, watch};
 
 use super::data_dir::DataDir;
 use super::disk::{Disk, Failure};
 use super::error::StorageError;
-use super::memory::{MemoryLog, Selection};
+use super::log_reader::LogReader;
+use super::memory::{MemoryLog, Payload};
 use super::record::Record;
 use super::wal::WalResult;
 use super::writer::{DiskChange, Writer};
 use crate::wire::codec::{self, CodecError};
-
-/// The limit of one read for replication, in encoded bytes. A read returns at least one entry.
-const READ_BYTES: u64 = 1 << 20;
 
 /// The Raft log of one node.
 ///
@@ -62,7 +58,7 @@ where
     pub(crate) fn in_memory() -> Self {
         let (sender, failure) = watch::channel(None);
         Self {
-            reader: LogReader::new(MemoryLog::new(None, None)),
+            reader: LogReader::new(MemoryLog::new(None, None), None),
             medium: Medium::Memory(sender),
             failure,
         }
@@ -80,10 +76,14 @@ where
             let entry = codec::decode(&payload).map_err(|source| {
                 StorageError::UndecodableEntry { path: directory.path().to_owned(), index, source }
             })?;
-            memory.append(entry, payload)?;
+            memory.append(entry, Payload::OnDisk { length: payload.len() })?;
         }
         let writer = Writer::spawn(disk, directory.path())?;
-        Ok(Self { reader: LogReader::new(memory), medium: Medium::Disk(writer), failure })
+        Ok(Self {
+            reader: LogReader::new(memory, writer.reader()),
+            medium: Medium::Disk(writer),
+            failure,
+        })
     }
 
     /// Checks that the current snapshot covers all purged entries. `snapshot` is its last entry.
@@ -149,7 +149,7 @@ where
     }
 
     async fn get_log_reader(&mut self) -> LogReader<C> {
-        LogReader { memory: Arc::clone(&self.reader.memory) }
+        self.reader.clone()
     }
 
     async fn save_vote(&mut self, vote: &Vote<u64>) -> Result<(), RaftError<u64>> {
@@ -173,13 +173,25 @@ where
         let entries = encode_all(entries).map_err(StorageError::Encode).map_err(refused)?;
         match &self.medium {
             Medium::Memory(_) => {
-                self.reader.append(entries).map_err(refused)?;
+                for (entry, bytes) in entries {
+                    self.reader
+                        .memory
+                        .lock()
+                        .append(entry, Payload::InMemory(bytes))
+                        .map_err(refused)?;
+                }
                 callback.log_io_completed(Ok(()));
             }
             Medium::Disk(writer) => {
                 // Reserve first: if this future is dropped while it waits, nothing has changed yet.
                 let reservation = writer.reserve().await.map_err(refused)?;
-                let records = self.reader.append(entries).map_err(refused)?;
+                // Locked until the records are queued, so that no read gets ahead of them.
+                let (mut memory, mut records) = (self.reader.memory.lock(), Vec::new());
+                for (entry, payload) in entries {
+                    let (index, length) = (entry.log_id.index, payload.len());
+                    memory.append(entry, Payload::OnDisk { length }).map_err(refused)?;
+                    records.push(Record { index, payload });
+                }
                 let done =
                     |result: WalResult| callback.log_io_completed(result.map_err(io::Error::other));
                 reservation.send(DiskChange::Append(records), Box::new(done));
@@ -215,7 +227,7 @@ where
         &mut self,
         range: RB,
     ) -> Result<Vec<Entry<C>>, RaftError<u64>> {
-        self.reader.read(&range, u64::MAX).map_err(unreadable)
+        self.reader.try_get_log_entries(range).await
     }
 
     async fn limited_get_log_entries(
@@ -223,62 +235,7 @@ where
         start: u64,
         end: u64,
     ) -> Result<Vec<Entry<C>>, RaftError<u64>> {
-        self.reader.read(&(start..end), READ_BYTES).map_err(unreadable)
-    }
-}
-
-/// A second reader of the log, which openraft uses for replication.
-pub(crate) struct LogReader<C: RaftTypeConfig> {
-    memory: Arc<Mutex<MemoryLog<C>>>,
-}
-
-impl<C> LogReader<C>
-where
-    C: RaftTypeConfig<NodeId = u64, Entry = Entry<C>>,
-    C::D: Clone,
-{
-    fn new(memory: MemoryLog<C>) -> Self {
-        Self { memory: Arc::new(Mutex::new(memory)) }
-    }
-
-    /// Appends entries to the log in memory. Returns the records to write.
-    fn append(&self, entries: Encoded<C>) -> Result<Vec<Record>, StorageError> {
-        let mut memory = self.memory.lock();
-        let append = |(entry, payload): (Entry<C>, Arc<[u8]>)| {
-            let index = entry.log_id.index;
-            memory.append(entry, Arc::clone(&payload))?;
-            Ok(Record { index, payload })
-        };
-        entries.into_iter().map(append).collect()
-    }
-
-    /// Reads entries until they reach `limit` encoded bytes, at least one.
-    fn read(&self, range: &impl RangeBounds<u64>, limit: u64) -> Result<Vec<Entry<C>>, CodecError> {
-        // Appends wait for the lock, so nothing is decoded while it is held.
-        let Selection { encoded, decoded } = self.memory.lock().read(range, limit);
-        let older = encoded.iter().map(|bytes| codec::decode(bytes));
-        older.chain(decoded.into_iter().map(Ok)).collect()
-    }
-}
-
-impl<C> RaftLogReader<C> for LogReader<C>
-where
-    C: RaftTypeConfig<NodeId = u64, Entry = Entry<C>>,
-    C::D: Clone,
-{
-    async fn try_get_log_entries<RB: RangeBounds<u64> + Clone + Debug + OptionalSend>(
-        &mut self,
-        range: RB,
-    ) -> Result<Vec<Entry<C>>, RaftError<u64>> {
-        self.read(&range, u64::MAX).map_err(unreadable)
-    }
-
-    async fn limited_get_log_entries(
-        &mut self,
-        start: u64,
-        end: u64,
-    ) -> Result<Vec<Entry<C>>, RaftError<u64>> {
-        self.read(&(start..end), READ_BYTES).map_err(unreadable)
+        self.reader.limited_get_log_entries(start, end).await
     }
 }
 
@@ -286,16 +243,6 @@ impl<C: RaftTypeConfig> Debug for LogStore<C> {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.debug_struct("LogStore").field("failure", &self.failure).finish_non_exhaustive()
     }
-}
-
-impl<C: RaftTypeConfig> Debug for LogReader<C> {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.debug_struct("LogReader").finish_non_exhaustive()
-    }
-}
-
-fn unreadable(error: CodecError) -> RaftError<u64> {
-    RaftError::from_io_error(ErrorSubject::Logs, ErrorVerb::Read, io::Error::other(error))
 }
 
 /// Each entry with its encoding.

@@ -1,10 +1,10 @@
-//! The in-memory copy of the log, which serves all reads.
+//! The part of the log that is kept in memory.
 //!
-//! All entries are kept as they were encoded, because they take several times as much memory when
-//! they are decoded. The newest are kept decoded as well, for replicas and the state machine.
+//! The newest entries are kept decoded, for replicas and the state machine. Older ones are read
+//! from the disk. Without a disk they are kept encoded, which takes a fraction of the memory.
 
 use std::collections::{VecDeque, vec_deque};
-use std::ops::{Bound, RangeBounds};
+use std::ops::{Bound, Range, RangeBounds};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -31,18 +31,36 @@ pub(super) struct MemoryLog<C: RaftTypeConfig> {
 
 struct EncodedEntry {
     log_id: LogId<u64>,
-    bytes: Arc<[u8]>,
+    payload: Payload,
+}
+
+/// The encoding of an entry.
+pub(super) enum Payload {
+    InMemory(Arc<[u8]>),
+    OnDisk { length: usize },
 }
 
 impl EncodedEntry {
     fn length(&self) -> u64 {
-        disk_length(self.bytes.len())
+        disk_length(match &self.payload {
+            Payload::InMemory(bytes) => bytes.len(),
+            Payload::OnDisk { length } => *length,
+        })
+    }
+
+    fn bytes(&self) -> Option<Arc<[u8]>> {
+        match &self.payload {
+            Payload::InMemory(bytes) => Some(Arc::clone(bytes)),
+            Payload::OnDisk { .. } => None,
+        }
     }
 }
 
 /// Entries that were read, oldest first.
 pub(super) struct Selection<C: RaftTypeConfig> {
-    /// The older part, still encoded.
+    /// The indices of the older part.
+    pub(super) older: Range<u64>,
+    /// The older part, still encoded. Empty if it is on disk.
     pub(super) encoded: Vec<Arc<[u8]>>,
     pub(super) decoded: Vec<Entry<C>>,
 }
@@ -78,14 +96,14 @@ where
 
     /// Appends an entry. Refuses one that does not follow the last, because reads rely on
     /// consecutive indices.
-    pub(super) fn append(&mut self, entry: Entry<C>, bytes: Arc<[u8]>) -> Result<(), StorageError> {
+    pub(super) fn append(&mut self, entry: Entry<C>, payload: Payload) -> Result<(), StorageError> {
         let (log_id, found) = (entry.log_id, entry.log_id.index);
         let expected =
             self.encoded.back().map_or(found, |last| last.log_id.index.saturating_add(1));
         if found != expected {
             return Err(StorageError::OutOfOrder { expected, found });
         }
-        let encoded = EncodedEntry { log_id, bytes };
+        let encoded = EncodedEntry { log_id, payload };
         self.bytes.fetch_add(encoded.length(), Ordering::Relaxed);
         self.decoded_bytes += encoded.length();
         self.encoded.push_back(encoded);
@@ -156,11 +174,8 @@ where
         let middle = first_decoded.clamp(start, end);
         let (from, to) = (middle.saturating_sub(first_decoded), end.saturating_sub(first_decoded));
         Selection {
-            encoded: self
-                .encoded
-                .range(start..middle)
-                .map(|entry| Arc::clone(&entry.bytes))
-                .collect(),
+            older: first_index + disk_length(start)..first_index + disk_length(middle),
+            encoded: self.encoded.range(start..middle).filter_map(EncodedEntry::bytes).collect(),
             decoded: self.decoded.range(from..to).cloned().collect(),
         }
     }

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   openraft ── LogStore ── channel ──► thread "turnstile-wal" ── Disk ── Wal ── segments
-//!                  │ entries, in memory                             │
+//!                  │ the newest entries, in memory                  │
 //!                  └ LogReader (shared)                  DataDir ───┴── identity, vote, purged, …
 //! ```
 //!
@@ -19,6 +19,7 @@ mod deletion;
 mod disk;
 mod error;
 mod files;
+mod log_reader;
 mod log_store;
 mod memory;
 mod record;
@@ -33,6 +34,7 @@ mod tests;
 
 pub(crate) use data_dir::{DataDir, Identity};
 pub use error::{LogDamage, StorageError};
+pub(crate) use log_reader::ENTRIES_PER_TURN;
 pub(crate) use log_store::LogStore;
 pub(crate) use snapshot_store::SnapshotStore;
 

@@ -8,6 +8,8 @@
 
 use std::fs::{self, File};
 use std::io::Write;
+use std::ops::Range;
+use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 
 use super::disk_length;
@@ -46,7 +48,7 @@ impl Segment {
     /// Creates an empty segment. Its name is durable after a sync of the directory.
     pub(super) fn create(directory: &Path, first: u64) -> Result<Self, StorageError> {
         let path = directory.join(file_name(first));
-        let file = files::open(&path, File::options().append(true).create_new(true))
+        let file = files::open(&path, File::options().read(true).append(true).create_new(true))
             .map_err(StorageError::io("create", &path))?;
         Ok(Self { path, first, starts: Vec::new(), written: 0, synced: 0, file })
     }
@@ -55,7 +57,7 @@ impl Segment {
     ///
     /// `last` is true if no other segment follows. Only the last segment may have a torn tail.
     pub(super) fn load(path: &Path, first: u64, last: bool) -> Result<LoadedSegment, StorageError> {
-        let file = files::open(path, File::options().append(true))
+        let file = files::open(path, File::options().read(true).append(true))
             .map_err(StorageError::io("open", path))?;
         let bytes = fs::read(path).map_err(StorageError::io("read", path))?;
         let mut segment =
@@ -101,6 +103,38 @@ impl Segment {
         self.file.write_all(&bytes).map_err(StorageError::io("write", &self.path))?;
         self.written += disk_length(bytes.len());
         Ok(())
+    }
+
+    /// Reads and verifies the records of this segment that have an index in the range.
+    pub(super) fn read(&self, indices: &Range<u64>) -> Result<Vec<Record>, StorageError> {
+        let indices = indices.start.max(self.first)..indices.end.min(self.next_index());
+        if indices.is_empty() {
+            return Ok(Vec::new());
+        }
+        let (start, end) = (self.offset_of(indices.start), self.offset_of(indices.end));
+        let mut bytes = vec![0; usize::try_from(end - start).unwrap_or_default()];
+        self.file.read_exact_at(&mut bytes, start).map_err(StorageError::io("read", &self.path))?;
+        let mut at = 0;
+        let parse = |expected_index| {
+            let damage = match record::parse(&bytes, at, expected_index) {
+                Parsed::Record { record, next } => {
+                    at = next;
+                    return Ok(record);
+                }
+                Parsed::Damaged(damage) => damage,
+                // The record was complete when it was synced.
+                Parsed::End | Parsed::Torn => LogDamage::RecordBody,
+            };
+            let (path, offset) = (self.path.clone(), start + disk_length(at));
+            Err(StorageError::CorruptLog { path, offset, expected_index, damage })
+        };
+        indices.map(parse).collect()
+    }
+
+    /// Where a record starts, or the length of the file if it is not written yet.
+    fn offset_of(&self, index: u64) -> u64 {
+        let position = usize::try_from(index - self.first).unwrap_or(usize::MAX);
+        self.starts.get(position).copied().unwrap_or(self.written)
     }
 
     /// Makes all appended records durable.

@@ -9,6 +9,7 @@
 //! Must not: interpret records, or store where the log begins. The caller keeps the purge point.
 
 use std::fs;
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -38,7 +39,7 @@ pub(super) struct Wal {
 }
 
 /// The result of a change. After a failure, every change returns the first error.
-pub(super) type WalResult = Result<(), Arc<StorageError>>;
+pub(super) type WalResult<T = ()> = Result<T, Arc<StorageError>>;
 
 impl Wal {
     /// Opens the log in a directory. Entries before `begin` were purged.
@@ -106,6 +107,15 @@ impl Wal {
     /// Whether the log has no segments.
     pub(super) fn is_empty(&self) -> bool {
         self.segments.is_empty()
+    }
+
+    /// Reads the records with an index in the range.
+    pub(super) fn read(&self, indices: &Range<u64>) -> Result<Vec<Record>, StorageError> {
+        let mut records = Vec::new();
+        for segment in &self.segments {
+            records.extend(segment.read(indices)?);
+        }
+        Ok(records)
     }
 
     /// Appends a batch with one write. It is durable after [`Self::sync`].

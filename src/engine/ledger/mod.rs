@@ -5,6 +5,7 @@
 //! repeatedly. Must not: know the waiting requests, or read a clock. Time comes with the entries.
 
 mod account;
+mod accounts;
 mod command;
 mod hold;
 mod leader_clock;
@@ -34,31 +35,31 @@ pub use self::upstreams::{
 };
 
 use self::account::Account;
+use self::accounts::Accounts;
 use self::hold::Hold;
 use self::members::{Member, build_ring};
 use crate::engine::fault::Fault;
 use crate::engine::grant::{Epoch, Incarnation, LogIndex, NodeId};
 use crate::engine::key::ConnectionKey;
 use crate::engine::limiter::Limiter;
-use crate::engine::persistent_map::PersistentMap;
 use crate::engine::ring::Ring;
 use crate::engine::time::LedgerTime;
 
 /// The time between two ticks, and the same while expired accounts are left. One entry deletes a
 /// limited number of them.
 const TICK_INTERVAL: Duration = Duration::from_secs(1);
-const EXPIRY_TICK_INTERVAL: Duration = Duration::from_millis(20);
+const EXPIRY_TICK_INTERVAL: Duration = Duration::from_millis(5);
 
 /// The most accounts that one entry deletes, so that many connections expiring together delay no
-/// other work.
-const MAX_PRUNED_PER_ENTRY: usize = 4096;
+/// other work. An entry also deletes one for each account that it opens.
+const MAX_PRUNED_PER_ENTRY: usize = 512;
 
 /// The average memory per connection, in bytes, above which [`Ledger::weight`] exceeds the number
 /// of connections.
 const EXPECTED_BYTES_PER_CONNECTION: usize = 4096;
 
 /// The memory of an account, its key and its entries in the map and the order of expiry, in bytes.
-const BYTES_PER_ACCOUNT: usize = size_of::<Account>() + 200;
+const BYTES_PER_ACCOUNT: usize = size_of::<Account>() + 120;
 
 /// The replicated state machine.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -67,7 +68,7 @@ pub struct Ledger {
     now: LedgerTime,
     epoch: Epoch,
     members: BTreeMap<NodeId, Member>,
-    accounts: PersistentMap<ConnectionKey, Account>,
+    accounts: Accounts,
     /// Memory of the accounts beyond their own size. Derived from the accounts.
     heap_bytes: usize,
     /// `None` as soon as the hold has ended.
@@ -94,8 +95,9 @@ impl Ledger {
     pub fn apply(&mut self, index: LogIndex, entry: &LedgerEntry) -> Vec<CommandOutcome> {
         // Stamps strictly increase, so that each identifies one entry.
         self.now = entry.stamp.max(self.now + Duration::from_nanos(1));
+        let tracked = self.tracked();
         let outcomes = entry.commands.iter().map(|command| self.execute(index, command)).collect();
-        self.prune();
+        self.prune(MAX_PRUNED_PER_ENTRY + self.tracked().saturating_sub(tracked));
         outcomes
     }
 
@@ -226,18 +228,20 @@ impl Ledger {
         // A position in the order of expiry may be too early, never too late. `prune` corrects it,
         // so that a busy connection moves once per window instead of once per charge.
         if account.listed_at <= stamp || account.expires_at() < account.listed_at {
-            self.expiries.remove(&(account.listed_at, proposal.key.clone()));
+            // The listed key shares its text with that of the account.
+            let position = (account.listed_at, proposal.key.clone());
+            let (_, key) = self.expiries.take(&position).unwrap_or(position);
             account.listed_at = account.expires_at().max(stamp);
-            self.expiries.insert((account.listed_at, proposal.key.clone()));
+            self.expiries.insert((account.listed_at, key));
         }
         self.heap_bytes += account.heap_bytes();
         verdict
     }
 
     /// Deletes expired accounts, in order of expiry, and a hold that has ended.
-    fn prune(&mut self) {
+    fn prune(&mut self, at_most: usize) {
         self.hold = self.hold.filter(|hold| hold.ends_at() > self.now);
-        for _ in 0..MAX_PRUNED_PER_ENTRY {
+        for _ in 0..at_most {
             if !self.has_expired() {
                 break;
             }
@@ -247,9 +251,7 @@ impl Ledger {
             if expires_at <= self.now {
                 self.remove_account(&key);
             } else {
-                if let Some(account) = self.accounts.get_mut(&key) {
-                    account.listed_at = expires_at;
-                }
+                self.accounts.get_or_default(&key).listed_at = expires_at;
                 self.expiries.insert((expires_at, key));
             }
         }

@@ -4,15 +4,14 @@
 //! their accounts with the ledger; equal ledgers have equal chunks, whatever their history.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 use super::account::Account;
+use super::accounts::Accounts;
 use super::hold::Hold;
 use super::upstreams::{RegisteredUpstreams, UpstreamChanges};
 use super::{BYTES_PER_ACCOUNT, Ledger, Level, Member, Policies, build_ring};
 use crate::engine::grant::{Epoch, LogIndex, NodeId};
 use crate::engine::key::ConnectionKey;
-use crate::engine::persistent_map::PersistentMap;
 use crate::engine::time::LedgerTime;
 
 /// A chunk ends with the account that brings it to this size in memory. Encoded, it is several
@@ -20,11 +19,11 @@ use crate::engine::time::LedgerTime;
 const CHUNK_BYTES: usize = 4 << 20;
 
 /// An immutable copy of the ledger.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub struct LedgerSnapshot {
     head: Head,
     upstreams: RegisteredUpstreams,
-    accounts: PersistentMap<ConnectionKey, Account>,
+    accounts: Accounts,
 }
 
 /// Everything except the accounts, the upstreams and the derived fields.
@@ -50,8 +49,8 @@ pub struct SnapshotChunk(ChunkContent);
 enum ChunkContent {
     /// The first chunk.
     Head(Box<Head>),
-    /// Accounts, in the order of their keys.
-    Accounts(Vec<(ConnectionKey, Arc<Account>)>),
+    /// Some of the accounts.
+    Accounts(Vec<(ConnectionKey, Account)>),
     /// All upstreams, as changes of an empty ledger. Missing if none was ever registered.
     Upstreams(UpstreamChanges),
 }
@@ -71,9 +70,8 @@ impl Ledger {
 
 impl LedgerSnapshot {
     /// The chunks of the snapshot. [`Self::add`] them in this order to an empty snapshot.
-    pub fn chunks(&self) -> impl Iterator<Item = SnapshotChunk> + '_ {
-        let mut accounts =
-            self.accounts.iter().map(|(key, account)| (key.clone(), Arc::clone(account)));
+    pub fn into_chunks(self) -> impl Iterator<Item = SnapshotChunk> {
+        let mut accounts = self.accounts.into_copies();
         let chunks = std::iter::from_fn(move || {
             let (mut chunk, mut bytes) = (Vec::new(), 0);
             while bytes < CHUNK_BYTES
@@ -87,7 +85,7 @@ impl LedgerSnapshot {
         let upstreams = (self.upstreams.changed_at() != LogIndex::default()).then(|| {
             ChunkContent::Upstreams(self.upstreams.changes_since(&RegisteredUpstreams::default()))
         });
-        std::iter::once_with(|| ChunkContent::Head(Box::new(self.head.clone())))
+        std::iter::once(ChunkContent::Head(Box::new(self.head)))
             .chain(upstreams)
             .chain(chunks)
             .map(SnapshotChunk)
@@ -98,7 +96,9 @@ impl LedgerSnapshot {
         match chunk.0 {
             ChunkContent::Head(head) => self.head = *head,
             ChunkContent::Accounts(accounts) => {
-                accounts.into_iter().for_each(|(key, account)| self.accounts.push(key, account))
+                for (key, account) in accounts {
+                    *self.accounts.get_or_default(&key) = account;
+                }
             }
             ChunkContent::Upstreams(changes) => self.upstreams.apply(changes),
         }
@@ -115,9 +115,9 @@ impl LedgerSnapshot {
     pub fn into_ledger(self) -> Ledger {
         let Self { head, upstreams, accounts } = self;
         let Head { level, now, epoch, members, hold, policies, limit_violations } = head;
-        let expiries =
-            accounts.iter().map(|(key, account)| (account.listed_at, key.clone())).collect();
-        let heap_bytes = accounts.iter().map(|(_, account)| account.heap_bytes()).sum();
+        let mut heap_bytes = 0;
+        let all = accounts.iter().inspect(|(_, account)| heap_bytes += account.heap_bytes());
+        let expiries = all.map(|(key, account)| (account.listed_at, key.clone())).collect();
         let ring = build_ring(epoch, &members);
         Ledger {
             level,

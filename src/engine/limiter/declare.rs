@@ -37,16 +37,18 @@ impl Limiter {
         let applies = |entry: &LimitEntry| is_declared(&entry.limit) || entry.expires_at() > now;
         let others =
             self.entries.iter().filter(|entry| applies(entry) && !is_declared(&entry.limit));
-        if others.clone().count() + limits.iter().len() > MAX_LIMITS {
+        let count = others.clone().count() + limits.iter().len();
+        if count > MAX_LIMITS {
             return Err(others.map(LimitEntry::expires_at).min().unwrap_or(now));
         }
-        let added: Vec<LimitEntry> = limits
+        let added = limits
             .iter()
             .filter(|limit| self.entries.iter().all(|entry| entry.limit != **limit))
-            .map(|limit| LimitEntry { is_provisional: true, ..self.entry_of(limit, now) })
-            .collect();
-        let kept = std::mem::take(&mut self.entries).into_iter().filter(applies);
-        self.entries = kept.chain(added).collect();
+            .map(|limit| LimitEntry { is_provisional: true, ..self.entry_of(limit, now) });
+        let mut entries = Vec::with_capacity(count);
+        entries.extend(added);
+        entries.extend(std::mem::take(&mut self.entries).into_iter().filter(applies));
+        self.entries = entries.into();
         self.entries.sort_unstable_by_key(|entry| entry.limit);
         self.keep_replaced(Box::default(), limits, now);
         self.reserve_in_new_limits(now);

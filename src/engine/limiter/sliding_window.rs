@@ -47,7 +47,7 @@ impl Bounds {
         if span <= SHORT_WINDOW {
             Self { exact_runs: 1024, history_bytes: 4096 }
         } else {
-            Self { exact_runs: 5, history_bytes: 700 }
+            Self { exact_runs: 5, history_bytes: 680 }
         }
     }
 }

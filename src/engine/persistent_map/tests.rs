@@ -33,14 +33,8 @@ fn it_behaves_like_a_standard_map_and_its_clones_never_change() {
             let (key, value) = (random.random_range(0..keys), random.random());
             if random.random_bool(share_removed) {
                 assert_eq!(map.remove(&key), expected.remove(&key).is_some());
-            } else if random.random() {
-                assert_eq!(map.insert(key, value), expected.insert(key, value).is_some());
             } else {
-                assert_eq!(
-                    map.get_mut(&key).map(|found| std::mem::replace(found, value)),
-                    expected.get(&key).copied()
-                );
-                expected.entry(key).and_modify(|found| *found = value);
+                assert_eq!(map.insert(key, value), expected.insert(key, value).is_some());
             }
             if change % 5_000 == 0 {
                 clones.push((map.clone(), expected.clone()));
@@ -69,7 +63,7 @@ fn it_behaves_like_a_standard_map_and_its_clones_never_change() {
 #[test]
 fn a_change_copies_one_chunk_and_one_value() {
     let mut map = Map::default();
-    (0..100_000).for_each(|key| map.push(key, Arc::new(key)));
+    (0..100_000).for_each(|key| assert!(!map.insert(key, key)));
     let clone = map.clone();
     assert_eq!(map.unshared(&clone).count(), 0);
     map.insert(50_000, 1);

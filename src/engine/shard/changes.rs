@@ -1,7 +1,5 @@
 //! Changes of a connection that no waiting request has caused: adjustments and policies.
 
-use std::collections::BTreeSet;
-
 use super::{LoadedConnection, NodeView, ReplyChannel, Shard, ThrottleEffect};
 use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::{AdjustmentOutcome, Policies};
@@ -57,19 +55,14 @@ impl<T: ReplyChannel> Shard<T> {
         }
     }
 
-    /// Switches to the newest policies. Connections with waiting requests follow at once, the
+    /// Switches to the newest policies. Connections with waiting requests follow in a sweep, the
     /// others when they are used next.
     pub fn policies_changed(&mut self, local: Timestamp, view: &impl NodeView) {
         let former = std::mem::replace(&mut self.policies, view.policies());
-        let mut affected = BTreeSet::new();
         for pattern in self.policies.changed_since(&former) {
-            let from = self.waiting.range(pattern.range_start()..);
-            affected.extend(from.take_while(|key| pattern.matches(key)).cloned());
+            self.sweeps.policies.insert(pattern.clone(), pattern.range_start());
         }
-        let now = self.ledger_clock.now(local);
-        for key in affected {
-            self.update(now, &key, |_, _, _| ());
-        }
+        self.sweep_policies(self.ledger_clock.now(local));
     }
 }
 

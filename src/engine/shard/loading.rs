@@ -1,6 +1,5 @@
 //! Connections in memory: each is copied from the ledger when it is first used.
 
-use super::remembered::shrink_sparse;
 use super::{MAX_GRACE, NodeView, QUIET_PERIOD, QUIET_PERIOD_AFTER_MOVE, ReplyChannel, Shard};
 use crate::engine::grant::{Epoch, LogIndex};
 use crate::engine::key::ConnectionKey;
@@ -86,6 +85,5 @@ impl<T: ReplyChannel> Shard<T> {
         if let Some(at) = connection.wakes_at {
             self.wakes.remove(&(at, key.clone()));
         }
-        shrink_sparse(&mut self.connections);
     }
 }

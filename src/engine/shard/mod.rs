@@ -20,22 +20,23 @@ mod remembered;
 mod report;
 mod returns;
 mod suspension;
+mod sweeps;
 mod wakes;
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
-
-use foldhash::fast::FixedState;
 
 pub use self::effect::{Effect, NodeView, ProposalResult, ReplyChannel, StartedCall};
 use self::loading::LoadedConnection;
 use self::moves::MoveSearch;
 use self::remembered::Remembered;
 pub use self::report::{ConnectionReport, PauseStatus, Utilization};
+use self::sweeps::Sweeps;
 use crate::engine::fault::Fault;
 use crate::engine::grant::{Epoch, RequestId, Sequence, ShardId};
 use crate::engine::key::ConnectionKey;
+use crate::engine::key_map::KeyMap;
 use crate::engine::ledger::{AdjustmentOutcome, Policies, Proposal, Verdict};
 use crate::engine::ring::Ring;
 use crate::engine::throttle::{
@@ -58,8 +59,7 @@ const MAX_GRACE: Duration = Duration::from_secs(1);
 /// learn of a new ring late.
 const MAX_RETURN_DELAY: Duration = Duration::from_secs(10);
 
-/// The most connections that are updated at once, unless an event concerns more. The others follow
-/// after the events that wait meanwhile.
+/// The most connections that are updated at once. The others follow after the events that wait.
 const MAX_AT_ONCE: usize = 500;
 
 /// The initial state of a shard.
@@ -92,9 +92,9 @@ pub struct Shard<T> {
     /// The newest epoch that the ledger has reported.
     newest_epoch: Epoch,
     /// Boxed, because most slots of the map are empty or hold idle connections.
-    connections: HashMap<ConnectionKey, Box<LoadedConnection<T>>, FixedState>,
+    connections: KeyMap<Box<LoadedConnection<T>>>,
     /// Connections that are not in memory, but have recent grants.
-    remembered: HashMap<ConnectionKey, Remembered, FixedState>,
+    remembered: KeyMap<Remembered>,
     /// How many requests wait, over all connections.
     waiters: usize,
     wakes: BTreeSet<(Timestamp, ConnectionKey)>,
@@ -115,6 +115,7 @@ pub struct Shard<T> {
     /// Until then, waiters of connections gained with the last ring change may return.
     move_grace_until: Option<Timestamp>,
     moves: MoveSearch,
+    sweeps: Sweeps,
     /// Adjustments of connections that are not in memory, from entries that this node has not
     /// applied yet.
     unapplied: Vec<(ConnectionKey, (LedgerTime, AdjustmentOutcome))>,
@@ -133,8 +134,8 @@ impl<T: ReplyChannel> Shard<T> {
             former_ring: Arc::clone(&ring),
             newest_epoch: ring.epoch(),
             ring,
-            connections: HashMap::default(),
-            remembered: HashMap::default(),
+            connections: KeyMap::new(),
+            remembered: KeyMap::new(),
             waiters: 0,
             wakes: BTreeSet::new(),
             waiting: BTreeSet::new(),
@@ -148,6 +149,7 @@ impl<T: ReplyChannel> Shard<T> {
             respawn_grace_until: config.respawned_at.map(|at| at + QUIET_PERIOD),
             move_grace_until: None,
             moves: MoveSearch::default(),
+            sweeps: Sweeps::default(),
             unapplied: Vec::new(),
             throttle_effects: Vec::new(),
             effects: Vec::new(),

@@ -1,10 +1,6 @@
 //! Recent grants of connections that have left memory. A request that is sent again must find its
 //! grant for as long as its slot counts, which may be a week.
 
-use std::collections::HashMap;
-
-use foldhash::fast::FixedState;
-
 use super::{ReplyChannel, Shard};
 use crate::engine::key::ConnectionKey;
 use crate::engine::throttle::{Now, RecentGrants};
@@ -43,7 +39,6 @@ impl<T: ReplyChannel> Shard<T> {
             grants.prune(now.ledger);
             self.remember(now, key, grants);
         }
-        shrink_sparse(&mut self.remembered);
     }
 
     /// The recent grants of a connection, whether or not it is in memory.
@@ -52,12 +47,5 @@ impl<T: ReplyChannel> Shard<T> {
             Some(connection) => Some(connection.throttle.recent_grants_mut()),
             None => self.remembered.get_mut(key).map(|remembered| &mut remembered.grants),
         }
-    }
-}
-
-/// Frees the memory of a map that has become much smaller.
-pub(super) fn shrink_sparse<V>(map: &mut HashMap<ConnectionKey, V, FixedState>) {
-    if map.len() < map.capacity() / 4 {
-        map.shrink_to(map.len() * 2);
     }
 }

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::time::Duration;
 
-use super::{LoadedConnection, ReplyChannel, Shard};
+use super::{LoadedConnection, MAX_AT_ONCE, ReplyChannel, Shard};
 use crate::engine::allocation::ClientShares;
 use crate::engine::key::ConnectionKey;
 use crate::engine::limiter::Limiter;
@@ -92,20 +92,27 @@ fn utilization((limit, used): (RateLimit, u64)) -> Utilization {
 }
 
 impl<T: ReplyChannel> Shard<T> {
-    /// Visits up to `at_most` of the connections in memory, after skipping `after` others. The
-    /// visitor gets the queue and the utilization of the fullest limit. The order is arbitrary, and
-    /// may change when a connection is loaded or unloaded.
+    /// Visits some of the connections in memory, in no order. The visitor gets the queue and the
+    /// utilization of the fullest limit.
+    ///
+    /// The first `cursor` is 0. Returns the next one, or `None` if all connections were visited.
     pub fn scan(
         &self,
         local: Timestamp,
-        after: usize,
-        at_most: usize,
+        cursor: usize,
         mut visit: impl FnMut(&ConnectionKey, &Queue<T>, Utilization),
-    ) {
-        let now = self.ledger_clock.now(local);
-        for (key, connection) in self.connections.iter().skip(after).take(at_most) {
-            visit(key, connection.throttle.queue(), max_utilization(now, connection));
+    ) -> Option<usize> {
+        let (now, mut visited) = (self.ledger_clock.now(local), 0);
+        for (number, partition) in self.connections.partitions().iter().enumerate().skip(cursor) {
+            if visited >= MAX_AT_ONCE {
+                return Some(number);
+            }
+            visited += partition.len();
+            partition.iter().for_each(|(key, connection)| {
+                visit(key, connection.throttle.queue(), max_utilization(now, connection));
+            });
         }
+        None
     }
 
     /// The report on a connection; `None` if it is not in memory.

@@ -7,13 +7,8 @@ use crate::engine::time::Timestamp;
 impl<T: ReplyChannel> Shard<T> {
     /// Queues suspended requests again if their sessions have responded.
     pub fn requeue_suspended(&mut self, local: Timestamp) {
-        let (now, slowest) = (self.ledger_clock.now(local), self.slowest.get(local));
-        let present = |reply: &T, silence| reply.is_present(local, silence);
-        for key in std::mem::take(&mut self.suspended) {
-            self.update(now, &key, |throttle, sequence, _| {
-                throttle.recall(slowest, sequence, present)
-            });
-        }
+        self.sweeps.has_session_returned = true;
+        self.sweep_suspended(self.ledger_clock.now(local));
     }
 
     /// Updates the set of connections with suspended requests.

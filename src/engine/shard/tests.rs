@@ -1,6 +1,7 @@
 //! Tests of changes that reach a shard before or after its node has applied them.
 
 mod memory;
+mod sweeps;
 
 use super::*;
 use crate::engine::cost::{Cost, Dimension};
@@ -27,7 +28,14 @@ impl ReplyChannel for Waiting {
 struct Applied {
     ring: Arc<Ring>,
     limiter: Limiter,
+    policies: Arc<Policies>,
     stamp: LedgerTime,
+}
+
+impl Applied {
+    fn new(limiter: Limiter, stamp: LedgerTime) -> Self {
+        Self { ring: ring(), limiter, policies: Arc::default(), stamp }
+    }
 }
 
 impl NodeView for Applied {
@@ -44,7 +52,7 @@ impl NodeView for Applied {
     }
 
     fn policies(&self) -> Arc<Policies> {
-        Arc::default()
+        Arc::clone(&self.policies)
     }
 
     fn loaded(&self) -> usize {
@@ -82,6 +90,10 @@ fn config(applied: u64) -> ShardConfig {
 }
 
 fn acquire(cost: Cost) -> Acquire<Waiting> {
+    acquire_for(Waiting, cost)
+}
+
+fn acquire_for<T>(reply: T, cost: Cost) -> Acquire<T> {
     Acquire {
         request: RequestId::new(1),
         retryable: false,
@@ -91,7 +103,7 @@ fn acquire(cost: Cost) -> Acquire<Waiting> {
         limits: limits(),
         waited: Duration::ZERO,
         patience: crate::engine::throttle::Patience::Endless,
-        reply: Waiting,
+        reply,
     }
 }
 
@@ -107,7 +119,7 @@ fn used_tokens(applied: u64, is_notified_first: bool) -> u64 {
     if applied >= 20 {
         limiter.charge_overage(at(20), overage);
     }
-    let view = Applied { ring: ring(), limiter, stamp: at(applied) };
+    let view = Applied::new(limiter, at(applied));
     let mut shard = Shard::new(config(applied), &view);
     let (key, local) =
         (ConnectionKey::new("test", "adjusted").unwrap(), Timestamp::from_nanos(30_000_000));
@@ -120,7 +132,7 @@ fn used_tokens(applied: u64, is_notified_first: bool) -> u64 {
     if !is_notified_first {
         notify(&mut shard);
     }
-    let limiter = shard.connections[&key].throttle.limiter();
+    let limiter = shard.connections.get(&key).unwrap().throttle.limiter();
     limiter.usage(at(30)).find(|(limit, _)| limit.dimension() == Dimension::Tokens).unwrap().1
 }
 
@@ -143,7 +155,7 @@ fn proposes_at_once(
     returned_at: Duration,
     disturb: impl FnOnce(&mut Shard<Waiting>, &Applied),
 ) -> bool {
-    let view = Applied { ring: ring(), limiter: Limiter::default(), stamp: at(0) };
+    let view = Applied::new(Limiter::default(), at(0));
     let mut shard = Shard::new(config(0), &view);
     disturb(&mut shard, &view);
     let returned = Acquire { waited: Duration::from_secs(1), ..acquire(Cost::ONE) };
@@ -185,7 +197,7 @@ fn many_waiting_connections() -> (Shard<Waiting>, Applied) {
     let mut limiter = Limiter::default();
     limiter.declare_limits(&limits(), at(0)).unwrap();
     limiter.charge(Charge { stamp: at(0), delivery: Duration::ZERO }, Cost::ONE.with_tokens(100));
-    let view = Applied { ring: ring(), limiter, stamp: at(0) };
+    let view = Applied::new(limiter, at(0));
     let mut shard = Shard::new(config(0), &view);
     for number in 0..3 * MAX_AT_ONCE {
         let key = ConnectionKey::new("test", &number.to_string()).unwrap();
@@ -248,7 +260,7 @@ fn connections_that_have_moved_back_before_they_were_searched_stay() {
 
 #[test]
 fn a_connection_with_a_proposal_in_flight_moves_when_it_is_answered() {
-    let mut view = Applied { ring: ring(), limiter: Limiter::default(), stamp: at(0) };
+    let mut view = Applied::new(Limiter::default(), at(0));
     let mut shard = Shard::new(config(0), &view);
     let key = ConnectionKey::new("test", "busy").unwrap();
     shard.acquire(Timestamp::ZERO, &key, acquire(Cost::ONE), &view);

@@ -9,8 +9,9 @@ impl<T: ReplyChannel> Shard<T> {
     /// When to call [`Shard::wake`], if no other event comes first.
     #[must_use]
     pub fn next_wake(&self) -> Option<Timestamp> {
-        // What is left of a ring change is due since then.
-        let search = self.moves.is_running().then_some(self.disturbed_at);
+        // What is left of a ring change or a sweep is due at once.
+        let search =
+            (self.moves.is_running() || self.sweeps.are_running()).then_some(self.disturbed_at);
         let first = self.wakes.first().map(|&(at, _)| at);
         search.into_iter().chain(first).min()
     }
@@ -20,6 +21,8 @@ impl<T: ReplyChannel> Shard<T> {
     pub fn wake(&mut self, local: Timestamp) {
         let now = self.ledger_clock.now(local);
         self.search_moves(now);
+        self.sweep_policies(now);
+        self.sweep_suspended(now);
         for _ in 0..MAX_AT_ONCE {
             if self.wakes.first().is_none_or(|&(at, _)| at > local) {
                 break;

@@ -1,5 +1,6 @@
 //! Tests of the log store through openraft's traits, in memory, on disk and after restarts.
 
+use std::os::unix::fs::FileExt as _;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
@@ -199,10 +200,15 @@ async fn entries_purged_before_they_arrive_leave_no_hole() {
     assert_eq!(entries.first().map(|entry| entry.log_id), Some(id(1, 3)));
 }
 
-/// Older entries are only kept encoded.
+/// Older entries are only kept encoded, or on disk.
 #[tokio::test]
 async fn old_and_new_entries_are_read_alike_after_truncations_and_purges() {
-    let mut store = Store::in_memory();
+    let home = tempfile::tempdir().unwrap();
+    read_after_truncations_and_purges(Store::in_memory()).await;
+    read_after_truncations_and_purges(open(&home).1).await;
+}
+
+async fn read_after_truncations_and_purges(mut store: Store) {
     let command = |index: u64, term: u8| vec![term ^ u8::try_from(index).unwrap(); 60 << 10];
     let indices = |entries: &[Entry<TestConfig>]| {
         entries.iter().map(|entry| entry.log_id.index).collect::<Vec<_>>()
@@ -228,4 +234,25 @@ async fn old_and_new_entries_are_read_alike_after_truncations_and_purges() {
     }
     store.purge(id(1, 39)).await.unwrap();
     assert_eq!(store.log_bytes().load(Ordering::Relaxed), 0);
+}
+
+#[tokio::test]
+async fn old_entries_are_read_from_their_segments_and_verified() {
+    let home = tempfile::tempdir().unwrap();
+    // They fill more than one segment.
+    let entries: Vec<_> =
+        (0..12_u8).map(|index| entry(index.into(), vec![index; 1 << 20])).collect();
+    let mut store = open(&home).1;
+    for entry in &entries {
+        store.blocking_append([entry.clone()]).await.unwrap();
+    }
+    drop(store);
+    let mut store = open(&home).1;
+    assert!(store.try_get_log_entries(6..).await.unwrap() == entries[6..]);
+
+    let first = home.path().join("log-00000000000000000000.wal");
+    std::fs::File::options().write(true).open(first).unwrap().write_all_at(&[9], 999).unwrap();
+    store.try_get_log_entries(0..1).await.expect_err("the entry is damaged");
+    let failure = store.failure().borrow().clone().unwrap();
+    assert!(matches!(*failure, StorageError::CorruptLog { expected_index: 0, .. }), "{failure}");
 }

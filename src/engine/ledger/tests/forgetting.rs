@@ -33,10 +33,10 @@ fn many_expired_accounts_are_deleted_in_bounded_steps() {
     log.tick(1009);
     assert_eq!(log.ledger.tracked(), 100_000);
     let mut before = 100_000;
-    for step in 0..25 {
+    for step in 0..196 {
         log.tick(1010 + step);
         let pruned = before - log.ledger.tracked();
-        assert!(pruned <= 4_096, "{pruned} in one entry");
+        assert!(pruned <= 512, "{pruned} in one entry");
         before = log.ledger.tracked();
     }
     assert_eq!((before, log.ledger.expiries.len()), (0, 0));

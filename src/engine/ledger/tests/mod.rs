@@ -7,6 +7,7 @@ mod holding;
 mod members;
 mod reconciling;
 mod returns;
+mod sizes;
 mod upstreams;
 
 use std::num::NonZeroU64;
@@ -210,7 +211,7 @@ fn stamps_strictly_increase_even_if_those_of_the_leader_do_not() {
 /// The ledger after a snapshot, which is encoded and decoded with the feature `serde`.
 fn through_a_snapshot(ledger: &Ledger) -> Ledger {
     let mut snapshot = LedgerSnapshot::default();
-    for chunk in ledger.snapshot().chunks() {
+    for chunk in ledger.snapshot().into_chunks() {
         #[cfg(feature = "serde")]
         let chunk = {
             let mut bytes = Vec::new();

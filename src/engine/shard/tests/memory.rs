@@ -26,7 +26,7 @@ fn answer(shard: &mut Shard<Waiting>, key: &ConnectionKey, verdict: Verdict) {
 
 /// A shard with one grant, at 20 s. Its connection has left memory.
 fn after_a_grant() -> (Shard<Waiting>, Applied, ConnectionKey, Grant) {
-    let view = Applied { ring: ring(), limiter: Limiter::default(), stamp: at(0) };
+    let view = Applied::new(Limiter::default(), at(0));
     let mut shard = Shard::new(config(0), &view);
     let key = ConnectionKey::new("test", "daily").unwrap();
     let grant = grant(&mut shard, &view, &key, retry());
@@ -81,10 +81,13 @@ fn a_slot_returns_after_its_connection_has_left_memory() {
 /// has not applied that entry, so the copy of the ledger has no room.
 fn has_room_after(free: impl FnOnce(&mut Shard<Waiting>, &Applied, &ConnectionKey, &Grant)) {
     let (whole, key) = (Cost::ONE.with_tokens(100), ConnectionKey::new("test", "freed").unwrap());
-    let mut view = Applied { ring: ring(), limiter: Limiter::default(), stamp: at(0) };
+    let mut view = Applied::new(Limiter::default(), at(0));
     let mut shard = Shard::new(config(0), &view);
     let grant = grant(&mut shard, &view, &key, acquire(whole));
-    view = Applied { limiter: shard.connections[&key].throttle.limiter().clone(), ..view };
+    view = Applied {
+        limiter: shard.connections.get(&key).unwrap().throttle.limiter().clone(),
+        ..view
+    };
     free(&mut shard, &view, &key, &grant);
     shard.acquire(Timestamp::from_nanos(3_000_000), &key, acquire(whole), &view);
     let proposed = shard.take_effects().next();

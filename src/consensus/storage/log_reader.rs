@@ -1,0 +1,111 @@
+//! Reads the Raft log: the newest entries from memory, and older ones from the disk if there is
+//! one.
+
+use std::fmt::{self, Debug};
+use std::io;
+use std::ops::RangeBounds;
+use std::sync::Arc;
+use std::time::Duration;
+
+use openraft::{
+    Entry, ErrorSubject, ErrorVerb, OptionalSend, RaftLogReader, RaftTypeConfig,
+    StorageError as RaftError,
+};
+use parking_lot::Mutex;
+
+use super::error::StorageError;
+use super::memory::{MemoryLog, Selection};
+use super::writer::DiskReader;
+use crate::clock;
+use crate::wire::codec;
+
+/// The limit of one read for replication, in encoded bytes. A read returns at least one entry.
+const READ_BYTES: u64 = 1 << 20;
+
+/// How many entries a task decodes or applies before other tasks get their turn. After a restart,
+/// openraft passes on the whole log at once.
+pub(crate) const ENTRIES_PER_TURN: usize = 16;
+
+/// The pause before another attempt if the queue of the disk is full.
+const RETRY_DELAY: Duration = Duration::from_millis(1);
+
+/// A reader of the log. openraft has one for each follower.
+#[derive(Clone)]
+pub(crate) struct LogReader<C: RaftTypeConfig> {
+    pub(super) memory: Arc<Mutex<MemoryLog<C>>>,
+    disk: Option<DiskReader>,
+}
+
+impl<C> LogReader<C>
+where
+    C: RaftTypeConfig<NodeId = u64, Entry = Entry<C>>,
+    C::D: Clone,
+{
+    pub(super) fn new(memory: MemoryLog<C>, disk: Option<DiskReader>) -> Self {
+        Self { memory: Arc::new(Mutex::new(memory)), disk }
+    }
+
+    /// Reads entries until they reach `limit` encoded bytes, at least one.
+    async fn read(&self, range: impl RangeBounds<u64>, limit: u64) -> io::Result<Vec<Entry<C>>> {
+        let (Selection { mut encoded, decoded, .. }, reading) = loop {
+            {
+                // Queued under the lock, so that no truncation or purge gets ahead of the read.
+                let memory = self.memory.lock();
+                let selection = memory.read(&range, limit);
+                let Some(disk) = self.disk.as_ref().filter(|_| !selection.older.is_empty()) else {
+                    break (selection, None);
+                };
+                if let Some(reading) = disk.read(selection.older.clone()) {
+                    break (selection, Some(reading));
+                }
+            }
+            clock::sleep(RETRY_DELAY).await;
+        };
+        if let Some(reading) = reading {
+            let records = reading.await.unwrap_or_else(|_| Err(Arc::new(StorageError::WriterGone)));
+            encoded.extend(
+                records.map_err(io::Error::other)?.into_iter().map(|record| record.payload),
+            );
+        }
+        let mut entries = Vec::new();
+        for bytes in encoded {
+            entries.push(codec::decode(&bytes).map_err(io::Error::other)?);
+            if entries.len().is_multiple_of(ENTRIES_PER_TURN) {
+                tokio::task::yield_now().await;
+            }
+        }
+        entries.extend(decoded);
+        Ok(entries)
+    }
+}
+
+impl<C> RaftLogReader<C> for LogReader<C>
+where
+    C: RaftTypeConfig<NodeId = u64, Entry = Entry<C>>,
+    C::D: Clone,
+{
+    async fn try_get_log_entries<RB: RangeBounds<u64> + Clone + Debug + OptionalSend>(
+        &mut self,
+        range: RB,
+    ) -> Result<Vec<Entry<C>>, RaftError<u64>> {
+        self.read(range, u64::MAX).await.map_err(unreadable)
+    }
+
+    async fn limited_get_log_entries(
+        &mut self,
+        start: u64,
+        end: u64,
+    ) -> Result<Vec<Entry<C>>, RaftError<u64>> {
+        self.read(start..end, READ_BYTES).await.map_err(unreadable)
+    }
+}
+
+impl<C: RaftTypeConfig> Debug for LogReader<C> {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.debug_struct("LogReader").finish_non_exhaustive()
+    }
+}
+
+fn unreadable(error: io::Error) -> RaftError<u64> {
+    RaftError::from_io_error(ErrorSubject::Logs, ErrorVerb::Read, error)
+}
