@@ -103,6 +103,18 @@ pub(crate) async fn sleep(span: Duration) {
     tokio::time::sleep(span).await;
 }
 
+/// The time until the next multiple of `period`, on a time line that the whole process shares.
+///
+/// Periodic tasks that sleep for this long wake up together. Wake-ups are most of what an idle node
+/// costs.
+#[cfg(feature = "node")]
+#[expect(clippy::disallowed_methods, reason = "timers run on this clock")]
+pub(crate) fn until_tick(period: Duration) -> Duration {
+    static ORIGIN: std::sync::LazyLock<Instant> = std::sync::LazyLock::new(Instant::now);
+    let passed = ORIGIN.elapsed().as_nanos().checked_rem(period.as_nanos());
+    period - Duration::from_nanos_u128(passed.unwrap_or_default())
+}
+
 /// Blocks this thread for `span`. Not for threads of the async runtime.
 #[expect(clippy::disallowed_methods, reason = "this is where time is waited for")]
 pub(crate) fn block(span: Duration) {

@@ -11,7 +11,7 @@ use crate::engine::time::Timestamp;
 
 /// The longest time between two checks. The next check runs when a member may have been silent for
 /// too long.
-const MAX_CHECK_INTERVAL: Duration = Duration::from_millis(250);
+pub const MAX_CHECK_INTERVAL: Duration = Duration::from_millis(250);
 
 /// The shortest time between two checks. While a member is silent, this node may be elected at any
 /// moment, and must then mark it down.

@@ -22,7 +22,8 @@ pub use self::departure::{Departing, Departure, DepartureStep};
 pub use self::following::{FollowTurn, REPLICA_TIMEOUT, RING_HEARTBEAT_INTERVAL};
 pub use self::leader::{LEADER_CHECK_INTERVAL, LeaderStep, is_caught_up, next_leader, next_step};
 pub use self::standing::{
-    Leader, PING_INTERVAL_OBSERVER, PING_INTERVAL_SEARCHING, Standing, ping_interval,
+    Leader, PING_INTERVAL_OBSERVER, PING_INTERVAL_REPLICA, PING_INTERVAL_SEARCHING, Standing,
+    ping_interval,
 };
 
 use crate::engine::grant::NodeId;

@@ -54,7 +54,7 @@ pub(crate) async fn follow(peers: &Peers, ledger: &LedgerReader) {
         if is_observer {
             clock::sleep(RETRY_DELAY).await;
         } else {
-            drop(clock::timeout(ROLE_CHECK_INTERVAL, changed.changed()).await);
+            drop(clock::timeout(clock::until_tick(ROLE_CHECK_INTERVAL), changed.changed()).await);
         }
     }
 }

@@ -23,7 +23,8 @@ use crate::wire::peer;
 use crate::wire::v1;
 use crate::wire::v1::peer_service_client::PeerServiceClient;
 
-const CONNECT_TIMEOUT: Duration = Duration::from_millis(300);
+/// Covers the handshakes of TCP and of TLS, which take a round trip each.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// How long the other node may take to accept a session.
 const SESSION_START_TIMEOUT: Duration = Duration::from_secs(1);
@@ -68,6 +69,8 @@ pub(super) struct Link {
     /// The same for requests of the gateway, which wait for long.
     relay_channel: Mutex<Option<Channel>>,
     observation: Mutex<Option<PeerObservation>>,
+    /// When the observed node has last reported its status in a ping of its own.
+    reported_at: Mutex<Timestamp>,
     last_error: Mutex<Option<String>>,
     /// A process at this address that uses the id of a node elsewhere.
     duplicate: Mutex<Option<Incarnation>>,
@@ -96,6 +99,7 @@ impl Link {
             channel: Mutex::default(),
             relay_channel: Mutex::default(),
             observation: Mutex::default(),
+            reported_at: Mutex::default(),
             last_error: Mutex::new(error),
             duplicate: Mutex::default(),
             session: Mutex::default(),
@@ -137,6 +141,26 @@ impl Link {
         {
             peer.at = peer.at.max(now);
         }
+    }
+
+    /// Records the status in a ping from `sender`, if that run was observed here.
+    pub(super) fn record_status(&self, sender: Incarnation, status: &NodeStatus, now: Timestamp) {
+        if let Some(peer) =
+            self.observation.lock().as_mut().filter(|peer| peer.incarnation == sender)
+        {
+            peer.status.clone_from(status);
+            *self.reported_at.lock() = now;
+        }
+    }
+
+    /// Whether the next ping can wait for another `interval`: the status is recent, and the node
+    /// has just answered another call.
+    pub(super) fn is_up_to_date(&self, now: Timestamp, interval: Duration) -> bool {
+        let reported_at = *self.reported_at.lock();
+        now.saturating_since(reported_at) <= interval
+            && self.session().is_some()
+            && self.last_error().is_none()
+            && self.observed(|peer| now.saturating_since(peer.at) + peer.round_trip < interval / 2)
     }
 
     pub(super) fn duplicate(&self) -> Option<Incarnation> {
@@ -252,7 +276,9 @@ async fn session_loop(peers: &Peers, link: &Arc<Link>) {
             peers.shared.changed.send_replace(());
             clock::sleep(SESSION_RETRY_DELAY).await;
         } else {
-            drop(clock::timeout(SESSION_CHECK_INTERVAL, changed.changed()).await);
+            drop(
+                clock::timeout(clock::until_tick(SESSION_CHECK_INTERVAL), changed.changed()).await,
+            );
         }
     }
 }

@@ -7,7 +7,7 @@ use crate::clock;
 use crate::consensus::Consensus;
 use crate::consensus::state_machine::LedgerReader;
 use crate::consensus::submitter::Submitter;
-use crate::engine::failure_detector::FailureDetector;
+use crate::engine::failure_detector::{FailureDetector, MAX_CHECK_INTERVAL};
 use crate::engine::ledger::Command;
 
 /// How long it may take to commit a mark-down. Without a quorum it would be committed much later,
@@ -23,7 +23,8 @@ pub(crate) async fn mark_silent_members_down(
     let (ledger, clock): (&LedgerReader, _) = (consensus.ledger(), peers.shared.clock);
     let mut detector = FailureDetector::default();
     loop {
-        clock.sleep_until(detector.next_check_at()).await;
+        let due_in = detector.next_check_at().saturating_since(clock.now());
+        clock::sleep(due_in.min(clock::until_tick(MAX_CHECK_INTERVAL))).await;
         let others =
             ledger.members().into_iter().filter(|member| member.node != peers.node()).collect();
         let silent = detector.check(clock.now(), others, |node| peers.silent_for(node));

@@ -43,7 +43,6 @@ mod transport;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use parking_lot::Mutex;
@@ -106,7 +105,7 @@ struct Shared {
     hints: Hints,
     status: Mutex<NodeStatus>,
     /// Whether this node is shutting down, and must not own connections again.
-    is_handing_over: AtomicBool,
+    is_handing_over: watch::Sender<bool>,
     /// When this node last had contact with a majority of the voters.
     quorum_seen_at: Mutex<Option<Timestamp>>,
     /// The nodes from which fault injection has cut this node off.

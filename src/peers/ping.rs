@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use prost::Message as _;
 use thiserror::Error;
+use tokio::sync::watch;
 use tonic::{Response, Status};
 
 use super::duplicate_node_id::DuplicateNodeId;
@@ -16,6 +17,10 @@ use crate::wire::node_status;
 use crate::wire::v1;
 
 const PING_TIMEOUT: Duration = Duration::from_millis(300);
+
+/// How many pings in a row a leader leaves out, because heartbeats and the pings of its follower
+/// report the same. Only its own pings measure the round trip and find new addresses.
+const MAX_SKIPPED: u32 = 7;
 
 /// Pings the address of `link`. Runs until it is dropped, or until the address turns out to be this
 /// node's own.
@@ -54,20 +59,44 @@ pub(super) async fn ping(peers: &Peers, link: &Arc<Link>) {
                 tracing::warn!(address = %link.address(), %error, "a ping failed; retrying");
             }
         }
-        let answered_at = peers.shared.clock.now();
-        // Either node may become a replica meanwhile, and then needs more frequent pings.
-        loop {
-            let elapsed = peers.shared.clock.now().saturating_since(answered_at);
-            match peers.ping_interval(link) {
-                Some(every) if elapsed >= every => break,
-                Some(every) => drop(clock::timeout(every - elapsed, changed.changed()).await),
-                None => {
-                    link.disconnect();
-                    drop(changed.changed().await);
-                }
+        for _ in 0..=MAX_SKIPPED {
+            let interval = until_due(peers, link, &mut changed).await;
+            let leads = peers.shared.status.lock().leader == Some(peers.node());
+            if !(leads && link.is_up_to_date(peers.shared.clock.now(), interval)) {
+                break;
             }
         }
     }
+}
+
+/// Waits until the next ping is due, and returns the interval of pings.
+async fn until_due(peers: &Peers, link: &Link, changed: &mut watch::Receiver<()>) -> Duration {
+    // Either node may become a replica meanwhile, and then needs more frequent pings.
+    let mut interval = peers.ping_interval(link);
+    loop {
+        let other_interval = async {
+            while changed.changed().await.is_ok() && peers.ping_interval(link) == interval {}
+        };
+        if let Some(every) = interval {
+            if clock::timeout(clock::until_tick(every), other_interval).await.is_err()
+                && peers.ping_interval(link).is_some()
+            {
+                return every;
+            }
+        } else {
+            link.disconnect();
+            other_interval.await;
+        }
+        interval = peers.ping_interval(link);
+        if let Some(every) = interval.filter(|every| is_overdue(peers, link, *every)) {
+            return every;
+        }
+    }
+}
+
+/// Whether the last answer is older than `interval`.
+fn is_overdue(peers: &Peers, link: &Link, interval: Duration) -> bool {
+    link.observed(|peer| peers.shared.clock.now().saturating_since(peer.at) >= interval)
 }
 
 /// Sends a ping. During a session, the other node knows this connection and its address, so the

@@ -12,7 +12,7 @@ use crate::consensus::submitter::Submitter;
 use crate::engine::grant::{Incarnation, NodeId};
 use crate::engine::ledger::{Command, Level};
 use crate::engine::membership::{
-    self, KnownReplicas, LEADER_CHECK_INTERVAL, LeaderStep, NodeObservation,
+    self, KnownReplicas, LEADER_CHECK_INTERVAL, LeaderStep, NodeObservation, PING_INTERVAL_REPLICA,
 };
 
 /// How often another node checks whether it leads, unless Raft's state changes before.
@@ -21,11 +21,15 @@ const LEADERSHIP_CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// Replaces missing and leaving replicas while this node leads. Runs until it is dropped.
 pub(crate) async fn reconcile(peers: &Peers, consensus: &Consensus, submitter: &Submitter) {
     let mut changes = consensus.raft_changes();
+    let mut is_steady = false;
     loop {
         if consensus.raft_status().is_leader {
-            clock::sleep(LEADER_CHECK_INTERVAL).await;
+            // In a steady state, only pings report anything new.
+            let interval = if is_steady { PING_INTERVAL_REPLICA } else { LEADER_CHECK_INTERVAL };
+            clock::sleep(clock::until_tick(interval)).await;
         } else {
-            changes.wait(LEADERSHIP_CHECK_INTERVAL).await;
+            is_steady = false;
+            changes.wait(clock::until_tick(LEADERSHIP_CHECK_INTERVAL)).await;
         }
         let Some((known, _)) = consensus
             .known_replicas()
@@ -33,13 +37,15 @@ pub(crate) async fn reconcile(peers: &Peers, consensus: &Consensus, submitter: &
         else {
             continue;
         };
+        let seen = seen(peers, consensus);
         let step = membership::next_step(
             peers.node(),
             &known.replicas,
             consensus.unfinished_change(),
-            &seen(peers, consensus),
+            &seen,
             consensus.ledger().members(),
         );
+        is_steady = step.is_none() && seen.values().all(|node| !node.is_leaving);
         match step {
             Some(LeaderStep::TransferLeadership(next)) => consensus.transfer_leadership(next).await,
             Some(LeaderStep::Change(change)) => {

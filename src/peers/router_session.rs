@@ -12,7 +12,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, oneshot};
 
-use crate::clock::Clock;
+use crate::clock::{self, Clock};
 use crate::engine::cost::Cost;
 use crate::engine::grant::{Epoch, NodeId, RequestId};
 use crate::engine::key::ConnectionKey;
@@ -195,7 +195,7 @@ impl RouterSession {
         };
         tokio::select! {
             () = self.outbox_filled.notified() => {}
-            () = crate::clock::sleep(stamp_every) => {}
+            () = clock::sleep(clock::until_tick(stamp_every)) => {}
         }
         take_messages(&mut self.state.lock().outbox)
     }

@@ -130,7 +130,11 @@ impl PeerServer {
 
     /// Records the status of the sender, and returns that of this node.
     fn greet_back(&self, peer: &PeerIdentity, status: Option<v1::NodeStatus>) -> v1::GreetResponse {
-        self.peers.learn_from(peer, &node_status::parse_node_status(status));
+        let (status, now) = (node_status::parse_node_status(status), self.peers.clock().now());
+        self.peers.learn_from(peer, &status);
+        for link in self.peers.shared.links.to(peer.incarnation.node).iter() {
+            link.record_status(peer.incarnation, &status, now);
+        }
         v1::GreetResponse {
             sender: Some(self.peers.sender(peer.incarnation.node)),
             status: Some(node_status::to_node_status(&self.peers.status())),

@@ -1,6 +1,5 @@
 //! The status of this node: what it reports to others, and what it learns from their reports.
 
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use tokio::sync::watch;
@@ -10,7 +9,9 @@ use crate::clock;
 use crate::consensus::Consensus;
 use crate::engine::grant::NodeId;
 use crate::engine::ledger::UnknownLevel;
-use crate::engine::membership::{KnownReplicas, Leader, Replicas, Role, Standing};
+use crate::engine::membership::{
+    KnownReplicas, Leader, PING_INTERVAL_REPLICA, Replicas, Role, Standing,
+};
 use crate::wire::node_status::NodeStatus;
 
 /// How often this node updates its status, unless Raft's state changes before.
@@ -79,7 +80,7 @@ impl Peers {
 
     /// Prevents this node from owning connections again.
     pub(crate) fn hand_over(&self) {
-        self.shared.is_handing_over.store(true, Ordering::Release);
+        self.shared.is_handing_over.send_replace(true);
     }
 
     /// Reports to the other nodes that this node is leaving.
@@ -89,7 +90,7 @@ impl Peers {
 
     /// Whether this node is leaving, or hands over its connections before it does.
     pub(crate) fn is_leaving(&self) -> bool {
-        self.shared.is_handing_over.load(Ordering::Acquire) || self.shared.status.lock().is_leaving
+        *self.shared.is_handing_over.borrow() || self.shared.status.lock().is_leaving
     }
 
     /// The time since this node last had contact with a majority of the voters; `None` if it never
@@ -102,7 +103,7 @@ impl Peers {
     /// Reverts [`Self::hand_over`] and [`Self::announce_leaving`].
     pub(crate) fn cancel_leaving(&self) {
         self.shared.status.lock().is_leaving = false;
-        self.shared.is_handing_over.store(false, Ordering::Release);
+        self.shared.is_handing_over.send_replace(false);
     }
 
     /// Waits until the cluster's ledger has a level that this release does not know. Cancel-safe.
@@ -114,7 +115,7 @@ impl Peers {
             if let Some(unknown) = serving.find_map(|peer| peer.status.level.check().err()) {
                 return unknown;
             }
-            clock::sleep(LEVEL_CHECK_INTERVAL).await;
+            clock::sleep(clock::until_tick(LEVEL_CHECK_INTERVAL)).await;
         }
     }
 
@@ -133,6 +134,7 @@ pub(crate) async fn run_status_loop(
     may_own: &watch::Sender<bool>,
 ) {
     let mut changes = consensus.raft_changes();
+    let mut is_handing_over = peers.shared.is_handing_over.subscribe();
     loop {
         let by_log = consensus.known_replicas();
         // Replicas by an uncommitted entry are not reported. The entry may be truncated, or may
@@ -160,9 +162,17 @@ pub(crate) async fn run_status_loop(
             (status.serves, status.level) = (serves, level);
         }
         consensus.allow_elections(standing.may_campaign);
-        let may = standing.may_own && !peers.shared.is_handing_over.load(Ordering::Acquire);
+        let may = standing.may_own && !*is_handing_over.borrow_and_update();
         may_own.send_if_modified(|current| std::mem::replace(current, may) != may);
-        changes.wait(STATUS_INTERVAL).await;
+        // In a steady state, the status is needed only as often as pings report it.
+        let is_steady = serves && may && by_log.is_some_and(|(_, is_applied)| is_applied);
+        let interval = if is_steady { PING_INTERVAL_REPLICA } else { STATUS_INTERVAL };
+        // Both branches are cancel-safe.
+        tokio::select! {
+            () = changes.wait(clock::until_tick(interval)) => {}
+            // A node that drains would otherwise join the ring again as soon as it has left it.
+            Ok(()) = is_handing_over.changed() => {}
+        }
     }
 }
 
@@ -172,6 +182,8 @@ mod tests {
     use std::num::NonZeroU64;
     use std::sync::Arc;
 
+    use futures_util::FutureExt as _;
+
     use super::*;
     use crate::clock::Clock;
     use crate::config::Storage;
@@ -179,21 +191,42 @@ mod tests {
     use crate::engine::founding::Founding;
     use crate::engine::grant::{ClusterId, Incarnation};
 
-    #[tokio::test]
-    async fn uncommitted_replicas_hold_elections_but_are_not_reported() {
-        let (own, other, clock) = (NodeId::new(1), NodeId::new(2), Clock::start());
-        let opened = consensus::open(&Storage::Memory, Some(own), clock).await.unwrap();
-        let run = Incarnation { node: own, run: NonZeroU64::MIN };
+    const OWN: NodeId = NodeId::new(1);
+
+    /// A node that has founded a cluster of these voters.
+    async fn founded(voters: BTreeSet<NodeId>) -> (Peers, Consensus) {
+        let clock = Clock::start();
+        let opened = consensus::open(&Storage::Memory, Some(OWN), clock).await.unwrap();
+        let run = Incarnation { node: OWN, run: NonZeroU64::MIN };
         let peers =
             Peers::new(run, Arc::clone(opened.identity()), clock, "127.0.0.1:1".to_owned(), None);
         let consensus = Consensus::start(opened, Arc::new(NoTransport), clock).await.unwrap();
+        consensus.found(&Founding { cluster: ClusterId(7), voters }).await.unwrap();
+        (peers, consensus)
+    }
+
+    #[tokio::test]
+    async fn a_node_that_hands_over_may_own_nothing_from_then_on() {
+        let (peers, consensus) = founded(BTreeSet::from([OWN])).await;
+        let (sender, mut may_own) = watch::channel(false);
+        let mut status_loop = Box::pin(run_status_loop(&peers, &consensus, &sender));
+        tokio::select! {
+            () = &mut status_loop => {}
+            allowed = may_own.wait_for(|may| *may) => drop(allowed.unwrap()),
+        }
+        peers.hand_over();
+        // No timer ends meanwhile.
+        status_loop.now_or_never();
+        assert!(!*may_own.borrow());
+        consensus.shutdown().await;
+    }
+
+    #[tokio::test]
+    async fn uncommitted_replicas_hold_elections_but_are_not_reported() {
         // The other voter does not run, so nothing is ever committed.
-        consensus
-            .found(&Founding { cluster: ClusterId(7), voters: BTreeSet::from([own, other]) })
-            .await
-            .unwrap();
+        let (peers, consensus) = founded(BTreeSet::from([OWN, NodeId::new(2)])).await;
         let (known, is_applied) = consensus.known_replicas().unwrap();
-        assert_eq!((known.replicas.role(own), is_applied), (Role::Voter, false));
+        assert_eq!((known.replicas.role(OWN), is_applied), (Role::Voter, false));
         consensus.allow_elections(false);
         let may_own = watch::Sender::new(false);
         let starts_elections = async {

@@ -43,7 +43,7 @@ impl Recorder {
     /// Aggregates the samples periodically. Runs until it is dropped.
     pub(super) async fn upkeep(&self) -> Infallible {
         loop {
-            clock::sleep(UPKEEP_INTERVAL).await;
+            clock::sleep(clock::until_tick(UPKEEP_INTERVAL)).await;
             self.handle.run_upkeep();
         }
     }

@@ -10,7 +10,7 @@ pub const PING_INTERVAL_SEARCHING: Duration = Duration::from_millis(100);
 
 /// The ping interval between replicas that have a session. The leader also learns from the
 /// responses to its heartbeats that its followers are alive.
-const PING_INTERVAL_REPLICA: Duration = Duration::from_millis(250);
+pub const PING_INTERVAL_REPLICA: Duration = Duration::from_millis(250);
 
 /// The ping interval between a replica and an observer.
 pub const PING_INTERVAL_OBSERVER: Duration = Duration::from_millis(500);
