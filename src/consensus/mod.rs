@@ -52,7 +52,7 @@ use self::network::Network;
 pub(crate) use self::network::decode_raft_message;
 pub(crate) use self::open::{OpenedNode, open};
 use self::raft_config::raft_config;
-use self::snapshot_schedule::SnapshotSchedule;
+use self::snapshot_schedule::{Sizes, SnapshotSchedule};
 use self::snapshot_transfer::IncomingSnapshot;
 use self::state_machine::LedgerReader;
 use self::storage::disk_length;
@@ -279,10 +279,10 @@ impl Consensus {
     pub(crate) fn upkeep(&self, submitter: Submitter) -> impl Future<Output = ()> + Send + 'static {
         let (raft, ledger, log_bytes) =
             (self.raft.clone(), self.ledger.clone(), Arc::clone(&self.log_bytes));
-        let mut snapshots = SnapshotSchedule::new(rand::random());
+        let mut snapshots = SnapshotSchedule::new(self.node);
         async move {
             loop {
-                clock::sleep(ledger.tick_interval()).await;
+                clock::sleep(clock::until_tick(ledger.tick_interval())).await;
                 let leads = raft.metrics().borrow().state.is_leader();
                 let needs_tick = leads && ledger.tracked() > 0;
                 if needs_tick
@@ -293,8 +293,12 @@ impl Consensus {
                 {
                     return;
                 }
-                let is_due = snapshots
-                    .is_due(log_bytes.load(Ordering::Relaxed), disk_length(ledger.bytes()));
+                let sizes = Sizes {
+                    log_bytes: log_bytes.load(Ordering::Relaxed),
+                    ledger_bytes: disk_length(ledger.bytes()),
+                };
+                let ring = Arc::clone(&ledger.ring().borrow());
+                let is_due = snapshots.is_due(sizes, ledger.newest_stamp().0, &ring);
                 if is_due && raft.trigger().snapshot().await.is_err() {
                     return;
                 }
