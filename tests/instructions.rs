@@ -27,6 +27,7 @@ use turnstile::engine::ledger::{
     Action, Batch, BatchNumber, Command as LedgerCommand, CommandOutcome, Demand, Ledger,
     LedgerEntry, Proposal, Verdict,
 };
+use turnstile::engine::pattern::LimitPattern;
 use turnstile::engine::rate::{Limits, RateLimit};
 use turnstile::engine::time::LedgerTime;
 
@@ -44,6 +45,9 @@ const REPETITIONS: u64 = 1_000;
 /// How many connections the entries of the log charge, in turns.
 const KEYS: u64 = 100;
 
+/// The connections for which an operator has set limits.
+const PATTERNS: [&str; 4] = ["*", "other", "team-*", "team-7"];
+
 /// The entry by which the owner joins the ring.
 const JOINED_AT: LogIndex = LogIndex(1);
 
@@ -56,10 +60,11 @@ struct Case {
     most: u64,
 }
 
-const CASES: [Case; 5] = [
+const CASES: [Case; 6] = [
     Case { name: "grant a request", repeat: |times| decide(0, times), most: 8_750 },
-    Case { name: "grant one of 1,000", repeat: |times| decide(1_000, times), most: 9_250 },
-    Case { name: "charge the ledger", repeat: charge, most: 10_350 },
+    Case { name: "grant one of 100,000", repeat: |times| decide(100_000, times), most: 9_250 },
+    Case { name: "charge the ledger", repeat: |times| charge(&[], times), most: 10_350 },
+    Case { name: "charge by a policy", repeat: |times| charge(&PATTERNS, times), most: 10_500 },
     Case { name: "encode a charge", repeat: encode, most: 7_650 },
     Case { name: "decode a charge", repeat: decode, most: 9_450 },
 ];
@@ -69,10 +74,14 @@ fn decide(backlog: u64, times: u64) {
     (0..times).for_each(|_| rig.decide());
 }
 
-fn charge(times: u64) {
+fn charge(patterns: &[&str], times: u64) {
     let mut ledger = Ledger::new();
     let (incarnation, shards, seen) = (owner(), ShardCount::MIN, ledger.ring().epoch());
     ledger.apply(JOINED_AT, &entry(1, LedgerCommand::Join { incarnation, shards, seen }));
+    for pattern in patterns {
+        let pattern = LimitPattern::new("slack", pattern).unwrap();
+        ledger.apply(JOINED_AT, &entry(1, LedgerCommand::SetLimits { pattern, limits: limits() }));
+    }
     for number in 1..=times {
         let outcomes = ledger.apply(LogIndex(number + 1), &entry(number + 1, propose(number)));
         let [CommandOutcome::Verdicts(verdicts)] = &*outcomes else { panic!("{outcomes:?}") };
@@ -100,11 +109,14 @@ fn entry(millis: u64, command: LedgerCommand) -> LedgerEntry {
     LedgerEntry { stamp: LedgerTime::from_nanos(millis * 1_000_000), commands: vec![command] }
 }
 
+fn limits() -> Limits {
+    Limits::new([RateLimit::new(100, Duration::from_secs(1)).unwrap()]).unwrap()
+}
+
 /// Proposes to charge one of the connections.
 fn propose(number: u64) -> LedgerCommand {
     let key = ConnectionKey::new("slack", &format!("team-{}", number % KEYS)).unwrap();
-    let limits = Limits::new([RateLimit::new(100, Duration::from_secs(1)).unwrap()]).unwrap();
-    let (least, most) = (Cost::ONE, Cost::ONE);
+    let (limits, least, most) = (limits(), Cost::ONE, Cost::ONE);
     let demand = Some(Demand { limits, delivery: Duration::from_millis(50), least, most });
     let action = Action::Slots { returns: Vec::new(), starts: Vec::new(), demand };
     let proposals = vec![Proposal { epoch: Epoch(JOINED_AT), key, action }];
@@ -156,7 +168,7 @@ fn main() -> ExitCode {
                 format!("{count} instructions, more than {}. If that is right, raise it", case.most)
             }
         };
-        println!("{:<20}{verdict}", case.name);
+        println!("{:<22}{verdict}", case.name);
     }
     exit
 }

@@ -206,11 +206,20 @@ async fn a_removed_member_without_a_leader_redirects_its_proposals() {
     running.end().await;
 }
 
+/// The delay of each message at a round trip of 150 ms.
+const DISTANT: Duration = Duration::from_millis(75);
+
 /// A transport that delays each message.
 #[derive(Debug, Default)]
 struct DelayedTransport {
-    delay: Duration,
+    delay: parking_lot::Mutex<Duration>,
     nodes: parking_lot::Mutex<std::collections::BTreeMap<NodeId, Arc<Consensus>>>,
+}
+
+impl DelayedTransport {
+    fn delay(&self) -> Duration {
+        *self.delay.lock()
+    }
 }
 
 impl Transport for DelayedTransport {
@@ -226,9 +235,9 @@ impl Transport for DelayedTransport {
                 |reason: &str| transport::Unreachable { node: to, reason: reason.to_owned() };
             let there = self.nodes.lock().get(&to).cloned().ok_or_else(|| gone("not there"))?;
             let answer = async {
-                clock::sleep(self.delay).await;
+                clock::sleep(self.delay()).await;
                 let answer = there.answer(&body).await.map_err(|error| gone(&error.to_string()));
-                clock::sleep(self.delay).await;
+                clock::sleep(self.delay()).await;
                 answer
             };
             clock::timeout(within, answer).await.map_err(|late| gone(&late.to_string()))?
@@ -238,10 +247,15 @@ impl Transport for DelayedTransport {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn distant_nodes_commit_entries_and_keep_their_leader() {
+    tokio::join!(commit_at_a_distance(DISTANT), commit_at_a_distance(Duration::ZERO));
+}
+
+/// The nodes elect a leader and commit with the delay `at_first`, and then become distant.
+async fn commit_at_a_distance(at_first: Duration) {
     let (clock, network) = (
         Clock::start(),
         Arc::new(DelayedTransport {
-            delay: Duration::from_millis(75),
+            delay: parking_lot::Mutex::new(at_first),
             ..DelayedTransport::default()
         }),
     );
@@ -271,7 +285,8 @@ async fn distant_nodes_commit_entries_and_keep_their_leader() {
     let (submitter, commits) = leader.submitter();
     let commits = tokio::spawn(commits);
     let term = leader.raft_status().term;
-    for _ in 0..10 {
+    for delay in [at_first; 4].into_iter().chain([DISTANT; 6]) {
+        *network.delay.lock() = delay;
         let committed = clock::timeout(Duration::from_secs(5), submitter.submit(&Command::Tick))
             .await
             .expect("the command is committed");

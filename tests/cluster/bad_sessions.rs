@@ -283,3 +283,19 @@ async fn a_second_session_of_a_node_ends_the_first_one() {
     expect_grant(&mut second, 1).await;
     assert_still_serving(nodes).await;
 }
+
+/// If acquires shared a stream with pings and Raft, a slow router would look like a dead node.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_stalled_session_does_not_hold_up_pings_on_its_connection() {
+    let (_home, nodes, addresses) = cluster().await;
+    let mut peer = FakePeer::connect(addresses[0]).await;
+    let mut session = peer.open_session().await;
+    // Each is refused at once, because another node is the owner.
+    let name = owned_by(&nodes[1], "elsewhere");
+    soon(
+        session.send_until_stalled(|number| RouterPayload::Acquire(acquire(&name, number.into()))),
+    )
+    .await;
+    peer.ping(Some(peer.sender())).await.unwrap();
+    assert_still_serving(nodes).await;
+}

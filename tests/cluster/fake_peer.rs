@@ -125,6 +125,17 @@ impl FakeSession {
         self.send_frame(frame).await;
     }
 
+    /// Sends frames of these messages, and reads no replies, until the node stops reading, too.
+    pub(crate) async fn send_until_stalled(&mut self, message: impl Fn(u64) -> RouterPayload) {
+        for first in (1..).step_by(1_000) {
+            let frame = self.frame((first..first + 1_000).map(|number| (number, message(number))));
+            match self.frames.send_timeout(frame, Duration::from_millis(500)).await {
+                Err(mpsc::error::SendTimeoutError::Timeout(_)) => return,
+                sent => sent.expect("the session is open"),
+            }
+        }
+    }
+
     /// Sends a message if the session is still open.
     pub(crate) fn try_send(&mut self, message: (u64, RouterPayload)) {
         let frame = self.frame([message]);

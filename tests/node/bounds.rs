@@ -70,6 +70,24 @@ async fn too_many_keys_are_refused_until_one_leaves_memory() {
 }
 
 #[tokio::test]
+async fn large_keys_count_by_their_bytes_against_new_keys_and_their_pauses() {
+    let mut config = NodeConfig::in_memory();
+    config.max_keys = 3;
+    let node = Node::start(config).await.unwrap();
+    let throttler = node.throttler();
+    // Each charge of a short window takes 32 bytes, and three keys may take 12 KB.
+    let (large, new) = (connection("large", 1_000, 60 * SECOND), connection("new", 5, HOUR));
+    for _ in 0..400 {
+        drop(throttler.acquire(&large).await.unwrap());
+    }
+    let refused = Err(AcquireError::BoundReached { bound: Bound::MaxKeys, max: 3 });
+    assert_eq!(throttler.acquire(&new).await.map(drop), refused);
+    assert_eq!(throttler.pause(&new).await, refused);
+    throttler.pause(&large).await.unwrap();
+    node.shutdown().await;
+}
+
+#[tokio::test]
 async fn waiting_acquires_and_held_permits_count_as_in_flight() {
     let mut config = NodeConfig::in_memory();
     config.max_in_flight = 2;

@@ -11,6 +11,8 @@
 
 mod certificates;
 mod cluster;
+#[path = "../support/distance.rs"]
+mod distance;
 mod health;
 mod logs;
 mod many_clients;

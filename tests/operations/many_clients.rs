@@ -9,11 +9,12 @@ use crate::support::{
     HOUR, acquire, acquire_request, client, eventually, free_addresses, get, problem_reason,
 };
 
-/// Starts a node with a limit on open descriptors. It exits when its standard input is closed.
+/// Starts a node with a hard limit on open descriptors. It must raise its soft limit itself. It
+/// exits when its standard input is closed.
 fn start_node(descriptors: u32, address: SocketAddr, home: &std::path::Path) -> Child {
     let (listen, data) = (address.to_string(), home.join("data"));
     let mut command = Command::new("sh");
-    command.args(["-c", &format!("ulimit -n {descriptors} && exec \"$@\""), "sh"]);
+    command.args(["-c", &format!("ulimit -n {descriptors} && ulimit -Sn 64 && exec \"$@\""), "sh"]);
     command.args([env!("CARGO_BIN_EXE_turnstile"), "node", "--log", "error"]);
     command.args(["--until-input-ends", "--listen", &listen, "--data"]).arg(data);
     command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap()

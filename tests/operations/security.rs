@@ -1,5 +1,6 @@
 //! TLS and roles, with real processes.
 
+use std::io::{BufRead as _, BufReader};
 use std::net::{SocketAddr, TcpStream};
 use std::path::Path;
 use std::process::Command;
@@ -11,8 +12,10 @@ use turnstile::client::Credentials;
 use turnstile::{Connection, RateLimit, Throttler};
 
 use crate::certificates::Authority;
+use crate::distance::start_proxy;
 use crate::support::{
-    HttpResponse, KillOnDrop, ServerProcess, eventually, free_addresses, send_request, turnstile,
+    HttpResponse, KillOnDrop, ServerProcess, eventually, free_addresses, send_request, soon,
+    turnstile,
 };
 
 const ROLES: [&str; 3] = ["client", "reader", "operator"];
@@ -269,6 +272,31 @@ async fn a_node_needs_a_certificate_of_its_cluster() {
     assert_ne!(as_worker, as_node);
     // A plain connection gets no answer.
     assert!(is_refused(peers[0]).await);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn nodes_with_tls_form_a_cluster_at_a_round_trip_of_150_ms() {
+    let home = tempfile::tempdir().unwrap();
+    let ca = Authority::new(home.path(), "ca");
+    let identity = ca.issue("node", &["nodes.example", "127.0.0.1"]);
+    let (listen, mut peers) = (free_addresses(3), Vec::new());
+    for address in &listen {
+        peers.push(start_proxy(address.to_string(), Duration::from_millis(75)).await);
+    }
+    let start = |(listen, own): (&SocketAddr, &String)| {
+        let mut command = turnstile(&["node", "--memory", "--log=error", "--listen=127.0.0.1:0"]);
+        command.args(["--peer-listen", &listen.to_string(), "--peer-advertise", own]);
+        command.args(["--peers", &peers.join(","), "--tls-peer-name=nodes.example"]);
+        with_tls(&mut command, &identity, &ca.file());
+        KillOnDrop(command.stdout(std::process::Stdio::piped()).spawn().unwrap())
+    };
+    let mut nodes: Vec<_> = listen.iter().zip(&peers).map(start).collect();
+    // A node prints its address when the cluster has committed its place in the ring.
+    for node in &mut nodes {
+        let output = BufReader::new(node.0.stdout.take().unwrap());
+        let first = soon(tokio::task::spawn_blocking(|| output.lines().next())).await.unwrap();
+        assert!(first.unwrap().unwrap().contains("listening"));
+    }
 }
 
 /// Whether the port for peers closes a connection without TLS.

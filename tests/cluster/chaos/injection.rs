@@ -29,7 +29,7 @@ const SYNC_MICROS: u32 = 200_000;
 const LIMITS: u32 = 1_000;
 
 /// Delay of data to and from a distant node.
-const DELAY_MILLIS: u64 = 40;
+const DELAY_MILLIS: u64 = 75;
 
 /// How long to wait for a line that must come.
 const TIMEOUT: Duration = Duration::from_secs(25);
