@@ -57,12 +57,11 @@ pub(crate) async fn measure() {
         // All have joined, and have got their shares.
         tokio::time::sleep(3 * INTERVAL).await;
         heartbeats.lock().took.clear();
-        let processor_time =
-            || cluster.nodes.iter().map(|node| node.processor_time()).sum::<Duration>();
         let applied = || cluster.nodes[0].metric("turnstile_last_applied_index");
-        let (used_before, applied_before) = (processor_time(), applied().await);
+        let (used_before, applied_before) = (cluster.processor_time(), applied().await);
         tokio::time::sleep(2 * INTERVAL).await;
-        let used = (processor_time() - used_before).as_secs_f64() / (2.0 * INTERVAL.as_secs_f64());
+        let used =
+            (cluster.processor_time() - used_before).as_secs_f64() / (2.0 * INTERVAL.as_secs_f64());
         let entries = (applied().await - applied_before) / (2.0 * INTERVAL.as_secs_f64());
         let mut took = std::mem::take(&mut heartbeats.lock().took);
         took.sort_unstable();

@@ -6,12 +6,15 @@ use std::time::Duration;
 
 use tempfile::TempDir;
 
-use crate::distance::start_proxy;
+use crate::support::distance::start_proxy;
 use crate::support::ports::free_addresses;
-use crate::support::process::turnstile;
+use crate::support::process::{remove_settings, turnstile};
 use crate::support::server_process::ServerProcess;
 
 const READY_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// How long jemalloc takes to return freed memory to the system.
+pub(crate) const MEMORY_DECAY: Duration = Duration::from_secs(12);
 
 /// Running nodes and their data directories.
 pub(crate) struct Cluster {
@@ -31,6 +34,14 @@ pub(crate) struct Node {
 impl Cluster {
     /// Starts nodes with logs on disk and waits until they are ready.
     pub(crate) async fn start(count: usize, settings: &[&str]) -> Self {
+        Self::start_with(count, |_, command| {
+            command.args(settings);
+        })
+        .await
+    }
+
+    /// Like [`Self::start`]. `adapt` gets the index and the command of each node.
+    pub(crate) async fn start_with(count: usize, adapt: impl Fn(usize, &mut Command)) -> Self {
         let peers = addresses(if count == 1 { 0 } else { count });
         let home = tempfile::tempdir().unwrap();
         let starting = (0..count).map(|index| {
@@ -45,7 +56,7 @@ impl Cluster {
                     &peers.join(","),
                 ]);
             }
-            command.args(settings);
+            adapt(index, &mut command);
             command
         });
         Self::of(starting.collect(), peers.clone(), home).await
@@ -56,6 +67,7 @@ impl Cluster {
         let home = tempfile::tempdir().unwrap();
         let node = node(home.path(), 0);
         let mut command = Command::new("sh");
+        remove_settings(&mut command);
         command
             .args(["-c", &format!("ulimit -n {count} && exec \"$@\""), "sh"])
             .arg(node.get_program())
@@ -103,6 +115,22 @@ impl Cluster {
         self.nodes.insert(index, node);
     }
 
+    /// The processor time that all nodes have used.
+    pub(crate) fn processor_time(&self) -> Duration {
+        self.nodes.iter().map(Node::processor_time).sum()
+    }
+
+    /// How many writes to a log took more than 25 ms. A commit waits for two writes in a row.
+    pub(crate) async fn disk_stalls(&self) -> f64 {
+        let mut stalls = 0.0;
+        for node in &self.nodes {
+            let metrics = node.metrics().await;
+            stalls += sum_of(&metrics, "turnstile_fsync_latency_seconds_count")
+                - sum_of(&metrics, r#"turnstile_fsync_latency_seconds_bucket{le="0.025"}"#);
+        }
+        stalls
+    }
+
     /// The sum of a metric over all nodes.
     pub(crate) async fn total(&self, metric: &str) -> f64 {
         let mut total = 0.0;
@@ -111,6 +139,14 @@ impl Cluster {
         }
         total
     }
+}
+
+/// The sum of a metric over all its labels.
+fn sum_of(metrics: &str, name: &str) -> f64 {
+    let of_name =
+        |line: &&str| line.strip_prefix(name).is_some_and(|rest| rest.starts_with(['{', ' ']));
+    let values = metrics.lines().filter(of_name).filter_map(|line| line.rsplit(' ').next());
+    values.map(|value| value.parse::<f64>().unwrap()).sum()
 }
 
 fn addresses(count: usize) -> Vec<String> {
@@ -123,7 +159,10 @@ fn data(home: &Path, index: usize) -> PathBuf {
 
 /// The command that starts a single node.
 fn node(home: &Path, index: usize) -> Command {
-    let mut command = turnstile(&["node", "--listen", "127.0.0.1:0", "--log", "error", "--data"]);
+    let mut command =
+        std::env::var_os("TURNSTILE_BIN").map_or_else(|| turnstile(&[]), Command::new);
+    remove_settings(&mut command);
+    command.args(["node", "--listen", "127.0.0.1:0", "--log", "error", "--data"]);
     command.arg(data(home, index));
     command
 }
@@ -148,14 +187,11 @@ impl Node {
 
     /// The sum of a metric over all its labels.
     pub(crate) async fn metric(&self, name: &str) -> f64 {
-        let text =
-            reqwest::get(format!("{}/metrics", self.url)).await.unwrap().text().await.unwrap();
-        let of_name =
-            |line: &&str| line.strip_prefix(name).is_some_and(|rest| rest.starts_with(['{', ' ']));
-        text.lines()
-            .filter(of_name)
-            .filter_map(|line| line.rsplit(' ').next()?.parse::<f64>().ok())
-            .sum()
+        sum_of(&self.metrics().await, name)
+    }
+
+    async fn metrics(&self) -> String {
+        reqwest::get(format!("{}/metrics", self.url)).await.unwrap().text().await.unwrap()
     }
 
     /// Resets the peak of the process's memory (`VmHWM`).

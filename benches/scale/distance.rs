@@ -2,11 +2,6 @@
 
 use std::time::{Duration, Instant};
 
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
-use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::mpsc;
-
 use crate::cluster::Cluster;
 use crate::session::Probe;
 
@@ -57,39 +52,4 @@ async fn failover_wait(cluster: &mut Cluster) -> Duration {
     drop(cluster.nodes.remove(leader));
     tokio::time::sleep(MEASURED_FOR).await;
     probe.stop().await.longest()
-}
-
-/// Starts a proxy for `target` that delays each direction by `delay`. Returns its address.
-pub(crate) async fn start_proxy(target: String, delay: Duration) -> String {
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let address = listener.local_addr().unwrap().to_string();
-    tokio::spawn(async move {
-        while let Ok((near, _)) = listener.accept().await {
-            let Ok(far) = TcpStream::connect(&target).await else { continue };
-            near.set_nodelay(true).and(far.set_nodelay(true)).ok();
-            let ((near_read, near_write), (far_read, far_write)) =
-                (near.into_split(), far.into_split());
-            forward(near_read, far_write, delay);
-            forward(far_read, near_write, delay);
-        }
-    });
-    address
-}
-
-fn forward(mut from: OwnedReadHalf, mut to: OwnedWriteHalf, delay: Duration) {
-    let (sender, mut arriving) = mpsc::unbounded_channel::<(tokio::time::Instant, Vec<u8>)>();
-    tokio::spawn(async move {
-        let mut buffer = vec![0; 1 << 16];
-        while let Ok(read @ 1..) = from.read(&mut buffer).await {
-            sender.send((tokio::time::Instant::now() + delay, buffer[..read].to_vec())).ok();
-        }
-    });
-    tokio::spawn(async move {
-        while let Some((at, bytes)) = arriving.recv().await {
-            tokio::time::sleep_until(at).await;
-            if to.write_all(&bytes).await.is_err() {
-                break;
-            }
-        }
-    });
 }

@@ -2,7 +2,8 @@
 //! than the size.
 //!
 //! Prints the results next to their targets and asserts nothing. To run one part:
-//! `cargo bench --bench scale -- keys`.
+//! `cargo bench --bench scale -- keys`. `TURNSTILE_BIN=target/dist/turnstile` measures the program
+//! of a release.
 
 #![allow(
     clippy::disallowed_methods,
@@ -16,9 +17,10 @@
 
 mod allocations;
 mod clients;
+mod clocks;
 mod cluster;
-mod disk;
 mod distance;
+mod idle;
 mod keys;
 #[path = "../machine/mod.rs"]
 mod machine;
@@ -27,10 +29,12 @@ mod policies;
 mod session;
 #[path = "../../tests/support"]
 mod support {
+    pub(crate) mod distance;
     pub(crate) mod ports;
     pub(crate) mod process;
     pub(crate) mod server_process;
 }
+mod tracked;
 mod waiters;
 
 fn main() {
@@ -46,6 +50,9 @@ fn main() {
     runtime.block_on(async {
         if is_wanted("keys") {
             keys::measure().await;
+        }
+        if is_wanted("tracked") {
+            tracked::measure().await;
         }
         if is_wanted("waiters") {
             waiters::measure().await;
@@ -64,6 +71,12 @@ fn main() {
         }
         if is_wanted("distance") {
             distance::measure().await;
+        }
+        if is_wanted("clocks") {
+            clocks::measure().await;
+        }
+        if is_wanted("idle") {
+            idle::measure().await;
         }
     });
 }

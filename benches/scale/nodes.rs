@@ -31,10 +31,10 @@ pub(crate) async fn measure() {
             });
         }
         tokio::time::sleep(MEASURED_FOR).await;
-        let used = || cluster.nodes.iter().map(|node| node.processor_time()).sum::<Duration>();
-        let (before, probe) = (used(), Probe::start(&cluster.nodes[1].url).await);
+        let (before, probe) = (cluster.processor_time(), Probe::start(&cluster.nodes[1].url).await);
         tokio::time::sleep(MEASURED_FOR).await;
-        let cores = (used() - before).as_secs_f64() / MEASURED_FOR.as_secs_f64() / 3.0;
+        let cores =
+            (cluster.processor_time() - before).as_secs_f64() / MEASURED_FOR.as_secs_f64() / 3.0;
         let waits = probe.stop().await;
         let mut slowest_restart = Duration::ZERO;
         for index in 0..3 {

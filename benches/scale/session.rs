@@ -1,5 +1,6 @@
 //! A session for acquires, and a probe that measures their latency.
 
+use std::ops::Range;
 use std::time::{Duration, Instant};
 
 use tokio::sync::{mpsc, oneshot};
@@ -133,20 +134,28 @@ impl Session {
     }
 }
 
-/// The latency of acquires, shortest first.
-pub(crate) struct Waits(Vec<Duration>);
+/// The latency of acquires, shortest first, and when each has ended.
+pub(crate) struct Waits(Vec<(Duration, Instant)>);
 
 impl Waits {
     pub(crate) fn longest(&self) -> Duration {
-        *self.0.last().expect("there was an acquire")
+        self.0.last().expect("there was an acquire").0
+    }
+
+    /// The longest of the acquires that overlap one of these times.
+    pub(crate) fn longest_during(&self, times: &[Range<Instant>]) -> Option<Duration> {
+        let overlaps = |(wait, end): &&(Duration, Instant)| {
+            times.iter().any(|time| *end > time.start && *end - *wait < time.end)
+        };
+        self.0.iter().rfind(overlaps).map(|(wait, _)| *wait)
     }
 
     pub(crate) fn p50(&self) -> Duration {
-        self.0[self.0.len() / 2]
+        self.0[self.0.len() / 2].0
     }
 
     pub(crate) fn p99(&self) -> Duration {
-        self.0[self.0.len() * 99 / 100]
+        self.0[self.0.len() * 99 / 100].0
     }
 }
 
@@ -166,7 +175,7 @@ impl Probe {
                 let began = Instant::now();
                 session.send_acquire("probe", u32::MAX, Duration::from_secs(1), 0).await;
                 session.next_grant().await.unwrap();
-                waits.push(began.elapsed());
+                waits.push((began.elapsed(), Instant::now()));
                 tokio::time::sleep(PROBE_INTERVAL).await;
             }
             waits.sort_unstable();

@@ -3,7 +3,7 @@
 
 use std::time::{Duration, Instant};
 
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, MEMORY_DECAY};
 use crate::session::{Probe, Session};
 
 const SIZES: [u32; 3] = [1_000, 10_000, 100_000];
@@ -17,11 +17,11 @@ const TRIES_IN_FLIGHT: u32 = 256;
 pub(crate) async fn measure() {
     println!(
         "\nWaiting requests for one connection, with two different limits. Tries for it, and \
-         acquires for another connection, meanwhile:"
+         acquires for another connection, meanwhile (target: 1,200 bytes):"
     );
     println!(
-        "{:>9}{:>12}{:>10}{:>10}{:>13}",
-        "waiters", "tries/s", "p99", "longest", "bytes/waiter"
+        "{:>9}{:>12}{:>10}{:>10}{:>13}{:>12}",
+        "waiters", "tries/s", "p99", "longest", "bytes/waiter", "on arrival"
     );
     for size in SIZES {
         let cluster = Cluster::start(1, &[]).await;
@@ -38,7 +38,10 @@ pub(crate) async fn measure() {
         while node.metric("turnstile_queued_requests").await < f64::from(size - 2) {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
-        let bytes = (node.memory("VmRSS:") - before) / u64::from(size);
+        let resident = || node.memory("VmRSS:").saturating_sub(before) / u64::from(size);
+        let on_arrival = resident();
+        tokio::time::sleep(MEMORY_DECAY).await;
+        let bytes = resident();
         let (probe, mut session) = (Probe::start(&node.url).await, Session::open(&node.url).await);
         let began = Instant::now();
         for number in 0..TRIES + TRIES_IN_FLIGHT {
@@ -52,7 +55,7 @@ pub(crate) async fn measure() {
         let per_second = f64::from(TRIES) / began.elapsed().as_secs_f64();
         let waits = probe.stop().await;
         println!(
-            "{size:>9}{per_second:>12.0}{:>10.1?}{:>10.1?}{bytes:>13}",
+            "{size:>9}{per_second:>12.0}{:>10.1?}{:>10.1?}{bytes:>13}{on_arrival:>12}",
             waits.p99(),
             waits.longest()
         );

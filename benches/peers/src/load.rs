@@ -39,7 +39,8 @@ pub const LOADS: [Load; 5] = [
         name: "256 callers with priorities, in Node.js",
         callers: 256,
         keys: 1,
-        limit: HIGH,
+        // They all use one key.
+        limit: 10 * HIGH,
         in_node: true,
     },
 ];

@@ -53,7 +53,7 @@ fn spread(mut values: Vec<f64>) -> [f64; 3] {
 
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for load in &LOADS {
+        for load in LOADS.iter().filter(|load| self.0.iter().any(|entry| entry.0 == *load)) {
             let against = if load.in_node { "against BullMQ" } else { "against Redis" };
             writeln!(
                 f,
