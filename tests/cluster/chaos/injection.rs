@@ -29,7 +29,8 @@ const SYNC_MICROS: u32 = 200_000;
 const LIMITS: u32 = 1_000;
 
 /// Delay of data to and from a distant node.
-const DELAY_MILLIS: u64 = 75;
+const DELAY_MILLIS: u64 = 40;
+const LONG_DELAY_MILLIS: u64 = 75;
 
 /// How long to wait for a line that must come.
 const TIMEOUT: Duration = Duration::from_secs(25);
@@ -138,7 +139,8 @@ impl Run {
             Nemesis::IdleClients => return self.idle_clients(),
             // The clock has been slewed since the node started.
             Nemesis::SlewClock => self.wait(FAULT_DURATION),
-            Nemesis::FarNode => return self.far_node(),
+            Nemesis::FarNode => return self.far_node(DELAY_MILLIS, FAULT_DURATION),
+            Nemesis::VeryFarNode => return self.far_node(LONG_DELAY_MILLIS, 3 * FAULT_DURATION),
             Nemesis::KillClient => return self.kill_client(),
             Nemesis::MassCancel => return self.mass_cancel(),
             Nemesis::Nothing | Nemesis::LateRetries | Nemesis::Mixed => {}
@@ -283,15 +285,15 @@ impl Run {
         Injection::effective_if(self.await_line(2, "stopped"), "the node did not stop")
     }
 
-    fn far_node(&mut self) -> Injection {
+    fn far_node(&mut self, delay_millis: u64, duration: Duration) -> Injection {
         let leader = self.leader();
         let delay = |run: &Self, millis| {
             let proxies = run.setup.proxies.as_ref().expect("the setup has proxies");
             proxies.delay(leader, millis);
             proxies.delayed_reads()
         };
-        delay(self, DELAY_MILLIS);
-        self.wait(FAULT_DURATION);
+        delay(self, delay_millis);
+        self.wait(duration);
         let delayed_reads = delay(self, 0);
         Injection::effective_if(delayed_reads > 0, "no data was delayed")
     }

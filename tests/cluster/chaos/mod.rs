@@ -30,7 +30,7 @@ use report::{RunOutcome, print_header, run_and_print};
 
 /// How long callers make new calls. Faults that take long have durations of their own.
 const LOAD_DURATION: Duration = Duration::from_secs(12);
-const FLOOD_DURATION: Duration = Duration::from_secs(24);
+const LONG_DURATION: Duration = Duration::from_secs(24);
 const MIXED_DURATION: Duration = Duration::from_secs(32);
 
 #[test]
@@ -50,7 +50,7 @@ fn no_fault_breaks_a_promise() {
     assert!(!chosen.is_empty(), "no fault name contains {name_part:?}: choose from {ALL:?}");
     print_header();
     let duration = |nemesis| match nemesis {
-        Nemesis::Flood => FLOOD_DURATION,
+        Nemesis::Flood | Nemesis::VeryFarNode => LONG_DURATION,
         Nemesis::Mixed => MIXED_DURATION,
         _ => LOAD_DURATION,
     };

@@ -65,6 +65,8 @@ pub(crate) enum Nemesis {
     SlewClock,
     /// Data between the leader and the other nodes takes 40 ms longer in each direction.
     FarNode,
+    /// The same with a round trip of 150 ms, for 15 s.
+    VeryFarNode,
     /// A client without a node dies while its calls wait.
     KillClient,
     /// All waiting calls of one worker are cancelled.
@@ -76,7 +78,7 @@ pub(crate) enum Nemesis {
     Mixed,
 }
 
-pub(crate) const ALL: [Nemesis; 32] = [
+pub(crate) const ALL: [Nemesis; 33] = [
     Nemesis::Nothing,
     Nemesis::KillOwner,
     Nemesis::KillLeader,
@@ -105,6 +107,7 @@ pub(crate) const ALL: [Nemesis; 32] = [
     Nemesis::IdleClients,
     Nemesis::SlewClock,
     Nemesis::FarNode,
+    Nemesis::VeryFarNode,
     Nemesis::KillClient,
     Nemesis::MassCancel,
     Nemesis::LateRetries,
@@ -123,7 +126,8 @@ impl Nemesis {
             | Self::DeafLeader
             | Self::MuteOwner
             | Self::MuteLeader
-            | Self::FarNode => {
+            | Self::FarNode
+            | Self::VeryFarNode => {
                 let proxies = Proxies::start();
                 setup.tools = proxies.tools();
                 setup.proxies = Some(proxies);
@@ -208,6 +212,7 @@ impl Nemesis {
             | Self::MuteLeader => 3000,
             // Grants expire on the way until the owner has measured the new delay.
             Self::FarNode => 3500,
+            Self::VeryFarNode => 6000,
             // All processes share the cores with the flood.
             Self::Flood | Self::ManyKeys => 3000,
             // The dead client may have used two windows, and its grants are not in the history.
