@@ -21,15 +21,19 @@ use std::process::{Command, ExitCode, Stdio};
 use std::time::Duration;
 
 use turnstile::engine::cost::Cost;
-use turnstile::engine::grant::{Epoch, Incarnation, LogIndex, NodeId, ShardCount};
+use turnstile::engine::grant::{
+    Epoch, Incarnation, LogIndex, NodeId, RequestId, Sequence, ShardCount,
+};
 use turnstile::engine::key::ConnectionKey;
 use turnstile::engine::ledger::{
     Action, Batch, BatchNumber, Command as LedgerCommand, CommandOutcome, Demand, Ledger,
     LedgerEntry, Proposal, Verdict,
 };
+use turnstile::engine::limiter::Limiter;
 use turnstile::engine::pattern::LimitPattern;
-use turnstile::engine::rate::{Limits, RateLimit};
-use turnstile::engine::time::LedgerTime;
+use turnstile::engine::rate::{Limits, Niceness, RateLimit};
+use turnstile::engine::throttle::{Acquire, Now, Patience, Throttle, ThrottleConfig};
+use turnstile::engine::time::{LedgerTime, Timestamp};
 
 /// The module is private, because no program needs it.
 #[path = "../src/wire/codec.rs"]
@@ -60,9 +64,10 @@ struct Case {
     most: u64,
 }
 
-const CASES: [Case; 6] = [
+const CASES: [Case; 7] = [
     Case { name: "grant a request", repeat: |times| decide(0, times), most: 8_750 },
     Case { name: "grant one of 100,000", repeat: |times| decide(100_000, times), most: 9_250 },
+    Case { name: "resume one of 10,000", repeat: resume, most: 1_950 },
     Case { name: "charge the ledger", repeat: |times| charge(&[], times), most: 10_350 },
     Case { name: "charge by a policy", repeat: |times| charge(&PATTERNS, times), most: 10_500 },
     Case { name: "encode a charge", repeat: encode, most: 7_650 },
@@ -72,6 +77,33 @@ const CASES: [Case; 6] = [
 fn decide(backlog: u64, times: u64) {
     let mut rig = Rig::new(500, backlog);
     (0..times).for_each(|_| rig.decide());
+}
+
+/// Sends requests again that were suspended, as a router does after it has lost its session.
+fn resume(times: u64) {
+    let mut throttle = Throttle::new(Limiter::default());
+    let now = Now { local: Timestamp::ZERO, ledger: LedgerTime::ZERO };
+    let config = ThrottleConfig { max_waiters: 10_000, strict_limits: false };
+    let (mut sequence, mut effects, limits) = (Sequence::default(), Vec::new(), limits());
+    let acquire = |number: u64| Acquire {
+        request: RequestId::new(number.into()),
+        retryable: true,
+        attempt: None,
+        niceness: Niceness::URGENT,
+        cost: Cost::ONE,
+        limits: limits.clone(),
+        waited: Duration::ZERO,
+        patience: Patience::Endless,
+        reply: (),
+    };
+    for number in 0..10_000 {
+        throttle.acquire(now, acquire(number), config, &mut sequence, &mut effects);
+    }
+    throttle.poll(now, Duration::ZERO, &mut sequence, &mut effects, |(), _| false);
+    for number in 0..times {
+        throttle.acquire(now, acquire(number), config, &mut sequence, &mut effects);
+    }
+    assert_eq!(throttle.queue().iter().count() as u64, times);
 }
 
 fn charge(patterns: &[&str], times: u64) {

@@ -41,7 +41,7 @@ impl Lane {
     }
 
     /// All waiters in order of arrival.
-    pub(super) fn iter(&self) -> impl Iterator<Item = SlabIndex> + '_ {
+    pub(super) fn iter(&self) -> impl DoubleEndedIterator<Item = SlabIndex> + '_ {
         self.entries.iter().filter_map(|entry| entry.waiter)
     }
 

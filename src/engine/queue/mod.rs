@@ -159,7 +159,8 @@ impl<T> Queue<T> {
         is_served: impl FnOnce(&Waiter<T>) -> bool,
     ) -> Option<Waiter<T>> {
         if Fault::Lifo.is_planted() {
-            let last = self.waiter(self.lanes.values().find_map(|lane| lane.iter().last())?)?;
+            let last =
+                self.waiter(self.lanes.values().find_map(|lane| lane.iter().next_back())?)?;
             return if is_served(last) { self.remove(last.request) } else { None };
         }
         let (lane, index) =
@@ -291,13 +292,36 @@ impl<T> Queue<T> {
     /// Renumbers all waiters by their time of arrival. A new owner calls this when the waiters of
     /// its predecessor have come back. Suspended waiters return to the order.
     pub fn renumber(&mut self, sequence: &mut Sequence) {
-        let mut waiters = self.drain_where(|_| true);
-        waiters.sort_by_key(|waiter| (waiter.arrived_at, waiter.arrival));
-        for mut waiter in waiters {
-            waiter.arrival = sequence.next_arrival();
-            waiter.requeued_at = waiter.arrival;
-            self.insert(waiter);
+        let order = self.sorted_by(|waiter| waiter.arrived_at);
+        self.lanes.clear();
+        self.suspended.clear();
+        // The waiters stay in the slab, so that the other indexes need no change.
+        for index in order {
+            if let Some(waiter) = self.waiters.get_mut(index as usize) {
+                let arrival = sequence.next_arrival();
+                (waiter.arrival, waiter.requeued_at) = (arrival, arrival);
+                self.lanes.entry(waiter.niceness).or_default().insert(arrival, index, waiter.cost);
+            }
         }
+    }
+
+    /// All waiters, suspended or not, in the order in which they would have been served.
+    pub fn into_waiters(self) -> impl Iterator<Item = Waiter<T>> {
+        let order = self.sorted_by(|waiter| waiter.niceness);
+        let mut waiters = self.waiters;
+        order.filter_map(move |index| waiters.try_remove(index as usize))
+    }
+
+    /// All waiters, suspended or not, sorted by `key` and then by arrival number.
+    fn sorted_by<K: Ord>(
+        &self,
+        key: fn(&Waiter<T>) -> K,
+    ) -> impl Iterator<Item = SlabIndex> + use<T, K> {
+        let all = self.lanes.values().chain(self.suspended.values()).flat_map(Lane::iter);
+        let with_key = |index| self.waiter(index).map(|of| (key(of), of.arrival, index));
+        let mut order: Vec<_> = all.filter_map(with_key).collect();
+        order.sort_unstable();
+        order.into_iter().map(|(.., index)| index)
     }
 }
 

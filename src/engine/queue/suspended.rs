@@ -7,7 +7,7 @@
 
 use super::{Lane, Queue, Waiter};
 use crate::engine::cost::Cost;
-use crate::engine::grant::{ArrivalNumber, Sequence};
+use crate::engine::grant::{ArrivalNumber, RequestId, Sequence};
 use crate::engine::rate::Niceness;
 
 impl<T> Queue<T> {
@@ -38,39 +38,38 @@ impl<T> Queue<T> {
 
     /// Returns the suspended waiters for which `is_back` returns `true` to their old positions.
     pub fn recall(&mut self, sequence: &mut Sequence, is_back: impl Fn(&Waiter<T>) -> bool) {
-        let Self { waiters, lanes, suspended, .. } = self;
-        suspended.retain(|niceness, suspended_lane| {
-            let is_back =
-                |index: &super::SlabIndex| waiters.get(*index as usize).is_some_and(&is_back);
-            let back: Vec<super::SlabIndex> = suspended_lane.iter().filter(is_back).collect();
-            if back.is_empty() {
-                return true;
-            }
-            let lane = lanes.entry(*niceness).or_default();
-            // Last to first, because most of them go to the front: that way no entry has to move.
-            for index in back.into_iter().rev() {
-                if let Some(waiter) = waiters.get_mut(index as usize) {
-                    waiter.requeued_at = sequence.next_arrival();
-                    suspended_lane.remove(waiter.arrival, waiter.cost);
-                    lane.insert(waiter.arrival, index, waiter.cost);
-                }
-            }
-            suspended_lane.len() > 0
-        });
+        // Last to first, because most of them go to the front: that way no entry has to move.
+        let suspended = self.suspended.values().flat_map(|lane| lane.iter().rev());
+        let back = suspended.filter_map(|index| self.waiter(index)).filter(|of| is_back(of));
+        for request in back.map(|waiter| waiter.request).collect::<Vec<_>>() {
+            self.recall_one(sequence, request);
+        }
     }
 
-    /// Removes a suspended waiter.
+    /// Returns a waiter to its old position if it is suspended.
+    pub fn recall_one(&mut self, sequence: &mut Sequence, request: RequestId) {
+        if let Some(index) = self.find(request)
+            && let Some(&Waiter { niceness, arrival, cost, .. }) = self.waiter(index)
+            && self.remove_suspended(niceness, arrival, cost)
+            && let Some(waiter) = self.waiters.get_mut(index as usize)
+        {
+            waiter.requeued_at = sequence.next_arrival();
+            self.lanes.entry(niceness).or_default().insert(arrival, index, cost);
+        }
+    }
+
+    /// Removes a waiter from the suspended ones. Returns whether it was one of them.
     pub(super) fn remove_suspended(
         &mut self,
         niceness: Niceness,
         arrival: ArrivalNumber,
         cost: Cost,
-    ) {
-        if let Some(lane) = self.suspended.get_mut(&niceness) {
-            lane.remove(arrival, cost);
-            if lane.len() == 0 {
-                self.suspended.remove(&niceness);
-            }
+    ) -> bool {
+        let Some(lane) = self.suspended.get_mut(&niceness) else { return false };
+        let was_suspended = lane.remove(arrival, cost);
+        if lane.len() == 0 {
+            self.suspended.remove(&niceness);
         }
+        was_suspended
     }
 }

@@ -152,7 +152,7 @@ impl<T> Throttle<T> {
                     acquire.reply,
                 );
                 // A caller that sends its request again is present.
-                self.queue.recall(sequence, |waiter| waiter.request == acquire.request);
+                self.queue.recall_one(sequence, acquire.request);
                 superseded.map(|reply| (reply, Refusal::Superseded))
             } else {
                 Some((acquire.reply, Refusal::RequestIdReused))
@@ -306,7 +306,7 @@ impl<T> Throttle<T> {
     /// called while a proposal is in flight, because the slots that it charges belong to these
     /// waiters.
     pub fn hand_over(&mut self, effects: &mut Vec<Effect<T>>) {
-        let moved = self.queue.drain_where(|_| true).into_iter();
+        let moved = std::mem::take(&mut self.queue).into_waiters();
         effects.extend(
             moved.map(|waiter| Effect::Refuse { reply: waiter.reply, refusal: Refusal::Moved }),
         );
