@@ -18,10 +18,6 @@ impl<T: ReplyChannel> Shard<T> {
         view: &impl NodeView,
     ) {
         let (stamp, adjusted) = change;
-        if matches!(adjusted, AdjustmentOutcome::Paused { .. }) {
-            // Calls that the platform has refused wait again, and keep their age.
-            self.disturbed_at = self.disturbed_at.max(local);
-        }
         if let AdjustmentOutcome::Released { request, charge, .. } = adjusted
             && let Some(grants) = self.recent_grants(&key)
         {

@@ -55,8 +55,8 @@ const QUIET_PERIOD_AFTER_MOVE: Duration = Duration::from_millis(100);
 /// The longest time that a new owner waits for returning waiters, however many there are.
 const MAX_GRACE: Duration = Duration::from_secs(1);
 
-/// How long after a takeover, the loss of a router or a pause waiters may return. Distant nodes
-/// learn of a new ring late.
+/// How long after a takeover or the loss of a router waiters may return. Distant nodes learn of a
+/// new ring late.
 const MAX_RETURN_DELAY: Duration = Duration::from_secs(10);
 
 /// The most connections that are updated at once. The others follow after the events that wait.
@@ -107,8 +107,8 @@ pub struct Shard<T> {
     ledger_clock: LedgerClock,
     slowest: SlowestDelivery,
     latest_start: LatestStart,
-    /// When the shard last became the owner of connections, a router was lost, or a connection was
-    /// paused: waiters may return from another owner, through another node, or from the platform.
+    /// When the shard last became the owner of connections, or a router was lost: waiters may
+    /// return from another owner, or through another node.
     disturbed_at: Timestamp,
     /// Until then, waiters of a crashed shard may return.
     respawn_grace_until: Option<Timestamp>,
@@ -181,12 +181,15 @@ impl<T: ReplyChannel> Shard<T> {
         let quiet_period = if has_moved { QUIET_PERIOD_AFTER_MOVE } else { QUIET_PERIOD };
         // Waiters also return after a grant that came too late. Then the owner has not changed, and
         // the other waiters need no grace.
-        let has_returned =
-            !acquire.waited.is_zero() && local < self.disturbed_at + MAX_RETURN_DELAY;
-        let grace = has_returned.then(|| FailoverGrace::starting(local, quiet_period, MAX_GRACE));
+        let is_disturbed = local < self.disturbed_at + MAX_RETURN_DELAY;
         let (config, mut differing) = (self.throttle_config, None);
         self.update(now, key, |throttle, sequence, throttle_effects| {
-            if let Some(grace) = grace.filter(|_| !throttle.knows(&acquire)) {
+            // Calls that the platform has refused pause their connection, and wait again.
+            let was_paused =
+                || throttle.limiter().paused_until(now.ledger.saturating_sub(MAX_GRACE)).is_some();
+            let has_returned = !acquire.waited.is_zero() && (is_disturbed || was_paused());
+            if has_returned && !throttle.knows(&acquire) {
+                let grace = FailoverGrace::starting(local, quiet_period, MAX_GRACE);
                 throttle.begin_failover_grace(grace);
             }
             let known = throttle.limiter().limits().count();

@@ -179,17 +179,27 @@ fn waiters_of_a_lost_router_are_ordered_by_age_before_anything_is_granted() {
     assert!(proposes_at_once(lost + MAX_RETURN_DELAY, lose));
 }
 
+/// Pauses a connection until 60 s.
+fn pause(name: &str) -> impl FnOnce(&mut Shard<Waiting>, &Applied) {
+    move |shard, view| {
+        let change = (at(59_000), AdjustmentOutcome::Paused { until: at(60_000) });
+        let key = ConnectionKey::new("test", name).unwrap();
+        shard.adjusted(Timestamp::ZERO + Duration::from_secs(59), key, change, view);
+    }
+}
+
+/// The pause has ended by then, so that only the order can delay a charge.
+const AFTER_PAUSE: Duration = Duration::from_millis(60_200);
+
 #[test]
 fn calls_that_the_platform_has_refused_are_ordered_by_age() {
-    let (paused, later) = (Duration::from_secs(60), Duration::from_millis(20));
-    let pause = |shard: &mut Shard<_>, view: &Applied| {
-        // The pause has ended already, so that only the order can delay a charge.
-        let change = (at(0), AdjustmentOutcome::Paused { until: at(0) });
-        let key = ConnectionKey::new("test", "returned").unwrap();
-        shard.adjusted(Timestamp::ZERO + paused, key, change, view);
-    };
-    assert!(!proposes_at_once(paused + later, pause));
-    assert!(proposes_at_once(paused + MAX_RETURN_DELAY, pause));
+    assert!(!proposes_at_once(AFTER_PAUSE, pause("returned")));
+    assert!(proposes_at_once(AFTER_PAUSE + MAX_GRACE, pause("returned")));
+}
+
+#[test]
+fn a_pause_causes_no_grace_for_other_connections() {
+    assert!(proposes_at_once(AFTER_PAUSE, pause("other")));
 }
 
 /// Three times as many connections as are searched at once, each with a waiting request.
