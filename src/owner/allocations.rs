@@ -211,6 +211,17 @@ impl View for NodeView<'_> {
 pub(super) async fn run_allocations(owners: OwnersHandle, proposer: Proposer, clock: Clock) {
     let shared = Arc::clone(&owners.allocations.shared);
     let (mut rings, mut policies) = (owners.ledger.ring(), owners.ledger.policies());
+    let mut known = Arc::clone(&policies.borrow());
+    let mut follow_policies = || {
+        let newest = Arc::clone(&owners.ledger.policies().borrow());
+        if newest.changed_at() != known.changed_at() {
+            for pattern in newest.sharing_changed_since(&known) {
+                shared.allocator.lock().policy_changed(clock.now(), &pattern);
+            }
+            known = Arc::clone(&newest);
+        }
+        newest
+    };
     loop {
         let due = shared.allocator.lock().next_due();
         let wait = async {
@@ -228,7 +239,7 @@ pub(super) async fn run_allocations(owners: OwnersHandle, proposer: Proposer, cl
                 Err(_) => return,
             },
             changed = policies.changed() => match changed {
-                Ok(()) => shared.allocator.lock().limits_changed(clock.now()),
+                Ok(()) => drop(follow_policies()),
                 Err(_) => return,
             },
         }
@@ -236,10 +247,9 @@ pub(super) async fn run_allocations(owners: OwnersHandle, proposer: Proposer, cl
         if due.is_empty() {
             continue;
         }
-        let waiting = owners.with_waiters(due).await;
-        let policies = Arc::clone(&owners.ledger.policies().borrow());
-        let view = NodeView { ledger: &owners.ledger, policies, waiting };
-        let rounds = shared.allocator.lock().begin_rounds(clock.now(), &view);
+        let waiting = owners.with_waiters(due.clone()).await;
+        let view = NodeView { ledger: &owners.ledger, policies: follow_policies(), waiting };
+        let rounds = shared.allocator.lock().begin_rounds(clock.now(), due, &view);
         for (key, number, round) in rounds {
             owners.propose_round(&proposer, clock, key, number, round);
         }

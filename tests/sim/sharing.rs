@@ -276,7 +276,8 @@ impl World {
         let (local, epoch) = (self.local(n), self.epoch(n));
         let node = &mut self.nodes[n];
         let view = LocalPolicies(node.ledger.policies());
-        for (key, number, round) in node.allocator.begin_rounds(local, &view) {
+        let due = node.allocator.due(local);
+        for (key, number, round) in node.allocator.begin_rounds(local, due, &view) {
             let proposal = Proposal { epoch, key, action: Action::Lease(round) };
             let inbox = (ALLOCATOR, self.sharing.rounds.len() as u64);
             self.sharing.rounds.push(number);

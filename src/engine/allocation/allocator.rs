@@ -11,11 +11,15 @@ use super::{
 };
 use crate::engine::key::ConnectionKey;
 use crate::engine::limiter::Share;
+use crate::engine::pattern::LimitPattern;
 use crate::engine::rate::RateLimit;
 use crate::engine::time::Timestamp;
 
 /// How long changes of limits are gathered.
 const LIMITS_CHANGE_DELAY: Duration = Duration::from_millis(100);
+
+/// The most rounds that begin at once, because heartbeats wait meanwhile.
+const MAX_ROUNDS_AT_ONCE: usize = 64;
 
 /// The highest number of registered clients.
 pub const MAX_CLIENTS: usize = 100_000;
@@ -255,34 +259,39 @@ impl Allocator {
         self.due.clear();
     }
 
-    /// Divides all resources anew soon, because an operator has changed limits.
-    pub fn limits_changed(&mut self, now: Timestamp) {
-        let keys: Vec<ConnectionKey> = self.resources.keys().cloned().collect();
+    /// Divides the matching resources anew soon, because an operator has changed their policy.
+    pub fn policy_changed(&mut self, now: Timestamp, pattern: &LimitPattern) {
+        let keys = self.resources.range(pattern.range_start()..).map(|(key, _)| key);
+        let keys: Vec<_> = keys.take_while(|key| pattern.matches(key)).cloned().collect();
         for key in keys {
             self.update(&key, |resource| resource.schedule(now + LIMITS_CHANGE_DELAY));
         }
     }
 
-    /// The resources with a round that is due.
+    /// The next resources with a round that is due.
     #[must_use]
     pub fn due(&self, now: Timestamp) -> Vec<ConnectionKey> {
-        self.due.iter().take_while(|(at, _)| *at <= now).map(|(_, key)| key.clone()).collect()
+        let due = self.due.iter().take_while(|(at, _)| *at <= now);
+        due.take(MAX_ROUNDS_AT_ONCE).map(|(_, key)| key.clone()).collect()
     }
 
-    /// The changes of leases that are due. Pass each answer to [`Allocator::end_round`].
+    /// The changes of leases for resources that [`Allocator::due`] has returned. Pass each answer
+    /// to [`Allocator::end_round`].
     pub fn begin_rounds(
         &mut self,
         now: Timestamp,
+        due: Vec<ConnectionKey>,
         view: &impl View,
     ) -> Vec<(ConnectionKey, RoundNumber, LeaseRound)> {
         let mut rounds = Vec::new();
-        while let Some((_, key)) = self.due.first().filter(|(at, _)| *at <= now).cloned() {
+        for key in due {
             let (limits, settings) = (view.limits(&key), view.settings(&key));
             let limits = limits.as_deref().map_err(|reason| *reason);
             let has_waiters = view.has_waiters(&key);
             self.last_round.0 += 1;
             let number = self.last_round;
             let round = self.update(&key, |resource| {
+                resource.due_at()?;
                 resource.begin_round(now, number, limits, settings, has_waiters)
             });
             rounds.extend(round.flatten().map(|round| (key, number, round)));

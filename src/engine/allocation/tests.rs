@@ -1,5 +1,6 @@
 //! Clients, an owner and a ledger together: whatever fails, the platform sees no call too many.
 
+mod many_resources;
 mod platform;
 mod world;
 

@@ -88,6 +88,13 @@ impl Policies {
         self.all.differing(&former.all)
     }
 
+    /// Patterns for all connections with other limits or settings for sharing than in `former`.
+    #[must_use]
+    pub fn sharing_changed_since(&self, former: &Self) -> Vec<LimitPattern> {
+        let resources = self.resources.differing(&former.resources).map(LimitPattern::of);
+        self.changed_since(former).cloned().chain(resources).collect()
+    }
+
     /// Sets the policy of a pattern, by the log entry `at`. Returns whether it replaced other
     /// limits.
     ///

@@ -191,7 +191,8 @@ impl World {
             }
             if due <= next {
                 let mut allocator = std::mem::replace(&mut self.allocator, Allocator::new(LEASE));
-                for (_, number, round) in allocator.begin_rounds(self.now, self) {
+                let due = allocator.due(self.now);
+                for (_, number, round) in allocator.begin_rounds(self.now, due, self) {
                     let delay = self.delay();
                     self.after(delay, Event::Proposed(self.owner, number, round));
                 }
