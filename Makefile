@@ -219,7 +219,7 @@ fix: toolchain ## Format, and apply what clippy can mend
 	cargo fmt
 
 .PHONY: scale
-scale: toolchain ## Measure a cluster at growing sizes (PART=keys, tracked, waiters, limits, clients, allocations, nodes, distance, clocks or idle)
+scale: toolchain ## Measure a cluster at growing sizes (PART=keys, locks, tracked, waiters, limits, clients, allocations, nodes, distance, clocks or idle)
 	cargo bench $(CARGO_FLAGS),jemalloc --bench scale -- $(PART)
 
 .PHONY: bench

@@ -22,6 +22,7 @@ mod cluster;
 mod distance;
 mod idle;
 mod keys;
+mod locks;
 #[path = "../machine/mod.rs"]
 mod machine;
 mod nodes;
@@ -37,6 +38,11 @@ mod support {
 mod tracked;
 mod waiters;
 
+/// The allocator of the binary, for the parts that measure in this process.
+#[cfg(feature = "jemalloc")]
+#[global_allocator]
+static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
+
 fn main() {
     machine::print_size();
     // Each of the thousands of clients needs a file descriptor in this process.
@@ -50,6 +56,9 @@ fn main() {
     runtime.block_on(async {
         if is_wanted("keys") {
             keys::measure().await;
+        }
+        if is_wanted("locks") {
+            locks::measure();
         }
         if is_wanted("tracked") {
             tracked::measure().await;

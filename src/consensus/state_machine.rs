@@ -14,7 +14,7 @@ use openraft::storage::RaftStateMachine;
 use openraft::{
     EmptyNode, Entry, EntryPayload, LogId, Snapshot, StorageError, StorageIOError, StoredMembership,
 };
-use parking_lot::Mutex;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::watch;
 
 pub(crate) use self::reader::LedgerReader;
@@ -25,7 +25,7 @@ use super::types::TypeConfig;
 use crate::clock::Clock;
 use crate::engine::grant::LogIndex;
 use crate::engine::ledger::{
-    CommandOutcome, Ledger, LedgerSnapshot, Policies, RegisteredUpstreams,
+    CommandOutcome, EntrySteps, Ledger, LedgerSnapshot, Policies, RegisteredUpstreams,
 };
 use crate::engine::ring::Ring;
 use crate::engine::time::Timestamp;
@@ -98,6 +98,34 @@ impl StateMachine {
         }
     }
 
+    fn apply_entry(&self, entry: Entry<TypeConfig>, now: Timestamp) -> Vec<CommandOutcome> {
+        let mut applied = self.applied.lock();
+        applied.last = Some(entry.log_id);
+        let body = match entry.payload {
+            EntryPayload::Normal(body) => body,
+            EntryPayload::Blank => return Vec::new(),
+            EntryPayload::Membership(membership) => {
+                applied.membership = StoredMembership::new(Some(entry.log_id), membership);
+                return Vec::new();
+            }
+        };
+        let former_stamp = applied.ledger.now();
+        let mut steps = EntrySteps::new(LogIndex(entry.log_id.index), &body);
+        loop {
+            let outcomes = steps.advance(&mut applied.ledger);
+            if applied.ledger.now() > former_stamp {
+                applied.applied_at = now;
+            }
+            if let Some(outcomes) = outcomes {
+                // Freeing the entry needs no lock.
+                drop(applied);
+                return outcomes;
+            }
+            // Waiting readers get the lock after each step. An entry can take milliseconds.
+            MutexGuard::bump(&mut applied);
+        }
+    }
+
     /// Publishes the ledger's ring, upstreams and policies if they have changed.
     fn publish_changes(&self) {
         let ring = self.ring.borrow().epoch();
@@ -155,21 +183,6 @@ fn publish_upstreams(
 }
 
 impl AppliedState {
-    fn apply(&mut self, entry: Entry<TypeConfig>, now: Timestamp) -> Vec<CommandOutcome> {
-        self.last = Some(entry.log_id);
-        match entry.payload {
-            EntryPayload::Blank => Vec::new(),
-            EntryPayload::Normal(ledger_entry) => {
-                self.applied_at = now;
-                self.ledger.apply(LogIndex(entry.log_id.index), &ledger_entry)
-            }
-            EntryPayload::Membership(membership) => {
-                self.membership = StoredMembership::new(Some(entry.log_id), membership);
-                Vec::new()
-            }
-        }
-    }
-
     /// A copy of the ledger and the metadata of what it covers.
     fn snapshot(&self) -> (Meta, LedgerSnapshot) {
         (self.meta(), self.ledger.snapshot())
@@ -212,8 +225,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         let apply_all = async {
             let mut answers = Vec::new();
             for entry in known {
-                // The lock is taken for each entry, so that readers never wait for a whole batch.
-                answers.push(self.applied.lock().apply(entry, now));
+                answers.push(self.apply_entry(entry, now));
                 if answers.len().is_multiple_of(ENTRIES_PER_TURN) {
                     tokio::task::yield_now().await;
                 }

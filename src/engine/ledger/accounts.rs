@@ -6,7 +6,7 @@
 //! ```
 //!
 //! Promises: a clone costs the same for any large number of accounts. A change after it copies one
-//! account, not its neighbours. The first change after the clone is dropped merges the overlay.
+//! account, not its neighbours. When the clone is dropped, each change merges a part of an overlay.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,6 +18,10 @@ use crate::engine::key_map::{Table, partition_of, shrink_sparse};
 /// A table doubles its memory above 896 entries. With this many tables, the default maximum of a
 /// million keys stays just below that.
 const PARTITIONS: usize = 1_200;
+
+/// How many other accounts a change moves from the overlay to the base. Whole overlays would lock
+/// the ledger for milliseconds.
+const MERGED_PER_CHANGE: usize = 4;
 
 /// The accounts by connection.
 #[derive(Debug, Clone, Default)]
@@ -58,7 +62,7 @@ impl Accounts {
     /// The account of `key`. Opens an empty one if there is none.
     pub(super) fn get_or_default(&mut self, key: &ConnectionKey) -> &mut Account {
         let partition = self.partitions.entry(partition_of(key, PARTITIONS)).or_default();
-        let (table, len) = partition.writable();
+        let (table, len) = partition.writable(key);
         let open = || {
             *len += 1;
             self.len += 1;
@@ -78,9 +82,8 @@ impl Accounts {
             return;
         }
         let number = partition_of(key, PARTITIONS);
-        let Some((table, len)) = self.partitions.get_mut(&number).map(Partition::writable) else {
-            return;
-        };
+        let Some(partition) = self.partitions.get_mut(&number) else { return };
+        let (table, len) = partition.writable(key);
         match table {
             Writable::Base(base) => {
                 base.remove(key);
@@ -131,21 +134,24 @@ impl Partition {
         all
     }
 
-    /// Returns the table that takes changes, and the number of accounts.
-    fn writable(&mut self) -> (Writable<'_>, &mut usize) {
+    /// Returns the table that takes a change of `key`, and the number of accounts.
+    fn writable(&mut self, key: &ConnectionKey) -> (Writable<'_>, &mut usize) {
         if Arc::strong_count(&self.base) > 1 {
             let overlay = Arc::make_mut(self.overlay.get_or_insert_default());
             return (Writable::Overlay { overlay, base: &self.base }, &mut self.len);
         }
         let base = Arc::make_mut(&mut self.base);
-        if let Some(overlay) = self.overlay.take() {
-            #[expect(clippy::iter_over_hash_type, reason = "any order gives the same accounts")]
-            for (key, changed) in Arc::unwrap_or_clone(overlay) {
+        if let Some(overlay) = self.overlay.as_mut().map(Arc::make_mut) {
+            let own = overlay.remove_entry(key);
+            // Any order gives the same accounts.
+            let others = overlay.extract_if(|_, _| true).take(MERGED_PER_CHANGE);
+            for (key, changed) in own.into_iter().chain(others) {
                 match changed {
                     Some(account) => base.insert(key, account),
                     None => base.remove(&key),
                 };
             }
+            self.overlay.take_if(|overlay| overlay.is_empty());
         }
         (Writable::Base(base), &mut self.len)
     }

@@ -6,6 +6,7 @@
 
 mod account;
 mod accounts;
+mod batches;
 mod command;
 mod hold;
 mod leader_clock;
@@ -15,6 +16,7 @@ mod outcome;
 mod permits;
 mod policies;
 mod snapshot;
+mod steps;
 mod upstreams;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -29,6 +31,7 @@ pub use self::level::{Level, UnknownLevel};
 pub use self::outcome::{AdjustmentOutcome, CommandOutcome, Verdict};
 pub use self::policies::{MAX_POLICIES, MAX_RESOURCES, Policies};
 pub use self::snapshot::{LedgerSnapshot, SnapshotChunk};
+pub use self::steps::EntrySteps;
 pub use self::upstreams::{
     CredentialKey, DefinitionTooLong, InvalidUpstreamName, MAX_UPSTREAMS, RegisteredUpstream,
     RegisteredUpstreams, UpstreamChanges, UpstreamDefinition, UpstreamName,
@@ -38,8 +41,8 @@ use self::account::Account;
 use self::accounts::Accounts;
 use self::hold::Hold;
 use self::members::{Member, build_ring};
-use crate::engine::fault::Fault;
-use crate::engine::grant::{Epoch, Incarnation, LogIndex, NodeId};
+use self::steps::{BatchProgress, BeforeEntry};
+use crate::engine::grant::{Epoch, LogIndex, NodeId};
 use crate::engine::key::ConnectionKey;
 use crate::engine::limiter::Limiter;
 use crate::engine::ring::Ring;
@@ -81,6 +84,8 @@ pub struct Ledger {
     expiries: BTreeSet<(LedgerTime, ConnectionKey)>,
     /// Derived from the members.
     ring: Ring,
+    /// Only set between the steps of a large entry.
+    before_entry: Option<BeforeEntry>,
 }
 
 impl Ledger {
@@ -90,24 +95,30 @@ impl Ledger {
         Self::default()
     }
 
-    /// Applies the entry at `index` of the log. Returns one outcome for each of its commands. The
-    /// entry must have passed [`LedgerEntry::check`].
+    /// Applies all [steps](EntrySteps) of the entry at `index` of the log. Returns one outcome for
+    /// each of its commands. The entry must have passed [`LedgerEntry::check`].
     pub fn apply(&mut self, index: LogIndex, entry: &LedgerEntry) -> Vec<CommandOutcome> {
-        // Stamps strictly increase, so that each identifies one entry.
-        self.now = entry.stamp.max(self.now + Duration::from_nanos(1));
-        let tracked = self.tracked();
-        let outcomes = entry.commands.iter().map(|command| self.execute(index, command)).collect();
-        self.prune(MAX_PRUNED_PER_ENTRY + self.tracked().saturating_sub(tracked));
-        outcomes
+        let mut steps = EntrySteps::new(index, entry);
+        loop {
+            if let Some(outcomes) = steps.advance(self) {
+                return outcomes;
+            }
+        }
     }
 
-    fn execute(&mut self, index: LogIndex, command: &Command) -> CommandOutcome {
-        match command {
+    /// Applies a command. `None` if it is a batch with proposals left for the next step.
+    fn execute(
+        &mut self,
+        index: LogIndex,
+        command: &Command,
+        progress: &mut BatchProgress<'_>,
+    ) -> Option<CommandOutcome> {
+        Some(match command {
             Command::Join { incarnation, shards, seen } => {
                 self.join(index, *incarnation, *shards, *seen)
             }
             Command::MarkDown { incarnation } => self.mark_down(index, *incarnation),
-            Command::Propose(batch) => self.apply_batch(batch),
+            Command::Propose(batch) => self.apply_batch(batch, progress)?,
             Command::Tick => CommandOutcome::Ticked,
             Command::Hold { at_most } => self.hold(*at_most),
             Command::RaiseLevel { to } => {
@@ -132,7 +143,7 @@ impl Ledger {
                 let is_other =
                     |former: &RegisteredUpstream| former.credential_key != upstream.credential_key;
                 if *only_if_new && self.upstreams.get(name.as_str()).is_some_and(is_other) {
-                    return CommandOutcome::UpstreamExists;
+                    return Some(CommandOutcome::UpstreamExists);
                 }
                 let set = self.upstreams.set(index, name, upstream);
                 set.map_or_else(
@@ -144,7 +155,7 @@ impl Ledger {
                 let was_set = self.upstreams.delete(index, name);
                 CommandOutcome::UpstreamDeleted { was_set, at: index }
             }
-        }
+        })
     }
 
     fn remove_account(&mut self, key: &ConnectionKey) {
@@ -159,83 +170,6 @@ impl Ledger {
             self.hold = Some(hold);
         }
         CommandOutcome::Held
-    }
-
-    /// Applies a batch. If it was the last one applied, returns its verdicts again.
-    fn apply_batch(&mut self, batch: &Batch) -> CommandOutcome {
-        let Some(member) = self.members.get(&batch.owner.node) else {
-            return CommandOutcome::NotMember;
-        };
-        if member.incarnation != batch.owner && !Fault::IncarnationIgnored.is_planted() {
-            return CommandOutcome::Superseded;
-        }
-        match &member.answered {
-            Some((number, verdicts))
-                if *number == batch.number && !Fault::NoDeduplication.is_planted() =>
-            {
-                return CommandOutcome::Verdicts(verdicts.clone());
-            }
-            Some((number, _)) if *number > batch.number => return CommandOutcome::Superseded,
-            Some(_) | None => {}
-        }
-        let verdicts: Vec<Verdict> = batch
-            .proposals
-            .iter()
-            .map(|proposal| self.apply_proposal(batch.owner, proposal))
-            .collect();
-        if let Some(member) = self.members.get_mut(&batch.owner.node) {
-            member.answered = Some((batch.number, verdicts.clone()));
-        }
-        CommandOutcome::Verdicts(verdicts)
-    }
-
-    fn apply_proposal(&mut self, owner: Incarnation, proposal: &Proposal) -> Verdict {
-        let owns = self.ring.owner(&proposal.key).is_some_and(|shard| shard.node == owner.node);
-        if proposal.epoch != self.epoch && !Fault::EpochIgnored.is_planted() || !owns {
-            return Verdict::Moved { epoch: self.epoch };
-        }
-        let (stamp, hold) = (self.now, self.hold);
-        let account = self.accounts.get_or_default(&proposal.key);
-        self.heap_bytes -= account.heap_bytes();
-        let verdict = match &proposal.action {
-            Action::Slots { returns, starts, demand } => {
-                returns.iter().for_each(|returned| account.give_back(owner, returned, stamp));
-                starts
-                    .iter()
-                    .for_each(|start| account.limiter.record_start(start.charge, start.age));
-                let policy = demand
-                    .as_ref()
-                    .and_then(|_| self.policies.effective_limits(&proposal.key))
-                    .map(|(_, limits)| limits);
-                demand.as_ref().map_or(Verdict::Done { stamp }, |demand| {
-                    account.charge(owner, demand, policy, stamp, hold)
-                })
-            }
-            Action::Adjust(adjustment) => {
-                Verdict::Adjusted { stamp, adjusted: account.adjust(adjustment, stamp) }
-            }
-            Action::Lease(round) => {
-                let policy = self.policies.effective_limits(&proposal.key);
-                account.lease(round, policy.map(|(_, limits)| limits), stamp, hold)
-            }
-        };
-        if let Verdict::Charged { cost, .. } = verdict {
-            self.limit_violations += u64::from(account.limiter.is_violated_by(cost));
-            if let Some(pause) = self.level.pause_after_charge() {
-                account.limiter.pause(stamp + pause);
-            }
-        }
-        // A position in the order of expiry may be too early, never too late. `prune` corrects it,
-        // so that a busy connection moves once per window instead of once per charge.
-        if account.listed_at <= stamp || account.expires_at() < account.listed_at {
-            // The listed key shares its text with that of the account.
-            let position = (account.listed_at, proposal.key.clone());
-            let (_, key) = self.expiries.take(&position).unwrap_or(position);
-            account.listed_at = account.expires_at().max(stamp);
-            self.expiries.insert((account.listed_at, key));
-        }
-        self.heap_bytes += account.heap_bytes();
-        verdict
     }
 
     /// Deletes expired accounts, in order of expiry, and a hold that has ended.
@@ -265,8 +199,8 @@ impl Ledger {
 
     /// Ledger time: the stamp of the newest entry.
     #[must_use]
-    pub const fn now(&self) -> LedgerTime {
-        self.now
+    pub fn now(&self) -> LedgerTime {
+        self.before_entry.as_ref().map_or(self.now, |before| before.now)
     }
 
     /// The current ring.
@@ -278,7 +212,10 @@ impl Ledger {
     /// A copy of a connection's limiter; `None` if the connection is not tracked.
     #[must_use]
     pub fn limiter(&self, key: &ConnectionKey) -> Option<Limiter> {
-        self.accounts.get(key).map(|account| account.limiter.clone())
+        match self.before_entry.as_ref().and_then(|before| before.limiters.get(key)) {
+            Some(limiter) => limiter.clone(),
+            None => self.accounts.get(key).map(|account| account.limiter.clone()),
+        }
     }
 
     /// The policies.

@@ -132,6 +132,7 @@ impl LedgerSnapshot {
             heap_bytes,
             expiries,
             ring,
+            before_entry: None,
         }
     }
 }

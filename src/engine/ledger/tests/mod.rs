@@ -8,13 +8,14 @@ mod members;
 mod reconciling;
 mod returns;
 mod sizes;
+mod steps;
 mod upstreams;
 
 use std::num::NonZeroU64;
 
 use super::*;
 use crate::engine::cost::{Cost, Dimension};
-use crate::engine::grant::{Charge, ShardCount};
+use crate::engine::grant::{Charge, Incarnation, ShardCount};
 use crate::engine::rate::{Limits, RateLimit};
 
 const NODE: NodeId = NodeId::new(1);

@@ -1,0 +1,86 @@
+//! Batches of proposals: checks their sender and number, and applies each proposal to its account.
+
+use super::steps::BatchProgress;
+use super::{Action, Batch, CommandOutcome, Ledger, Proposal, Verdict};
+use crate::engine::fault::Fault;
+use crate::engine::grant::Incarnation;
+
+impl Ledger {
+    /// Applies a batch. If it was the last one applied, returns its verdicts again. `None` if
+    /// proposals are left for the next step.
+    pub(super) fn apply_batch(
+        &mut self,
+        batch: &Batch,
+        progress: &mut BatchProgress<'_>,
+    ) -> Option<CommandOutcome> {
+        let Some(member) = self.members.get(&batch.owner.node) else {
+            return Some(CommandOutcome::NotMember);
+        };
+        if member.incarnation != batch.owner && !Fault::IncarnationIgnored.is_planted() {
+            return Some(CommandOutcome::Superseded);
+        }
+        match &member.answered {
+            Some((number, verdicts))
+                if *number == batch.number && !Fault::NoDeduplication.is_planted() =>
+            {
+                return Some(CommandOutcome::Verdicts(verdicts.clone()));
+            }
+            Some((number, _)) if *number > batch.number => return Some(CommandOutcome::Superseded),
+            Some(_) | None => {}
+        }
+        let verdicts = self.apply_proposals(batch, progress)?;
+        if let Some(member) = self.members.get_mut(&batch.owner.node) {
+            member.answered = Some((batch.number, verdicts.clone()));
+        }
+        Some(CommandOutcome::Verdicts(verdicts))
+    }
+
+    pub(super) fn apply_proposal(&mut self, owner: Incarnation, proposal: &Proposal) -> Verdict {
+        let owns = self.ring.owner(&proposal.key).is_some_and(|shard| shard.node == owner.node);
+        if proposal.epoch != self.epoch && !Fault::EpochIgnored.is_planted() || !owns {
+            return Verdict::Moved { epoch: self.epoch };
+        }
+        let (stamp, hold) = (self.now, self.hold);
+        let account = self.accounts.get_or_default(&proposal.key);
+        self.heap_bytes -= account.heap_bytes();
+        let verdict = match &proposal.action {
+            Action::Slots { returns, starts, demand } => {
+                returns.iter().for_each(|returned| account.give_back(owner, returned, stamp));
+                starts
+                    .iter()
+                    .for_each(|start| account.limiter.record_start(start.charge, start.age));
+                let policy = demand
+                    .as_ref()
+                    .and_then(|_| self.policies.effective_limits(&proposal.key))
+                    .map(|(_, limits)| limits);
+                demand.as_ref().map_or(Verdict::Done { stamp }, |demand| {
+                    account.charge(owner, demand, policy, stamp, hold)
+                })
+            }
+            Action::Adjust(adjustment) => {
+                Verdict::Adjusted { stamp, adjusted: account.adjust(adjustment, stamp) }
+            }
+            Action::Lease(round) => {
+                let policy = self.policies.effective_limits(&proposal.key);
+                account.lease(round, policy.map(|(_, limits)| limits), stamp, hold)
+            }
+        };
+        if let Verdict::Charged { cost, .. } = verdict {
+            self.limit_violations += u64::from(account.limiter.is_violated_by(cost));
+            if let Some(pause) = self.level.pause_after_charge() {
+                account.limiter.pause(stamp + pause);
+            }
+        }
+        // A position in the order of expiry may be too early, never too late. `prune` corrects it,
+        // so that a busy connection moves once per window instead of once per charge.
+        if account.listed_at <= stamp || account.expires_at() < account.listed_at {
+            // The listed key shares its text with that of the account.
+            let position = (account.listed_at, proposal.key.clone());
+            let (_, key) = self.expiries.take(&position).unwrap_or(position);
+            account.listed_at = account.expires_at().max(stamp);
+            self.expiries.insert((account.listed_at, key));
+        }
+        self.heap_bytes += account.heap_bytes();
+        verdict
+    }
+}
