@@ -1,16 +1,10 @@
 //! Readiness: whether callers should use this node.
 
-use std::time::Duration;
-
 use thiserror::Error;
 
 use super::Admin;
-use crate::engine::membership::PRESENT_WITHIN;
+use crate::peers::QUORUM_TIMEOUT;
 use crate::stop_reason::StopReason;
-
-/// How recently this node must have been in contact with a majority. An election, or the move of
-/// connections from a failed node, takes less time.
-const QUORUM_TIMEOUT: Duration = PRESENT_WITHIN.saturating_mul(2);
 
 /// Why callers should use another node.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
@@ -61,5 +55,14 @@ impl Admin {
             None => self.consensus.raft_status().is_leader,
         };
         if is_in_touch { Ok(()) } else { Err(NotReady::NoQuorum) }
+    }
+
+    /// Waits until this node has lost its contact with a majority. Cancel-safe.
+    #[cfg(feature = "server")]
+    pub(crate) async fn isolated(&self) {
+        match &self.peers {
+            Some(peers) => peers.isolated().await,
+            None => std::future::pending().await,
+        }
     }
 }

@@ -68,7 +68,7 @@ pub(crate) use self::relay::RelayService;
 pub(crate) use self::relay_client::Relay;
 pub(crate) use self::router_session::RouterSession;
 pub(crate) use self::server::{NodeServices, PeerServer};
-pub(crate) use self::status::run_status_loop;
+pub(crate) use self::status::{QUORUM_TIMEOUT, run_status_loop};
 use crate::clock::Clock;
 use crate::consensus::ClusterIdentity;
 use crate::engine::grant::{Incarnation, NodeId};
@@ -108,6 +108,8 @@ struct Shared {
     is_handing_over: watch::Sender<bool>,
     /// When this node last had contact with a majority of the voters.
     quorum_seen_at: Mutex<Option<Timestamp>>,
+    /// Whether that contact was at least [`QUORUM_TIMEOUT`] ago.
+    is_isolated: watch::Sender<bool>,
     /// The nodes from which fault injection has cut this node off.
     partitioned: Mutex<BTreeSet<NodeId>>,
     /// Notified when a session begins or ends, when the replicas change, and when another node
@@ -164,6 +166,7 @@ impl Peers {
                 status,
                 is_handing_over,
                 quorum_seen_at,
+                is_isolated: watch::Sender::new(false),
                 partitioned,
                 changed,
                 relay: Mutex::default(),

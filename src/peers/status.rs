@@ -10,7 +10,7 @@ use crate::consensus::Consensus;
 use crate::engine::grant::NodeId;
 use crate::engine::ledger::UnknownLevel;
 use crate::engine::membership::{
-    KnownReplicas, Leader, PING_INTERVAL_REPLICA, Replicas, Role, Standing,
+    KnownReplicas, Leader, PING_INTERVAL_REPLICA, PRESENT_WITHIN, Replicas, Role, Standing,
 };
 use crate::wire::node_status::NodeStatus;
 
@@ -19,6 +19,10 @@ const STATUS_INTERVAL: Duration = Duration::from_millis(100);
 
 /// How often this node checks whether its release still knows the level of the cluster's ledger.
 const LEVEL_CHECK_INTERVAL: Duration = Duration::from_millis(500);
+
+/// How recently this node must have been in contact with a majority. An election, or the move of
+/// connections from a failed node, takes less time.
+pub(crate) const QUORUM_TIMEOUT: Duration = PRESENT_WITHIN.saturating_mul(2);
 
 impl Peers {
     /// The status that this node reports to others.
@@ -100,6 +104,13 @@ impl Peers {
         at.map(|at| self.shared.clock.now().saturating_since(at))
     }
 
+    /// Waits until the last contact with a majority is [`QUORUM_TIMEOUT`] old. Cancel-safe.
+    #[cfg(feature = "server")]
+    pub(crate) async fn isolated(&self) {
+        // The channel cannot close, because `self` has its sender.
+        drop(self.shared.is_isolated.subscribe().wait_for(|is_isolated| *is_isolated).await);
+    }
+
     /// Reverts [`Self::hand_over`] and [`Self::announce_leaving`].
     pub(crate) fn cancel_leaving(&self) {
         self.shared.status.lock().is_leaving = false;
@@ -155,6 +166,8 @@ pub(crate) async fn run_status_loop(
         if serves || (is_observer && peers.reachable().any(|peer| peer.status.serves)) {
             peers.shared.quorum_seen_at.lock().replace(peers.shared.clock.now());
         }
+        let is_isolated = peers.since_quorum_contact().is_some_and(|since| since >= QUORUM_TIMEOUT);
+        set_flag(&peers.shared.is_isolated, is_isolated);
         let level = consensus.ledger().level();
         {
             let mut status = peers.shared.status.lock();
@@ -163,7 +176,7 @@ pub(crate) async fn run_status_loop(
         }
         consensus.allow_elections(standing.may_campaign);
         let may = standing.may_own && !*is_handing_over.borrow_and_update();
-        may_own.send_if_modified(|current| std::mem::replace(current, may) != may);
+        set_flag(may_own, may);
         // In a steady state, the status is needed only as often as pings report it.
         let is_steady = serves && may && by_log.is_some_and(|(_, is_applied)| is_applied);
         let interval = if is_steady { PING_INTERVAL_REPLICA } else { STATUS_INTERVAL };
@@ -174,6 +187,11 @@ pub(crate) async fn run_status_loop(
             Ok(()) = is_handing_over.changed() => {}
         }
     }
+}
+
+/// Wakes the receivers only if the value changes.
+fn set_flag(flag: &watch::Sender<bool>, value: bool) {
+    flag.send_if_modified(|current| std::mem::replace(current, value) != value);
 }
 
 #[cfg(test)]

@@ -24,6 +24,10 @@ pub(crate) const MAX_WAIT: Duration = Duration::from_secs(30 * 24 * 3600);
 /// The header in which a node states its id when it accepts a session.
 pub(crate) const NODE_HEADER: &str = "turnstile-node";
 
+/// The header in which a client states, with the value `true`, that it can use other nodes. A node
+/// without contact with a majority then refuses or ends the session.
+pub(crate) const FAILOVER_HEADER: &str = "turnstile-failover";
+
 /// The bounds that a caller sets on the wait of its request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(crate) struct WaitBounds {

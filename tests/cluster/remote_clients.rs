@@ -7,7 +7,7 @@ use tokio::sync::mpsc;
 use turnstile::{Connection, Niceness, RequestId, Throttler};
 
 use crate::support::{
-    ServerProcess, cluster_node, connection, eventually, free_addresses, get, soon,
+    ServerProcess, cluster_node, connection, eventually, free_addresses, get, soon, turnstile,
 };
 
 /// Starts three nodes, and a client that begins with the first.
@@ -15,6 +15,7 @@ async fn three_nodes(home: &Path) -> (Vec<ServerProcess>, Throttler) {
     let peers = free_addresses(3);
     let starts = (0..3).map(|index| {
         let mut command = cluster_node(&home.join(index.to_string()), "127.0.0.1:0", &peers, index);
+        command.arg("--enable-fault-injection");
         tokio::task::spawn_blocking(move || ServerProcess::start(&mut command))
     });
     let mut nodes = Vec::new();
@@ -41,6 +42,28 @@ async fn call(
 
 #[tokio::test(flavor = "multi_thread")]
 async fn requests_that_wait_at_a_killed_node_are_served_by_the_others_in_order() {
+    served_in_order_after(async |nodes| drop(nodes.remove(0))).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_client_leaves_an_isolated_node_if_it_has_others() {
+    served_in_order_after(async |nodes| {
+        let address = nodes[0].address().to_string();
+        let _without_others = Throttler::connect([&address]).await.unwrap();
+        let mut isolate = turnstile(&["fault", "partition", "--node", &address]);
+        isolate.args(nodes[1..].iter().map(|node| node.ready["node"].as_str().unwrap()));
+        assert!(isolate.output().unwrap().status.success());
+        let sessions = async |index: usize| metric(&nodes[index], "turnstile_sessions").await;
+        eventually("a client has moved", async || sessions(1).await + sessions(2).await == 1).await;
+        let _refused =
+            Throttler::connect([address, nodes[1].address().to_string()]).in_order().await.unwrap();
+        eventually("only one client stays", async || sessions(0).await == 1).await;
+    })
+    .await;
+}
+
+/// Checks that requests which wait at the first node keep their order after a fault.
+async fn served_in_order_after(fault: impl AsyncFnOnce(&mut Vec<ServerProcess>)) {
     const WINDOW: Duration = Duration::from_secs(1);
     let home = tempfile::tempdir().unwrap();
     let (mut nodes, throttler) = three_nodes(home.path()).await;
@@ -56,7 +79,7 @@ async fn requests_that_wait_at_a_killed_node_are_served_by_the_others_in_order()
         })
         .await;
     }
-    drop(nodes.remove(0));
+    fault(&mut nodes).await;
     soon(throttler.resume(&busy)).await.unwrap();
     for next in [3, 1, 2] {
         assert_eq!(soon(order.recv()).await, Some(next));

@@ -57,7 +57,7 @@ def node() -> Iterator[NodeProcess]:
 @pytest.fixture
 def cluster(tmp_path: Path) -> Iterator[Cluster]:
     """A cluster of three nodes for one test."""
-    cluster = Cluster.start(tmp_path)
+    cluster = Cluster.start(tmp_path, ["--enable-fault-injection"])
     yield cluster
     cluster.end()
 

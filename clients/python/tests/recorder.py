@@ -34,7 +34,7 @@ class Recorder:
     def has_room(self) -> bool:
         return len(self.calls) < self.max_calls
 
-    def open(self, path: str) -> int:
+    def open(self, path: str, *headers: tuple[str, str]) -> int:
         if path == "/turnstile.v1.ThrottleService/Session":
             return STREAM
         self.calls.append(STREAM + 2 * len(self.calls) + 2)

@@ -208,6 +208,12 @@ class Cluster:
         output = self.run_cli("owner", "--platform", platform, "--connection", connection, "--json")
         return str(json.loads(output)["address"]) if output else ""
 
+    def isolate(self, node: NodeProcess) -> None:
+        """Cuts a node off from the others. Clients still reach it."""
+        own = json.loads(Cluster([node]).run_cli("status", "--json"))["nodes"][0]
+        others = [member for member in own["members"] if member != own["node"]]
+        Cluster([node]).run_cli("fault", "partition", *others)
+
     def node_at(self, address: str) -> NodeProcess:
         """The node with this address."""
         return next(node for node in self.nodes if node.address == address)

@@ -37,7 +37,7 @@ def takes_no_detour(client: Turnstile, cluster: Cluster) -> bool:
     return granted == received and all(granted)
 
 
-def test_a_busy_client_uses_the_owners_also_after_a_restart(
+def test_a_busy_client_uses_the_owners_while_they_serve(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("turnstile._owner_sessions._RECONNECT_SECONDS", 0.1)
@@ -65,4 +65,7 @@ def test_a_busy_client_uses_the_owners_also_after_a_restart(
 
         wait_until(lambda: sessions() == 1, what="the end of idle sessions")
         wait_until(lambda: takes_no_detour(client, cluster), what="sessions that are used again")
+
+        cluster.isolate(cluster.nodes[2])
+        use_all(client)
     wait_until(lambda: set(threading.enumerate()) <= threads_before, what="the end of all threads")

@@ -20,6 +20,7 @@ import {
   kill,
   ownerOf,
   run,
+  sessionsOf,
   start,
   startCluster,
   until,
@@ -92,6 +93,14 @@ test("a busy client asks the owners themselves", async (t) => {
   });
   const [, lost] = nodes;
   assert.ok(lost !== undefined);
+  // The client still reaches this node, but the cluster does not.
+  const others = nodes.filter((node) => node !== lost).map((node) => node.id);
+  await run(TURNSTILE, ["fault", "partition", "--node", lost.address, ...others]);
+  // The node may have spare slots for the first calls.
+  await until("the isolated node has no session", async () => {
+    await useAll();
+    return (await sessionsOf(lost.address)) === 0;
+  });
   await kill(lost.child, "SIGKILL");
   await useAll();
 });

@@ -33,8 +33,7 @@ pub(super) async fn services(
     bounds: Bounds,
 ) -> (axum::Router, Health) {
     let (health, health_service) = Health::serving().await;
-    let throttle =
-        ThrottleServiceServer::new(ThrottleApi::new(api.throttler.clone(), draining, bounds));
+    let throttle = ThrottleServiceServer::new(ThrottleApi::new(api, draining, bounds));
     let admin = AdminServiceServer::new(AdminApi::new(api));
     let allocation = AllocationServiceServer::new(Allocations::new(api.admin.clone()));
     let routes = Routes::new(throttle.max_decoding_message_size(MAX_MESSAGE_BYTES))

@@ -29,7 +29,6 @@ use foldhash::fast::RandomState;
 use futures_util::future::{AbortHandle, Abortable, Aborted, BoxFuture};
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt as _, Stream, StreamExt as _};
-use tokio::sync::watch;
 use tokio::task::coop;
 use tonic::{Status, Streaming};
 
@@ -41,7 +40,6 @@ use super::status::acquire_problem;
 use crate::api::access::AuthorizedCaller;
 use crate::api::acquire::{AcquireMode, AcquireOutcome, run_acquire};
 use crate::api::problem::Problem;
-use crate::api::wait_for_drain;
 use crate::client::{AcquireError, Permit, ReconcileError, Reconciled, Throttler};
 use crate::clock::Clock;
 use crate::engine::grant::{Attempt, RequestId};
@@ -77,8 +75,8 @@ pub(super) struct Session {
     caller: AuthorizedCaller,
     throttler: Throttler,
     incoming: Streaming<v1::SessionRequest>,
-    /// Completes when the server stops.
-    stopping: BoxFuture<'static, ()>,
+    /// Completes when the client must use another node.
+    stopping: BoxFuture<'static, Problem>,
     max_requests: usize,
     /// Uses a fast hash: a client that makes its ids collide slows down only itself.
     requests: HashMap<RequestId, OpenRequest, RandomState>,
@@ -99,11 +97,10 @@ impl Session {
         caller: AuthorizedCaller,
         throttler: Throttler,
         incoming: Streaming<v1::SessionRequest>,
-        mut draining: watch::Receiver<bool>,
+        stopping: BoxFuture<'static, Problem>,
         max_requests: usize,
     ) -> Self {
         let (requests, operations) = (HashMap::default(), FuturesUnordered::new());
-        let stopping = async move { wait_for_drain(&mut draining).await }.boxed();
         Self {
             caller,
             throttler,
@@ -303,9 +300,11 @@ impl Stream for Session {
     type Item = Result<v1::SessionResponse, Status>;
 
     fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
-        if !self.is_over() && self.stopping.poll_unpin(context).is_ready() {
+        if !self.is_over()
+            && let Poll::Ready(problem) = self.stopping.poll_unpin(context)
+        {
             self.has_failed = true;
-            return Poll::Ready(Some(Err(Problem::draining().into())));
+            return Poll::Ready(Some(Err(problem.into())));
         }
         while !self.is_over() {
             if let Some(reply) = ready!(self.poll_next_event(context)) {

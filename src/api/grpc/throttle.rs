@@ -6,6 +6,8 @@
 
 use std::time::Duration;
 
+use futures_util::FutureExt as _;
+use futures_util::future::BoxFuture;
 use tokio::sync::watch;
 use tonic::metadata::MetadataMap;
 use tonic::{Request, Response, Status, Streaming};
@@ -13,11 +15,12 @@ use tonic::{Request, Response, Status, Streaming};
 use super::session::Session;
 use super::status::acquire_problem;
 use super::to_grant;
+use crate::admin::{Admin, NotReady};
 use crate::api::access::AuthorizedCaller;
 use crate::api::acquire::{AcquireMode, AcquireOutcome, run_acquire};
 use crate::api::problem::Problem;
 use crate::api::within_quorum_timeout;
-use crate::api::{Bounds, wait_for_drain};
+use crate::api::{ApiServices, Bounds, wait_for_drain};
 use crate::client::{AcquireError, PermitRef, Throttler};
 use crate::wire::blocker::to_blocker;
 use crate::wire::fields::{self, BadField};
@@ -32,18 +35,28 @@ const ACQUIRE: &str = "acquire";
 #[derive(Debug, Clone)]
 pub(super) struct ThrottleApi {
     throttler: Throttler,
+    admin: Admin,
     draining: watch::Receiver<bool>,
     bounds: Bounds,
 }
 
 impl ThrottleApi {
     /// Serves until `draining` becomes true.
-    pub(super) const fn new(
-        throttler: Throttler,
-        draining: watch::Receiver<bool>,
-        bounds: Bounds,
-    ) -> Self {
-        Self { throttler, draining, bounds }
+    pub(super) fn new(api: &ApiServices, draining: watch::Receiver<bool>, bounds: Bounds) -> Self {
+        Self { throttler: api.throttler.clone(), admin: api.admin.clone(), draining, bounds }
+    }
+
+    /// Completes when a session must end. A client without other nodes stays with an isolated one,
+    /// so that its requests keep their positions.
+    fn end_of_session(&self, can_fail_over: bool) -> BoxFuture<'static, Problem> {
+        let (admin, mut draining) = (self.admin.clone(), self.draining.clone());
+        Box::pin(async move {
+            tokio::select! {
+                biased;
+                () = wait_for_drain(&mut draining) => Problem::draining(),
+                () = admin.isolated(), if can_fail_over => Problem::no_quorum(&NotReady::NoQuorum),
+            }
+        })
     }
 
     /// Runs a unary acquire.
@@ -171,11 +184,17 @@ impl ThrottleService for ThrottleApi {
         &self,
         request: Request<Streaming<v1::SessionRequest>>,
     ) -> Result<Response<Self::SessionStream>, Status> {
+        let caller = AuthorizedCaller::of(request.extensions())?;
+        let failover = request.metadata().get(wire::FAILOVER_HEADER);
+        let can_fail_over = failover.is_some_and(|value| value == "true");
+        if can_fail_over && self.admin.isolated().now_or_never().is_some() {
+            return Err(Problem::no_quorum(&NotReady::NoQuorum).into());
+        }
         let session = Session::new(
-            AuthorizedCaller::of(request.extensions())?,
+            caller,
             self.throttler.clone(),
             request.into_inner(),
-            self.draining.clone(),
+            self.end_of_session(can_fail_over),
             self.bounds.max_session_requests,
         );
         let mut response = Response::new(session);

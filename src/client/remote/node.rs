@@ -6,14 +6,15 @@ use std::time::Duration;
 
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::UnboundedReceiverStream;
-use tonic::Streaming;
+use tonic::metadata::MetadataValue;
 use tonic::transport::Endpoint;
+use tonic::{Request, Streaming};
 
 use crate::client::target::{NodeChannel, Target};
 use crate::client::{ConnectError, Credentials};
 use crate::clock;
 use crate::engine::grant::NodeId;
-use crate::wire::throttle::NODE_HEADER;
+use crate::wire::throttle::{FAILOVER_HEADER, NODE_HEADER};
 use crate::wire::v1;
 use crate::wire::v1::throttle_service_client::ThrottleServiceClient;
 
@@ -82,12 +83,17 @@ impl NodeAddress {
     pub(super) async fn open_session(
         &self,
         requests: mpsc::UnboundedReceiver<v1::SessionRequest>,
+        can_fail_over: bool,
     ) -> Result<OpenSession, String> {
+        let mut request = Request::new(UnboundedReceiverStream::new(requests));
+        if can_fail_over {
+            request.metadata_mut().insert(FAILOVER_HEADER, MetadataValue::from_static("true"));
+        }
         let opened = async {
             let channel = self.target.connect(&self.endpoint).await;
             let channel = channel.map_err(|error| root_cause(&error))?;
             let responses = ThrottleServiceClient::new(channel.clone())
-                .session(UnboundedReceiverStream::new(requests))
+                .session(request)
                 .await
                 .map_err(|status| status.message().to_owned())?;
             let node = responses.metadata().get(NODE_HEADER).and_then(|id| id.to_str().ok());

@@ -78,7 +78,7 @@ impl SessionClient {
     /// Runs until the last handle is dropped.
     pub(super) async fn run(mut self, nodes: Vec<NodeAddress>) {
         for node in nodes.iter().cycle() {
-            let failure = match self.open_session(node).await {
+            let failure = match self.open_session(node, nodes.len() > 1).await {
                 None => break,
                 Some(Err(failure)) => failure,
                 Some(Ok(session)) => {
@@ -96,9 +96,13 @@ impl SessionClient {
     }
 
     /// Opens a session with a node. Returns `None` if the last handle was dropped.
-    async fn open_session(&mut self, node: &NodeAddress) -> Option<Result<OpenSession, String>> {
+    async fn open_session(
+        &mut self,
+        node: &NodeAddress,
+        can_fail_over: bool,
+    ) -> Option<Result<OpenSession, String>> {
         let (outgoing, requests) = mpsc::unbounded_channel();
-        let mut opened = pin!(node.open_session(requests));
+        let mut opened = pin!(node.open_session(requests, can_fail_over));
         let opened = loop {
             tokio::select! {
                 opened = &mut opened => break opened,

@@ -93,7 +93,7 @@ class GrpcConnection:
         """Whether the peer accepts another stream now."""
         return self._http.open_outbound_streams < self._http.remote_settings.max_concurrent_streams
 
-    def open(self, path: str) -> int:
+    def open(self, path: str, *headers: tuple[str, str]) -> int:
         """Opens a stream for a call of a method, such as ``/package.Service/Method``."""
         stream = self._http.get_next_available_stream_id()
         self._http.send_headers(
@@ -107,6 +107,7 @@ class GrpcConnection:
                 ("content-type", "application/grpc+proto"),
                 ("user-agent", "turnstile-python"),
                 *self._headers.items(),
+                *headers,
             ],
         )
         self._streams[stream] = _Stream()

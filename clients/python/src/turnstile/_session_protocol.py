@@ -189,7 +189,9 @@ class SessionProtocol:
         self._unconfirmed_ends.clear()
         self._link, self._is_open, self.has_answered = link, False, False
         self._session_number += 1
-        self._stream = link.grpc.open(SERVICE + "Session")
+        # If there are other nodes, one that has lost its cluster ends the session.
+        failover = ("turnstile-failover", "true" if self._nodes > 1 else "false")
+        self._stream = link.grpc.open(SERVICE + "Session", failover)
         now = time.monotonic_ns()
         for pending in sorted(self._pending.values(), key=lambda pending: pending.began_at):
             self._send_acquire(pending, with_age, now)

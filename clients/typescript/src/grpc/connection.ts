@@ -78,7 +78,7 @@ export class GrpcConnection {
     return !this.#isClosing && !this.#session.closed && !this.#session.destroyed;
   }
 
-  stream(path: string, listener: StreamListener): GrpcStream {
+  stream(path: string, listener: StreamListener, headers: Record<string, string> = {}): GrpcStream {
     const stream = this.#session.request({
       // Node's default omits the brackets of an IPv6 address.
       [constants.HTTP2_HEADER_AUTHORITY]: this.#authority,
@@ -87,6 +87,7 @@ export class GrpcConnection {
       [constants.HTTP2_HEADER_CONTENT_TYPE]: "application/grpc",
       [constants.HTTP2_HEADER_TE]: "trailers",
       ...this.#headers,
+      ...headers,
     });
     this.#streams += 1;
     if (this.#streams === 1) this.#startWatchdog();

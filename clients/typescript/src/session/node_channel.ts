@@ -22,8 +22,10 @@ export class NodeChannel {
     readonly identity: Identity,
   ) {}
 
-  session(listener: StreamListener): GrpcStream {
-    return this.#connect().stream(`${SERVICE}/Session`, listener);
+  /** Opens a session. If the client `canFailOver`, a node that has lost its cluster ends it. */
+  session(canFailOver: boolean, listener: StreamListener): GrpcStream {
+    const headers = { "turnstile-failover": String(canFailOver) };
+    return this.#connect().stream(`${SERVICE}/Session`, listener, headers);
   }
 
   async release(permit: Uint8Array, withinMs: number): Promise<void> {

@@ -144,7 +144,7 @@ export class NodeLink {
   }
 
   #openSession(): void {
-    const stream = this.#nodes.current().session({
+    const stream = this.#nodes.current().session(this.#nodes.hasSeveral, {
       opened: (headers) => {
         if (this.#isCurrent(stream)) this.#onAccepted(stream, headers["turnstile-node"]);
       },

@@ -35,6 +35,10 @@ export class NodeList {
     this.#index = first;
   }
 
+  get hasSeveral(): boolean {
+    return this.#addresses.length > 1;
+  }
+
   /** Whether the current node is the first one. */
   get isAtFirst(): boolean {
     return this.#index === this.#first;

@@ -116,6 +116,7 @@ export async function startCluster(t: TestContext): Promise<TestNode[]> {
         "3",
         "--cold-start-hold",
         "0s",
+        "--enable-fault-injection",
       ]),
     );
   });
