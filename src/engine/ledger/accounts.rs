@@ -19,8 +19,8 @@ use crate::engine::key_map::{Table, partition_of, shrink_sparse};
 /// million keys stays just below that.
 const PARTITIONS: usize = 1_200;
 
-/// How many other accounts a change moves from the overlay to the base. Whole overlays would lock
-/// the ledger for milliseconds.
+/// How many other accounts a change moves from the overlay to the base. A whole overlay may have
+/// hundreds, and the ledger is locked meanwhile.
 const MERGED_PER_CHANGE: usize = 4;
 
 /// The accounts by connection.
