@@ -108,7 +108,7 @@ struct Shared {
     is_handing_over: watch::Sender<bool>,
     /// When this node last had contact with a majority of the voters.
     quorum_seen_at: Mutex<Option<Timestamp>>,
-    /// Whether that contact was at least [`QUORUM_TIMEOUT`] ago.
+    /// Whether there was no such contact within [`QUORUM_TIMEOUT`].
     is_isolated: watch::Sender<bool>,
     /// The nodes from which fault injection has cut this node off.
     partitioned: Mutex<BTreeSet<NodeId>>,

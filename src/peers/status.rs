@@ -104,9 +104,13 @@ impl Peers {
         at.map(|at| self.shared.clock.now().saturating_since(at))
     }
 
-    /// Waits until the last contact with a majority is [`QUORUM_TIMEOUT`] old. Cancel-safe.
+    /// Waits until there was no contact with a majority for [`QUORUM_TIMEOUT`]. Cancel-safe.
     #[cfg(feature = "server")]
     pub(crate) async fn isolated(&self) {
+        // A node that has just started may not have heard of its majority yet.
+        if self.since_quorum_contact().is_none() {
+            clock::sleep(QUORUM_TIMEOUT).await;
+        }
         // The channel cannot close, because `self` has its sender.
         drop(self.shared.is_isolated.subscribe().wait_for(|is_isolated| *is_isolated).await);
     }
@@ -166,7 +170,7 @@ pub(crate) async fn run_status_loop(
         if serves || (is_observer && peers.reachable().any(|peer| peer.status.serves)) {
             peers.shared.quorum_seen_at.lock().replace(peers.shared.clock.now());
         }
-        let is_isolated = peers.since_quorum_contact().is_some_and(|since| since >= QUORUM_TIMEOUT);
+        let is_isolated = peers.since_quorum_contact().is_none_or(|since| since >= QUORUM_TIMEOUT);
         set_flag(&peers.shared.is_isolated, is_isolated);
         let level = consensus.ledger().level();
         {
@@ -236,6 +240,21 @@ mod tests {
         // No timer ends meanwhile.
         status_loop.now_or_never();
         assert!(!*may_own.borrow());
+        consensus.shutdown().await;
+    }
+
+    #[cfg(feature = "server")]
+    #[tokio::test]
+    async fn a_node_that_never_had_a_majority_becomes_isolated() {
+        let (peers, consensus) = founded(BTreeSet::from([OWN, NodeId::new(2)])).await;
+        let may_own = watch::Sender::new(false);
+        let mut status_loop = Box::pin(run_status_loop(&peers, &consensus, &may_own));
+        (&mut status_loop).now_or_never();
+        assert_eq!(peers.isolated().now_or_never(), None);
+        tokio::select! {
+            () = status_loop => unreachable!("the loop never ends"),
+            result = clock::timeout(QUORUM_TIMEOUT * 5, peers.isolated()) => result.unwrap(),
+        }
         consensus.shutdown().await;
     }
 
