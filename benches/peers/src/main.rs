@@ -7,7 +7,7 @@
 //! The limiters take turns, so that a disturbance of the machine does not meet one of them only.
 //! The ratios are those of medians over all rounds. Clients and servers share the processors.
 //!
-//! `LOAD` and `LIMITER` select rows by a part of their names, for example under a profiler.
+//! `LOAD` and `LIMITER` select rows by their names, separated by `|`, for example under a profiler.
 
 #![allow(clippy::disallowed_methods, reason = "a benchmark reads the clock")]
 
@@ -39,21 +39,20 @@ fn number(name: &str, default: u32) -> Result<u32, Error> {
     }
 }
 
-/// The text in an environment variable. Empty if it is not set.
-fn text(name: &str) -> String {
-    std::env::var(name).unwrap_or_default()
+/// Whether an environment variable lists this name, or is not set.
+fn is_selected(variable: &str, name: &str) -> bool {
+    std::env::var(variable).ok().is_none_or(|names| names.split('|').any(|listed| listed == name))
 }
 
 #[tokio::main]
 async fn main() -> Result<(), Error> {
     let (rounds, seconds) = (number("ROUNDS", 5)?, number("SECONDS", 3)?);
     let program = PathBuf::from(std::env::args().nth(1).ok_or("the turnstile program is missing")?);
-    let (load_name, limiter_name) = (text("LOAD"), text("LIMITER"));
     let mut limiters = limiter::installed();
-    limiters.retain(|limiter| limiter.name().contains(&limiter_name));
+    limiters.retain(|limiter| is_selected("LIMITER", limiter.name()));
     let mut report = Report::default();
     for round in 1..=rounds {
-        for load in LOADS.iter().filter(|load| load.name.contains(&load_name)) {
+        for load in LOADS.iter().filter(|load| is_selected("LOAD", load.name)) {
             for &limiter in limiters.iter().filter(|limiter| limiter.takes(load)) {
                 eprint!("\x1b[2K\rround {round} of {rounds}: {}, {}", load.name, limiter.name());
                 let sample = measure(limiter, load, &program, seconds).await?;
