@@ -139,12 +139,14 @@ impl SessionClient {
             node.text().clone_into(&mut state.address);
             state.failures.clear();
         });
-        let mut stamps_at = now;
+        let clock = self.clock;
+        // One timer serves many messages. Setting a timer may cost a system call.
+        let mut stamp_due = pin!(clock.sleep_until(now));
         loop {
             tokio::select! {
                 // Cancel-safe: a command is received or stays in the channel.
                 command = self.commands.recv() => match command {
-                    Some(command) => self.on_command(command),
+                    Some(first) => self.on_commands(first).await,
                     None => {
                         self.finish(responses).await;
                         return Ok(());
@@ -156,14 +158,13 @@ impl SessionClient {
                     Ok(None) => return Err("the node has ended the session".to_owned()),
                     Err(status) => return Err(status.message().to_owned()),
                 },
-                // Cancel-safe: this arm only waits.
-                () = self.clock.sleep_until(stamps_at), if !self.waiting.is_empty() => {
+                () = &mut stamp_due, if !self.waiting.is_empty() => {
                     self.send(None);
                     let interval = self.waiting.tightest_bound().map(|bound| bound / 4);
-                    stamps_at = self.clock.now()
-                        + interval
-                            .unwrap_or(LONGEST_STAMP_INTERVAL)
-                            .clamp(SHORTEST_STAMP_INTERVAL, LONGEST_STAMP_INTERVAL);
+                    let interval = interval
+                        .unwrap_or(LONGEST_STAMP_INTERVAL)
+                        .clamp(SHORTEST_STAMP_INTERVAL, LONGEST_STAMP_INTERVAL);
+                    stamp_due.set(clock.sleep_until(clock.now() + interval));
                 }
             }
         }

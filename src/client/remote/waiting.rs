@@ -1,8 +1,9 @@
 //! The requests of a session that have no answer yet.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 use std::time::Duration;
 
+use foldhash::fast::RandomState;
 use tokio::sync::oneshot;
 
 use super::messages::ReceivedGrant;
@@ -48,14 +49,14 @@ impl WaitingAcquire {
 /// All requests without an answer, by number and by id.
 #[derive(Debug, Default)]
 pub(super) struct WaitingAcquires {
-    by_number: BTreeMap<u64, WaitingAcquire>,
-    numbers: HashMap<RequestId, u64>,
+    by_number: HashMap<u64, Box<WaitingAcquire>, RandomState>,
+    numbers: HashMap<RequestId, u64, RandomState>,
     /// The tightest delivery bound since the last time when no request waited.
     tightest_bound: Option<Duration>,
 }
 
 impl WaitingAcquires {
-    pub(super) fn insert(&mut self, waiting: WaitingAcquire) {
+    pub(super) fn insert(&mut self, waiting: Box<WaitingAcquire>) {
         if self.by_number.is_empty() {
             self.tightest_bound = None;
         }
@@ -66,15 +67,15 @@ impl WaitingAcquires {
     }
 
     pub(super) fn get(&self, id: RequestId) -> Option<&WaitingAcquire> {
-        self.by_number.get(self.numbers.get(&id)?)
+        self.by_number.get(self.numbers.get(&id)?).map(Box::as_ref)
     }
 
-    pub(super) fn remove(&mut self, id: RequestId) -> Option<WaitingAcquire> {
+    pub(super) fn remove(&mut self, id: RequestId) -> Option<Box<WaitingAcquire>> {
         let number = self.numbers.remove(&id)?;
         self.by_number.remove(&number)
     }
 
-    pub(super) fn remove_number(&mut self, number: u64) -> Option<WaitingAcquire> {
+    pub(super) fn remove_number(&mut self, number: u64) -> Option<Box<WaitingAcquire>> {
         let waiting = self.by_number.remove(&number)?;
         self.numbers.remove(&waiting.request.id);
         Some(waiting)
@@ -96,7 +97,7 @@ impl WaitingAcquires {
     }
 
     pub(super) fn get_mut(&mut self, number: u64) -> Option<&mut WaitingAcquire> {
-        self.by_number.get_mut(&number)
+        self.by_number.get_mut(&number).map(Box::as_mut)
     }
 
     pub(super) const fn tightest_bound(&self) -> Option<Duration> {

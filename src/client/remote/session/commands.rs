@@ -9,10 +9,27 @@ use crate::wire::fields::to_duration;
 use crate::wire::v1;
 use crate::wire::v1::session_request::Message;
 
+/// The most commands that are handled before the node's responses get their turn.
+const MAX_COMMANDS_AT_ONCE: usize = 256;
+
 impl SessionClient {
+    /// Handles a command and those that follow it closely, so that they share one write.
+    pub(super) async fn on_commands(&mut self, first: Command) {
+        // Callers that were granted together also ask again together. A single caller has no
+        // others to wait for.
+        if !self.waiting.is_empty() || self.commands.len() > 1 {
+            tokio::task::yield_now().await;
+        }
+        self.on_command(first);
+        for _ in 1..MAX_COMMANDS_AT_ONCE {
+            let Ok(command) = self.commands.try_recv() else { break };
+            self.on_command(command);
+        }
+    }
+
     pub(super) fn on_command(&mut self, command: Command) {
         match command {
-            Command::Acquire(waiting) => self.acquire(*waiting),
+            Command::Acquire(waiting) => self.acquire(waiting),
             Command::Cancel(number) => {
                 if let Some(waiting) = self.waiting.remove_number(number) {
                     self.cancel(waiting.request.id);
@@ -55,7 +72,7 @@ impl SessionClient {
         self.send_end(id, Message::Cancel(v1::Cancel { request_id: id.to_string() }));
     }
 
-    fn acquire(&mut self, mut waiting: WaitingAcquire) {
+    fn acquire(&mut self, mut waiting: Box<WaitingAcquire>) {
         let id = waiting.request.id;
         // A retry takes the place of the earlier call.
         match self.waiting.get(id) {
