@@ -18,6 +18,7 @@
 
 mod granted;
 mod messages;
+mod shared_limits;
 
 use std::collections::HashMap;
 use std::collections::hash_map::Entry;
@@ -35,6 +36,7 @@ use tonic::{Status, Streaming};
 use self::messages::{
     end_permit, failed, field_of, granted, parse_started_age, response_to, throttled,
 };
+use self::shared_limits::SharedLimits;
 use super::decode_errors::correct_status;
 use super::status::acquire_problem;
 use crate::api::access::AuthorizedCaller;
@@ -81,6 +83,7 @@ pub(super) struct Session {
     /// Uses a fast hash: a client that makes its ids collide slows down only itself.
     requests: HashMap<RequestId, OpenRequest, RandomState>,
     operations: FuturesUnordered<PendingOperation>,
+    limits: SharedLimits,
     clock: Clock,
     /// Known when the client has sent a timestamp.
     client_clock: Option<RemoteClock>,
@@ -109,6 +112,7 @@ impl Session {
             max_requests,
             requests,
             operations,
+            limits: SharedLimits::default(),
             clock: Clock::start(),
             client_clock: None,
             is_half_closed: false,
@@ -223,7 +227,8 @@ impl Session {
         mode: AcquireMode,
         parsed: Result<ParsedAcquire, BadField>,
     ) -> Result<Option<Reply>, Problem> {
-        let parsed = ParsedAcquire { id: Some(request_id.clone()), ..parsed? };
+        let mut parsed = ParsedAcquire { id: Some(request_id.clone()), ..parsed? };
+        parsed.limits = self.limits.share(parsed.limits);
         self.caller.check_platform(parsed.key.platform())?;
         let (id, attempt) = (request_id.id, parsed.attempt);
         let is_resent = |open: &OpenRequest| {

@@ -1,0 +1,46 @@
+//! Lets the requests of a session share equal limits, which saves each of them 100 bytes.
+
+use std::collections::VecDeque;
+
+use crate::engine::rate::Limits;
+
+/// How many different limits are kept. A client usually states one for each of its platforms.
+const MAX_KEPT: usize = 8;
+
+/// The limits that a session has stated recently.
+#[derive(Debug, Default)]
+pub(super) struct SharedLimits(VecDeque<Limits>);
+
+impl SharedLimits {
+    /// Returns limits that are equal to these, in the memory of an earlier request if possible.
+    pub(super) fn share(&mut self, limits: Limits) -> Limits {
+        if let Some(kept) = self.0.iter().find(|kept| **kept == limits) {
+            return kept.clone();
+        }
+        self.0.truncate(MAX_KEPT - 1);
+        self.0.push_front(limits.clone());
+        limits
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+    use crate::engine::rate::RateLimit;
+
+    fn limits(count: u32) -> Limits {
+        Limits::new([RateLimit::new(count, Duration::from_secs(1)).unwrap()]).unwrap()
+    }
+
+    #[test]
+    fn equal_limits_share_their_memory_and_few_are_kept() {
+        let mut shared = SharedLimits::default();
+        let first = shared.share(limits(1));
+        assert_eq!(shared.share(limits(2)), limits(2));
+        assert!(std::ptr::eq(shared.share(limits(1)).iter().as_slice(), first.iter().as_slice()));
+        (3..100).for_each(|count| assert_eq!(shared.share(limits(count)), limits(count)));
+        assert_eq!(shared.0.len(), MAX_KEPT);
+    }
+}
