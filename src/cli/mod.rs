@@ -224,11 +224,11 @@ fn dispatch(cli: Cli) -> Result<ExitCode, CliError> {
             .map_err(|source| CliError::Runtime { source })
     };
     match cli.command {
-        Command::Node(args) => runtime()?.block_on(node::run(args))?,
+        Command::Node(args) => node::run(args)?,
         Command::Local(args) => {
             admin::write(&admin::json_line(&local::find_or_start(&args)?)?)?;
         }
-        Command::Proxy(args) => runtime()?.block_on(node::run(args.with_memory()))?,
+        Command::Proxy(args) => node::run(args.with_memory())?,
         Command::Config(command) => config_command::run(command)?,
         Command::Acquire(args) => return Ok(runtime()?.block_on(client::acquire(args))?),
         Command::Try(args) => return Ok(runtime()?.block_on(client::try_acquire(args))?),

@@ -13,8 +13,9 @@ fn the_help_lists_every_setting_with_default_and_sources() {
     let text = help.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
     for (key, row) in settings.as_object().unwrap() {
         assert!(text.contains(&format!("--{}", key.replace('_', "-"))), "{key}\n{}", help.stdout);
-        // Skipped: settings without a default, `shards` (depends on the machine), and `memory`.
-        if row["source"] == "default" && !row["value"].is_null() && key != "shards" {
+        // Skipped: settings without a default, those that depend on the machine, and `memory`.
+        let is_fixed = key != "shards" && key != "threads";
+        if row["source"] == "default" && !row["value"].is_null() && is_fixed {
             let default = row["value"].to_string();
             let default = default.trim_matches('"');
             assert!(

@@ -20,8 +20,10 @@ mod shared_socket;
 
 use std::io::{self, Write as _};
 use std::net::SocketAddr;
+use std::num::NonZeroUsize;
 
 use serde::{Deserialize, Serialize};
+use tokio::runtime::{Builder, Runtime};
 use tracing_subscriber::util::TryInitError;
 
 use super::settings::{self, Security, Settings, SettingsArgs, SettingsProblem};
@@ -88,6 +90,11 @@ pub(crate) enum NodeError {
         #[source]
         source: metrics_exporter_prometheus::BuildError,
     },
+    #[error("cannot start the threads of the node")]
+    Runtime {
+        #[source]
+        source: io::Error,
+    },
     #[error("cannot handle signals")]
     Signals {
         #[source]
@@ -134,16 +141,28 @@ pub(crate) struct Ready {
 ///
 /// # Errors
 /// See [`NodeError`].
-pub(crate) async fn run(args: NodeArgs) -> Result<(), NodeError> {
+pub(crate) fn run(args: NodeArgs) -> Result<(), NodeError> {
     let NodeArgs { settings, until_input_ends, shared_socket } = args;
     let loaded = settings::load(&settings, &settings::environment());
     let settings = loaded.settings.map_err(|problems| NodeError::Settings { problems })?;
     logs::start(settings.log.clone(), settings.log_format)
         .map_err(|source| NodeError::Log { source })?;
     let recorder = Recorder::install().map_err(|source| NodeError::Metrics { source })?;
-    tokio::select! {
-        ended = start_and_serve(settings, until_input_ends, &shared_socket, &recorder) => ended,
-        never = recorder.upkeep() => match never {},
+    let runtime = runtime(settings.threads).map_err(|source| NodeError::Runtime { source })?;
+    let serving = start_and_serve(settings, until_input_ends, &shared_socket, &recorder);
+    runtime.block_on(async {
+        tokio::select! {
+            ended = serving => ended,
+            never = recorder.upkeep() => match never {},
+        }
+    })
+}
+
+/// A single thread gets the scheduler without work stealing, which takes less processor time.
+fn runtime(threads: NonZeroUsize) -> io::Result<Runtime> {
+    match threads.get() {
+        1 => Builder::new_current_thread().enable_all().build(),
+        threads => Builder::new_multi_thread().worker_threads(threads).enable_all().build(),
     }
 }
 

@@ -72,6 +72,14 @@ pub(crate) struct SettingsArgs {
     #[arg(long, value_name = "SPAN", help_heading = "Cluster")]
     cold_start_hold: Option<String>,
 
+    /// Number of threads that serve [default: one less than the cores, from 1 to 16]
+    #[arg(
+        long,
+        value_name = "COUNT",
+        allow_hyphen_values = true,
+        help_heading = "Capacity and limits"
+    )]
+    threads: Option<String>,
     /// Number of actors that share the connections [default: one per core, at most 8]
     #[arg(
         long,
@@ -80,7 +88,7 @@ pub(crate) struct SettingsArgs {
         help_heading = "Capacity and limits"
     )]
     shards: Option<String>,
-    /// Maximum number of waiting requests per connection, about 2 KB each [default: 100000]
+    /// Maximum number of waiting requests per connection, about 1 KB each [default: 100000]
     #[arg(
         long,
         value_name = "COUNT",
@@ -214,6 +222,7 @@ impl SettingsArgs {
             Key::Expect => &self.expect,
             Key::ColdStartHold => &self.cold_start_hold,
             Key::EnableFaultInjection => &self.enable_fault_injection,
+            Key::Threads => &self.threads,
             Key::Shards => &self.shards,
             Key::MaxWaitersPerConnection => &self.max_waiters_per_connection,
             Key::MaxKeys => &self.max_keys,

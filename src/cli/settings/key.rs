@@ -33,6 +33,8 @@ pub(crate) enum Key {
     ColdStartHold,
     /// Whether an operator may disconnect the node from others.
     EnableFaultInjection,
+    /// The number of threads that serve.
+    Threads,
     /// How many actors share the connections.
     Shards,
     /// The maximum number of waiting requests per connection.
@@ -82,7 +84,7 @@ pub(super) enum ValueKind {
 
 impl Key {
     /// All settings in display order.
-    pub(crate) const ALL: [Self; 29] = [
+    pub(crate) const ALL: [Self; 30] = [
         Self::Listen,
         Self::Data,
         Self::Memory,
@@ -94,6 +96,7 @@ impl Key {
         Self::Expect,
         Self::ColdStartHold,
         Self::EnableFaultInjection,
+        Self::Threads,
         Self::Shards,
         Self::MaxWaitersPerConnection,
         Self::MaxKeys,
@@ -128,6 +131,7 @@ impl Key {
             Self::Expect => "expect",
             Self::ColdStartHold => "cold_start_hold",
             Self::EnableFaultInjection => "enable_fault_injection",
+            Self::Threads => "threads",
             Self::Shards => "shards",
             Self::MaxWaitersPerConnection => "max_waiters_per_connection",
             Self::MaxKeys => "max_keys",
@@ -180,6 +184,7 @@ impl Key {
             | Self::Log
             | Self::LogFormat => ValueKind::Text,
             Self::Expect
+            | Self::Threads
             | Self::Shards
             | Self::MaxWaitersPerConnection
             | Self::MaxKeys

@@ -24,6 +24,7 @@ mod upstreams;
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::net::SocketAddr;
+use std::num::NonZeroUsize;
 
 use figment::Figment;
 use figment::value::Value;
@@ -58,6 +59,8 @@ pub(crate) struct Settings {
     pub(crate) listen_source: SettingSource,
     /// The storage has no default. All others are those of [`NodeConfig`].
     pub(crate) node: NodeConfig,
+    /// How many threads run the node's tasks.
+    pub(crate) threads: NonZeroUsize,
     pub(crate) security: Security,
     pub(crate) fault_injection: FaultInjection,
     pub(crate) gateway: GatewayConfig,
@@ -156,6 +159,7 @@ impl Reader {
         let states_hold = self.source(Key::ColdStartHold).origin != Origin::Default;
         let security = self.security(listen, cluster.as_mut().and_then(Option::as_mut));
         let fault_injection = self.read(Key::EnableFaultInjection, &rule::SWITCH);
+        let threads = self.read(Key::Threads, &rule::THREADS);
         let shards = self.read(Key::Shards, &rule::SHARDS);
         let max_waiters = self.read(Key::MaxWaitersPerConnection, &rule::COUNT);
         let max_keys = self.read(Key::MaxKeys, &rule::COUNT);
@@ -181,6 +185,7 @@ impl Reader {
                 cold_start_hold: cold_start_hold.map(|hold| states_hold.then_some(hold))?,
                 strict_limits: strict_limits?,
             },
+            threads: threads?,
             security: security?,
             fault_injection: if fault_injection? {
                 FaultInjection::Enabled

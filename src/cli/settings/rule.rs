@@ -86,6 +86,11 @@ pub(super) const NODE: ValueRule<NodeId> = ValueRule {
     read: |value| NodeId::from_digits(value.as_str()?),
 };
 
+pub(super) const THREADS: ValueRule<NonZeroUsize> = ValueRule {
+    text: "a whole number from 1 to 1024",
+    read: |value| (COUNT.read)(value).filter(|threads| threads.get() <= 1024),
+};
+
 pub(super) const SHARDS: ValueRule<NonZeroU16> = ValueRule {
     text: "a whole number from 1 to 65535",
     read: |value| NonZeroU16::new(whole(value)?.try_into().ok()?),

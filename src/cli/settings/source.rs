@@ -6,6 +6,7 @@
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
+use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 
 use figment::value::{Dict, Map, Value};
@@ -66,12 +67,15 @@ impl Layer {
     /// The defaults. The storage has none, because a log in an unexpected directory is easily lost.
     pub(super) fn defaults() -> Self {
         let (node, gateway) = (NodeConfig::in_memory(), GatewayConfig::default());
+        let cores = std::thread::available_parallelism().map_or(1, NonZeroUsize::get);
         let values = [
             // Only this machine, because anyone who reaches the port can use the node.
             (Key::Listen, Value::from(DEFAULT_NODE)),
             (Key::Memory, Value::from(false)),
             (Key::ColdStartHold, Value::from(format!("{DEFAULT_COLD_START_HOLD:?}"))),
             (Key::EnableFaultInjection, Value::from(false)),
+            // One core is left for the log, for snapshots, and for the programs beside the node.
+            (Key::Threads, Value::from((cores - 1).clamp(1, 16))),
             (Key::Shards, Value::from(node.shards.get())),
             (Key::MaxWaitersPerConnection, Value::from(node.max_waiters_per_connection)),
             (Key::MaxKeys, Value::from(node.max_keys)),
