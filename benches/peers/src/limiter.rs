@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use redis::Script;
 use redis::aio::MultiplexedConnection;
-use turnstile::{Connection, RateLimit, Throttler};
+use turnstile::{Connection, Niceness, RateLimit, Throttler};
 
 use crate::etcd::Etcd;
 use crate::load::Load;
@@ -19,6 +19,9 @@ const CLIENTS: usize = 4;
 
 /// The most connections of platforms that a load uses.
 pub const MOST_KEYS: usize = 1_000;
+
+/// As in the script for Node.js.
+const PRIORITIES: u32 = 10;
 
 /// The window of all limits.
 const WINDOW: Duration = Duration::from_secs(1);
@@ -54,6 +57,8 @@ pub enum Limiter {
     OneNode,
     ThreeNodes,
     ThreeDurable,
+    /// Takes the load for Node.js from Rust, to show how much of the result is due to the client.
+    FromRust,
 }
 
 /// The limiters with installed servers. The others are named on standard error.
@@ -77,7 +82,12 @@ pub fn installed() -> Vec<Limiter> {
     if is_installed("etcd") {
         limiters.push(Limiter::Etcd);
     }
-    limiters.extend([Limiter::OneNode, Limiter::ThreeNodes, Limiter::ThreeDurable]);
+    limiters.extend([
+        Limiter::OneNode,
+        Limiter::ThreeNodes,
+        Limiter::ThreeDurable,
+        Limiter::FromRust,
+    ]);
     limiters
 }
 
@@ -98,6 +108,7 @@ impl Limiter {
             Self::OneNode => "Turnstile, one node",
             Self::ThreeNodes => "Turnstile, three nodes",
             Self::ThreeDurable => "Turnstile, three nodes, disk",
+            Self::FromRust => "Turnstile, three nodes, from Rust",
         }
     }
 
@@ -117,16 +128,18 @@ impl Limiter {
             Self::BullMq => Some("bullmq"),
             Self::Bottleneck => Some("bottleneck"),
             Self::OneNode | Self::ThreeNodes | Self::ThreeDurable => Some("turnstile"),
-            Self::RedisLog | Self::RedisGcra | Self::RedisDurable | Self::Etcd => None,
+            Self::RedisLog | Self::RedisGcra | Self::RedisDurable | Self::Etcd | Self::FromRust => {
+                None
+            }
         }
     }
 
     /// Whether it can be put under this load.
     pub fn takes(self, load: &Load) -> bool {
         if load.in_node {
-            self.node_package().is_some() && has_node_packages()
+            (self == Self::FromRust || self.node_package().is_some()) && has_node_packages()
         } else {
-            !matches!(self, Self::BullMq | Self::Bottleneck)
+            !matches!(self, Self::BullMq | Self::Bottleneck | Self::FromRust)
         }
     }
 
@@ -139,7 +152,7 @@ impl Limiter {
             Self::Etcd => Servers::etcd(),
             Self::RedisDurable => Servers::redis(true),
             Self::OneNode => Servers::turnstile(program, 1, false),
-            Self::ThreeNodes => Servers::turnstile(program, 3, false),
+            Self::ThreeNodes | Self::FromRust => Servers::turnstile(program, 3, false),
             Self::ThreeDurable => Servers::turnstile(program, 3, true),
         }
     }
@@ -160,7 +173,7 @@ impl Limiter {
                     let code = if self == Self::RedisGcra { GCRA } else { SLIDING_LOG };
                     Client::Redis { connection, script: Script::new(code), count }
                 }
-                Self::OneNode | Self::ThreeNodes | Self::ThreeDurable => {
+                Self::OneNode | Self::ThreeNodes | Self::ThreeDurable | Self::FromRust => {
                     let urls = nodes.iter().map(|node| format!("http://{node}"));
                     let throttler = Throttler::connect(urls).in_order().await?;
                     nodes.rotate_left(1);
@@ -183,9 +196,8 @@ pub enum Client {
 }
 
 impl Client {
-    /// Asks for one call, and returns whether it may be made. With `waits`, Turnstile may wait for
-    /// room. `number` differs for each call.
-    pub async fn ask(&self, key: usize, number: u64, waits: bool) -> Result<bool, Error> {
+    /// Asks for one call, and returns whether it may be made. `number` differs for each call.
+    pub async fn ask(&self, key: usize, number: u64, load: &Load) -> Result<bool, Error> {
         match self {
             Self::Redis { connection, script, count } => {
                 let mut script = script.key(key);
@@ -194,8 +206,10 @@ impl Client {
             }
             Self::Etcd { etcd, count } => etcd.take(key, *count, WINDOW).await,
             Self::Turnstile { throttler, connections } => {
-                let request = throttler.request(&connections[key]);
-                let permit = if waits {
+                let niceness = if load.in_node { number as u32 % PRIORITIES } else { 0 };
+                let request =
+                    throttler.request(&connections[key]).niceness(Niceness::new(niceness));
+                let permit = if load.is_granted() {
                     Some(request.acquire().await?)
                 } else {
                     request.try_acquire().await?

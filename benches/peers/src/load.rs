@@ -9,7 +9,7 @@ use crate::Error;
 use crate::limiter::{Client, MOST_KEYS};
 
 /// Callers, and the limits that they meet.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Load {
     pub name: &'static str,
     pub callers: u64,
@@ -56,10 +56,15 @@ pub struct Sample {
 }
 
 impl Load {
+    /// Whether the limit has room for all calls. Turnstile may then wait for it.
+    pub const fn is_granted(&self) -> bool {
+        self.limit >= HIGH
+    }
+
     /// Has all callers ask until the time is over. Each uses one key after the other.
     pub async fn run(&self, clients: &Arc<[Client]>, lasts: Duration) -> Result<Sample, Error> {
         let began = Instant::now();
-        let (keys, is_high) = (self.keys, self.limit == HIGH);
+        let load = *self;
         let mut callers = JoinSet::new();
         for caller in 0..self.callers {
             let clients = Arc::clone(clients);
@@ -72,8 +77,9 @@ impl Load {
                     if asked - began >= lasts {
                         break;
                     }
-                    let key = (number.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32) as usize % keys;
-                    if !client.ask(key, number, is_high).await? && is_high {
+                    let key =
+                        (number.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32) as usize % load.keys;
+                    if !client.ask(key, number, &load).await? && load.is_granted() {
                         return Err("a call was denied although its limit has room".into());
                     }
                     waits.push(asked.elapsed());

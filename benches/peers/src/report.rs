@@ -57,7 +57,7 @@ impl fmt::Display for Report {
             let against = if load.in_node { "against BullMQ" } else { "against Redis" };
             writeln!(
                 f,
-                "\n{:40}{:>12}{:>22}{:>12}{:>16}",
+                "\n{:40}{:>12}{:>24}{:>12}{:>16}",
                 load.name, "decisions/s", against, "median", "CPU of servers"
             )?;
             for limiter in self.limiters().into_iter().filter(|limiter| limiter.takes(load)) {
@@ -77,7 +77,7 @@ impl fmt::Display for Report {
                 };
                 writeln!(
                     f,
-                    "{:40}{per_second:>12.0}{ratio:>22}{median:>9.2} ms{processor:>13.0} µs",
+                    "{:40}{per_second:>12.0}{ratio:>24}{median:>9.2} ms{processor:>13.0} µs",
                     limiter.name()
                 )?;
             }
