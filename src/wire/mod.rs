@@ -25,6 +25,7 @@ pub(crate) mod node_status;
 pub(crate) mod peer;
 #[cfg(feature = "node")]
 pub(crate) mod permit_token;
+mod protobuf;
 pub(crate) mod request_id;
 #[cfg(any(feature = "reqwest-middleware", feature = "server"))]
 pub(crate) mod retry_after;

@@ -4,7 +4,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tonic::Code;
 use tonic_types::StatusExt;
-use turnstile::api::{Bounds, v1};
+use turnstile::api::Bounds;
 
 use crate::support::{
     HOUR, PREFACE, Server, acquire, acquire_request, connect, eventually, noise, soon,
@@ -117,9 +117,8 @@ async fn an_unknown_method_and_an_unknown_service_are_unimplemented() {
     let mut client = tonic::client::Grpc::new(connect(server.address).await);
     for path in ["/turnstile.v1.ThrottleService/Nothing", "/turnstile.v1.Nothing/Acquire", "/"] {
         client.ready().await.unwrap();
-        let codec = tonic_prost::ProstCodec::<v1::ReleaseRequest, v1::ReleaseResponse>::default();
-        let request = tonic::Request::new(v1::ReleaseRequest::default());
-        let error = soon(client.unary(request, path.parse().unwrap(), codec)).await.unwrap_err();
+        let request = tonic::Request::new(Vec::new());
+        let error = soon(client.unary(request, path.parse().unwrap(), Bytes)).await.unwrap_err();
         assert_eq!(error.code(), Code::Unimplemented, "{path}");
     }
     server.stop().await;

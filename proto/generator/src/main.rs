@@ -42,6 +42,7 @@ fn generate(definitions: &Path) -> Result<[(&'static str, Vec<u8>); 2], Box<dyn 
     tonic_prost_build::configure()
         .out_dir(&directory)
         .emit_rerun_if_changed(false)
+        .codec_path("crate::wire::protobuf::ProtobufCodec")
         .server_mod_attribute(".", "#[cfg(feature = \"node\")]")
         .compile_fds(compiler.file_descriptor_set())?;
     let code = fs::read(directory.join("turnstile.v1.rs"))?;

@@ -26,8 +26,8 @@ pub(super) fn correct_status(status: Status) -> Status {
     decode_problem(&status).map_or(status, Status::from)
 }
 
-/// Returns the problem if the status reports a request that cannot be decoded. This crate never
-/// returns INTERNAL itself, so that code always comes from tonic.
+/// Returns the problem if the status reports a request that cannot be decoded. No handler returns
+/// INTERNAL, so that code always comes from tonic or the codec.
 fn decode_problem(status: &Status) -> Option<Problem> {
     let is_too_large = status.code() == Code::OutOfRange;
     let unreadable = (status.code() == Code::Internal).then(|| bad_field(status.message()).into());
