@@ -157,9 +157,9 @@ fn the_table_of_settings_has_every_setting_and_its_default() {
     for (key, setting) in settings.as_object().unwrap() {
         let row = page.lines().find(|line| line.starts_with(&format!("| `{key}` |")));
         let row = row.unwrap_or_else(|| panic!("deploy/README.md has no row for {key}"));
-        // `shards` depends on the machine, and `memory` was set above.
+        // `shards` and `threads` depend on the machine, and `memory` was set above.
         let is_fixed = setting["source"] == "default" && !setting["value"].is_null();
-        if is_fixed && key != "shards" {
+        if is_fixed && key != "shards" && key != "threads" {
             let default = format!("| `{}` |", setting["value"]);
             assert!(row.contains(&default), "{key} has the default {default}: {row}");
         }

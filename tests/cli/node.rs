@@ -22,6 +22,21 @@ fn a_node_prints_its_address_and_exits_with_0_on_a_signal() {
     }
 }
 
+#[cfg(target_os = "linux")]
+#[test]
+fn a_node_starts_as_many_threads_as_it_is_told() {
+    let threads_with = |flag| {
+        let node =
+            RunningNode::start(&mut turnstile(&["node", "--memory", "--listen=127.0.0.1:0", flag]));
+        std::fs::read_dir(format!("/proc/{}/task", node.pid)).unwrap().count()
+    };
+    // A few other threads write the log and the snapshots.
+    assert!(threads_with("--threads=1") < 40 && threads_with("--threads=40") > 40);
+    let output = run(&mut turnstile(&["node", "--memory", "--threads=1025"]));
+    let expected = "turnstile: --threads is 1025; it must be a whole number from 1 to 1024\n";
+    assert_eq!(output.stderr, expected);
+}
+
 #[test]
 fn an_open_socket_does_not_delay_the_exit() {
     let mut node = RunningNode::in_memory();

@@ -96,6 +96,7 @@ pub(crate) struct RunningNode {
     command: BackgroundCommand,
     pub(crate) id: String,
     pub(crate) address: String,
+    pub(crate) pid: u64,
 }
 
 impl RunningNode {
@@ -108,7 +109,8 @@ impl RunningNode {
         }
         let ready: Value = serde_json::from_str(&line).unwrap();
         let text = |name: &str| ready[name].as_str().unwrap().to_owned();
-        Self { command, id: text("node"), address: text("listening") }
+        let pid = ready["pid"].as_u64().unwrap();
+        Self { command, id: text("node"), address: text("listening"), pid }
     }
 
     /// Starts a node with its log in memory, on a free port.

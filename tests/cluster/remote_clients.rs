@@ -15,7 +15,8 @@ async fn three_nodes(home: &Path) -> (Vec<ServerProcess>, Throttler) {
     let peers = free_addresses(3);
     let starts = (0..3).map(|index| {
         let mut command = cluster_node(&home.join(index.to_string()), "127.0.0.1:0", &peers, index);
-        command.arg("--enable-fault-injection");
+        // A single thread has another scheduler than several.
+        command.args(["--enable-fault-injection", &format!("--threads={}", index + 1)]);
         tokio::task::spawn_blocking(move || ServerProcess::start(&mut command))
     });
     let mut nodes = Vec::new();
