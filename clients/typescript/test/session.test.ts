@@ -1,67 +1,19 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { create, toBinary } from "@bufbuild/protobuf";
-
 import {
   ClosedError,
   DeadlineExceededError,
   RequestIdReusedError,
   SupersededError,
-  UnavailableError,
   type Permit,
 } from "../src/index.js";
 import { fromDuration, toDuration } from "../src/duration.js";
-import { ErrorInfoSchema, StatusSchema } from "../src/gen/error_details_pb.js";
-import type { Acquire, SessionRequest } from "../src/gen/turnstile/v1/throttle_pb.js";
+import type { SessionRequest } from "../src/gen/turnstile/v1/throttle_pb.js";
+import { confirmEnd, fail, grant, MILLISECOND } from "./support/answers.js";
 import { client, connection } from "./support/client.js";
 import { until } from "./support/processes.js";
 import { startScriptedNode, type Respond } from "./support/scripted_node.js";
-
-const MILLISECOND = 1_000_000n;
-
-interface GrantOptions {
-  ageMs?: bigint;
-  deliveryMs?: bigint;
-  grantNumber?: bigint;
-  reportStart?: boolean;
-}
-
-function grant(respond: Respond, request: SessionRequest, options: GrantOptions = {}): void {
-  const { ageMs = 0n, deliveryMs = 1000n, grantNumber = 0n, reportStart = false } = options;
-  const { requestId } = acquireOf(request);
-  const margin = { delivery: toDuration(deliveryMs * MILLISECOND), guard: toDuration(0n) };
-  const granted = {
-    grant: { requestId, margin, grantNumber },
-    age: toDuration(ageMs * MILLISECOND),
-    reportStart,
-    stampNanos: request.stampNanos ?? 0n,
-  };
-  respond({ requestId, message: { case: "granted", value: granted } });
-}
-
-function acquireOf({ message }: SessionRequest): Acquire {
-  if (message.case === "acquire" || message.case === "tryAcquire") return message.value;
-  throw new Error(`${String(message.case)} is not an acquire`);
-}
-
-/** Confirms a `giveBack` or a `cancel`. */
-function confirmEnd(respond: Respond, { message }: SessionRequest): void {
-  if (message.case !== "giveBack" && message.case !== "cancel")
-    throw new Error(`${String(message.case)} does not end a request`);
-  respond({ requestId: message.value.requestId, message: { case: "ended", value: {} } });
-}
-
-function fail(respond: Respond, { requestId }: Acquire, code: number, reason = ""): void {
-  const value = toBinary(ErrorInfoSchema, create(ErrorInfoSchema, { reason }));
-  const details =
-    reason === "" ? [] : [{ typeUrl: "type.googleapis.com/google.rpc.ErrorInfo", value }];
-  const statusDetails = toBinary(StatusSchema, create(StatusSchema, { details }));
-  respond({
-    requestId,
-    message: { case: "failed", value: { code, message: "scripted", statusDetails } },
-  });
-}
 
 /** Keeps the event loop busy. */
 function spin(ms: bigint): void {
@@ -345,57 +297,4 @@ test("the end of a permit does not end a later request with its id", async (t) =
   const permit = await turnstile.acquire(one, { requestId });
   // The node has taken back the second slot, so no call may use it.
   assert.equal(permit.order.grantNumber, 3n);
-});
-
-test("a client fails over from a node that cannot serve with the same acquire", async (t) => {
-  const receivers: string[] = [];
-  const attempts: bigint[] = [];
-  const unable = await startScriptedNode(t, (request, respond) => {
-    if (request.message.case !== "acquire") return;
-    receivers.push("unable");
-    attempts.push(request.message.value.attempt);
-    fail(respond, request.message.value, 14);
-  });
-  const able = await startScriptedNode(t, (request, respond) => {
-    if (request.message.case !== "acquire") return;
-    receivers.push("able");
-    attempts.push(request.message.value.attempt);
-    assert.ok(request.message.value.waited !== undefined, "the acquire carries its age");
-    grant(respond, request);
-  });
-  await client(t, unable, able).throttle(connection(1, 1), () => 0);
-  assert.deepEqual(receivers, ["unable", "able"]);
-  assert.equal(attempts[0], attempts[1]);
-});
-
-test("an owner that does not answer only fails requests for its connections", async (t) => {
-  const lost = connection(1, 1);
-  const connections: string[] = [];
-  const held: (() => void)[] = [];
-  const address = await startScriptedNode(t, (request, respond) => {
-    if (request.message.case !== "acquire" && request.message.case !== "tryAcquire") return;
-    const acquire = request.message.value;
-    connections.push(acquire.key?.connection ?? "");
-    if (acquire.key?.connection === lost.connection)
-      fail(respond, acquire, 14, "OWNER_UNAVAILABLE");
-    else
-      held.push(() => {
-        grant(respond, request);
-      });
-  });
-  const turnstile = client(t, address);
-  const other = connection(1, 1);
-  const waits = turnstile.throttle(other, () => "ran");
-  const error = { name: UnavailableError.name, reason: "OWNER_UNAVAILABLE" };
-  await assert.rejects(turnstile.acquire(lost, { timeoutSeconds: 1 }), error);
-  assert.equal(await turnstile.tryThrottle(lost, () => "ran"), null);
-  assert.equal(await turnstile.tryThrottle(lost, () => "ran", { onUnreachable: "open" }), "ran");
-  for (const send of held) send();
-  assert.equal(await waits, "ran");
-  assert.deepEqual(connections, [
-    other.connection,
-    lost.connection,
-    lost.connection,
-    lost.connection,
-  ]);
 });

@@ -7,8 +7,6 @@
  */
 import { randomUUID } from "node:crypto";
 
-import { fromBinary } from "@bufbuild/protobuf";
-
 import type { Usage } from "../connection.js";
 import type { Identity } from "../credentials.js";
 import { fromDuration } from "../duration.js";
@@ -23,6 +21,7 @@ import { random } from "../random.js";
 import type { ParsedRequest } from "../request.js";
 import { AcquireSender } from "./acquire_sender.js";
 import { describeBlocker } from "./blocker.js";
+import { decode } from "./decode.js";
 import { EndedRequests } from "./ended_requests.js";
 import { parseGranted, timeToStart } from "./grant.js";
 import { enqueue } from "./inbox.js";
@@ -230,7 +229,12 @@ export class SessionClient implements LinkListener, PermitListener {
 
   /** Handles one message. Returns a function that starts the granted call, if there is one. */
   #handle(bytes: Buffer): (() => void) | undefined {
-    const { requestId, message } = fromBinary(SessionResponseSchema, bytes);
+    const response = decode(SessionResponseSchema, bytes);
+    if (response === undefined) {
+      this.#link.failOver("the node sent a malformed message");
+      return undefined;
+    }
+    const { requestId, message } = response;
     if (this.#ended.handle(requestId, message)) return undefined;
     const pending = this.#pending.get(requestId);
     // The message is about a permit that has ended.

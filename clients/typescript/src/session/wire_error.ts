@@ -1,5 +1,5 @@
 /** Converts the errors of nodes to the errors that callers get. */
-import { fromBinary, type DescMessage, type MessageShape } from "@bufbuild/protobuf";
+import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
 import type { Any } from "@bufbuild/protobuf/wkt";
 
 import { fromDuration, secondsOf } from "../duration.js";
@@ -17,6 +17,7 @@ import {
   StatusSchema,
 } from "../gen/error_details_pb.js";
 import { GrpcError, STATUS_NAMES } from "../grpc/status.js";
+import { decode } from "./decode.js";
 
 /** The names of arguments, by the protobuf field that has another name. */
 const FIELD_NAMES: Readonly<Record<string, string>> = {
@@ -40,7 +41,9 @@ export function errorOfStatus(
 ): ThrottleError {
   const name = codeName(code);
   const details: ThrottleErrorDetails = { code: name, reason: name };
-  for (const detail of detailsOf(statusDetails)) addDetail(details, detail);
+  // The code and the message are valid even if the details are malformed.
+  const status = decode(StatusSchema, statusDetails);
+  for (const detail of status?.details ?? []) addDetail(details, detail);
   return throttleError(message, details);
 }
 
@@ -83,21 +86,12 @@ function fieldName(path: string): string {
   return parts.map((part) => part.replace(/^\w+/, (name) => FIELD_NAMES[name] ?? name)).join(".");
 }
 
-function detailsOf(bytes: Uint8Array): Any[] {
-  try {
-    return fromBinary(StatusSchema, bytes).details;
-  } catch {
-    // The code and the message are valid without details.
-    return [];
-  }
-}
-
 function unpack<T extends DescMessage>(
   detail: Any,
   name: string,
   schema: T,
 ): MessageShape<T> | undefined {
-  return detail.typeUrl.endsWith(`/${name}`) ? fromBinary(schema, detail.value) : undefined;
+  return detail.typeUrl.endsWith(`/${name}`) ? decode(schema, detail.value) : undefined;
 }
 
 function codeName(code: number): ThrottleErrorCode {

@@ -9,11 +9,13 @@ import {
   SessionRequestSchema,
   SessionResponseSchema,
   type SessionRequest,
-  type SessionResponse,
 } from "../../src/gen/turnstile/v1/throttle_pb.js";
 
+/** A response, or the bytes to send in its place. */
+type Response = MessageInitShape<typeof SessionResponseSchema> | Uint8Array;
+
 /** Sends a response to the client. */
-export type Respond = (response: MessageInitShape<typeof SessionResponseSchema>) => void;
+export type Respond = (response: Response) => void;
 
 /**
  * Starts the server and returns its address. `onRequest` gets the messages of clients, except those
@@ -32,14 +34,18 @@ export async function startScriptedNode(
     requestSerialize: (message: SessionRequest) =>
       Buffer.from(toBinary(SessionRequestSchema, message)),
     requestDeserialize: (bytes: Buffer) => fromBinary(SessionRequestSchema, bytes),
-    responseSerialize: (message: SessionResponse) =>
-      Buffer.from(toBinary(SessionResponseSchema, message)),
+    responseSerialize: (message: Response) =>
+      Buffer.from(
+        message instanceof Uint8Array
+          ? message
+          : toBinary(SessionResponseSchema, create(SessionResponseSchema, message)),
+      ),
     responseDeserialize: (bytes: Buffer) => fromBinary(SessionResponseSchema, bytes),
   };
   server.addService(
     { session },
     {
-      session: (stream: ServerDuplexStream<SessionRequest, SessionResponse>) => {
+      session: (stream: ServerDuplexStream<SessionRequest, Response>) => {
         stream.sendMetadata(stream.metadata);
         let stampNanos = 0n;
         stream.on("data", (request: SessionRequest) => {
@@ -47,7 +53,7 @@ export async function startScriptedNode(
           if (request.message.case === undefined) return;
           // Grants carry the newest timestamp of the session.
           request.stampNanos = stampNanos;
-          onRequest(request, (response) => stream.write(create(SessionResponseSchema, response)));
+          onRequest(request, (response) => stream.write(response));
         });
         stream.on("end", () => {
           stream.end();

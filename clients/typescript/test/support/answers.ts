@@ -1,0 +1,52 @@
+/** The answers of a scripted node. */
+import { create, toBinary } from "@bufbuild/protobuf";
+
+import { toDuration } from "../../src/duration.js";
+import { ErrorInfoSchema, StatusSchema } from "../../src/gen/error_details_pb.js";
+import type { Acquire, SessionRequest } from "../../src/gen/turnstile/v1/throttle_pb.js";
+import type { Respond } from "./scripted_node.js";
+
+export const MILLISECOND = 1_000_000n;
+
+interface GrantOptions {
+  ageMs?: bigint;
+  deliveryMs?: bigint;
+  grantNumber?: bigint;
+  reportStart?: boolean;
+}
+
+export function grant(respond: Respond, request: SessionRequest, options: GrantOptions = {}): void {
+  const { ageMs = 0n, deliveryMs = 1000n, grantNumber = 0n, reportStart = false } = options;
+  const { requestId } = acquireOf(request);
+  const margin = { delivery: toDuration(deliveryMs * MILLISECOND), guard: toDuration(0n) };
+  const granted = {
+    grant: { requestId, margin, grantNumber },
+    age: toDuration(ageMs * MILLISECOND),
+    reportStart,
+    stampNanos: request.stampNanos ?? 0n,
+  };
+  respond({ requestId, message: { case: "granted", value: granted } });
+}
+
+export function acquireOf({ message }: SessionRequest): Acquire {
+  if (message.case === "acquire" || message.case === "tryAcquire") return message.value;
+  throw new Error(`${String(message.case)} is not an acquire`);
+}
+
+/** Confirms a `giveBack` or a `cancel`. */
+export function confirmEnd(respond: Respond, { message }: SessionRequest): void {
+  if (message.case !== "giveBack" && message.case !== "cancel")
+    throw new Error(`${String(message.case)} does not end a request`);
+  respond({ requestId: message.value.requestId, message: { case: "ended", value: {} } });
+}
+
+export function fail(respond: Respond, { requestId }: Acquire, code: number, reason = ""): void {
+  const value = toBinary(ErrorInfoSchema, create(ErrorInfoSchema, { reason }));
+  const details =
+    reason === "" ? [] : [{ typeUrl: "type.googleapis.com/google.rpc.ErrorInfo", value }];
+  const statusDetails = toBinary(StatusSchema, create(StatusSchema, { details }));
+  respond({
+    requestId,
+    message: { case: "failed", value: { code, message: "scripted", statusDetails } },
+  });
+}
