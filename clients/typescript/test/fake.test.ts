@@ -122,7 +122,8 @@ test("returned slots and unused tokens are free again", async () => {
   const model = { platform, connection: name, niceness: 0, rateLimits };
   const permit = await fake.acquire(model, { tokens: 90 });
   const waiting = fake.acquire(model, { tokens: 50 });
-  assert.deepEqual((await permit.reconcile({ tokens: 40 })).refunded.tokens, 50);
+  const { refunded } = await permit.reconcile({ tokens: 40 });
+  assert.deepEqual(refunded, { tokens: 50, inputTokens: 0, outputTokens: 0 });
   await (await waiting).giveBack();
   assert.ok(await fake.tryAcquire(model, { tokens: 60 }));
   assert.equal(await fake.tryAcquire(model), null);

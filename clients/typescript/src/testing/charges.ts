@@ -1,5 +1,6 @@
 /** Computes when a fake connection has room, without the margins of a cluster. */
-import type { Dimension } from "../connection.js";
+import type { Dimension, Usage } from "../connection.js";
+import type { Reconciled } from "../permit.js";
 import type { ParsedCost, ParsedLimit } from "../request.js";
 
 /** The cost of a granted request. */
@@ -101,4 +102,38 @@ function bucketReadyAt(
   drain(now);
   const over = level + BigInt(amount) * windowNanos - rate * windowNanos;
   return over <= 0n ? now : now + (over + rate - 1n) / rate;
+}
+
+/** Replaces the estimate of a charge by the used tokens. Excess tokens count from `now`. */
+export function reconcile(
+  charges: Charge[],
+  charge: Charge,
+  usage: Usage,
+  now: bigint,
+): Reconciled {
+  const { tokens, inputTokens, outputTokens } = usage;
+  const sum =
+    inputTokens !== undefined && outputTokens !== undefined
+      ? inputTokens + outputTokens
+      : undefined;
+  const used = { tokens: tokens ?? sum, input_tokens: inputTokens, output_tokens: outputTokens };
+  const refunded = { units: 0, tokens: 0, input_tokens: 0, output_tokens: 0 };
+  const overage = { ...refunded };
+  for (const dimension of ["tokens", "input_tokens", "output_tokens"] as const) {
+    const estimated = charge.amounts[dimension];
+    const actual = used[dimension] ?? estimated;
+    overage[dimension] = Math.max(0, actual - estimated);
+    refunded[dimension] = Math.max(0, estimated - actual);
+    charge.amounts[dimension] = Math.min(estimated, actual);
+  }
+  charges.push({ at: now, amounts: overage });
+  return { refunded: toTokens(refunded), overage: toTokens(overage) };
+}
+
+function toTokens(amounts: Record<"tokens" | "input_tokens" | "output_tokens", number>) {
+  return {
+    tokens: amounts.tokens,
+    inputTokens: amounts.input_tokens,
+    outputTokens: amounts.output_tokens,
+  };
 }

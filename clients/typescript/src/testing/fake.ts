@@ -1,12 +1,11 @@
 /** A client for tests. It needs no nodes, and its clock stands still until a test advances it. */
 import { onAbort } from "../abort.js";
-import type { Usage } from "../connection.js";
 import { nanosOf, secondsOf } from "../duration.js";
 import { ClosedError, throttleError } from "../errors.js";
-import type { Permit, Reconciled } from "../permit.js";
+import type { Permit } from "../permit.js";
 import type { ConnectionKey, ParsedRequest } from "../request.js";
 import { Throttler, type NoSlot } from "../throttler.js";
-import { amountsOf, estimateLifetime, readyAt, type Charge } from "./charges.js";
+import { amountsOf, estimateLifetime, readyAt, reconcile, type Charge } from "./charges.js";
 import { FakePermit } from "./permit.js";
 
 /** The real `setImmediate`, because a test may install fake timers later. */
@@ -297,33 +296,11 @@ export class FakeTurnstile extends Throttler {
       },
       isEstimateOpen: () => this.#now < charge.at + estimateLifetime(request.limits),
       reconcile: (usage) => {
-        const reconciled = this.#reconcile(charges, charge, usage);
+        const reconciled = reconcile(charges, charge, usage, this.#now);
         this.#serve(key);
         return reconciled;
       },
     });
-  }
-
-  #reconcile(charges: Charge[], charge: Charge, usage: Usage): Reconciled {
-    const { tokens, inputTokens, outputTokens } = usage;
-    const sum =
-      inputTokens !== undefined && outputTokens !== undefined
-        ? inputTokens + outputTokens
-        : undefined;
-    const used = { tokens: tokens ?? sum, input_tokens: inputTokens, output_tokens: outputTokens };
-    const refunded = { units: 0, tokens: 0, input_tokens: 0, output_tokens: 0 };
-    const overage = { ...refunded };
-    for (const dimension of ["tokens", "input_tokens", "output_tokens"] as const) {
-      const excess = (used[dimension] ?? charge.amounts[dimension]) - charge.amounts[dimension];
-      if (excess > 0) overage[dimension] = excess;
-      else refunded[dimension] = -excess;
-      charge.amounts[dimension] = Math.min(
-        charge.amounts[dimension],
-        charge.amounts[dimension] + excess,
-      );
-    }
-    charges.push({ at: this.#now, amounts: overage });
-    return { refunded: toTokens(refunded), overage: toTokens(overage) };
   }
 
   /** Returns the time of the next grant or timeout if no new request arrives. */
@@ -347,14 +324,6 @@ export class FakeTurnstile extends Throttler {
 function summaryOf(request: ParsedRequest) {
   const { platform, connection, niceness, requestId } = request;
   return { platform, connection, niceness, requestId };
-}
-
-function toTokens(amounts: Record<"tokens" | "input_tokens" | "output_tokens", number>) {
-  return {
-    tokens: amounts.tokens,
-    inputTokens: amounts.input_tokens,
-    outputTokens: amounts.output_tokens,
-  };
 }
 
 function keyOf({ platform, connection }: ConnectionKey): string {
