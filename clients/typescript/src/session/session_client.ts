@@ -7,16 +7,14 @@
  */
 import { randomUUID } from "node:crypto";
 
-import type { Usage } from "../connection.js";
 import type { Identity } from "../credentials.js";
 import { fromDuration } from "../duration.js";
-import { ClosedError, NotOpenError } from "../errors.js";
+import { ClosedError } from "../errors.js";
 import {
   SessionResponseSchema,
   type Failed,
   type Granted,
 } from "../gen/turnstile/v1/throttle_pb.js";
-import type { Reconciled } from "../permit.js";
 import { random } from "../random.js";
 import type { ParsedRequest } from "../request.js";
 import { AcquireSender } from "./acquire_sender.js";
@@ -24,16 +22,15 @@ import { describeBlocker } from "./blocker.js";
 import { decode } from "./decode.js";
 import { EndedRequests } from "./ended_requests.js";
 import { parseGranted, timeToStart } from "./grant.js";
+import { HeldPermits } from "./held_permits.js";
 import { enqueue } from "./inbox.js";
 import { NodeCalls } from "./node_calls.js";
 import { NodeLink, type LinkListener } from "./node_link.js";
 import { NodeList } from "./node_list.js";
 import { minDeliveryBound, type AcquireListener, type PendingAcquire } from "./pending_acquire.js";
-import { toReconciled } from "./reconciled.js";
 import { alreadyGranted, idInUse } from "./request_id_errors.js";
-import { writeAcquire, writeDone, writeEnd, writeStarted } from "./session_codec.js";
-import { SessionPermit, type PermitListener } from "./session_permit.js";
-import { StartReports } from "./start_reports.js";
+import { writeAcquire, writeEnd } from "./session_codec.js";
+import { SessionPermit } from "./session_permit.js";
 import { StampTimer } from "./stamp_timer.js";
 import { UnconfirmedSends } from "./unconfirmed_sends.js";
 import { errorOfStatus } from "./wire_error.js";
@@ -44,7 +41,7 @@ const KEEPS_PLACE_AFTER_NANOS = 1_000_000_000n;
 /** Time for which `close` waits until the nodes have confirmed all messages. */
 const CLOSE_TIMEOUT_MS = 1000;
 
-export class SessionClient implements LinkListener, PermitListener {
+export class SessionClient implements LinkListener {
   readonly #nodes: NodeList;
   readonly #link: NodeLink;
   readonly #pending = new Map<string, PendingAcquire>();
@@ -57,11 +54,7 @@ export class SessionClient implements LinkListener, PermitListener {
   });
   readonly #unconfirmed = new UnconfirmedSends();
   readonly #calls: NodeCalls;
-  readonly #starts = new StartReports((calls) => {
-    this.#link.send((writer) => {
-      writeStarted(writer, calls);
-    });
-  });
+  readonly #permits: HeldPermits;
   readonly #onDetour: (request: ParsedRequest, owner: bigint) => void;
   #closing: Promise<void> | undefined;
 
@@ -79,6 +72,9 @@ export class SessionClient implements LinkListener, PermitListener {
     this.#nodes = new NodeList(addresses, identity, first);
     this.#link = new NodeLink(this.#nodes, this, this.#unconfirmed);
     this.#calls = new NodeCalls(this.#nodes, () => !this.#link.isIdle, this.#unconfirmed);
+    this.#permits = new HeldPermits(this.#link, this.#calls, (requestId) => {
+      this.#sendEnd("giveBack", requestId);
+    });
   }
 
   /**
@@ -153,44 +149,6 @@ export class SessionClient implements LinkListener, PermitListener {
     await this.#closing;
   }
 
-  start(permit: SessionPermit): void {
-    if (this.#isOfCurrentSession(permit)) this.#starts.add(permit);
-  }
-
-  done(permit: SessionPermit): void {
-    if (!this.#isOfCurrentSession(permit)) return;
-    const startedAge = this.#starts.end(permit);
-    this.#link.send((writer) => {
-      writeDone(writer, permit.requestId, startedAge);
-    });
-  }
-
-  async giveBack(permit: SessionPermit): Promise<void> {
-    if (this.#isOfCurrentSession(permit) && this.#link.isOpen) {
-      if (!permit.isStartReported) {
-        this.#starts.end(permit);
-        this.#sendEnd("giveBack", permit.requestId);
-        return;
-      }
-      // In a session, a slot cannot be returned after its start was reported. A unary call can.
-      this.done(permit);
-    }
-    try {
-      await this.#calls.make((node, withinMs) => node.release(permit.grant.token, withinMs));
-    } catch (error) {
-      // The slot's window has passed, so there is nothing to return.
-      if (!(error instanceof NotOpenError)) throw error;
-    }
-  }
-
-  async reconcile(permit: SessionPermit, usage: Usage): Promise<Reconciled> {
-    const wire = { $typeName: "turnstile.v1.Usage" as const, ...usage };
-    const { token } = permit.grant;
-    return toReconciled(
-      await this.#calls.make((node, withinMs) => node.reconcile(token, wire, withinMs)),
-    );
-  }
-
   opened(): void {
     // Requests that wait longest are sent first, so that they keep their order.
     const byAge = [...this.#pending.values()].sort((a, b) =>
@@ -202,11 +160,11 @@ export class SessionClient implements LinkListener, PermitListener {
   }
 
   ending(): void {
-    this.#starts.flush();
+    this.#permits.onSessionEnding();
   }
 
   lost(wasOpen: boolean): void {
-    this.#starts.clear();
+    this.#permits.onSessionLost();
     this.#ended.clear();
     this.#stamps.stop();
     this.#sender.clear();
@@ -324,7 +282,7 @@ export class SessionClient implements LinkListener, PermitListener {
     }
     this.#onAnswer(pending);
     if (grant.ownerNode !== 0n) this.#onDetour(pending.request, grant.ownerNode);
-    const permit = new SessionPermit(this, this.#link.session, pending.id, grant);
+    const permit = new SessionPermit(this.#permits, this.#link.session, pending.id, grant);
     return () => {
       pending.listener.granted(permit);
     };
@@ -365,10 +323,5 @@ export class SessionClient implements LinkListener, PermitListener {
     }
     // No other request with this id waits in this process, so the id belongs to a granted request.
     pending.listener.failed(error.reason === "REQUEST_ID_IN_USE" ? alreadyGranted() : error);
-  }
-
-  /** Whether the permit is open in the current session. The end of a session ends its permits. */
-  #isOfCurrentSession(permit: SessionPermit): boolean {
-    return permit.session === this.#link.session;
   }
 }

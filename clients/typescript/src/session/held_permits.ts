@@ -1,0 +1,90 @@
+import type { Usage } from "../connection.js";
+import { NotOpenError } from "../errors.js";
+import type { TokenCount as WireTokenCount } from "../gen/turnstile/v1/throttle_pb.js";
+import type { Reconciled, TokenCount } from "../permit.js";
+import type { NodeCalls } from "./node_calls.js";
+import type { NodeLink } from "./node_link.js";
+import { writeDone, writeStarted } from "./session_codec.js";
+import type { PermitListener, SessionPermit } from "./session_permit.js";
+import { StartReports } from "./start_reports.js";
+
+/**
+ * Reports what callers do with their permits: in the session that granted them, or by unary calls
+ * where the session cannot.
+ */
+export class HeldPermits implements PermitListener {
+  readonly #link: NodeLink;
+  readonly #calls: NodeCalls;
+  readonly #sendGiveBack: (requestId: string) => void;
+  readonly #starts = new StartReports((calls) => {
+    this.#link.send((writer) => {
+      writeStarted(writer, calls);
+    });
+  });
+
+  constructor(link: NodeLink, calls: NodeCalls, sendGiveBack: (requestId: string) => void) {
+    this.#link = link;
+    this.#calls = calls;
+    this.#sendGiveBack = sendGiveBack;
+  }
+
+  start(permit: SessionPermit): void {
+    if (this.#isOfCurrentSession(permit)) this.#starts.add(permit);
+  }
+
+  done(permit: SessionPermit): void {
+    if (!this.#isOfCurrentSession(permit)) return;
+    const startedAge = this.#starts.end(permit);
+    this.#link.send((writer) => {
+      writeDone(writer, permit.requestId, startedAge);
+    });
+  }
+
+  async giveBack(permit: SessionPermit): Promise<void> {
+    if (this.#isOfCurrentSession(permit) && this.#link.isOpen) {
+      if (!permit.isStartReported) {
+        this.#starts.end(permit);
+        this.#sendGiveBack(permit.requestId);
+        return;
+      }
+      // In a session, a slot cannot be returned after its start was reported. A unary call can.
+      this.done(permit);
+    }
+    try {
+      await this.#calls.make((node, withinMs) => node.release(permit.grant.token, withinMs));
+    } catch (error) {
+      // The slot's window has passed, so there is nothing to return.
+      if (!(error instanceof NotOpenError)) throw error;
+    }
+  }
+
+  async reconcile(permit: SessionPermit, usage: Usage): Promise<Reconciled> {
+    const wire = { $typeName: "turnstile.v1.Usage" as const, ...usage };
+    const { token } = permit.grant;
+    const { refunded, overage } = await this.#calls.make((node, withinMs) =>
+      node.reconcile(token, wire, withinMs),
+    );
+    return { refunded: toTokens(refunded), overage: toTokens(overage) };
+  }
+
+  onSessionEnding(): void {
+    this.#starts.flush();
+  }
+
+  onSessionLost(): void {
+    this.#starts.clear();
+  }
+
+  /** Whether the permit is open in the current session. The end of a session ends its permits. */
+  #isOfCurrentSession(permit: SessionPermit): boolean {
+    return permit.session === this.#link.session;
+  }
+}
+
+function toTokens(count: WireTokenCount | undefined): TokenCount {
+  return {
+    tokens: Number(count?.tokens ?? 0n),
+    inputTokens: Number(count?.inputTokens ?? 0n),
+    outputTokens: Number(count?.outputTokens ?? 0n),
+  };
+}
