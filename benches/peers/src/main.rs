@@ -5,7 +5,7 @@
 //! ```
 //!
 //! The limiters take turns, so that a disturbance of the machine does not meet one of them only.
-//! The ratios are those of medians over all rounds. Clients and servers share the processors.
+//! A ratio is the median of the ratios in each round. Clients and servers share the processors.
 //!
 //! `LOAD` and `LIMITER` select rows by their names, separated by `|`, for example under a profiler.
 
