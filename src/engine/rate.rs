@@ -174,13 +174,16 @@ impl RateLimit {
 
     /// For how long slots may be charged ahead: half of the window, at most 5 s. Zero if a delivery
     /// bound is configured: such slots count from later than it allows.
+    ///
+    /// A bucket does not refill before its last charge counts, so it allows only a sixty-fourth of
+    /// the window.
     #[must_use]
     pub fn charge_ahead_time(&self) -> Duration {
         if self.delivery.is_some() {
-            Duration::ZERO
-        } else {
-            (self.window() / 2).min(Duration::from_secs(5))
+            return Duration::ZERO;
         }
+        let parts = if self.algorithm.is_bucket() { 64 } else { 2 };
+        (self.window() / parts).min(Duration::from_secs(5))
     }
 
     /// How soon a call must start after its grant if the caller can't report its start: 1 % of the

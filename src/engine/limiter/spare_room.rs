@@ -19,18 +19,28 @@ impl Limiter {
         })
     }
 
-    /// The most that may be charged ahead at `now`, by dimension: a thirty-second of each limit.
-    /// Nothing if half of it is used, because the rest may soon be needed for calls that wait.
-    pub fn spare_room(&mut self, now: LedgerTime) -> Cost {
+    /// The most that may be charged ahead at `now`, by dimension. Nothing if half of a limit is
+    /// used or `demanded`, because the rest may soon be needed for calls that wait.
+    pub fn spare_room(&mut self, now: LedgerTime, demanded: Cost) -> Cost {
         if self.paused_until > now {
             return Cost::ZERO;
         }
-        self.entries.iter_mut().fold(Cost::MAX, |room, entry| {
+        let most = self.max_spares();
+        self.entries.iter_mut().fold(most, |room, entry| {
             let count = u64::from(entry.limit.request_count().get());
-            let is_half_used = entry.state.available(now) < count.div_ceil(2);
-            let (dimension, most) =
-                (entry.limit.dimension(), if is_half_used { 0 } else { count / 32 });
-            room.with(dimension, room.along(dimension).min(most))
+            let left = entry.state.available(now).saturating_sub(entry.amount(demanded));
+            if left < count.div_ceil(2) { room.with(entry.limit.dimension(), 0) } else { room }
+        })
+    }
+
+    /// The most that is ever charged ahead, by dimension: a thirty-second of each limit. A bucket
+    /// spends half of this on the time for which it does not refill.
+    #[must_use]
+    pub fn max_spares(&self) -> Cost {
+        self.limits().fold(Cost::MAX, |most, limit| {
+            let parts = if limit.algorithm().is_bucket() { 64 } else { 32 };
+            let part = u64::from(limit.request_count().get()) / parts;
+            most.with(limit.dimension(), most.along(limit.dimension()).min(part))
         })
     }
 

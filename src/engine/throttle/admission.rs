@@ -72,9 +72,11 @@ impl<T> Throttle<T> {
 
     /// The earliest time at which a new request of this niceness and cost may get a slot.
     pub(super) fn earliest(&self, now: Now, niceness: Niceness, cost: Cost) -> Timestamp {
+        // The mirror counts spare slots as used, but they are granted or returned first.
+        let (ahead, spare) = (self.queue.load_before(niceness), self.spare_cost());
         let ready = self
             .limiter
-            .earliest(now.ledger, self.queue.load_before(niceness), cost)
+            .earliest(now.ledger, ahead - spare, cost - (spare - ahead))
             .unwrap_or(now.ledger);
         now.local_time_of(ready.max(self.not_before)).max(self.grace_ends_at(now))
     }

@@ -1,7 +1,7 @@
 //! Changes that don't come from waiting requests: pauses, reconciled costs, returned permits, and
 //! limits set by an operator.
 
-use super::{Effect, Now, Throttle};
+use super::{Effect, Now, RecentUse, Throttle};
 use crate::engine::cost::Cost;
 use crate::engine::ledger::AdjustmentOutcome;
 use crate::engine::limiter::Reservation;
@@ -65,6 +65,8 @@ impl<T> Throttle<T> {
     pub fn set_policy(&mut self, now: Now, policy: Option<Limits>, effects: &mut Vec<Effect<T>>) {
         self.policy = policy;
         self.return_spares();
+        // The mirror may learn the new limits only from the next request.
+        self.recent_use = RecentUse::default();
         if let Some(policy) = &self.policy {
             self.limiter.replace_limits(policy, now.ledger);
             self.refuse_oversized(effects);

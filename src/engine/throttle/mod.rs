@@ -217,6 +217,7 @@ impl<T> Throttle<T> {
         if self.in_flight.is_some() {
             return None;
         }
+        self.return_obstructing_spares(now);
         let mut returns = std::mem::take(&mut self.returns);
         for given_back in &returns {
             self.limiter.refund(now.ledger, given_back.charge, given_back.cost);

@@ -8,14 +8,15 @@
 //!
 //! Promises: spares are charged like all slots, and go to the first waiters. They take at most a
 //! thirty-second of each limit. So this is also the most that is wasted if their owner crashes.
+//! They are returned as soon as a waiter needs their room.
 
 use std::time::Duration;
 
-use super::{ChargedSlots, Effect, Now, Throttle};
+use super::{ChargedSlots, Effect, InFlight, Now, Throttle};
 use crate::engine::cost::{Cost, Dimension};
 use crate::engine::grant::Sequence;
 use crate::engine::ledger::{Demand, SlotReturn};
-use crate::engine::limiter::MAX_DELIVERY;
+use crate::engine::limiter::{Availability, MAX_DELIVERY};
 use crate::engine::rate::Limits;
 use crate::engine::time::Timestamp;
 
@@ -77,10 +78,33 @@ impl<T> Throttle<T> {
         }
     }
 
-    /// Returns all spare slots, because the connection may not grant them anymore.
+    /// The sum of all spare slots.
+    pub(super) fn spare_cost(&self) -> Cost {
+        self.spares.iter().fold(Cost::ZERO, |sum, slots| sum + slots.cost)
+    }
+
+    /// Returns all spare slots. Those of the proposal in flight follow with its verdict.
     pub(super) fn return_spares(&mut self) {
         for ChargedSlots { charge, cost, .. } in std::mem::take(&mut self.spares) {
             self.add_return(SlotReturn { charge, cost });
+        }
+        if let Some(InFlight { demanded: Some(demanded), .. }) = &mut self.in_flight {
+            demanded.spare_until = None;
+        }
+    }
+
+    /// Returns the spare slots if the first waiter needs their room, or if there are too many. A
+    /// charge leaves too many if its waiters have gone, or if the limits have become stricter.
+    pub(super) fn return_obstructing_spares(&mut self, now: Now) {
+        if self.spares.is_empty() {
+            return;
+        }
+        let is_first_blocked = self.queue.first().is_some_and(|first| {
+            self.not_before > now.ledger
+                || self.limiter.check(now.ledger, first.cost) != Availability::Ready
+        });
+        if is_first_blocked || !self.spare_cost().fits_in(self.limiter.max_spares()) {
+            self.return_spares();
         }
     }
 
@@ -105,8 +129,10 @@ impl<T> Throttle<T> {
         if !FEWEST.fits_in(expected) {
             return None;
         }
-        let (spares, time) = limited(expected, period, self.limiter.spare_room(now.ledger));
-        let left = self.spares.iter().fold(Cost::ZERO, |sum, slots| sum + slots.cost);
+        let demanded = demand.as_ref().map_or(Cost::ZERO, |demand| demand.most);
+        let room = self.limiter.spare_room(now.ledger, demanded);
+        let (spares, time) = limited(expected, period, room);
+        let left = self.spare_cost();
         let for_delivery = self.delivery_bound(slowest);
         let delivery = for_delivery + time;
         if !FEWEST.fits_in(spares)

@@ -1,6 +1,7 @@
 //! Slots that are charged ahead.
 
 use super::*;
+use crate::engine::algorithm::Algorithm;
 
 /// A request with a limit of 320 in 10 s, with the default margins.
 fn light(request: u128) -> Acquire<u32> {
@@ -11,19 +12,25 @@ fn light(request: u128) -> Acquire<u32> {
 /// A connection that has granted a request every 500 ms for 5 s, one by one. With the next one, it
 /// charges the 10 slots of the next 5 s ahead, a thirty-second of the limit.
 fn busy_owner() -> Owner {
+    let mut owner = steadily_used(light);
+    owner.expect(&[
+        (5_002, acquire(light(10)), &[demands(11)]),
+        (5_004, charged(11), &[Release(10)]),
+    ]);
+    owner
+}
+
+/// A connection that has granted the requests 0 to 9 one by one, every 500 ms.
+fn steadily_used(numbered: fn(u128) -> Acquire<u32>) -> Owner {
     let mut owner = Owner::new();
     for request in 0..10 {
         let at = 500 * u64::try_from(request).unwrap();
         let reply = u32::try_from(request).unwrap();
         owner.expect(&[
-            (at, acquire(light(request)), &[demands(1)]),
+            (at, acquire(numbered(request)), &[demands(1)]),
             (at + 2, charged(1), &[Release(reply)]),
         ]);
     }
-    owner.expect(&[
-        (5_002, acquire(light(10)), &[demands(11)]),
-        (5_004, charged(11), &[Release(10)]),
-    ]);
     owner
 }
 
@@ -89,6 +96,81 @@ fn spares_are_returned_when_the_limits_change() {
         let mut owner = busy_owner();
         owner.expect(&[(5_500, change, &[Returns(10)])]);
     }
+}
+
+#[test]
+fn spares_in_flight_are_returned_when_the_limits_change() {
+    // The new limit alone would allow as many spares.
+    for change in [In::Pause(6_000), In::SetPolicy(Some(limits(&[(400, 10)])))] {
+        steadily_used(light).expect(&[
+            (5_002, acquire(light(10)), &[demands(11)]),
+            (5_003, change, &[]),
+            (5_004, charged(11), &[Release(10), Returns(10)]),
+        ]);
+    }
+}
+
+#[test]
+fn nothing_is_charged_ahead_by_the_size_of_a_deleted_policy() {
+    let mut owner = busy_owner();
+    owner.throttle.policy = Some(light(0).limits);
+    owner.expect(&[(5_500, In::SetPolicy(None), &[Returns(10)])]);
+}
+
+#[test]
+fn spares_are_returned_if_the_first_waiter_needs_their_room() {
+    let stricter = with_limits(light(11), &[(5, 1)]);
+    busy_owner().expect(&[(5_500, acquire(stricter), &[Returns(10), demands(1)])]);
+    for patience in [Patience::Endless, Patience::Never, Patience::MaxWait(local(5_600))] {
+        let large = Acquire { cost: Cost::of(305), patience, ..light(11) };
+        busy_owner().expect(&[(5_500, acquire(large), &[Returns(10), Demands(305, 305)])]);
+    }
+}
+
+#[test]
+fn a_try_gets_a_spare_even_if_all_other_slots_are_used() {
+    busy_owner().expect(&[
+        (5_500, acquire(Acquire { cost: Cost::of(299), ..light(11) }), &[Demands(299, 299)]),
+        (5_502, charged(299), &[Release(11)]),
+        (5_503, acquire(Acquire { patience: Patience::Never, ..light(12) }), &[Release(12)]),
+    ]);
+}
+
+#[test]
+fn slots_of_a_cancelled_request_do_not_become_spares() {
+    steadily_used(light).expect(&[
+        (5_002, acquire(Acquire { cost: Cost::of(150), ..light(10) }), &[Demands(150, 160)]),
+        (5_003, In::Cancel(10), &[]),
+        // The usual number of spares is demanded again.
+        (5_004, charged(160), &[Returns(160), demands(10)]),
+    ]);
+}
+
+#[test]
+fn spares_take_at_most_a_thirty_second_of_a_bucket() {
+    let limit = RateLimit::new(6_400, Duration::from_secs(10)).unwrap();
+    let limit = limit.with_algorithm(Algorithm::TokenBucket);
+    // The least room of the bucket while it grants a request every 10 ms.
+    let least_room = |limit: RateLimit| {
+        let (mut owner, mut proposals, mut least) = (Owner::new(), 0, u64::MAX);
+        for request in 0..1_000 {
+            let at = 10 * u64::try_from(request).unwrap();
+            let mut out =
+                owner.step(at, acquire(Acquire { limits: limit.into(), ..wait(request) }));
+            while owner.throttle.has_proposal_in_flight() {
+                let most = owner.demand.as_ref().map(|demand| demand.most);
+                out.extend(owner.step(at, most.map_or(In::Done, In::Charged)));
+                proposals += 1;
+            }
+            assert!(out.contains(&Release(u32::try_from(request).unwrap())));
+            least = least.min(owner.throttle.limiter.clone().available(ledger(at)).units);
+        }
+        (least, proposals)
+    };
+    let (with_spares, proposals) = least_room(limit);
+    let (without, _) = least_room(limit.with_delivery_bound(limit.delivery_bound()).unwrap());
+    assert!(without - with_spares <= 6_400 / 32, "{with_spares} instead of {without}");
+    assert!(proposals < 200, "{proposals} proposals for 1,000 requests");
 }
 
 #[test]
