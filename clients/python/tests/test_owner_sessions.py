@@ -20,6 +20,10 @@ def use_all(client: Turnstile) -> None:
         client.throttle(connection, lambda: None, timeout=30)
 
 
+def sessions(cluster: Cluster) -> float:
+    return sum(metric(node, "turnstile_sessions") for node in cluster.nodes)
+
+
 def takes_no_detour(client: Turnstile, cluster: Cluster) -> bool:
     """Uses all connections. Returns whether each node has granted what it has received."""
 
@@ -60,12 +64,32 @@ def test_a_busy_client_uses_the_owners_while_they_serve(
         lost.wait_until_serving()
         wait_until(lambda: takes_no_detour(client, cluster), what="a session with the new run")
 
-        def sessions() -> float:
-            return sum(metric(node, "turnstile_sessions") for node in cluster.nodes)
-
-        wait_until(lambda: sessions() == 1, what="the end of idle sessions")
+        wait_until(lambda: sessions(cluster) == 1, what="the end of idle sessions")
         wait_until(lambda: takes_no_detour(client, cluster), what="sessions that are used again")
 
         cluster.isolate(cluster.nodes[2])
         use_all(client)
     wait_until(lambda: set(threading.enumerate()) <= threads_before, what="the end of all threads")
+
+
+def test_slots_that_were_held_for_long_are_returned_before_the_client_closes(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("turnstile._owner_sessions._RECONNECT_SECONDS", 0.1)
+    monkeypatch.setattr("turnstile._owner_sessions._IDLE_SECONDS", 0.2)
+    hourly = [
+        Connection("held", str(number), rate_limit=RateLimit(2, 3600)) for number in range(20)
+    ]
+    with Turnstile(cluster.addresses) as client:
+        wait_until(lambda: takes_no_detour(client, cluster), what="acquires without a detour")
+        # The first grant names the owner.
+        for connection in hourly:
+            client.throttle(connection, lambda: None)
+        wait_until(lambda: takes_no_detour(client, cluster), what="sessions that are still used")
+        permits = [client.acquire(connection) for connection in hourly]
+        wait_until(lambda: sessions(cluster) == 1, what="the end of idle sessions")
+        for permit in permits:
+            permit.give_back()
+    with Turnstile(cluster.addresses) as client:
+        for connection in hourly:
+            client.throttle(connection, lambda: None, timeout=10)

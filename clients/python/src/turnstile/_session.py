@@ -213,17 +213,17 @@ class Session:
                 if resource is not None:
                     resource.close()
 
-    def _run_once(self) -> None:
+    def _run_once(self, until: float = math.inf) -> None:
         self._run_commands()
         now = time.monotonic()
         if self._protocol.has_pending_acquires and self._interrupts.is_interrupted(now):
             self._protocol.interrupt()
-        next_at = self._protocol.poll(now)
+        next_at = min(until, self._protocol.poll(now))
         if not self._protocol.is_idle:
             self._used_at = now
         elif now - self._used_at >= self._idle_seconds:
             self._leave_node()
-            self._wait_for_events(next_at - now)
+            self._wait_for_events(max(next_at - now, 0))
             return
         if self._protocol.has_pending_acquires:
             next_at = min(next_at, self._interrupts.next_check_at())
@@ -384,12 +384,15 @@ class Session:
         its way to the node would be lost.
         """
         self._run_commands()
+        ends_at = time.monotonic() + ANSWER_TIMEOUT_SECONDS
+        # These may need a new connection first.
+        while self._protocol.has_pending_releases and time.monotonic() < ends_at:
+            self._run_once(ends_at)
         link = self._link
         if link is None:
             return
         self._protocol.close()
         self._selector.unregister(self._wake_receiver)
-        ends_at = time.monotonic() + ANSWER_TIMEOUT_SECONDS
         try:
             link.write()
             while (self._protocol.is_open or not link.is_written) and time.monotonic() < ends_at:

@@ -95,6 +95,11 @@ class SessionProtocol:
         return bool(self._pending)
 
     @property
+    def has_pending_releases(self) -> bool:
+        """Whether a slot of an earlier session is on its way back."""
+        return any(call.method == "Release" for call in self._unary_calls)
+
+    @property
     def is_open(self) -> bool:
         """Whether a node has accepted the session."""
         return self._is_open
