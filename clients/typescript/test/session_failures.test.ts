@@ -1,6 +1,7 @@
 /** Sessions with nodes that cannot serve, or that send malformed answers. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 
 import { create, toBinary } from "@bufbuild/protobuf";
 
@@ -8,6 +9,8 @@ import { StatusSchema } from "../src/gen/error_details_pb.js";
 import { UnavailableError } from "../src/index.js";
 import { acquireOf, fail, grant } from "./support/answers.js";
 import { client, connection } from "./support/client.js";
+import { until } from "./support/processes.js";
+import { startProxy } from "./support/proxy.js";
 import { startScriptedNode } from "./support/scripted_node.js";
 
 /** A text of five bytes in field 1, of which four are missing. */
@@ -74,6 +77,22 @@ test("a client fails over from a node that sends a malformed message", async (t)
     if (request.message.case === "acquire") grant(respond, request);
   });
   assert.equal(await client(t, broken, sound).throttle(connection(1, 1), () => "ran"), "ran");
+});
+
+test("calls with short timeouts do not keep a client at a silent node", async (t) => {
+  const sound = await startScriptedNode(t, (request, respond) => {
+    if (request.message.case === "acquire") grant(respond, request);
+  });
+  const silent = await startProxy(t, sound);
+  silent.mute();
+  const turnstile = client(t, silent.address, sound);
+  const call = () => turnstile.throttle(connection(1, 1), () => true, { timeoutSeconds: 0.2 });
+  const served = async () => {
+    // Long enough for the client to find its session idle.
+    await sleep(200);
+    return await call().catch(() => false);
+  };
+  await until("the next node serves", served, 8000);
 });
 
 test("an error with a malformed detail keeps its code and message", async (t) => {

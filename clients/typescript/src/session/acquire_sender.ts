@@ -6,8 +6,12 @@ const MAX_BATCH = 128;
 /** Delay before the next batch if no answers arrive. */
 const PAUSE_MS = 5;
 
+/** Sends an acquire in one session. */
+export type SendAcquire = (pending: PendingAcquire) => void;
+
 /**
  * Sends acquires in batches that are small enough for the process to start their calls in time.
+ * All sessions of a client share one, so that acquires leave in the order in which they were made.
  *
  * If thousands of acquires were sent together, they would be granted together, and the last grants
  * would be too old before their calls could start. So the next batch follows when at most half a
@@ -15,8 +19,7 @@ const PAUSE_MS = 5;
  * follows as well.
  */
 export class AcquireSender {
-  readonly #send: (pending: PendingAcquire) => void;
-  #queue: PendingAcquire[] = [];
+  #queue: { pending: PendingAcquire; send: SendAcquire }[] = [];
   /** Whether the queue is sorted by niceness. */
   #isSorted = true;
   #batchSize = MAX_BATCH;
@@ -28,36 +31,25 @@ export class AcquireSender {
   #answered = 0;
   #hasExpiredGrant = false;
 
-  constructor(send: (pending: PendingAcquire) => void) {
-    this.#send = send;
-  }
-
   /** Queues an acquire. Those with lower niceness are sent first. */
-  push(pending: PendingAcquire): void {
-    const last = this.#queue.at(-1);
+  push(pending: PendingAcquire, send: SendAcquire): void {
+    const last = this.#queue.at(-1)?.pending;
     if (last !== undefined && last.request.niceness > pending.request.niceness)
       this.#isSorted = false;
-    this.#queue.push(pending);
+    this.#queue.push({ pending, send });
     if (this.#queue.length > 1 || this.#timer !== undefined) return;
     process.nextTick(() => {
       if (this.#timer === undefined) this.#sendBatch();
     });
   }
 
-  /**
-   * Sends acquires at once that have waited at another node. Batches are not needed for them,
-   * because the owner delays its grants until no more of them arrive.
-   */
-  sendAll(pending: readonly PendingAcquire[]): void {
-    pending.forEach(this.#send);
-  }
-
-  /** Drops the queue, because the session is lost. */
-  clear(): void {
+  /** Drops the acquires of a session that is lost. */
+  drop(send: SendAcquire): void {
+    this.#queue = this.#queue.filter((queued) => queued.send !== send);
+    if (this.#queue.length > 0) return;
     clearTimeout(this.#timer);
     this.#timer = undefined;
     this.#inFlight = 0;
-    this.#queue = [];
   }
 
   /** An acquire was answered. */
@@ -89,11 +81,11 @@ export class AcquireSender {
     this.#hasExpiredGrant = false;
     this.#answered = 0;
     if (!this.#isSorted) {
-      this.#queue.sort((a, b) => a.request.niceness - b.request.niceness);
+      this.#queue.sort((a, b) => a.pending.request.niceness - b.pending.request.niceness);
       this.#isSorted = true;
     }
     const batch = this.#queue.splice(0, this.#batchSize);
-    batch.forEach(this.#send);
+    for (const { pending, send } of batch) send(pending);
     if (batch.length < this.#batchSize) return;
     this.#inFlight += batch.length;
     const timer = setTimeout(() => {

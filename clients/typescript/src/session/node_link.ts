@@ -94,7 +94,8 @@ export class NodeLink {
     clearTimeout(this.#idleTimer);
     // The timer need not keep the process alive: the open stream does.
     this.#idleTimer = setTimeout(() => {
-      this.#disconnect();
+      // A node that does not accept the session must count as failed, or it would be used again.
+      if (this.#state.is !== "opening") this.#disconnect();
     }, IDLE_TIMEOUT_MS).unref();
   }
 

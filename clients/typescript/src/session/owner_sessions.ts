@@ -1,6 +1,8 @@
 import type { Identity } from "../credentials.js";
 import type { ParsedRequest } from "../request.js";
-import { SessionClient } from "./session_client.js";
+import { AcquireSender } from "./acquire_sender.js";
+import { SessionClient, type SessionContext } from "./session_client.js";
+import { UnconfirmedSends } from "./unconfirmed_sends.js";
 
 /** A client is busy if it gets this many grants from other nodes within a second. */
 const DETOURS_OF_BUSY = 50;
@@ -22,8 +24,7 @@ const REPLACE_AFTER_MS = 10_000;
  * node serves any connection, so whatever is unknown or fails takes the first session.
  */
 export class OwnerSessions {
-  readonly #addresses: readonly string[];
-  readonly #identity: Identity;
+  readonly #context: SessionContext;
   readonly #first: SessionClient;
   readonly #firstIndex: number;
   /** The other sessions, by the index of the address that each began with. */
@@ -36,8 +37,15 @@ export class OwnerSessions {
   #openedAt = 0;
 
   constructor(addresses: readonly string[], identity: Identity) {
-    this.#addresses = addresses;
-    this.#identity = identity;
+    this.#context = {
+      addresses,
+      identity,
+      sender: new AcquireSender(),
+      unconfirmed: new UnconfirmedSends(),
+      onDetour: (request, owner) => {
+        this.#learn(request, owner);
+      },
+    };
     // A random one, so that the clients spread over the nodes.
     this.#firstIndex = Math.floor(Math.random() * addresses.length);
     this.#first = this.#start(this.#firstIndex);
@@ -49,24 +57,28 @@ export class OwnerSessions {
     if (this.#others.size === 0 || request.hasCallerId) return this.#first;
     const owner = this.#owners.get(nameOf(request));
     if (owner === undefined || owner === this.#first.node) return this.#first;
-    for (const session of this.#others.values()) if (session.node === owner) return session;
-    return this.#first;
+    // The node of an idle session may have vanished since.
+    const session = this.#otherWith(owner);
+    return session?.isOpen === true ? session : this.#first;
   }
 
   async close(): Promise<void> {
     await Promise.all([...this.#all].map((session) => session.close()));
   }
 
+  #otherWith(node: bigint): SessionClient | undefined {
+    for (const session of this.#others.values()) if (session.node === node) return session;
+    return undefined;
+  }
+
   #start(index: number): SessionClient {
-    const session = new SessionClient(this.#addresses, this.#identity, index, (request, owner) => {
-      this.#learn(request, owner);
-    });
+    const session = new SessionClient(this.#context, index);
     this.#all.add(session);
     return session;
   }
 
   #learn(request: ParsedRequest, owner: bigint): void {
-    if (this.#addresses.length === 1 || this.#first.isClosed) return;
+    if (this.#context.addresses.length === 1 || this.#first.isClosed) return;
     if (this.#owners.size >= MAX_OWNERS) this.#owners.clear();
     this.#owners.set(nameOf(request), owner);
     const now = performance.now();
@@ -76,6 +88,7 @@ export class OwnerSessions {
     }
     this.#detours += 1;
     if (this.#detours < DETOURS_OF_BUSY) return;
+    this.#otherWith(owner)?.probe();
     if (this.#others.size > 0 && now - this.#openedAt < REPLACE_AFTER_MS) return;
     this.#openedAt = now;
     this.#openOthers();
@@ -85,9 +98,11 @@ export class OwnerSessions {
   #openOthers(): void {
     for (const session of this.#all) {
       const isCurrent = session === this.#first || [...this.#others.values()].includes(session);
-      if (!isCurrent && !session.isWaiting) this.#all.delete(session);
+      if (isCurrent || session.isWaiting) continue;
+      session.retire();
+      this.#all.delete(session);
     }
-    for (const index of this.#addresses.keys()) {
+    for (const index of this.#context.addresses.keys()) {
       if (index === this.#firstIndex && this.#first.isAtFirst) continue;
       const other = this.#others.get(index);
       const isMissing = other === undefined ? this.#others.size < MAX_OTHERS : !other.isAtFirst;

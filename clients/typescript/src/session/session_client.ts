@@ -17,7 +17,7 @@ import {
 } from "../gen/turnstile/v1/throttle_pb.js";
 import { random } from "../random.js";
 import type { ParsedRequest } from "../request.js";
-import { AcquireSender } from "./acquire_sender.js";
+import type { AcquireSender, SendAcquire } from "./acquire_sender.js";
 import { describeBlocker } from "./blocker.js";
 import { decode } from "./decode.js";
 import { EndedRequests } from "./ended_requests.js";
@@ -32,7 +32,7 @@ import { alreadyGranted, idInUse } from "./request_id_errors.js";
 import { writeAcquire, writeEnd } from "./session_codec.js";
 import { SessionPermit } from "./session_permit.js";
 import { StampTimer } from "./stamp_timer.js";
-import { UnconfirmedSends } from "./unconfirmed_sends.js";
+import type { UnconfirmedSends } from "./unconfirmed_sends.js";
 import { errorOfStatus } from "./wire_error.js";
 
 /** Time after which a request that waits for a node is queued by its age at the next node. */
@@ -40,6 +40,16 @@ const KEEPS_PLACE_AFTER_NANOS = 1_000_000_000n;
 
 /** Time for which `close` waits until the nodes have confirmed all messages. */
 const CLOSE_TIMEOUT_MS = 1000;
+
+/** What all sessions of a client share. */
+export interface SessionContext {
+  readonly addresses: readonly string[];
+  readonly identity: Identity;
+  readonly sender: AcquireSender;
+  readonly unconfirmed: UnconfirmedSends;
+  /** Called with each grant of another node than that of its session. */
+  readonly onDetour: (request: ParsedRequest, owner: bigint) => void;
+}
 
 export class SessionClient implements LinkListener {
   readonly #nodes: NodeList;
@@ -49,29 +59,18 @@ export class SessionClient implements LinkListener {
   readonly #stamps = new StampTimer(this.#pending, () => {
     this.#link.send(() => undefined);
   });
-  readonly #sender = new AcquireSender((pending) => {
-    this.#send(pending);
-  });
-  readonly #unconfirmed = new UnconfirmedSends();
   readonly #calls: NodeCalls;
   readonly #permits: HeldPermits;
-  readonly #onDetour: (request: ParsedRequest, owner: bigint) => void;
+  readonly #context: SessionContext;
   #closing: Promise<void> | undefined;
 
-  /**
-   * Begins with the node at the index `first`. `onDetour` is called with each grant of another node
-   * than that of the session.
-   */
-  constructor(
-    addresses: readonly string[],
-    identity: Identity,
-    first: number,
-    onDetour: (request: ParsedRequest, owner: bigint) => void,
-  ) {
-    this.#onDetour = onDetour;
+  /** Begins with the node at the index `first`. */
+  constructor(context: SessionContext, first: number) {
+    const { addresses, identity, unconfirmed } = context;
+    this.#context = context;
     this.#nodes = new NodeList(addresses, identity, first);
-    this.#link = new NodeLink(this.#nodes, this, this.#unconfirmed);
-    this.#calls = new NodeCalls(this.#nodes, () => !this.#link.isIdle, this.#unconfirmed);
+    this.#link = new NodeLink(this.#nodes, this, unconfirmed);
+    this.#calls = new NodeCalls(this.#nodes, () => !this.#link.isIdle, unconfirmed);
     this.#permits = new HeldPermits(this.#link, this.#calls, (requestId) => {
       this.#sendEnd("giveBack", requestId);
     });
@@ -122,9 +121,19 @@ export class SessionClient implements LinkListener {
     return this.#nodes.isAtFirst;
   }
 
-  /** Opens a session for a moment, to learn the id of the node. */
+  /** Whether a node has accepted the session. */
+  get isOpen(): boolean {
+    return this.#link.isOpen;
+  }
+
+  /** Opens a session unless there is one. It ends again if it gets no request soon. */
   probe(): void {
-    this.#link.connect();
+    if (this.#link.isIdle) this.#link.connect();
+  }
+
+  /** Closes the connection when its streams have ended. Permits can still open another one. */
+  retire(): void {
+    this.#nodes.close();
   }
 
   get isClosed(): boolean {
@@ -154,8 +163,10 @@ export class SessionClient implements LinkListener {
     const byAge = [...this.#pending.values()].sort((a, b) =>
       a.beganAt < b.beganAt ? -1 : a.beganAt > b.beganAt ? 1 : 0,
     );
-    this.#sender.sendAll(byAge.filter((pending) => pending.keepsPlace));
-    for (const pending of byAge) if (!pending.keepsPlace) this.#sender.push(pending);
+    // Returning requests need no batches: the owner delays its grants until no more of them arrive.
+    for (const pending of byAge) if (pending.keepsPlace) this.#send(pending);
+    for (const pending of byAge)
+      if (!pending.keepsPlace) this.#context.sender.push(pending, this.#send);
     if (!this.isWaiting) this.#link.disconnectWhenIdle();
   }
 
@@ -167,7 +178,7 @@ export class SessionClient implements LinkListener {
     this.#permits.onSessionLost();
     this.#ended.clear();
     this.#stamps.stop();
-    this.#sender.clear();
+    this.#context.sender.drop(this.#send);
     const now = process.hrtime.bigint();
     for (const pending of this.#pending.values()) {
       pending.isSent = false;
@@ -227,7 +238,7 @@ export class SessionClient implements LinkListener {
       pending.listener.failed(new ClosedError());
     }
     this.#link.close();
-    await this.#unconfirmed.settled(CLOSE_TIMEOUT_MS);
+    await this.#context.unconfirmed.settled(CLOSE_TIMEOUT_MS);
     this.#calls.close();
     this.#nodes.close();
   }
@@ -235,17 +246,17 @@ export class SessionClient implements LinkListener {
   #submit(pending: PendingAcquire): void {
     this.#pending.set(pending.id, pending);
     this.#link.connect();
-    if (this.#link.isOpen) this.#sender.push(pending);
+    if (this.#link.isOpen) this.#context.sender.push(pending, this.#send);
   }
 
-  #send(pending: PendingAcquire): void {
+  readonly #send: SendAcquire = (pending) => {
     if (this.#pending.get(pending.id) !== pending) return;
     pending.isSent = true;
     this.#link.send((writer, now) => {
       writeAcquire(writer, pending, now);
     });
     this.#stamps.startFor(pending);
-  }
+  };
 
   /** Sends the end of a request, which the node confirms. */
   #sendEnd(end: "cancel" | "giveBack", requestId: string): void {
@@ -258,7 +269,7 @@ export class SessionClient implements LinkListener {
   /** A node granted or refused an acquire. */
   #onAnswer(pending: PendingAcquire): void {
     this.#nodes.onServed();
-    this.#sender.onAnswer();
+    this.#context.sender.onAnswer();
     this.#forget(pending);
   }
 
@@ -281,7 +292,7 @@ export class SessionClient implements LinkListener {
       return undefined;
     }
     this.#onAnswer(pending);
-    if (grant.ownerNode !== 0n) this.#onDetour(pending.request, grant.ownerNode);
+    if (grant.ownerNode !== 0n) this.#context.onDetour(pending.request, grant.ownerNode);
     const permit = new SessionPermit(this.#permits, this.#link.session, pending.id, grant);
     return () => {
       pending.listener.granted(permit);
@@ -294,13 +305,13 @@ export class SessionClient implements LinkListener {
    */
   #requeue(pending: PendingAcquire, deliveryBound: bigint): void {
     this.#nodes.onServed();
-    this.#sender.onExpiredGrant();
+    this.#context.sender.onExpiredGrant();
     this.#sendEnd("giveBack", pending.id);
     pending.isSent = false;
     pending.keepsPlace = true;
     // Limits set by an operator can have a smaller bound than the caller's.
     pending.deliveryBound = deliveryBound;
-    this.#sender.push(pending);
+    this.#context.sender.push(pending, this.#send);
   }
 
   #onFailed(pending: PendingAcquire, failed: Failed): void {

@@ -13,6 +13,7 @@ interface GrantOptions {
   deliveryMs?: bigint;
   grantNumber?: bigint;
   reportStart?: boolean;
+  ownerNode?: bigint;
 }
 
 export function grant(respond: Respond, request: SessionRequest, options: GrantOptions = {}): void {
@@ -23,6 +24,7 @@ export function grant(respond: Respond, request: SessionRequest, options: GrantO
     grant: { requestId, margin, grantNumber },
     age: toDuration(ageMs * MILLISECOND),
     reportStart,
+    ownerNode: options.ownerNode ?? 0n,
     stampNanos: request.stampNanos ?? 0n,
   };
   respond({ requestId, message: { case: "granted", value: granted } });

@@ -1,12 +1,15 @@
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo } from "node:net";
 import type { TestContext } from "node:test";
+import { promisify } from "node:util";
 
 /** A TCP proxy in front of a node. */
 export interface Proxy {
   readonly address: string;
   /** Drops all data from the node from now on. */
   mute(): void;
+  /** Returns the number of open connections. */
+  connections(): Promise<number>;
 }
 
 export async function startProxy(t: TestContext, node: string): Promise<Proxy> {
@@ -34,5 +37,6 @@ export async function startProxy(t: TestContext, node: string): Promise<Proxy> {
     mute: () => {
       isMuted = true;
     },
+    connections: promisify(server.getConnections.bind(server)),
   };
 }

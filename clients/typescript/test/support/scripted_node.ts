@@ -3,7 +3,7 @@ import type { TestContext } from "node:test";
 import { promisify } from "node:util";
 
 import { create, fromBinary, toBinary, type MessageInitShape } from "@bufbuild/protobuf";
-import { Server, ServerCredentials, type ServerDuplexStream } from "@grpc/grpc-js";
+import { Metadata, Server, ServerCredentials, type ServerDuplexStream } from "@grpc/grpc-js";
 
 import {
   SessionRequestSchema,
@@ -17,6 +17,13 @@ type Response = MessageInitShape<typeof SessionResponseSchema> | Uint8Array;
 /** Sends a response to the client. */
 export type Respond = (response: Response) => void;
 
+interface NodeOptions {
+  /** The node id that the server states. */
+  id?: bigint;
+  /** Called when a client ends its session. */
+  onEnd?: () => void;
+}
+
 /**
  * Starts the server and returns its address. `onRequest` gets the messages of clients, except those
  * that only carry a timestamp.
@@ -24,6 +31,7 @@ export type Respond = (response: Response) => void;
 export async function startScriptedNode(
   t: TestContext,
   onRequest: (request: SessionRequest, respond: Respond) => void,
+  { id, onEnd }: NodeOptions = {},
 ): Promise<string> {
   const server = new Server();
   const path = "/turnstile.v1.ThrottleService/Session";
@@ -46,7 +54,9 @@ export async function startScriptedNode(
     { session },
     {
       session: (stream: ServerDuplexStream<SessionRequest, Response>) => {
-        stream.sendMetadata(stream.metadata);
+        const headers = new Metadata();
+        if (id !== undefined) headers.set("turnstile-node", id.toString(16));
+        stream.sendMetadata(headers);
         let stampNanos = 0n;
         stream.on("data", (request: SessionRequest) => {
           stampNanos = request.stampNanos ?? stampNanos;
@@ -56,6 +66,7 @@ export async function startScriptedNode(
           onRequest(request, (response) => stream.write(response));
         });
         stream.on("end", () => {
+          onEnd?.();
           stream.end();
         });
       },
