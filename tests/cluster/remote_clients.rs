@@ -132,6 +132,13 @@ async fn a_busy_client_asks_the_owners_themselves() {
         grants_for_others(&nodes).await == before
     })
     .await;
+    // A grant names its owner. A retry must not get there before the slot that was given back.
+    for number in 0..100 {
+        let new = connection(&format!("new-{number}"), 10, Duration::from_secs(60));
+        let request = throttler.request(&new).request_id(RequestId::random());
+        soon(request.clone().acquire()).await.unwrap().give_back();
+        drop(soon(request.acquire()).await.unwrap());
+    }
     // The usual way remains for the connections of a lost owner.
     drop(nodes.remove(1));
     use_all().await;

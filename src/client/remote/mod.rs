@@ -129,7 +129,9 @@ impl Remote {
         self: &Arc<Self>,
         request: &AcquireRequest,
     ) -> Result<Permit, AcquireError> {
-        let owners = self.owners.as_ref();
+        // All messages with one id use one session, so that a retry can't overtake the end of the
+        // attempt before it.
+        let owners = self.owners.as_ref().filter(|_| !request.retryable);
         let direct = owners.and_then(|owners| owners.session_of(&request.key));
         direct.as_ref().unwrap_or(self).acquire_here(request, owners).await
     }
