@@ -24,7 +24,10 @@ struct Front {
 
 impl Front {
     async fn of(node: &Node) -> Self {
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        Self::at(node, TcpListener::bind("127.0.0.1:0").await.unwrap())
+    }
+
+    fn at(node: &Node, listener: TcpListener) -> Self {
         let address = listener.local_addr().unwrap();
         let (stop, stopped) = oneshot::channel();
         let api = ApiServices::new(node.throttler(), node.admin());
@@ -100,6 +103,26 @@ async fn waiting_requests_move_to_another_server_and_keep_their_order() {
     for call in calls {
         drop(soon(call).await.unwrap());
     }
+    second.stop().await;
+    soon(node.shutdown()).await;
+}
+
+#[tokio::test]
+async fn the_last_handle_of_a_session_returns_its_slot_when_a_node_answers_again() {
+    let node = Node::start(NodeConfig::in_memory()).await.unwrap();
+    let first = Front::of(&node).await;
+    // It accepts no session yet.
+    let silent = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let remote = connect(&[first.address, silent.local_addr().unwrap()]).await;
+    let single = hourly("single", 1);
+    let permit = soon(remote.acquire(&single)).await.unwrap();
+    first.stop().await;
+    let attempt = soon(silent.accept()).await.unwrap();
+    drop(remote);
+    permit.give_back();
+    drop(attempt);
+    let second = Front::at(&node, silent);
+    drop(soon(node.throttler().acquire(&single)).await.unwrap());
     second.stop().await;
     soon(node.shutdown()).await;
 }

@@ -92,10 +92,16 @@ impl SessionClient {
             self.close_session(node, failure, nodes.len());
             clock::sleep((RECONNECT_PAUSE * self.failures).min(LONGEST_RECONNECT_PAUSE)).await;
         }
+        self.finish_tasks().await;
+    }
+
+    /// Waits for the calls that continue without their callers. Cancel-safe.
+    async fn finish_tasks(&mut self) {
         while self.tasks.join_next().await.is_some() {}
     }
 
-    /// Opens a session with a node. Returns `None` if the last handle was dropped.
+    /// Opens a session with a node. Returns `None` if the last handle was dropped, and no call needs
+    /// a node.
     async fn open_session(
         &mut self,
         node: &NodeAddress,
@@ -107,7 +113,14 @@ impl SessionClient {
             tokio::select! {
                 opened = &mut opened => break opened,
                 // Cancel-safe: a command is received or stays in the channel.
-                command = self.commands.recv() => self.on_command(command?),
+                command = self.commands.recv() => match command {
+                    Some(command) => self.on_command(command),
+                    // The last handle may have been a permit that returns its slot.
+                    None => tokio::select! {
+                        opened = &mut opened => break opened,
+                        () = self.finish_tasks() => return None,
+                    },
+                },
             }
         };
         if opened.is_ok() {
