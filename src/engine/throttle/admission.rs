@@ -2,6 +2,7 @@
 
 use super::{Acquire, Effect, Now, Patience, Refusal, Throttle, ThrottleConfig};
 use crate::engine::cost::Cost;
+use crate::engine::limiter::Limiter;
 use crate::engine::rate::{Niceness, RateLimit};
 use crate::engine::time::{LedgerTime, Timestamp};
 
@@ -72,12 +73,14 @@ impl<T> Throttle<T> {
 
     /// The earliest time at which a new request of this niceness and cost may get a slot.
     pub(super) fn earliest(&self, now: Now, niceness: Niceness, cost: Cost) -> Timestamp {
-        // The mirror counts spare slots as used, but they are granted or returned first.
-        let (ahead, spare) = (self.queue.load_before(niceness), self.spare_cost());
-        let ready = self
-            .limiter
-            .earliest(now.ledger, ahead - spare, cost - (spare - ahead))
-            .unwrap_or(now.ledger);
+        let ahead = self.queue.load_before(niceness);
+        let ready_in =
+            |limiter: &Limiter| limiter.earliest(now.ledger, ahead, cost).unwrap_or(now.ledger);
+        let mut ready = ready_in(&self.limiter);
+        if ready > now.ledger && !self.spares.is_empty() {
+            // The mirror counts spare slots as used, but they are granted or returned first.
+            ready = ready_in(&self.limiter_without_spares(now));
+        }
         now.local_time_of(ready.max(self.not_before)).max(self.grace_ends_at(now))
     }
 

@@ -16,7 +16,7 @@ use super::{ChargedSlots, Effect, InFlight, Now, Throttle};
 use crate::engine::cost::{Cost, Dimension};
 use crate::engine::grant::Sequence;
 use crate::engine::ledger::{Demand, SlotReturn};
-use crate::engine::limiter::{Availability, MAX_DELIVERY};
+use crate::engine::limiter::{Availability, Limiter, MAX_DELIVERY};
 use crate::engine::rate::Limits;
 use crate::engine::time::Timestamp;
 
@@ -79,8 +79,17 @@ impl<T> Throttle<T> {
     }
 
     /// The sum of all spare slots.
-    pub(super) fn spare_cost(&self) -> Cost {
+    fn spare_cost(&self) -> Cost {
         self.spares.iter().fold(Cost::ZERO, |sum, slots| sum + slots.cost)
+    }
+
+    /// A copy of the mirror as it would be if all spare slots were returned.
+    pub(super) fn limiter_without_spares(&self, now: Now) -> Limiter {
+        let mut limiter = self.limiter.clone();
+        for slots in &self.spares {
+            limiter.refund(now.ledger, slots.charge, slots.cost);
+        }
+        limiter
     }
 
     /// Returns all spare slots. Those of the proposal in flight follow with its verdict.

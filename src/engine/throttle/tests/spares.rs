@@ -137,6 +137,16 @@ fn a_try_gets_a_spare_even_if_all_other_slots_are_used() {
 }
 
 #[test]
+fn a_request_that_spares_cannot_help_in_time_is_refused_at_once() {
+    let mut owner = busy_owner();
+    let strict = with_limits(light(11), &[(5, 10)]);
+    let out =
+        owner.step(5_500, acquire(Acquire { patience: Patience::MaxWait(local(5_600)), ..strict }));
+    assert!(matches!(out[0], Refuse(11, Refusal::NotNow { .. })), "{out:?}");
+    assert!(!owner.throttle.limiter().is_declared(&bare(5, 10)));
+}
+
+#[test]
 fn slots_of_a_cancelled_request_do_not_become_spares() {
     steadily_used(light).expect(&[
         (5_002, acquire(Acquire { cost: Cost::of(150), ..light(10) }), &[Demands(150, 160)]),
