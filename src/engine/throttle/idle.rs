@@ -56,7 +56,10 @@ impl<T> Throttle<T> {
     /// This node may apply an entry later than the connection learns of it. So what has freed slots
     /// is remembered for a while: a copy of the older record would have no room.
     fn dispensable_at(&self, now: Now) -> Timestamp {
-        let empty_at = now.local_time_of(self.limiter.empty_at());
+        // Until the ledger learns of a start, it counts that charge for longer than the mirror.
+        let unreported = self.unreported_starts.iter();
+        let in_ledger = unreported.map(|start| self.limiter.counts_until(start.charge));
+        let empty_at = now.local_time_of(in_ledger.fold(self.limiter.empty_at(), Ord::max));
         let unused_at = if self.start_tracker.is_empty() && self.unreported_starts.is_empty() {
             empty_at.min(self.last_acquire_at + UNUSED_FOR)
         } else {

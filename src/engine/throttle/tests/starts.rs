@@ -31,6 +31,20 @@ fn both_granted() -> Owner {
 }
 
 #[test]
+fn a_connection_stays_in_memory_while_the_ledger_lacks_its_starts() {
+    let mut owner = both_granted();
+    owner.expect(&[
+        (5, In::Started(1, 1), &[]),
+        (6, In::Started(2, 2), &[]),
+        (7, In::Cancel(3), &[]),
+        (10_062, In::Wake, &[]),
+    ]);
+    // The mirror is empty, but a copy from the ledger would be full.
+    assert_eq!(owner.throttle.next_wake(now(10_062)), Some(local(15_059)));
+    assert!(!owner.throttle.is_idle(now(15_058)) && owner.throttle.is_idle(now(15_059)));
+}
+
+#[test]
 fn a_charge_counts_from_the_last_start_of_its_calls() {
     let mut owner = both_granted();
     let charge = owner.grants[&1].charge;
