@@ -213,7 +213,7 @@ impl Actor for Shard {
                 engine.adjusted(now, key, (stamp, adjusted), &**shared)
             }
             Message::Reserved(key, stamp, reservation) => {
-                engine.reserved(now, &key, (stamp, reservation))
+                engine.reserved(now, key, (stamp, reservation), &**shared)
             }
             Message::RingChanged => engine.ring_changed(now, &**shared),
             Message::PoliciesChanged => engine.policies_changed(now, &**shared),

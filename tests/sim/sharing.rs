@@ -292,8 +292,8 @@ impl World {
         for ProposalResult { key, verdict, .. } in results {
             let shares = if let Verdict::Leased { stamp, shares, reservation } = verdict {
                 if let Some(shard) = self.shard_of(n, &key) {
-                    self.with_shard(n, shard, |shard, local, _| {
-                        shard.reserved(local, &key, (stamp, reservation));
+                    self.with_shard(n, shard, |shard, local, view| {
+                        shard.reserved(local, key.clone(), (stamp, reservation), view);
                     });
                 }
                 Some(shares)

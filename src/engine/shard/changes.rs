@@ -1,53 +1,82 @@
-//! Changes of a connection that no waiting request has caused: adjustments and policies.
+//! Changes of a connection that no waiting request has caused: adjustments, leases and policies.
 
 use super::{LoadedConnection, NodeView, ReplyChannel, Shard, ThrottleEffect};
 use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::{AdjustmentOutcome, Policies};
 use crate::engine::limiter::Reservation;
-use crate::engine::throttle::Now;
+use crate::engine::throttle::{Now, Throttle};
 use crate::engine::time::{LedgerTime, Timestamp};
 
+/// A change that the ledger has made to the limiter of a connection.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct LimiterChange {
+    pub stamp: LedgerTime,
+    kind: ChangeKind,
+}
+
+#[derive(Debug, Clone, Copy)]
+enum ChangeKind {
+    Adjusted(AdjustmentOutcome),
+    Reserved(Option<Reservation>),
+}
+
+impl LimiterChange {
+    pub(super) fn apply_to<T>(&self, throttle: &mut Throttle<T>) {
+        match &self.kind {
+            ChangeKind::Adjusted(outcome) => throttle.adjusted(self.stamp, outcome),
+            ChangeKind::Reserved(reservation) => throttle.reserve(self.stamp, *reservation),
+        }
+    }
+}
+
 impl<T: ReplyChannel> Shard<T> {
-    /// Applies an adjustment that the ledger has made at a stamp. It counts once, whether or not
-    /// this node has applied its entry yet.
+    /// Applies an adjustment that the ledger has made at a stamp.
     pub fn adjusted(
         &mut self,
         local: Timestamp,
         key: ConnectionKey,
-        change: (LedgerTime, AdjustmentOutcome),
+        (stamp, adjusted): (LedgerTime, AdjustmentOutcome),
         view: &impl NodeView,
     ) {
-        let (stamp, adjusted) = change;
         if let AdjustmentOutcome::Released { request, charge, .. } = adjusted
             && let Some(grants) = self.recent_grants(&key)
         {
             grants.mark_returned(request, charge);
         }
-        let applied = view.newest_stamp().0;
-        self.unapplied.retain(|(_, (stamp, _))| *stamp > applied);
-        match self.connections.get(&key).map(|connection| connection.copied_at) {
-            Some(copied_at) if copied_at < stamp => {
-                let now = self.ledger_clock.now(local);
-                self.update(now, &key, |throttle, _, _| throttle.adjusted(stamp, &adjusted));
-            }
-            None if applied < stamp => self.unapplied.push((key, change)),
-            // The limiter was or will be copied from a ledger that includes the change.
-            Some(_) | None => {}
-        }
+        let change = LimiterChange { stamp, kind: ChangeKind::Adjusted(adjusted) };
+        self.apply_change(local, key, change, view);
     }
 
     /// Leaves room for leases, as the ledger has done at a stamp.
     pub fn reserved(
         &mut self,
         local: Timestamp,
-        key: &ConnectionKey,
+        key: ConnectionKey,
         (stamp, reservation): (LedgerTime, Option<Reservation>),
+        view: &impl NodeView,
     ) {
-        // Otherwise, the limiter was or will be copied from a ledger that includes it. If that copy
-        // is older, the ledger refuses charges that the leases leave no room for.
-        if self.connections.get(key).is_some_and(|connection| connection.copied_at < stamp) {
-            let now = self.ledger_clock.now(local);
-            self.update(now, key, |throttle, _, _| throttle.reserve(stamp, reservation));
+        let change = LimiterChange { stamp, kind: ChangeKind::Reserved(reservation) };
+        self.apply_change(local, key, change, view);
+    }
+
+    /// The change counts once, whether or not this node has applied its entry yet.
+    fn apply_change(
+        &mut self,
+        local: Timestamp,
+        key: ConnectionKey,
+        change: LimiterChange,
+        view: &impl NodeView,
+    ) {
+        let applied = view.newest_stamp().0;
+        self.unapplied.retain(|(_, earlier)| earlier.stamp > applied);
+        match self.connections.get(&key).map(|connection| connection.copied_at) {
+            Some(copied_at) if copied_at < change.stamp => {
+                let now = self.ledger_clock.now(local);
+                self.update(now, &key, |throttle, _, _| change.apply_to(throttle));
+            }
+            None if applied < change.stamp => self.unapplied.push((key, change)),
+            // The limiter was or will be copied from a ledger that includes the change.
+            Some(_) | None => {}
         }
     }
 

@@ -56,8 +56,8 @@ impl<T: ReplyChannel> Shard<T> {
         }
         .with_policy(self.policies.effective_limits(key).map(|(_, limits)| limits.clone()));
         let missed =
-            self.unapplied.iter().filter(|(of, (stamp, _))| of == key && *stamp > copied_at);
-        missed.for_each(|(_, (stamp, adjusted))| throttle.adjusted(*stamp, adjusted));
+            self.unapplied.iter().filter(|(of, change)| of == key && change.stamp > copied_at);
+        missed.for_each(|(_, change)| change.apply_to(&mut throttle));
         let remembered = self.remembered.remove(key);
         let (wakes_at, grants) = remembered.map(|of| (of.wakes_at, of.grants)).unzip();
         *throttle.recent_grants_mut() = grants.unwrap_or_default();

@@ -27,6 +27,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use self::changes::LimiterChange;
 pub use self::effect::{Effect, NodeView, ProposalResult, ReplyChannel, StartedCall};
 use self::loading::LoadedConnection;
 use self::moves::MoveSearch;
@@ -37,13 +38,13 @@ use crate::engine::fault::Fault;
 use crate::engine::grant::{Epoch, RequestId, Sequence, ShardId};
 use crate::engine::key::ConnectionKey;
 use crate::engine::key_map::KeyMap;
-use crate::engine::ledger::{AdjustmentOutcome, Policies, Proposal, Verdict};
+use crate::engine::ledger::{Policies, Proposal, Verdict};
 use crate::engine::ring::Ring;
 use crate::engine::throttle::{
     Acquire, Effect as ThrottleEffect, Explanation, FailoverGrace, LatestStart, LedgerClock, Now,
     Refusal, SlowestDelivery, Throttle, ThrottleConfig,
 };
-use crate::engine::time::{LedgerTime, Timestamp};
+use crate::engine::time::Timestamp;
 
 /// After a restart, a shard grants nothing until no waiter has returned for this long.
 const QUIET_PERIOD: Duration = Duration::from_millis(30);
@@ -116,9 +117,8 @@ pub struct Shard<T> {
     move_grace_until: Option<Timestamp>,
     moves: MoveSearch,
     sweeps: Sweeps,
-    /// Adjustments of connections that are not in memory, from entries that this node has not
-    /// applied yet.
-    unapplied: Vec<(ConnectionKey, (LedgerTime, AdjustmentOutcome))>,
+    /// Changes of connections that are not in memory, until this node has applied their entries.
+    unapplied: Vec<(ConnectionKey, LimiterChange)>,
     throttle_effects: Vec<ThrottleEffect<T>>,
     effects: Vec<Effect<T>>,
 }

@@ -6,9 +6,10 @@ mod sweeps;
 use super::*;
 use crate::engine::cost::{Cost, Dimension};
 use crate::engine::grant::{Charge, Grant, LogIndex, NodeId, OwnerGeneration, ShardCount};
-use crate::engine::ledger::Action;
-use crate::engine::limiter::Limiter;
+use crate::engine::ledger::{Action, AdjustmentOutcome};
+use crate::engine::limiter::{Limiter, Reservation, Share};
 use crate::engine::rate::{Limits, RateLimit};
+use crate::engine::time::LedgerTime;
 
 /// A waiter that is always present.
 #[derive(Debug)]
@@ -147,6 +148,21 @@ fn an_adjustment_counts_once_whether_or_not_the_node_has_applied_it() {
             "applied up to {applied} ms, notified before loading: {is_notified_first}"
         );
     }
+}
+
+#[test]
+fn leases_that_have_ended_are_not_copied_from_an_outdated_ledger() {
+    let mut limiter = Limiter::default();
+    limiter.declare_limits(&limits(), at(10)).unwrap();
+    let leased = Share { rate: 1, burst: 1 };
+    limiter.reserve(at(10), Some(Reservation { leased, planned: leased, until: at(30_000) }));
+    assert!(limiter.reservation().is_some());
+    let view = Applied::new(limiter, at(19));
+    let mut shard = Shard::<Waiting>::new(config(19), &view);
+    let key = ConnectionKey::new("test", "leased").unwrap();
+    shard.reserved(Timestamp::ZERO, key.clone(), (at(20), None), &view);
+    assert!(shard.load(shard.ledger_clock.now(Timestamp::ZERO), &key, &view));
+    assert_eq!(shard.connections.get(&key).unwrap().throttle.limiter().reservation(), None);
 }
 
 /// Whether a shard proposes a charge at once for a request that has waited elsewhere. The shard
