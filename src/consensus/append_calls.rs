@@ -27,7 +27,7 @@ use tokio::task::JoinHandle;
 use super::network::{CallError, RaftPeer};
 use super::types::TypeConfig;
 use crate::clock::Clock;
-use crate::engine::ledger::Command;
+use crate::engine::ledger::{Action, Command, Proposal};
 use crate::engine::time::Timestamp;
 
 /// Timeout of the first call.
@@ -75,7 +75,8 @@ struct AcknowledgedCharges {
 
 /// Whether only the owner of a connection and the leader need to know when these were committed.
 fn are_charges(entries: &[Entry<TypeConfig>]) -> bool {
-    let is_charge = |command: &Command| matches!(command, Command::Propose(_));
+    let is_for_slots = |proposal: &Proposal| matches!(proposal.action, Action::Slots { .. });
+    let is_charge = |command: &Command| matches!(command, Command::Propose(batch) if batch.proposals.iter().all(is_for_slots));
     !entries.is_empty()
         && entries.iter().all(|entry| match &entry.payload {
             EntryPayload::Normal(normal) => normal.commands.iter().all(is_charge),

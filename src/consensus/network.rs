@@ -214,8 +214,11 @@ mod tests {
 
     use super::*;
     use crate::consensus::transport::CallFuture;
-    use crate::engine::grant::Incarnation;
-    use crate::engine::ledger::{Batch, BatchNumber, Command, LedgerEntry};
+    use crate::engine::grant::{Epoch, Incarnation};
+    use crate::engine::key::ConnectionKey;
+    use crate::engine::ledger::{
+        Action, Adjustment, Batch, BatchNumber, Command, LedgerEntry, Proposal,
+    };
     use crate::engine::time::Moment;
 
     /// A follower that accepts all entries, and counts the calls.
@@ -241,8 +244,13 @@ mod tests {
         let at = |index| Some(LogId::new(CommittedLeaderId::new(1, 1), index));
         let run = NonZeroU64::MIN;
         let owner = Incarnation { node: NodeId::new(2), run };
+        let propose = |action| {
+            let key = ConnectionKey::new("slack", "acme").unwrap();
+            let proposals = vec![Proposal { epoch: Epoch::default(), key, action }];
+            Command::Propose(Batch { owner, number: BatchNumber(run), proposals })
+        };
         let charges =
-            Command::Propose(Batch { owner, number: BatchNumber(run), proposals: Vec::new() });
+            propose(Action::Slots { returns: Vec::new(), starts: Vec::new(), demand: None });
         // The last entry that the follower has, what it gets, the commit index, and the calls.
         let steps = [
             (4, Some(charges), 4, 1),
@@ -251,6 +259,8 @@ mod tests {
             (5, None, 5, 1),
             (5, Some(Command::Tick), 5, 1),
             (6, None, 6, 1),
+            (6, Some(propose(Action::Adjust(Adjustment::Pause))), 6, 1),
+            (7, None, 7, 1),
         ];
         for (previous, command, commit, calls) in steps {
             let entry = |command| Entry {
