@@ -63,7 +63,7 @@ impl ReservedConnection {
         self.is_kept.store(true, Ordering::Relaxed);
     }
 
-    fn is_kept(&self) -> bool {
+    pub(crate) fn is_kept(&self) -> bool {
         self.is_kept.load(Ordering::Relaxed)
     }
 }

@@ -22,6 +22,7 @@ mod follow;
 mod formation;
 #[cfg(fuzzing)]
 mod fuzz;
+mod greeting;
 mod link;
 mod links;
 mod listener;

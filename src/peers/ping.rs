@@ -99,8 +99,7 @@ fn is_overdue(peers: &Peers, link: &Link, interval: Duration) -> bool {
     link.observed(|peer| peers.shared.clock.now().saturating_since(peer.at) >= interval)
 }
 
-/// Sends a ping. During a session, the other node knows this connection and its address, so the
-/// ping shares the stream of small calls.
+/// Sends a ping. During a session, it shares the stream of small calls.
 async fn greet(link: &Link, request: v1::GreetRequest) -> Result<v1::GreetResponse, String> {
     if link.session().is_none() {
         let response = link.client().greet(request).await;

@@ -14,6 +14,7 @@ use tonic::{Request, Response, Status, Streaming};
 
 use super::follow::send_changes;
 use super::formation;
+use super::greeting::Origin;
 use super::local_node::LocalNode;
 use super::owner_session::OwnerSession;
 use super::{PeerIdentity, Peers};
@@ -21,12 +22,10 @@ use crate::clock;
 use crate::consensus::submitter::Submitter;
 use crate::consensus::{ClusterIdentityError, Consensus};
 use crate::engine::grant::NodeId;
-use crate::engine::membership::Role;
-use crate::listener::{RemoteAddress, ReservedConnection};
 use crate::owner::AdminQuery;
 use crate::wire::v1::exchange_response::Result as ExchangeResult;
 use crate::wire::v1::peer_service_server::PeerService;
-use crate::wire::{codec, node_status, v1};
+use crate::wire::{codec, v1};
 
 /// How many frames may wait for a peer that reads slowly.
 const MAX_FRAMES_IN_FLIGHT: usize = 16;
@@ -80,18 +79,6 @@ impl PeerServer {
         local.ok_or_else(|| Status::unavailable("the node is starting"))
     }
 
-    /// Keeps a reserved connection if it comes from a replica. The cluster works without an
-    /// observer, but not without its voters.
-    fn admit(&self, node: NodeId, reserved: &ReservedConnection) -> Result<(), Status> {
-        if self.peers.role_of(node) == Role::Observer {
-            return Err(Status::resource_exhausted(format!(
-                "all connections for observers are taken; observer {node} retries"
-            )));
-        }
-        reserved.keep();
-        Ok(())
-    }
-
     /// Joins the sender's cluster if this node has none yet.
     async fn join_cluster(&self, peer: PeerIdentity) -> Result<(), Status> {
         if !peer.is_bound {
@@ -128,28 +115,17 @@ impl PeerServer {
         Ok(())
     }
 
-    /// Records the status of the sender, and returns that of this node.
-    fn greet_back(&self, peer: &PeerIdentity, status: Option<v1::NodeStatus>) -> v1::GreetResponse {
-        let (status, now) = (node_status::parse_node_status(status), self.peers.clock().now());
-        self.peers.learn_from(peer, &status);
-        for link in self.peers.shared.links.to(peer.incarnation.node).iter() {
-            link.record_status(peer.incarnation, &status, now);
-        }
-        v1::GreetResponse {
-            sender: Some(self.peers.sender(peer.incarnation.node)),
-            status: Some(node_status::to_node_status(&self.peers.status())),
-            addresses: self.peers.known_addresses(),
-        }
-    }
-
     /// Answers one call.
-    async fn answer(&self, request: v1::CallRequest) -> Result<v1::CallResponse, Status> {
+    async fn answer(
+        &self,
+        request: v1::CallRequest,
+        origin: &Origin,
+    ) -> Result<v1::CallResponse, Status> {
         if request.kind() == v1::CallKind::Greet {
             let invalid = |error| Status::invalid_argument(format!("body: {error}"));
-            let v1::GreetRequest { sender, status, .. } =
-                v1::GreetRequest::decode(&*request.body).map_err(invalid)?;
-            let peer = self.peers.verify_sender(sender.as_ref())?;
-            return Ok(v1::CallResponse { body: self.greet_back(&peer, status).encode_to_vec() });
+            let greeting = v1::GreetRequest::decode(&*request.body).map_err(invalid)?;
+            let body = self.peers.greet_back(greeting, origin)?.encode_to_vec();
+            return Ok(v1::CallResponse { body });
         }
         let (consensus, submitter) = self.consensus()?;
         let body = match request.kind() {
@@ -190,11 +166,13 @@ impl PeerServer {
     /// Answers the calls of a stream, each as soon as possible. Returns when the stream has ended.
     async fn answer_all(
         &self,
-        mut calls: Streaming<v1::ExchangeRequest>,
+        request: Request<Streaming<v1::ExchangeRequest>>,
         responses: &mpsc::Sender<Result<v1::ExchangeResponse, Status>>,
     ) {
+        let origin = Origin::of(&request);
+        let mut calls = request.into_inner();
         let answer = async |number, call: Option<v1::CallRequest>| {
-            let result = match self.answer(call.unwrap_or_default()).await {
+            let result = match self.answer(call.unwrap_or_default(), &origin).await {
                 Ok(response) => ExchangeResult::Response(response),
                 Err(status) => ExchangeResult::Error(status.message().to_owned()),
             };
@@ -226,16 +204,8 @@ impl PeerService for PeerServer {
         &self,
         request: Request<v1::GreetRequest>,
     ) -> Result<Response<v1::GreetResponse>, Status> {
-        let from = request.extensions().get::<RemoteAddress>().map(|from| from.0);
-        let reserved = request.extensions().get::<ReservedConnection>().cloned();
-        let request = request.into_inner();
-        // A node pings itself, too: this is how it recognises its own address.
-        let peer = self.peers.verify_sender(request.sender.as_ref())?;
-        if let Some(reserved) = reserved {
-            self.admit(peer.incarnation.node, &reserved)?;
-        }
-        self.peers.add_hint_from(&request.listens_at, from);
-        Ok(Response::new(self.greet_back(&peer, request.status)))
+        let origin = Origin::of(&request);
+        self.peers.greet_back(request.into_inner(), &origin).map(Response::new)
     }
 
     type FollowStream = ReceiverStream<Result<v1::FollowResponse, Status>>;
@@ -257,7 +227,8 @@ impl PeerService for PeerServer {
         &self,
         request: Request<v1::CallRequest>,
     ) -> Result<Response<v1::CallResponse>, Status> {
-        self.answer(request.into_inner()).await.map(Response::new)
+        let origin = Origin::of(&request);
+        self.answer(request.into_inner(), &origin).await.map(Response::new)
     }
 
     type ExchangeStream = ReceiverStream<Result<v1::ExchangeResponse, Status>>;
@@ -267,8 +238,8 @@ impl PeerService for PeerServer {
         request: Request<Streaming<v1::ExchangeRequest>>,
     ) -> Result<Response<Self::ExchangeStream>, Status> {
         let (responses, outbound) = mpsc::channel(MAX_FRAMES_IN_FLIGHT);
-        let (server, calls) = (self.clone(), request.into_inner());
-        tokio::spawn(async move { server.answer_all(calls, &responses).await });
+        let server = self.clone();
+        tokio::spawn(async move { server.answer_all(request, &responses).await });
         Ok(Response::new(ReceiverStream::new(outbound)))
     }
 

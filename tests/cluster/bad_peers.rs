@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::TcpStream;
+use tokio::net::{TcpListener, TcpStream};
 use tonic::Code;
 use turnstile::Node;
 use turnstile::api::v1;
@@ -35,6 +35,16 @@ pub(crate) async fn assert_still_serving(nodes: Vec<Node>) {
         let status = node.admin().status().await;
         assert_eq!(status.voters.len(), 3, "{status:?}");
     }
+    shut_down(nodes).await;
+}
+
+/// A peer may open its session with a restarted node before it pings that node again.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_node_learns_the_address_of_a_peer_that_has_a_session_already() {
+    let (_home, nodes, addresses) = cluster().await;
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    FakePeer::connect(addresses[0]).await.ping_in_stream(listener.local_addr().unwrap()).await;
+    soon(listener.accept()).await.unwrap();
     shut_down(nodes).await;
 }
 

@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use prost::Message as _;
 use tokio::sync::mpsc;
 use tonic::codegen::tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::Channel;
@@ -67,6 +68,17 @@ impl FakePeer {
         body: Vec<u8>,
     ) -> Result<(), Status> {
         soon(self.client.call(v1::CallRequest { sender, kind, body })).await.map(drop)
+    }
+
+    /// Pings over the stream of small calls, as a node with a session does.
+    pub(crate) async fn ping_in_stream(&mut self, listens_at: SocketAddr) {
+        let (sender, listens_at) = (Some(self.sender()), listens_at.to_string());
+        let body = v1::GreetRequest { sender, status: None, listens_at }.encode_to_vec();
+        let call = Some(v1::CallRequest { sender: None, kind: v1::CallKind::Greet.into(), body });
+        let (calls, outgoing) = mpsc::channel(1);
+        calls.send(v1::ExchangeRequest { number: 1, call }).await.unwrap();
+        let answers = soon(self.client.exchange(ReceiverStream::new(outgoing))).await.unwrap();
+        soon(answers.into_inner().message()).await.unwrap().unwrap();
     }
 
     /// Opens a session with this first frame.

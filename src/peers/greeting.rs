@@ -1,0 +1,63 @@
+//! Answers the pings of other nodes, whether they are calls of their own or share a stream.
+
+use std::net::SocketAddr;
+
+use tonic::{Request, Status};
+
+use super::Peers;
+use crate::engine::grant::NodeId;
+use crate::engine::membership::Role;
+use crate::listener::{RemoteAddress, ReservedConnection};
+use crate::wire::{node_status, v1};
+
+/// The connection over which a call has arrived.
+#[derive(Debug)]
+pub(super) struct Origin {
+    address: Option<SocketAddr>,
+    reserved: Option<ReservedConnection>,
+}
+
+impl Origin {
+    pub(super) fn of<T>(request: &Request<T>) -> Self {
+        let address = request.extensions().get::<RemoteAddress>().map(|from| from.0);
+        Self { address, reserved: request.extensions().get().cloned() }
+    }
+}
+
+impl Peers {
+    /// Records the address and the status of the sender, and returns the status of this node.
+    pub(super) fn greet_back(
+        &self,
+        request: v1::GreetRequest,
+        origin: &Origin,
+    ) -> Result<v1::GreetResponse, Status> {
+        // A node pings itself, too: this is how it recognises its own address.
+        let peer = self.verify_sender(request.sender.as_ref())?;
+        if let Some(reserved) = origin.reserved.as_ref().filter(|reserved| !reserved.is_kept()) {
+            self.admit(peer.incarnation.node, reserved)?;
+        }
+        self.add_hint_from(&request.listens_at, origin.address);
+        let status = node_status::parse_node_status(request.status);
+        self.learn_from(&peer, &status);
+        for link in self.shared.links.to(peer.incarnation.node).iter() {
+            link.record_status(peer.incarnation, &status, self.clock().now());
+        }
+        Ok(v1::GreetResponse {
+            sender: Some(self.sender(peer.incarnation.node)),
+            status: Some(node_status::to_node_status(&self.status())),
+            addresses: self.known_addresses(),
+        })
+    }
+
+    /// Keeps a reserved connection if it comes from a replica. The cluster works without an
+    /// observer, but not without its voters.
+    fn admit(&self, node: NodeId, reserved: &ReservedConnection) -> Result<(), Status> {
+        if self.role_of(node) == Role::Observer {
+            return Err(Status::resource_exhausted(format!(
+                "all connections for observers are taken; observer {node} retries"
+            )));
+        }
+        reserved.keep();
+        Ok(())
+    }
+}
