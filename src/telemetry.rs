@@ -119,11 +119,11 @@ pub(crate) const TRACKED_CONNECTIONS: Metric = gauge(
 );
 pub(crate) const LIMIT_UTILIZATION_MAX: Metric = gauge(
     "turnstile_limit_utilization_max_ratio",
-    "highest utilization of any limit of the connections that this node owns, from 0 to 1",
+    "highest utilization of any limit of the connections in this node's memory, from 0 to 1",
 );
 pub(crate) const SATURATED_LIMITS: Metric = gauge(
     "turnstile_saturated_limits",
-    "connections that this node owns with a limit used to 95 % or more",
+    "connections in this node's memory with a limit used to 95 % or more",
 );
 pub(crate) const GRANTS: Metric = counter(
     "turnstile_grants_total",
