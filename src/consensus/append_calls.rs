@@ -76,7 +76,10 @@ struct AcknowledgedCharges {
 /// Whether only the owner of a connection and the leader need to know when these were committed.
 fn are_charges(entries: &[Entry<TypeConfig>]) -> bool {
     let is_for_slots = |proposal: &Proposal| matches!(proposal.action, Action::Slots { .. });
-    let is_charge = |command: &Command| matches!(command, Command::Propose(batch) if batch.proposals.iter().all(is_for_slots));
+    let is_charge = |command: &Command| {
+        let Command::Propose(batch) = command else { return false };
+        batch.proposals.iter().all(is_for_slots)
+    };
     !entries.is_empty()
         && entries.iter().all(|entry| match &entry.payload {
             EntryPayload::Normal(normal) => normal.commands.iter().all(is_charge),

@@ -100,8 +100,8 @@ impl SessionClient {
         while self.tasks.join_next().await.is_some() {}
     }
 
-    /// Opens a session with a node. Returns `None` if the last handle was dropped, and no call needs
-    /// a node.
+    /// Opens a session with a node. Returns `None` if the last handle was dropped, and no call
+    /// needs a node.
     async fn open_session(
         &mut self,
         node: &NodeAddress,
