@@ -15,13 +15,6 @@ CONNECTIONS = [
 ]
 
 
-@pytest.fixture(autouse=True)
-def busy_at_any_speed(monkeypatch: pytest.MonkeyPatch) -> None:
-    """On a slow machine, the connections of one owner get fewer than 50 grants in a second."""
-    monkeypatch.setattr("turnstile._owner_sessions._DETOURS_OF_BUSY", 5)
-    monkeypatch.setattr("turnstile._owner_sessions._RECONNECT_SECONDS", 0.1)
-
-
 def use_all(client: Turnstile) -> None:
     for connection in CONNECTIONS:
         client.throttle(connection, lambda: None, timeout=30)
@@ -51,6 +44,7 @@ def takes_no_detour(client: Turnstile, cluster: Cluster) -> bool:
 def test_a_busy_client_uses_the_owners_while_they_serve(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    monkeypatch.setattr("turnstile._owner_sessions._RECONNECT_SECONDS", 0.1)
     monkeypatch.setattr("turnstile._owner_sessions._IDLE_SECONDS", 1.0)
     threads_before = set(threading.enumerate())
     with Turnstile(cluster.addresses) as client:
@@ -63,6 +57,8 @@ def test_a_busy_client_uses_the_owners_while_they_serve(
                 client.acquire(connection, request_id="one")
         permit.done()
 
+        # On a slow machine, the connections of one owner get fewer than 50 grants in a second.
+        monkeypatch.setattr("turnstile._owner_sessions._DETOURS_OF_BUSY", 5)
         lost = cluster.nodes[1]
         lost.kill()
         use_all(client)
@@ -81,7 +77,9 @@ def test_a_busy_client_uses_the_owners_while_they_serve(
 def test_slots_that_were_held_for_long_are_returned_before_the_client_closes(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    monkeypatch.setattr("turnstile._owner_sessions._RECONNECT_SECONDS", 0.1)
     monkeypatch.setattr("turnstile._owner_sessions._IDLE_SECONDS", 0.2)
+    monkeypatch.setattr("turnstile._owner_sessions._DETOURS_OF_BUSY", 5)
     hourly = [
         Connection("held", str(number), rate_limit=RateLimit(2, 3600)) for number in range(20)
     ]
