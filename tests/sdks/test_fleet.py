@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import asyncio
+import ssl
 import statistics
 import time
 from collections.abc import Sequence
 
-from openai import AsyncOpenAI
+from openai import AsyncOpenAI, DefaultAsyncHttpxClient
 from tests.support import IS_LONG, Cluster, NodeProcess
 
 from emulator import EmulatorProcess
@@ -46,13 +47,19 @@ def test_a_fleet_uses_the_limit_and_is_never_refused(cluster: Cluster) -> None:
     others = [address for address in cluster.addresses if address != owner.address]
     waits: dict[int, list[float]] = {0: [], 9: []}
     last_call = time.monotonic()
+    # By default each client loads all root certificates, which blocks the event loop for 70 ms.
+    tls = ssl.create_default_context()
 
-    async def call_until(ends_at: float, number: int) -> None:
+    def connect(number: int) -> tuple[AsyncOpenAI, int]:
         # One client in ten is urgent, and has little to do.
-        nonlocal last_call
         niceness = 0 if number % 10 == 0 else 9
         base = f"{Gateway(others[number % 2]).url('fleet')}~{niceness}/v1"
-        async with AsyncOpenAI(base_url=base, api_key="a", max_retries=0) as client:
+        http = DefaultAsyncHttpxClient(verify=tls)
+        return AsyncOpenAI(base_url=base, api_key="a", max_retries=0, http_client=http), niceness
+
+    async def call_until(ends_at: float, client: AsyncOpenAI, niceness: int) -> None:
+        nonlocal last_call
+        async with client:
             while time.monotonic() < ends_at:
                 began = time.monotonic()
                 await client.chat.completions.create(
@@ -73,8 +80,9 @@ def test_a_fleet_uses_the_limit_and_is_never_refused(cluster: Cluster) -> None:
             await asyncio.sleep(left)
 
     async def run() -> None:
+        fleet = [connect(number) for number in range(200)]
         ends_at = time.monotonic() + SECONDS
-        clients = [asyncio.create_task(call_until(ends_at, number)) for number in range(200)]
+        clients = [asyncio.create_task(call_until(ends_at, *member)) for member in fleet]
         for _ in range(2):
             await asyncio.sleep(SECONDS / 4)
             await window_is_used()
