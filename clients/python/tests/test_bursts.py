@@ -12,19 +12,26 @@ from turnstile import Connection, RateLimit, Turnstile
 
 from .support import MEASUREMENTS, NodeProcess, environment
 
+# The threads wait for a signal. Otherwise the calls would come one by one, as the threads start,
+# and the tests would measure how fast this machine starts threads.
 PROGRAM = """
 import sys, threading, time
 from turnstile import Connection, RateLimit, Turnstile
 
+def call():
+    go.wait()
+    client.throttle(connection, lambda: None)
+
 with Turnstile([sys.argv[1]]) as client:
     connection = Connection("test", sys.argv[2], rate_limit=RateLimit(500, 60))
     client.acquire(connection).give_back()
-    print("ready", flush=True)
-    began = time.monotonic()
-    arguments = (connection, lambda: None)
-    threads = [threading.Thread(target=client.throttle, args=arguments) for _ in range(500)]
+    go = threading.Event()
+    threads = [threading.Thread(target=call) for _ in range(500)]
     for thread in threads:
         thread.start()
+    print("ready", flush=True)
+    began = time.monotonic()
+    go.set()
     for thread in threads:
         thread.join()
     print(time.monotonic() - began)
@@ -33,13 +40,17 @@ with Turnstile([sys.argv[1]]) as client:
 
 def test_a_burst_of_a_whole_window_runs_at_once(client: Turnstile, name: str) -> None:
     connection = Connection("test", name, rate_limit=RateLimit(2700, 900))
-    began = time.monotonic()
-    threads = [
-        threading.Thread(target=client.throttle, args=(connection, lambda: None))
-        for _ in range(2700)
-    ]
+    go = threading.Event()
+
+    def call() -> None:
+        go.wait()
+        client.throttle(connection, lambda: None)
+
+    threads = [threading.Thread(target=call) for _ in range(2700)]
     for thread in threads:
         thread.start()
+    began = time.monotonic()
+    go.set()
     for thread in threads:
         thread.join()
     took = time.monotonic() - began
