@@ -202,7 +202,10 @@ quick: toolchain ## Check the formatting, and lint and test the engine, in two m
 	cargo test --profile dev --locked --lib --no-default-features
 
 .PHONY: verify
-verify: toolchain ## Check everything and change nothing: format, lints, the small builds, tests, docs
+verify: lint test ## Check everything and change nothing
+
+.PHONY: lint
+lint: toolchain ## Check the formatting, lints, the small builds and the docs
 	cargo fmt --check
 	cargo clippy $(CARGO_FLAGS) --all-targets -- -D warnings
 	cargo clippy --locked --lib --no-default-features -- -D warnings -D clippy::float_arithmetic
@@ -210,7 +213,6 @@ verify: toolchain ## Check everything and change nothing: format, lints, the sma
 	cargo clippy --locked --lib --no-default-features --features client -- -D warnings
 	cargo clippy --locked --lib --no-default-features --features client,tls -- -D warnings
 	cargo clippy --locked --lib --no-default-features --features server -- -D warnings
-	$(MAKE) test
 	RUSTDOCFLAGS="-D warnings" cargo doc $(CARGO_FLAGS) --no-deps --document-private-items
 
 .PHONY: fix
