@@ -33,6 +33,10 @@ test("the node that all programs of a user share", async (t) => {
     process.kill(pid, "SIGKILL");
     await until("the node has ended", async () => !(await isRunning(pid)));
   };
+  const warnings: unknown[] = [];
+  const note = (warning: Error & { code?: string }) => warnings.push(warning.code);
+  process.on("warning", note);
+  t.after(() => process.off("warning", note));
   try {
     await using first = Turnstile.local();
     await using second = new Turnstile({ nodes: ["local"] });
@@ -44,6 +48,8 @@ test("the node that all programs of a user share", async (t) => {
     await kill();
     const [early = 0, late = 0] = (await Promise.all(waiting)).sort((a, b) => a - b);
     assert.ok(late - early >= 1000, `${early} ${late}`);
+    // One warning for the process, although it has two clients and has seen two nodes.
+    assert.equal(warnings.filter((code) => code === "TURNSTILE_LOCAL").length, 1);
   } finally {
     // While its folder and the variables are still there.
     await kill();
