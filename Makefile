@@ -103,18 +103,22 @@ test-clients-python: test-clients-binary clients/python/.venv/installed ## Forma
 	cd clients/python && .venv/bin/ruff format --check && .venv/bin/ruff check && .venv/bin/mypy
 	cd clients/python && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" .venv/bin/pytest
 
+# The packages work without their install scripts.
+NPM_CI := npm ci --no-audit --no-fund --ignore-scripts
+
 .PHONY: test-clients-typescript
 test-clients-typescript: test-clients-binary ## Install, lint, build and test the TypeScript client (needs Node 20 or later)
 	@node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)' || { echo "make: Node 20 or later is needed, with npm; here is: $$(node --version || echo none)" >&2; exit 1; }
-	cd clients/typescript && npm ci --no-audit --no-fund && npm run build && npm ci --prefix examples --no-audit --no-fund && npm run lint
+	cd clients/typescript && $(NPM_CI) && npm run build && $(NPM_CI) --prefix examples && npm run lint
 	cd clients/typescript && export TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" && npm test && npm test --prefix examples
 
-# The clients of platforms, which know nothing of Turnstile.
+# The clients of platforms, which know nothing of Turnstile. npm shows errors only: a dependency of
+# Octokit asks for Node 22, although Octokit supports Node 20.
 SDKS := target/sdks
 .PHONY: test-sdks
 test-sdks: test-clients-binary $(SDKS)/installed ## Test the gateway with the real clients of platforms (TURNSTILE_TEST_LONG=1)
 	$(SDKS)/bin/ruff format --check tests/sdks && $(SDKS)/bin/ruff check tests/sdks
-	cd tests/sdks && npm ci --no-audit --no-fund && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" $(abspath $(SDKS))/bin/pytest
+	cd tests/sdks && $(NPM_CI) --loglevel=error && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" $(abspath $(SDKS))/bin/pytest
 
 .PHONY: test-packages
 test-packages: test-clients-binary $(SDKS)/installed ## Install the packages of a release where there is no Rust, and run the first programs
