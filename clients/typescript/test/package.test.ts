@@ -48,7 +48,7 @@ test("the package installs into an empty project, and the READMEs' programs run"
   });
 
   await t.test("the files of the package", async () => {
-    const { stdout } = await run("tar", ["-tzf", join(source, "turnstile-client-0.1.0.tgz")]);
+    const { stdout } = await run("tar", ["-tzf", join(source, "turnstile-client-0.2.0.tgz")]);
     const files = stdout.trim().split("\n");
     for (const file of files)
       assert.match(
