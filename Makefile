@@ -125,6 +125,13 @@ test-packages: test-clients-binary $(SDKS)/installed ## Install the packages of 
 	$(SDKS)/bin/ruff format --check tests/packages && $(SDKS)/bin/ruff check tests/packages
 	cd tests/packages && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" $(abspath $(SDKS))/bin/pytest
 
+# The environment of the Python client has all that its former releases need, too.
+PYTHON_TOOLS := $(abspath clients/python/.venv/bin)
+.PHONY: test-upgrade
+test-upgrade: toolchain test-clients-binary clients/python/.venv/installed ## Test with former releases: their data, nodes, clients and names (ONLY=rolling)
+	$(PYTHON_TOOLS)/ruff format --check tests/upgrade && $(PYTHON_TOOLS)/ruff check tests/upgrade
+	cd tests/upgrade && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" $(PYTHON_TOOLS)/pytest -k "$(ONLY)"
+
 $(SDKS)/installed: tests/sdks/requirements.txt
 	@python3 -m venv $(SDKS)
 	@$(SDKS)/bin/pip install -q --disable-pip-version-check -r $<
