@@ -9,9 +9,5 @@ use std::process::ExitCode;
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
 fn main() -> ExitCode {
-    #[cfg(feature = "next-release")]
-    if std::env::var_os("PLAY_NEXT_RELEASE").is_some() {
-        turnstile::engine::next_release::play();
-    }
     turnstile::cli::run()
 }

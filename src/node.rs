@@ -23,7 +23,7 @@ use crate::consensus::{self, Consensus};
 pub use crate::consensus::{LogDamage, StorageError};
 use crate::drain::Drain;
 use crate::engine::grant::{Incarnation, NodeId};
-pub use crate::engine::ledger::{Level, UnknownLevel};
+pub use crate::engine::ledger::{Level, UnknownLevel, UpgradeNeeded};
 use crate::owner::{AdminResponder, Owners, OwnersHandle};
 pub use crate::peers::BindError;
 use crate::peers::{self, LocalNode, NodeServices, PeerServer, PeerSessions, Peers};
@@ -99,6 +99,9 @@ impl Node {
         };
         let consensus = Arc::new(Consensus::start(opened, transport, clock).await?);
         tasks.spawn(consensus.log_cluster_events());
+        if config.storage != Storage::Memory {
+            tasks.spawn(consensus.save_raised_levels());
+        }
         match Self::join_and_serve(config, clock, member, peers, services, &consensus, tasks).await
         {
             Ok(node) => Ok(node),

@@ -66,6 +66,14 @@ pub enum StopReason {
     /// The cluster needs a newer release than this node's.
     #[error(transparent)]
     UnknownLevel(UnknownLevel),
+    /// The node has no cluster yet, and a node that it reaches has no format in common with it.
+    #[error("cannot form a cluster with {address}: {message}")]
+    IncompatiblePeer {
+        /// The address of the other node.
+        address: String,
+        /// The releases and formats of both nodes, and what to do.
+        message: String,
+    },
     /// Consensus or another task of the node ended unexpectedly.
     #[error("{message}; start the node again")]
     Internal {

@@ -20,6 +20,7 @@ use std::num::NonZeroU64;
 use std::process::{Command, ExitCode, Stdio};
 use std::time::Duration;
 
+use turnstile::engine;
 use turnstile::engine::cost::Cost;
 use turnstile::engine::grant::{
     Epoch, Incarnation, LogIndex, NodeId, RequestId, Sequence, ShardCount,

@@ -87,7 +87,8 @@ impl Admin {
         command: &Command,
     ) -> Result<(CommandOutcome, bool), AdminError> {
         let committed = async {
-            let mut is_retry = false;
+            // A cluster that was just founded raises its level within a few of these waits.
+            let (mut is_retry, mut waits) = (false, 20_u8);
             loop {
                 match self.submitter.submit(command).await {
                     Ok(answer) => return Ok((answer, is_retry)),
@@ -95,6 +96,11 @@ impl Admin {
                         // The end of consensus may be a consequence of what the node has published.
                         let reason = self.stopped.borrow().clone().unwrap_or(reason);
                         return Err(AdminError::Stopped { reason });
+                    }
+                    Err(CommitError::UpgradeNeeded(needed)) => {
+                        waits = waits.checked_sub(1).ok_or(needed)?;
+                        clock::sleep(RETRY_DELAY).await;
+                        continue;
                     }
                     Err(CommitError::NotLeader { .. }) => clock::sleep(RETRY_DELAY).await,
                 }

@@ -22,10 +22,11 @@ use crate::consensus::Consensus;
 use crate::consensus::submitter::Submitter;
 use crate::drain::Drain;
 pub use crate::drain::DrainError;
+use crate::engine::format::RELEASE;
 pub use crate::engine::grant::NodeId;
 use crate::engine::grant::ShardId;
 use crate::engine::key::ConnectionKey;
-use crate::engine::ledger::Level;
+use crate::engine::ledger::{Level, UpgradeNeeded};
 pub use crate::engine::membership::Role;
 pub use crate::engine::pattern::LimitPattern;
 pub use crate::engine::rate::Limits;
@@ -126,6 +127,9 @@ pub enum AdminError {
     /// An upstream with this name is registered already.
     #[error("an upstream with this name is already registered: delete it first")]
     UpstreamExists,
+    /// The command needs a release that not all nodes of the cluster run yet. Nothing changed.
+    #[error(transparent)]
+    UpgradeNeeded(#[from] UpgradeNeeded),
     /// The node has stopped.
     #[error("the node has stopped: {reason}")]
     Stopped {
@@ -200,9 +204,9 @@ impl Admin {
             voters: replicas.voters,
             learners: replicas.learners,
             members: ring.members().keys().copied().collect(),
-            level: ledger.level().get(),
+            level: self.submitter.level().get(),
             newest_level: Level::newest().get(),
-            release: env!("CARGO_PKG_VERSION"),
+            release: RELEASE,
             last_log_index: raft.last_log_index.unwrap_or_default(),
             applied_index: raft.applied_index.unwrap_or_default(),
             tracked: ledger.tracked(),

@@ -179,6 +179,7 @@ impl Problem {
             StopReason::DiskFailed { .. }
             | StopReason::Replaced
             | StopReason::UnknownLevel(_)
+            | StopReason::IncompatiblePeer { .. }
             | StopReason::Internal { .. } => "NODE_FAILED",
         };
         Self::unavailable(code, message)
@@ -252,6 +253,9 @@ impl Problem {
             AdminError::TooManyUpstreams { max } => Self::bound_reached("upstreams", *max),
             AdminError::UpstreamExists => {
                 Self::new(ProblemKind::AlreadyExists, "UPSTREAM_EXISTS", error.to_string())
+            }
+            AdminError::UpgradeNeeded(_) => {
+                Self::new(ProblemKind::Precondition, "UPGRADE_NEEDED", error.to_string())
             }
             AdminError::NoQuorum { .. } => Self::no_quorum(error),
             AdminError::Stopped { reason } => Self::stopped(reason, error.to_string()),

@@ -66,6 +66,8 @@ impl LastLogged {
             tracing::info!(
                 voters = %list(&voters),
                 learners = %list(&learners),
+                // A deprecated name, for queries that were written against release 0.1.0.
+                spares = %list(&learners),
                 "the replicas of the log have changed"
             );
             (self.voters, self.learners) = (voters, learners);
@@ -82,6 +84,9 @@ impl LastLogged {
                 members = %list(&members),
                 %joined,
                 %left,
+                // Deprecated names, for queries that were written against release 0.1.0.
+                came = %joined,
+                went = %left,
                 "the owners of connections have changed"
             );
             self.members = members;

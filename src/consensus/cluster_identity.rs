@@ -43,7 +43,7 @@ pub(crate) enum FoundingAnswer {
 
 /// The state of a node's acceptor. It is persistent until the node has a log.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-struct AcceptorState {
+pub(crate) struct AcceptorState {
     acceptor: Acceptor,
     /// The chosen founding, once this node knows it. Its voters initialise the log from it.
     chosen: Option<Founding>,

@@ -22,7 +22,7 @@ use super::storage_failure::StorageFailure;
 use super::types::Raft;
 use crate::clock::Clock;
 use crate::engine::grant::NodeId;
-use crate::engine::ledger::{Command, CommandOutcome, LeaderClock, LedgerEntry};
+use crate::engine::ledger::{Command, CommandOutcome, LeaderClock, LedgerEntry, UpgradeNeeded};
 use crate::engine::time::LedgerTime;
 use crate::stop_reason::StopReason;
 
@@ -53,6 +53,10 @@ pub(crate) enum CommitError {
         /// The reason, as far as consensus knows it.
         reason: StopReason,
     },
+    /// The command needs a newer level than the cluster has. It was not submitted.
+    #[error(transparent)]
+    #[serde(skip)]
+    UpgradeNeeded(UpgradeNeeded),
 }
 
 struct Submission {

@@ -44,7 +44,9 @@ async fn commit(submitter: &Submitter, command: Command) -> Result<(), StopReaso
         match submitter.submit(&command).await {
             Ok(_) => return Ok(()),
             Err(CommitError::Stopped { reason }) => return Err(reason),
-            Err(CommitError::NotLeader { .. }) => clock::sleep(RETRY_DELAY).await,
+            Err(CommitError::NotLeader { .. } | CommitError::UpgradeNeeded(_)) => {
+                clock::sleep(RETRY_DELAY).await;
+            }
         }
     }
 }

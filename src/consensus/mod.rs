@@ -16,6 +16,8 @@ mod open;
 pub(crate) mod proposer;
 mod raft_config;
 mod raft_status;
+#[cfg(test)]
+pub(crate) mod recorded_log;
 #[cfg(feature = "cli")]
 pub(crate) mod recovery;
 mod replicas;
@@ -73,6 +75,14 @@ use crate::wire::codec::CodecError;
 /// written to a slow disk.
 const RELEASE_TIMEOUT: Duration = Duration::from_secs(60);
 
+/// The values of this folder's own types that are stored or sent, for the test of their formats.
+#[cfg(test)]
+pub(crate) type PrivateValues = (
+    (storage::Identity, cluster_identity::AcceptorState, storage::PurgePoint, openraft::Vote<u64>),
+    (openraft::Entry<types::TypeConfig>, snapshots::Meta),
+    (network::RaftMessage, network::RaftReply),
+);
+
 /// Why consensus could not start.
 #[derive(Debug, Error)]
 pub(crate) enum ConsensusError {
@@ -105,6 +115,8 @@ pub(crate) struct Consensus {
     identity: Arc<ClusterIdentity>,
     transport: Arc<dyn Transport>,
     ledger: LedgerReader,
+    /// Notified when an entry has raised the level.
+    level_raised: watch::Receiver<()>,
     log_bytes: Arc<AtomicU64>,
     timeouts: ElectionTimeouts,
     check_quorum: Arc<CheckQuorum>,
@@ -134,6 +146,7 @@ impl Consensus {
     ) -> Result<Self, ConsensusError> {
         let OpenedNode { node, identity, log, state_machine, timeouts, in_use } = opened;
         let (log_bytes, ledger) = (log.log_bytes(), state_machine.reader());
+        let level_raised = state_machine.level_raised();
         let failure = StorageFailure([log.failure(), state_machine.failure()]);
         let check_quorum = Arc::new(CheckQuorum::new(timeouts.election().start));
         let network = Network {
@@ -153,6 +166,7 @@ impl Consensus {
             identity,
             transport,
             ledger,
+            level_raised,
             log_bytes,
             timeouts,
             check_quorum,
@@ -254,7 +268,13 @@ impl Consensus {
             self.clock,
         );
         (
-            Submitter::new(self.node, self.raft.clone(), committer, Arc::clone(&self.transport)),
+            Submitter::new(
+                self.node,
+                self.raft.clone(),
+                committer,
+                Arc::clone(&self.transport),
+                self.ledger.levels(),
+            ),
             commits,
         )
     }
@@ -304,6 +324,13 @@ impl Consensus {
                 }
             }
         }
+    }
+
+    /// Saves a snapshot whenever an entry has raised the ledger's level. A release that does not
+    /// know the level then refuses the data directory before it changes anything.
+    pub(crate) fn save_raised_levels(&self) -> impl Future<Output = ()> + Send + 'static {
+        let (raft, mut raised) = (self.raft.clone(), self.level_raised.clone());
+        async move { while raised.changed().await.is_ok() && raft.trigger().snapshot().await.is_ok() {} }
     }
 
     /// Stops Raft and closes the log. Returns when another process can open the data directory.

@@ -29,7 +29,7 @@ const RETRY_DELAY: Duration = Duration::from_millis(50);
 
 /// A request from one node's Raft to another's.
 #[derive(Debug, Serialize, Deserialize)]
-enum RaftMessage {
+pub(crate) enum RaftMessage {
     Append(AppendEntriesRequest<TypeConfig>),
     Vote(VoteRequest<u64>),
     Snapshot(SnapshotPart),
@@ -37,7 +37,7 @@ enum RaftMessage {
 
 /// The reply to a [`RaftMessage`].
 #[derive(Debug, Serialize, Deserialize)]
-enum RaftReply {
+pub(crate) enum RaftReply {
     Append(Result<AppendEntriesResponse<u64>, RaftError<u64>>),
     Vote(Result<VoteResponse<u64>, RaftError<u64>>),
     Snapshot(TransferStatus),

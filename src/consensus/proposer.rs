@@ -215,6 +215,11 @@ impl ProposerTask {
                 Err(CommitError::NotLeader { .. }) if gives_up() => return Ok(None),
                 Err(CommitError::NotLeader { .. }) => clock::sleep(RETRY_AFTER).await,
                 Err(CommitError::Stopped { reason }) => return Err(reason),
+                // A batch has the requests of many callers, so it is too late to refuse one here.
+                Err(CommitError::UpgradeNeeded(needed)) => {
+                    let message = format!("an owner has admitted a request too early: {needed}");
+                    return Err(StopReason::internal(message));
+                }
             }
         }
     }

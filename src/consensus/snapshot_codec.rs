@@ -26,10 +26,16 @@ pub(super) enum ChunkError {
 pub(super) fn encode(
     snapshot: LedgerSnapshot,
 ) -> impl Iterator<Item = Result<Vec<u8>, CodecError>> {
-    let level = snapshot.level().get().to_le_bytes();
-    snapshot
-        .into_chunks()
-        .map(move |chunk: SnapshotChunk| codec::encode_with_prefix(&level, &chunk))
+    let level = snapshot.level();
+    snapshot.into_chunks().map(move |chunk| encode_chunk(level, &chunk))
+}
+
+/// Encodes one chunk of a ledger at this level.
+///
+/// # Errors
+/// When the chunk is too long.
+pub(super) fn encode_chunk(level: Level, chunk: &SnapshotChunk) -> Result<Vec<u8>, CodecError> {
+    codec::encode_with_prefix(&level.get().to_le_bytes(), chunk)
 }
 
 /// Decodes the next chunk and adds it to a snapshot.

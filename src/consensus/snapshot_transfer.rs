@@ -36,7 +36,7 @@ const RETRY_DELAY: Duration = Duration::from_millis(200);
 
 /// One message of a transfer.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(super) struct SnapshotPart {
+pub(crate) struct SnapshotPart {
     vote: Vote<u64>,
     meta: SnapshotMeta<u64, EmptyNode>,
     /// Position in the transfer, counted from 0.
@@ -47,7 +47,7 @@ pub(super) struct SnapshotPart {
 
 /// The follower's reply to a [`SnapshotPart`].
 #[derive(Debug, Serialize, Deserialize)]
-pub(super) enum TransferStatus {
+pub(crate) enum TransferStatus {
     /// The part was added. Send the next one.
     Next,
     /// The snapshot was installed, unless this vote is newer than the sender's.

@@ -6,7 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use openraft::{
-    EmptyNode, RaftSnapshotBuilder, Snapshot, SnapshotMeta, StorageError, StorageIOError,
+    EmptyNode, LogId, RaftSnapshotBuilder, Snapshot, SnapshotMeta, StorageError, StorageIOError,
+    StoredMembership,
 };
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
@@ -15,7 +16,7 @@ use super::snapshot_codec::{self, ChunkError};
 use super::storage::{self, SnapshotStore};
 use super::types::TypeConfig;
 use crate::clock;
-use crate::engine::ledger::LedgerSnapshot;
+use crate::engine::ledger::{LedgerSnapshot, Level};
 use crate::wire::codec::CodecError;
 
 /// The Unix niceness of the thread that saves a snapshot.
@@ -27,6 +28,19 @@ const BACKGROUND_NICENESS: i32 = 10;
 const MAX_PAUSE: Duration = Duration::from_secs(1);
 
 pub(super) type Meta = SnapshotMeta<u64, EmptyNode>;
+
+/// The metadata of a snapshot that covers the log up to `last_log_id`.
+pub(super) fn meta_of(
+    last_log_id: Option<LogId<u64>>,
+    last_membership: StoredMembership<u64, EmptyNode>,
+) -> Meta {
+    // Replicas that applied the same entries have equal snapshots, so the last entry identifies one.
+    let snapshot_id = last_log_id.map_or_else(
+        || "empty".to_owned(),
+        |last| format!("{}-{}", last.leader_id.term, last.index),
+    );
+    Meta { last_log_id, last_membership, snapshot_id }
+}
 
 #[derive(Debug)]
 pub(super) struct Snapshots {
@@ -41,15 +55,17 @@ impl Snapshots {
         Self { store, saved: Mutex::new(saved) }
     }
 
-    /// Replaces the newest snapshot.
+    /// Replaces the newest snapshot by the chunks of a ledger at `level`.
     ///
     /// # Errors
     /// When the disk write fails. The former snapshot remains.
     pub(super) fn save(
         &self,
         meta: &Meta,
+        level: Level,
         chunks: impl Iterator<Item = Result<Vec<u8>, CodecError>>,
     ) -> Result<(), storage::StorageError> {
+        self.store.require_format(level.format())?;
         self.store.save(meta, chunks)?;
         *self.saved.lock() = meta.clone();
         Ok(())
@@ -91,7 +107,10 @@ impl SnapshotBuilder {
             (self.meta.clone(), std::mem::take(&mut self.ledger), Arc::clone(&self.snapshots));
         in_background(move || {
             let error = |error| StorageIOError::write_snapshot(Some(meta.signature()), &error);
-            snapshots.save(&meta, at_half_speed(snapshot_codec::encode(ledger))).map_err(error)?;
+            let level = ledger.level();
+            snapshots
+                .save(&meta, level, at_half_speed(snapshot_codec::encode(ledger)))
+                .map_err(error)?;
             Ok(meta)
         })
         .await

@@ -25,7 +25,7 @@ use super::types::TypeConfig;
 use crate::clock::Clock;
 use crate::engine::grant::LogIndex;
 use crate::engine::ledger::{
-    CommandOutcome, EntrySteps, Ledger, LedgerSnapshot, Policies, RegisteredUpstreams,
+    CommandOutcome, EntrySteps, Ledger, LedgerSnapshot, Level, Policies, RegisteredUpstreams,
 };
 use crate::engine::ring::Ring;
 use crate::engine::time::Timestamp;
@@ -44,6 +44,9 @@ struct AppliedState {
 pub(crate) struct StateMachine {
     applied: Arc<Mutex<AppliedState>>,
     ring: Arc<watch::Sender<Arc<Ring>>>,
+    level: watch::Sender<Level>,
+    /// Notified when an entry has raised the level, but not when a snapshot has.
+    level_raised: watch::Sender<()>,
     policies: watch::Sender<Arc<Policies>>,
     upstreams: Arc<watch::Sender<Arc<RegisteredUpstreams>>>,
     snapshots: Arc<Snapshots>,
@@ -61,6 +64,7 @@ impl StateMachine {
         let (meta, snapshot) = snapshots::read(&store)?;
         let ledger = snapshot.into_ledger();
         let ring = Arc::new(watch::Sender::new(Arc::new(ledger.ring().clone())));
+        let level = watch::Sender::new(ledger.level());
         let policies = watch::Sender::new(Arc::new(ledger.policies().clone()));
         let upstreams = Arc::new(watch::Sender::new(Arc::new(ledger.upstreams().clone())));
         let applied = AppliedState {
@@ -73,6 +77,8 @@ impl StateMachine {
         Ok(Self {
             applied: Arc::new(Mutex::new(applied)),
             ring,
+            level,
+            level_raised: watch::Sender::new(()),
             policies,
             upstreams,
             snapshots,
@@ -86,11 +92,16 @@ impl StateMachine {
         self.failure.subscribe()
     }
 
+    pub(crate) fn level_raised(&self) -> watch::Receiver<()> {
+        self.level_raised.subscribe()
+    }
+
     pub(crate) fn reader(&self) -> LedgerReader {
         let (ring, policies) = (self.ring.subscribe(), self.policies.subscribe());
         LedgerReader {
             applied: Arc::clone(&self.applied),
             ring,
+            level: self.level.subscribe(),
             policies,
             upstreams: self.upstreams.subscribe(),
             rings: Arc::downgrade(&self.ring),
@@ -126,21 +137,23 @@ impl StateMachine {
         }
     }
 
-    /// Publishes the ledger's ring, upstreams and policies if they have changed.
+    /// Publishes the ledger's level, ring, upstreams and policies if they have changed.
     fn publish_changes(&self) {
         let ring = self.ring.borrow().epoch();
         let upstreams = self.upstreams.borrow().changed_at();
         let policies = self.policies.borrow().changed_at();
         // The ledger is locked only for the copies. A task that reads one of these values may wait
         // for the ledger.
-        let (ring, upstreams, policies) = {
+        let (level, ring, upstreams, policies) = {
             let ledger = &self.applied.lock().ledger;
             (
+                ledger.level(),
                 (ledger.ring().epoch() > ring).then(|| ledger.ring().clone()),
                 (ledger.upstreams().changed_at() > upstreams).then(|| ledger.upstreams().clone()),
                 (ledger.policies().changed_at() != policies).then(|| ledger.policies().clone()),
             )
         };
+        self.level.send_if_modified(|known| std::mem::replace(known, level) != level);
         if let Some(ring) = ring {
             publish(&self.ring, ring);
         }
@@ -185,18 +198,7 @@ fn publish_upstreams(
 impl AppliedState {
     /// A copy of the ledger and the metadata of what it covers.
     fn snapshot(&self) -> (Meta, LedgerSnapshot) {
-        (self.meta(), self.ledger.snapshot())
-    }
-
-    fn meta(&self) -> Meta {
-        let (last_log_id, last_membership) = (self.last, self.membership.clone());
-        // Replicas that applied the same entries have equal snapshots, so the last entry identifies
-        // one.
-        let snapshot_id = last_log_id.map_or_else(
-            || "empty".to_owned(),
-            |last| format!("{}-{}", last.leader_id.term, last.index),
-        );
-        Meta { last_log_id, last_membership, snapshot_id }
+        (snapshots::meta_of(self.last, self.membership.clone()), self.ledger.snapshot())
     }
 }
 
@@ -237,7 +239,11 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         let answers = AssertUnwindSafe(apply_all).catch_unwind().await;
         let answers = answers
             .map_err(|panic| StorageIOError::write_state_machine(&LedgerPanicked::of(&*panic)))?;
+        let former_level = *self.level.borrow();
         self.publish_changes();
+        if *self.level.borrow() > former_level {
+            self.level_raised.send_replace(());
+        }
         if let Some(level) = unknown {
             self.failure.send_replace(Some(Arc::new(level.into())));
             return Err(StorageIOError::write_state_machine(&level).into());
@@ -262,13 +268,13 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         let (snapshots, saved) = (Arc::clone(&self.snapshots), meta.clone());
         let failure = self.failure.clone();
         let installed = blocking(move || {
-            snapshots.save(&saved, snapshot_codec::encode((*snapshot).clone())).map_err(
-                |error| {
-                    let text = StorageIOError::write_snapshot(Some(saved.signature()), &error);
-                    failure.send_replace(Some(Arc::new(error)));
-                    text
-                },
-            )?;
+            snapshots
+                .save(&saved, snapshot.level(), snapshot_codec::encode((*snapshot).clone()))
+                .map_err(|error| {
+                let text = StorageIOError::write_snapshot(Some(saved.signature()), &error);
+                failure.send_replace(Some(Arc::new(error)));
+                text
+            })?;
             Ok(snapshot.into_ledger())
         });
         let ledger = installed.await?;

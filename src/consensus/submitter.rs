@@ -3,11 +3,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use tokio::sync::watch;
+
 use super::committer::{CommitError, Committer};
 use super::transport::{CallKind, Transport};
 use super::types::Raft;
 use crate::engine::grant::NodeId;
-use crate::engine::ledger::{Command, CommandOutcome};
+use crate::engine::ledger::{Command, CommandOutcome, Level};
 use crate::stop_reason::StopReason;
 use crate::wire::codec;
 
@@ -22,6 +24,8 @@ pub(crate) struct Submitter {
     raft: Raft,
     committer: Committer,
     transport: Arc<dyn Transport>,
+    /// The level of this node's ledger.
+    levels: watch::Receiver<Level>,
 }
 
 impl std::fmt::Debug for Submitter {
@@ -36,15 +40,34 @@ impl Submitter {
         raft: Raft,
         committer: Committer,
         transport: Arc<dyn Transport>,
+        levels: watch::Receiver<Level>,
     ) -> Self {
-        Self { node, raft, committer, transport }
+        Self { node, raft, committer, transport, levels }
+    }
+
+    /// The level that the cluster has at least. A node without a log learns it from its peers.
+    pub(crate) fn level(&self) -> Level {
+        let own = *self.levels.borrow();
+        if own < Level::newest() { own.max(self.transport.level()) } else { own }
+    }
+
+    /// Refuses a command that a former release in the cluster could not decode.
+    fn check_level(&self, command: &Command) -> Result<(), CommitError> {
+        let level = self.level();
+        if level == Level::newest() {
+            return Ok(());
+        }
+        let needed = codec::encode(command).ok().as_deref().and_then(codec::format_of);
+        level.require(needed.map_or(level, Level::of)).map_err(CommitError::UpgradeNeeded)
     }
 
     /// Commits a command and returns its answer after the leader has applied it.
     ///
     /// # Errors
-    /// When no leader answered or Raft has stopped. The command may still be committed.
+    /// When the cluster's level does not allow the command. When no leader answered or Raft has
+    /// stopped: the command may still be committed then.
     pub(crate) async fn submit(&self, command: &Command) -> Result<CommandOutcome, CommitError> {
+        self.check_level(command)?;
         let leader = self.raft.metrics().borrow().current_leader.map(NodeId::new);
         // A node without a log learns the leader from its peers.
         let leader = leader.or_else(|| self.transport.leader());

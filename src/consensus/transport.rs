@@ -8,6 +8,7 @@ use std::time::Duration;
 use thiserror::Error;
 
 use crate::engine::grant::NodeId;
+use crate::engine::ledger::Level;
 
 /// The purpose of a call between nodes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -45,6 +46,11 @@ pub(crate) trait Transport: Debug + Send + Sync + 'static {
     /// The leader that peers have reported, if any.
     fn leader(&self) -> Option<NodeId> {
         None
+    }
+
+    /// The highest ledger level that peers of this cluster have reported.
+    fn level(&self) -> Level {
+        Level::FIRST
     }
 }
 

@@ -5,8 +5,8 @@
 //! a table of inputs and results.
 //!
 //! There are two layers. The vocabulary defines types: [`key`], [`pattern`], [`time`], [`cost`],
-//! [`rate`], [`algorithm`], [`grant`], [`acquire_request`], [`remote_clock`] and [`invalid`]. The
-//! state machines use them:
+//! [`rate`], [`algorithm`], [`grant`], [`acquire_request`], [`remote_clock`], [`format`](mod@format)
+//! and [`invalid`]. The state machines use them:
 //!
 //! - [`limiter`] counts the charges of one connection.
 //! - [`queue`] orders its waiting requests.
@@ -31,6 +31,7 @@ pub mod cost;
 pub mod failure_detector;
 #[doc(hidden)]
 pub mod fault;
+pub mod format;
 pub mod founding;
 pub mod grant;
 mod growth;
@@ -41,8 +42,6 @@ pub mod leadership;
 pub mod ledger;
 pub mod limiter;
 pub mod membership;
-#[doc(hidden)]
-pub mod next_release;
 pub mod pattern;
 mod persistent_map;
 pub mod proposals;

@@ -1,5 +1,8 @@
 //! Tests for nodes that stop by themselves.
 
+mod formats;
+mod layout;
+
 use tokio::task::JoinHandle;
 
 use super::*;

@@ -125,7 +125,8 @@ mod tests {
         assert!(!is_duplicate(&links, observation(7, 1, 0).incarnation, at(1_099)));
         // The first run has been silent since, or its address does not answer.
         assert!(!is_duplicate(&links, observation(7, 2, 0).incarnation, at(1_100)));
-        links[0].set_last_error(Some("connection refused".to_owned()));
+        links[0]
+            .record_ping(&super::super::link::PingResult::Failed("connection refused".to_owned()));
         assert!(!is_duplicate(&links, observation(7, 2, 0).incarnation, at(150)));
     }
 

@@ -42,7 +42,7 @@ const WARN_INTERVAL: Duration = Duration::from_secs(10);
 
 /// A message of the founding round.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) enum FoundingMessage {
+pub(crate) enum FoundingMessage {
     Prepare(Ballot),
     Accept(Ballot, Founding),
     /// The founding that was chosen.
@@ -52,7 +52,8 @@ pub(super) enum FoundingMessage {
 /// Joins or founds a cluster, and returns as soon as this node is in one.
 ///
 /// # Errors
-/// When consensus has stopped, or the cluster's ledger has a level that this release does not know.
+/// When consensus has stopped, the cluster's ledger has a level that this release does not know, or
+/// the only nodes with a cluster may be those of an incompatible release.
 pub(crate) async fn join_or_found_cluster(
     peers: &Peers,
     consensus: &Arc<Consensus>,
@@ -101,7 +102,10 @@ pub(crate) async fn join_or_found_cluster(
             _ => now,
         };
         let is_first = unbound.first() == Some(&peers.node());
+        // Its cluster may be granting, so this node must not found a second one.
+        let incompatible = peers.incompatible_peer();
         if bound == 0
+            && incompatible.is_none()
             && is_first
             && unbound.len() >= expect.get()
             && now.saturating_since(since) >= STABLE_FOR
@@ -109,6 +113,9 @@ pub(crate) async fn join_or_found_cluster(
             highest = try_founding(peers, consensus, expect, &unbound, highest).await?;
         }
         if now >= warn_at {
+            if let Some(reason) = incompatible.filter(|_| bound == 0) {
+                return Err(ConsensusError::Stopped(reason));
+            }
             let (seen, clusters) = (unbound.len(), serving.len());
             let report = peers.report();
             tracing::warn!(

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 
 use tonic::{Request, Status};
 
-use super::Peers;
+use super::{Peers, compatibility};
 use crate::engine::grant::NodeId;
 use crate::engine::membership::Role;
 use crate::listener::{RemoteAddress, ReservedConnection};
@@ -25,6 +25,15 @@ impl Origin {
 }
 
 impl Peers {
+    /// The ping of this node.
+    pub(super) fn greeting(&self) -> v1::GreetRequest {
+        v1::GreetRequest {
+            sender: Some(self.sender_to(0)),
+            status: Some(node_status::to_node_status(&self.status())),
+            listens_at: self.shared.listens_at.clone(),
+        }
+    }
+
     /// Records the address and the status of the sender, and returns the status of this node.
     pub(super) fn greet_back(
         &self,
@@ -46,6 +55,7 @@ impl Peers {
             sender: Some(self.sender(peer.incarnation.node)),
             status: Some(node_status::to_node_status(&self.status())),
             addresses: self.known_addresses(),
+            formats: Some(compatibility::own_formats()),
         })
     }
 

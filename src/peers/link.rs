@@ -57,6 +57,15 @@ pub(super) struct PeerObservation {
     pub(super) round_trip: Duration,
 }
 
+/// How a ping has ended.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum PingResult {
+    Answered,
+    Failed(String),
+    /// The node there has no format in common with this one.
+    Incompatible(String),
+}
+
 /// The link to one address.
 #[derive(Debug)]
 pub(super) struct Link {
@@ -71,7 +80,8 @@ pub(super) struct Link {
     observation: Mutex<Option<PeerObservation>>,
     /// When the observed node has last reported its status in a ping of its own.
     reported_at: Mutex<Timestamp>,
-    last_error: Mutex<Option<String>>,
+    /// `None` until the first ping has ended.
+    last_ping: Mutex<Option<PingResult>>,
     /// A process at this address that uses the id of a node elsewhere.
     duplicate: Mutex<Option<Incarnation>>,
     session: Mutex<Option<Arc<RouterSession>>>,
@@ -100,7 +110,7 @@ impl Link {
             relay_channel: Mutex::default(),
             observation: Mutex::default(),
             reported_at: Mutex::default(),
-            last_error: Mutex::new(error),
+            last_ping: Mutex::new(error.map(PingResult::Failed)),
             duplicate: Mutex::default(),
             session: Mutex::default(),
             exchange: Mutex::default(),
@@ -171,16 +181,20 @@ impl Link {
         *self.duplicate.lock() = copy;
     }
 
-    pub(super) fn last_error(&self) -> Option<String> {
-        self.last_error.lock().clone()
+    pub(super) fn last_ping(&self) -> Option<PingResult> {
+        self.last_ping.lock().clone()
     }
 
-    /// Records the result of a ping. Returns whether it is a new error.
-    pub(super) fn set_last_error(&self, error: Option<String>) -> bool {
-        let mut current = self.last_error.lock();
-        let is_news = error.is_some() && *current != error;
-        *current = error;
-        is_news
+    pub(super) fn last_error(&self) -> Option<String> {
+        match self.last_ping()? {
+            PingResult::Answered => None,
+            PingResult::Failed(error) | PingResult::Incompatible(error) => Some(error),
+        }
+    }
+
+    /// Records the result of a ping. Returns whether it differs from the last one.
+    pub(super) fn record_ping(&self, result: &PingResult) -> bool {
+        self.last_ping.lock().replace(result.clone()).as_ref() != Some(result)
     }
 
     pub(super) fn session(&self) -> Option<Arc<RouterSession>> {

@@ -10,12 +10,14 @@
 //! server ◄── the same calls from other nodes
 //! formation: joins or founds a cluster             status: what each node reports about itself
 //! mark_down: marks silent members down             reconcile: replaces missing replicas
+//! compatibility: the formats of other releases     raise_level: ends an upgrade
 //! ```
 //!
 //! Promises: every message names its sender, and is refused unless it comes from this cluster, is
 //! meant for this node, and has a supported protocol version. Must not: decide which node owns a
 //! connection, or which request is served.
 
+mod compatibility;
 mod duplicate_node_id;
 mod exchange;
 mod follow;
@@ -33,6 +35,7 @@ mod peer_discovery;
 mod peer_identity;
 mod peer_sessions;
 mod ping;
+mod raise_level;
 mod reconcile;
 mod relay;
 #[cfg(feature = "server")]
@@ -50,6 +53,8 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 
 pub(crate) use self::follow::follow;
+#[cfg(test)]
+pub(crate) use self::formation::FoundingMessage;
 pub(crate) use self::formation::join_or_found_cluster;
 #[cfg(fuzzing)]
 pub use self::fuzz::decode_from_peer;
@@ -77,7 +82,6 @@ use crate::engine::ledger::Level;
 use crate::engine::membership::{
     PING_INTERVAL_OBSERVER, PING_INTERVAL_SEARCHING, PRESENT_WITHIN, ping_interval,
 };
-use crate::engine::next_release;
 use crate::engine::time::Timestamp;
 use crate::security::TlsClient;
 use crate::wire::node_status::NodeStatus;
@@ -88,9 +92,7 @@ use crate::wire::v1;
 const OLDEST_PROTOCOL: u32 = 1;
 
 /// The newest version of the peer protocol that this release speaks.
-fn newest_protocol() -> u32 {
-    if next_release::is_played() { 2 } else { 1 }
-}
+const NEWEST_PROTOCOL: u32 = 1;
 
 /// The state of [`Peers`], shared by its clones.
 #[derive(Debug)]
@@ -195,7 +197,7 @@ impl Peers {
     fn sender_to(&self, to: u64) -> v1::Sender {
         let Shared { own, identity, .. } = &*self.shared;
         v1::Sender {
-            protocol: newest_protocol(),
+            protocol: NEWEST_PROTOCOL,
             cluster: identity.cluster().0.to_be_bytes().to_vec(),
             is_bound: identity.is_bound(),
             node: own.node.get(),

@@ -4,7 +4,7 @@ use std::num::NonZeroU64;
 
 use tonic::Status;
 
-use super::{OLDEST_PROTOCOL, Peers, duplicate_node_id, newest_protocol};
+use super::{NEWEST_PROTOCOL, OLDEST_PROTOCOL, Peers, duplicate_node_id};
 use crate::engine::grant::{ClusterId, Incarnation, NodeId};
 use crate::wire::v1;
 
@@ -117,13 +117,12 @@ impl Peers {
 /// Checks that there is a protocol version that both nodes speak.
 fn check_protocol(sender: &v1::Sender) -> Result<(), Status> {
     let (newest, oldest) = (sender.protocol, sender.oldest_protocol.unwrap_or(sender.protocol));
-    let own_newest = newest_protocol();
-    if newest >= OLDEST_PROTOCOL && oldest <= own_newest {
+    if newest >= OLDEST_PROTOCOL && oldest <= NEWEST_PROTOCOL {
         return Ok(());
     }
     let message = format!(
         "the sender speaks versions {oldest} to {newest} of the peer protocol; this node speaks \
-         versions {OLDEST_PROTOCOL} to {own_newest}"
+         versions {OLDEST_PROTOCOL} to {NEWEST_PROTOCOL}"
     );
     Err(Status::failed_precondition(message))
 }

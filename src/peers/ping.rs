@@ -8,8 +8,9 @@ use thiserror::Error;
 use tokio::sync::watch;
 use tonic::{Response, Status};
 
+use super::compatibility::Incompatible;
 use super::duplicate_node_id::DuplicateNodeId;
-use super::link::{Link, PeerObservation};
+use super::link::{Link, PeerObservation, PingResult};
 use super::{PeerIdentity, Peers};
 use crate::clock;
 use crate::engine::grant::Incarnation;
@@ -27,37 +28,17 @@ const MAX_SKIPPED: u32 = 7;
 pub(super) async fn ping(peers: &Peers, link: &Arc<Link>) {
     let mut changed = peers.shared.changed.subscribe();
     loop {
-        let request = v1::GreetRequest {
-            sender: Some(peers.sender_to(0)),
-            status: Some(node_status::to_node_status(&peers.status())),
-            listens_at: peers.shared.listens_at.clone(),
-        };
-        let pinged_at = peers.shared.clock.now();
-        let response = clock::timeout(PING_TIMEOUT, greet(link, request)).await;
-        let round_trip = peers.shared.clock.now().saturating_since(pinged_at);
-        let mut is_duplicate = false;
-        let error = match response {
-            Ok(Ok(response)) => {
-                match record_response(peers, link, response, round_trip) {
-                    // This node's own address, from a list that all nodes share.
-                    Ok(peer) if peer.node == peers.node() => return,
-                    Ok(_) => None,
-                    Err(error) => {
-                        is_duplicate = matches!(error, PingError::Duplicate(_));
-                        Some(error.to_string())
-                    }
-                }
-            }
-            Ok(Err(reason)) => Some(reason),
-            Err(timed_out) => Some(timed_out.to_string()),
-        };
-        let is_news = link.set_last_error(error.clone());
-        if let Some(error) = error.filter(|_| is_news) {
-            if is_duplicate {
-                tracing::error!(address = %link.address(), %error, "two processes use one node id");
-            } else {
-                tracing::warn!(address = %link.address(), %error, "a ping failed; retrying");
-            }
+        let answer = ping_once(peers, link).await;
+        let is_news = link.record_ping(&match &answer {
+            Ok(_) => PingResult::Answered,
+            Err(error @ PingError::Incompatible(_)) => PingResult::Incompatible(error.to_string()),
+            Err(error) => PingResult::Failed(error.to_string()),
+        });
+        match answer {
+            // This node's own address, from a list that all nodes share.
+            Ok(peer) if peer.node == peers.node() => return,
+            Err(error) if is_news => log_error(link, &error),
+            Ok(_) | Err(_) => {}
         }
         for _ in 0..=MAX_SKIPPED {
             let interval = until_due(peers, link, &mut changed).await;
@@ -65,6 +46,38 @@ pub(super) async fn ping(peers: &Peers, link: &Arc<Link>) {
             if !(leads && link.is_up_to_date(peers.shared.clock.now(), interval)) {
                 break;
             }
+        }
+    }
+}
+
+/// Sends one ping and records its answer.
+async fn ping_once(peers: &Peers, link: &Arc<Link>) -> Result<Incarnation, PingError> {
+    let pinged_at = peers.shared.clock.now();
+    let response = within_timeout(greet(link, peers.greeting())).await?;
+    let round_trip = peers.shared.clock.now().saturating_since(pinged_at);
+    match within_timeout(peers.incompatibility(link, &response)).await? {
+        Some(incompatible) => Err(PingError::Incompatible(incompatible)),
+        None => record_response(peers, link, response, round_trip),
+    }
+}
+
+async fn within_timeout<T>(call: impl Future<Output = Result<T, String>>) -> Result<T, PingError> {
+    let answer = clock::timeout(PING_TIMEOUT, call).await;
+    answer.unwrap_or_else(|timed_out| Err(timed_out.to_string())).map_err(PingError::NoAnswer)
+}
+
+/// `trouble` is a deprecated name, for queries that were written against release 0.1.0.
+fn log_error(link: &Link, error: &PingError) {
+    let address = link.address();
+    match error {
+        PingError::Duplicate(_) => {
+            tracing::error!(%address, %error, trouble = %error, "two processes use one node id");
+        }
+        PingError::Incompatible(_) => {
+            tracing::error!(%address, %error, "a peer's release cannot form a cluster with this one");
+        }
+        PingError::NoAnswer(_) | PingError::Rejected(_) => {
+            tracing::warn!(%address, %error, trouble = %error, "a ping failed; retrying");
         }
     }
 }
@@ -110,9 +123,13 @@ async fn greet(link: &Link, request: v1::GreetRequest) -> Result<v1::GreetRespon
     v1::GreetResponse::decode(&*body).map_err(|error| error.to_string())
 }
 
-/// Why the answer to a ping is refused.
+/// Why a ping has failed.
 #[derive(Debug, Error)]
 enum PingError {
+    #[error("{0}")]
+    NoAnswer(String),
+    #[error("{0}")]
+    Incompatible(Incompatible),
     #[error("{}", .0.message())]
     Rejected(#[from] Status),
     #[error(transparent)]
@@ -126,7 +143,7 @@ fn record_response(
     response: v1::GreetResponse,
     round_trip: Duration,
 ) -> Result<Incarnation, PingError> {
-    let v1::GreetResponse { sender, status, addresses } = response;
+    let v1::GreetResponse { sender, status, addresses, .. } = response;
     let identity = peers.identify(sender.as_ref())?;
     let status = node_status::parse_node_status(status);
     peers.learn_from(&identity, &status);

@@ -6,13 +6,14 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::Peers;
+use super::raise_level::raise_level;
 use crate::clock;
 use crate::consensus::Consensus;
 use crate::consensus::submitter::Submitter;
 use crate::engine::grant::{Incarnation, NodeId};
-use crate::engine::ledger::{Command, Level};
+use crate::engine::ledger::Command;
 use crate::engine::membership::{
-    self, KnownReplicas, LEADER_CHECK_INTERVAL, LeaderStep, NodeObservation, PING_INTERVAL_REPLICA,
+    self, LEADER_CHECK_INTERVAL, LeaderStep, NodeObservation, PING_INTERVAL_REPLICA,
 };
 
 /// How often another node checks whether it leads, unless Raft's state changes before.
@@ -55,7 +56,7 @@ pub(crate) async fn reconcile(peers: &Peers, consensus: &Consensus, submitter: &
                 }
             }
             Some(LeaderStep::MarkDown(members)) => mark_down(submitter, members).await,
-            None => raise_level(peers, consensus, submitter, &known).await,
+            None => raise_level(peers, submitter, &known.replicas).await,
         }
     }
 }
@@ -96,35 +97,6 @@ async fn mark_down(submitter: &Submitter, members: Vec<Incarnation>) {
         tracing::info!(%node, "marking a member down that no longer has a log");
         if let Err(error) = submitter.submit(&Command::MarkDown { incarnation }).await {
             tracing::debug!(%error, "could not mark a member without a log down");
-        }
-    }
-}
-
-/// Raises the ledger's level as soon as all replicas know the new one. All other reachable nodes
-/// must know it, too, because they may become replicas.
-async fn raise_level(
-    peers: &Peers,
-    consensus: &Consensus,
-    submitter: &Submitter,
-    known: &KnownReplicas,
-) {
-    let (own, cluster) = (peers.node(), Some(peers.shared.identity.cluster()));
-    let levels: BTreeMap<NodeId, Level> = peers
-        .reachable()
-        .filter(|peer| peer.cluster == cluster)
-        .map(|peer| (peer.incarnation.node, peer.status.newest_level))
-        .collect();
-    let is_reachable = |node: &NodeId| *node == own || levels.contains_key(node);
-    let newest = levels.values().copied().fold(Level::newest(), Level::min);
-    let level = consensus.ledger().level();
-    if newest > level && known.replicas.all().all(|node| is_reachable(&node)) {
-        match submitter.submit(&Command::RaiseLevel { to: newest }).await {
-            Ok(_) => {
-                tracing::info!(ledger_level = %newest, "raised the ledger's level")
-            }
-            Err(error) => {
-                tracing::debug!(%error, "could not raise the ledger's level; retrying")
-            }
         }
     }
 }

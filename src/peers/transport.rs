@@ -6,6 +6,7 @@ use super::{Peers, exchange};
 use crate::clock;
 use crate::consensus::transport::{CallFuture, CallKind, Transport, Unreachable};
 use crate::engine::grant::NodeId;
+use crate::engine::ledger::Level;
 use crate::owner::{AdminQuery, AdminReply};
 use crate::wire::codec::{self, CodecError};
 use crate::wire::v1;
@@ -73,5 +74,11 @@ impl Transport for Peers {
 
     fn leader(&self) -> Option<NodeId> {
         Self::leader(self)
+    }
+
+    fn level(&self) -> Level {
+        let cluster = Some(self.shared.identity.cluster());
+        let members = self.observations().filter(|peer| peer.cluster == cluster);
+        members.map(|peer| peer.status.level).max().unwrap_or_default()
     }
 }

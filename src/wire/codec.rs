@@ -1,10 +1,12 @@
 //! The binary encoding of this crate's types, for its own disks and peers.
 //!
-//! Only this file uses bincode, which is no longer maintained. To replace it, change this file and
-//! raise [`VERSION`]. Every value starts with that version, so that a later release recognises it.
+//! Only this file uses bincode, which is no longer maintained. Every value starts with the number
+//! of its [`Format`].
 //!
 //! Promises:
-//! - [`decode`] reads every value that [`encode`] of the same release has written.
+//! - [`encode`] writes the oldest format that can hold the value, so that a former release can
+//!   read everything that does not use something new.
+//! - [`decode`] reads every value that this or a former release has written in a supported format.
 //! - A length claimed by the input makes [`decode`] reserve at most 64 MiB, or
 //!   [`MAX_MEMORY_PER_BYTE`] times [`MAX_ENCODED_BYTES`] if the input itself is over 4 MiB.
 //!
@@ -15,8 +17,7 @@ use bincode::error::{DecodeError, EncodeError};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-/// The first byte of every encoded value.
-pub(crate) const VERSION: u8 = 8;
+use crate::engine::format::{Format, RELEASE};
 
 /// Maximum length of one encoded value in bytes, without its version byte.
 pub(crate) const MAX_ENCODED_BYTES: usize = 1 << 30;
@@ -57,7 +58,11 @@ pub enum CodecError {
     #[error("nothing to decode: the version byte is missing")]
     Empty,
     /// The value was encoded by a release with another version of the encoding.
-    #[error("encoded in version {found}, this release reads version {VERSION}")]
+    #[error(
+        "encoded in format {found}, but release {RELEASE} reads formats {} to {}",
+        Format::OLDEST,
+        Format::NEWEST
+    )]
     UnknownVersion {
         /// The version byte of the input.
         found: u8,
@@ -97,16 +102,47 @@ fn encode_within<T: Serialize>(
     first: &[u8],
     value: &T,
 ) -> Result<Vec<u8>, CodecError> {
-    let mut bytes = first.to_vec();
-    bytes.push(VERSION);
-    let begin = bytes.len();
-    bincode::serde::encode_into_std_write(value, &mut bytes, ENCODING)
-        .map_err(CodecError::Encode)?;
-    let length = bytes.len().saturating_sub(begin);
+    let (mut bytes, needed) = encode_in(Format::OLDEST, first, value)?;
+    if needed > Format::OLDEST {
+        (bytes, _) = encode_in(needed, first, value)?;
+    }
+    let length = bytes.len().saturating_sub(first.len() + 1);
     if length > limit {
         return Err(CodecError::TooLong { length });
     }
     Ok(bytes)
+}
+
+/// Encodes the part of a value that `format` can hold. Also returns the oldest format that can hold
+/// all of it.
+fn encode_in<T: Serialize>(
+    format: Format,
+    first: &[u8],
+    value: &T,
+) -> Result<(Vec<u8>, Format), CodecError> {
+    let mut bytes = first.to_vec();
+    bytes.push(format.get());
+    let (written, needed) =
+        format.apply(|| bincode::serde::encode_into_std_write(value, &mut bytes, ENCODING));
+    written.map_err(CodecError::Encode)?;
+    Ok((bytes, needed))
+}
+
+/// The format of an encoded value. `None` if there are no bytes.
+pub(crate) fn format_of(bytes: &[u8]) -> Option<Format> {
+    bytes.first().copied().map(Format::new)
+}
+
+/// Reads `value`, which has the layout of a `T` in `format`, as a `T`. A migration builds today's
+/// types this way, without access to their fields.
+///
+/// # Errors
+/// If the layouts differ.
+pub(crate) fn reinterpret<T: DeserializeOwned>(
+    format: Format,
+    value: &impl Serialize,
+) -> Result<T, CodecError> {
+    decode(&encode_in(format, &[], value)?.0)
 }
 
 /// Decodes a value that [`encode`] wrote.
@@ -114,14 +150,26 @@ fn encode_within<T: Serialize>(
 /// # Errors
 /// If the version is unknown, the input is not an encoding of `T`, or bytes follow the value.
 pub(crate) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> {
-    let (version, body) = bytes.split_first().ok_or(CodecError::Empty)?;
-    if *version != VERSION {
-        return Err(CodecError::UnknownVersion { found: *version });
+    decode_if(Format::is_supported, bytes)
+}
+
+/// Decodes a value if its format is one that `T` can read. The frozen types of a former format
+/// read only that one.
+///
+/// # Errors
+/// The same as [`decode`].
+pub(crate) fn decode_if<T: DeserializeOwned>(
+    is_readable: fn(Format) -> bool,
+    bytes: &[u8],
+) -> Result<T, CodecError> {
+    let (&found, body) = bytes.split_first().ok_or(CodecError::Empty)?;
+    if !is_readable(Format::new(found)) {
+        return Err(CodecError::UnknownVersion { found });
     }
-    let decoded = match body.len() {
+    let (decoded, _) = Format::new(found).apply(|| match body.len() {
         0..=SMALL_INPUT_BYTES => bincode::serde::decode_from_slice(body, TIGHT),
         _ => bincode::serde::decode_from_slice(body, WIDE),
-    };
+    });
     let (value, read) = decoded.map_err(CodecError::Decode)?;
     match body.len().saturating_sub(read) {
         0 => Ok(value),
@@ -141,6 +189,28 @@ mod tests {
     }
 
     #[test]
+    fn a_value_takes_the_oldest_format_that_can_hold_it() {
+        use crate::engine::format::Since;
+
+        #[derive(Debug, PartialEq, Serialize, serde::Deserialize)]
+        enum Grown {
+            Former(u8, #[serde(with = "Since::<9>")] u8, u8),
+            #[serde(serialize_with = "Since::<9>::variant")]
+            #[serde(deserialize_with = "Since::<9>::deserialize")]
+            Added(u8),
+        }
+        for (values, bytes) in [
+            (vec![Grown::Former(1, 0, 3)], vec![8, 1, 0, 1, 3]),
+            (vec![Grown::Former(1, 2, 3)], vec![9, 1, 0, 1, 2, 3]),
+            (vec![Grown::Added(0)], vec![9, 1, 1, 0]),
+            (vec![Grown::Former(1, 0, 3), Grown::Added(4)], vec![9, 2, 0, 1, 0, 3, 1, 4]),
+        ] {
+            assert_eq!(encode(&values).expect("plain data encodes"), bytes);
+            assert_eq!(decode::<Vec<Grown>>(&bytes).expect("own encoding"), values);
+        }
+    }
+
+    #[test]
     fn trailing_bytes_are_rejected() {
         let mut bytes = encode(&7_u64).expect("a number encodes");
         bytes.push(0);
@@ -149,7 +219,7 @@ mod tests {
 
     #[test]
     fn an_unknown_version_is_rejected() {
-        let unknown = VERSION + 1;
+        let unknown = Format::NEWEST.get() + 1;
         assert!(matches!(
             decode::<u64>(&[unknown, 7]),
             Err(CodecError::UnknownVersion { found }) if found == unknown
@@ -160,7 +230,7 @@ mod tests {
     #[test]
     fn a_false_length_reserves_no_memory() {
         // Varint 253 precedes a length of eight bytes: here, text of 2^32 bytes.
-        let bytes = [VERSION, 253, 0, 0, 0, 0, 1, 0, 0, 0];
+        let bytes = [Format::OLDEST.get(), 253, 0, 0, 0, 0, 1, 0, 0, 0];
         let decoded = decode::<String>(&bytes);
         assert!(matches!(decoded, Err(CodecError::Decode(DecodeError::LimitExceeded))));
     }

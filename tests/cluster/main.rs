@@ -45,5 +45,4 @@ mod stopped_router;
 mod support;
 mod tokens;
 mod tools;
-mod upgrade;
 mod worker;

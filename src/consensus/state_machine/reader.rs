@@ -19,6 +19,7 @@ use crate::engine::time::{LedgerTime, Timestamp};
 pub(crate) struct LedgerReader {
     pub(super) applied: Arc<Mutex<AppliedState>>,
     pub(super) ring: watch::Receiver<Arc<Ring>>,
+    pub(super) level: watch::Receiver<Level>,
     pub(super) policies: watch::Receiver<Arc<Policies>>,
     pub(super) upstreams: watch::Receiver<Arc<RegisteredUpstreams>>,
     /// Weak, so that the channels close with the state machine and their subscribers notice.
@@ -48,7 +49,12 @@ impl LedgerReader {
 
     /// The ledger level that applies to the next entry.
     pub(crate) fn level(&self) -> Level {
-        self.applied.lock().ledger.level()
+        *self.level.borrow()
+    }
+
+    /// The ledger level, and its changes.
+    pub(crate) fn levels(&self) -> watch::Receiver<Level> {
+        self.level.clone()
     }
 
     pub(crate) fn tracked(&self) -> usize {

@@ -3,11 +3,12 @@
 //! ```text
 //!   lock                      held while a `DataDir` exists
 //!   identity, founding, vote, purged, snapshot, probe      small files, replaced atomically
+//!   format                    the release that the directory needs
 //!   log-<first index>.wal     segments of the log
 //! ```
 //!
-//! Promises: a directory that holds foreign files is never written to. A node never returns with
-//! its id but without its log.
+//! Promises: a directory that holds foreign files, or that needs another release, is never written
+//! to. A node never returns with its id but without its log.
 
 use std::fs::{self, DirBuilder, File, OpenOptions, TryLockError};
 use std::io::ErrorKind;
@@ -15,12 +16,15 @@ use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
 use super::error::StorageError;
 use super::small_file::{self, SmallFile};
+use super::{format_file, migration};
 use crate::clock::Clock;
+use crate::engine::format::Format;
 use crate::engine::grant::ClusterId;
 use crate::wire::codec;
 
@@ -48,6 +52,8 @@ pub(crate) struct Identity {
 pub(crate) struct DataDir {
     path: PathBuf,
     identity: Identity,
+    /// The format that the file `format` names.
+    format: Mutex<Format>,
     /// The kernel releases the lock when the process dies.
     lock: File,
     /// Closes after the lock is released, because fields are dropped after `drop` has run.
@@ -70,14 +76,15 @@ impl DataDir {
         path.join(SmallFile::Identity.name()).exists()
     }
 
-    /// Opens a data directory. A missing one is created with mode 0700.
+    /// Opens a data directory. A missing one is created with mode 0700, and one of a former format
+    /// is migrated.
     ///
     /// With `expected_node`, the directory must already belong to that node. A new or empty
     /// directory is refused, because it means that the node's log is lost.
     ///
     /// # Errors
-    /// Fails when the directory is in use, damaged, not writable, or belongs to another node or
-    /// program.
+    /// Fails when the directory is in use, damaged, not writable, needs another release, or belongs
+    /// to another node or program.
     pub(crate) fn open(
         path: impl Into<PathBuf>,
         expected_node: Option<u64>,
@@ -95,7 +102,10 @@ impl DataDir {
             .map_err(StorageError::io("create", &path))?;
         // Check before creating the lock file, so that a foreign directory stays untouched.
         refuse_foreign(&path)?;
+        refuse_unknown_format(&path)?;
         let lock = lock(&path)?;
+        migration::migrate(&path, expected_node)?;
+        let format = Mutex::new(format_file::check(&path)?);
         for file in SmallFile::ALL {
             remove_if_present(&path.join(file.temporary_name()))?;
         }
@@ -119,7 +129,7 @@ impl DataDir {
                 identity
             }
         };
-        Ok(Self { path, identity, lock, in_use: watch::Sender::new(()) })
+        Ok(Self { path, identity, format, lock, in_use: watch::Sender::new(()) })
     }
 
     pub(crate) fn path(&self) -> &Path {
@@ -167,8 +177,20 @@ impl DataDir {
         self.in_use.subscribe()
     }
 
+    /// Records that the directory needs at least `format`, durably. It is called before anything
+    /// in that format is stored.
+    pub(super) fn require_format(&self, format: Format) -> Result<(), StorageError> {
+        let mut recorded = self.format.lock();
+        if format > *recorded {
+            format_file::write(&self.path, format)?;
+            *recorded = format;
+        }
+        Ok(())
+    }
+
     /// Replaces the content of a small file, durably.
     pub(super) fn write(&self, file: SmallFile, body: &[u8]) -> Result<(), StorageError> {
+        codec::format_of(body).map_or(Ok(()), |format| self.require_format(format))?;
         small_file::write(&self.path, file, [Ok(body)])
     }
 
@@ -204,6 +226,17 @@ fn refuse_foreign(directory: &Path) -> Result<(), StorageError> {
         }
     }
     Ok(())
+}
+
+/// Refuses a directory that this release can neither read nor migrate.
+fn refuse_unknown_format(directory: &Path) -> Result<(), StorageError> {
+    format_file::check(directory)?;
+    match migration::identity_format(directory)? {
+        Some(format) if !migration::can_open(format) => {
+            Err(StorageError::UnknownFormat { path: directory.to_owned(), found: format.get() })
+        }
+        Some(_) | None => Ok(()),
+    }
 }
 
 fn lock(directory: &Path) -> Result<File, StorageError> {

@@ -40,24 +40,47 @@ pub(super) struct Contents {
 
 /// The position up to which the log is purged.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
-struct PurgePoint {
+pub(crate) struct PurgePoint {
     /// The first index that the log may hold. It follows `last`, except in a log that started at an
     /// index above zero without a purge.
-    begin: u64,
-    last: Option<LogId<u64>>,
+    pub(super) begin: u64,
+    pub(super) last: Option<LogId<u64>>,
+}
+
+/// Checks that the snapshot covers all purged entries. Both arguments are the last entry.
+///
+/// openraft does not check this: if the snapshot were lost, it would continue with an empty state
+/// machine.
+pub(super) fn require_snapshot(
+    purged: Option<LogId<u64>>,
+    snapshot: Option<LogId<u64>>,
+) -> Result<(), StorageError> {
+    match purged {
+        Some(purged) if snapshot < Some(purged) => Err(StorageError::PurgedPastSnapshot {
+            purged: purged.index,
+            snapshot: snapshot.map(|id| id.index),
+        }),
+        Some(_) | None => Ok(()),
+    }
 }
 
 impl Disk {
-    /// Opens the log, the purge point and the vote of a data directory.
+    /// Reads the log, the purge point and the vote of a data directory, and changes nothing.
+    /// [`Self::recover`] must follow before the first change.
     pub(super) fn open(
         directory: Arc<DataDir>,
         failure: watch::Sender<Failure>,
     ) -> Result<(Self, Contents), StorageError> {
         let vote = read(&directory, SmallFile::Vote)?;
         let purge_point: PurgePoint = read(&directory, SmallFile::Purged)?.unwrap_or_default();
-        let (wal, records) = Wal::open(directory.path(), purge_point.begin)?;
+        let (wal, records) = Wal::load(directory.path(), purge_point.begin)?;
         let contents = Contents { records, purged: purge_point.last, vote };
         Ok((Self { directory, wal, purge_point, failure }, contents))
+    }
+
+    /// Removes what a crash has left in the log.
+    pub(super) fn recover(&mut self) -> Result<(), StorageError> {
+        self.wal.recover(self.purge_point.begin)
     }
 
     /// Appends all records with one write and one sync.
@@ -75,6 +98,8 @@ impl Disk {
             {
                 disk.begin_at(PurgePoint { begin: first.index, ..disk.purge_point })?;
             }
+            let formats = batch.iter().filter_map(|record| codec::format_of(&record.payload));
+            formats.max().map_or(Ok(()), |format| disk.directory.require_format(format))?;
             disk.wal.append(batch)?;
             disk.wal.sync()
         })

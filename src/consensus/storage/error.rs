@@ -3,6 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+use crate::engine::format::{Format, RELEASE};
 use crate::engine::ledger::UnknownLevel;
 use crate::wire::codec::CodecError;
 
@@ -11,7 +12,7 @@ use crate::wire::codec::CodecError;
 #[non_exhaustive]
 pub enum StorageError {
     /// An operation of the file system failed.
-    #[error("cannot {operation} {}: {source}", path.display())]
+    #[error("cannot {operation} {}: {source}{}", path.display(), remedy(source))]
     Io {
         /// The operation, as a verb: "write", "sync", "create".
         operation: &'static str,
@@ -67,7 +68,8 @@ pub enum StorageError {
     },
     /// The file has a format version that this release cannot read.
     #[error(
-        "{} has format version {found}, but this release reads only version {known}",
+        "{} has format version {found}, but this release reads only version {known}: start a \
+         newer release than {RELEASE}",
         path.display()
     )]
     UnknownVersion {
@@ -77,6 +79,46 @@ pub enum StorageError {
         found: u32,
         /// The version that this release reads.
         known: u32,
+    },
+    /// A newer release has written the directory. It is left unchanged.
+    #[error(
+        "the data directory {} has format {format}, which needs release {release} or later, but \
+         this is release {RELEASE}: start that release",
+        path.display()
+    )]
+    NewerRelease {
+        /// The data directory.
+        path: PathBuf,
+        /// The newest format in the directory.
+        format: u8,
+        /// The first release that reads this format.
+        release: String,
+    },
+    /// The directory or one of its files has a format that this release can neither read nor
+    /// migrate. It is left unchanged.
+    #[error(
+        "{} has format {found}, which release {RELEASE} does not know: start {}, or choose an \
+         empty directory for a new node",
+        path.display(),
+        if *found > Format::NEWEST.get() { "a newer release" } else { "the program that wrote it" }
+    )]
+    UnknownFormat {
+        /// The data directory, or the file.
+        path: PathBuf,
+        /// The format.
+        found: u8,
+    },
+    /// Some files of the directory are migrated and others are not, and no interrupted migration
+    /// has left them so. They are left unchanged.
+    #[error(
+        "{} has another format than the identity of its data directory, so the directory is only \
+         partly migrated: restore all of its files from one backup, or choose an empty directory \
+         for a new node",
+        path.display()
+    )]
+    MixedFormats {
+        /// The file or the log that differs.
+        path: PathBuf,
     },
     /// The snapshot or a log entry needs a newer release.
     #[error(transparent)]
@@ -209,6 +251,34 @@ impl StorageError {
     /// Converts a codec error, for `map_err`.
     pub(in crate::consensus) fn codec(path: &Path) -> impl FnOnce(CodecError) -> Self {
         let path = path.to_owned();
-        move |source| Self::Codec { path, source }
+        move |source| Self::of_format(&path, &source).unwrap_or(Self::Codec { path, source })
+    }
+
+    /// Converts the error of a log entry that cannot be decoded.
+    pub(super) fn entry(directory: &Path, index: u64, source: CodecError) -> Self {
+        Self::of_format(&directory.join("log-*.wal"), &source)
+            .unwrap_or_else(|| Self::UndecodableEntry { path: directory.to_owned(), index, source })
+    }
+
+    /// The error for a file that does not have the format of its directory, if that is the cause.
+    fn of_format(path: &Path, source: &CodecError) -> Option<Self> {
+        let &CodecError::UnknownVersion { found } = source else { return None };
+        let path = path.to_owned();
+        Some(if found > Format::NEWEST.get() {
+            Self::UnknownFormat { path, found }
+        } else {
+            Self::MixedFormats { path }
+        })
+    }
+}
+
+/// What the operator can do about an error of the file system, as the end of its message.
+fn remedy(error: &io::Error) -> &'static str {
+    if error.kind() == io::ErrorKind::ReadOnlyFilesystem {
+        "; a node writes to its data directory, so mount it writable or start on a copy"
+    } else if error.kind() == io::ErrorKind::PermissionDenied {
+        "; give the user of this process write access to the data directory and its files"
+    } else {
+        ""
     }
 }

@@ -21,7 +21,7 @@ use openraft::{
 use tokio::sync::{oneshot, watch};
 
 use super::data_dir::DataDir;
-use super::disk::{Disk, Failure};
+use super::disk::{Disk, Failure, require_snapshot};
 use super::error::StorageError;
 use super::log_reader::LogReader;
 use super::memory::{MemoryLog, Payload};
@@ -70,14 +70,14 @@ where
     /// Fails when the log, the vote or the purge point is damaged or cannot be read.
     pub(crate) fn open(directory: &Arc<DataDir>) -> Result<Self, StorageError> {
         let (sender, failure) = watch::channel(None);
-        let (disk, contents) = Disk::open(Arc::clone(directory), sender)?;
+        let (mut disk, contents) = Disk::open(Arc::clone(directory), sender)?;
         let mut memory = MemoryLog::new(contents.purged, contents.vote);
         for Record { index, payload } in contents.records {
-            let entry = codec::decode(&payload).map_err(|source| {
-                StorageError::UndecodableEntry { path: directory.path().to_owned(), index, source }
-            })?;
+            let entry = codec::decode(&payload)
+                .map_err(|source| StorageError::entry(directory.path(), index, source))?;
             memory.append(entry, Payload::OnDisk { length: payload.len() })?;
         }
+        disk.recover()?;
         let writer = Writer::spawn(disk, directory.path())?;
         Ok(Self {
             reader: LogReader::new(memory, writer.reader()),
@@ -88,22 +88,13 @@ where
 
     /// Checks that the current snapshot covers all purged entries. `snapshot` is its last entry.
     ///
-    /// openraft does not check this: if the snapshot were lost, it would continue with an empty
-    /// state machine.
-    ///
     /// # Errors
     /// Fails when an entry was purged that the snapshot does not cover.
     pub(crate) fn require_snapshot(
         &self,
         snapshot: Option<LogId<u64>>,
     ) -> Result<(), StorageError> {
-        match self.reader.memory.lock().purged() {
-            Some(purged) if snapshot < Some(purged) => Err(StorageError::PurgedPastSnapshot {
-                purged: purged.index,
-                snapshot: snapshot.map(|id| id.index),
-            }),
-            Some(_) | None => Ok(()),
-        }
+        require_snapshot(self.reader.memory.lock().purged(), snapshot)
     }
 
     /// The size of the log in encoded bytes. The value is updated with every change.

@@ -19,9 +19,11 @@ mod deletion;
 mod disk;
 mod error;
 mod files;
+mod format_file;
 mod log_reader;
 mod log_store;
 mod memory;
+mod migration;
 mod record;
 mod segment;
 mod small_file;
@@ -33,6 +35,8 @@ mod writer;
 mod tests;
 
 pub(crate) use data_dir::{DataDir, Identity};
+#[cfg(test)]
+pub(super) use disk::PurgePoint;
 pub use error::{LogDamage, StorageError};
 pub(crate) use log_reader::ENTRIES_PER_TURN;
 pub(crate) use log_store::LogStore;

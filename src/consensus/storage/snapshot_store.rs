@@ -12,7 +12,7 @@
 use std::fs::{File, OpenOptions};
 use std::io::{BufReader, ErrorKind, Read};
 use std::os::unix::fs::MetadataExt as _;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use openraft::{Node, SnapshotMeta};
@@ -23,6 +23,7 @@ use super::deletion::{Deletion, STEP_BYTES};
 use super::error::StorageError;
 use super::files;
 use super::small_file::{self, SmallFile};
+use crate::engine::format::Format;
 use crate::wire::codec::{self, CodecError};
 
 /// Stores the current snapshot in the data directory.
@@ -58,16 +59,17 @@ impl SnapshotStore {
         let Some(directory) = &self.directory else { return Ok(()) };
         let path = self.path();
         let former = files::open(&path, OpenOptions::new().write(true)).ok();
-        let parts = std::iter::once_with(|| codec::encode(meta)).chain(chunks).flat_map(|part| {
-            let length = part.as_ref().map_or(0, Vec::len);
-            let length = u32::try_from(length)
-                .map_err(|_| CodecError::TooLong { length })
-                .map(|length| length.to_le_bytes().to_vec());
-            [length, part].map(|part| part.map_err(StorageError::codec(&path)))
-        });
-        small_file::write(directory.path(), SmallFile::Snapshot, parts)?;
+        write(directory.path(), meta, chunks)?;
         *self.former.lock() = former.map(|former| Deletion::start(truncate(former, path)));
         Ok(())
+    }
+
+    /// Records that the directory needs at least `format`, before a snapshot in it is saved.
+    ///
+    /// # Errors
+    /// Fails when that cannot be written.
+    pub(crate) fn require_format(&self, format: Format) -> Result<(), StorageError> {
+        self.directory.as_ref().map_or(Ok(()), |directory| directory.require_format(format))
     }
 
     /// Opens the current snapshot. Returns `None` if there is none yet.
@@ -95,6 +97,23 @@ impl SnapshotStore {
             |directory| directory.path().join(SmallFile::Snapshot.name()),
         )
     }
+}
+
+/// Writes the snapshot file of a directory, durably and atomically.
+pub(super) fn write<N: Node>(
+    directory: &Path,
+    meta: &SnapshotMeta<u64, N>,
+    chunks: impl Iterator<Item = Result<Vec<u8>, CodecError>>,
+) -> Result<(), StorageError> {
+    let path = directory.join(SmallFile::Snapshot.name());
+    let parts = std::iter::once_with(|| codec::encode(meta)).chain(chunks).flat_map(|part| {
+        let length = part.as_ref().map_or(0, Vec::len);
+        let length = u32::try_from(length)
+            .map_err(|_| CodecError::TooLong { length })
+            .map(|length| length.to_le_bytes().to_vec());
+        [length, part].map(|part| part.map_err(StorageError::codec(&path)))
+    });
+    small_file::write(directory, SmallFile::Snapshot, parts)
 }
 
 /// Truncates a file to nothing, in steps. Does nothing if it still has a name, such as a hard link

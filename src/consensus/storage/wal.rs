@@ -2,8 +2,8 @@
 //!
 //! Promises:
 //! - After [`Wal::sync`], all appended records are on disk.
-//! - [`Wal::open`] returns every synced record that was not truncated or purged. It drops a torn
-//!   tail with a warning. On any other damage it fails and changes no file.
+//! - [`Wal::load`] returns every synced record that was not truncated or purged, and changes no
+//!   file. It fails on any damage but a torn tail, which [`Wal::recover`] drops with a warning.
 //! - After a failed write or sync, every later call returns that first error.
 //!
 //! Must not: interpret records, or store where the log begins. The caller keeps the purge point.
@@ -32,6 +32,8 @@ pub(super) struct Wal {
     segment_bytes: u64,
     /// Whether the directory must be synced to make the name of a new segment durable.
     created: bool,
+    /// Whether the last segment has a torn tail.
+    is_torn: bool,
     failure: Option<Arc<StorageError>>,
     /// The purged segments. The next process to open the log must not see files disappear, so they
     /// are gone when this is dropped.
@@ -42,31 +44,26 @@ pub(super) struct Wal {
 pub(super) type WalResult<T = ()> = Result<T, Arc<StorageError>>;
 
 impl Wal {
-    /// Opens the log in a directory. Entries before `begin` were purged.
-    pub(super) fn open(directory: &Path, begin: u64) -> Result<(Self, Vec<Record>), StorageError> {
-        Self::open_with(directory, begin, SEGMENT_BYTES)
+    /// Reads the log in a directory. Entries before `begin` were purged. A log that has segments
+    /// needs [`Self::recover`] before it is changed.
+    pub(super) fn load(directory: &Path, begin: u64) -> Result<(Self, Vec<Record>), StorageError> {
+        Self::load_with(directory, begin, SEGMENT_BYTES)
     }
 
-    /// Like [`Self::open`], with another segment size.
-    pub(super) fn open_with(
+    /// Like [`Self::load`], with another segment size.
+    pub(super) fn load_with(
         directory: &Path,
         begin: u64,
         segment_bytes: u64,
     ) -> Result<(Self, Vec<Record>), StorageError> {
-        let mut firsts = segment_indices(directory)?;
-        // These segments are left over from an interrupted purge, so they are not read.
-        let purged = firsts
-            .windows(2)
-            .take_while(|pair| matches!(pair, [_, next] if *next <= begin))
-            .count();
-        let kept = firsts.split_off(purged);
-
+        let (_, kept) = split_purged(directory, begin)?;
         let mut wal = Self {
             directory: directory.to_owned(),
             segments: Vec::new(),
             next_index: kept.first().copied().unwrap_or(begin),
             segment_bytes,
             created: false,
+            is_torn: false,
             failure: None,
             deletion: None,
         };
@@ -74,7 +71,6 @@ impl Wal {
             return Err(wal.hole(begin, wal.next_index));
         }
         let mut records = Vec::new();
-        let mut torn = false;
         for first in &kept {
             if *first != wal.next_index {
                 return Err(wal.hole(wal.next_index, *first));
@@ -84,19 +80,27 @@ impl Wal {
             wal.next_index = loaded.segment.next_index();
             wal.segments.push(loaded.segment);
             records.extend(loaded.records);
-            torn = loaded.torn;
+            wal.is_torn = loaded.torn;
         }
-        for first in firsts {
-            let path = directory.join(segment::file_name(first));
-            fs::remove_file(&path).map_err(StorageError::io("remove", &path))?;
-        }
-        wal.recover_tail(torn)?;
-        if wal.next_index < begin {
-            wal.purge_before(begin);
-        }
-        sync_directory(directory)?;
         records.retain(|record| record.index >= begin);
         Ok((wal, records))
+    }
+
+    /// Removes what a crash has left: a torn tail, and segments that end before `begin`.
+    pub(super) fn recover(&mut self, begin: u64) -> Result<(), StorageError> {
+        let (purged, _) = split_purged(&self.directory, begin)?;
+        delete_segments(&self.directory, purged)?;
+        self.recover_tail()?;
+        if self.next_index < begin {
+            self.purge_before(begin);
+        }
+        sync_directory(&self.directory)
+    }
+
+    /// Deletes all segments in a directory, durably.
+    pub(super) fn delete_all(directory: &Path) -> Result<(), StorageError> {
+        delete_segments(directory, segment_indices(directory)?)?;
+        sync_directory(directory)
     }
 
     /// The index that the next appended record must have.
@@ -174,7 +178,7 @@ impl Wal {
 
     /// Deletes the segments that end before `begin`. An empty log continues at `begin`.
     ///
-    /// The caller must have stored `begin` durably, and must pass it to the next [`Self::open`].
+    /// The caller must have stored `begin` durably, and must pass it to the next [`Self::load`].
     pub(super) fn begin_at(&mut self, begin: u64) -> WalResult {
         self.guarded(|wal| {
             wal.purge_before(begin);
@@ -204,11 +208,11 @@ impl Wal {
     /// Truncates a torn tail and syncs the last segment.
     ///
     /// The sync is needed because the previous process may have ended before its own sync.
-    fn recover_tail(&mut self, torn: bool) -> Result<(), StorageError> {
+    fn recover_tail(&mut self) -> Result<(), StorageError> {
         let Some(mut last) = self.segments.pop() else {
             return Ok(());
         };
-        if torn {
+        if std::mem::take(&mut self.is_torn) {
             tracing::warn!(
                 path = %last.path().display(),
                 offset = last.written(),
@@ -240,6 +244,22 @@ impl Wal {
         let found = self.directory.join(segment::file_name(found));
         StorageError::MissingSegment { directory: self.directory.clone(), expected_index, found }
     }
+}
+
+/// The first indices of the segments that an interrupted purge has left, and those of the others.
+fn split_purged(directory: &Path, begin: u64) -> Result<(Vec<u64>, Vec<u64>), StorageError> {
+    let mut firsts = segment_indices(directory)?;
+    let purged =
+        firsts.windows(2).take_while(|pair| matches!(pair, [_, next] if *next <= begin)).count();
+    let kept = firsts.split_off(purged);
+    Ok((firsts, kept))
+}
+
+fn delete_segments(directory: &Path, firsts: Vec<u64>) -> Result<(), StorageError> {
+    firsts.into_iter().try_for_each(|first| {
+        let path = directory.join(segment::file_name(first));
+        fs::remove_file(&path).map_err(StorageError::io("remove", &path))
+    })
 }
 
 /// The first indices of the segments in a directory, in ascending order.

@@ -67,9 +67,6 @@ impl Ledger {
         };
         if let Verdict::Charged { cost, .. } = verdict {
             self.limit_violations += u64::from(account.limiter.is_violated_by(cost));
-            if let Some(pause) = self.level.pause_after_charge() {
-                account.limiter.pause(stamp + pause);
-            }
         }
         // A position in the order of expiry may be too early, never too late. `prune` corrects it,
         // so that a busy connection moves once per window instead of once per charge.

@@ -4,9 +4,12 @@ use std::num::NonZeroU64;
 use std::time::Duration;
 
 use super::level::{Level, UnknownLevel};
+use super::restore::Restore;
 use super::upstreams::{RegisteredUpstream, UpstreamName};
 use crate::engine::allocation::{LeaseRound, ResourceSettings};
 use crate::engine::cost::Cost;
+#[cfg(feature = "serde")]
+use crate::engine::format::Since;
 use crate::engine::grant::{
     Charge, Epoch, GrantNumber, Incarnation, OwnerGeneration, RequestId, ShardCount,
 };
@@ -111,6 +114,16 @@ pub enum Command {
         /// How clients share the limits. `None` ends the sharing.
         settings: Option<ResourceSettings>,
     },
+    /// Takes the place of the commands of an entry that was migrated from a former format. It is
+    /// the only command of its entry.
+    #[cfg_attr(
+        feature = "serde",
+        serde(
+            serialize_with = "Since::<9>::variant",
+            deserialize_with = "Since::<9>::deserialize"
+        )
+    )]
+    Restore(Restore),
 }
 
 /// The number of a batch in the order of its incarnation: 1, 2, 3, …

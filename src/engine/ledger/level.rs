@@ -3,13 +3,17 @@
 //! A Turnstile version that changes the meaning or the format of entries introduces a new level and
 //! keeps the rules of all earlier levels. An entry of the log raises the level once all replicas
 //! know the new one. Until then, nodes of both versions apply entries in the same way.
+//!
+//! Each level has a [`Format`] of its own: level 1 has format 8, level 2 has format 9, and so on.
 
 use std::fmt;
-use std::time::Duration;
 
 use thiserror::Error;
 
-use crate::engine::next_release;
+use crate::engine::format::{Format, RELEASE};
+
+/// The format of [`Level::FIRST`].
+const FIRST_FORMAT: Format = Format::new(8);
 
 /// A ledger level. Levels start at 1.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -20,12 +24,27 @@ pub struct Level(u32);
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
 #[error(
     "the cluster's ledger is at level {found}; this release knows levels up to {}: start a newer \
-     release",
+     release than {RELEASE}",
     Level::newest()
 )]
 #[non_exhaustive]
 pub struct UnknownLevel {
     /// The level of the ledger.
+    pub found: Level,
+}
+
+/// Something new was asked of a cluster in which a former release may still run.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
+#[error(
+    "this needs level {needed} of the ledger, but the cluster is at level {found}: upgrade all \
+     nodes to release {} or later",
+    needed.format().first_release().unwrap_or(RELEASE)
+)]
+#[non_exhaustive]
+pub struct UpgradeNeeded {
+    /// The level that the feature needs.
+    pub needed: Level,
+    /// The level of the cluster's ledger.
     pub found: Level,
 }
 
@@ -36,7 +55,20 @@ impl Level {
     /// The newest level that this version knows.
     #[must_use]
     pub fn newest() -> Self {
-        Self(if next_release::is_played() { 2 } else { 1 })
+        Self::of(Format::NEWEST)
+    }
+
+    /// The first level at which nodes may write `format`.
+    #[must_use]
+    pub fn of(format: Format) -> Self {
+        Self(Self::FIRST.0 + u32::from(format.get().saturating_sub(FIRST_FORMAT.get())))
+    }
+
+    /// The newest format that nodes may write at this level.
+    #[must_use]
+    pub fn format(self) -> Format {
+        let later = u8::try_from(self.0.saturating_sub(Self::FIRST.0)).unwrap_or(u8::MAX);
+        Format::new(FIRST_FORMAT.get().saturating_add(later))
     }
 
     /// The level with this number, but at least [`Level::FIRST`].
@@ -59,10 +91,12 @@ impl Level {
         if self <= Self::newest() { Ok(()) } else { Err(UnknownLevel { found: self }) }
     }
 
-    /// How long a connection is paused after a charge. Only the future level of the tests does
-    /// this, so that they can observe which level applies.
-    pub(super) fn pause_after_charge(self) -> Option<Duration> {
-        (self > Self::FIRST).then_some(Duration::from_secs(1))
+    /// Checks that a ledger at this level allows what needs the level `needed`.
+    ///
+    /// # Errors
+    /// Fails if `needed` is newer.
+    pub fn require(self, needed: Self) -> Result<(), UpgradeNeeded> {
+        if needed <= self { Ok(()) } else { Err(UpgradeNeeded { needed, found: self }) }
     }
 }
 

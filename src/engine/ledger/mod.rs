@@ -15,6 +15,7 @@ mod members;
 mod outcome;
 mod permits;
 mod policies;
+mod restore;
 mod snapshot;
 mod steps;
 mod upstreams;
@@ -27,9 +28,10 @@ pub use self::command::{
     Proposal, Reconcile, Release, SlotReturn,
 };
 pub use self::leader_clock::LeaderClock;
-pub use self::level::{Level, UnknownLevel};
+pub use self::level::{Level, UnknownLevel, UpgradeNeeded};
 pub use self::outcome::{AdjustmentOutcome, CommandOutcome, Verdict};
 pub use self::policies::{MAX_POLICIES, MAX_RESOURCES, Policies};
+pub use self::restore::Restore;
 pub use self::snapshot::{LedgerSnapshot, SnapshotChunk};
 pub use self::steps::EntrySteps;
 pub use self::upstreams::{
@@ -154,6 +156,10 @@ impl Ledger {
             Command::DeleteUpstream { name } => {
                 let was_set = self.upstreams.delete(index, name);
                 CommandOutcome::UpstreamDeleted { was_set, at: index }
+            }
+            Command::Restore(restore) => {
+                self.restore(restore);
+                CommandOutcome::Ticked
             }
         })
     }

@@ -11,6 +11,8 @@ use std::collections::{BTreeMap, VecDeque};
 use super::command::{PermitId, Reconcile};
 use super::outcome::AdjustmentOutcome;
 use crate::engine::cost::Cost;
+#[cfg(feature = "serde")]
+use crate::engine::format::Since;
 use crate::engine::grant::Charge;
 use crate::engine::time::LedgerTime;
 
@@ -54,6 +56,10 @@ pub(super) struct Permits {
     ended: BTreeMap<(LedgerTime, PermitId), End>,
     /// Permits of charges up to this stamp are forgotten.
     forgotten_until: LedgerTime,
+    /// Released permits that were migrated from format 3, which does not store their charges. Each
+    /// has the time when its charge has left all windows.
+    #[cfg_attr(feature = "serde", serde(with = "Since::<9>"))]
+    migrated_releases: BTreeMap<PermitId, LedgerTime>,
 }
 
 impl Permits {
@@ -104,7 +110,8 @@ impl Permits {
 
     /// How this permit has ended, if it has.
     pub(super) fn end_of(&self, charge: Charge, permit: PermitId) -> Option<End> {
-        self.ended.get(&(charge.stamp, permit)).copied()
+        let migrated = || self.migrated_releases.contains_key(&permit).then_some(End::Released);
+        self.ended.get(&(charge.stamp, permit)).copied().or_else(migrated)
     }
 
     /// Whether permits of this charge may have been forgotten.
@@ -115,6 +122,9 @@ impl Permits {
     /// Records how a permit has ended. Charges before `oldest` have left all their windows.
     pub(super) fn end(&mut self, charge: Charge, permit: PermitId, end: End, oldest: LedgerTime) {
         self.ended.insert((charge.stamp, permit), end);
+        if self.migrated_releases.values().all(|until| *until < oldest) {
+            self.migrated_releases.clear();
+        }
         while let Some(entry) = self.ended.first_entry() {
             let (stamp, _) = *entry.key();
             if stamp >= oldest {
@@ -152,7 +162,8 @@ impl Permits {
     /// The approximate memory use in bytes.
     pub(super) fn bytes(&self) -> usize {
         let ended = size_of::<((LedgerTime, PermitId), End)>();
-        size_of::<Self>() + self.estimates.len() * size_of::<Estimate>() + self.ended.len() * ended
+        let permits = self.ended.len() + self.migrated_releases.len();
+        size_of::<Self>() + self.estimates.len() * size_of::<Estimate>() + permits * ended
     }
 
     /// When the last estimate expires; zero if there was none.

@@ -36,6 +36,8 @@ pub struct Policies {
     resources: PersistentMap<ConnectionKey, ResourceSettings>,
 }
 
+impl Eq for Policies {}
+
 impl Policies {
     /// The policy that applies to a connection: the longest matching pattern, and its limits.
     #[must_use]

@@ -27,9 +27,9 @@ pub struct LedgerSnapshot {
 }
 
 /// Everything except the accounts, the upstreams and the derived fields.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
-struct Head {
+pub(super) struct Head {
     level: Level,
     now: LedgerTime,
     epoch: Epoch,
@@ -40,13 +40,13 @@ struct Head {
 }
 
 /// One part of a snapshot.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
-pub struct SnapshotChunk(ChunkContent);
+pub struct SnapshotChunk(pub(super) ChunkContent);
 
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
-enum ChunkContent {
+pub(super) enum ChunkContent {
     /// The first chunk.
     Head(Box<Head>),
     /// Some of the accounts.
@@ -65,6 +65,19 @@ impl Ledger {
         let head = Head { level, now, epoch, members, hold, policies, limit_violations };
         let (upstreams, accounts) = (self.upstreams.clone(), self.accounts.clone());
         LedgerSnapshot { head, upstreams, accounts }
+    }
+
+    /// Sets the fields of the head, but not the ring that is derived from them.
+    pub(super) fn set_head(&mut self, head: Head) {
+        Head {
+            level: self.level,
+            now: self.now,
+            epoch: self.epoch,
+            members: self.members,
+            hold: self.hold,
+            policies: self.policies,
+            limit_violations: self.limit_violations,
+        } = head;
     }
 }
 

@@ -66,6 +66,10 @@ impl<'a> EntrySteps<'a> {
                 Phase::Executing { tracked_before } => {
                     self.execute(ledger)?;
                     ledger.before_entry = None;
+                    // A replica that has this state from a snapshot has not pruned it either.
+                    if matches!(*self.entry.commands, [Command::Restore(_)]) {
+                        return Some(std::mem::take(&mut self.outcomes));
+                    }
                     let opened = ledger.tracked().saturating_sub(tracked_before);
                     Phase::Pruning { left: MAX_PRUNED_PER_ENTRY + opened }
                 }

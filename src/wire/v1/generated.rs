@@ -44,6 +44,8 @@ pub struct Acquire {
     ///
     /// Every response repeats the id exactly as it was sent. A UUID is the same id with and without
     /// hyphens, in upper and lower case. Any other text must be repeated exactly.
+    ///
+    /// Deprecated: 16 bytes that are not UTF-8 are the bits of a UUID, and are repeated as bytes.
     #[prost(string, tag = "1")]
     pub request_id: ::prost::alloc::string::String,
     /// Connection to acquire a slot of. Required.
@@ -4610,6 +4612,23 @@ pub struct GreetResponse {
     /// finds the others from here.
     #[prost(string, repeated, tag = "3")]
     pub addresses: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// The formats that the sender speaks. Not set by release 0.1.0, which speaks format 8 if it
+    /// knows CALL_KIND_GREET, and format 3 otherwise.
+    #[prost(message, optional, tag = "4")]
+    pub formats: ::core::option::Option<Formats>,
+}
+/// The versions of the nodes' own binary encoding that a node reads and writes.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Formats {
+    /// The node's release, such as `0.2.0`.
+    #[prost(string, tag = "1")]
+    pub release: ::prost::alloc::string::String,
+    /// Oldest format.
+    #[prost(uint32, tag = "2")]
+    pub oldest: u32,
+    /// Newest format. A node writes it only when the ledger's level allows it.
+    #[prost(uint32, tag = "3")]
+    pub newest: u32,
 }
 /// The status of a node in its cluster, as reported by itself.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

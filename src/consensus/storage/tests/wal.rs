@@ -25,7 +25,9 @@ pub(super) fn records(indices: std::ops::Range<u64>) -> Vec<Record> {
 }
 
 pub(super) fn open(directory: &Path, begin: u64) -> Result<(Wal, Vec<Record>), StorageError> {
-    Wal::open_with(directory, begin, SEGMENT_BYTES)
+    let (mut wal, records) = Wal::load_with(directory, begin, SEGMENT_BYTES)?;
+    wal.recover(begin)?;
+    Ok((wal, records))
 }
 
 /// Creates a log of the records 0 to 14 in several segments. Also returns the paths of the

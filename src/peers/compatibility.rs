@@ -1,0 +1,122 @@
+//! Finds out whether this node and another one have a format in common.
+//!
+//! Promises: a node without a common format never counts as reachable, so no Raft message, command
+//! or ring is expected from it. Must not: refuse its pings. It learns from the answer that it
+//! cannot take part.
+
+use std::fmt;
+use std::ops::RangeInclusive;
+
+use prost::Message as _;
+use tonic::Code;
+
+use super::Peers;
+use super::link::{Link, PingResult};
+use crate::engine::format::{Format, RELEASE};
+use crate::stop_reason::StopReason;
+use crate::wire::v1;
+
+/// The formats of the two releases that state none. Only the second one answers a ping in a call.
+const UNSTATED: [Format; 2] = [Format::new(3), Format::new(8)];
+
+/// Another node that has no format in common with this one.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Incompatible {
+    release: String,
+    formats: RangeInclusive<Format>,
+}
+
+impl fmt::Display for Incompatible {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (release, oldest, newest) = (&self.release, self.formats.start(), self.formats.end());
+        write!(f, "that node runs release {release} and speaks ")?;
+        if oldest == newest {
+            write!(f, "format {newest}")?;
+        } else {
+            write!(f, "formats {oldest} to {newest}")?;
+        }
+        let (own_oldest, own_newest) = (Format::OLDEST, Format::NEWEST);
+        write!(f, "; this node runs {RELEASE} and speaks formats {own_oldest} to {own_newest}: ")?;
+        f.write_str(if *newest < own_oldest {
+            "stop all nodes, upgrade them, and start them again"
+        } else {
+            "upgrade this node"
+        })
+    }
+}
+
+impl Peers {
+    /// Checks the formats of the node that has answered a ping at `link`.
+    ///
+    /// # Errors
+    /// Why the formats of a node that states none could not be found out.
+    pub(super) async fn incompatibility(
+        &self,
+        link: &Link,
+        response: &v1::GreetResponse,
+    ) -> Result<Option<Incompatible>, String> {
+        if let Some(formats) = &response.formats {
+            return Ok(check_stated(formats));
+        }
+        let run = response.sender.as_ref().map(|sender| sender.run);
+        if link.observed(|peer| Some(peer.incarnation.run.get()) == run) {
+            return Ok(None);
+        }
+        let (kind, body) = (v1::CallKind::Greet.into(), self.greeting().encode_to_vec());
+        let format = match link.client().call(v1::CallRequest { sender: None, kind, body }).await {
+            Ok(_) => UNSTATED[1],
+            Err(status) if status.code() == Code::InvalidArgument => UNSTATED[0],
+            Err(status) => return Err(status.message().to_owned()),
+        };
+        Ok(check(format.first_release().unwrap_or_default(), format..=format))
+    }
+
+    /// The first node without a common format that has answered its last ping, if there is one.
+    pub(super) fn incompatible_peer(&self) -> Option<StopReason> {
+        self.links().iter().find_map(|link| {
+            let PingResult::Incompatible(message) = link.last_ping()? else { return None };
+            Some(StopReason::IncompatiblePeer { address: link.address().to_owned(), message })
+        })
+    }
+}
+
+/// What this node states about itself.
+pub(super) fn own_formats() -> v1::Formats {
+    let (oldest, newest) = (Format::OLDEST.get().into(), Format::NEWEST.get().into());
+    v1::Formats { release: RELEASE.to_owned(), oldest, newest }
+}
+
+fn check_stated(v1::Formats { release, oldest, newest }: &v1::Formats) -> Option<Incompatible> {
+    let format = |number: &u32| Format::new(u8::try_from(*number).unwrap_or(u8::MAX));
+    check(release, format(oldest)..=format(newest))
+}
+
+fn check(release: &str, formats: RangeInclusive<Format>) -> Option<Incompatible> {
+    let overlap = *formats.start() <= Format::NEWEST && *formats.end() >= Format::OLDEST;
+    // The text comes from another process and goes into the log.
+    let release = || release.escape_debug().take(64).collect();
+    (!overlap).then(|| Incompatible { release: release(), formats })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn nodes_need_one_format_in_common() {
+        let (oldest, newest) = (u32::from(Format::OLDEST.get()), u32::from(Format::NEWEST.get()));
+        for (formats, remedy) in [
+            ((oldest, newest), None),
+            ((1, oldest), None),
+            ((newest, newest + 5), None),
+            ((1, oldest - 1), Some("stop all nodes, upgrade them, and start them again")),
+            ((newest + 1, 1000), Some("upgrade this node")),
+        ] {
+            let (release, (oldest, newest)) = ("7.7.7".to_owned(), formats);
+            let found = check_stated(&v1::Formats { release, oldest, newest });
+            let message = found.as_ref().map(ToString::to_string);
+            assert_eq!(message.as_deref().and_then(|text| text.rsplit(": ").next()), remedy);
+            assert!(message.is_none_or(|text| text.contains("7.7.7") && text.contains(RELEASE)));
+        }
+    }
+}
