@@ -7,6 +7,8 @@ pub(crate) mod adjustment;
 pub(crate) mod admin;
 #[cfg(feature = "server")]
 pub(crate) mod allocation;
+#[cfg(feature = "server")]
+mod binary_request_id;
 pub(crate) mod blocker;
 #[cfg(feature = "node")]
 pub(crate) mod charge;

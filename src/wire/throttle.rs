@@ -96,6 +96,10 @@ pub(crate) struct ParsedAcquire {
 /// # Errors
 /// If it is empty or too long.
 pub(crate) fn parse_request_id(field: &str, text: &str) -> Result<RequestId, BadField> {
+    #[cfg(feature = "server")]
+    if let Some(id) = super::binary_request_id::parse(text) {
+        return Ok(id);
+    }
     text.parse().map_err(|invalid: InvalidInput| BadField::new(field, invalid))
 }
 

@@ -3,6 +3,7 @@
 mod admin;
 mod allocation;
 mod decode_errors;
+mod deprecated;
 mod health;
 mod reflection;
 mod session;
@@ -41,10 +42,8 @@ pub(super) async fn services(
         .add_service(allocation.max_decoding_message_size(MAX_MESSAGE_BYTES))
         .add_service(health_service)
         .add_service(reflection::service());
-    (
-        routes.prepare().into_axum_router().layer(map_response(decode_errors::correct_response)),
-        health,
-    )
+    let routes = deprecated::with_former_names(routes.prepare().into_axum_router());
+    (routes.layer(map_response(decode_errors::correct_response)), health)
 }
 
 fn to_reconcile_response(reconciled: &Reconciled) -> v1::ReconcileResponse {
