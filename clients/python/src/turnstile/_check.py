@@ -9,6 +9,7 @@ from collections.abc import Iterable, Mapping
 from numbers import Real
 from typing import Any
 
+from ._deprecated import from_former_request_id
 from .errors import InvalidInput, WrongType
 
 NANOS = 1_000_000_000
@@ -128,6 +129,7 @@ def request_id(field: str, value: object) -> str:
     """Checks a request id: a string of 1 to 256 bytes, or a UUID. ``None`` generates one."""
     if value is None:
         return str(uuid.uuid4())
+    value = from_former_request_id(value)
     return str(value) if isinstance(value, uuid.UUID) else text(field, value)
 
 

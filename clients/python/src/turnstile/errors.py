@@ -32,7 +32,7 @@ class CostOverLimit(InvalidInput):
 class NotNow(TurnstileError):
     """The wait would be longer than ``max_wait``. Nothing was charged."""
 
-    def __init__(self, retry_after: float, blocked_by: str) -> None:
+    def __init__(self, retry_after: float, blocked_by: str = "") -> None:
         super().__init__(retry_after, blocked_by)
         self.retry_after = retry_after
         """The time until a retry can succeed, in seconds; a lower bound."""
@@ -40,7 +40,8 @@ class NotNow(TurnstileError):
         """What blocks the request, such as ``the limit of 5 per 60 s has no room``."""
 
     def __str__(self) -> str:
-        return f"no slot now: {self.blocked_by}; retry after {self.retry_after:.3f} s"
+        cause = f": {self.blocked_by}" if self.blocked_by else ""
+        return f"no slot now{cause}; retry after {self.retry_after:.3f} s"
 
 
 class DeadlineExceeded(TurnstileError, TimeoutError):

@@ -8,6 +8,7 @@ from typing import Protocol
 
 from . import _check
 from ._check import NANOS
+from ._deprecated import PermitAliases, ReconciledAliases, with_uuid_aliases
 from ._messages import Grant
 from .errors import InvalidInput, NotOpen
 
@@ -21,8 +22,8 @@ class TokenCount:
     output_tokens: int = 0
 
 
-@dataclass(frozen=True, slots=True)
-class Reconciled:
+@dataclass(frozen=True, slots=True, init=False)
+class Reconciled(ReconciledAliases):
     """The result of a reconcile."""
 
     refunded: TokenCount
@@ -70,7 +71,7 @@ class Slot(Protocol):
         """Same as :meth:`reconcile`, for asyncio."""
 
 
-class BasePermit:
+class BasePermit(PermitAliases):
     """The common part of :class:`Permit` and :class:`AsyncPermit`."""
 
     def __init__(self, slot: Slot) -> None:
@@ -86,7 +87,7 @@ class BasePermit:
     @property
     def request_id(self) -> str:
         """The id of the request: the caller's own, or a random UUID."""
-        return self._slot.request_id
+        return with_uuid_aliases(self._slot.request_id)
 
     @property
     def start_within(self) -> float | None:

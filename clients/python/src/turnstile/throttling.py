@@ -11,6 +11,7 @@ from types import TracebackType
 from typing import Any, Literal, TypeVar
 
 from . import _check
+from ._deprecated import FormerRequestId
 from ._pending import PendingAcquire
 from .connection import Connection, ConnectionLike
 from .errors import NotNow, Unavailable
@@ -23,7 +24,7 @@ OnUnreachable = Literal["closed", "open"]
 slot.
 """
 
-RequestId = str | uuid.UUID
+RequestId = str | uuid.UUID | FormerRequestId
 """The id of a request: 1 to 256 bytes of UTF-8, such as the id of a workflow, or a UUID. A retry
 with the same id is the same request.
 """

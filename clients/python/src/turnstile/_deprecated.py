@@ -1,0 +1,122 @@
+"""Names and forms of former releases. Each still works, and warns with its replacement."""
+
+from __future__ import annotations
+
+import inspect
+import re
+import uuid
+import warnings
+from typing import TYPE_CHECKING, Any
+
+if TYPE_CHECKING:
+    from .permit import TokenCount
+
+FormerRequestId = bytes
+"""The 16 bytes of a UUID."""
+
+_UUID_TEXT = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
+
+
+def _warn(former: str, replacement: str) -> None:
+    # The warning names the caller's line, because Python's filters select warnings by module.
+    frame, level = inspect.currentframe(), 1
+    while frame is not None and frame.f_globals.get("__package__") == __package__:
+        frame, level = frame.f_back, level + 1
+    warnings.warn(f"{former} is deprecated: use {replacement}", DeprecationWarning, level)
+
+
+class PermitAliases:
+    """The former attributes of permits."""
+
+    if TYPE_CHECKING:
+
+        @property
+        def grant_number(self) -> int: ...
+
+        @property
+        def owner_generation(self) -> int: ...
+
+    @property
+    def release(self) -> int:
+        """Deprecated: use ``grant_number``."""
+        _warn("Permit.release", "grant_number")
+        return self.grant_number
+
+    @property
+    def tenure(self) -> int:
+        """Deprecated: use ``owner_generation``."""
+        _warn("Permit.tenure", "owner_generation")
+        return self.owner_generation
+
+
+class ReconciledAliases:
+    """The former attribute of :class:`~turnstile.Reconciled`, and a constructor that takes it."""
+
+    __slots__ = ()
+
+    if TYPE_CHECKING:
+        overage: TokenCount
+
+    def __init__(
+        self,
+        refunded: TokenCount,
+        overage: TokenCount | None = None,
+        *,
+        owed: TokenCount | None = None,
+    ) -> None:
+        # `dataclasses.replace(reconciled, owed=…)` passes both, and means the former name.
+        if owed is not None:
+            _warn("Reconciled(owed=…)", "overage")
+            overage = owed
+        if overage is None:
+            raise TypeError("Reconciled() is missing the argument 'overage'")
+        object.__setattr__(self, "refunded", refunded)
+        object.__setattr__(self, "overage", overage)
+
+    @property
+    def owed(self) -> TokenCount:
+        """Deprecated: use ``overage``."""
+        _warn("Reconciled.owed", "overage")
+        return self.overage
+
+
+class _UuidText(str):
+    """A request id that also equals its ``uuid.UUID``, and has the attributes of one.
+
+    It has the hash of its text, so it does not find the ``uuid.UUID`` in a set or a dict.
+    """
+
+    __slots__ = ()
+    __hash__ = str.__hash__
+
+    def __eq__(self, other: object) -> bool:
+        if isinstance(other, uuid.UUID):
+            _warn("comparing Permit.request_id with a UUID", "str(the_uuid)")
+            other = str(other)
+        return str.__eq__(self, other)
+
+    def __ne__(self, other: object) -> bool:
+        return not self == other
+
+    def __getattr__(self, name: str) -> Any:
+        if name.startswith("_") or not hasattr(uuid.UUID, name):
+            raise AttributeError(f"'str' object has no attribute {name!r}")
+        _warn(f"Permit.request_id.{name}", f"uuid.UUID(permit.request_id).{name}")
+        return getattr(uuid.UUID(self), name)
+
+    def __reduce__(self) -> tuple[type[str], tuple[str]]:
+        # A process that reads the pickle need not have this package.
+        return str, (str(self),)
+
+
+def with_uuid_aliases(request_id: str) -> str:
+    """Returns the id. If it is the text of a UUID, it can also be used as a ``uuid.UUID``."""
+    return _UuidText(request_id) if _UUID_TEXT.fullmatch(request_id) else request_id
+
+
+def from_former_request_id(value: object) -> object:
+    """Converts 16 bytes to their UUID. Returns any other value unchanged."""
+    if not isinstance(value, FormerRequestId) or len(value) != 16:
+        return value
+    _warn("a request_id of 16 bytes", "uuid.UUID(bytes=…) or a str")
+    return uuid.UUID(bytes=value)

@@ -1,0 +1,95 @@
+"""The names and forms of former releases."""
+
+from __future__ import annotations
+
+import asyncio
+import dataclasses
+import json
+import pickle
+import uuid
+from typing import Any
+
+import pytest
+
+from turnstile import (
+    AlreadyGranted,
+    BlockingThrottling,
+    Connection,
+    NotNow,
+    RateLimit,
+    Reconciled,
+    TokenCount,
+    Turnstile,
+)
+from turnstile.testing import FakeTurnstile
+
+
+@pytest.fixture(params=["node", "fake"])
+def any_client(request: pytest.FixtureRequest, client: Turnstile) -> BlockingThrottling:
+    return client if request.param == "node" else FakeTurnstile()
+
+
+@pytest.fixture
+def model(name: str) -> Connection:
+    return Connection("test", name, rate_limit=RateLimit(1000, 60, "tokens"))
+
+
+def test_permits_have_their_former_attributes(
+    any_client: BlockingThrottling, model: Connection
+) -> None:
+    for permit in (any_client.acquire(model), asyncio.run(any_client.aio.acquire(model))):
+        with pytest.warns(DeprecationWarning, match="release is deprecated: use grant_number"):
+            assert permit.release == permit.grant_number
+        with pytest.warns(DeprecationWarning, match="use owner_generation") as caught:
+            assert permit.tenure == permit.owner_generation
+        assert caught[0].filename == __file__
+
+
+def test_the_result_of_a_reconcile_has_its_former_name(
+    any_client: BlockingThrottling, model: Connection
+) -> None:
+    reconciled = any_client.acquire(model, tokens=10).reconcile(15)
+    with pytest.warns(DeprecationWarning, match="use overage"):
+        assert reconciled.owed.tokens == 5
+    with pytest.warns(DeprecationWarning, match="use overage"):
+        assert Reconciled(refunded=TokenCount(), owed=reconciled.overage) == reconciled
+    assert dataclasses.replace(reconciled, overage=TokenCount(1)).overage == TokenCount(1)
+    assert list(dataclasses.asdict(reconciled)) == ["refunded", "overage"]
+    assert pickle.loads(pickle.dumps(reconciled)) == reconciled
+    with pytest.raises(TypeError, match="overage"):
+        Reconciled(TokenCount())
+
+
+def test_not_now_needs_only_the_time() -> None:
+    assert str(NotNow(1.5)) == "no slot now; retry after 1.500 s"
+
+
+def test_a_request_id_is_a_text_that_also_works_as_a_uuid(
+    any_client: BlockingThrottling, model: Connection
+) -> None:
+    chosen = uuid.uuid4()
+    request_id: Any = any_client.acquire(model, request_id=chosen).request_id
+    assert isinstance(request_id, str)
+    assert {str(chosen): 1}[request_id] == 1
+    assert json.dumps(request_id) == f'"{chosen}"'
+    assert type(pickle.loads(pickle.dumps(request_id))) is str
+    assert not hasattr(request_id, "no_such_attribute")
+    with pytest.warns(DeprecationWarning, match="with a UUID"):
+        compared = [request_id == chosen, chosen == request_id, request_id != chosen]
+    assert compared == [True, True, False]
+    with pytest.warns(DeprecationWarning, match="with a UUID"):
+        assert request_id != uuid.uuid4()
+    with pytest.warns(DeprecationWarning, match=r"use uuid\.UUID"):
+        assert (request_id.hex, request_id.bytes) == (chosen.hex, chosen.bytes)
+    assert type(any_client.acquire(model, request_id="order-1").request_id) is str
+
+
+def test_16_bytes_are_the_same_request_id_as_their_uuid(
+    client: Turnstile, model: Connection
+) -> None:
+    chosen = uuid.uuid4()
+    with pytest.warns(DeprecationWarning, match="16 bytes") as caught:
+        assert client.throttle(model, lambda: 1, request_id=chosen.bytes) == 1
+    assert caught[0].filename == __file__
+    with pytest.raises(AlreadyGranted):
+        client.acquire(model, request_id=chosen)
