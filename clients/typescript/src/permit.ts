@@ -1,11 +1,12 @@
 /// <reference types="node" preserve="true" />
 import type { Usage } from "./connection.js";
+import type { PermitOrderAliases, ReconciledAliases } from "./deprecated.js";
 
 /**
  * The position of a permit in the order of its connection. The numbers share one counter, so they
  * compare with each other and between permits of the same `ownerGeneration`.
  */
-export interface PermitOrder {
+export interface PermitOrder extends PermitOrderAliases {
   /** Id of the owner generation that issued the numbers: 16 hexadecimal digits. */
   readonly ownerGeneration: string;
   /** Sequence number of the request's arrival at the owner of the connection. */
@@ -30,7 +31,7 @@ export interface TokenCount {
 }
 
 /** The result of `reconcile`. */
-export interface Reconciled {
+export interface Reconciled extends ReconciledAliases {
   /** Tokens that were estimated and not used. They are free again. */
   readonly refunded: TokenCount;
   /** Tokens that were used beyond the estimate. They count from now on. */

@@ -1,4 +1,5 @@
 import type { Usage } from "../connection.js";
+import { withReconciledAliases } from "../deprecated.js";
 import { NotOpenError } from "../errors.js";
 import type { TokenCount as WireTokenCount } from "../gen/turnstile/v1/throttle_pb.js";
 import type { Reconciled, TokenCount } from "../permit.js";
@@ -64,7 +65,7 @@ export class HeldPermits implements PermitListener {
     const { refunded, overage } = await this.#calls.make((node, withinMs) =>
       node.reconcile(token, wire, withinMs),
     );
-    return { refunded: toTokens(refunded), overage: toTokens(overage) };
+    return withReconciledAliases({ refunded: toTokens(refunded), overage: toTokens(overage) });
   }
 
   onSessionEnding(): void {

@@ -1,4 +1,5 @@
 import type { Usage } from "../connection.js";
+import { withOrderAliases } from "../deprecated.js";
 import { secondsOf } from "../duration.js";
 import { NotOpenError } from "../errors.js";
 import type { Permit, PermitOrder, Reconciled } from "../permit.js";
@@ -42,7 +43,7 @@ export class SessionPermit implements Permit {
   }
 
   get order(): PermitOrder {
-    return this.grant.order;
+    return withOrderAliases(this.grant.order);
   }
 
   get startWithinSeconds(): number {

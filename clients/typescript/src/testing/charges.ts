@@ -1,5 +1,6 @@
 /** Computes when a fake connection has room, without the margins of a cluster. */
 import type { Dimension, Usage } from "../connection.js";
+import { withReconciledAliases } from "../deprecated.js";
 import type { Reconciled } from "../permit.js";
 import type { ParsedCost, ParsedLimit } from "../request.js";
 
@@ -127,7 +128,7 @@ export function reconcile(
     charge.amounts[dimension] = Math.min(estimated, actual);
   }
   charges.push({ at: now, amounts: overage });
-  return { refunded: toTokens(refunded), overage: toTokens(overage) };
+  return withReconciledAliases({ refunded: toTokens(refunded), overage: toTokens(overage) });
 }
 
 function toTokens(amounts: Record<"tokens" | "input_tokens" | "output_tokens", number>) {

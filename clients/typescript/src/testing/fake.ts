@@ -1,5 +1,6 @@
 /** A client for tests. It needs no nodes, and its clock stands still until a test advances it. */
 import { onAbort } from "../abort.js";
+import { withOrderAliases } from "../deprecated.js";
 import { nanosOf, secondsOf } from "../duration.js";
 import { ClosedError, throttleError } from "../errors.js";
 import type { Permit } from "../permit.js";
@@ -282,12 +283,12 @@ export class FakeTurnstile extends Throttler {
     this.#grantedIds.add(request.requestId);
     this.#grants.push({ ...summaryOf(request), atSeconds: this.nowSeconds });
     this.#sequence += 1n;
-    const order = {
+    const order = withOrderAliases({
       ownerGeneration: "0".repeat(16),
       arrival,
       requeuedAt: arrival,
       grantNumber: this.#sequence,
-    };
+    });
     return new FakePermit(request.requestId, secondsOf(this.#now - beganAt), order, {
       giveBack: () => {
         charges.splice(charges.indexOf(charge), 1);
