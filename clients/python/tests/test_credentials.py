@@ -13,9 +13,9 @@ from turnstile import (
     AllocationClient,
     Connection,
     Credentials,
-    DeadlineExceeded,
     InvalidInput,
     RateLimit,
+    Refused,
     Turnstile,
 )
 
@@ -79,11 +79,15 @@ def test_a_client_has_the_credentials_of_its_environment(
         assert turnstile.throttle(CONNECTION, lambda: "called", timeout=20) == "called"
     with AllocationClient("worker-2", [address], own) as client:
         client.resource("api").acquire()
-    with (
-        Turnstile([address]) as turnstile,
-        pytest.raises(DeadlineExceeded, match="the token is not one of this node's callers"),
-    ):
-        turnstile.throttle(CONNECTION, lambda: None, timeout=0.5)
+    unknown = "the token is not one of this node's callers"
+    with Turnstile([address]) as turnstile, pytest.raises(Refused, match=unknown):
+        turnstile.throttle(CONNECTION, lambda: None, timeout=20)
+    with AllocationClient("worker-3", [address]) as client, pytest.raises(Refused, match=unknown):
+        client.resource("api").acquire()
+    # Without the CA, and without TLS.
+    for misconfigured in (Turnstile([address], Credentials()), Turnstile([node.address], own)):
+        with misconfigured, pytest.raises(Refused, match="TLS"):
+            misconfigured.try_throttle(CONNECTION, lambda: None, on_unreachable="open")
 
 
 def test_invalid_credentials_are_refused_before_a_call(tmp_path: Path) -> None:

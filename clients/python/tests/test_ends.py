@@ -19,6 +19,7 @@ from turnstile import (
     DeadlineExceeded,
     NotNow,
     RateLimit,
+    Refused,
     Turnstile,
     Unavailable,
 )
@@ -223,7 +224,8 @@ def test_a_server_that_is_silent_or_speaks_another_protocol_is_skipped(
         assert time.monotonic() - began < 3
     with fake_server(reply) as address, Turnstile([address]) as client:
         began = time.monotonic()
-        assert client.try_throttle(Connection("test", name, rate_limit=SLOW), lambda: 1) is None
+        with pytest.raises(Refused if reply else Unavailable):
+            client.try_acquire(Connection("test", name, rate_limit=SLOW))
         assert time.monotonic() - began < 1.5
 
 

@@ -23,7 +23,20 @@ import h2.settings
 UNAVAILABLE = 14
 """The gRPC status code UNAVAILABLE: a retry, or another node, can succeed."""
 
-_UNKNOWN = 2
+UNAVAILABLE_HTTP_STATUSES = frozenset({408, 429, 502, 503, 504})
+"""The statuses with which a node, or a proxy in front of it, reports that it can't serve now."""
+
+UNKNOWN = 2
+
+PROTOCOL_ERROR = "PROTOCOL_ERROR"
+"""The reason of an answer that this client can't use."""
+
+CHECK_ADDRESS = "check that this is the address of a Turnstile node, with https:// if it has TLS"
+
+_FIRST_FRAME_TYPES = (4, 7)
+"""An HTTP/2 server begins with SETTINGS, or with GOAWAY if it accepts no connection."""
+
+_FRAME_TYPE_OFFSET = 3
 _PREFIX = struct.Struct(">BI")
 _MAX_MESSAGE_BYTES = 4 * 1024 * 1024
 
@@ -32,6 +45,18 @@ class NodeFailed(Exception):
     """The node can't be used any longer: the connection is lost, or the node breaks the protocol or
     can't serve.
     """
+
+
+class NodeFault(NodeFailed):
+    """The node has answered with an error of protocol, input or credentials."""
+
+    def __init__(
+        self, message: str, reason: str = PROTOCOL_ERROR, *, is_certain: bool = True
+    ) -> None:
+        super().__init__(message)
+        self.reason = reason
+        self.is_certain = is_certain
+        """``False`` if a proxy can report a lost node in the same way."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,6 +112,7 @@ class GrpcConnection:
         self._http.initiate_connection()
         self._streams: dict[int, _Stream] = {}
         self._pings = 0
+        self._first_bytes = b""
 
     @property
     def has_room(self) -> bool:
@@ -154,6 +180,7 @@ class GrpcConnection:
 
         Raises :class:`NodeFailed` if the connection can't be used any longer.
         """
+        self._check_first_frame(data)
         try:
             return [
                 event
@@ -167,6 +194,14 @@ class GrpcConnection:
                 f"the node has ended the connection, or breaks the HTTP/2 protocol: {error}"
             ) from error
 
+    def _check_first_frame(self, data: bytes) -> None:
+        # h2 takes the text of another protocol for the start of a long frame, and waits for more.
+        if len(self._first_bytes) > _FRAME_TYPE_OFFSET:
+            return
+        first = self._first_bytes = (self._first_bytes + data)[:32]
+        if len(first) > _FRAME_TYPE_OFFSET and first[_FRAME_TYPE_OFFSET] not in _FIRST_FRAME_TYPES:
+            raise NodeFault(f"the server does not speak HTTP/2: it sent {first!r}; {CHECK_ADDRESS}")
+
     def _handle(self, event: h2.events.Event) -> list[Event]:
         if isinstance(event, h2.events.ConnectionTerminated):
             raise NodeFailed("the node has ended the connection")
@@ -174,20 +209,7 @@ class GrpcConnection:
         if stream not in self._streams:
             return []
         if isinstance(event, h2.events.ResponseReceived):
-            headers = _headers(event.headers)
-            if headers.get(":status") != "200":
-                return [
-                    self._end(
-                        stream,
-                        UNAVAILABLE,
-                        f"the node returned HTTP status {headers.get(':status')}",
-                        b"",
-                    )
-                ]
-            # A response without a body has its gRPC status in the headers.
-            if "grpc-status" in headers:
-                return self._status(stream, headers)
-            return [Opened(stream, int(headers.get("turnstile-node", "0"), 16))]
+            return self._response(stream, _headers(event.headers))
         if isinstance(event, h2.events.DataReceived):
             if event.flow_controlled_length:
                 self._http.acknowledge_received_data(event.flow_controlled_length, stream)
@@ -197,10 +219,25 @@ class GrpcConnection:
         if isinstance(event, h2.events.StreamReset):
             return [self._end(stream, UNAVAILABLE, "the node has reset the call", b"")]
         if isinstance(event, h2.events.StreamEnded):
-            return [
-                self._end(stream, _UNKNOWN, "the node has ended the call without a status", b"")
-            ]
+            return [self._end(stream, UNKNOWN, "the node has ended the call without a status", b"")]
         return []
+
+    def _response(self, stream: int, headers: dict[str, str]) -> list[Event]:
+        # A response without a body has its gRPC status in the headers.
+        if "grpc-status" in headers:
+            return self._status(stream, headers)
+        status, kind = int(headers.get(":status", "0")), headers.get("content-type", "")
+        if status in UNAVAILABLE_HTTP_STATUSES:
+            return [self._end(stream, UNAVAILABLE, f"the node returned HTTP status {status}", b"")]
+        if status != 200 or not kind.startswith("application/grpc"):
+            raise NodeFault(
+                f"the server does not speak gRPC: it sent HTTP status {status} with content type "
+                f"{kind!r}; {CHECK_ADDRESS}"
+            )
+        try:
+            return [Opened(stream, int(headers.get("turnstile-node", "0"), 16))]
+        except ValueError as error:
+            raise NodeFault(f"the node sent an invalid node id: {error}") from error
 
     def _messages(self, stream: int, data: bytes) -> list[Message]:
         buffer = self._streams[stream].incoming
@@ -209,7 +246,7 @@ class GrpcConnection:
         while len(buffer) >= _PREFIX.size:
             compressed, size = _PREFIX.unpack_from(buffer)
             if compressed or size > _MAX_MESSAGE_BYTES:
-                raise NodeFailed(
+                raise NodeFault(
                     f"the node sent a message of {size} bytes, compressed: {bool(compressed)}; "
                     f"must be uncompressed and at most {_MAX_MESSAGE_BYTES} bytes"
                 )
@@ -223,10 +260,10 @@ class GrpcConnection:
     def _status(self, stream: int, headers: dict[str, str]) -> list[Event]:
         details = headers.get("grpc-status-details-bin", "")
         try:
-            code = int(headers.get("grpc-status", _UNKNOWN))
+            code = int(headers.get("grpc-status", UNKNOWN))
             decoded = base64.b64decode(details + "=" * (-len(details) % 4))
         except (ValueError, binascii.Error) as error:
-            raise NodeFailed(f"the node sent an invalid gRPC status: {error}") from error
+            raise NodeFault(f"the node sent an invalid gRPC status: {error}") from error
         return [self._end(stream, code, unquote(headers.get("grpc-message", "")), decoded)]
 
     def _end(self, stream: int, code: int, message: str, details: bytes) -> Ended:

@@ -6,23 +6,53 @@ import http.client
 import json
 from typing import Any
 
+from ._faults import to_failure
+from ._grpc import CHECK_ADDRESS, PROTOCOL_ERROR, UNAVAILABLE_HTTP_STATUSES, NodeFailed, NodeFault
 from ._link import split_address
 from ._started_nodes import find_address, forget_address
 from .credentials import Credentials, has_tls, headers, tls_context
 
 REPLY_TIMEOUT_SECONDS = 2.0
 
-CallFailed = (OSError, http.client.HTTPException, ValueError)
-"""The errors of a call without a valid answer. Another node may answer."""
-
 
 def call_json(
     node: str, credentials: Credentials, method: str, path: str, body: dict[str, Any] | None
-) -> tuple[int, Any]:
+) -> tuple[int, dict[str, Any]]:
     """Makes a call, and returns the status and the body of the answer, ``{}`` if it has none.
 
-    Raises one of :data:`CallFailed` if the node does not answer in time.
+    Raises :class:`NodeFailed` if the node does not answer in time or can't serve, and its subclass
+    :class:`NodeFault` if the answer is not that of a node. Another node may answer.
     """
+    try:
+        status, content = _call(node, credentials, method, path, body)
+    except (OSError, http.client.HTTPException, ValueError) as error:
+        forget_address(node)
+        if isinstance(error, OSError):
+            raise to_failure(str(error), error) from error
+        if isinstance(error, http.client.BadStatusLine):
+            raise NodeFault(f"the server does not speak HTTP; {CHECK_ADDRESS}") from error
+        raise NodeFailed(str(error)) from error
+    try:
+        answer = json.loads(content or b"{}")
+    except ValueError:
+        answer = None
+    if status in UNAVAILABLE_HTTP_STATUSES:
+        detail = answer.get("detail") if isinstance(answer, dict) else None
+        raise NodeFailed(detail or f"status {status}")
+    if not isinstance(answer, dict):
+        forget_address(node)
+        raise NodeFault(f"the server sent HTTP status {status} without JSON; {CHECK_ADDRESS}")
+    return status, answer
+
+
+def to_fault(status: int, answer: dict[str, Any]) -> NodeFault:
+    """Converts an answer that reports an error."""
+    return NodeFault(answer.get("detail", f"status {status}"), answer.get("reason", PROTOCOL_ERROR))
+
+
+def _call(
+    node: str, credentials: Credentials, method: str, path: str, body: dict[str, Any] | None
+) -> tuple[int, bytes]:
     address = find_address(node, is_recent_enough=True)
     host, port = split_address(address)
     link: http.client.HTTPConnection
@@ -37,9 +67,6 @@ def call_json(
         all_headers = {"Content-Type": "application/json"} | headers(credentials)
         link.request(method, path, None if body is None else json.dumps(body), all_headers)
         response = link.getresponse()
-        return response.status, json.loads(response.read() or b"{}")
-    except CallFailed:
-        forget_address(node)
-        raise
+        return response.status, response.read()
     finally:
         link.close()

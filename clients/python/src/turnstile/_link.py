@@ -10,6 +10,7 @@ import socket
 import ssl
 import time
 
+from ._faults import to_failure
 from ._grpc import Event, GrpcConnection, NodeFailed
 from ._started_nodes import find_address, is_started_here
 from .credentials import Credentials, has_tls, headers, tls_context
@@ -120,7 +121,7 @@ class Link:
         except _BLOCKED:
             return []
         except OSError as error:
-            raise NodeFailed(f"the connection is lost: {error}") from error
+            raise to_failure(f"the connection is lost: {error}", error) from error
         if not data:
             raise NodeFailed("the node has closed the connection")
         self._received_at = time.monotonic()
@@ -139,7 +140,7 @@ class Link:
             except _BLOCKED:
                 return
             except OSError as error:
-                raise NodeFailed(f"the connection is lost: {error}") from error
+                raise to_failure(f"the connection is lost: {error}", error) from error
             self._unsent = self._unsent[sent:]
 
     @property

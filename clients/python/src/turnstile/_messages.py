@@ -11,13 +11,19 @@ from google.rpc import error_details_pb2, status_pb2
 
 from . import errors
 from ._check import NANOS, to_nanos
-from ._grpc import UNAVAILABLE, NodeFailed
+from ._grpc import UNAVAILABLE, UNKNOWN, Ended, NodeFailed, NodeFault
 from .connection import Connection, RateLimit
 from .v1 import throttle_pb2 as v1
 
 NOT_FOUND = 5
 ALREADY_EXISTS = 6
 ABORTED = 10
+
+_LOST_CODES = (1, 4, UNAVAILABLE)
+"""CANCELLED, DEADLINE_EXCEEDED and UNAVAILABLE: a session was cut off, or its node can't serve."""
+
+_UNCERTAIN_CODES = (0, UNKNOWN, 13)
+"""OK, UNKNOWN and INTERNAL, with which some proxies also end the session of a lost node."""
 
 
 def to_duration(nanos: int) -> Duration:
@@ -32,7 +38,7 @@ def to_seconds(duration: Duration) -> float:
 
 def _duration_nanos(duration: Duration) -> int:
     if duration.seconds < 0 or not 0 <= duration.nanos < NANOS:
-        raise NodeFailed(
+        raise NodeFault(
             f"the node sent an invalid duration: {duration.seconds} s and {duration.nanos} ns"
         )
     return duration.seconds * NANOS + duration.nanos
@@ -83,7 +89,7 @@ class Grant:
     def of(cls, message: v1.Granted) -> Grant:
         """Converts a message.
 
-        Raises :class:`NodeFailed` if a required field is missing.
+        Raises :class:`NodeFault` if a required field is missing.
         """
         grant = message.grant
         if (
@@ -91,7 +97,7 @@ class Grant:
             or not message.HasField("age")
             or not grant.HasField("margin")
         ):
-            raise NodeFailed("the node sent a grant without stamp_nanos, age or margin")
+            raise NodeFault("the node sent a grant without stamp_nanos, age or margin")
         return cls(
             owner_generation=grant.owner_generation,
             arrival=grant.arrival,
@@ -147,8 +153,19 @@ def is_out_of_service(code: int, status_details: bytes) -> bool:
     """Whether a node can't serve any request now. If only the owner of one connection does not
     answer, the node still serves others.
     """
-    if code != UNAVAILABLE:
-        return False
+    return code == UNAVAILABLE and _reason_of(status_details) != "OWNER_UNAVAILABLE"
+
+
+def to_session_failure(ended: Ended) -> NodeFailed:
+    """Converts the end of a session that the client has not closed."""
+    message = f"the node has ended the session: {ended.message}"
+    if ended.code in _LOST_CODES:
+        return NodeFailed(f"{message} (gRPC code {ended.code})")
+    reason = _reason_of(ended.details) or f"gRPC code {ended.code}"
+    return NodeFault(message, reason, is_certain=ended.code not in _UNCERTAIN_CODES)
+
+
+def _reason_of(status_details: bytes) -> str:
     info = error_details_pb2.ErrorInfo()
     try:
         for detail in status_pb2.Status.FromString(status_details).details:
@@ -156,7 +173,7 @@ def is_out_of_service(code: int, status_details: bytes) -> bool:
                 detail.Unpack(info)
     except DecodeError:
         pass
-    return bool(info.reason != "OWNER_UNAVAILABLE")
+    return str(info.reason)
 
 
 def to_error(code: int, message: str, status_details: bytes) -> errors.TurnstileError:

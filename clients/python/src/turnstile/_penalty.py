@@ -6,7 +6,9 @@ import time
 from urllib.parse import quote
 
 from . import _check
-from ._json_call import CallFailed, call_json
+from ._faults import NodeFaults
+from ._grpc import NodeFailed
+from ._json_call import call_json, to_fault
 from .connection import Connection
 from .credentials import Credentials
 from .errors import Refused, Unavailable
@@ -23,24 +25,28 @@ def penalize(
     """Pauses the connection. Tries one node after the other for some seconds.
 
     Raises :class:`~turnstile.Unavailable` if none answers, and :class:`~turnstile.Refused` if this
-    client may not do it.
+    client may not do it or the answers break the protocol.
     """
     seconds = _check.seconds("seconds", seconds, 0, MAX_PAUSE_SECONDS)
     name = "/".join(quote(part, safe="") for part in (connection.platform, connection.connection))
     ends_at = time.monotonic() + _TRY_FOR_SECONDS
+    faults = NodeFaults()
     while True:
         for node in nodes:
             try:
                 path = f"/v1/connections/{name}/penalize"
                 status, answer = call_json(node, credentials, "POST", path, {"seconds": seconds})
-            except CallFailed as error:
-                reason = f"{node}: {error}"
-                continue
-            if status < 300:
-                return
-            reason = f"{node}: {answer.get('detail', f'status {status}')}"
-            if status < 500 and status != 429:
-                raise Refused(reason, answer.get("reason", ""))
+            except NodeFailed as error:
+                failure = error
+            else:
+                if status < 300:
+                    return
+                failure = to_fault(status, answer)
+                if status < 500:
+                    raise Refused(f"{node}: {failure}", failure.reason)
+            faults.on_failure(node, failure)
         if time.monotonic() >= ends_at:
-            raise Unavailable(f"no node has paused the connection: {reason}")
+            raise faults.error() or Unavailable(
+                f"no node has paused the connection: {node}: {failure}"
+            )
         time.sleep(_RETRY_DELAY_SECONDS)

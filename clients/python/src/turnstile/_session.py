@@ -24,9 +24,8 @@ from contextlib import suppress
 from functools import partial
 from random import randrange
 
-from google.protobuf.message import DecodeError
-
 from ._calls import fail
+from ._faults import to_failure
 from ._grpc import NodeFailed
 from ._interrupt import InterruptWatch
 from ._link import ANSWER_TIMEOUT_SECONDS, Link, connect, connect_timeout
@@ -242,7 +241,7 @@ class Session:
                 self._link.write()
                 self._selector.modify(self._link.socket, self._link.interests())
             except NodeFailed as error:
-                self._disconnect(str(error))
+                self._disconnect(error)
                 return
         self._wait_for_events(max(next_at - time.monotonic(), 0))
 
@@ -264,8 +263,8 @@ class Session:
                     # node also serves if its session is still open after the timeout.
                     if self._protocol.is_open and time.monotonic() >= self._answer_due_at:
                         self._mark_serving(self._link.node)
-                except (NodeFailed, DecodeError) as error:
-                    self._disconnect(str(error))
+                except NodeFailed as error:
+                    self._disconnect(error)
 
     def _run_commands(self) -> None:
         # Cleared first, so that a command that arrives now wakes the thread again.
@@ -287,7 +286,7 @@ class Session:
         if self._is_connecting:
             if now >= self._answer_due_at:
                 timeout = connect_timeout(self.address)
-                self._disconnect(f"{self.address}: no connection within {timeout:g} s")
+                self._disconnect(NodeFailed(f"no connection within {timeout:g} s"))
             return self._answer_due_at
         pause = _MIN_PAUSE_SECONDS
         rounds, tried = divmod(self._failed_attempts, len(self.nodes))
@@ -309,7 +308,7 @@ class Session:
         except RuntimeError as error:
             # The process has reached its limit of threads. This is handled like a failed node,
             # because it can pass.
-            self._disconnect(f"{self.address}: {error}")
+            self._disconnect(NodeFailed(str(error)))
             return now
         return self._answer_due_at
 
@@ -339,15 +338,15 @@ class Session:
         try:
             connected = connect(node, (attempt - 1) // len(self.nodes), self._credentials)
         except OSError as error:
-            self._post(partial(self._connect_failed, attempt, f"{node}: {error}"))
+            self._post(partial(self._connect_failed, attempt, to_failure(str(error), error)))
         else:
             self._post(
                 partial(self._connected, attempt, node, connected), lambda _: connected.close()
             )
 
-    def _connect_failed(self, attempt: int, reason: str) -> None:
+    def _connect_failed(self, attempt: int, failure: NodeFailed) -> None:
         if self._is_connecting and attempt == self._attempt:
-            self._disconnect(reason)
+            self._disconnect(failure)
 
     def _connected(self, attempt: int, node: str, connected: socket.socket) -> None:
         if not self._is_connecting or attempt != self._attempt:
@@ -359,9 +358,9 @@ class Session:
         self._selector.register(connected, self._link.interests())
         self._protocol.connected(self._link)
 
-    def _disconnect(self, reason: str) -> None:
+    def _disconnect(self, failure: NodeFailed) -> None:
+        node = self.address if self._link is None else self._link.node
         if self._link is not None:
-            reason = f"{self._link.node}: {reason}"
             self._close_link(self._link)
         self._is_connecting = False
         self._attempt_at = time.monotonic()
@@ -369,8 +368,8 @@ class Session:
         if self._failed_attempts == len(self.nodes):
             # Logged, because callers of decorated functions and callers without a timeout get no
             # error.
-            _log.warning("no node is available; last error: %s", reason)
-        self._protocol.disconnected(reason)
+            _log.warning("no node is available; last error: %s: %s", node, failure)
+        self._protocol.node_failed(node, failure)
 
     def _mark_serving(self, node: str) -> None:
         if self._failed_attempts >= len(self.nodes):
@@ -401,6 +400,6 @@ class Session:
                 for event in link.read():
                     self._protocol.handle(event)
                 link.write()
-        except (NodeFailed, DecodeError):
+        except NodeFailed:
             # Pending requests fail in any case.
             return

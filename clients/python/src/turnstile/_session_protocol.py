@@ -10,10 +10,13 @@ import time
 import uuid
 from collections import Counter
 
+from google.protobuf.message import DecodeError
+
 from ._calls import SERVICE, UnaryCalls, fail
 from ._check import NANOS
 from ._expiries import Expiries
-from ._grpc import Ended, Event, Message, NodeFailed, Opened
+from ._faults import NodeFaults
+from ._grpc import Ended, Event, Message, NodeFailed, NodeFault, Opened
 from ._link import Link
 from ._messages import (
     ABORTED,
@@ -25,6 +28,7 @@ from ._messages import (
     to_duration,
     to_error,
     to_seconds,
+    to_session_failure,
 )
 from ._pending import NO_ANSWER, HeldSlot, PendingAcquire, PendingRequest, UnaryCall
 from ._start_reports import StartReports
@@ -78,6 +82,7 @@ class SessionProtocol:
         self._failures = 0
         """The number of sessions that ended and of connection attempts that failed."""
         self._failure_reason = ""
+        self._faults = NodeFaults()
 
     @property
     def is_idle(self) -> bool:
@@ -201,6 +206,17 @@ class SessionProtocol:
         for pending in sorted(self._pending.values(), key=lambda pending: pending.began_at):
             self._send_acquire(pending, with_age, now)
 
+    def node_failed(self, node: str, failure: NodeFailed) -> None:
+        """Leaves a node that has failed. A confirmed fault ends the requests that have tried all
+        nodes.
+        """
+        is_confirmed = self._faults.on_failure(node, failure)
+        self.disconnected(f"{node}: {failure}")
+        if is_confirmed:
+            for pending in filter(self._has_tried_all_nodes, list(self._pending.values())):
+                self._remove_unanswered(pending)
+                self._fail_unanswered(pending, Unavailable(self._failure_reason))
+
     def disconnected(self, reason: str) -> None:
         """Ends the session, or counts a failed attempt to connect."""
         was_connected = self._link is not None
@@ -210,7 +226,8 @@ class SessionProtocol:
         self._unary_calls.requeue()
         self._failures += 1
         for pending in [pending for pending in self._pending.values() if pending.is_try]:
-            if self._failures - pending.failures_before >= self._nodes:
+            # After a fault, a try goes on until that is confirmed or refuted.
+            if self._has_tried_all_nodes(pending) and self._faults.error() is None:
                 self._remove_unanswered(pending)
                 fail(pending.future, pending.expired_error(reason))
         if was_connected:
@@ -230,13 +247,16 @@ class SessionProtocol:
         match event:
             case Opened():
                 self._is_open, self.node_id = True, event.node_id
+                self._faults.on_accepted()
                 self._send_calls()
             case Ended():
-                raise NodeFailed(
-                    f"the node has ended the session: {event.message} (gRPC code {event.code})"
-                )
+                raise to_session_failure(event)
             case Message():
-                self._handle_response(v1.SessionResponse.FromString(event.data))
+                try:
+                    response = v1.SessionResponse.FromString(event.data)
+                except (DecodeError, UnicodeDecodeError) as error:
+                    raise NodeFault(f"the node sent a malformed message: {error}") from error
+                self._handle_response(response)
                 self.has_answered = True
 
     def close(self) -> None:
@@ -311,8 +331,8 @@ class SessionProtocol:
             # A cancelled call is still sent until it expires.
             if not pending.future.done() or pending.future.cancelled():
                 self._unary_calls.remove(pending)
-                fail(
-                    pending.future,
+                self._fail_unanswered(
+                    pending,
                     Unavailable(
                         f"{NO_ANSWER}: {self._failure_reason}"
                         if self._failure_reason
@@ -327,9 +347,19 @@ class SessionProtocol:
                 self._add_expiry(pending)
                 return
             self.cancel(pending)
-            fail(
-                pending.future, pending.expired_error("" if is_connected else self._failure_reason)
+            self._fail_unanswered(
+                pending, pending.expired_error("" if is_connected else self._failure_reason)
             )
+
+    def _has_tried_all_nodes(self, pending: PendingAcquire) -> bool:
+        return self._failures - pending.failures_before >= self._nodes
+
+    def _fail_unanswered(self, pending: PendingRequest, error: TurnstileError) -> None:
+        """Ends a request without an answer. While a fault is known, the cluster does not count as
+        unavailable, because that lets calls run unthrottled.
+        """
+        fault = self._faults.error() if isinstance(error, Unavailable) else None
+        fail(pending.future, fault or error)
 
     # Messages to the node.
 
@@ -408,8 +438,13 @@ class SessionProtocol:
             return
         pending = self._pending.get(response.request_id)
         if pending is None:
-            # The request has ended.
-            return
+            # Only a `done` or `started` that came too late gets an answer after its request.
+            if kind == "failed" and response.failed.code == NOT_FOUND:
+                return
+            raise NodeFault(
+                f"the node sent {kind!r} for the unknown request {response.request_id!r}"
+                + (f": {response.failed.message}" if kind == "failed" else "")
+            )
         match kind:
             case "granted":
                 self._handle_grant(pending, Grant.of(response.granted))
@@ -425,7 +460,8 @@ class SessionProtocol:
             case "failed":
                 self._handle_failure(pending, response.failed)
             case _:
-                raise NodeFailed(f"the node answered an acquire with {kind!r}")
+                raise NodeFault(f"the node answered an acquire with {kind!r}")
+        self._faults.on_served()
 
     def _handle_grant(self, pending: PendingAcquire, grant: Grant) -> None:
         self._remove(pending)

@@ -6,8 +6,12 @@ import asyncio
 import time
 from concurrent.futures import Future
 
+from google.protobuf.message import DecodeError
+
+from ._grpc import PROTOCOL_ERROR
 from ._pending import HeldSlot, UnaryCall
 from ._session import Session
+from .errors import Refused
 from .permit import Reconciled, TokenCount, Usage
 from .v1 import throttle_pb2 as v1
 
@@ -70,7 +74,10 @@ class SessionSlot:
 
 
 def _to_reconciled(response: bytes) -> Reconciled:
-    message = v1.ReconcileResponse.FromString(response)
+    try:
+        message = v1.ReconcileResponse.FromString(response)
+    except DecodeError as error:
+        raise Refused(f"the node sent a malformed message: {error}", PROTOCOL_ERROR) from error
     return Reconciled(
         refunded=_to_token_count(message.refunded), overage=_to_token_count(message.overage)
     )

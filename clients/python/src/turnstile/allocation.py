@@ -6,6 +6,7 @@ share in this process. All shares together never exceed the limit.
 
 from __future__ import annotations
 
+import copy
 import random
 import threading
 import time
@@ -15,7 +16,9 @@ from types import TracebackType
 from typing import Any
 from urllib.parse import quote
 
-from ._json_call import REPLY_TIMEOUT_SECONDS, CallFailed, call_json
+from ._faults import NodeFaults
+from ._grpc import CHECK_ADDRESS, NodeFailed, NodeFault
+from ._json_call import REPLY_TIMEOUT_SECONDS, call_json, to_fault
 from ._process import check_nodes
 from .credentials import Credentials, check_credentials
 from .errors import Closed, CostOverLimit, InvalidInput, Refused, Superseded, TurnstileError
@@ -42,6 +45,7 @@ class Allocation:
         self._refilled_at = _now()
         self._ends_at = 0.0
         self._error: TurnstileError | None = None
+        self._fault: Refused | None = None
 
     @property
     def rate(self) -> float:
@@ -61,6 +65,7 @@ class Allocation:
 
         Raises :class:`~turnstile.CostOverLimit` if the share can never save up that many, and
         :class:`~turnstile.Closed` or :class:`~turnstile.Superseded` if the client has ended.
+        Without a share, raises :class:`~turnstile.Refused` while the nodes answer with errors.
         """
         turn = object()
         with self._changed:
@@ -69,6 +74,8 @@ class Allocation:
                 while self._waiting[0] is not turn or not self._take(calls):
                     if self._error is not None:
                         raise self._error
+                    if self._fault is not None and _now() >= self._ends_at:
+                        raise copy.copy(self._fault)
                     self._changed.wait(self._seconds_until(calls))
             finally:
                 self._waiting.remove(turn)
@@ -103,6 +110,11 @@ class Allocation:
             self._saved = min(self._saved, burst) if _now() < self._ends_at else 0.0
             self._rate, self._burst, self._ends_at = rate, burst, ends_at
             self._refilled_at = max(self._refilled_at, _now())
+            self._changed.notify_all()
+
+    def _set_fault(self, fault: Refused | None) -> None:
+        with self._changed:
+            self._fault = fault
             self._changed.notify_all()
 
     def _end(self, error: TurnstileError) -> None:
@@ -189,13 +201,18 @@ class AllocationClient:
                     allocation._end(error)
 
     def _run(self) -> None:
-        pause = _FIRST_PAUSE_SECONDS
+        pause, faults = _FIRST_PAUSE_SECONDS, NodeFaults()
         while self._error is None:
             self._wake.clear()
             try:
                 interval = self._send_heartbeat()
                 pause = _FIRST_PAUSE_SECONDS
-            except CallFailed:
+                faults.on_served()
+                self._set_fault(None)
+            except NodeFailed as failure:
+                # The heartbeats go on, because an operator can mend the fault.
+                if faults.on_failure(self._node, failure) or faults.error() is None:
+                    self._set_fault(faults.error())
                 self._next += 1
                 # Clients that lose a node at the same time do not come back together.
                 interval = pause * random.uniform(0.5, 1.0)
@@ -206,11 +223,26 @@ class AllocationClient:
             self._wake.wait(interval)
         try:
             self._call("DELETE", self._path, None)
-        except (*CallFailed, TurnstileError):
+        except (NodeFailed, TurnstileError):
             pass  # The shares end by themselves.
+
+    @property
+    def _node(self) -> str:
+        return self._nodes[self._next % len(self._nodes)]
+
+    def _set_fault(self, fault: Refused | None) -> None:
+        with self._lock:
+            for allocation in self._resources.values():
+                allocation._set_fault(fault)
 
     def _send_heartbeat(self) -> float:
         """Sends one heartbeat. Returns the seconds until the next one."""
+        try:
+            return self._exchange_shares()
+        except (KeyError, TypeError, ValueError) as error:
+            raise NodeFault(f"the answer is malformed: {error!r}; {CHECK_ADDRESS}") from error
+
+    def _exchange_shares(self) -> float:
         if not self._is_registered:
             self._token = self._call("PUT", self._path, {"token": self._token})["token"]
             self._is_registered = True
@@ -222,19 +254,21 @@ class AllocationClient:
         answer = self._call("POST", f"{self._path}/heartbeat", body)
         for share, allocation in zip(answer["allocations"], resources.values(), strict=True):
             lasts = share["expiresInSeconds"] * (1 - _CLOCK_DIFFERENCE)
-            allocation._set_share(share["rate"], share["burst"], sent_at + lasts)
+            allocation._set_share(float(share["rate"]), float(share["burst"]), sent_at + lasts)
         return float(answer["heartbeatIntervalSeconds"])
 
     def _call(self, method: str, path: str, body: dict[str, Any] | None) -> Any:
-        node = self._nodes[self._next % len(self._nodes)]
-        status, answer = call_json(node, self._credentials, method, path, body)
+        status, answer = call_json(self._node, self._credentials, method, path, body)
         if status < 300:
             return answer
-        if status == 404:
+        if status == 404 and self._is_registered:
             # The nodes have forgotten this client. It keeps its token, and with it its shares.
             self._is_registered = False
-        if status == 409:
-            raise Superseded(answer["detail"])
-        if status == 400:
-            raise Refused(answer["detail"], answer["reason"])
-        raise OSError(answer.get("detail", f"status {status}"))
+            raise NodeFailed("the nodes do not know this client")
+        fault = to_fault(status, answer)
+        # Only a node sends a reason. Another server must not end this client.
+        if status == 409 and "reason" in answer:
+            raise Superseded(str(fault))
+        if status == 400 and "reason" in answer:
+            raise Refused(str(fault), fault.reason)
+        raise fault

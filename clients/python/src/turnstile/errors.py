@@ -103,12 +103,14 @@ class Unavailable(TurnstileError):
 
 
 class Refused(TurnstileError):
-    """A node refused the request for a reason that this version does not know."""
+    """A node refused the request for a reason without a class of its own, such as an unknown
+    token, or its answer breaks the protocol. Waiting does not help, and no call runs unthrottled.
+    """
 
     def __init__(self, message: str, reason: str) -> None:
         super().__init__(message, reason)
         self.reason = reason
-        """The reason that the node sent."""
+        """The reason that the node sent, or ``PROTOCOL_ERROR``."""
 
     def __str__(self) -> str:
         return f"{self.args[0]} ({self.reason})"

@@ -21,7 +21,7 @@ T = TypeVar("T")
 
 OnUnreachable = Literal["closed", "open"]
 """What a try does if no node answers: ``"closed"`` skips the call, ``"open"`` makes it without a
-slot.
+slot. If a node answers with an error, the try raises it in both cases.
 """
 
 RequestId = str | uuid.UUID | FormerRequestId

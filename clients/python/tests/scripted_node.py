@@ -1,0 +1,114 @@
+"""Servers on real sockets that answer as a test scripts it."""
+
+from __future__ import annotations
+
+import socket
+import socketserver
+import struct
+import threading
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, contextmanager, suppress
+from dataclasses import dataclass
+from http.server import BaseHTTPRequestHandler
+
+import h2.config
+import h2.connection
+import h2.events
+import h2.exceptions
+
+from turnstile.v1 import throttle_pb2 as v1
+
+
+@dataclass
+class Stream:
+    """The server's side of a session."""
+
+    socket: socket.socket
+    http: h2.connection.H2Connection
+    id: int
+
+    def respond(self, request_id: str, **message: object) -> None:
+        response = v1.SessionResponse(request_id=request_id, **message)  # type: ignore[arg-type]
+        self.send(response.SerializeToString())
+
+    def send(self, message: bytes, compressed: bool = False) -> None:
+        self.http.send_data(self.id, struct.pack(">BI", compressed, len(message)) + message)
+
+    def end(self, code: int) -> None:
+        status = [("grpc-status", str(code)), ("grpc-message", "scripted")]
+        self.http.send_headers(self.id, status, end_stream=True)
+
+
+Script = Callable[[Stream, str], object]
+"""Answers the acquire or try with this request id."""
+
+Server = AbstractContextManager[str]
+"""A server that runs during a ``with`` block, which gets its address."""
+
+
+def scripted_node(script: Script | None = None, headers: dict[str, str] | None = None) -> Server:
+    """An HTTP/2 server. ``headers`` change those of a node. Without a script, it sends no more."""
+    sent = {":status": "200", "content-type": "application/grpc"} | (headers or {})
+
+    class Handler(socketserver.BaseRequestHandler):
+        def handle(self) -> None:
+            http = h2.connection.H2Connection(h2.config.H2Configuration(client_side=False))
+            http.initiate_connection()
+            incoming = bytearray()
+            with suppress(OSError, h2.exceptions.H2Error):
+                while data := self.request.recv(65536):
+                    for event in http.receive_data(data):
+                        self.on_event(http, event, incoming)
+                    self.request.sendall(http.data_to_send())
+
+        def on_event(
+            self, http: h2.connection.H2Connection, event: h2.events.Event, incoming: bytearray
+        ) -> None:
+            if isinstance(event, h2.events.RequestReceived):
+                http.send_headers(event.stream_id, list(sent.items()), end_stream=script is None)
+            elif isinstance(event, h2.events.DataReceived) and script is not None:
+                incoming += event.data
+                for request_id in _take_acquires(incoming):
+                    script(Stream(self.request, http, event.stream_id), request_id)
+            elif isinstance(event, h2.events.StreamEnded):
+                self.request.shutdown(socket.SHUT_RDWR)
+
+    return _serving(Handler)
+
+
+def _take_acquires(incoming: bytearray) -> Iterator[str]:
+    while len(incoming) >= (end := 5 + int.from_bytes(incoming[1:5], "big")):
+        request = v1.SessionRequest.FromString(bytes(incoming[5:end]))
+        del incoming[:end]
+        if request_id := request.acquire.request_id or request.try_acquire.request_id:
+            yield request_id
+
+
+def web_server(answer: Callable[[], tuple[int, str]]) -> Server:
+    """An HTTP/1 server. ``answer`` returns the status and the body of each response."""
+
+    class Handler(BaseHTTPRequestHandler):
+        def do_POST(self) -> None:
+            self.rfile.read(int(self.headers.get("content-length", "0")))
+            status, body = answer()
+            self.send_response(status)
+            self.end_headers()
+            self.wfile.write(body.encode())
+
+        do_PUT = do_DELETE = do_POST  # noqa: N815
+
+        def log_message(self, *_: object) -> None:
+            pass
+
+    return _serving(Handler)
+
+
+@contextmanager
+def _serving(handler: type[socketserver.BaseRequestHandler]) -> Iterator[str]:
+    with socketserver.ThreadingTCPServer(("127.0.0.1", 0), handler) as server:
+        server.daemon_threads = True
+        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+        try:
+            yield f"127.0.0.1:{server.server_address[1]}"
+        finally:
+            server.shutdown()
