@@ -1,6 +1,7 @@
 import { Identity, type Credentials } from "./credentials.js";
 import { ClosedError, ThrottleError, throttleError } from "./errors.js";
-import { callJson } from "./json_call.js";
+import { CHECK_ADDRESS, NodeFault, NodeFaults } from "./faults.js";
+import { callJson, faultOfAnswer, type JsonAnswer } from "./json_call.js";
 import { parseAddresses } from "./session/node_list.js";
 import { callNode } from "./started/started_nodes.js";
 
@@ -38,6 +39,7 @@ export class Allocation {
   #endsAt = 0;
   #timer: NodeJS.Timeout | undefined;
   #error: Error | undefined;
+  #fault: Error | undefined;
 
   /** The calls per second that this process may make now. 0 while it has no share. */
   get rate(): number {
@@ -61,7 +63,8 @@ export class Allocation {
    * Waits until that many calls can be made at once. Callers are served in order.
    *
    * @throws InvalidRequestError if the share can never save up that many, ClosedError or
-   * SupersededError if the client has ended.
+   * SupersededError if the client has ended. Without a share, throws a ThrottleError while the
+   * nodes answer with errors.
    */
   async acquire(calls = 1): Promise<void> {
     await new Promise<void>((resolve, reject) => {
@@ -79,6 +82,12 @@ export class Allocation {
     this.#rate = share.rate;
     this.#burst = share.burst;
     this.#endsAt = sentAt + share.expiresInSeconds * (1 - CLOCK_DIFFERENCE);
+    this.#serve();
+  }
+
+  /** @internal */
+  setFault(fault: Error | undefined): void {
+    this.#fault = fault;
     this.#serve();
   }
 
@@ -110,6 +119,8 @@ export class Allocation {
       const hasShare = now() < this.#endsAt && this.#rate > 0;
       if (this.#error !== undefined) {
         first.reject(this.#error);
+      } else if (this.#fault !== undefined && now() >= this.#endsAt) {
+        first.reject(this.#fault);
       } else if (hasShare && first.calls > this.#burst) {
         const most = Math.floor(this.#burst);
         first.reject(
@@ -158,6 +169,7 @@ export class AllocationClient {
   readonly #identity: Identity;
   readonly #path: string;
   readonly #resources = new Map<string, Allocation>();
+  readonly #faults = new NodeFaults();
   #next: number;
   #token = "";
   #isRegistered = false;
@@ -220,11 +232,16 @@ export class AllocationClient {
     try {
       delay = await this.#sendHeartbeat();
       this.#pause = FIRST_PAUSE_MS;
+      this.#faults.onServed();
+      this.#shareFault();
     } catch (error) {
       if (error instanceof ThrottleError) {
         this.#end(error);
         return;
       }
+      // The heartbeats go on, because an operator can mend the fault.
+      const isConfirmed = this.#faults.onFailure(this.#node, error);
+      if (isConfirmed || this.#faults.error() === undefined) this.#shareFault();
       this.#next += 1;
       // Clients that lose a node at the same time do not come back together.
       delay = this.#pause * (0.5 + Math.random() / 2);
@@ -233,11 +250,20 @@ export class AllocationClient {
     if (this.#error === undefined) this.#beatSoon(delay);
   }
 
+  get #node(): string {
+    return this.#nodes[this.#next % this.#nodes.length] ?? "";
+  }
+
+  #shareFault(): void {
+    for (const allocation of this.#resources.values()) allocation.setFault(this.#faults.error());
+  }
+
   /** Sends one heartbeat. Returns the milliseconds until the next one. */
   async #sendHeartbeat(): Promise<number> {
     if (!this.#isRegistered) {
-      const registered = await this.#call("PUT", this.#path, { token: this.#token });
-      this.#token = (registered as { token: string }).token;
+      const { token } = await this.#call("PUT", this.#path, { token: this.#token });
+      if (typeof token !== "string") throw malformed();
+      this.#token = token;
       this.#isRegistered = true;
     }
     const resources = [...this.#resources];
@@ -248,28 +274,47 @@ export class AllocationClient {
     }));
     const sentAt = now();
     const body = { token: this.#token, resources: interests };
-    const answer = (await this.#call("POST", `${this.#path}/heartbeat`, body)) as {
-      allocations: Share[];
-      heartbeatIntervalSeconds: number;
-    };
-    answer.allocations.forEach((share, index) => resources[index]?.[1].setShare(share, sentAt));
-    return answer.heartbeatIntervalSeconds * 1000;
+    const answer = await this.#call("POST", `${this.#path}/heartbeat`, body);
+    const { allocations, heartbeatIntervalSeconds } = answer;
+    const isComplete = Array.isArray(allocations) && allocations.length === resources.length;
+    if (
+      !isComplete ||
+      !allocations.every(isShare) ||
+      typeof heartbeatIntervalSeconds !== "number"
+    ) {
+      throw malformed();
+    }
+    allocations.forEach((share, index) => resources[index]?.[1].setShare(share, sentAt));
+    return heartbeatIntervalSeconds * 1000;
   }
 
-  async #call(method: string, path: string, body?: unknown): Promise<unknown> {
-    const node = this.#nodes[this.#next % this.#nodes.length] ?? "";
-    const { status, body: parsed } = await callNode(
-      node,
+  async #call(method: string, path: string, body?: unknown): Promise<JsonAnswer["body"]> {
+    const answer = await callNode(
+      this.#node,
       async (found) => await callJson(found, this.#identity, method, path, body, REPLY_TIMEOUT_MS),
     );
-    if (status < 300) return parsed;
-    const answer = parsed as { detail?: string; reason?: string };
-    const detail = answer.detail ?? `status ${status}`;
-    // The nodes have forgotten this client. It keeps its token, and with it its shares.
-    if (status === 404) this.#isRegistered = false;
-    const reason = answer.reason ?? "";
-    if (status === 409) throw throttleError(detail, { code: "ABORTED", reason });
-    if (status === 400) throw throttleError(detail, { code: "INVALID_ARGUMENT", reason });
-    throw new Error(detail);
+    const { status } = answer;
+    if (status < 300) return answer.body;
+    const fault = faultOfAnswer(answer);
+    const { message, reason } = fault;
+    if (status === 404 && this.#isRegistered) {
+      // The nodes have forgotten this client. It keeps its token, and with it its shares.
+      this.#isRegistered = false;
+      throw new Error(message);
+    }
+    // Only a node sends a reason. Another server must not end this client.
+    if (!("reason" in answer.body)) throw fault;
+    if (status === 409) throw throttleError(message, { code: "ABORTED", reason });
+    if (status === 400) throw throttleError(message, { code: "INVALID_ARGUMENT", reason });
+    throw fault;
   }
+}
+
+function isShare(value: unknown): value is Share {
+  const { rate, burst, expiresInSeconds } = (value ?? {}) as Partial<Share>;
+  return [rate, burst, expiresInSeconds].every((field) => typeof field === "number");
+}
+
+function malformed(): NodeFault {
+  return new NodeFault(`the answer is malformed; ${CHECK_ADDRESS}`);
 }

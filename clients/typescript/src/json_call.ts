@@ -2,15 +2,25 @@ import { request as requestHttp } from "node:http";
 import { request as requestHttps } from "node:https";
 
 import { splitScheme, type Identity } from "./credentials.js";
+import {
+  CHECK_ADDRESS,
+  faultOfConnection,
+  NodeFault,
+  PROTOCOL_ERROR,
+  UNAVAILABLE_HTTP_STATUSES,
+} from "./faults.js";
 
 /** The answer to a call of the HTTP API. */
 export interface JsonAnswer {
   readonly status: number;
   /** The parsed body; an empty object if there is none. */
-  readonly body: unknown;
+  readonly body: Readonly<Record<string, unknown>>;
 }
 
-/** Calls the HTTP API of a node. Rejects if there is no answer within `withinMs`. */
+/**
+ * Calls the HTTP API of a node. Rejects if there is no answer within `withinMs` or the node cannot
+ * serve, and with a `NodeFault` if the answer is not that of a node.
+ */
 export async function callJson(
   node: string,
   identity: Identity,
@@ -19,31 +29,66 @@ export async function callJson(
   body: unknown,
   withinMs: number,
 ): Promise<JsonAnswer> {
-  return await new Promise((resolve, reject) => {
-    const { scheme, authority } = splitScheme(node);
-    const options = {
-      method,
-      headers: { "content-type": "application/json", ...identity.headers },
-      signal: AbortSignal.timeout(withinMs),
-    };
-    const url = `${scheme}://${authority}${path}`;
-    const request =
-      scheme === "https"
-        ? requestHttps(url, { ...options, ...identity.tls })
-        : requestHttp(url, options);
-    request.on("error", reject).on("response", (response) => {
-      const chunks: Buffer[] = [];
-      response.on("error", reject).on("data", (chunk: Buffer) => chunks.push(chunk));
-      response.on("end", () => {
-        const text = Buffer.concat(chunks).toString();
-        try {
-          const parsed = text === "" ? {} : (JSON.parse(text) as unknown);
-          resolve({ status: response.statusCode ?? 0, body: parsed });
-        } catch (error) {
-          reject(error instanceof Error ? error : new Error(String(error)));
-        }
+  const { status, text } = await new Promise<{ status: number; text: string }>(
+    (resolve, reject) => {
+      const { scheme, authority } = splitScheme(node);
+      const options = {
+        method,
+        headers: { "content-type": "application/json", ...identity.headers },
+        signal: AbortSignal.timeout(withinMs),
+      };
+      const url = `${scheme}://${authority}${path}`;
+      const request =
+        scheme === "https"
+          ? requestHttps(url, { ...options, ...identity.tls })
+          : requestHttp(url, options);
+      request.on("error", (error) => {
+        reject(faultOfConnection(error) ?? error);
       });
-    });
-    request.end(body === undefined ? undefined : JSON.stringify(body));
-  });
+      request.on("response", (response) => {
+        const chunks: Buffer[] = [];
+        response.on("error", reject).on("data", (chunk: Buffer) => chunks.push(chunk));
+        response.on("end", () => {
+          resolve({ status: response.statusCode ?? 0, text: Buffer.concat(chunks).toString() });
+        });
+      });
+      request.end(body === undefined ? undefined : JSON.stringify(body));
+    },
+  );
+  const parsed = parseObject(text);
+  if (UNAVAILABLE_HTTP_STATUSES.has(status))
+    throw new Error(detailOf({ status, body: parsed ?? {} }));
+  if (parsed === undefined) {
+    throw new NodeFault(`the server sent HTTP status ${status} without JSON; ${CHECK_ADDRESS}`);
+  }
+  return { status, body: parsed };
+}
+
+/** Converts an answer that reports an error. */
+export function faultOfAnswer(answer: JsonAnswer): NodeFault {
+  const { reason } = answer.body;
+  const code =
+    answer.status === 401
+      ? "UNAUTHENTICATED"
+      : answer.status === 403
+        ? "PERMISSION_DENIED"
+        : "UNKNOWN";
+  return new NodeFault(
+    detailOf(answer),
+    code,
+    typeof reason === "string" ? reason : PROTOCOL_ERROR,
+  );
+}
+
+function detailOf({ status, body: { detail } }: JsonAnswer): string {
+  return typeof detail === "string" ? detail : `status ${status}`;
+}
+
+function parseObject(text: string): JsonAnswer["body"] | undefined {
+  try {
+    const parsed: unknown = text === "" ? {} : JSON.parse(text);
+    return typeof parsed === "object" && parsed !== null ? { ...parsed } : undefined;
+  } catch {
+    return undefined;
+  }
 }

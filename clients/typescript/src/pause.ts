@@ -2,7 +2,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import type { Identity } from "./credentials.js";
 import { ThrottleError, throttleError } from "./errors.js";
-import { callJson } from "./json_call.js";
+import { NodeFaults } from "./faults.js";
+import { callJson, faultOfAnswer } from "./json_call.js";
 import type { ConnectionKey } from "./request.js";
 import { noNode } from "./session/node_calls.js";
 import { callNode } from "./started/started_nodes.js";
@@ -21,6 +22,7 @@ export async function pauseConnection(
   const name = `${encodeURIComponent(platform)}/${encodeURIComponent(connection)}`;
   const path = `/v1/connections/${name}/penalize`;
   const until = Date.now() + TRY_FOR_MS;
+  const faults = new NodeFaults();
   let last: unknown;
   do {
     for (const address of addresses) {
@@ -29,20 +31,16 @@ export async function pauseConnection(
           await callJson(node, identity, "POST", path, { seconds }, CALL_TIMEOUT_MS);
         const answer = await callNode(address, call);
         if (answer.status < 300) return;
-        const { detail = `status ${answer.status}`, reason = "" } = answer.body as {
-          detail?: string;
-          reason?: string;
-        };
-        last = new Error(`${address}: ${detail}`);
-        if (answer.status < 500 && answer.status !== 429) {
-          throw throttleError(detail, { code: "PERMISSION_DENIED", reason });
-        }
+        const fault = faultOfAnswer(answer);
+        if (answer.status >= 500) throw fault;
+        throw throttleError(fault.message, { code: "PERMISSION_DENIED", reason: fault.reason });
       } catch (error) {
         if (error instanceof ThrottleError) throw error;
+        faults.onFailure(address, error);
         last = error;
       }
     }
     await sleep(RETRY_DELAY_MS);
   } while (Date.now() < until);
-  throw noNode("no node has paused the connection", last);
+  throw faults.error() ?? noNode("no node has paused the connection", last);
 }

@@ -166,8 +166,10 @@ export class Turnstile extends Throttler {
       }
       if (mode === "try") {
         const onTimeout = () => {
+          const fault = session.fault();
           cancel();
-          wait.unreachable();
+          if (fault === undefined) wait.unreachable();
+          else wait.failed(fault);
         };
         wait.addCleanup(startTimer(TRY_TIMEOUT_NANOS, onTimeout, TRY_TIMERS));
       }
@@ -183,7 +185,7 @@ export class Turnstile extends Throttler {
         const onTimeout = () => {
           const cause = causeSuffix(session.lastError);
           cancel();
-          wait.failed(noNode(`no node answered within maxWaitSeconds${cause}`));
+          wait.failed(session.fault() ?? noNode(`no node answered within maxWaitSeconds${cause}`));
         };
         wait.addCleanup(startTimer(maxWaitNanos + MAX_WAIT_GRACE_NANOS, onTimeout));
       }

@@ -58,9 +58,21 @@ test("a client has the credentials of its environment", async (t) => {
   await second.resource("api").acquire();
   await second.stop();
   const unknown = new Turnstile({ nodes: [address] });
-  const refused = unknown.throttle(connection, () => undefined, { timeoutSeconds: 0.5 });
-  await assert.rejects(refused, /the token is not one of this node's callers/);
+  const refused = unknown.throttle(connection, () => undefined, { timeoutSeconds: 20 });
+  const error = { code: "UNAUTHENTICATED", message: /the token is not one of this node's callers/ };
+  await assert.rejects(refused, error);
   await unknown.close();
+  const third = new AllocationClient({ nodes: [address], clientId: "worker-3" });
+  await assert.rejects(third.resource("api").acquire(), error);
+  await third.stop();
+
+  // Without the CA, and without TLS.
+  for (const options of [{ nodes: [address], credentials: {} }, { nodes: [node.address] }]) {
+    const misconfigured = new Turnstile(options);
+    const tried = misconfigured.tryThrottle(connection, () => "ran", { onUnreachable: "open" });
+    await assert.rejects(tried, { reason: "PROTOCOL_ERROR" });
+    await misconfigured.close();
+  }
 });
 
 test("invalid credentials are refused before a call", () => {

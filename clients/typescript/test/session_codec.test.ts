@@ -48,6 +48,8 @@ function encodeAcquire(request: PendingAcquire["request"], more: Partial<Pending
     deliveryBound: 0n,
     isSent: false,
     keepsPlace: false,
+    failures: 0,
+    isRenamed: false,
     ...more,
   };
   const message = decode((writer, now) => {

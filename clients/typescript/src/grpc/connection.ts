@@ -12,8 +12,15 @@ import {
   type ClientHttp2Stream,
   type IncomingHttpHeaders,
 } from "node:http2";
+import type { Socket } from "node:net";
 
 import { splitScheme, type Identity } from "../credentials.js";
+import {
+  CHECK_ADDRESS,
+  faultOfConnection,
+  NodeFault,
+  UNAVAILABLE_HTTP_STATUSES,
+} from "../faults.js";
 import { FrameReader, frame } from "./frames.js";
 import { GrpcError, statusIn } from "./status.js";
 
@@ -32,6 +39,8 @@ const PING_AFTER_INTERVALS = 2;
 /** Number of silent intervals after which the connection is closed. */
 const CLOSE_AFTER_INTERVALS = 5;
 
+const HTTP2_FRAME_HEADER_BYTES = 9;
+
 /** The events of a stream. */
 export interface StreamListener {
   /** The server accepted the stream with these headers. */
@@ -39,7 +48,7 @@ export interface StreamListener {
   /** Messages arrived together. */
   received(messages: Buffer[]): void;
   /** The stream ended. `error` is `undefined` if its status is OK. Called at most once. */
-  ended(error: GrpcError | undefined): void;
+  ended(error: GrpcError | NodeFault | undefined): void;
 }
 
 /** One HTTP/2 connection. The constructor starts to connect. */
@@ -48,12 +57,13 @@ export class GrpcConnection {
   readonly #authority: string;
   readonly #headers: Record<string, string>;
   readonly #session: ClientHttp2Session;
+  #socket: Socket | undefined;
   #streams = 0;
   #timer: NodeJS.Timeout | undefined;
   #silentIntervals = 0;
   #isClosing = false;
   /** The reason why the connection was lost. */
-  #failure: string | undefined;
+  #failure: GrpcError | NodeFault | undefined;
 
   /** `address` is `host:port`, or `https://host:port` with TLS. */
   constructor(address: string, identity: Identity) {
@@ -64,11 +74,12 @@ export class GrpcConnection {
       settings: { enablePush: false, initialWindowSize: WINDOW_BYTES },
       ...(scheme === "https" ? identity.tls : {}),
     });
-    this.#session.on("connect", () => {
+    this.#session.on("connect", (_session, socket) => {
+      this.#socket = socket;
       this.#session.setLocalWindowSize(WINDOW_BYTES);
     });
     this.#session.on("error", (error: Error) => {
-      this.#failure ??= describe(error);
+      this.#failure ??= failureOf(error);
     });
     this.#session.unref();
   }
@@ -99,11 +110,12 @@ export class GrpcConnection {
       onActivity: () => {
         this.#silentIntervals = 0;
       },
-      failure: () => this.#failure,
+      failure: () => this.#shortAnswer() ?? this.#failure,
+      isOpen: () => !this.#session.closed && !this.#session.destroyed,
     });
   }
 
-  /** Makes a unary call. Rejects with a `GrpcError`. */
+  /** Makes a unary call. Rejects with a `GrpcError` or a `NodeFault`. */
   async call(path: string, request: Uint8Array, withinMs: number): Promise<Buffer> {
     return await new Promise((resolve, reject) => {
       const answers: Buffer[] = [];
@@ -114,7 +126,7 @@ export class GrpcConnection {
           clearTimeout(timer);
           const [answer] = answers;
           if (answer !== undefined && error === undefined) resolve(answer);
-          else reject(error ?? GrpcError.unavailable("the call ended without an answer"));
+          else reject(error ?? new NodeFault("the call ended without an answer"));
         },
       });
       const timer = setTimeout(() => {
@@ -141,9 +153,18 @@ export class GrpcConnection {
       this.#silentIntervals += 1;
       if (this.#silentIntervals === PING_AFTER_INTERVALS) this.#ping();
       if (this.#silentIntervals < CLOSE_AFTER_INTERVALS) return;
-      this.#failure ??= `no answer within ${CLOSE_AFTER_INTERVALS * INTERVAL_MS} ms`;
+      this.#failure ??= GrpcError.unavailable(
+        `no answer within ${CLOSE_AFTER_INTERVALS * INTERVAL_MS} ms`,
+      );
       this.#session.destroy();
     }, INTERVAL_MS).unref();
+  }
+
+  /** Node detects another protocol only after a whole frame header. A TLS alert is shorter. */
+  #shortAnswer(): NodeFault | undefined {
+    const bytes = this.#socket?.bytesRead ?? 0;
+    if (bytes === 0 || bytes >= HTTP2_FRAME_HEADER_BYTES) return undefined;
+    return new NodeFault(`the server does not speak HTTP/2; ${CHECK_ADDRESS}`);
   }
 
   #onIdle(): void {
@@ -165,7 +186,8 @@ interface StreamContext {
   /** The server sent something. */
   onActivity(): void;
   /** Returns the reason why the connection was lost, if it was. */
-  failure(): string | undefined;
+  failure(): GrpcError | NodeFault | undefined;
+  isOpen(): boolean;
 }
 
 /** One stream of a connection. */
@@ -179,22 +201,23 @@ export class GrpcStream {
     this.#listener = listener;
     const frames = new FrameReader();
     let status: ReturnType<typeof statusIn> = "none";
-    let error: string | undefined;
+    let error: GrpcError | NodeFault | undefined;
     stream.on("response", (headers) => {
       context.onActivity();
       status = statusIn(headers);
-      const http = headers[":status"];
-      if (http !== 200) error = `not a gRPC server: it sent HTTP status ${String(http)}`;
-      else if (status === "none" && !this.#isOver) listener.opened(headers);
+      if (status !== "none" || this.#isOver) return;
+      error = failureIn(headers);
+      if (error === undefined) listener.opened(headers);
+      else stream.close(constants.NGHTTP2_CANCEL);
     });
     stream.on("data", (chunk: Buffer) => {
       context.onActivity();
-      if (this.#isOver) return;
+      if (this.#isOver || error !== undefined) return;
       try {
         listener.received(frames.read(chunk));
       } catch (cause) {
         if (!(cause instanceof RangeError)) throw cause;
-        error = cause.message;
+        error = new NodeFault(cause.message);
         stream.close(constants.NGHTTP2_CANCEL);
       }
     });
@@ -202,8 +225,10 @@ export class GrpcStream {
       status = statusIn(trailers);
     });
     const onClose = () => {
+      const isInOrder = context.isOpen() && stream.rstCode === constants.NGHTTP2_NO_ERROR;
       const lost = () =>
-        GrpcError.unavailable(error ?? context.failure() ?? "the connection was lost");
+        (error instanceof NodeFault ? error : (context.failure() ?? error)) ??
+        (isInOrder ? GrpcError.noStatus() : GrpcError.unavailable("the connection was lost"));
       this.#end(status === "none" ? lost() : status);
     };
     stream.on("end", () => {
@@ -211,7 +236,7 @@ export class GrpcStream {
       stream.close();
     });
     stream.on("error", (cause: Error) => {
-      error ??= describe(cause.cause ?? cause);
+      error ??= failureOf(cause.cause instanceof Error ? cause.cause : cause);
     });
     stream.on("close", onClose);
   }
@@ -235,11 +260,27 @@ export class GrpcStream {
     this.#stream.close(constants.NGHTTP2_CANCEL);
   }
 
-  #end(error: GrpcError | undefined): void {
+  #end(error: GrpcError | NodeFault | undefined): void {
     if (this.#isOver) return;
     this.#isOver = true;
     this.#listener.ended(error);
   }
+}
+
+/** Checks the headers of a response without a gRPC status. */
+function failureIn(headers: IncomingHttpHeaders): GrpcError | NodeFault | undefined {
+  const status = Number(headers[":status"]);
+  const type = headers["content-type"] ?? "";
+  if (status === 200 && type.startsWith("application/grpc")) return undefined;
+  const sent = `sent HTTP status ${status}`;
+  if (UNAVAILABLE_HTTP_STATUSES.has(status)) return GrpcError.unavailable(`the node ${sent}`);
+  return new NodeFault(
+    `not a gRPC server: it ${sent} with content type "${type}"; ${CHECK_ADDRESS}`,
+  );
+}
+
+function failureOf(error: Error): GrpcError | NodeFault {
+  return faultOfConnection(error) ?? GrpcError.unavailable(describe(error));
 }
 
 /** Returns the message of an error. A host with several addresses has one for each. */

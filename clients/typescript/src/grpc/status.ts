@@ -42,6 +42,11 @@ export class GrpcError extends Error {
     return new GrpcError(UNAVAILABLE, message);
   }
 
+  /** Creates the error for a stream that the server ended in order, but without a status. */
+  static noStatus(): GrpcError {
+    return new GrpcError(UNKNOWN, "the node ended the call without a status");
+  }
+
   static deadlineExceeded(withinMs: number): GrpcError {
     return new GrpcError(DEADLINE_EXCEEDED, `no answer within ${withinMs} ms`);
   }

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { ClosedError, UnavailableError } from "../errors.js";
+import { NodeFault, NodeFaults } from "../faults.js";
 import type { NodeChannel } from "./node_channel.js";
 import type { NodeList } from "./node_list.js";
 import type { UnconfirmedSends } from "./unconfirmed_sends.js";
@@ -42,6 +43,7 @@ export class NodeCalls {
 
   async #retry<T>(call: (node: NodeChannel, withinMs: number) => Promise<T>): Promise<T> {
     const until = Date.now() + RETRY_FOR_MS;
+    const faults = new NodeFaults();
     for (;;) {
       if (this.#isClosed) throw new ClosedError();
       let node: NodeChannel | undefined;
@@ -50,13 +52,14 @@ export class NodeCalls {
         node = this.#nodes.current();
         return await call(node, CALL_TIMEOUT_MS);
       } catch (thrown) {
-        const error = errorOfCall(thrown);
-        if (error.code !== "UNAVAILABLE" && error.code !== "DEADLINE_EXCEEDED") throw error;
-        if (Date.now() >= until) {
-          throw noNode(`no node answered within ${RETRY_FOR_MS} ms`, error);
+        const error = thrown instanceof NodeFault ? thrown : errorOfCall(thrown);
+        const isLost = error.code === "UNAVAILABLE" || error.code === "DEADLINE_EXCEEDED";
+        if (!isLost && !(error instanceof NodeFault)) throw error;
+        if (faults.onFailure(node?.address ?? "", error) || Date.now() >= until) {
+          throw faults.error() ?? noNode(`no node answered within ${RETRY_FOR_MS} ms`, error);
         }
         const isCurrent = node === undefined || this.#nodes.current() === node;
-        if (!this.#hasSession() && isCurrent) this.#nodes.next(error.message);
+        if (!this.#hasSession() && isCurrent) this.#nodes.next(error);
         await sleep(RETRY_DELAY_MS);
       }
     }

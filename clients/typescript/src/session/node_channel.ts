@@ -1,6 +1,7 @@
-import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { create, toBinary } from "@bufbuild/protobuf";
 
 import type { Identity } from "../credentials.js";
+import { NodeFault } from "../faults.js";
 import {
   ReconcileRequestSchema,
   ReconcileResponseSchema,
@@ -9,6 +10,7 @@ import {
   type Usage,
 } from "../gen/turnstile/v1/throttle_pb.js";
 import { GrpcConnection, type GrpcStream, type StreamListener } from "../grpc/connection.js";
+import { decode } from "./decode.js";
 
 const SERVICE = "/turnstile.v1.ThrottleService";
 
@@ -36,7 +38,12 @@ export class NodeChannel {
   async reconcile(permit: Uint8Array, usage: Usage, withinMs: number): Promise<ReconcileResponse> {
     const request = create(ReconcileRequestSchema, { permit, usage });
     const bytes = toBinary(ReconcileRequestSchema, request);
-    return fromBinary(ReconcileResponseSchema, await this.#call("Reconcile", bytes, withinMs));
+    const response = decode(
+      ReconcileResponseSchema,
+      await this.#call("Reconcile", bytes, withinMs),
+    );
+    if (response === undefined) throw new NodeFault("the node sent a malformed message");
+    return response;
   }
 
   /** Closes the connection when its running calls have ended. */

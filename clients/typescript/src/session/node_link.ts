@@ -5,11 +5,13 @@
  * the session has ended. The process can exit when no request waits.
  * Must not: interpret requests.
  */
+import { NodeFault } from "../faults.js";
 import type { GrpcStream } from "../grpc/connection.js";
 import type { NodeList } from "./node_list.js";
 import { Outbox } from "./outbox.js";
 import type { WriteMessage } from "./session_codec.js";
 import type { UnconfirmedSends } from "./unconfirmed_sends.js";
+import { failureOfSession } from "./wire_error.js";
 
 /** Time within which a node must accept a session. */
 const ACCEPT_TIMEOUT_MS = 1000;
@@ -32,6 +34,8 @@ export interface LinkListener {
    * had accepted the session.
    */
   lost(wasOpen: boolean): void;
+  /** A node has failed. Called after `lost`. */
+  nodeFailed(isFaultConfirmed: boolean): void;
 }
 
 type LinkState =
@@ -105,19 +109,20 @@ export class NodeLink {
   }
 
   /** Moves on from a node that cannot serve to the next one. */
-  failOver(error: string): void {
+  failOver(failure: Error): void {
     const state = this.#state;
     if (state.is !== "opening" && state.is !== "open" && state.is !== "finding") return;
     this.#endSession();
     this.#node = undefined;
     if (state.is !== "finding") state.stream.cancel();
-    const delayMs = this.#nodes.next(error);
+    const { delayMs, isFaultConfirmed } = this.#nodes.next(failure);
     const next = () => {
       if (this.#listener.isWaiting) this.#open();
       else this.#state = { is: "idle" };
     };
     this.#state = { is: "pausing", timer: setTimeout(next, delayMs) };
     this.#listener.lost(state.is === "open");
+    this.#listener.nodeFailed(isFaultConfirmed);
     if (!this.#listener.isWaiting) this.#disconnect();
   }
 
@@ -139,7 +144,7 @@ export class NodeLink {
         if (this.#state === state) this.#openSession();
       },
       (error: unknown) => {
-        if (this.#state === state) this.failOver((error as Error).message);
+        if (this.#state === state) this.failOver(error as Error);
       },
     );
   }
@@ -153,11 +158,11 @@ export class NodeLink {
         if (this.#isCurrent(stream)) this.#listener.received(messages);
       },
       ended: (error) => {
-        if (this.#isCurrent(stream)) this.failOver(error?.message ?? "the node ended the session");
+        if (this.#isCurrent(stream)) this.failOver(failureOfSession(error));
       },
     });
     const timer = setTimeout(() => {
-      this.failOver(`no answer within ${ACCEPT_TIMEOUT_MS} ms`);
+      this.failOver(new Error(`no answer within ${ACCEPT_TIMEOUT_MS} ms`));
     }, ACCEPT_TIMEOUT_MS);
     this.#state = { is: "opening", stream, timer };
   }
@@ -169,6 +174,10 @@ export class NodeLink {
   }
 
   #onAccepted(stream: GrpcStream, node: string | string[] | undefined): void {
+    if (typeof node === "string" && !/^[0-9a-f]+$/i.test(node)) {
+      this.failOver(new NodeFault(`the node sent the invalid node id ${JSON.stringify(node)}`));
+      return;
+    }
     this.#node = typeof node === "string" ? BigInt(`0x${node}`) : undefined;
     if (this.#state.is === "opening") clearTimeout(this.#state.timer);
     const outbox = new Outbox((frames) => {
@@ -184,6 +193,7 @@ export class NodeLink {
     const state = this.#state;
     if (state.is === "open") this.#listener.ending();
     this.#endSession();
+    this.#nodes.faults.onClosed();
     if (state.is === "opening") state.stream.cancel();
     if (state.is === "open") {
       state.outbox.flush();

@@ -1,4 +1,5 @@
 import type { Identity } from "../credentials.js";
+import { NodeFaults } from "../faults.js";
 import { GrpcError } from "../grpc/status.js";
 import { findAddress, isStartedHere } from "../started/started_nodes.js";
 import { NodeChannel } from "./node_channel.js";
@@ -14,6 +15,7 @@ const WARN_AFTER_MS = 5000;
 
 /** The nodes of a session. It uses one at a time. */
 export class NodeList {
+  readonly faults = new NodeFaults();
   readonly #addresses: readonly string[];
   readonly #identity: Identity;
   readonly #first: number;
@@ -33,6 +35,10 @@ export class NodeList {
     this.#identity = identity;
     this.#first = first;
     this.#index = first;
+  }
+
+  get length(): number {
+    return this.#addresses.length;
   }
 
   get hasSeveral(): boolean {
@@ -67,6 +73,7 @@ export class NodeList {
 
   /** The current node accepted a session. */
   onAccepted(): void {
+    this.faults.onAccepted();
     this.#lastError = undefined;
     this.#silentSince = undefined;
     this.#hasWarned = false;
@@ -74,17 +81,24 @@ export class NodeList {
 
   /** The current node granted or refused a request, so it can serve. */
   onServed(): void {
+    this.faults.onServed();
     this.#failures = 0;
   }
 
-  /** Moves on to the next node. Returns the delay before it may be tried, in milliseconds. */
-  next(error: string): number {
+  /**
+   * Moves on to the next node. Returns the delay before it may be tried, in milliseconds, and
+   * whether the failure confirms a fault.
+   */
+  next(failure: Error): { delayMs: number; isFaultConfirmed: boolean } {
+    const address = this.#addresses[this.#index] ?? "";
+    const isFaultConfirmed = this.faults.onFailure(address, failure);
     this.#failures += 1;
-    this.#lastError = `${this.#addresses[this.#index] ?? ""}: ${error}`;
-    this.#warn(this.#lastError);
+    this.#lastError = `${address}: ${failure.message}`;
+    if (this.faults.error() === undefined) this.#warn(this.#lastError);
     this.#index = (this.#index + 1) % this.#addresses.length;
     this.close();
-    return this.#failures % this.#addresses.length === 0 ? NEXT_ROUND_DELAY_MS : NEXT_NODE_DELAY_MS;
+    const isRoundOver = this.#failures % this.#addresses.length === 0;
+    return { delayMs: isRoundOver ? NEXT_ROUND_DELAY_MS : NEXT_NODE_DELAY_MS, isFaultConfirmed };
   }
 
   async #find(address: string): Promise<void> {

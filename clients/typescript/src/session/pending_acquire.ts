@@ -34,6 +34,10 @@ export interface PendingAcquire {
   isSent: boolean;
   /** Whether it is queued by its age, because it has already waited at a node or for one. */
   keepsPlace: boolean;
+  /** Number of nodes that have failed since it began. */
+  failures: number;
+  /** Whether it got a new id since the last failure of a node. */
+  isRenamed: boolean;
 }
 
 /** Returns the smallest delivery bound of a request's limits; 0 if there is no bound. */

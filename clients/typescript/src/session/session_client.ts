@@ -9,11 +9,13 @@ import { randomUUID } from "node:crypto";
 
 import type { Identity } from "../credentials.js";
 import { fromDuration } from "../duration.js";
-import { ClosedError } from "../errors.js";
+import { ClosedError, type ThrottleError } from "../errors.js";
+import { NodeFault } from "../faults.js";
 import {
   SessionResponseSchema,
   type Failed,
   type Granted,
+  type SessionResponse,
 } from "../gen/turnstile/v1/throttle_pb.js";
 import { random } from "../random.js";
 import type { ParsedRequest } from "../request.js";
@@ -99,6 +101,8 @@ export class SessionClient implements LinkListener {
       deliveryBound: minDeliveryBound(request),
       isSent: false,
       keepsPlace: false,
+      failures: 0,
+      isRenamed: false,
     };
     this.#submit(pending);
     return pending;
@@ -149,6 +153,11 @@ export class SessionClient implements LinkListener {
     return this.#nodes.lastError;
   }
 
+  /** The error of a node that has answered with a fault, if no node has served since. */
+  fault(): ThrottleError | undefined {
+    return this.#nodes.faults.error();
+  }
+
   /**
    * Ends all waiting requests. Resolves when the nodes have confirmed all messages, or after a
    * second.
@@ -188,6 +197,18 @@ export class SessionClient implements LinkListener {
     }
   }
 
+  nodeFailed(isFaultConfirmed: boolean): void {
+    for (const pending of [...this.#pending.values()]) {
+      pending.failures += 1;
+      pending.isRenamed = false;
+      const hasTriedAll = pending.failures >= this.#nodes.length;
+      const fault = isFaultConfirmed && hasTriedAll ? this.fault() : undefined;
+      if (fault === undefined) continue;
+      this.#forget(pending);
+      pending.listener.failed(fault);
+    }
+  }
+
   received(messages: Buffer[]): void {
     const { session } = this.#link;
     for (const message of messages) {
@@ -200,14 +221,16 @@ export class SessionClient implements LinkListener {
   #handle(bytes: Buffer): (() => void) | undefined {
     const response = decode(SessionResponseSchema, bytes);
     if (response === undefined) {
-      this.#link.failOver("the node sent a malformed message");
+      this.#link.failOver(new NodeFault("the node sent a malformed message"));
       return undefined;
     }
     const { requestId, message } = response;
     if (this.#ended.handle(requestId, message)) return undefined;
     const pending = this.#pending.get(requestId);
-    // The message is about a permit that has ended.
-    if (pending === undefined) return undefined;
+    if (pending === undefined) {
+      this.#onUnknownRequest(response);
+      return undefined;
+    }
     if (message.case === "granted") return this.#onGranted(pending, message.value);
     switch (message.case) {
       case "throttled": {
@@ -224,11 +247,20 @@ export class SessionClient implements LinkListener {
         break;
       case "ended":
       case "reconciled":
-        break;
       case undefined:
-        this.#link.failOver("the node sent an unknown message");
+        this.#link.failOver(new NodeFault(`the node answered an acquire with ${kindOf(response)}`));
     }
     return undefined;
+  }
+
+  #onUnknownRequest(response: SessionResponse): void {
+    const { requestId, message } = response;
+    const failed = message.case === "failed" ? message.value : undefined;
+    const error = failed && errorOfStatus(failed.code, failed.message, failed.statusDetails);
+    // Only a `done` or `started` that came too late gets an answer after its request.
+    if (error?.code === "NOT_FOUND") return;
+    const sent = `the node sent ${kindOf(response)} for the unknown request ${JSON.stringify(requestId)}`;
+    this.#link.failOver(new NodeFault(error === undefined ? sent : `${sent}: ${error.message}`));
   }
 
   async #close(): Promise<void> {
@@ -283,7 +315,7 @@ export class SessionClient implements LinkListener {
   #onGranted(pending: PendingAcquire, message: Granted): (() => void) | undefined {
     const grant = parseGranted(message);
     if (grant === undefined) {
-      this.#link.failOver("the node sent a grant without a required field");
+      this.#link.failOver(new NodeFault("the node sent a grant without a required field"));
       return undefined;
     }
     const left = timeToStart(grant, process.hrtime.bigint());
@@ -319,14 +351,15 @@ export class SessionClient implements LinkListener {
     // If the owner of a connection does not answer, only its requests fail. The node still serves
     // other connections.
     if (error.code === "UNAVAILABLE" && error.reason !== "OWNER_UNAVAILABLE") {
-      this.#link.failOver(error.message);
+      this.#link.failOver(error);
       return;
     }
     this.#onAnswer(pending);
     const isTaken = error.code === "ALREADY_EXISTS" || error.code === "ABORTED";
-    if (isTaken && !pending.request.hasCallerId) {
+    if (isTaken && !pending.request.hasCallerId && !pending.isRenamed) {
       // The request was granted in an earlier session, and the answer was lost. It gets a new id.
       pending.id = randomUUID();
+      pending.isRenamed = true;
       pending.attempt = random(8);
       pending.isSent = false;
       this.#submit(pending);
@@ -335,4 +368,8 @@ export class SessionClient implements LinkListener {
     // No other request with this id waits in this process, so the id belongs to a granted request.
     pending.listener.failed(error.reason === "REQUEST_ID_IN_USE" ? alreadyGranted() : error);
   }
+}
+
+function kindOf({ message }: SessionResponse): string {
+  return message.case === undefined ? "an unknown message" : `"${message.case}"`;
 }

@@ -9,6 +9,7 @@ import {
   type ThrottleErrorCode,
   type ThrottleErrorDetails,
 } from "../errors.js";
+import { NodeFault } from "../faults.js";
 import {
   BadRequestSchema,
   ErrorInfoSchema,
@@ -51,6 +52,19 @@ export function errorOfStatus(
 export function errorOfCall(error: unknown): ThrottleError {
   if (!(error instanceof GrpcError)) throw error;
   return errorOfStatus(error.code, error.message, error.details);
+}
+
+/** Converts the end of a session that the client has not closed. `undefined` is the status OK. */
+export function failureOfSession(end: GrpcError | NodeFault | undefined): Error {
+  if (end instanceof NodeFault) return end;
+  const { code, reason, message } =
+    end === undefined
+      ? errorOfStatus(0, "the node ended the session", new Uint8Array())
+      : errorOfCall(end);
+  const isLost = code === "UNAVAILABLE" || code === "CANCELLED" || code === "DEADLINE_EXCEEDED";
+  if (isLost) return new Error(message);
+  // Some proxies end the session of a lost node with these codes.
+  return new NodeFault(message, code, reason, code !== "UNKNOWN" && code !== "INTERNAL");
 }
 
 function addDetail(details: ThrottleErrorDetails, detail: Any): void {
