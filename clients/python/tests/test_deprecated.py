@@ -69,7 +69,7 @@ def test_a_request_id_is_a_text_that_also_works_as_a_uuid(
 ) -> None:
     chosen = uuid.uuid4()
     request_id: Any = any_client.acquire(model, request_id=chosen).request_id
-    assert isinstance(request_id, str)
+    assert issubclass(type(request_id), str)
     assert {str(chosen): 1}[request_id] == 1
     assert json.dumps(request_id) == f'"{chosen}"'
     assert type(pickle.loads(pickle.dumps(request_id))) is str

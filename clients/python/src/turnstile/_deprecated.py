@@ -50,34 +50,29 @@ class PermitAliases:
 
 
 class ReconciledAliases:
-    """The former attribute of :class:`~turnstile.Reconciled`, and a constructor that takes it."""
+    """The former attribute of :class:`~turnstile.Reconciled`."""
 
     __slots__ = ()
 
     if TYPE_CHECKING:
         overage: TokenCount
 
-    def __init__(
-        self,
-        refunded: TokenCount,
-        overage: TokenCount | None = None,
-        *,
-        owed: TokenCount | None = None,
-    ) -> None:
-        # `dataclasses.replace(reconciled, owed=…)` passes both, and means the former name.
-        if owed is not None:
-            _warn("Reconciled(owed=…)", "overage")
-            overage = owed
-        if overage is None:
-            raise TypeError("Reconciled() is missing the argument 'overage'")
-        object.__setattr__(self, "refunded", refunded)
-        object.__setattr__(self, "overage", overage)
-
     @property
     def owed(self) -> TokenCount:
         """Deprecated: use ``overage``."""
         _warn("Reconciled.owed", "overage")
         return self.overage
+
+
+def overage_of(overage: TokenCount | None, owed: TokenCount | None) -> TokenCount:
+    """The argument ``overage`` of :class:`~turnstile.Reconciled`, under either of its names."""
+    # `dataclasses.replace(reconciled, owed=…)` passes both, and means the former name.
+    if owed is not None:
+        _warn("Reconciled(owed=…)", "overage")
+        return owed
+    if overage is None:
+        raise TypeError("Reconciled() is missing the argument 'overage'")
+    return overage
 
 
 class _UuidText(str):

@@ -8,7 +8,7 @@ from typing import Protocol
 
 from . import _check
 from ._check import NANOS
-from ._deprecated import PermitAliases, ReconciledAliases, with_uuid_aliases
+from ._deprecated import PermitAliases, ReconciledAliases, overage_of, with_uuid_aliases
 from ._messages import Grant
 from .errors import InvalidInput, NotOpen
 
@@ -30,6 +30,16 @@ class Reconciled(ReconciledAliases):
     """Tokens that no longer count: at most the estimate minus the usage."""
     overage: TokenCount
     """Tokens that count in addition to the estimate: the usage minus the estimate."""
+
+    def __init__(
+        self,
+        refunded: TokenCount,
+        overage: TokenCount | None = None,
+        *,
+        owed: TokenCount | None = None,
+    ) -> None:
+        object.__setattr__(self, "refunded", refunded)
+        object.__setattr__(self, "overage", overage_of(overage, owed))
 
 
 @dataclass(frozen=True, slots=True)
