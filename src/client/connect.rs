@@ -40,6 +40,13 @@ pub enum ConnectError {
         /// The address of each node, and why it did not answer.
         nodes: String,
     },
+    /// No node accepted the client, and at least one answered with an error.
+    #[error("no node accepts this client: {nodes}")]
+    #[non_exhaustive]
+    Refused {
+        /// The address of each node, and its error or why it did not answer.
+        nodes: String,
+    },
     /// The credentials cannot be used.
     #[error("cannot use the credentials for the nodes: {reason}")]
     Credentials {
@@ -68,7 +75,8 @@ impl Throttler {
     /// not be all nodes of the cluster.
     ///
     /// If the node fails, the throttler connects to the next one. Waiting requests move with it and
-    /// keep their order. While no node answers, requests wait.
+    /// keep their order. While no node answers, requests wait. If the nodes answer with an error of
+    /// protocol or input, such as a wrong token, requests fail with it.
     ///
     /// A busy throttler also connects to the other nodes, because the node that owns a connection
     /// answers fastest.
@@ -88,7 +96,7 @@ impl Throttler {
     /// ```
     ///
     /// # Errors
-    /// [`ConnectError`] if an address is not valid, or no node answers in time.
+    /// [`ConnectError`] if an address is not valid, or no node accepts the client in time.
     pub fn connect<I>(nodes: I) -> Connect
     where
         I: IntoIterator,

@@ -95,14 +95,39 @@ pub enum AcquireError {
     /// ended, and with it the connection to the nodes.
     #[error("the tokio runtime of this throttler has ended; connect again in another one")]
     Disconnected,
-    /// A node in another process refused the request for a reason that this release does not know.
+    /// A node in another process refused the request or the client for another reason, its answer
+    /// was invalid, or the server is not a node. No call fails open with this error.
     #[error("{message}")]
     Refused {
-        /// The reason for programs, as sent by the node.
+        /// The reason for programs, as sent by the node. It may be empty.
         reason: String,
         /// The message of the node.
         message: String,
     },
+}
+
+impl AcquireError {
+    /// Whether the cluster is out of reach, so that a call may fail open.
+    pub(super) const fn is_unreachable(&self) -> bool {
+        match self {
+            // The cluster answers, but in a protocol that this release does not know.
+            Self::Stopped { reason: StopReason::UnknownLevel(_) } => false,
+            Self::Unavailable { .. }
+            | Self::Unreachable { .. }
+            | Self::Disconnected
+            | Self::Stopped { .. } => true,
+            Self::Invalid(_)
+            | Self::CostOverLimit { .. }
+            | Self::NotNow { .. }
+            | Self::DeadlineExceeded { .. }
+            | Self::BoundReached { .. }
+            | Self::LimitsDiffer { .. }
+            | Self::RequestIdReused
+            | Self::AlreadyGranted
+            | Self::Superseded
+            | Self::Refused { .. } => false,
+        }
+    }
 }
 
 /// A bound that refuses requests, so that a node does not run out of memory.
@@ -199,5 +224,19 @@ impl From<Refusal> for AcquireError {
             // The router follows the connection to its new owner, so no caller gets this.
             Refusal::Moved => Self::Unavailable { waited: Duration::ZERO },
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::engine::ledger::{Level, UnknownLevel};
+
+    #[test]
+    fn a_node_that_is_too_old_for_its_cluster_does_not_fail_open() {
+        let stopped = |reason| AcquireError::Stopped { reason };
+        assert!(stopped(StopReason::ShutDown).is_unreachable());
+        let too_old = StopReason::UnknownLevel(UnknownLevel { found: Level::FIRST });
+        assert!(!stopped(too_old).is_unreachable());
     }
 }

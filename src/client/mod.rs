@@ -14,6 +14,8 @@ mod many;
 mod permit;
 #[cfg(feature = "node")]
 mod permit_ref;
+#[cfg(feature = "client")]
+mod probe;
 mod reconcile;
 #[cfg(feature = "client")]
 mod remote;

@@ -18,7 +18,8 @@ pub enum OnUnreachable {
     /// Fail closed: the call does not run, as if there were no slot.
     #[default]
     Closed,
-    /// Fail open: the call runs without a permit.
+    /// Fail open: the call runs without a permit. If a node answers with an error of protocol or
+    /// input, the call does not run, and that error is returned.
     Open,
 }
 
@@ -215,12 +216,9 @@ impl<'a> Request<'a> {
         match self.try_acquire().await {
             Ok(Some(permit)) => Ok(Some(permit.run(call()).await)),
             Ok(None) => Ok(None),
-            Err(
-                AcquireError::Unavailable { .. }
-                | AcquireError::Unreachable { .. }
-                | AcquireError::Disconnected
-                | AcquireError::Stopped { .. },
-            ) if on_unreachable == OnUnreachable::Open => Ok(Some(call().await)),
+            Err(error) if on_unreachable == OnUnreachable::Open && error.is_unreachable() => {
+                Ok(Some(call().await))
+            }
             Err(AcquireError::Unavailable { .. } | AcquireError::Unreachable { .. }) => Ok(None),
             Err(error) => Err(error),
         }

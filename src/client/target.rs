@@ -2,12 +2,17 @@
 
 use std::task::{Context, Poll};
 
+use futures_util::TryFutureExt as _;
+use futures_util::future::MapOk;
+use tokio::net::TcpStream;
+use tonic::Status;
 use tonic::body::Body;
 use tonic::codegen::Service;
 use tonic::codegen::http::{HeaderValue, Request, Response, Uri, header};
 use tonic::transport::channel::ResponseFuture;
 use tonic::transport::{Channel, Endpoint, Error};
 
+use super::probe::{foreign_protocol, is_proxy_failure};
 use super::{ConnectError, Credentials};
 #[cfg(feature = "tls")]
 use crate::security::TlsClient;
@@ -87,6 +92,18 @@ impl Target {
         self.with_token(endpoint.connect_lazy())
     }
 
+    /// Opens a connection of its own, and returns why the server cannot serve this client. Returns
+    /// `None` if it speaks HTTP/2, or is unreachable. It has no time limit.
+    pub(super) async fn probe(&self) -> Option<String> {
+        #[cfg(feature = "tls")]
+        if let Some(tls) = &self.tls {
+            let connected = tls.clone().call(self.uri.clone()).await;
+            return foreign_protocol(connected.map(hyper_util::rt::TokioIo::into_inner)).await;
+        }
+        let host = self.uri.host()?.trim_matches(['[', ']']);
+        foreign_protocol(TcpStream::connect((host, self.uri.port_u16()?)).await).await
+    }
+
     fn with_token(&self, channel: Channel) -> NodeChannel {
         NodeChannel { channel, authorization: self.authorization.clone() }
     }
@@ -95,16 +112,36 @@ impl Target {
 impl Service<Request<Body>> for NodeChannel {
     type Response = Response<Body>;
     type Error = Error;
-    type Future = ResponseFuture;
+    type Future = MapOk<ResponseFuture, fn(Response<Body>) -> Response<Body>>;
 
     fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Error>> {
         self.channel.poll_ready(cx)
     }
 
-    fn call(&mut self, mut request: Request<Body>) -> ResponseFuture {
+    fn call(&mut self, mut request: Request<Body>) -> Self::Future {
         if let Some(authorization) = &self.authorization {
             request.headers_mut().insert(header::AUTHORIZATION, authorization.clone());
         }
-        self.channel.call(request)
+        self.channel.call(request).map_ok(as_grpc)
+    }
+}
+
+/// Replaces a response that is not gRPC by a status. tonic would decode its body as a message, and
+/// report a proxy's error page like the invalid answer of a node.
+fn as_grpc(response: Response<Body>) -> Response<Body> {
+    let (status, headers) = (response.status(), response.headers());
+    let kind = headers.get(header::CONTENT_TYPE).map(HeaderValue::as_bytes).unwrap_or_default();
+    if headers.contains_key(Status::GRPC_STATUS)
+        || (status.is_success() && kind.starts_with(b"application/grpc"))
+    {
+        response
+    } else if is_proxy_failure(status) {
+        Status::unavailable(format!("a proxy answers with HTTP {status}")).into_http()
+    } else {
+        let message = format!(
+            "the server is not a node: it answers with HTTP {status} instead of gRPC; check the \
+             address"
+        );
+        Status::unknown(message).into_http()
     }
 }

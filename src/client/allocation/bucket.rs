@@ -33,6 +33,10 @@ struct State {
     wants: Option<f64>,
     /// What is used while no node answers.
     fallback: Share,
+    /// Whether the share is the fallback.
+    is_falling_back: bool,
+    /// Why no share will arrive, while the nodes refuse the client.
+    refusal: Option<AllocationError>,
     allowed: u64,
     denied: u64,
     failed_heartbeats: u64,
@@ -85,8 +89,11 @@ impl Bucket {
             let now = self.clock.now();
             let (is_taken, share, wait) = {
                 let mut state = self.state.lock();
-                let is_taken = state.try_take(now, calls);
-                (is_taken, state.tokens.share(now), state.tokens.wait_for(now, calls))
+                let (is_taken, share) = (state.try_take(now, calls), state.tokens.share(now));
+                if let Some(refusal) = state.refusal.as_ref().filter(|_| share == Share::ZERO) {
+                    return Err(refusal.clone());
+                }
+                (is_taken, share, state.tokens.wait_for(now, calls))
             };
             if is_taken {
                 return Ok(());
@@ -104,20 +111,36 @@ impl Bucket {
     }
 
     pub(super) fn set_share(&self, share: Share, ends_at: Timestamp) {
-        self.state.lock().tokens.set_share(self.clock.now(), share, ends_at);
+        let mut state = self.state.lock();
+        state.tokens.set_share(self.clock.now(), share, ends_at);
+        (state.is_falling_back, state.refusal) = (false, None);
         self.changed.notify_waiters();
     }
 
-    /// Counts a heartbeat without an answer, and uses the fallback if the share has ended.
+    /// Counts a heartbeat that has failed while no node answers, and uses the fallback if the share
+    /// has ended.
     pub(super) fn heartbeat_failed(&self) {
-        let fallback = {
-            let mut state = self.state.lock();
-            state.failed_heartbeats += 1;
-            state.fallback
-        };
-        if fallback != Share::ZERO && self.share() == Share::ZERO {
-            self.set_share(fallback, Timestamp::END);
+        let (now, mut state) = (self.clock.now(), self.state.lock());
+        state.failed_heartbeats += 1;
+        state.refusal = None;
+        let fallback = state.fallback;
+        if fallback != Share::ZERO && state.tokens.share(now) == Share::ZERO {
+            state.tokens.set_share(now, fallback, Timestamp::END);
+            state.is_falling_back = true;
+            self.changed.notify_waiters();
         }
+    }
+
+    /// Counts a heartbeat that has failed while a node refuses the client, and ends the fallback.
+    /// Callers get `error`, if there is one, once the share has ended.
+    pub(super) fn heartbeat_refused(&self, error: Option<AllocationError>) {
+        let (now, mut state) = (self.clock.now(), self.state.lock());
+        state.failed_heartbeats += 1;
+        if std::mem::take(&mut state.is_falling_back) {
+            state.tokens.set_share(now, Share::ZERO, now);
+        }
+        state.refusal = error.or_else(|| state.refusal.take());
+        self.changed.notify_waiters();
     }
 
     pub(super) fn wants(&self) -> Option<f64> {

@@ -23,7 +23,8 @@ pub enum AllocationError {
         /// The id.
         id: String,
     },
-    /// A node has refused the client.
+    /// A node has refused the client, its answer was invalid, or the server is not a node. The
+    /// client keeps trying, unless its input is invalid.
     #[error("the client was refused: {reason}")]
     Refused {
         /// The node's reason.

@@ -11,7 +11,7 @@ use tonic::{Code, Status};
 use super::bucket::Bucket;
 use super::error::AllocationError;
 use super::{Shared, in_requests};
-use crate::client::remote::NodeAddress;
+use crate::client::remote::{NodeAddress, NodeFailure, Refusals};
 use crate::client::target::NodeChannel;
 use crate::clock;
 use crate::engine::limiter::Share;
@@ -40,6 +40,7 @@ pub(super) struct HeartbeatTask {
     is_registered: bool,
     interval: Duration,
     failures: u32,
+    refusals: Refusals,
 }
 
 impl HeartbeatTask {
@@ -59,6 +60,7 @@ impl HeartbeatTask {
             is_registered: false,
             interval: Duration::from_secs(10),
             failures: 0,
+            refusals: Refusals::default(),
         }
     }
 
@@ -68,14 +70,13 @@ impl HeartbeatTask {
         let end = loop {
             let pause = match self.beat().await {
                 Ok(()) => {
-                    self.failures = 0;
+                    (self.failures, self.refusals) = (0, Refusals::default());
                     self.interval
                 }
-                Err(end) if end.is_final() => break end.into_error(&self.id),
-                Err(_) => {
-                    self.resources().iter().for_each(|(_, bucket)| bucket.heartbeat_failed());
-                    self.next_pause()
-                }
+                Err(failure) => match self.on_failure(&failure) {
+                    Some(end) => break end,
+                    None => self.next_pause(),
+                },
             };
             // All are cancel-safe. The sender is dropped with the client.
             let is_stopped = tokio::select! {
@@ -92,6 +93,33 @@ impl HeartbeatTask {
             bucket.set_share(Share::ZERO, shared.clock.now());
         }
         shared.ended.send_replace(Some(end));
+    }
+
+    /// Tells the resources of a failed heartbeat. Returns an error if the client must end.
+    fn on_failure(
+        &mut self,
+        CallFailure { code, failure }: &CallFailure,
+    ) -> Option<AllocationError> {
+        let (nodes, now) = (self.others.len() + 1, self.shared.clock.now());
+        let error = match failure.answer(self.node.text()) {
+            Some(_) if *code == Some(Code::Aborted) => {
+                return Some(AllocationError::Superseded { id: self.id.clone() });
+            }
+            Some(error) => (self.refusals.count_refusal(nodes, now))
+                .then(|| AllocationError::Refused { reason: error.to_string() }),
+            None => {
+                self.refusals.count_other(nodes);
+                None
+            }
+        };
+        for (_, bucket) in self.resources() {
+            if self.refusals.is_any() {
+                bucket.heartbeat_refused(error.clone());
+            } else {
+                bucket.heartbeat_failed();
+            }
+        }
+        error.filter(|_| *code == Some(Code::InvalidArgument))
     }
 
     /// The pause before the next attempt: random, so that clients do not come back together.
@@ -125,7 +153,7 @@ impl HeartbeatTask {
         let request =
             v1::RegisterClientRequest { client_id: self.id.clone(), token: self.token.clone() };
         let mut client = self.client();
-        let registered = within_timeout(client.register_client(request)).await?;
+        let registered = within_timeout(&self.node, client.register_client(request)).await?;
         (self.token, self.is_registered) = (registered.token, true);
         Ok(())
     }
@@ -151,14 +179,14 @@ impl HeartbeatTask {
             resources: resources.iter().map(interest).collect(),
         };
         let (sent_at, mut client) = (self.shared.clock.now(), self.client());
-        let answer = within_timeout(client.heartbeat(request)).await;
-        if let Err(CallFailure::Status(status)) = &answer
-            && status.code() == Code::NotFound
-        {
+        let answer = within_timeout(&self.node, client.heartbeat(request)).await;
+        if let Err(CallFailure { code: Some(Code::NotFound), .. }) = &answer {
             // The nodes have forgotten this client. It keeps its token, and with it its shares.
             self.is_registered = false;
         }
         let answer = answer?;
+        check_allocations(&answer.allocations, resources.len())
+            .map_err(|bad| CallFailure { code: None, failure: NodeFailure::invalid(bad) })?;
         for (allocation, (_, bucket)) in answer.allocations.into_iter().zip(&resources) {
             let expires_in = allocation.expires_in.and_then(|span| Duration::try_from(span).ok());
             let expires_in = expires_in.unwrap_or_default();
@@ -178,44 +206,48 @@ impl HeartbeatTask {
         if self.is_registered {
             let mut client = self.client();
             // Without an answer, the shares end by themselves.
-            drop(within_timeout(client.unregister_client(request)).await);
+            drop(within_timeout(&self.node, client.unregister_client(request)).await);
         }
     }
 }
 
 /// Why a call to a node has failed.
-enum CallFailure {
-    Status(Status),
-    TimedOut,
-}
-
-impl CallFailure {
-    /// Whether it makes no sense to try again.
-    fn is_final(&self) -> bool {
-        let is_final = |code| matches!(code, Code::Aborted | Code::InvalidArgument);
-        matches!(self, Self::Status(status) if is_final(status.code()))
-    }
-
-    fn into_error(self, id: &str) -> AllocationError {
-        match self {
-            Self::Status(status) if status.code() == Code::Aborted => {
-                AllocationError::Superseded { id: id.to_owned() }
-            }
-            Self::Status(status) => {
-                AllocationError::Refused { reason: status.message().to_owned() }
-            }
-            Self::TimedOut => AllocationError::Stopped,
-        }
-    }
+struct CallFailure {
+    /// The code of its status, if it has one.
+    code: Option<Code>,
+    failure: NodeFailure,
 }
 
 async fn within_timeout<T>(
+    node: &NodeAddress,
     call: impl Future<Output = Result<tonic::Response<T>, Status>>,
 ) -> Result<T, CallFailure> {
-    match clock::timeout(REPLY_TIMEOUT, call).await {
-        Ok(answer) => answer.map(tonic::Response::into_inner).map_err(CallFailure::Status),
-        Err(_) => Err(CallFailure::TimedOut),
+    let answer = async {
+        match call.await {
+            Ok(answer) => Ok(answer.into_inner()),
+            Err(status) => Err(CallFailure {
+                code: Some(status.code()),
+                failure: node.failure_of(&status).await,
+            }),
+        }
+    };
+    clock::timeout(REPLY_TIMEOUT, answer).await.unwrap_or_else(|silent| {
+        Err(CallFailure { code: None, failure: NodeFailure::Unreachable(silent.to_string()) })
+    })
+}
+
+/// Checks that a node has sent a share for each resource, and returns the broken rule otherwise.
+fn check_allocations(allocations: &[v1::Allocation], resources: usize) -> Result<(), String> {
+    if allocations.len() != resources {
+        return Err(format!("it has {} shares for {resources} resources", allocations.len()));
     }
+    let is_valid = |share: &v1::Allocation| {
+        let is_amount = |calls: f64| calls.is_finite() && calls >= 0.0;
+        is_amount(share.rate) && is_amount(share.burst) && share.expires_in.is_some()
+    };
+    allocations.iter().find(|share| !is_valid(share)).map_or(Ok(()), |share| {
+        Err(format!("the share of {:?} has no valid rate, burst or end", share.resource_id))
+    })
 }
 
 #[expect(

@@ -147,7 +147,7 @@ pub struct AllocationMetrics {
     pub denied: u64,
     /// How many callers wait in [`Allocation::acquire`] now.
     pub waiting: usize,
-    /// The heartbeats that no node has answered.
+    /// The heartbeats that no node has answered, or that a node has refused.
     pub failed_heartbeats: u64,
 }
 
@@ -170,8 +170,8 @@ impl Allocation {
     /// Dropping the future leaves the queue.
     ///
     /// # Errors
-    /// [`AllocationError`] if the share is too small to ever allow that many, or the client has
-    /// ended.
+    /// [`AllocationError`] if the share is too small to ever allow that many, the nodes refuse the
+    /// client and its share has ended, or the client has ended.
     pub async fn acquire(&self, calls: u32) -> Result<(), AllocationError> {
         let mut ended = self.ended.clone();
         tokio::select! {
@@ -208,6 +208,7 @@ impl Allocation {
 
     /// Calls at most this often while no node has answered for a lease. By default it makes no
     /// calls then. The limit of the resource must leave room for this rate of every client.
+    /// The rate does not apply while a node answers with an error.
     pub fn set_fallback_rate(&self, calls_per_second: u32) {
         let calls = u64::from(calls_per_second) * crate::engine::limiter::MILLION;
         self.bucket.set_fallback(Share { rate: calls, burst: calls });

@@ -6,8 +6,9 @@ use tokio::sync::watch;
 use tonic::{Code, Response, Status};
 
 use super::TRY_TIMEOUT;
+use super::failure::is_unreachable;
 use super::node::{NodeAddress, NodeState};
-use super::refusal::{can_try_next_node, invalid_answer, to_call_error};
+use super::refusal::{invalid_answer, to_call_error};
 use crate::client::backend::PauseChange;
 use crate::client::target::NodeChannel;
 use crate::client::{AcquireError, ConnectError, ReconcileError, Reconciled};
@@ -56,20 +57,32 @@ impl NodeCalls {
     /// Waits until a node has accepted the session.
     ///
     /// # Errors
-    /// [`ConnectError::Unreachable`] if none does within this time.
+    /// [`ConnectError::Refused`] if all nodes refuse it, or if one does and none accepts it within
+    /// this time. [`ConnectError::Unreachable`] if none answers.
     pub(in crate::client) async fn connected(&self, within: Duration) -> Result<(), ConnectError> {
-        match clock::timeout(within, self.channel()).await {
-            Ok(Some(_)) => Ok(()),
-            Ok(None) | Err(_) => Err(ConnectError::Unreachable {
-                waited: within,
-                nodes: self.state.borrow().describe_failures(),
-            }),
+        let mut state = self.state.clone();
+        let settled = state.wait_for(|state| state.channel.is_some() || state.is_refused_by_all);
+        let settled = clock::timeout(within, settled).await;
+        if settled.is_ok_and(|state| state.is_ok_and(|state| state.channel.is_some())) {
+            return Ok(());
         }
+        let state = self.state.borrow();
+        let nodes = state.describe_failures();
+        Err(if state.refusals.is_empty() {
+            ConnectError::Unreachable { waited: within, nodes }
+        } else {
+            ConnectError::Refused { nodes }
+        })
     }
 
-    /// The error for a request that no node has answered in time.
+    /// The error for a request that no node has served in time.
     pub(super) fn no_answer(&self, waited: Duration) -> AcquireError {
         let state = self.state.borrow();
+        if let Some(refusal) =
+            state.refusals.iter().find_map(|(node, failure)| failure.answer(node))
+        {
+            return refusal;
+        }
         if state.channel.is_some() {
             return AcquireError::Unavailable { waited };
         }
@@ -90,7 +103,7 @@ impl NodeCalls {
         match explained.await? {
             Ok(explained) => match parse_explain_response(explained) {
                 Ok(explained) => Ok(Some(explained)),
-                Err(bad) => Err(invalid_answer(&bad)),
+                Err(bad) => Err(invalid_answer(bad)),
             },
             Err(status) if status.code() == Code::NotFound => Ok(None),
             Err(status) => Err(to_call_error(&status)),
@@ -172,7 +185,7 @@ impl NodeCalls {
         let answer = async {
             while let Some(channel) = self.channel().await {
                 match call(channel, message.clone()).await {
-                    Err(status) if can_try_next_node(&status) => clock::sleep(RETRY_DELAY).await,
+                    Err(status) if is_unreachable(&status) => clock::sleep(RETRY_DELAY).await,
                     answer => return Ok(answer.map(Response::into_inner)),
                 }
             }

@@ -4,11 +4,14 @@ use std::time::Duration;
 
 use tonic::{Code, Status};
 
+use super::failure::NodeFailure;
 use super::waiting::WaitingAcquire;
 use crate::client::PermitMargin;
 use crate::client::permit::GrantSummary;
 use crate::engine::acquire_request::AcquireRequest;
-use crate::engine::grant::{ArrivalNumber, Attempt, GrantNumber, NodeId, OwnerGeneration};
+use crate::engine::grant::{
+    ArrivalNumber, Attempt, GrantNumber, NodeId, OwnerGeneration, RequestId,
+};
 use crate::engine::throttle::{Blocker, Patience};
 use crate::engine::time::Timestamp;
 use crate::wire::blocker::parse_blocker;
@@ -59,6 +62,17 @@ impl Answer {
             ),
             Message::Ended(_) | Message::Reconciled(_) => Self::Ended,
         })
+    }
+
+    /// The failure of a node that has sent this answer although no request expects it.
+    pub(super) fn unexpected(&self, id: RequestId) -> NodeFailure {
+        let kind = match self {
+            Self::Granted(_) => "a grant".to_owned(),
+            Self::NotNow { .. } => "a time to retry".to_owned(),
+            Self::Failed(status) => format!("the error {:?}", status.message()),
+            Self::Ended => "a confirmation".to_owned(),
+        };
+        NodeFailure::invalid(format!("no request with the id {id} expects {kind}"))
     }
 }
 

@@ -9,17 +9,20 @@
 //! ```
 //!
 //! Promises: each acquire gets one answer, whichever nodes fail. A grant that may be too old is not
-//! used; its request is queued again at its former position.
+//! used; its request is queued again at its former position. If the nodes answer with errors of
+//! protocol or input, the answer is that error.
 //!
 //! Must not: decide the order of requests.
 
 mod calls;
+mod failure;
 mod messages;
 mod node;
 mod owner_sessions;
 mod refusal;
 mod session;
 mod slot;
+mod unconfirmed;
 mod waiting;
 
 use std::sync::Arc;
@@ -31,6 +34,7 @@ use tokio::runtime::Handle;
 use tokio::sync::{mpsc, oneshot, watch};
 
 pub(super) use self::calls::NodeCalls;
+pub(super) use self::failure::{NodeFailure, Refusals};
 use self::messages::ReceivedGrant;
 pub(super) use self::node::NodeAddress;
 use self::node::NodeState;
@@ -161,7 +165,8 @@ impl Remote {
         times_sent: u32,
     ) -> oneshot::Receiver<Result<ReceivedGrant, AcquireError>> {
         let (reply, answer) = oneshot::channel();
-        let waiting = WaitingAcquire { number, request, queued_at, times_sent, reply };
+        let refusals = Refusals::default();
+        let waiting = WaitingAcquire { number, request, queued_at, times_sent, refusals, reply };
         // If the session has ended, the reply channel is dropped with the command.
         drop(self.commands.send(Command::Acquire(Box::new(waiting))));
         answer

@@ -8,8 +8,10 @@ use tokio::sync::mpsc;
 use tokio_stream::wrappers::UnboundedReceiverStream;
 use tonic::metadata::MetadataValue;
 use tonic::transport::Endpoint;
-use tonic::{Request, Streaming};
+use tonic::{Request, Status, Streaming};
 
+use super::failure::NodeFailure;
+use super::refusal::other_protocol;
 use crate::client::target::{NodeChannel, Target};
 use crate::client::{ConnectError, Credentials};
 use crate::clock;
@@ -48,6 +50,11 @@ pub(in crate::client) struct NodeState {
     pub(super) address: String,
     /// Why each node has failed, by address, since a session was opened.
     pub(super) failures: BTreeMap<String, String>,
+    /// The errors with which nodes have answered, by address. An error stays until its node is
+    /// unreachable or any node sends a valid response, because a bad node may accept a session.
+    pub(super) refusals: BTreeMap<String, NodeFailure>,
+    /// Whether each node has refused the client since a session was opened.
+    pub(super) is_refused_by_all: bool,
 }
 
 impl NodeAddress {
@@ -84,24 +91,46 @@ impl NodeAddress {
         &self,
         requests: mpsc::UnboundedReceiver<v1::SessionRequest>,
         can_fail_over: bool,
-    ) -> Result<OpenSession, String> {
+    ) -> Result<OpenSession, NodeFailure> {
         let mut request = Request::new(UnboundedReceiverStream::new(requests));
         if can_fail_over {
             request.metadata_mut().insert(FAILOVER_HEADER, MetadataValue::from_static("true"));
         }
         let opened = async {
-            let channel = self.target.connect(&self.endpoint).await;
-            let channel = channel.map_err(|error| root_cause(&error))?;
-            let responses = ThrottleServiceClient::new(channel.clone())
-                .session(request)
-                .await
-                .map_err(|status| status.message().to_owned())?;
+            let channel = match self.target.connect(&self.endpoint).await {
+                Ok(channel) => channel,
+                Err(error) => return Err(self.broken(root_cause(&error)).await),
+            };
+            let responses = match ThrottleServiceClient::new(channel.clone()).session(request).await
+            {
+                Ok(responses) => responses,
+                Err(status) => return Err(self.failure_of(&status).await),
+            };
             let node = responses.metadata().get(NODE_HEADER).and_then(|id| id.to_str().ok());
             let node = node.and_then(NodeId::from_digits);
             Ok(OpenSession { channel, node, responses: responses.into_inner() })
         };
         let opened = clock::timeout(REPLY_TIMEOUT, opened).await;
-        opened.unwrap_or_else(|_| Err(format!("no answer within {REPLY_TIMEOUT:?}")))
+        let silent = || NodeFailure::Unreachable(format!("no answer within {REPLY_TIMEOUT:?}"));
+        opened.unwrap_or_else(|_| Err(silent()))
+    }
+
+    /// Classifies the status of a call that may have been the first on its connection. It has no
+    /// time limit.
+    pub(in crate::client) async fn failure_of(&self, status: &Status) -> NodeFailure {
+        match status.source() {
+            Some(_) => self.broken(status.message().to_owned()).await,
+            None => NodeFailure::of(status),
+        }
+    }
+
+    /// Classifies a connection that has failed for this reason.
+    async fn broken(&self, reason: String) -> NodeFailure {
+        // Boxed, because a TLS stream is large.
+        match Box::pin(self.target.probe()).await {
+            Some(message) => NodeFailure::Refused(other_protocol(message)),
+            None => NodeFailure::Unreachable(reason),
+        }
     }
 }
 

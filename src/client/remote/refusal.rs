@@ -1,7 +1,7 @@
 //! Converts the errors of nodes.
 
 use std::collections::HashMap;
-use std::error::Error as _;
+use std::fmt::Display;
 use std::time::Duration;
 
 use tonic::{Code, Status};
@@ -9,16 +9,10 @@ use tonic_types::{ErrorInfo, StatusExt as _};
 
 use crate::client::{AcquireError, Bound};
 use crate::engine::cost::Cost;
-use crate::wire::fields::BadField;
 use crate::wire::limit_details::limits_of;
 
 /// The reason of a node that serves, but cannot reach the owner of a connection.
 const OWNER_UNAVAILABLE: &str = "OWNER_UNAVAILABLE";
-
-/// Whether another node may serve the call: this one is unavailable, or its answer was lost.
-pub(super) fn can_try_next_node(status: &Status) -> bool {
-    status.code() == Code::Unavailable || status.source().is_some()
-}
 
 /// Whether the node can serve no request now. If only the owner of one connection does not answer,
 /// the node still serves others.
@@ -57,9 +51,14 @@ pub(super) fn to_acquire_error(status: &Status, waited: Duration, cost: Cost) ->
 }
 
 /// The error for an answer that breaks the protocol.
-pub(super) fn invalid_answer(bad: &BadField) -> AcquireError {
+pub(super) fn invalid_answer(bad: impl Display) -> AcquireError {
     let message = format!("a node sent an invalid answer: {bad}");
     AcquireError::Refused { reason: "INVALID_ANSWER".to_owned(), message }
+}
+
+/// The error for a server that does not speak the protocol of this client.
+pub(super) fn other_protocol(message: String) -> AcquireError {
+    AcquireError::Refused { reason: "OTHER_PROTOCOL".to_owned(), message }
 }
 
 fn error_info(status: &Status) -> ErrorInfo {

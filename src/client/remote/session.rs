@@ -2,7 +2,6 @@
 
 mod commands;
 
-use std::collections::BTreeMap;
 use std::pin::pin;
 use std::time::Duration;
 
@@ -10,9 +9,11 @@ use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 use tonic::{Code, Streaming};
 
+use super::failure::{NodeFailure, Refusals};
 use super::messages::{Answer, ReceivedGrant, to_acquire};
 use super::node::{NodeAddress, NodeState, OpenSession, REPLY_TIMEOUT};
 use super::refusal::{is_out_of_service, to_acquire_error};
+use super::unconfirmed::UnconfirmedEnds;
 use super::waiting::WaitingAcquires;
 use super::{Command, NodeCalls};
 use crate::client::AcquireError;
@@ -42,15 +43,15 @@ pub(super) struct SessionClient {
     /// The stream to the node, if there is one. It is bounded by the number of callers, like the
     /// commands.
     outgoing: Option<mpsc::UnboundedSender<v1::SessionRequest>>,
-    /// By request id, how many `cancel` and `give_back` messages the node has not confirmed. Until
-    /// then, its responses with this id belong to an earlier request.
-    unconfirmed_ends: BTreeMap<RequestId, u32>,
+    unconfirmed_ends: UnconfirmedEnds,
     /// Calls that continue without their callers. Each has a time limit.
     tasks: JoinSet<()>,
     calls: NodeCalls,
     state: watch::Sender<NodeState>,
     /// How many sessions in a row have failed soon, or were not opened.
     failures: u32,
+    /// Whether the state has refusals. It saves a lock for each response.
+    has_refusals: bool,
 }
 
 impl SessionClient {
@@ -67,11 +68,12 @@ impl SessionClient {
             session: 0,
             opened_at: Timestamp::ZERO,
             outgoing: None,
-            unconfirmed_ends: BTreeMap::new(),
+            unconfirmed_ends: UnconfirmedEnds::default(),
             tasks: JoinSet::new(),
             calls,
             state,
             failures: 0,
+            has_refusals: false,
         }
     }
 
@@ -85,11 +87,15 @@ impl SessionClient {
                     let Err(failure) = self.run_session(node, session).await else { break };
                     if self.clock.now().saturating_since(self.opened_at) > REPLY_TIMEOUT {
                         self.failures = 0;
+                        if matches!(failure, NodeFailure::Unreachable(_)) {
+                            self.forget_refusals();
+                        }
                     }
                     failure
                 }
             };
-            self.close_session(node, failure, nodes.len());
+            self.close_session(node, &failure, nodes.len());
+            self.fail_refused(node, &failure, nodes.len());
             clock::sleep((RECONNECT_PAUSE * self.failures).min(LONGEST_RECONNECT_PAUSE)).await;
         }
         self.finish_tasks().await;
@@ -106,7 +112,7 @@ impl SessionClient {
         &mut self,
         node: &NodeAddress,
         can_fail_over: bool,
-    ) -> Option<Result<OpenSession, String>> {
+    ) -> Option<Result<OpenSession, NodeFailure>> {
         let (outgoing, requests) = mpsc::unbounded_channel();
         let mut opened = pin!(node.open_session(requests, can_fail_over));
         let opened = loop {
@@ -137,7 +143,7 @@ impl SessionClient {
         &mut self,
         node: &NodeAddress,
         session: OpenSession,
-    ) -> Result<(), String> {
+    ) -> Result<(), NodeFailure> {
         let OpenSession { channel, node: id, mut responses } = session;
         let now = self.clock.now();
         (self.session, self.opened_at) = (self.session + 1, now);
@@ -151,6 +157,7 @@ impl SessionClient {
             (state.channel, state.node) = (Some(channel), id);
             node.text().clone_into(&mut state.address);
             state.failures.clear();
+            state.is_refused_by_all = false;
         });
         let clock = self.clock;
         // One timer serves many messages. Setting a timer may cost a system call.
@@ -168,8 +175,8 @@ impl SessionClient {
                 // Cancel-safe: a response is received or stays in the stream.
                 response = responses.message() => match response {
                     Ok(Some(response)) => self.on_response(response)?,
-                    Ok(None) => return Err("the node has ended the session".to_owned()),
-                    Err(status) => return Err(status.message().to_owned()),
+                    Ok(None) => return Err(NodeFailure::invalid("it has ended the session")),
+                    Err(status) => return Err(NodeFailure::of(&status)),
                 },
                 () = &mut stamp_due, if !self.waiting.is_empty() => {
                     self.send(None);
@@ -192,20 +199,63 @@ impl SessionClient {
         }
     }
 
-    fn close_session(&mut self, node: &NodeAddress, failure: String, nodes: usize) {
+    fn close_session(&mut self, node: &NodeAddress, failure: &NodeFailure, nodes: usize) {
         self.outgoing = None;
-        self.unconfirmed_ends.clear();
+        self.unconfirmed_ends = UnconfirmedEnds::default();
         self.failures = self.failures.saturating_add(1);
         tracing::debug!(node = node.text(), %failure, "the node cannot be used");
         self.state.send_modify(|state| {
             (state.channel, state.node) = (None, None);
             state.address.clear();
-            let is_new = state.failures.insert(node.text().to_owned(), failure).is_none();
-            if is_new && state.failures.len() == nodes {
+            let address = node.text().to_owned();
+            if matches!(failure, NodeFailure::Unreachable(_)) {
+                state.refusals.remove(&address);
+            } else {
+                state.refusals.insert(address.clone(), failure.clone());
+            }
+            self.has_refusals = !state.refusals.is_empty();
+            let is_new = state.failures.insert(address, failure.to_string()).is_none();
+            let have_all_failed = state.failures.len() == nodes;
+            state.is_refused_by_all = have_all_failed
+                && state.refusals.len() == nodes
+                && state.refusals.values().all(|each| matches!(each, NodeFailure::Refused(_)));
+            if is_new && have_all_failed {
                 let failures = state.describe_failures();
-                tracing::warn!(%failures, "no node answers; requests wait until one does");
+                if self.has_refusals {
+                    tracing::warn!(%failures, "no node accepts this client");
+                } else {
+                    tracing::warn!(%failures, "no node answers; requests wait until one does");
+                }
             }
         });
+    }
+
+    /// Counts a failure for each waiting request, and ends those that no node will serve.
+    fn fail_refused(&mut self, node: &NodeAddress, failure: &NodeFailure, nodes: usize) {
+        let now = self.clock.now();
+        let refusal = failure.answer(node.text());
+        let refusal = refusal.filter(|_| matches!(failure, NodeFailure::Refused(_)));
+        for number in self.waiting.numbers_by_age() {
+            let Some(waiting) = self.waiting.get_mut(number) else { continue };
+            let Some(error) = &refusal else {
+                waiting.refusals.count_other(nodes);
+                continue;
+            };
+            if waiting.refusals.count_refusal(nodes, now)
+                && let Some(waiting) = self.waiting.remove_number(number)
+            {
+                waiting.fail(error.clone());
+            }
+        }
+    }
+
+    /// Forgets that nodes have refused the waiting requests, because another node has queued them.
+    fn forget_refusals(&mut self) {
+        for number in self.waiting.numbers_by_age() {
+            if let Some(waiting) = self.waiting.get_mut(number) {
+                waiting.refusals = Refusals::default();
+            }
+        }
     }
 
     fn send(&self, message: Option<Message>) {
@@ -235,7 +285,7 @@ impl SessionClient {
     /// Sends a message that ends a request, and that the node confirms.
     fn send_end(&mut self, id: RequestId, message: Message) {
         if self.outgoing.is_some() {
-            *self.unconfirmed_ends.entry(id).or_default() += 1;
+            self.unconfirmed_ends.insert(id);
             self.send(Some(message));
         }
     }
@@ -244,31 +294,36 @@ impl SessionClient {
     ///
     /// # Errors
     /// The reason why the node cannot be used any longer.
-    fn on_response(&mut self, response: v1::SessionResponse) -> Result<(), String> {
-        let invalid =
-            |bad: &dyn std::fmt::Display| format!("the node sent an invalid answer: {bad}");
-        let id = response.request_id.parse::<RequestId>().map_err(|bad| invalid(&bad))?;
-        let answer = Answer::parse(response.message).map_err(|bad| invalid(&bad))?;
-        if let Some(ends) = self.unconfirmed_ends.get_mut(&id) {
-            let is_end = match &answer {
-                Answer::Ended => true,
-                // The request was over when the message arrived.
-                Answer::Failed(status) => status.code() == Code::NotFound,
-                Answer::Granted(_) | Answer::NotNow { .. } => false,
-            };
-            *ends -= u32::from(is_end);
-            if *ends == 0 {
-                self.unconfirmed_ends.remove(&id);
-            }
-            return Ok(());
+    fn on_response(&mut self, response: v1::SessionResponse) -> Result<(), NodeFailure> {
+        let answer = Answer::parse(response.message).map_err(NodeFailure::invalid)?;
+        let id = response.request_id.parse::<RequestId>().map_err(|bad| match &answer {
+            Answer::Failed(status) => NodeFailure::invalid(format!("{bad}: {}", status.message())),
+            Answer::Granted(_) | Answer::NotNow { .. } | Answer::Ended => NodeFailure::invalid(bad),
+        })?;
+        if !self.unconfirmed_ends.absorb(id, &answer)? {
+            self.on_answer(id, answer)?;
         }
+        if std::mem::take(&mut self.has_refusals) {
+            self.state.send_modify(|state| state.refusals.clear());
+        }
+        Ok(())
+    }
+
+    /// Passes an answer to its waiting request.
+    ///
+    /// # Errors
+    /// The reason why the node cannot be used any longer.
+    fn on_answer(&mut self, id: RequestId, answer: Answer) -> Result<(), NodeFailure> {
         if let Answer::Failed(status) = &answer
             && is_out_of_service(status)
         {
-            return Err(status.message().to_owned());
+            return Err(NodeFailure::of(status));
         }
-        // Without a waiter, the response is about a message of a permit, which needs no answer.
-        let Some(mut waiting) = self.waiting.remove(id) else { return Ok(()) };
+        let Some(mut waiting) = self.waiting.remove(id) else {
+            // A permit was over when its last message arrived.
+            let is_late = matches!(&answer, Answer::Failed(late) if late.code() == Code::NotFound);
+            return if is_late { Ok(()) } else { Err(answer.unexpected(id)) };
+        };
         let now = self.clock.now();
         match answer {
             Answer::Granted(granted) => {
@@ -281,7 +336,7 @@ impl SessionClient {
                     }
                     Err(bad) => {
                         self.waiting.insert(waiting);
-                        return Err(invalid(&bad));
+                        return Err(NodeFailure::invalid(bad));
                     }
                 }
             }
@@ -305,7 +360,10 @@ impl SessionClient {
                 let cost = waiting.request.cost;
                 waiting.fail(to_acquire_error(&status, waited, cost));
             }
-            Answer::Ended => self.waiting.insert(waiting),
+            Answer::Ended => {
+                self.waiting.insert(waiting);
+                return Err(answer.unexpected(id));
+            }
         }
         Ok(())
     }

@@ -6,6 +6,7 @@ use std::time::Duration;
 use foldhash::fast::RandomState;
 use tokio::sync::oneshot;
 
+use super::failure::Refusals;
 use super::messages::ReceivedGrant;
 use crate::client::AcquireError;
 use crate::engine::acquire_request::AcquireRequest;
@@ -22,6 +23,7 @@ pub(super) struct WaitingAcquire {
     pub(super) queued_at: Timestamp,
     /// How often it was sent to a node.
     pub(super) times_sent: u32,
+    pub(super) refusals: Refusals,
     pub(super) reply: oneshot::Sender<Result<ReceivedGrant, AcquireError>>,
 }
 
