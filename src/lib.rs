@@ -64,14 +64,15 @@
 //!
 //! | feature | adds |
 //! |---|---|
-//! | `node` | `Node`: a node in this process |
+//! | `node` (default) | `Node`: a node in this process |
 //! | `client` | `Throttler::connect`: nodes in other processes, with few dependencies |
 //! | `server` | `api`: serves the node of this process to programs in other languages |
 //! | `local` (default), `local-async` | `LocalLimiter`: limits of one process, without a node |
 //! | `tower`, `reqwest-middleware` | `adaptors`: throttle the requests of an HTTP client |
 //! | `cli` | the `turnstile` binary |
 //!
-//! Without any feature, only the pure [`engine`] is built.
+//! For a small client of nodes that run elsewhere, set `default-features = false` and enable
+//! `client`. Without any feature, only the pure [`engine`] is built.
 
 #[doc(hidden)]
 pub mod engine;
@@ -94,6 +95,7 @@ mod clock;
 mod config;
 #[cfg(feature = "node")]
 mod consensus;
+mod deprecated;
 #[cfg(feature = "node")]
 pub mod discovery;
 #[cfg(feature = "node")]
@@ -127,6 +129,8 @@ mod wire;
 pub use client::{AcquireError, Connection, OnUnreachable, Permit, Request, Throttler};
 #[cfg(feature = "node")]
 pub use config::{ClusterConfig, NodeConfig, Storage};
+#[doc(hidden)]
+pub use deprecated::*;
 pub use engine::algorithm::Algorithm;
 pub use engine::cost::Dimension;
 pub use engine::grant::RequestId;

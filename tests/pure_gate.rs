@@ -16,7 +16,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
-/// A copy of `lib.rs` and the engine, without all other modules.
+/// A copy of `lib.rs`, the engine and its former names, without all other modules.
 struct EngineCopy(tempfile::TempDir);
 
 impl EngineCopy {
@@ -27,7 +27,9 @@ impl EngineCopy {
         fs::write(copy.path("Cargo.toml"), library_only(&manifest)).unwrap();
         fs::copy(root.join("Cargo.lock"), copy.path("Cargo.lock")).unwrap();
         fs::create_dir(copy.path("src")).unwrap();
-        fs::copy(root.join("src/lib.rs"), copy.path("src/lib.rs")).unwrap();
+        for file in ["src/lib.rs", "src/deprecated.rs"] {
+            fs::copy(root.join(file), copy.path(file)).unwrap();
+        }
         copy_folder(&root.join("src/engine"), &copy.path("src/engine"));
         copy
     }

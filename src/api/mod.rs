@@ -48,6 +48,8 @@ pub use self::starting::StartingApi;
 use crate::admin::Admin;
 use crate::client::Throttler;
 use crate::clock;
+#[doc(hidden)]
+pub use crate::deprecated::of_api::*;
 pub use crate::gateway::GatewayConfig;
 use crate::gateway::{OpenRequests, Upstreams};
 use crate::listener::{self, HttpServer, Services, wait_for_drain};

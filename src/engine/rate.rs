@@ -151,14 +151,14 @@ impl RateLimit {
 
     /// The configured delivery bound, if there is one.
     #[must_use]
-    pub fn configured_delivery_bound(&self) -> Option<Duration> {
-        self.delivery.map(Nanos::get)
+    pub const fn configured_delivery_bound(&self) -> Option<Duration> {
+        if let Some(delivery) = self.delivery { Some(delivery.get()) } else { None }
     }
 
     /// The configured guard, if there is one.
     #[must_use]
-    pub fn configured_guard(&self) -> Option<Duration> {
-        self.guard.map(Nanos::get)
+    pub const fn configured_guard(&self) -> Option<Duration> {
+        if let Some(guard) = self.guard { Some(guard.get()) } else { None }
     }
 
     /// How late a grant may reach its worker. The default is 5 % of the window, from 100 ms to 5 s.

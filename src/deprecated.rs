@@ -1,0 +1,345 @@
+//! The names of former releases, so that their programs still compile.
+//!
+//! A renamed type is a deprecated alias. A type that has only moved is exported again, without a
+//! warning: an alias would be a second item of its name, which is ambiguous in a program that
+//! imports both modules with `*`, and whose variants cannot be imported.
+//!
+//! Must not: be used by the rest of the crate, or appear in its documentation.
+
+#![allow(non_upper_case_globals, reason = "constants stand in for former variants")]
+
+use std::time::Duration;
+
+#[cfg(feature = "local")]
+pub use self::of_local::*;
+#[cfg(feature = "node")]
+pub use self::of_node::*;
+use crate::engine::algorithm::Algorithm;
+pub use crate::engine::cost::Cost;
+use crate::engine::cost::Dimension;
+pub use crate::engine::grant::{ArrivalNumber, NodeId};
+use crate::engine::grant::{GrantNumber, OwnerGeneration};
+pub use crate::engine::invalid::InvalidInput;
+pub use crate::engine::key::ConnectionKey;
+pub use crate::engine::pattern::LimitPattern;
+pub use crate::engine::rate::Limits;
+use crate::engine::rate::RateLimit;
+
+#[doc(hidden)]
+#[deprecated(since = "0.2.0", note = "use `client::GrantNumber`")]
+pub type ReleaseNumber = GrantNumber;
+
+#[doc(hidden)]
+#[deprecated(since = "0.2.0", note = "use `client::OwnerGeneration`")]
+pub type Tenure = OwnerGeneration;
+
+#[doc(hidden)]
+impl RateLimit {
+    #[deprecated(since = "0.2.0", note = "use `with_algorithm`")]
+    #[must_use]
+    pub const fn by(self, algorithm: Algorithm) -> Self {
+        self.with_algorithm(algorithm)
+    }
+
+    #[deprecated(since = "0.2.0", note = "use `configured_delivery_bound`")]
+    #[must_use]
+    pub const fn own_delivery_bound(&self) -> Option<Duration> {
+        self.configured_delivery_bound()
+    }
+
+    #[deprecated(since = "0.2.0", note = "use `configured_guard`")]
+    #[must_use]
+    pub const fn own_guard(&self) -> Option<Duration> {
+        self.configured_guard()
+    }
+}
+
+#[doc(hidden)]
+impl Limits {
+    #[deprecated(since = "0.2.0", note = "use `contains_all`")]
+    #[must_use]
+    pub fn covers(&self, other: &Self) -> bool {
+        self.contains_all(other)
+    }
+
+    #[deprecated(since = "0.2.0", note = "use `Cost::with` to state the tokens")]
+    #[must_use]
+    pub fn estimate(&self, cost: Cost) -> Cost {
+        at_least_one_token(cost, self.iter().map(RateLimit::dimension))
+    }
+}
+
+/// Counts 1 for each of these kinds of tokens that the cost does not state.
+fn at_least_one_token(cost: Cost, dimensions: impl IntoIterator<Item = Dimension>) -> Cost {
+    let tokens = dimensions.into_iter().filter(|dimension| dimension.is_estimated());
+    tokens.fold(cost, |cost, dimension| cost.with(dimension, cost.along(dimension).max(1)))
+}
+
+#[doc(hidden)]
+impl Cost {
+    #[deprecated(since = "0.2.0", note = "use `with_input_output_tokens`")]
+    #[must_use]
+    pub const fn with_tokens_apart(self, input_tokens: u64, output_tokens: u64) -> Self {
+        self.with_input_output_tokens(input_tokens, output_tokens)
+    }
+
+    #[deprecated(since = "0.2.0", note = "use `+`")]
+    #[must_use]
+    pub fn plus(self, other: Self) -> Self {
+        self + other
+    }
+
+    #[deprecated(since = "0.2.0", note = "use `-`")]
+    #[must_use]
+    pub fn minus(self, other: Self) -> Self {
+        self - other
+    }
+}
+
+#[doc(hidden)]
+impl Dimension {
+    #[deprecated(since = "0.2.0", note = "use `from_name`")]
+    #[must_use]
+    pub fn named(name: &str) -> Option<Self> {
+        Self::from_name(name)
+    }
+}
+
+#[doc(hidden)]
+impl LimitPattern {
+    #[deprecated(since = "0.2.0", note = "use `matches`")]
+    #[must_use]
+    pub fn fits(&self, key: &ConnectionKey) -> bool {
+        self.matches(key)
+    }
+}
+
+#[cfg(feature = "local")]
+mod of_local {
+    use std::time::Duration;
+
+    use super::{Cost, Dimension, Limits, at_least_one_token};
+    use crate::local::LocalPermit;
+    pub use crate::local::{KeyedLimiter, LocalError, LocalLimiter, TooManyKeys};
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.2.0", note = "use `local::LocalPermit`")]
+    pub type Granted<'a> = LocalPermit<'a>;
+
+    /// The former methods charge 1 token if a cost states none, and the current ones charge 0.
+    fn estimated(cost: Cost) -> Cost {
+        if cost == Cost::ZERO { cost } else { at_least_one_token(cost, Dimension::ALL) }
+    }
+
+    #[doc(hidden)]
+    impl LocalLimiter {
+        #[deprecated(since = "0.2.0", note = "use `with_limits`")]
+        #[must_use]
+        pub fn of(limits: &Limits) -> Self {
+            Self::with_limits(limits)
+        }
+
+        #[deprecated(since = "0.2.0", note = "use `acquire_timeout`")]
+        pub fn acquire_within(
+            &self,
+            amount: u32,
+            timeout: Duration,
+        ) -> Result<LocalPermit<'_>, LocalError> {
+            self.acquire_timeout(amount, timeout)
+        }
+
+        #[deprecated(since = "0.2.0", note = "use `acquire_cost` or `acquire_cost_timeout`")]
+        pub fn acquire_all(
+            &self,
+            cost: Cost,
+            timeout: Option<Duration>,
+        ) -> Result<LocalPermit<'_>, LocalError> {
+            match timeout {
+                Some(timeout) => self.acquire_cost_timeout(estimated(cost), timeout),
+                None => self.acquire_cost(estimated(cost)),
+            }
+        }
+
+        #[deprecated(since = "0.2.0", note = "use `try_acquire_cost`")]
+        pub fn try_acquire_all(&self, cost: Cost) -> Result<LocalPermit<'_>, LocalError> {
+            self.try_acquire_cost(estimated(cost))
+        }
+
+        #[cfg(feature = "local-async")]
+        #[deprecated(since = "0.2.0", note = "use `acquire_cost_async`")]
+        pub async fn acquire_all_async(
+            &self,
+            cost: Cost,
+            timeout: Option<Duration>,
+        ) -> Result<LocalPermit<'_>, LocalError> {
+            let acquire = self.acquire_cost_async(estimated(cost));
+            let Some(timeout) = timeout else { return acquire.await };
+            let acquired = tokio::time::timeout(timeout, acquire).await;
+            acquired.unwrap_or(Err(LocalError::TimedOut { timeout }))
+        }
+    }
+
+    #[doc(hidden)]
+    impl LocalPermit<'_> {
+        #[deprecated(since = "0.2.0", note = "use `reconcile_input_output`")]
+        pub fn reconcile_apart(self, input: u32, output: u32) {
+            self.reconcile_input_output(input, output);
+        }
+    }
+}
+
+#[cfg(feature = "node")]
+mod of_node {
+    use super::{ArrivalNumber, GrantNumber, InvalidInput, NodeId, OwnerGeneration};
+    pub use crate::admin::{
+        Admin, AdminError, ConnectionReport, DrainError, NoPeers, NotReady, PeerReport, Role,
+        ShardReport, Status,
+    };
+    use crate::admin::{PauseStatus, TopConnections};
+    pub use crate::client::{BlockingThrottler, Explanation, Permits, ReconcileError, Reconciled};
+    use crate::client::{Permit, PermitMargin, Request};
+    use crate::discovery::{DiscoveredPeers, DiscoveryError};
+    pub use crate::discovery::{Discovery, InvalidPeerSource, PeerSource};
+    pub use crate::node::BindError;
+    pub use crate::telemetry::{METRICS, Metric, MetricKind, MetricLabel};
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.2.0", note = "use `admin::TopConnections`")]
+    pub type Busiest = TopConnections;
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.2.0", note = "use `admin::PauseStatus`")]
+    pub type Pause = PauseStatus;
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.2.0", note = "use `client::PermitMargin`")]
+    pub type Margin = PermitMargin;
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.2.0", note = "use `discovery::DiscoveredPeers`")]
+    pub type Found = DiscoveredPeers;
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.2.0", note = "use `discovery::DiscoveryError`")]
+    pub type Trouble = DiscoveryError;
+
+    #[doc(hidden)]
+    impl Role {
+        #[deprecated(since = "0.2.0", note = "use `Role::Learner`")]
+        pub const Spare: Self = Self::Learner;
+    }
+
+    #[doc(hidden)]
+    impl DrainError {
+        #[deprecated(since = "0.2.0", note = "use `DrainError::NoOtherNode`")]
+        pub const NobodyElse: Self = Self::NoOtherNode;
+    }
+
+    #[doc(hidden)]
+    impl Request<'_> {
+        #[deprecated(since = "0.2.0", note = "use `input_output_tokens`")]
+        pub const fn tokens_apart(self, input: u32, output: u32) -> Self {
+            self.input_output_tokens(input, output)
+        }
+    }
+
+    #[doc(hidden)]
+    impl Permit {
+        #[deprecated(since = "0.2.0", note = "use `owner_generation`")]
+        #[must_use]
+        pub const fn tenure(&self) -> OwnerGeneration {
+            self.owner_generation()
+        }
+
+        #[deprecated(since = "0.2.0", note = "use `grant_number`")]
+        #[must_use]
+        pub const fn release(&self) -> GrantNumber {
+            self.grant_number()
+        }
+
+        #[deprecated(since = "0.2.0", note = "use `requeued_at`")]
+        #[must_use]
+        pub const fn waits_since(&self) -> ArrivalNumber {
+            self.requeued_at()
+        }
+
+        #[deprecated(since = "0.2.0", note = "use `reconcile_input_output`")]
+        pub async fn reconcile_apart(
+            self,
+            input: u32,
+            output: u32,
+        ) -> Result<Reconciled, ReconcileError> {
+            self.reconcile_input_output(input, output).await
+        }
+    }
+
+    #[doc(hidden)]
+    impl BlockingThrottler {
+        #[deprecated(since = "0.2.0", note = "use `block_on`")]
+        pub fn wait<F: Future>(&self, work: F) -> Result<F::Output, InvalidInput> {
+            self.block_on(work)
+        }
+    }
+
+    #[doc(hidden)]
+    impl Admin {
+        #[deprecated(since = "0.2.0", note = "use `top_connections`")]
+        pub async fn busiest(&self, top: usize) -> TopConnections {
+            self.top_connections(top).await
+        }
+
+        #[deprecated(since = "0.2.0", note = "use `inject_partition`")]
+        pub fn refuse_peers(&self, nodes: impl IntoIterator<Item = NodeId>) -> Result<(), NoPeers> {
+            self.inject_partition(nodes)
+        }
+    }
+
+    #[doc(hidden)]
+    impl Discovery {
+        #[deprecated(since = "0.2.0", note = "use `discover`")]
+        pub async fn look(&self) -> DiscoveredPeers {
+            self.discover().await
+        }
+    }
+}
+
+/// The former names in [`api`](crate::api).
+#[cfg(feature = "server")]
+pub(crate) mod of_api {
+    use tokio::net::TcpListener;
+
+    use crate::api::{ApiServices, Bounds, StartingApi, serve_with_bounds};
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.2.0", note = "use `ApiServices`")]
+    pub type Served = ApiServices;
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.2.0", note = "use `StartingApi`")]
+    pub type Starting = StartingApi;
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.2.0", note = "use `serve_with_bounds`")]
+    pub async fn serve_within(
+        bounds: Bounds,
+        served: ApiServices,
+        listener: TcpListener,
+        shutdown: impl Future<Output = ()>,
+    ) {
+        serve_with_bounds(bounds, served, listener, shutdown).await;
+    }
+
+    #[doc(hidden)]
+    impl StartingApi {
+        #[deprecated(since = "0.2.0", note = "use `new`")]
+        #[must_use]
+        pub fn on(listener: TcpListener) -> Self {
+            Self::new(listener)
+        }
+
+        #[deprecated(since = "0.2.0", note = "use `serve_while`")]
+        pub async fn until<T>(&mut self, start: impl Future<Output = T>) -> T {
+            self.serve_while(start).await
+        }
+    }
+}
