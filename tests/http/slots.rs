@@ -113,7 +113,10 @@ async fn tokens_are_estimated_and_reconciled() {
     assert_eq!(reconciled.status, 200);
     let refunded = json!({ "tokens": 50, "inputTokens": 0, "outputTokens": 0 });
     let overage = json!({ "tokens": 0, "inputTokens": 0, "outputTokens": 0 });
-    assert_eq!(reconciled.json(), json!({ "refunded": refunded, "overage": overage }));
+    assert_eq!(
+        reconciled.json(),
+        json!({ "refunded": refunded, "overage": overage, "owed": overage })
+    );
     server.post("/v1/try", &model(70)).await.granted();
     let used = server.post("/v1/release", &json!({ "permit": permit })).await;
     assert_eq!(used.problem(), (404, "NOT_OPEN".to_owned(), String::new()));

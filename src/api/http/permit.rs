@@ -14,6 +14,7 @@ use crate::api::problem::Problem;
 use crate::api::within_quorum_timeout;
 use crate::engine::cost::Cost;
 use crate::wire::fields::BadField;
+use crate::wire::json::FormerReconciledFields;
 use crate::wire::json::value::{WholeNumber, optional};
 use crate::wire::throttle::parse_usage;
 use crate::wire::v1::Usage;
@@ -41,6 +42,8 @@ pub(super) struct ReconcileBody {
 pub(super) struct ReconciledBody {
     refunded: TokenCountBody,
     overage: TokenCountBody,
+    #[serde(flatten)]
+    former: FormerReconciledFields<TokenCountBody>,
 }
 
 #[derive(Debug, Serialize)]
@@ -97,5 +100,6 @@ pub(super) async fn reconcile(
     Ok(Json(ReconciledBody {
         refunded: reconciled.refunded.into(),
         overage: reconciled.overage.into(),
+        former: FormerReconciledFields { overage: reconciled.overage.into() },
     }))
 }

@@ -2,6 +2,7 @@
 
 use serde::Serialize;
 
+use super::deprecated::FormerConnectionFields;
 use super::{JsonLimit, JsonPolicy};
 use crate::engine::grant::NodeId;
 use crate::engine::limiter::Share;
@@ -40,6 +41,8 @@ pub(crate) struct JsonConnection {
     /// The operator's limits that apply. Only set in the response about a single connection.
     #[serde(skip_serializing_if = "Option::is_none")]
     policy: Option<JsonPolicy>,
+    #[serde(flatten)]
+    former: FormerConnectionFields,
 }
 
 /// What a client may use.
@@ -89,7 +92,7 @@ impl JsonConnections {
 impl JsonConnection {
     /// Sets the operator's limits that apply to the connection, if there are any.
     pub(crate) fn with_policy(self, policy: Option<JsonPolicy>) -> Self {
-        Self { policy, ..self }
+        Self { policy: policy.clone(), former: FormerConnectionFields { policy }, ..self }
     }
 }
 
@@ -118,6 +121,7 @@ impl From<&(NodeId, ConnectionReport)> for JsonConnection {
             client_count: report.clients.count,
             shares: report.clients.largest.iter().map(share).collect(),
             policy: None,
+            former: FormerConnectionFields::default(),
         }
     }
 }

@@ -4,6 +4,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde::Serialize;
 
+use super::deprecated::FormerGrantFields;
 use super::value::in_seconds;
 use crate::wire::v1;
 
@@ -22,10 +23,13 @@ pub(crate) struct JsonGrant {
     grant_number: u64,
     /// Hexadecimal text, because JSON numbers hold only 53 bits.
     owner_generation: String,
+    #[serde(flatten)]
+    former: FormerGrantFields,
 }
 
 impl From<&v1::Grant> for JsonGrant {
     fn from(grant: &v1::Grant) -> Self {
+        let owner_generation = format!("{:016x}", grant.owner_generation);
         Self {
             granted: true,
             permit: URL_SAFE_NO_PAD.encode(&grant.permit),
@@ -34,7 +38,8 @@ impl From<&v1::Grant> for JsonGrant {
             start_within_seconds: grant.start_within.map(in_seconds),
             arrival: grant.arrival,
             grant_number: grant.grant_number,
-            owner_generation: format!("{:016x}", grant.owner_generation),
+            owner_generation: owner_generation.clone(),
+            former: FormerGrantFields { grant_number: grant.grant_number, owner_generation },
         }
     }
 }

@@ -39,7 +39,7 @@ pub(crate) struct JsonLimit {
 }
 
 /// The limits of the connections that a pattern matches.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Clone, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct JsonPolicy {
     platform: String,

@@ -4,12 +4,14 @@
 //! measured value that does not exist now is `null`. A setting that has its default is left out.
 
 mod connection;
+mod deprecated;
 mod grant;
 mod limit;
 mod status;
 pub(crate) mod value;
 
 pub(crate) use self::connection::{JsonConnection, JsonConnections, JsonExplanation};
+pub(crate) use self::deprecated::FormerReconciledFields;
 pub(crate) use self::grant::JsonGrant;
 pub(crate) use self::limit::{JsonLimit, JsonPolicies, JsonPolicy, JsonPolicySet};
 pub(crate) use self::status::JsonStatus;

@@ -2,6 +2,7 @@
 
 use serde::Serialize;
 
+use super::deprecated::{FormerPeerFields, FormerStatusFields};
 use super::value::in_seconds;
 use crate::wire::v1;
 
@@ -30,6 +31,8 @@ pub(crate) struct JsonStatus {
     active_keys: u64,
     waiters: u64,
     peers: Vec<JsonPeer>,
+    #[serde(flatten)]
+    former: FormerStatusFields,
 }
 
 /// Another node, as last seen by the node that reports.
@@ -41,6 +44,8 @@ struct JsonPeer {
     silent_for_seconds: Option<f64>,
     round_trip_seconds: Option<f64>,
     last_error: Option<String>,
+    #[serde(flatten)]
+    former: FormerPeerFields,
 }
 
 impl From<v1::GetStatusResponse> for JsonStatus {
@@ -61,7 +66,7 @@ impl From<v1::GetStatusResponse> for JsonStatus {
             is_leader: status.is_leader,
             since_quorum_seconds: status.since_quorum.map(in_seconds),
             voters: status.voters,
-            learners: status.learners,
+            learners: status.learners.clone(),
             members: status.members,
             last_log_index: status.last_log_index,
             applied_index: status.applied_index,
@@ -71,6 +76,10 @@ impl From<v1::GetStatusResponse> for JsonStatus {
             active_keys: status.active_keys,
             waiters: status.waiters,
             peers: status.peers.into_iter().map(JsonPeer::from).collect(),
+            former: FormerStatusFields {
+                learners: status.learners,
+                active_keys: status.active_keys,
+            },
         }
     }
 }
@@ -82,7 +91,8 @@ impl From<v1::Peer> for JsonPeer {
             node: peer.node,
             silent_for_seconds: peer.silent_for.map(in_seconds),
             round_trip_seconds: peer.round_trip.map(in_seconds),
-            last_error: peer.last_error,
+            last_error: peer.last_error.clone(),
+            former: FormerPeerFields { last_error: peer.last_error },
         }
     }
 }
