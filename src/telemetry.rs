@@ -5,11 +5,12 @@
 //! `metrics` facade. That is the recorder of the program which embeds the node, or of `turnstile
 //! node`. Without a recorder, nothing is recorded.
 //!
-//! Promises: every metric is in the table. No label contains a connection, platform, caller or
-//! node, so a node has at most a few dozen series. Must not: install a recorder. That is up to the
-//! program, not to a library.
+//! Promises: every metric that is not deprecated is in the table. No label contains a connection,
+//! platform, caller or node, so a node has at most a few dozen series. Must not: install a
+//! recorder. That is up to the program, not to a library.
 
 mod by_band;
+mod deprecated;
 mod gateway;
 
 use metrics::{Counter, Gauge, Histogram, Key, Label, Level, Metadata, Unit};
@@ -226,8 +227,8 @@ const METADATA: Metadata<'static> = Metadata::new("turnstile", Level::INFO, Some
 /// Registers every metric and each of its series with this process's recorder, so that the first
 /// scrape lists all of them.
 pub(crate) fn register() {
-    for metric in METRICS {
-        let Metric { name, kind, label, description, unit } = *metric;
+    for metric in METRICS.iter().copied().chain(deprecated::all()) {
+        let Metric { name, kind, label, description, unit } = metric;
         metrics::with_recorder(|recorder| match kind {
             MetricKind::Counter => {
                 recorder.describe_counter(name.into(), Some(unit), description.into())
@@ -268,7 +269,9 @@ impl Metric {
 
     /// Registers a counter without a label.
     pub(crate) fn counter(&self) -> Counter {
-        metrics::with_recorder(|recorder| recorder.register_counter(&self.key(None), &METADATA))
+        let key = self.key(None);
+        let handle = metrics::with_recorder(|recorder| recorder.register_counter(&key, &METADATA));
+        deprecated::with_former_counter(self, handle)
     }
 
     /// Registers a counter for one value of its label.
@@ -280,7 +283,9 @@ impl Metric {
 
     /// Registers a gauge without a label.
     pub(crate) fn gauge(&self) -> Gauge {
-        metrics::with_recorder(|recorder| recorder.register_gauge(&self.key(None), &METADATA))
+        let key = self.key(None);
+        let handle = metrics::with_recorder(|recorder| recorder.register_gauge(&key, &METADATA));
+        deprecated::with_former_gauge(self, handle)
     }
 
     /// Registers a gauge for one value of its label.

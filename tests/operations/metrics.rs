@@ -49,8 +49,10 @@ async fn the_page_for_operators_lists_exactly_the_metrics_of_a_node() {
 
     let cluster = Cluster::started(1).await;
     let scrape = Scrape::fetch(cluster.addresses[0]).await;
-    let listed: Vec<_> =
-        scrape.kinds.iter().map(|(name, kind)| (name.as_str(), kind.as_str())).collect();
+    let page = get(cluster.addresses[0], "/metrics").await.body;
+    let is_deprecated = |name: &str| page.contains(&format!("# HELP {name} deprecated: "));
+    let listed = scrape.kinds.iter().map(|(name, kind)| (name.as_str(), kind.as_str()));
+    let listed: Vec<_> = listed.filter(|(name, _)| !is_deprecated(name)).collect();
     let mut expected: Vec<_> =
         METRICS.iter().map(|metric| (metric.name, kind_name(metric))).collect();
     expected.sort_unstable();
@@ -74,10 +76,7 @@ async fn the_page_for_operators_lists_exactly_the_metrics_of_a_node() {
             expected
         );
     }
-    assert_eq!(
-        get(cluster.addresses[0], "/metrics").await.body.matches("# HELP ").count(),
-        METRICS.len()
-    );
+    assert_eq!(page.matches("# HELP ").count(), scrape.kinds.len());
 }
 
 #[test]
