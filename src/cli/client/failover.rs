@@ -1,7 +1,8 @@
 //! An acquire that is sent to one node after another until one grants it.
 //!
 //! Promises: a request that loses its node keeps its id and its age, and so its position in the
-//! queue. It fails after all nodes in a row could not serve it.
+//! queue. It fails after all nodes in a row could not serve it. An error of input or protocol from
+//! any node ends it at once.
 //!
 //! Must not: print.
 
@@ -17,7 +18,7 @@ use crate::client::NodeChannel;
 use crate::engine::grant::RequestId;
 use crate::engine::throttle::Blocker;
 use crate::wire::blocker::parse_blocker;
-use crate::wire::fields::{parse_required_duration, to_duration};
+use crate::wire::fields::{BadField, parse_required_duration, to_duration};
 use crate::wire::v1;
 use crate::wire::v1::throttle_service_client::ThrottleServiceClient;
 
@@ -105,6 +106,8 @@ impl SlotRequest {
         let stopwatch = Stopwatch::start();
         let mut waited = Duration::ZERO;
         let mut reasons: Vec<String> = Vec::new();
+        // Only a node that was lost with the current id can have granted it unnoticed.
+        let mut may_have_lost_grant = false;
         for address in self.nodes.clone().addresses().iter().cycle() {
             let before = stopwatch.elapsed();
             let failure = match self.wait_at(address, before, waited).await {
@@ -115,12 +118,15 @@ impl SlotRequest {
             match failure {
                 NodeFailure::Final(error) => return Err(error),
                 NodeFailure::AlreadyGranted(error)
-                    if matches!(self.id, SlotRequestId::Given(_)) || waited.is_zero() =>
+                    if matches!(self.id, SlotRequestId::Given(_)) || !may_have_lost_grant =>
                 {
                     return Err(error);
                 }
                 // The granted slot is lost. Continue as a new request.
-                NodeFailure::AlreadyGranted(_) => self.id = SlotRequestId::random(),
+                NodeFailure::AlreadyGranted(_) => {
+                    self.id = SlotRequestId::random();
+                    may_have_lost_grant = false;
+                }
                 NodeFailure::Unreachable(reason) => reasons.push(reason),
                 NodeFailure::Disconnected(reason) => {
                     if lasted > REPLY_TIMEOUT {
@@ -130,6 +136,7 @@ impl SlotRequest {
                     }
                     reasons.push(reason);
                     waited = stopwatch.elapsed();
+                    may_have_lost_grant = true;
                 }
             }
             if reasons.len() >= self.nodes.addresses().len() {
@@ -206,6 +213,10 @@ fn parse_outcome(
     blocked_by: Option<v1::Blocker>,
 ) -> Result<SlotOutcome, CommandError> {
     Ok(match grant {
+        // Any message decodes as an empty grant if its fields are unknown.
+        Some(grant) if grant.permit.is_empty() => {
+            return Err(BadField::new("grant.permit", "is not set: a grant must have one").into());
+        }
         Some(grant) => SlotOutcome::Granted(Box::new(grant)),
         None => SlotOutcome::NotNow {
             retry_after: parse_required_duration("retry_after", retry_after)?,
