@@ -154,7 +154,9 @@ fn the_table_of_settings_has_every_setting_and_its_default() {
     let (output, _) = bash(home.path(), "", "turnstile config show --json --memory");
     let settings: Value = serde_json::from_str(&output).unwrap();
     let page = read("deploy/README.md");
-    for (key, setting) in settings.as_object().unwrap() {
+    let current =
+        settings.as_object().unwrap().iter().filter(|(_, row)| row.get("replacedBy").is_none());
+    for (key, setting) in current {
         let row = page.lines().find(|line| line.starts_with(&format!("| `{key}` |")));
         let row = row.unwrap_or_else(|| panic!("deploy/README.md has no row for {key}"));
         // `shards` and `threads` depend on the machine, and `memory` was set above.

@@ -6,6 +6,7 @@ use std::io::{self, Write as _};
 use clap::{Args, Subcommand};
 use serde_json::{Map, Value, json};
 
+use super::deprecated;
 use super::settings::{self, Loaded, Origin, ReportedSetting, SettingsArgs, SettingsProblem};
 
 /// The subcommands of `turnstile config`.
@@ -64,6 +65,9 @@ pub(crate) fn run(command: ConfigCommand) -> Result<(), ConfigError> {
             (if args.json { object(&loaded) } else { table(&loaded) }, loaded)
         }
     };
+    for setting in &loaded.deprecated {
+        eprintln!("turnstile: warning: {setting}");
+    }
     let mut stdout = io::stdout().lock();
     stdout
         .write_all(text.as_bytes())
@@ -89,12 +93,12 @@ fn table(loaded: &Loaded) -> String {
 
 fn object(loaded: &Loaded) -> String {
     let rows = loaded.reported.iter().map(|setting| {
-        let key = setting.source.key;
+        let (key, name) = (setting.source.key, setting.source.spelling());
         let mut row = match &setting.source.origin {
             Origin::Default => json!({ "source": "default" }),
             Origin::File(path) => json!({ "source": "file", "name": path.to_string_lossy() }),
-            Origin::Environment => json!({ "source": "environment", "name": key.variable() }),
-            Origin::Flag => json!({ "source": "flag", "name": key.flag() }),
+            Origin::Environment => json!({ "source": "environment", "name": name }),
+            Origin::Flag => json!({ "source": "flag", "name": name }),
         };
         if let Value::Object(row) = &mut row {
             row.insert("value".to_owned(), setting.value.clone().unwrap_or(Value::Null));
@@ -104,7 +108,9 @@ fn object(loaded: &Loaded) -> String {
         }
         (key.name().to_owned(), row)
     });
-    format!("{:#}\n", Value::Object(rows.collect::<Map<String, Value>>()))
+    let mut settings = Value::Object(rows.collect::<Map<String, Value>>());
+    deprecated::json::extend_settings(&mut settings);
+    format!("{settings:#}\n")
 }
 
 fn value(setting: &ReportedSetting) -> String {
@@ -119,12 +125,12 @@ fn value(setting: &ReportedSetting) -> String {
 }
 
 fn source(setting: &ReportedSetting) -> String {
-    let key = setting.source.key;
+    let name = setting.source.spelling();
     let source = match &setting.source.origin {
         Origin::Default => "default".to_owned(),
         Origin::File(path) => format!("file {}", path.display()),
-        Origin::Environment => format!("environment {}", key.variable()),
-        Origin::Flag => format!("flag {}", key.flag()),
+        Origin::Environment => format!("environment {name}"),
+        Origin::Flag => format!("flag {name}"),
     };
     match &setting.overruled_by {
         Some(winner) => format!("{source}, overridden by {winner}"),

@@ -16,7 +16,7 @@ use std::process::ExitCode;
 use tracing_subscriber::util::TryInitError;
 
 use super::node::logs;
-use super::settings::{self, SettingsArgs, SettingsProblem};
+use super::settings::{self, DeprecatedSetting, SettingsArgs, SettingsProblem};
 use crate::clock::Clock;
 use crate::config::Storage;
 use crate::consensus::recovery::{RecoverableNode, RecoveryError, RecoverySummary};
@@ -83,6 +83,7 @@ pub(crate) async fn run(args: ForceNewClusterArgs) -> Result<ExitCode, ForceNewC
         loaded.settings.map_err(|problems| ForceNewClusterError::Settings { problems })?;
     logs::start(settings.log, settings.log_format)
         .map_err(|source| ForceNewClusterError::Log { source })?;
+    loaded.deprecated.iter().for_each(DeprecatedSetting::log);
     let Storage::Disk(directory) = settings.node.storage else {
         return Err(ForceNewClusterError::InMemory);
     };

@@ -12,6 +12,7 @@ mod completions;
 mod config_command;
 mod connections;
 mod demo;
+mod deprecated;
 mod force_new_cluster;
 mod help;
 mod load;
@@ -165,12 +166,17 @@ fn command() -> clap::Command {
     help::grouped(Cli::command())
 }
 
+/// Parses the arguments of this process.
+fn parse() -> Result<Cli, clap::Error> {
+    match settings::with_former_flags(command()).try_get_matches() {
+        Ok(matches) => Cli::from_arg_matches(&matches),
+        Err(rejected) => deprecated::commands::parse(rejected).map(|command| Cli { command }),
+    }
+}
+
 /// Runs the command line with the arguments of this process.
 pub fn run() -> ExitCode {
-    let matches = command().get_matches();
-    // The matches come from the same definitions, so this conversion does not fail.
-    let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
-    match dispatch(cli) {
+    match dispatch(parse().unwrap_or_else(|error| error.exit())) {
         Ok(code) => code,
         Err(
             CliError::Node(node::NodeError::Settings { problems })
@@ -279,7 +285,7 @@ mod tests {
 
     #[test]
     fn the_definitions_of_the_flags_are_consistent() {
-        Cli::command().debug_assert();
+        settings::with_former_flags(Cli::command()).debug_assert();
     }
 
     #[test]

@@ -118,7 +118,9 @@ fn the_example_in_deploy_is_valid_and_names_every_setting() {
     );
     let text = std::fs::read_to_string(&example).unwrap();
     let settings = run_json(&mut turnstile(&["config", "show", "--json", "--memory"]));
-    for key in settings.as_object().unwrap().keys() {
+    let current =
+        settings.as_object().unwrap().iter().filter(|(_, row)| row.get("replacedBy").is_none());
+    for (key, _) in current {
         let is_named = text
             .lines()
             .any(|line| line.trim_start_matches("# ").starts_with(&format!("{key} = ")));

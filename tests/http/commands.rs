@@ -22,6 +22,18 @@ const CHANGING: [&str; 10] = [
     "waitedSeconds",
 ];
 
+/// Fields that only the commands print, because a former release did.
+const DEPRECATED: [&str; 8] = [
+    "algorithm",
+    "applied_index",
+    "dimension",
+    "is_leader",
+    "last_log_index",
+    "newest_level",
+    "silent_for_seconds",
+    "since_quorum_seconds",
+];
+
 /// What a command prints about this node.
 fn print(address: SocketAddr, command: &[&str]) -> Value {
     let node = address.to_string();
@@ -38,9 +50,11 @@ fn assert_same(path: &str, printed: &Value, responded: &Value) {
             let names = |object: &serde_json::Map<String, Value>| {
                 object.keys().cloned().collect::<std::collections::BTreeSet<_>>()
             };
-            assert_eq!(names(one), names(other), "{path}");
-            for (name, value) in one {
-                assert_same(&format!("{path}.{name}"), value, &other[name]);
+            let mut printed = names(one);
+            printed.retain(|name| other.contains_key(name) || !DEPRECATED.contains(&name.as_str()));
+            assert_eq!(printed, names(other), "{path}");
+            for (name, value) in other {
+                assert_same(&format!("{path}.{name}"), &one[name], value);
             }
         }
         (Value::Array(one), Value::Array(other)) if one.len() == other.len() => {
@@ -76,7 +90,7 @@ async fn commands_print_what_the_api_responds() {
     assert_eq!(paused.status, 204);
     let set =
         ["limits", "set", "--platform", "test", "--connection", "i*", "--limit", "9/1m:tokens"];
-    assert_eq!(print(node, &set), json!({ "hasReplaced": false }));
+    assert_eq!(print(node, &set)["hasReplaced"], false);
     let set = ["upstreams", "set", "openai", "--preset", "openai"];
     assert_eq!(print(node, &set), json!({ "hasReplaced": false }));
 

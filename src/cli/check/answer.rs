@@ -130,7 +130,7 @@ fn reused_numbers(connection: &ConnectionHistory) -> Option<Finding> {
     }
     let times = uses.into_values().map(|uses| uses - 1).sum();
     let what = format!("{}: an owner used {times} order numbers again", connection.name);
-    (times > 0).then_some(Finding { at: None, what, times })
+    (times > 0).then_some(Finding { times, ..Finding::overall(what) })
 }
 
 #[cfg(test)]

@@ -122,7 +122,8 @@ pub(crate) struct AttemptEvent {
     pub(crate) attempt: u32,
 }
 
-/// A call starts. The order numbers are optional: either all are given, or none.
+/// A call starts. The order numbers are optional: either all are given, or none. Their aliases are
+/// deprecated names, which recorded histories still have.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Granted {
@@ -131,14 +132,14 @@ pub(crate) struct Granted {
     #[serde(default, skip_serializing_if = "is_zero")]
     pub(crate) attempt: u32,
     /// The run of the owner that drew the numbers.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, alias = "tenure", skip_serializing_if = "Option::is_none")]
     pub(crate) owner_generation: Option<u64>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) arrival: Option<u64>,
     /// Since when the request waited without a break, in the same numbers. By default, its arrival.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, alias = "waits_since", skip_serializing_if = "Option::is_none")]
     pub(crate) requeued_at: Option<u64>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, alias = "release", skip_serializing_if = "Option::is_none")]
     pub(crate) grant_number: Option<u64>,
     /// The delivery bound: how late the call may start after its slot was charged.
     #[serde(default, skip_serializing_if = "Option::is_none")]

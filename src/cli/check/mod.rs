@@ -25,6 +25,7 @@ use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
+use super::deprecated;
 use history::BadLine;
 
 pub(crate) use failover::Failover;
@@ -75,7 +76,7 @@ pub(crate) enum CheckError {
 pub(crate) fn run(args: &CheckArgs) -> Result<ExitCode, CheckError> {
     let verdict = judge_file(&args.history)?;
     let answer = if args.json {
-        serde_json::to_string(&verdict.summary())
+        serde_json::to_string(&deprecated::json::check(verdict.summary()))
             .map(|line| format!("{line}\n"))
             .map_err(io::Error::from)
     } else {

@@ -23,7 +23,7 @@ pub(super) fn inversions(connection: &ConnectionHistory) -> [Option<Finding>; 2]
     let finding = |count: fn(&[Stay]) -> u64, what: &str| {
         let times = stays.values().map(|stays| count(stays)).sum();
         let what = format!("{}: {what}, {times} times by the owner's numbers", connection.name);
-        (times > 0).then_some(Finding { at: None, what, times })
+        (times > 0).then_some(Finding { times, ..Finding::overall(what).on(&connection.name) })
     };
     [
         finding(order::priority_inversions, "a more urgent request was passed over"),

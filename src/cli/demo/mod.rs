@@ -45,7 +45,7 @@ use super::check::{self, CheckError, Outcome};
 use super::connections::{self, ConnectionSpec, ConnectionsError};
 use super::load::{Call, Load, RecordError, Recorder};
 use super::platform::{self, CallError, PlatformClient};
-use super::{shutdown, time};
+use super::{deprecated, shutdown, time};
 use crate::client::{AllocationError, ConnectError};
 use crate::engine::invalid::InvalidInput;
 
@@ -222,7 +222,8 @@ pub(crate) async fn run(args: DemoArgs) -> Result<ExitCode, DemoError> {
         killed,
         lasted,
     };
-    let json = args.json.then(|| serde_json::to_string(&JsonResults::new(&results))).transpose();
+    let json = args.json.then(|| deprecated::json::demo(JsonResults::new(&results), &verdict));
+    let json = json.as_ref().map(serde_json::to_string).transpose();
     json.map_err(io::Error::from)
         .and_then(|json| output::print(|palette| results.page(palette), json))
         .map_err(|source| DemoError::Output { source })?;

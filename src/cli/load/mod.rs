@@ -20,6 +20,7 @@ use std::time::Duration;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressFinish, ProgressStyle};
 
 use super::admin::{self, CommandError, KeyArgs, LimitsArgs, NodesArgs, address};
+use super::deprecated;
 use super::operate::statuses;
 use super::platform::{CallError, PlatformClient};
 use super::shutdown::Signals;
@@ -168,7 +169,7 @@ pub(crate) async fn run(args: LoadArgs) -> Result<ExitCode, LoadError> {
     load.stop().await?;
     recorder.finish()?;
     let text = if args.json {
-        admin::json_line(&JsonReport::new(&recorder, lasted, &args))?
+        admin::json_line(&deprecated::json::load(JsonReport::new(&recorder, lasted, &args)))?
     } else {
         report::page(&recorder, lasted, &args, workers)
     };

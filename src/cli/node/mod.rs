@@ -26,7 +26,7 @@ use serde::{Deserialize, Serialize};
 use tokio::runtime::{Builder, Runtime};
 use tracing_subscriber::util::TryInitError;
 
-use super::settings::{self, Security, Settings, SettingsArgs, SettingsProblem};
+use super::settings::{self, DeprecatedSetting, Security, Settings, SettingsArgs, SettingsProblem};
 use super::shutdown;
 use crate::api;
 use crate::gateway;
@@ -147,6 +147,7 @@ pub(crate) fn run(args: NodeArgs) -> Result<(), NodeError> {
     let settings = loaded.settings.map_err(|problems| NodeError::Settings { problems })?;
     logs::start(settings.log.clone(), settings.log_format)
         .map_err(|source| NodeError::Log { source })?;
+    loaded.deprecated.iter().for_each(DeprecatedSetting::log);
     let recorder = Recorder::install().map_err(|source| NodeError::Metrics { source })?;
     let runtime = runtime(settings.threads).map_err(|source| NodeError::Runtime { source })?;
     let serving = start_and_serve(settings, until_input_ends, &shared_socket, &recorder);

@@ -4,11 +4,14 @@
 use std::fmt::Write as _;
 use std::process::ExitCode;
 
+use serde::Serialize;
+
 use super::limits::list_of;
 use crate::admin::TopConnections;
 use crate::cli::admin::{
     self, CommandError, ConnectionArgs, Nodes, NodesArgs, call_first_available, printable, seconds,
 };
+use crate::cli::deprecated;
 use crate::cli::table::{Row, table};
 use crate::engine::allocation::ClientShares;
 use crate::engine::grant::NodeId;
@@ -62,6 +65,15 @@ pub(crate) struct ConnectionsCommand {
     list: ListArgs,
 }
 
+impl ConnectionsCommand {
+    /// The deprecated `turnstile queue` with these flags.
+    pub(crate) fn queue(args: ConnectionArgs) -> Self {
+        let top = TopArgs { top: DEFAULT_TOP };
+        let list = ListArgs { top, nodes: args.nodes.clone(), json: args.json };
+        Self { command: Some(ConnectionCommand::Queue(args)), list }
+    }
+}
+
 #[derive(Debug, clap::Subcommand)]
 enum ConnectionCommand {
     /// Show one connection: its waiting requests, its limits, and their usage
@@ -70,6 +82,9 @@ enum ConnectionCommand {
                            acme"
     )]
     Show(ConnectionArgs),
+    /// `Show`, with the JSON of a former release.
+    #[command(skip)]
+    Queue(ConnectionArgs),
 }
 
 #[derive(Debug, clap::Args)]
@@ -148,19 +163,24 @@ fn pause(pause: PauseStatus) -> String {
 /// [`CommandError`] if no node can serve the request.
 pub(crate) async fn run(command: ConnectionsCommand) -> Result<ExitCode, CommandError> {
     let args = match command.command {
-        Some(ConnectionCommand::Show(args)) => return show(args).await.map(|()| ExitCode::SUCCESS),
+        Some(ConnectionCommand::Show(args)) => return show(args, std::convert::identity).await,
+        Some(ConnectionCommand::Queue(args)) => return show(args, deprecated::json::queue).await,
         None => command.list,
     };
     let busiest = fetch(&args.nodes.resolve()?, args.top).await?;
     admin::write(&if args.json {
-        admin::json_line(&JsonConnections::new(&busiest.connections, &busiest.missing))?
+        let list = JsonConnections::new(&busiest.connections, &busiest.missing);
+        admin::json_line(&deprecated::json::connections(list))?
     } else {
         page(&busiest)
     })?;
     Ok(if busiest.missing.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-async fn show(args: ConnectionArgs) -> Result<(), CommandError> {
+async fn show<T: Serialize>(
+    args: ConnectionArgs,
+    to_json: fn(JsonConnection) -> T,
+) -> Result<ExitCode, CommandError> {
     let nodes = args.nodes.resolve()?;
     let request = v1::GetConnectionRequest { key: Some(args.key.message()) };
     let reply = call_first_available(&nodes, request, async |channel, request| {
@@ -171,10 +191,11 @@ async fn show(args: ConnectionArgs) -> Result<(), CommandError> {
     let policy = policy.map(|policy| parse_policy("policy", Some(policy))).transpose()?;
     admin::write(&if args.json {
         let policy = policy.as_ref().map(JsonPolicy::from);
-        admin::json_line(&JsonConnection::from(&connection).with_policy(policy))?
+        admin::json_line(&to_json(JsonConnection::from(&connection).with_policy(policy)))?
     } else {
         details(&connection, policy.as_ref())
-    })
+    })?;
+    Ok(ExitCode::SUCCESS)
 }
 
 fn details(

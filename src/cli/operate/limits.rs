@@ -6,6 +6,7 @@ use crate::cli::admin::{
     self, CommandError, ConnectionArgs, LimitsArgs, Nodes, NodesArgs, PatternArgs,
     call_first_available, platform, printable,
 };
+use crate::cli::deprecated;
 use crate::cli::table::{Row, table};
 use crate::engine::pattern::LimitPattern;
 use crate::engine::rate::{Limits, RateLimit};
@@ -103,7 +104,8 @@ async fn set(args: SetArgs) -> Result<(), CommandError> {
     });
     let v1::SetLimitsResponse { has_replaced } = set.await?;
     admin::write(&if args.json {
-        admin::json_line(&JsonPolicySet { has_replaced })?
+        let set = JsonPolicySet { has_replaced };
+        admin::json_line(&deprecated::json::limits_set(set, &pattern, &limits))?
     } else {
         let before = if has_replaced { ", replacing the previous limits" } else { "" };
         format!("{} may take {}{before}\n", name(&pattern), list_of(&limits))
@@ -118,7 +120,7 @@ async fn get(args: ConnectionArgs) -> Result<(), CommandError> {
     });
     let policy = parse_policy("policy", policies.await?.policy)?;
     admin::write(&if args.json {
-        admin::json_line(&JsonPolicy::from(&policy))?
+        admin::json_line(&deprecated::json::limits_get(JsonPolicy::from(&policy)))?
     } else {
         let (pattern, limits) = policy;
         format!("{}, set for {}\n", list_of(&limits), printable(&pattern.to_string()))

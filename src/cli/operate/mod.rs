@@ -27,7 +27,7 @@ pub(crate) use self::connections::{ConnectionsCommand, run as connections};
 pub(crate) use self::drain::{DrainArgs, run as drain};
 pub(crate) use self::limits::{LimitsCommand, run as limits};
 pub(crate) use self::owner::{owners, run as owner};
-pub(crate) use self::partition::{FaultCommand, run as fault};
+pub(crate) use self::partition::{FaultCommand, PartitionArgs, run as fault};
 pub(crate) use self::pause::{PauseArgs, pause, resume};
 pub(crate) use self::status::{StatusArgs, run as status};
 pub(crate) use self::top::{TopCommandArgs, run as top};

@@ -5,6 +5,7 @@ use serde_json::json;
 use crate::cli::admin::{
     self, CommandError, ConnectionArgs, NodeResult, Nodes, call_all, printable,
 };
+use crate::cli::deprecated;
 use crate::wire::v1;
 
 /// Gets the owner of a connection from each node. The replies are in the order of the addresses.
@@ -54,12 +55,12 @@ pub(crate) async fn run(args: ConnectionArgs) -> Result<(), CommandError> {
         known().flat_map(|(_, status)| &status.peers).find(|peer| peer.node.as_ref() == Some(node));
     let peer_address = peer_address.map(|peer| peer.address.clone());
     admin::write(&if json {
-        admin::json_line(&json!({
+        admin::json_line(&deprecated::json::owner(json!({
             "node": node,
             "shard": shard,
             "address": public,
             "peerAddress": peer_address,
-        }))?
+        })))?
     } else {
         let location = match (public, peer_address) {
             (Some(address), _) => format!(" at {address}"),

@@ -6,6 +6,7 @@ use std::time::Duration;
 use super::overview::{Cluster, Overview, since_quorum};
 use super::report::JsonOverview;
 use crate::cli::admin::{self, CommandError, NodeResult, NodesArgs, printable};
+use crate::cli::deprecated;
 use crate::cli::table::{Row, table};
 use crate::wire::v1::GetStatusResponse;
 
@@ -52,7 +53,8 @@ pub(crate) async fn run(args: StatusArgs) -> Result<ExitCode, CommandError> {
     let rows: Vec<(&str, &NodeResult<GetStatusResponse>)> =
         nodes.addresses().iter().map(String::as_str).zip(&answers).collect();
     admin::write(&if args.json {
-        admin::json_line(&JsonOverview::new(&overview, nodes.addresses(), &answers))?
+        let overview = JsonOverview::new(&overview, nodes.addresses(), &answers);
+        admin::json_line(&deprecated::json::status(overview))?
     } else {
         page(&rows, &overview)
     })?;

@@ -14,6 +14,7 @@ use super::report::JsonOverview;
 use crate::admin::TopConnections;
 use crate::cli::admin::{self, CommandError, NodeResult, Nodes, NodesArgs, printable};
 use crate::cli::demo::style::{Ink, Palette};
+use crate::cli::deprecated;
 use crate::cli::screen::Screen;
 use crate::cli::shutdown::Signals;
 use crate::cli::span::span;
@@ -138,7 +139,7 @@ impl Sample<'_> {
 
     fn json(&self) -> Result<String, CommandError> {
         let busiest = self.busiest.as_ref();
-        admin::json_line(&JsonSample {
+        admin::json_line(&deprecated::json::top(JsonSample {
             overview: JsonOverview::new(
                 &Overview::of(&self.answers),
                 self.nodes.addresses(),
@@ -149,7 +150,7 @@ impl Sample<'_> {
                 |busiest| JsonConnections::new(&busiest.connections, &busiest.missing),
             ),
             error: busiest.err().map(CommandError::to_string),
-        })
+        }))
     }
 }
 

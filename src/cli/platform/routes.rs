@@ -18,6 +18,7 @@ use super::connection::Connection;
 use super::report::{PlatformAnswer, Report};
 use super::window::Window;
 use crate::cli::connections::ConnectionSpec;
+use crate::cli::deprecated;
 use crate::cli::time::Stopwatch;
 
 /// The header with the id of a request.
@@ -98,8 +99,8 @@ pub(super) fn router(platforms: Arc<Platforms>) -> Router {
         .with_state(platforms)
 }
 
-async fn report(State(platforms): State<Arc<Platforms>>) -> Json<Report> {
-    Json(platforms.report())
+async fn report(State(platforms): State<Arc<Platforms>>) -> Response {
+    Json(deprecated::json::platform_report(platforms.report())).into_response()
 }
 
 async fn call_bare(

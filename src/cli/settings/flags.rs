@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
 use std::path::PathBuf;
 
+use super::deprecated::FormerFlags;
 use super::key::Key;
 use super::source::FILE_VARIABLE;
 
@@ -192,6 +193,9 @@ pub(crate) struct SettingsArgs {
         help_heading = TESTING
     )]
     enable_fault_injection: Option<String>,
+
+    #[command(flatten)]
+    former: FormerFlags,
 }
 
 impl SettingsArgs {
@@ -204,9 +208,11 @@ impl SettingsArgs {
         }
     }
 
-    /// Each setting with the value of its flag, if it was given.
-    pub(super) fn values(&self) -> impl Iterator<Item = (Key, Option<&str>)> {
-        Key::ALL.into_iter().map(|key| (key, self.of(key).as_deref()))
+    /// The flags that were given, each as a key of the file with its value.
+    pub(super) fn values(&self) -> impl Iterator<Item = (&str, &str)> {
+        let given = |key: Key| Some((key.name(), self.of(key).as_deref()?));
+        let former = self.former.0.iter().map(|(name, text)| (*name, text.as_str()));
+        Key::ALL.into_iter().filter_map(given).chain(former)
     }
 
     const fn of(&self, key: Key) -> &Option<String> {

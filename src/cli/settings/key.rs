@@ -155,11 +155,11 @@ impl Key {
 
     /// The environment variable.
     pub(crate) fn variable(self) -> String {
-        format!("{PREFIX}{}", self.name().to_ascii_uppercase())
+        variable(self.name())
     }
 
     pub(crate) fn flag(self) -> String {
-        format!("--{}", self.name().replace('_', "-"))
+        flag(self.name())
     }
 
     pub(super) const fn kind(self) -> ValueKind {
@@ -197,6 +197,15 @@ impl Key {
     }
 }
 
+/// The environment variable for a key of the file.
+pub(super) fn variable(name: &str) -> String {
+    format!("{PREFIX}{}", name.to_ascii_uppercase())
+}
+
+fn flag(name: &str) -> String {
+    format!("--{}", name.replace('_', "-"))
+}
+
 /// The kind of source of a value. Later variants override earlier ones.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Origin {
@@ -212,15 +221,36 @@ pub(crate) enum Origin {
 pub(crate) struct SettingSource {
     pub(crate) key: Key,
     pub(crate) origin: Origin,
+    /// The key of the file for the name that the source uses, which may be a former name.
+    pub(super) name: &'static str,
+}
+
+impl SettingSource {
+    /// The key, the variable or the flag, as the source has it.
+    pub(crate) fn spelling(&self) -> String {
+        self.spell(self.name)
+    }
+
+    /// The current name of the setting, as this source would have it.
+    pub(super) fn current_spelling(&self) -> String {
+        self.spell(self.key.name())
+    }
+
+    fn spell(&self, name: &str) -> String {
+        match self.origin {
+            Origin::Default | Origin::File(_) => name.to_owned(),
+            Origin::Environment => variable(name),
+            Origin::Flag => flag(name),
+        }
+    }
 }
 
 impl fmt::Display for SettingSource {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.origin {
-            Origin::Default => write!(f, "{} (the default)", self.key.name()),
-            Origin::File(path) => write!(f, "{}: {}", path.display(), self.key.name()),
-            Origin::Environment => f.write_str(&self.key.variable()),
-            Origin::Flag => f.write_str(&self.key.flag()),
+            Origin::Default => write!(f, "{} (the default)", self.name),
+            Origin::File(path) => write!(f, "{}: {}", path.display(), self.name),
+            Origin::Environment | Origin::Flag => f.write_str(&self.spelling()),
         }
     }
 }

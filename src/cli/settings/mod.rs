@@ -13,6 +13,7 @@
 //! Must not: open, bind or start anything except the settings file.
 
 mod cluster;
+mod deprecated;
 mod flags;
 mod key;
 mod problem;
@@ -37,6 +38,7 @@ use crate::gateway::GatewayConfig;
 use rule::ValueRule;
 use source::Layer;
 
+pub(crate) use deprecated::{DeprecatedSetting, FORMER_NAMES, with_former_flags};
 pub(crate) use flags::{SOURCES, SettingsArgs, TESTING, sources_and_examples};
 pub(crate) use key::{Key, Origin, PREFIX, SettingSource};
 pub(crate) use problem::SettingsProblem;
@@ -87,25 +89,28 @@ pub(crate) struct Loaded {
     /// All settings in the order of [`Key::ALL`].
     pub(crate) reported: Vec<ReportedSetting>,
     pub(crate) settings: Result<Settings, Vec<SettingsProblem>>,
+    /// The settings with former names, about which the command warns.
+    pub(crate) deprecated: Vec<DeprecatedSetting>,
 }
 
 pub(crate) fn load(flags: &SettingsArgs, environment: &BTreeMap<OsString, OsString>) -> Loaded {
     let mut problems = Vec::new();
-    let mut merged = Figment::from(Layer::defaults());
+    let mut layers = Vec::new();
     let path_of_flag = flags.config.clone().map(|path| ("--config", path));
     let path =
         path_of_flag.or_else(|| Some((source::FILE_VARIABLE, source::file_variable(environment)?)));
     if let Some((named_by, path)) = path {
         match std::fs::read_to_string(&path) {
-            Ok(text) => merged = merged.merge(Layer::file(&path, &text, &mut problems)),
+            Ok(text) => layers.push(Layer::file(&path, &text, &mut problems)),
             Err(source) => problems.push(SettingsProblem::Unreadable { named_by, path, source }),
         }
     }
-    merged = merged
-        .merge(Layer::environment(environment, &mut problems))
-        .merge(Layer::flags(flags.values()));
+    layers.extend([Layer::environment(environment, &mut problems), Layer::flags(flags.values())]);
+    let deprecated =
+        layers.iter_mut().flat_map(|layer| layer.rename_former(&mut problems)).collect();
+    let merged = layers.into_iter().fold(Figment::from(Layer::defaults()), Figment::merge);
 
-    let mut reader = Reader { merged, problems };
+    let mut reader = Reader { merged, problems, deprecated };
     let settings = reader.settings();
     let (data, memory) = (reader.source(Key::Data), reader.source(Key::Memory));
     let mut reported: Vec<ReportedSetting> =
@@ -118,7 +123,8 @@ pub(crate) fn load(flags: &SettingsArgs, environment: &BTreeMap<OsString, OsStri
         // The default of `expect` depends on other settings.
         row.value = Some(cluster.expect.get().into());
     }
-    Loaded { reported: mark_overruled(reported, settings.as_ref().ok(), &data, &memory), settings }
+    let reported = mark_overruled(reported, settings.as_ref().ok(), &data, &memory);
+    Loaded { reported, settings, deprecated: reader.deprecated }
 }
 
 /// Marks `--data` or `--memory` if the other one overrides it.
@@ -146,6 +152,7 @@ fn mark_overruled(
 struct Reader {
     merged: Figment,
     problems: Vec<SettingsProblem>,
+    deprecated: Vec<DeprecatedSetting>,
 }
 
 impl Reader {
@@ -244,7 +251,10 @@ impl Reader {
     }
 
     fn source(&self, key: Key) -> SettingSource {
-        SettingSource { key, origin: source::origin_of(self.merged.find_metadata(key.name())) }
+        let origin = source::origin_of(self.merged.find_metadata(key.name()));
+        let mut former = self.deprecated.iter().map(|DeprecatedSetting(source)| source);
+        let former = former.find(|source| source.key == key && source.origin == origin);
+        SettingSource { key, origin, name: former.map_or(key.name(), |source| source.name) }
     }
 
     fn reported(&self, key: Key) -> ReportedSetting {

@@ -41,6 +41,13 @@ pub(crate) enum SettingsProblem {
          remove one of them"
     )]
     TwoStorages { data: SettingSource, memory: SettingSource },
+    /// One source has a setting under its current and its former name.
+    #[error(
+        "{former} is the former name of {current}, which is set too; remove {}",
+        former.spelling(),
+        current = former.current_spelling()
+    )]
+    TwoNames { former: SettingSource },
     #[error("{setting} has {:?}; each must be {}", invalid.entry, InvalidPeerSource::RULE)]
     Peer { setting: SettingSource, invalid: InvalidPeerSource },
     #[error("{setting} has {entry:?} {count} times; list each node once")]

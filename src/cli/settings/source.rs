@@ -12,7 +12,8 @@ use std::path::{Path, PathBuf};
 use figment::value::{Dict, Map, Value};
 use figment::{Metadata, Profile, Provider, Source};
 
-use super::key::{Key, Origin, PREFIX, ValueKind};
+use super::deprecated::{DeprecatedSetting, FORMER_NAMES};
+use super::key::{Key, Origin, PREFIX, SettingSource, ValueKind, variable};
 use super::problem::SettingsProblem;
 use crate::cli::admin::{DEFAULT_NODE, NODES_VARIABLE};
 use crate::config::{DEFAULT_COLD_START_HOLD, NodeConfig};
@@ -134,10 +135,10 @@ impl Layer {
             if !name.starts_with(PREFIX) || is_other {
                 continue;
             }
-            let key = Key::ALL.into_iter().find(|key| key.variable() == name);
-            match (key, value.to_str()) {
-                (Some(key), Some(text)) => {
-                    drop(values.insert(key.name().to_owned(), value_of(key, text)))
+            let known = names().find(|(known, _)| variable(known) == name);
+            match (known, value.to_str()) {
+                (Some((known, key)), Some(text)) => {
+                    drop(values.insert(known.to_owned(), value_of(key, text)))
                 }
                 (Some(_), None) => problems.push(SettingsProblem::NotUtf8 {
                     name: name.into_owned(),
@@ -153,11 +154,30 @@ impl Layer {
         Self { origin: Origin::Environment, values }
     }
 
-    pub(super) fn flags<'a>(flags: impl IntoIterator<Item = (Key, Option<&'a str>)>) -> Self {
+    pub(super) fn flags<'a>(flags: impl IntoIterator<Item = (&'a str, &'a str)>) -> Self {
         let values = flags
             .into_iter()
-            .filter_map(|(key, text)| Some((key.name().to_owned(), value_of(key, text?))));
+            .filter_map(|(name, text)| Some((name.to_owned(), value_of(key_named(name)?, text))));
         Self { origin: Origin::Flag, values: values.collect() }
+    }
+
+    /// Gives the settings with former names their current ones, and returns them.
+    pub(super) fn rename_former(
+        &mut self,
+        problems: &mut Vec<SettingsProblem>,
+    ) -> Vec<DeprecatedSetting> {
+        let mut renamed = Vec::new();
+        for (name, key) in FORMER_NAMES {
+            let Some(value) = self.values.remove(name) else { continue };
+            let former = SettingSource { key, origin: self.origin.clone(), name };
+            if self.values.contains_key(key.name()) {
+                problems.push(SettingsProblem::TwoNames { former });
+            } else {
+                self.values.insert(key.name().to_owned(), value);
+                renamed.push(DeprecatedSetting(former));
+            }
+        }
+        renamed
     }
 }
 
@@ -166,8 +186,13 @@ pub(super) fn file_variable(environment: &BTreeMap<OsString, OsString>) -> Optio
     environment.get(&OsString::from(FILE_VARIABLE)).map(PathBuf::from)
 }
 
+/// All current and former keys of the file, each with its setting.
+fn names() -> impl Iterator<Item = (&'static str, Key)> {
+    Key::ALL.into_iter().map(|key| (key.name(), key)).chain(FORMER_NAMES)
+}
+
 fn key_named(name: &str) -> Option<Key> {
-    Key::ALL.into_iter().find(|key| key.name() == name)
+    names().find(|(known, _)| *known == name).map(|(_, key)| key)
 }
 
 /// Converts text to the value that a file would have. Other text stays text, so that the error can
