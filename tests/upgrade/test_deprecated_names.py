@@ -1,0 +1,201 @@
+"""Former commands, settings and metrics do what their successors do, and no help mentions them."""
+
+import json
+import os
+import pty
+import re
+import subprocess
+
+import pytest
+from tests.support import environment, wait_until
+
+from releases import ROOT, TODAY
+from surface import arguments
+from surface.program import TIMEOUT_SECONDS, Program, call, ready_line
+
+PROGRAM = Program(TODAY)
+KEY = ("--platform", "p", "--connection", "c")
+
+# Each source of settings, from the weakest, with the former and the current name in it.
+NAMES = {
+    "file": ("max_connections", "max_keys"),
+    "environment": ("TURNSTILE_MAX_CONNECTIONS", "TURNSTILE_MAX_KEYS"),
+    "flag": ("--max-connections", "--max-keys"),
+}
+each_source = pytest.mark.parametrize("source", NAMES)
+
+
+def given(folder, *settings):
+    """The flags and the environment for settings, each as its source, name and value."""
+    of = {kind: [(n, v) for source, n, v in settings if source == kind] for kind in NAMES}
+    file = folder / "node.toml"
+    file.write_text("".join(f"{name} = {value}\n" for name, value in of["file"]))
+    flags = [str(part) for pair in of["flag"] for part in pair]
+    return ["--config", file, *flags], {name: str(value) for name, value in of["environment"]}
+
+
+@pytest.fixture
+def node():
+    with PROGRAM.node("--memory", "--log", "error") as process:
+        yield ready_line(process)["listening"]
+
+
+@each_source
+def test_a_former_setting_works_with_one_warning(source, tmp_path):
+    former, current = NAMES[source]
+    flags, env = given(tmp_path, (source, former, 1))
+    flags += ["--memory", "--shards", "1", "--log-format", "json"]
+    warning = f"{former} is deprecated; rename it to {current}"
+    check = PROGRAM.run("config", "check", *flags, env=env)
+    assert (check.returncode, check.stdout) == (0, "ok\n")
+    assert [line.endswith(warning) for line in check.stderr.splitlines()] == [True]
+
+    with PROGRAM.node(*flags, env=environment() | env, stderr=subprocess.PIPE) as process:
+        address = ready_line(process)["listening"]
+        limit = {"platform": "p", "rateLimit": {"requestCount": 1, "windowSeconds": 60}}
+        answers = [call(address, "POST", "/v1/try", {**limit, "connection": c}) for c in "ab"]
+        log = [json.loads(line) for line in process.communicate()[1].splitlines()]
+    assert (answers[0].status, answers[1].body["bound"]) == (200, "max_keys")
+    assert [line["level"] for line in log if line["message"].endswith(warning)] == ["WARN"]
+
+
+@each_source
+def test_both_names_in_one_source_are_refused_before_anything_is_created(source, tmp_path):
+    former, current = NAMES[source]
+    flags, env = given(tmp_path, (source, former, 5), (source, current, 5))
+    flags += ["--data", tmp_path / "data", "--listen", "127.0.0.1:0", "--until-input-ends"]
+    run = PROGRAM.run("node", *flags, env=env)
+    assert (run.returncode, run.stdout) == (2, "")
+    problem = f"{former} is the former name of {current}, which is set too; remove {former}"
+    assert [line.endswith(problem) for line in run.stderr.splitlines()] == [True]
+    assert not (tmp_path / "data").exists()
+
+
+@pytest.mark.parametrize("stronger_is_former", [False, True])
+@pytest.mark.parametrize(
+    ("weaker", "stronger"), [("file", "environment"), ("file", "flag"), ("environment", "flag")]
+)
+def test_a_stronger_source_overrides_either_name(weaker, stronger, stronger_is_former, tmp_path):
+    loser, winner = NAMES[weaker][stronger_is_former], NAMES[stronger][not stronger_is_former]
+    flags, env = given(tmp_path, (weaker, loser, 5), (stronger, winner, 6))
+    run = PROGRAM.run("config", "show", "--json", "--memory", *flags, env=env)
+    assert run.returncode == 0, run.stderr
+    assert json.loads(run.stdout)["max_keys"] == {"source": stronger, "name": winner, "value": 6}
+    assert run.stderr.count("is deprecated") == 1
+
+
+@each_source
+def test_an_invalid_value_is_reported_under_the_name_that_was_used(source, tmp_path):
+    former = NAMES[source][0]
+    flags, env = given(tmp_path, (source, former, -1))
+    run = PROGRAM.run("config", "check", "--memory", *flags, env=env)
+    assert run.returncode == 2
+    assert f"{former} is -1; it must be" in run.stderr
+
+
+def test_penalize_pauses_for_a_time_that_it_requires(node):
+    refused = PROGRAM.run("penalize", *KEY, "--node", node)
+    assert (refused.returncode, "--for" in refused.stderr) == (2, True)
+    assert not call(node, "GET", "/v1/connections/p/c").body.get("isPaused")
+    run = PROGRAM.run("penalize", *KEY, "--for", "1h", "--node", node)
+    assert (run.returncode, run.stderr) == (0, "")
+    assert 3000 < call(node, "GET", "/v1/connections/p/c").body["pausedForSeconds"] <= 3600
+
+
+def test_queue_and_owner_print_what_their_successors_print(node):
+    PROGRAM.run("pause", *KEY, "--node", node)
+    for former, current in [
+        (["queue", *KEY], ["connections", "show", *KEY]),
+        (["owner", "p", "c"], ["owner", *KEY]),
+    ]:
+        old, new = (PROGRAM.run(*command, "--node", node) for command in (former, current))
+        assert (old.returncode, old.stdout, old.stderr) == (0, new.stdout, "")
+    for wrong in (["owner", "p"], ["owner", "p", "--connection", "c"]):
+        run = PROGRAM.run(*wrong, "--node", node)
+        assert (run.returncode, "--platform <NAME>" in run.stderr) == (2, True)
+
+
+def test_refuse_peers_disconnects_the_nodes_that_it_names(tmp_path):
+    with PROGRAM.cluster(tmp_path, "--enable-fault-injection") as (one, other, _):
+
+        def peer():
+            peers = call(one["listening"], "GET", "/v1/cluster").body["peers"]
+            return next((peer for peer in peers if peer["node"] == other["node"]), {})
+
+        assert PROGRAM.run("refuse-peers", other["node"], "--node", one["listening"]).stderr == ""
+        wait_until(lambda: peer().get("lastError"), TIMEOUT_SECONDS, "the partition")
+        refused = peer()
+        assert refused["trouble"] == refused["lastError"]
+        assert PROGRAM.run("refuse-peers", "--node", one["listening"]).stderr == ""
+        wait_until(lambda: not peer()["lastError"], TIMEOUT_SECONDS, "the end of the partition")
+
+
+def test_recover_makes_a_new_cluster_only_with_yes(tmp_path):
+    with PROGRAM.cluster(tmp_path) as lines:
+        first = call(lines[0]["listening"], "GET", "/v1/cluster").body["cluster"]
+    data = ("--data", tmp_path / "node-0")
+    run = PROGRAM.run("recover", *data)
+    assert (run.returncode, first in run.stdout) == (1, True)
+    run = PROGRAM.run("recover", *data, "--max-connections", "5", "--yes")
+    assert (run.returncode, run.stderr.count("is deprecated")) == (0, 1)
+    with PROGRAM.node(*data, "--log", "error") as process:
+        view = call(ready_line(process)["listening"], "GET", "/v1/cluster").body
+    assert (view["cluster"] != first, view["voters"]) == (True, [lines[0]["node"]])
+
+
+def test_a_former_command_names_its_successor_on_a_terminal(node):
+    reader, terminal = pty.openpty()
+    with PROGRAM.background("owner", "p", "c", "--node", node, stderr=terminal) as process:
+        os.close(terminal)
+        assert b"use `turnstile owner --platform NAME" in os.read(reader, 1000)
+        assert process.wait() == 0
+    os.close(reader)
+
+
+def test_former_metrics_have_the_values_of_their_successors(node):
+    for connection, limit in [("full", "1/1h"), ("half", "2/1h")]:
+        slot = ("--platform", "p", "--connection", connection, "--limit", limit)
+        assert PROGRAM.run("try", *slot, "--node", node).returncode == 0
+    page = call(node, "GET", "/metrics").body
+    values = dict(re.findall(r"^turnstile_(\w+) (\S+)$", page, re.MULTILINE))
+    for former, current, value in [
+        ("connections", "active_keys", 2),
+        ("window_fill_max", "limit_utilization_max_ratio", 1),
+        ("full_windows", "saturated_limits", 1),
+        ("over_grants_total", "limit_violations_total", 0),
+    ]:
+        assert (float(values[former]), float(values[current])) == (value, value)
+
+
+def test_the_openapi_file_marks_former_fields_as_deprecated(node):
+    schemas = call(node, "GET", "/openapi.json").body["components"]["schemas"]
+    peer = schemas["Cluster"]["properties"]["peers"]["items"]
+    for schema, names in [
+        (schemas["Granted"], {"release", "tenure"}),
+        (schemas["Reconciled"], {"owed"}),
+        (schemas["Connection"], {"rule"}),
+        (schemas["Cluster"], {"connections", "spares"}),
+        (peer, {"trouble"}),
+    ]:
+        assert {name for name, one in schema["properties"].items() if "deprecated" in one} == names
+
+
+def test_no_help_manual_page_or_completion_mentions_a_former_name(tmp_path):
+    texts = arguments.help_pages(PROGRAM)
+    assert "turnstile connections show" in texts
+    assert not texts.keys() & {f"turnstile {name}" for name in ("queue", "recover", "penalize")}
+    assert "Arguments:" not in texts["turnstile owner"]
+    for shell in ("bash", "zsh", "fish", "elvish", "powershell"):
+        texts[shell] = PROGRAM.run("completions", shell).stdout
+        assert "max-keys" in texts[shell]
+    assert PROGRAM.run("man-pages", tmp_path).returncode == 0
+    texts |= {page.name: page.read_text().replace("\\-", "-") for page in tmp_path.iterdir()}
+    assert "max-keys" in texts["turnstile-node.1"]
+    texts["example"] = (ROOT / "deploy/turnstile.toml").read_text()
+    texts["table"] = PROGRAM.run("config", "show", "--memory").stdout
+    # "queue" is also a plain word, so it counts only as a command.
+    former = (
+        r"max.connections|refuse.peers|penalize|\brecover\b|deprecated|turnstile\W+queue|_queue"
+    )
+    for name, text in texts.items():
+        assert not re.findall(former, text, re.IGNORECASE), name
