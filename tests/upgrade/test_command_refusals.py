@@ -10,7 +10,7 @@ from contextlib import ExitStack, contextmanager, suppress
 import pytest
 from h2.config import H2Configuration
 from h2.connection import H2Connection
-from h2.events import DataReceived, RequestReceived
+from h2.events import RequestReceived
 from h2.exceptions import ProtocolError
 
 from releases import TODAY
@@ -38,14 +38,11 @@ class MockNode(socketserver.BaseRequestHandler):
     def handle(self):
         http = H2Connection(H2Configuration(client_side=False, header_encoding="ascii"))
         http.initiate_connection()
-        paths = {}
         with suppress(ConnectionError, ProtocolError):
             while received := self.request.recv(65536):
                 for event in http.receive_data(received):
                     if isinstance(event, RequestReceived):
-                        paths[event.stream_id] = dict(event.headers)[":path"]
-                    elif isinstance(event, DataReceived) and event.stream_id in paths:
-                        self.answer(http, event.stream_id, paths.pop(event.stream_id))
+                        self.answer(http, event.stream_id, dict(event.headers)[":path"])
                 self.request.sendall(http.data_to_send())
 
     def answer(self, http, stream, path):
