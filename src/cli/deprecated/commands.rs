@@ -17,7 +17,7 @@ use crate::cli::{Command, settings};
 #[command(name = "turnstile")]
 enum FormerCommand {
     /// Deprecated: use `turnstile force-new-cluster`
-    Recover(ForceNewClusterArgs),
+    Recover(Box<ForceNewClusterArgs>),
     /// Deprecated: use `turnstile connections show`
     Queue(ConnectionArgs),
     /// Deprecated: use `turnstile pause --for`
@@ -37,7 +37,7 @@ fn positional(index: usize) -> impl FnOnce(Arg) -> Arg {
 impl From<FormerCommand> for Command {
     fn from(former: FormerCommand) -> Self {
         match former {
-            FormerCommand::Recover(args) => Self::ForceNewCluster(args),
+            FormerCommand::Recover(args) => Self::ForceNewCluster(*args),
             FormerCommand::Queue(args) => Self::Connections(ConnectionsCommand::queue(args)),
             FormerCommand::Penalize(args) => Self::Pause(args),
             FormerCommand::RefusePeers(args) => Self::Fault(FaultCommand::Partition(args)),
