@@ -81,7 +81,9 @@ def test_a_request_id_is_a_text_that_also_works_as_a_uuid(
         assert request_id != uuid.uuid4()
     with pytest.warns(DeprecationWarning, match=r"use uuid\.UUID"):
         assert (request_id.hex, request_id.bytes) == (chosen.hex, chosen.bytes)
-    assert type(any_client.acquire(model, request_id="order-1").request_id) is str
+    # Some serializers refuse subclasses, so all other ids are plain.
+    for other in ("order-1", str(uuid.uuid4()), None):
+        assert type(any_client.acquire(model, request_id=other).request_id) is str
 
 
 def test_16_bytes_are_the_same_request_id_as_their_uuid(

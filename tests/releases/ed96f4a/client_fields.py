@@ -22,6 +22,6 @@ with Turnstile([sys.argv[1]]) as real:
             assert second.tenure == permit.tenure
             assert second.reconcile(12).owed.tokens == 2
         third = asyncio.run(client.aio.acquire(model, timeout=10))
-        assert (third.tenure, len(third.request_id.hex)) == (permit.tenure, 32)
+        assert third.tenure == permit.tenure
         assert third.release > second.release
 assert NotNow(1.5).retry_after == 1.5

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Mapping
 from numbers import Real
 from typing import Any
 
-from ._deprecated import from_former_request_id
+from ._deprecated import UuidText, from_former_request_id
 from .errors import InvalidInput, WrongType
 
 NANOS = 1_000_000_000
@@ -130,7 +130,7 @@ def request_id(field: str, value: object) -> str:
     if value is None:
         return str(uuid.uuid4())
     value = from_former_request_id(value)
-    return str(value) if isinstance(value, uuid.UUID) else text(field, value)
+    return UuidText(value) if isinstance(value, uuid.UUID) else text(field, value)
 
 
 def mapping(field: str, value: object, kind: str, known: Iterable[str]) -> Mapping[str, object]:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import inspect
-import re
 import uuid
 import warnings
 from typing import TYPE_CHECKING, Any
@@ -13,8 +12,6 @@ if TYPE_CHECKING:
 
 FormerRequestId = bytes
 """The 16 bytes of a UUID."""
-
-_UUID_TEXT = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
 
 
 def _warn(former: str, replacement: str) -> None:
@@ -75,8 +72,8 @@ def overage_of(overage: TokenCount | None, owed: TokenCount | None) -> TokenCoun
     return overage
 
 
-class _UuidText(str):
-    """A request id that also equals its ``uuid.UUID``, and has the attributes of one.
+class UuidText(str):
+    """A request id that was passed as a ``uuid.UUID``. It equals that and has its attributes.
 
     It has the hash of its text, so it does not find the ``uuid.UUID`` in a set or a dict.
     """
@@ -102,11 +99,6 @@ class _UuidText(str):
     def __reduce__(self) -> tuple[type[str], tuple[str]]:
         # A process that reads the pickle need not have this package.
         return str, (str(self),)
-
-
-def with_uuid_aliases(request_id: str) -> str:
-    """Returns the id. If it is the text of a UUID, it can also be used as a ``uuid.UUID``."""
-    return _UuidText(request_id) if _UUID_TEXT.fullmatch(request_id) else request_id
 
 
 def from_former_request_id(value: object) -> object:

@@ -8,7 +8,7 @@ from typing import Protocol
 
 from . import _check
 from ._check import NANOS
-from ._deprecated import PermitAliases, ReconciledAliases, overage_of, with_uuid_aliases
+from ._deprecated import PermitAliases, ReconciledAliases, overage_of
 from ._messages import Grant
 from .errors import InvalidInput, NotOpen
 
@@ -97,7 +97,7 @@ class BasePermit(PermitAliases):
     @property
     def request_id(self) -> str:
         """The id of the request: the caller's own, or a random UUID."""
-        return with_uuid_aliases(self._slot.request_id)
+        return self._slot.request_id
 
     @property
     def start_within(self) -> float | None:
