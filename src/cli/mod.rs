@@ -272,8 +272,12 @@ fn with_causes(error: &dyn Error) -> String {
     let mut line = error.to_string();
     let mut cause = error.source();
     while let Some(inner) = cause {
-        line.push_str(": ");
-        line.push_str(inner.to_string().trim_end());
+        let text = inner.to_string();
+        // Some errors quote their cause, for programs that show only the message.
+        if !line.contains(text.trim_end()) {
+            line.push_str(": ");
+            line.push_str(text.trim_end());
+        }
         cause = inner.source();
     }
     line

@@ -13,7 +13,7 @@ use crate::wire::v1::GetStatusResponse;
 /// Commits that take at least this long are reported.
 const SLOW_COMMIT: Duration = Duration::from_millis(20);
 
-const HEAD: [&str; 9] = [
+const HEAD: [&str; 10] = [
     "node",
     "address",
     "state",
@@ -23,9 +23,10 @@ const HEAD: [&str; 9] = [
     "log/applied",
     "connections",
     "waiters",
+    "release",
 ];
 
-/// The columns from this one on are numbers.
+/// The columns from this one on are numbers or versions.
 const FIRST_NUMBER_COLUMN: usize = 3;
 
 /// Flags of `turnstile status`.
@@ -81,10 +82,11 @@ fn page(nodes: &[(&str, &NodeResult<GetStatusResponse>)], overview: &Overview) -
                 format!("{}/{}", status.last_log_index, status.applied_index),
                 status.active_keys.to_string(),
                 status.waiters.to_string(),
+                printable(&status.release),
             ]),
         }
     });
-    let rows: Vec<Row<9>> = rows.collect();
+    let rows: Vec<Row<10>> = rows.collect();
     let clusters = overview.clusters.values().map(|cluster| {
         cluster_line(cluster) + &commit_latency(cluster) + &pending_upgrade(cluster, nodes)
     });
@@ -143,12 +145,11 @@ fn pending_upgrade(cluster: &Cluster, nodes: &[(&str, &NodeResult<GetStatusRespo
     let behind: Vec<String> = behind
         .map(|(address, status)| format!("{address} (release {})", printable(&status.release)))
         .collect();
-    let outdated = if behind.is_empty() {
-        "nodes that were not listed or did not reply".to_owned()
+    let condition = if behind.is_empty() {
+        "follows within seconds, unless a replica is down or an unlisted node needs an upgrade"
+            .to_owned()
     } else {
-        behind.join(", ")
+        format!("requires an upgrade of {}", behind.join(", "))
     };
-    format!(
-        "the ledger is at level {level}; level {newest_level} requires an upgrade of {outdated}\n"
-    )
+    format!("the ledger is at level {level}; level {newest_level} {condition}\n")
 }
