@@ -32,7 +32,16 @@ pub(crate) async fn raise_level(
     from: Level,
     to: Level,
 ) -> Result<(), StopReason> {
-    if from < to { commit(submitter, Command::RaiseLevel { to }).await } else { Ok(()) }
+    if from < to {
+        commit(submitter, Command::RaiseLevel { to }).await?;
+        log_raised_level(to);
+    }
+    Ok(())
+}
+
+/// Logs the moment from which former releases refuse the cluster and its directories.
+pub(crate) fn log_raised_level(level: Level) {
+    tracing::info!(ledger_level = %level, "raised the ledger's level");
 }
 
 /// Commits a command and ignores its answer. Waits for a leader.

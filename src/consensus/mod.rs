@@ -48,7 +48,7 @@ pub(crate) use self::cluster_identity::{ClusterIdentity, ClusterIdentityError, F
 use self::committer::{CommitError, Committer};
 #[cfg(test)]
 pub(crate) use self::joining::join_ring;
-pub(crate) use self::joining::{hold_connections, raise_level};
+pub(crate) use self::joining::{hold_connections, log_raised_level, raise_level};
 use self::network::Network;
 #[cfg(fuzzing)]
 pub(crate) use self::network::decode_raft_message;
@@ -330,7 +330,12 @@ impl Consensus {
     /// know the level then refuses the data directory before it changes anything.
     pub(crate) fn save_raised_levels(&self) -> impl Future<Output = ()> + Send + 'static {
         let (raft, mut raised) = (self.raft.clone(), self.level_raised.clone());
-        async move { while raised.changed().await.is_ok() && raft.trigger().snapshot().await.is_ok() {} }
+        async move {
+            while raised.changed().await.is_ok() {
+                // If Raft has ended, the channel closes, too.
+                drop(raft.trigger().snapshot().await);
+            }
+        }
     }
 
     /// Stops Raft and closes the log. Returns when another process can open the data directory.

@@ -1,11 +1,13 @@
 //! Joins the cluster, and waits until the node can serve requests.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
 use super::StartError;
+use crate::clock;
 use crate::config::ClusterConfig;
 use crate::consensus::Consensus;
 use crate::consensus::submitter::Submitter;
@@ -13,6 +15,9 @@ use crate::engine::grant::{Epoch, NodeId};
 use crate::engine::ring::Ring;
 use crate::peers::{self, Peers};
 use crate::stop_reason::StopReason;
+
+/// How often a starting node checks what its peers have reported.
+const PEERS_CHECK_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Finds peers, joins or founds a cluster with them, and starts the tasks that maintain the
 /// membership.
@@ -51,14 +56,16 @@ pub(super) async fn join_cluster(
 }
 
 /// Returns the epoch when this node can serve requests: as an owner that has applied the ring which
-/// contains it, or as an observer that knows the ring.
+/// contains it, or as an observer that knows the ring and reaches a replica.
 pub(super) async fn wait_until_serving(
     id: NodeId,
     peers: Option<&Peers>,
     mut joined: watch::Receiver<Option<Epoch>>,
     mut rings: watch::Receiver<Arc<Ring>>,
 ) -> Result<Epoch, StartError> {
-    let is_observer = || peers.is_some_and(Peers::is_observer);
+    // A former replica finds a ring in its own log, also if its release cannot take part any more.
+    let is_observer =
+        || peers.is_some_and(|peers| peers.is_observer() && peers.reaches_serving_replica());
     loop {
         let joined_in = *joined.borrow_and_update();
         let ring = Arc::clone(&rings.borrow_and_update());
@@ -70,6 +77,7 @@ pub(super) async fn wait_until_serving(
         let changed = tokio::select! {
             changed = joined.changed() => changed,
             changed = rings.changed() => changed,
+            () = clock::sleep(PEERS_CHECK_INTERVAL) => Ok(()),
         };
         changed.map_err(|_| StartError::Stopped {
             reason: StopReason::internal("its consensus has ended"),

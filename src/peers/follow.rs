@@ -12,7 +12,7 @@ use super::Peers;
 use crate::clock::{self, TimedOut};
 use crate::consensus::state_machine::LedgerReader;
 use crate::engine::grant::NodeId;
-use crate::engine::ledger::RegisteredUpstreams;
+use crate::engine::ledger::{Level, RegisteredUpstreams};
 use crate::engine::membership::{FollowTurn, REPLICA_TIMEOUT, RING_HEARTBEAT_INTERVAL, Role};
 use crate::wire::codec::{self, CodecError};
 use crate::wire::fields::BadField;
@@ -74,7 +74,10 @@ async fn follow_one(
     replica: NodeId,
 ) -> Result<(), FollowError> {
     let Some(link) = peers.link_to(replica) else { return Ok(()) };
-    let request = v1::FollowRequest { sender: Some(peers.sender(replica)) };
+    let request = v1::FollowRequest {
+        sender: Some(peers.sender(replica)),
+        newest_level: Level::newest().get(),
+    };
     let mut frames =
         clock::timeout(REPLICA_TIMEOUT, link.client().follow(request)).await??.into_inner();
     let mut upstreams = RegisteredUpstreams::default();

@@ -74,7 +74,7 @@ fn log_error(link: &Link, error: &PingError) {
             tracing::error!(%address, %error, trouble = %error, "two processes use one node id");
         }
         PingError::Incompatible(_) => {
-            tracing::error!(%address, %error, "a peer's release cannot form a cluster with this one");
+            tracing::error!(%address, %error, "a peer runs an incompatible release");
         }
         PingError::NoAnswer(_) | PingError::Rejected(_) => {
             tracing::warn!(%address, %error, trouble = %error, "a ping failed; retrying");

@@ -6,6 +6,7 @@
 use std::time::Duration;
 
 use super::Peers;
+use crate::consensus::log_raised_level;
 use crate::consensus::submitter::Submitter;
 use crate::engine::ledger::{Command, Level};
 use crate::engine::membership::Replicas;
@@ -22,7 +23,7 @@ pub(super) async fn raise_level(peers: &Peers, submitter: &Submitter, replicas: 
     }
     let Some(to) = known_by_all(peers, replicas).filter(|known| *known > level) else { return };
     match submitter.submit(&Command::RaiseLevel { to }).await {
-        Ok(_) => tracing::info!(ledger_level = %to, "raised the ledger's level"),
+        Ok(_) => log_raised_level(to),
         Err(error) => tracing::debug!(%error, "could not raise the ledger's level; retrying"),
     }
 }

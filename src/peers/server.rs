@@ -21,7 +21,9 @@ use super::{PeerIdentity, Peers};
 use crate::clock;
 use crate::consensus::submitter::Submitter;
 use crate::consensus::{ClusterIdentityError, Consensus};
+use crate::engine::format::RELEASE;
 use crate::engine::grant::NodeId;
+use crate::engine::ledger::Level;
 use crate::owner::AdminQuery;
 use crate::wire::v1::exchange_response::Result as ExchangeResult;
 use crate::wire::v1::peer_service_server::PeerService;
@@ -214,9 +216,17 @@ impl PeerService for PeerServer {
         &self,
         request: Request<v1::FollowRequest>,
     ) -> Result<Response<Self::FollowStream>, Status> {
-        let follower =
-            self.peers.verify_member(request.into_inner().sender.as_ref())?.incarnation.node;
+        let v1::FollowRequest { sender, newest_level } = request.into_inner();
+        let follower = self.peers.verify_member(sender.as_ref())?.incarnation.node;
         let (consensus, _) = self.consensus()?;
+        // With the ring, a node of a former release would serve until it notices the level.
+        let (level, known) = (consensus.ledger().level(), Level::new(newest_level));
+        if level > known {
+            return Err(Status::failed_precondition(format!(
+                "the ledger is at level {level}, but node {follower} knows levels up to {known}: \
+                 upgrade it to release {RELEASE}"
+            )));
+        }
         let (frames, outbound) = mpsc::channel(MAX_FRAMES_IN_FLIGHT);
         let (peers, ledger) = (self.peers.clone(), consensus.ledger().clone());
         tokio::spawn(async move { send_changes(&peers, follower, &ledger, &frames).await });

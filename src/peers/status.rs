@@ -134,6 +134,14 @@ impl Peers {
         }
     }
 
+    /// Whether a replica of this cluster serves, at a level that this release knows.
+    pub(crate) fn reaches_serving_replica(&self) -> bool {
+        let cluster = Some(self.shared.identity.cluster());
+        self.reachable().any(|peer| {
+            peer.cluster == cluster && peer.status.serves && peer.status.level.check().is_ok()
+        })
+    }
+
     /// Whether another node of this cluster is reachable and not leaving.
     pub(crate) fn others_stay(&self) -> bool {
         let cluster = Some(self.shared.identity.cluster());

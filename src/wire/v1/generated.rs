@@ -4674,6 +4674,10 @@ pub struct FollowRequest {
     /// Sender of the request.
     #[prost(message, optional, tag = "1")]
     pub sender: ::core::option::Option<Sender>,
+    /// Newest level that the sender's release supports. 0 is read as 1. The request is refused with
+    /// FAILED_PRECONDITION if the ledger has a newer one.
+    #[prost(uint32, tag = "2")]
+    pub newest_level: u32,
 }
 /// One message of PeerService.Follow. Without `ring` it confirms that the previous ring is current.
 #[derive(Clone, PartialEq, ::prost::Message)]
