@@ -343,4 +343,14 @@ mod tests {
             assert_eq!(Problem::from_admin_error(&of_admin).reason, code);
         }
     }
+
+    #[test]
+    fn a_feature_of_a_newer_level_is_a_failed_precondition() {
+        use crate::engine::ledger::Level;
+
+        let needed = Level::FIRST.require(Level::newest()).unwrap_err();
+        let problem = Problem::from_admin_error(&needed.into());
+        assert_eq!((problem.kind, problem.reason), (ProblemKind::Precondition, "UPGRADE_NEEDED"));
+        assert!(problem.message.contains("upgrade all nodes"), "{}", problem.message);
+    }
 }

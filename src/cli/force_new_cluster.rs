@@ -88,13 +88,17 @@ pub(crate) async fn run(args: ForceNewClusterArgs) -> Result<ExitCode, ForceNewC
         return Err(ForceNewClusterError::InMemory);
     };
     let directory_name = directory.display().to_string();
-    let recoverable =
-        RecoverableNode::open(directory, settings.node.expected_node, Clock::start()).await?;
-    print(&format!("{}\n{CONSEQUENCES}\n", summary_text(recoverable.summary(), &directory_name)))?;
+    let announce = |summary: &RecoverySummary| {
+        print(&format!("{}\n{CONSEQUENCES}\n", summary_text(summary, &directory_name)))
+    };
+    let (expected, clock) = (settings.node.expected_node, Clock::start());
     if !args.yes {
+        announce(&RecoverableNode::preview(directory, expected, clock).await?)?;
         print("Nothing was changed. Run the command again with --yes to do it.\n")?;
         return Ok(ExitCode::FAILURE);
     }
+    let recoverable = RecoverableNode::open(directory, expected, clock).await?;
+    announce(recoverable.summary())?;
     let cluster = recoverable.recover().await?;
     print(&format!(
         "Done: this node is now the only member of cluster {cluster}. Start it with its previous \

@@ -111,7 +111,9 @@ impl AcquireError {
     pub(super) const fn is_unreachable(&self) -> bool {
         match self {
             // The cluster answers, but in a protocol that this release does not know.
-            Self::Stopped { reason: StopReason::UnknownLevel(_) } => false,
+            Self::Stopped {
+                reason: StopReason::UnknownLevel(_) | StopReason::IncompatiblePeer { .. },
+            } => false,
             Self::Unavailable { .. }
             | Self::Unreachable { .. }
             | Self::Disconnected

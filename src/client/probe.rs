@@ -1,7 +1,7 @@
 //! Finds out whether a server that failed a connection speaks another protocol.
 //!
-//! HTTP/2 reports a web server, a node that requires TLS, and a node that was killed all as a broken
-//! connection. The first bytes of the server tell them apart.
+//! HTTP/2 reports a web server, a node that requires TLS, and a node that was killed all as a
+//! broken connection. The first bytes of the server tell them apart.
 
 use std::io;
 

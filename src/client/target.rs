@@ -37,8 +37,8 @@ impl Target {
     /// Parses `http://HOST:PORT` or `https://HOST:PORT`. Without a scheme, the connection is plain.
     ///
     /// # Errors
-    /// [`ConnectError::InvalidAddress`] for any other text, and [`ConnectError::Credentials`] if the
-    /// files for TLS cannot be used.
+    /// [`ConnectError::InvalidAddress`] for any other text, and [`ConnectError::Credentials`] if
+    /// the files for TLS cannot be used.
     pub(crate) fn parse(text: &str, credentials: &Credentials) -> Result<Self, ConnectError> {
         let (scheme, address) = text.split_once("://").unwrap_or(("http", text));
         let uri = format!("http://{address}").parse::<Uri>().ok().filter(|uri| {

@@ -123,6 +123,25 @@ impl RecoverableNode {
         Ok(Self { directory, log, state_machine, ledger, summary })
     }
 
+    /// Reads what a node's data directory contains, and changes nothing. A directory of a former
+    /// format is not migrated, so that its own release can still use it.
+    ///
+    /// # Errors
+    /// The same as [`Self::open`].
+    pub(crate) async fn preview(
+        path: PathBuf,
+        expected: Option<NodeId>,
+        clock: Clock,
+    ) -> Result<RecoverySummary, RecoveryError> {
+        let temporary = tempfile::tempdir().map_err(failed)?;
+        let copy = temporary.path().to_owned();
+        let readable = tokio::task::spawn_blocking(move || {
+            let is_copied = DataDir::migrate_copy(&path, &copy, expected.map(NodeId::get));
+            is_copied.map(|is_copied| if is_copied { copy } else { path })
+        });
+        Ok(Self::open(readable.await.map_err(failed)??, expected, clock).await?.summary)
+    }
+
     pub(crate) const fn summary(&self) -> &RecoverySummary {
         &self.summary
     }

@@ -34,7 +34,8 @@ pub(super) fn meta_of(
     last_log_id: Option<LogId<u64>>,
     last_membership: StoredMembership<u64, EmptyNode>,
 ) -> Meta {
-    // Replicas that applied the same entries have equal snapshots, so the last entry identifies one.
+    // Replicas that applied the same entries have equal snapshots, so the last entry identifies
+    // one.
     let snapshot_id = last_log_id.map_or_else(
         || "empty".to_owned(),
         |last| format!("{}-{}", last.leader_id.term, last.index),

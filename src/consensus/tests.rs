@@ -9,7 +9,7 @@ use crate::engine::cost::Cost;
 use crate::engine::grant::{Epoch, Incarnation, LogIndex, ShardCount};
 use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::{
-    Action, Batch, BatchNumber, CommandOutcome, Demand, Proposal, Verdict,
+    Action, Batch, BatchNumber, CommandOutcome, Demand, Level, Proposal, Restore, Verdict,
 };
 use crate::engine::rate::{Limits, RateLimit};
 use crate::engine::ring::Ring;
@@ -66,6 +66,26 @@ impl Running {
         drop(self.submitter);
         self.commits.await.unwrap();
     }
+}
+
+#[tokio::test]
+async fn a_command_of_a_newer_format_is_refused_until_the_level_is_raised() {
+    let directory = tempfile::tempdir().unwrap();
+    let node = start(directory.path()).await;
+    let command = Command::Restore(Restore::default());
+    let refused = node.submitter.submit(&command).await.unwrap_err().to_string();
+    assert_eq!(
+        refused,
+        "this needs level 2 of the ledger, but the cluster is at level 1: upgrade all nodes to \
+         release 0.2.0 or later"
+    );
+    assert!(!directory.path().join("format").exists());
+
+    raise_level(&node.submitter, Level::FIRST, Level::new(2)).await.unwrap();
+    node.submitter.submit(&command).await.unwrap();
+    let needs = std::fs::read_to_string(directory.path().join("format")).unwrap();
+    assert_eq!(needs, "format 9\nrelease 0.2.0\n");
+    node.end().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

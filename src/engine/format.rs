@@ -39,7 +39,10 @@ impl Format {
     pub const OLDEST: Self = Self(8);
 
     /// The newest format that this release knows.
-    pub const NEWEST: Self = RELEASES[RELEASES.len() - 1].0;
+    pub const NEWEST: Self = {
+        let [.., (newest, _)] = RELEASES;
+        newest
+    };
 
     /// The format with this number.
     #[must_use]

@@ -5,8 +5,8 @@
 //! a table of inputs and results.
 //!
 //! There are two layers. The vocabulary defines types: [`key`], [`pattern`], [`time`], [`cost`],
-//! [`rate`], [`algorithm`], [`grant`], [`acquire_request`], [`remote_clock`], [`format`](mod@format)
-//! and [`invalid`]. The state machines use them:
+//! [`rate`], [`algorithm`], [`grant`], [`acquire_request`], [`remote_clock`],
+//! [`format`](mod@format) and [`invalid`]. The state machines use them:
 //!
 //! - [`limiter`] counts the charges of one connection.
 //! - [`queue`] orders its waiting requests.

@@ -9,6 +9,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tonic::Code;
 use turnstile::Node;
 use turnstile::api::v1;
+use turnstile::engine::format::{Format, RELEASE};
 
 use crate::fake_peer::{FakePeer, NODE};
 use crate::support::{PREFACE, connection, free_addresses, noise, shut_down, soon, start};
@@ -135,7 +136,7 @@ async fn a_sender_that_is_not_a_member_is_refused_with_the_reason() {
     assert_still_serving(nodes).await;
 }
 
-/// The version of the nodes' own encoding.
+/// The oldest format of the nodes' own encoding.
 const VERSION: u8 = 8;
 
 #[tokio::test(flavor = "multi_thread")]
@@ -153,13 +154,16 @@ async fn an_invalid_call_is_refused_with_the_name_of_its_field() {
     for kind in [RAFT, COMMIT, FOUNDING, ADMIN_QUERY] {
         let empty = peer.call(sender.clone(), kind, Vec::new()).await.unwrap_err();
         assert_eq!(empty.message(), "body: nothing to decode: the version byte is missing");
-        for version in [0, VERSION - 1, VERSION + 1, 255] {
+        for version in [0, VERSION - 1, Format::NEWEST.get() + 1, 255] {
             let refused = peer
                 .call(sender.clone(), kind, [&[version][..], &noise(1, 64)].concat())
                 .await
                 .unwrap_err();
-            let reason =
-                format!("body: encoded in version {version}, this release reads version {VERSION}");
+            let reason = format!(
+                "body: encoded in format {version}, but release {RELEASE} reads formats {VERSION} \
+                 to {}",
+                Format::NEWEST
+            );
             assert_eq!(
                 (refused.code(), refused.message()),
                 (Code::InvalidArgument, reason.as_str())

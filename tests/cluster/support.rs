@@ -13,6 +13,7 @@ mod shared {
     pub(crate) mod blocking;
     pub(crate) mod cluster_node;
     pub(crate) mod deadline;
+    #[expect(dead_code, reason = "these tests build their own acquires")]
     pub(crate) mod grpc;
     pub(crate) mod http;
     pub(crate) mod noise;
@@ -30,7 +31,7 @@ mod shared {
 pub(crate) use shared::blocking::{wait_until, wait_within};
 pub(crate) use shared::cluster_node::cluster_node;
 pub(crate) use shared::deadline::soon;
-pub(crate) use shared::grpc::{acquire, connect, key};
+pub(crate) use shared::grpc::{connect, key};
 pub(crate) use shared::http::{get, send_request};
 pub(crate) use shared::noise::{PREFACE, noise};
 pub(crate) use shared::platform::start_platform;

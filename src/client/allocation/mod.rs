@@ -137,7 +137,8 @@ impl AllocationClient {
     }
 }
 
-/// What a client has done with a resource since it began to use it. For the metrics of your program.
+/// What a client has done with a resource since it began to use it. For the metrics of your
+/// program.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 #[non_exhaustive]
 pub struct AllocationMetrics {

@@ -132,6 +132,24 @@ impl DataDir {
         Ok(Self { path, identity, format, lock, in_use: watch::Sender::new(()) })
     }
 
+    /// If opening `path` would migrate it, writes the migrated files into the empty directory `copy`
+    /// instead. Returns whether it has.
+    ///
+    /// # Errors
+    /// Fails like [`Self::open`].
+    #[cfg(feature = "cli")]
+    pub(crate) fn migrate_copy(
+        path: &Path,
+        copy: &Path,
+        expected_node: Option<u64>,
+    ) -> Result<bool, StorageError> {
+        if !Self::has_identity(path) || !migration::is_needed(path)? {
+            return Ok(false);
+        }
+        let _lock = lock(path)?;
+        migration::convert(path, copy, expected_node).map(|()| true)
+    }
+
     pub(crate) fn path(&self) -> &Path {
         &self.path
     }

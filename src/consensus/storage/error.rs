@@ -7,6 +7,10 @@ use crate::engine::format::{Format, RELEASE};
 use crate::engine::ledger::UnknownLevel;
 use crate::wire::codec::CodecError;
 
+/// The remedy for a directory whose files do not belong together.
+const RESTORE: &str =
+    "restore one whole backup into an empty directory, or start a new node on an empty one";
+
 /// The reason why a data directory could not be opened, read or written.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
@@ -112,8 +116,7 @@ pub enum StorageError {
     /// has left them so. They are left unchanged.
     #[error(
         "{} has another format than the identity of its data directory, so the directory is only \
-         partly migrated: restore all of its files from one backup, or choose an empty directory \
-         for a new node",
+         partly migrated: {RESTORE}",
         path.display()
     )]
     MixedFormats {
@@ -148,7 +151,8 @@ pub enum StorageError {
     },
     /// A segment is missing.
     #[error(
-        "the log in {} has a hole: entry {expected_index} is missing, and the next segment is {}",
+        "the log in {} has a hole: entry {expected_index} is missing, and the next segment is {}: \
+         {RESTORE}",
         directory.display(),
         found.display()
     )]
@@ -191,7 +195,7 @@ pub enum StorageError {
     },
     /// Entries were purged that the snapshot does not cover, so the snapshot was lost or replaced.
     #[error(
-        "the log was purged up to entry {purged}, but the snapshot {}",
+        "the log was purged up to entry {purged}, but the snapshot {}: {RESTORE}",
         snapshot.map_or("is missing".to_owned(), |index| format!("ends at entry {index}"))
     )]
     PurgedPastSnapshot {

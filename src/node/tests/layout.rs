@@ -43,8 +43,6 @@ impl Layout {
                 assert!(self.impossible.len() > impossible, "{}: {error}", type_name::<T>());
                 continue;
             }
-            let name = self.read.pop().unwrap();
-            self.define(format!("value {name}"));
             if !self.has_more {
                 return;
             }

@@ -19,9 +19,9 @@ use std::io::ErrorKind;
 use std::path::Path;
 
 use super::error::StorageError;
-use super::format_file;
 use super::small_file::{self, SmallFile, sync_directory};
 use super::wal::Wal;
+use super::{format_file, segment};
 use crate::engine::format::Format;
 use crate::wire::codec;
 
@@ -39,6 +39,24 @@ pub(super) fn identity_format(directory: &Path) -> Result<Option<Format>, Storag
     Ok(body.as_deref().and_then(codec::format_of))
 }
 
+/// Whether a directory must be migrated before it is used.
+pub(super) fn is_needed(directory: &Path) -> Result<bool, StorageError> {
+    Ok(identity_format(directory)? == Some(format_3::FORMAT))
+}
+
+/// Writes the converted files of a locked directory into the empty directory `to`.
+///
+/// # Errors
+/// The same as [`migrate`].
+pub(super) fn convert(from: &Path, to: &Path, expected: Option<u64>) -> Result<(), StorageError> {
+    let ids = expected.zip(format_3::node(from)?);
+    if let Some((expected, found)) = ids.filter(|(expected, found)| expected != found) {
+        return Err(StorageError::OtherNode { path: from.to_owned(), expected, found });
+    }
+    format_3::convert(from, to)?;
+    format_file::write(to, format_3::CONVERTED)
+}
+
 /// Migrates a locked directory, or completes its migration. Does nothing if it needs neither.
 ///
 /// # Errors
@@ -46,31 +64,23 @@ pub(super) fn identity_format(directory: &Path) -> Result<Option<Format>, Storag
 /// be read or written. The next call tries again.
 pub(super) fn migrate(directory: &Path, expected_node: Option<u64>) -> Result<(), StorageError> {
     let staged = directory.join(STAGED);
-    if identity_format(directory)? == Some(format_3::FORMAT) {
-        let found = format_3::node(directory)?;
-        if let Some((expected, found)) =
-            expected_node.zip(found).filter(|(one, other)| one != other)
-        {
-            return Err(StorageError::OtherNode { path: directory.to_owned(), expected, found });
-        }
+    if is_needed(directory)? {
         // Without the incomplete files, a refused directory is as it was.
-        stage(directory, &staged).inspect_err(|_| drop(fs::remove_dir_all(&staged)))?;
+        stage(directory, &staged, expected_node)
+            .inspect_err(|_| drop(fs::remove_dir_all(&staged)))?;
         move_into_place(directory, SmallFile::Identity.name())?;
     } else if !staged.is_dir() {
         return Ok(());
-    } else if staged.join(SmallFile::Identity.name()).exists() {
-        // These files were never moved into place, so the identity is not theirs.
-        return Err(StorageError::MixedFormats { path: staged });
     }
-    if staged.join(format_file::NAME).exists() {
+    let names = files_left(&staged)?;
+    if names.iter().any(|name| name == format_file::NAME) {
         // The former and the converted segments may have the same names. None of the converted
         // ones is moved before the file `format`.
         Wal::delete_all(directory)?;
         move_into_place(directory, format_file::NAME)?;
     }
-    for file in fs::read_dir(&staged).map_err(StorageError::io("list", &staged))? {
-        let name = file.map_err(StorageError::io("list", &staged))?.file_name();
-        move_into_place(directory, &name.to_string_lossy())?;
+    for name in names.iter().filter(|name| *name != format_file::NAME) {
+        move_into_place(directory, name)?;
     }
     fs::remove_dir(&staged).map_err(StorageError::io("remove", &staged))?;
     sync_directory(directory)?;
@@ -81,7 +91,7 @@ pub(super) fn migrate(directory: &Path, expected_node: Option<u64>) -> Result<()
 
 /// Writes the converted files, durably. Those of an interrupted attempt may be outdated, because
 /// the former release may have run since.
-fn stage(directory: &Path, staged: &Path) -> Result<(), StorageError> {
+fn stage(directory: &Path, staged: &Path, expected_node: Option<u64>) -> Result<(), StorageError> {
     match fs::remove_dir_all(staged) {
         Err(error) if error.kind() != ErrorKind::NotFound => {
             return Err(StorageError::io("remove", staged)(error));
@@ -89,9 +99,27 @@ fn stage(directory: &Path, staged: &Path) -> Result<(), StorageError> {
         Ok(()) | Err(_) => {}
     }
     fs::create_dir(staged).map_err(StorageError::io("create", staged))?;
-    format_3::convert(directory, staged)?;
-    format_file::write(staged, format_3::CONVERTED)?;
+    convert(directory, staged, expected_node)?;
     sync_directory(directory)
+}
+
+/// The converted files that are not in place yet, after the identity is.
+///
+/// # Errors
+/// When the folder has another file, so that no migration has left it like this.
+fn files_left(staged: &Path) -> Result<Vec<String>, StorageError> {
+    let small = [SmallFile::Vote, SmallFile::Purged, SmallFile::Snapshot, SmallFile::Founding];
+    let is_converted = |name: &str| {
+        name == format_file::NAME
+            || small.iter().any(|file| file.name() == name)
+            || segment::first_index_of(name).is_some()
+    };
+    let name = |file: std::io::Result<fs::DirEntry>| {
+        let file = file.map_err(StorageError::io("list", staged))?;
+        let name = file.file_name().into_string().ok().filter(|name| is_converted(name));
+        name.ok_or_else(|| StorageError::MixedFormats { path: file.path() })
+    };
+    fs::read_dir(staged).map_err(StorageError::io("list", staged))?.map(name).collect()
 }
 
 /// Moves a converted file into the directory, durably.

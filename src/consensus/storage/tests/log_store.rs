@@ -151,7 +151,8 @@ async fn a_log_purged_past_the_snapshot_is_refused() {
     let old = store.require_snapshot(Some(id(1, 3))).expect_err("the snapshot is an old one");
     assert_eq!(
         old.to_string(),
-        "the log was purged up to entry 4, but the snapshot ends at entry 3"
+        "the log was purged up to entry 4, but the snapshot ends at entry 3: restore one whole \
+         backup into an empty directory, or start a new node on an empty one"
     );
 }
 

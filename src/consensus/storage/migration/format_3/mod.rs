@@ -119,7 +119,10 @@ pub(super) fn convert(from: &Path, to: &Path) -> Result<(), StorageError> {
 
 /// The position of the first entry that may not be committed.
 fn first_uncertain(entries: &[FormerEntry]) -> usize {
-    let is_counted = |entry: &FormerEntry| matches!(&entry.payload, FormerPayload::Normal(entry) if entry.is_from_serving_node());
+    let is_counted = |entry: &FormerEntry| match &entry.payload {
+        FormerPayload::Normal(entry) => entry.is_from_serving_node(),
+        FormerPayload::Blank | FormerPayload::Membership(_) => false,
+    };
     let mut counted = entries.iter().enumerate().rev().filter(|(_, entry)| is_counted(entry));
     counted.nth(UNCERTAIN_ENTRIES).map_or(0, |(position, _)| position + 1)
 }
