@@ -8,6 +8,8 @@ from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
 
+import pytest
+
 ROOT = Path(__file__).resolve().parents[2]
 
 # The program under test.
@@ -39,6 +41,10 @@ class Release:
         return self._take("program")
 
     def _take(self, what: str) -> Path:
+        known = ["git", "-C", str(ROOT), "cat-file", "-e", f"{self.commit}^{{commit}}"]
+        if subprocess.run(known, check=False, capture_output=True).returncode:
+            reason = f"nothing was tested: {self} is not in the history; `git fetch --unshallow`"
+            pytest.skip(reason, allow_module_level=True)
         command = [str(ROOT / "tests/upgrade/release.sh"), what, self.commit]
         return Path(subprocess.check_output(command, text=True).strip())
 
