@@ -30,7 +30,7 @@ use support::server_process::ServerProcess;
 use turnstile::api::{ACCESS_RULES, AccessRule, Needed};
 
 /// Each page with its largest size in bytes.
-const PAGES: [(&str, usize); 16] = [
+const PAGES: [(&str, usize); 19] = [
     ("README.md", 8_192),
     ("ARCHITECTURE.md", 25_000),
     ("CHANGELOG.md", 8_192),
@@ -43,7 +43,10 @@ const PAGES: [(&str, usize); 16] = [
     ("deploy/allocations.md", 6_144),
     ("deploy/batching.md", 8_192),
     ("deploy/packages/README.md", 4_096),
+    ("docs/operations/upgrading.md", 20_480),
+    ("docs/internals/formats.md", 8_192),
     ("tests/README.md", 12_288),
+    ("tests/releases/README.md", 4_096),
     ("clients/python/README.md", 10_752),
     ("clients/typescript/README.md", 10_752),
     ("deploy/turnstile.toml", 8_192),
@@ -241,7 +244,7 @@ fn the_architecture_names_only_what_exists() {
     let text = read("ARCHITECTURE.md");
     let mut count = 0;
     for name in text.split('`').skip(1).step_by(2) {
-        let tops = ["src", "tests", "clients", "proto", "deploy", "benches", "examples"];
+        let tops = ["src", "tests", "clients", "proto", "deploy", "benches", "examples", "docs"];
         let is_path = tops.contains(&name.split('/').next().unwrap());
         if is_path {
             count += 1;
