@@ -118,6 +118,8 @@ export type Acquire = Message<"turnstile.v1.Acquire"> & {
    * Every response repeats the id exactly as it was sent. A UUID is the same id with and without
    * hyphens, in upper and lower case. Any other text must be repeated exactly.
    *
+   * Deprecated: 16 bytes that are not UTF-8 are the bits of a UUID, and are repeated as bytes.
+   *
    * @generated from field: string request_id = 1;
    */
   requestId: string;
