@@ -147,7 +147,9 @@ def test_a_former_command_names_its_successor_on_a_terminal(node):
     reader, terminal = pty.openpty()
     with PROGRAM.background("owner", "p", "c", "--node", node, stderr=terminal) as process:
         os.close(terminal)
-        assert b"use `turnstile owner --platform NAME" in os.read(reader, 1000)
+        # The program writes the line in several parts.
+        with open(reader, "rb", closefd=False) as output:
+            assert b"use `turnstile owner --platform NAME" in output.readline()
         assert process.wait() == 0
     os.close(reader)
 
