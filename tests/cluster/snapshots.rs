@@ -25,6 +25,15 @@ fn fill_logs(worker: &mut Worker) {
 fn a_returning_node_restores_a_snapshot_and_respects_its_windows() {
     let home = tempfile::tempdir().unwrap();
     let (mut workers, ids, addresses) = cluster(home.path());
+    let file = |index: usize, name: &str| {
+        std::fs::read(home.path().join(format!("node-{index}")).join(name)).ok()
+    };
+    // Every replica saves a first snapshot when the new cluster raises its level.
+    for index in 0..3 {
+        wait_within(TIMEOUT, "the first snapshot", || file(index, "purged").is_some());
+    }
+    let first = [0, 1, 2].map(|index| file(index, "purged"));
+    let has_later_snapshot = |index: usize| file(index, "purged") != first[index];
     // Node 2 owns this connection, and learns of its full window only from the snapshot.
     let name = owned_by(&mut workers, &ids[2], "hourly");
     drop(workers.pop().unwrap().kill());
@@ -33,18 +42,17 @@ fn a_returning_node_restores_a_snapshot_and_respects_its_windows() {
         workers[0].starts(usize::try_from(COUNT).unwrap(), QUIET).len(),
         usize::try_from(COUNT).unwrap()
     );
-    let data = |index: usize| home.path().join(format!("node-{index}"));
     fill_logs(&mut workers[0]);
     for index in 0..2 {
-        wait_within(TIMEOUT, "a snapshot replaces the log", || data(index).join("purged").exists());
+        wait_within(TIMEOUT, "a snapshot replaces the log", || has_later_snapshot(index));
     }
-    assert!(!data(2).join("snapshot").exists());
+    assert!(!has_later_snapshot(2));
 
     let began = Instant::now();
     let back = Worker::spawn(home.path(), &addresses, 2);
     assert_eq!(back.expect_line("serving"), ids[2]);
     // Node 2 has too little log for a snapshot of its own, so this one came from a peer.
-    wait_within(TIMEOUT, "the node receives a snapshot", || data(2).join("snapshot").exists());
+    wait_within(TIMEOUT, "the node receives a snapshot", || has_later_snapshot(2));
     println!("snapshot received {:?} after the start", began.elapsed());
     workers.push(back);
     for worker in &mut workers {
