@@ -44,11 +44,13 @@ pub enum Fault {
     LeaseShrunkEarly,
     /// What leases have given up does not count any more.
     EndedLeaseForgotten,
+    /// A cluster keeps its mandate for ever, so it goes on granting beside its heir.
+    OldGenerationGrants,
 }
 
 impl Fault {
     /// All faults.
-    pub const ALL: [Self; 18] = [
+    pub const ALL: [Self; 19] = [
         Self::ReleaseBeforeCommit,
         Self::IncarnationIgnored,
         Self::FailedOwnerRefunded,
@@ -67,6 +69,7 @@ impl Fault {
         Self::LateGrantStarted,
         Self::LeaseShrunkEarly,
         Self::EndedLeaseForgotten,
+        Self::OldGenerationGrants,
     ];
 
     /// Whether this fault is planted.

@@ -22,6 +22,7 @@
 //! - [`leadership`] times elections, and transfers leadership.
 //! - [`failure_detector`] finds members that no longer answer.
 //! - [`founding`] forms a cluster from nodes that have none.
+//! - [`healing`] replaces a cluster that has lost its majority.
 
 pub mod acquire_request;
 pub mod algorithm;
@@ -35,6 +36,7 @@ pub mod format;
 pub mod founding;
 pub mod grant;
 mod growth;
+pub mod healing;
 pub mod invalid;
 pub mod key;
 mod key_map;

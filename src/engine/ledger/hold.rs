@@ -35,6 +35,11 @@ impl Hold {
         self.since + longest.min(self.at_most)
     }
 
+    /// When the hold has begun.
+    pub(super) const fn since(self) -> LedgerTime {
+        self.since
+    }
+
     /// When the hold ends for all connections.
     pub(super) fn ends_at(self) -> LedgerTime {
         self.since + self.at_most

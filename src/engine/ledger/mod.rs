@@ -9,6 +9,7 @@ mod accounts;
 mod batches;
 mod command;
 mod hold;
+mod inheritance;
 mod leader_clock;
 mod level;
 mod members;

@@ -1,0 +1,203 @@
+//! What one node knows about the listed addresses and the nodes there.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use super::{LEFT_LASTS, MandateState, RECENT, RECORDS_LAST};
+use crate::engine::grant::{ClusterId, Incarnation};
+use crate::engine::time::Timestamp;
+
+/// The last entry of a log. The higher position has the longer ledger.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct LogPosition {
+    /// The term of the entry.
+    pub term: u64,
+    /// The index of the entry.
+    pub index: u64,
+}
+
+/// The part of a node's status that healing needs.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
+pub struct HealingStatus {
+    /// Whether the node takes part in healing, and grants only with a mandate.
+    pub heals: bool,
+    /// The node's mandate.
+    pub mandate: MandateState,
+    /// Whether the node leads a cluster that is about to get its mandate, and others should join.
+    pub gathers: bool,
+    /// Whether the node has given its cluster up, and would join a new one.
+    pub is_lost: bool,
+    /// The end of the node's log. `None` if it has no entries.
+    pub log: Option<LogPosition>,
+    /// The cluster that an operator has replaced by this node's.
+    pub replaces: Option<ClusterId>,
+}
+
+/// What a node reports about itself.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub struct Report {
+    /// The node and its run.
+    pub incarnation: Incarnation,
+    /// The cluster that the node is bound to, if any.
+    pub cluster: Option<ClusterId>,
+    /// Whether the node has the log, and its cluster grants.
+    pub serves: bool,
+    /// Whether the node is about to end.
+    pub is_leaving: bool,
+    /// Its part in healing.
+    pub healing: HealingStatus,
+}
+
+/// The answer to a ping.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub struct Answer {
+    /// When the ping was sent. The time of arrival would prove nothing, because the receiver may
+    /// have been paused with the answer in its socket.
+    pub asked_at: Timestamp,
+    /// What the node has reported.
+    pub report: Report,
+}
+
+/// The results of the pings of one address.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
+pub struct Contact {
+    /// The last answer, from a node of any cluster.
+    pub answer: Option<Answer>,
+    /// When the last ping was sent whose connection was refused. No node was running there.
+    pub refused_at: Option<Timestamp>,
+}
+
+/// The result of the last lookup that was complete and not empty.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub struct Records<A> {
+    /// One address for each node.
+    pub addresses: BTreeSet<A>,
+    /// When the lookup began.
+    pub asked_at: Timestamp,
+    /// The longest time to live that any lookup has returned. A cache may be this far behind.
+    pub ttl: Duration,
+}
+
+/// What one node knows at one moment. `A` is an address.
+#[derive(Debug, Clone, Copy)]
+pub struct Census<'a, A> {
+    /// The current time.
+    pub now: Timestamp,
+    /// What this node would report.
+    pub own: Report,
+    /// `None` until a lookup has succeeded.
+    pub records: Option<&'a Records<A>>,
+    /// All addresses that this node pings, listed or not. They include its own.
+    pub contacts: &'a BTreeMap<A, Contact>,
+}
+
+impl<'a, A: Ord> Census<'a, A> {
+    /// The addresses of the last records.
+    pub(super) fn listed(&self) -> impl Iterator<Item = &'a A> + use<'a, A> {
+        self.records.into_iter().flat_map(|records| &records.addresses)
+    }
+
+    pub(super) fn is_listed(&self, address: &A) -> bool {
+        self.records.is_some_and(|records| records.addresses.contains(address))
+    }
+
+    /// Whether the last records list this node.
+    pub(super) fn lists_own(&self) -> bool {
+        self.listed().any(|address| self.is_own(address))
+    }
+
+    pub(super) fn has_fresh_records(&self) -> bool {
+        self.records.is_some_and(|records| self.now < records.asked_at + RECORDS_LAST)
+    }
+
+    /// Whether `count` addresses are more than half of the listed ones.
+    pub(super) fn is_majority(&self, count: usize) -> bool {
+        count > self.listed().count() / 2
+    }
+
+    pub(super) fn is_own(&self, address: &A) -> bool {
+        let answer = self.contacts.get(address).and_then(|contact| contact.answer);
+        answer.is_some_and(|answer| answer.report.incarnation == self.own.incarnation)
+    }
+
+    /// The last answer at an address. This node answers itself at every moment.
+    pub(super) fn answer(&self, address: &A) -> Option<Answer> {
+        if self.is_own(address) {
+            return Some(Answer { asked_at: self.now, report: self.own });
+        }
+        self.contacts.get(address)?.answer
+    }
+
+    /// The report of the node that is at an address now.
+    pub(super) fn report(&self, address: &A) -> Option<Report> {
+        let answer = self.answer(address).filter(|answer| self.is_recent(answer.asked_at))?;
+        (self.refused_at(address) < Some(answer.asked_at)).then_some(answer.report)
+    }
+
+    /// The reports of all other nodes that answer now.
+    pub(super) fn others(&self) -> impl Iterator<Item = Report> {
+        let others = self.contacts.keys().filter(|address| !self.is_own(address));
+        others.filter_map(|address| self.report(address))
+    }
+
+    /// The reports of the listed nodes that answer now, including this one.
+    pub(super) fn listed_reports(&self) -> impl Iterator<Item = Report> {
+        self.listed().filter_map(|address| self.report(address))
+    }
+
+    pub(super) fn is_member(&self, report: &Report) -> bool {
+        report.cluster.is_some() && report.cluster == self.own.cluster
+    }
+
+    /// Whether a node belongs to another cluster than this node.
+    pub(super) fn is_foreign(&self, report: &Report) -> bool {
+        report.cluster.is_some() && report.cluster != self.own.cluster
+    }
+
+    /// Whether an address refuses connections now.
+    pub(super) fn refuses(&self, address: &A) -> bool {
+        let refused_at = self.refused_at(address);
+        refused_at.is_some_and(|at| self.is_recent(at))
+            && refused_at > self.answer(address).map(|answer| answer.asked_at)
+    }
+
+    /// Whether the last node at an address has announced its end, and no other is expected there.
+    pub(super) fn has_left(&self, address: &A) -> bool {
+        self.answer(address).is_some_and(|Answer { asked_at, report }| {
+            let is_listed_again = self.is_listed(address)
+                && self.records.is_some_and(|records| records.asked_at >= asked_at + LEFT_LASTS);
+            report.is_leaving && !self.is_foreign(&report) && !is_listed_again
+        })
+    }
+
+    /// The last moment at which no node of another cluster was at an address.
+    pub(super) fn cleared_at(&self, address: &A) -> Option<Timestamp> {
+        if self.has_left(address) {
+            return Some(self.now);
+        }
+        match (self.answer(address), self.refused_at(address)) {
+            (Some(answer), refused_at) if self.is_foreign(&answer.report) => {
+                refused_at.filter(|at| *at > answer.asked_at)
+            }
+            (answer, refused_at) => refused_at.max(answer.map(|answer| answer.asked_at)),
+        }
+    }
+
+    /// Whether a node of another cluster may be at an address now.
+    pub(super) fn is_in_doubt(&self, address: &A) -> bool {
+        !self.cleared_at(address).is_some_and(|at| self.is_recent(at))
+    }
+
+    /// The listed addresses at which a node of another cluster may be now.
+    pub fn in_doubt(&self) -> impl Iterator<Item = &'a A> {
+        self.listed().filter(|address| self.is_in_doubt(address))
+    }
+
+    fn refused_at(&self, address: &A) -> Option<Timestamp> {
+        self.contacts.get(address)?.refused_at
+    }
+
+    fn is_recent(&self, at: Timestamp) -> bool {
+        self.now.saturating_since(at) < RECENT
+    }
+}

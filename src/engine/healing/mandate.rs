@@ -1,0 +1,275 @@
+//! The mandate: the right of a cluster to grant, which the listed nodes give it.
+//!
+//! ```text
+//!              a majority has belonged to the cluster for long enough
+//!   Awaited ─────────────────────────────────────────────────────────► Held ◄─┐ renewed by pings
+//!      ▲                                                                │  └──┘ and lookups
+//!      └────── all missing nodes are back ────── Lapsed ◄── expired ────┘
+//! ```
+//!
+//! Every replica keeps a mandate of its own, so that a new leader has one. Only the leader acquires
+//! it. The others take it over from a node of their cluster that holds it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use super::{CONTACT_LASTS, Census, GATHERING_FOR, MARGIN, MAX_TTL, RECORDS_LAST};
+use crate::engine::fault::Fault;
+use crate::engine::grant::Incarnation;
+use crate::engine::time::Timestamp;
+
+/// The state of a node's mandate.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
+pub enum MandateState {
+    /// The node has no mandate, and knows no reason against one.
+    #[default]
+    Awaited,
+    /// The node may commit charges while it leads.
+    Held,
+    /// The mandate has expired, and a missing node may have become the heir since. The cluster
+    /// lacks the heir's charges, so it must not simply continue.
+    Lapsed,
+}
+
+/// What a node is in its cluster.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
+pub struct Duty {
+    /// Whether it has the log. An observer never leads, and pings too few nodes for a mandate.
+    pub is_replica: bool,
+    /// Whether it leads, and a majority of the voters acknowledges it.
+    pub leads: bool,
+    /// Whether it is the only voter, and reaches all learners.
+    pub is_only_voter: bool,
+    /// Whether its cluster has committed nothing since it was founded or inherited.
+    pub is_new: bool,
+    /// Whether its cluster continues another one, and has committed nothing since.
+    pub is_heir: bool,
+}
+
+/// What a node knew about its former cluster when it became the heir.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
+pub enum Predecessor<A> {
+    /// Some of its nodes may be running unseen. This is assumed if nothing is known.
+    #[default]
+    MayRun,
+    /// Each of its nodes has ended, or will join the heir.
+    AccountedFor,
+    /// An operator has declared its missing nodes dead. They were at these addresses.
+    DeclaredDead(BTreeSet<A>),
+}
+
+/// The mandate of one node. `A` is an address.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub struct Mandate<A> {
+    predecessor: Predecessor<A>,
+    state: MandateState,
+    /// The end of the last mandate. `None` if there was none.
+    until: Option<Timestamp>,
+    /// After a lapse, the addresses of the nodes that may have become the heir.
+    suspects: BTreeSet<A>,
+    /// Whether the records have ever listed this node.
+    was_listed: bool,
+    /// `None` unless the node leads and awaits its mandate.
+    claim: Option<Claim<A>>,
+}
+
+/// A leader's progress towards a mandate.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+struct Claim<A> {
+    began_at: Timestamp,
+    /// Since when these nodes, a majority, have belonged to the cluster without a restart.
+    majority: Option<(Timestamp, BTreeMap<A, Incarnation>)>,
+    /// Since when no listed address has been in doubt.
+    unopposed_since: Option<Timestamp>,
+    /// Whether other nodes should join.
+    gathers: bool,
+}
+
+impl<A: Ord + Clone> Mandate<A> {
+    /// The mandate of a node that starts.
+    #[must_use]
+    pub const fn new(predecessor: Predecessor<A>) -> Self {
+        Self {
+            predecessor,
+            state: MandateState::Awaited,
+            until: None,
+            suspects: BTreeSet::new(),
+            was_listed: false,
+            claim: None,
+        }
+    }
+
+    /// The state as of the last update.
+    #[must_use]
+    pub const fn state(&self) -> MandateState {
+        self.state
+    }
+
+    /// The moment from which the node must not stamp a log entry. `None` if it holds no mandate.
+    #[must_use]
+    pub fn until(&self) -> Option<Timestamp> {
+        self.until.filter(|_| self.state == MandateState::Held)
+    }
+
+    /// Whether the node leads a cluster that is about to get its mandate.
+    #[must_use]
+    pub fn gathers(&self) -> bool {
+        self.claim.as_ref().is_some_and(|claim| claim.gathers)
+    }
+
+    /// Renews, ends or acquires the mandate. Call it several times within [`CONTACT_LASTS`].
+    pub fn update(&mut self, census: &Census<'_, A>, duty: Duty) {
+        self.was_listed |= census.lists_own();
+        if let Predecessor::DeclaredDead(dead) = &mut self.predecessor {
+            dead.retain(|address| census.report(address).is_none());
+        }
+        if !duty.is_replica {
+            (self.state, self.until, self.claim) = (MandateState::Awaited, None, None);
+            self.suspects.clear();
+            return;
+        }
+        let renewal = self.renewal(census, duty).filter(|until| census.now < *until);
+        if self.until().is_some_and(|until| census.now < until) {
+            self.until = self.until.max(renewal);
+            return;
+        }
+        self.state = self.state_without_mandate(census);
+        let members = || census.others().filter(|report| census.is_member(report));
+        let is_handed_on = members().any(|report| report.healing.mandate == MandateState::Held);
+        let may_claim = duty.leads
+            && self.state == MandateState::Awaited
+            && members().all(|report| report.healing.mandate != MandateState::Lapsed);
+        if !may_claim {
+            self.claim = None;
+        }
+        let is_acquired = may_claim && self.advance_claim(census, duty);
+        if renewal.is_some() && (is_handed_on || is_acquired) {
+            (self.state, self.until, self.claim) = (MandateState::Held, renewal, None);
+            self.suspects.clear();
+        }
+    }
+
+    /// Until when the census rules out that another cluster acquires a mandate.
+    fn renewal(&self, census: &Census<'_, A>, duty: Duty) -> Option<Timestamp> {
+        if Fault::OldGenerationGrants.is_planted() && self.until.is_some() {
+            return Some(Timestamp::END);
+        }
+        match census.records {
+            Some(_) => self.by_majority(census).max(self.by_all(census)),
+            // A first node may be listed only when it is ready.
+            None => self.by_all(census).filter(|_| duty.is_only_voter),
+        }
+    }
+
+    /// Another cluster needs more than half of the listed nodes, so half of them rule it out.
+    fn by_majority(&self, census: &Census<'_, A>) -> Option<Timestamp> {
+        let records = census.records.filter(|_| census.lists_own() || !self.was_listed)?;
+        let mut cleared: Vec<Timestamp> =
+            census.listed().filter_map(|address| self.cleared_at(census, address)).collect();
+        cleared.sort_unstable_by(|earlier, later| later.cmp(earlier));
+        // If the assumptions were broken and two clusters grant, a tie must not keep both.
+        let has_rival =
+            census.listed_reports().any(|report| census.is_foreign(&report) && report.serves);
+        let listed = records.addresses.len();
+        let needed = if has_rival { listed / 2 + 1 } else { listed.div_ceil(2) };
+        let oldest = *cleared.get(needed.checked_sub(1)?)?;
+        Some((oldest + CONTACT_LASTS).min(records.asked_at + RECORDS_LAST))
+    }
+
+    /// Without current records, any number of new nodes may exist, and one missing node is enough
+    /// to be their heir. So no node may be missing.
+    fn by_all(&self, census: &Census<'_, A>) -> Option<Timestamp> {
+        let listed_at = census.records.map(|records| records.asked_at);
+        let has_joined_since = |address: &&A| {
+            census.answer(address).is_some_and(|answer| {
+                census.is_member(&answer.report) && Some(answer.asked_at) > listed_at
+            })
+        };
+        let mut all = census.listed().chain(census.contacts.keys().filter(has_joined_since));
+        let oldest = all.try_fold(census.now, |oldest, address| {
+            Some(oldest.min(self.cleared_at(census, address)?))
+        });
+        Some(oldest? + CONTACT_LASTS)
+    }
+
+    fn cleared_at(&self, census: &Census<'_, A>, address: &A) -> Option<Timestamp> {
+        if self.is_declared_dead(address) { Some(census.now) } else { census.cleared_at(address) }
+    }
+
+    fn is_declared_dead(&self, address: &A) -> bool {
+        matches!(&self.predecessor, Predecessor::DeclaredDead(dead) if dead.contains(address))
+    }
+
+    /// A former mandate can be acquired again only while every node that could have become the heir
+    /// shows that it has not: it still belongs to this cluster.
+    fn state_without_mandate(&mut self, census: &Census<'_, A>) -> MandateState {
+        if self.until.is_none() {
+            return MandateState::Awaited;
+        }
+        let had_cluster = |address: &&A| {
+            census.answer(address).is_some_and(|answer| answer.report.cluster.is_some())
+                && !census.has_left(address)
+        };
+        self.suspects.extend(census.contacts.keys().filter(had_cluster).cloned());
+        self.suspects.retain(|address| !census.has_left(address));
+        let is_back =
+            |address: &A| census.report(address).is_some_and(|report| census.is_member(&report));
+        if self.suspects.iter().all(is_back) { MandateState::Awaited } else { MandateState::Lapsed }
+    }
+
+    /// Returns whether the mandate of any other cluster has ended by now.
+    fn advance_claim(&mut self, census: &Census<'_, A>, duty: Duty) -> bool {
+        let now = census.now;
+        let is_fresh = census.has_fresh_records();
+        let is_declared = matches!(self.predecessor, Predecessor::DeclaredDead(_));
+        let is_unopposed = (is_fresh || is_declared || !duty.is_heir)
+            && census.in_doubt().all(|address| self.is_declared_dead(address));
+        let claim = self.claim.get_or_insert(Claim {
+            began_at: now,
+            majority: None,
+            unopposed_since: None,
+            gathers: false,
+        });
+        claim.unopposed_since = is_unopposed.then(|| claim.unopposed_since.unwrap_or(now));
+        claim.majority = lasting_majority(census, claim.majority.take()).filter(|_| is_fresh);
+        claim.gathers = claim.majority.is_some()
+            || (duty.is_new && (is_unopposed || now < claim.began_at + GATHERING_FOR));
+
+        let ttl = census.records.map_or(Duration::ZERO, |records| records.ttl.min(MAX_TTL));
+        let wait_unopposed = match self.predecessor {
+            _ if !duty.is_heir => Duration::ZERO,
+            Predecessor::DeclaredDead(_) => Duration::ZERO,
+            Predecessor::AccountedFor => CONTACT_LASTS + MARGIN,
+            // Its nodes learn up to one time to live later that they are no longer listed.
+            Predecessor::MayRun => ttl + RECORDS_LAST + MARGIN,
+        };
+        // These records may be one time to live behind, and those of the other side as well.
+        let wait_opposed = ttl * 2 + RECORDS_LAST + MARGIN;
+        claim.unopposed_since.is_some_and(|since| now >= since + wait_unopposed)
+            || claim.majority.as_ref().is_some_and(|(since, _)| now >= *since + wait_opposed)
+    }
+}
+
+/// Continues with the nodes of `former` that still belong to the cluster, if they are a majority.
+/// Otherwise begins again with all that belong to it now.
+fn lasting_majority<A: Ord + Clone>(
+    census: &Census<'_, A>,
+    former: Option<(Timestamp, BTreeMap<A, Incarnation>)>,
+) -> Option<(Timestamp, BTreeMap<A, Incarnation>)> {
+    let member_at = |address: &A| {
+        let report = census.report(address).filter(|_| census.is_listed(address))?;
+        // The other side takes a node that leaves for gone.
+        (census.is_member(&report) && !report.is_leaving).then_some(report.incarnation)
+    };
+    if let Some((since, mut members)) = former {
+        members.retain(|address, member| member_at(address) == Some(*member));
+        if census.is_majority(members.len()) {
+            return Some((since, members));
+        }
+    }
+    let members: BTreeMap<A, Incarnation> = census
+        .listed()
+        .filter_map(|address| Some((address.clone(), member_at(address)?)))
+        .collect();
+    census.is_majority(members.len()).then_some((census.now, members))
+}

@@ -1,0 +1,246 @@
+//! When a node gives its cluster up, and what it does then.
+//!
+//! Promises: a node drops its log only for a cluster that grants, or for an heir whose ledger is at
+//! least as long. Must not: be relied on for safety. That is the job of the mandate.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+use std::num::NonZeroUsize;
+use std::time::Duration;
+
+use super::{
+    Census, LEFT_LASTS, LOST_AFTER, Predecessor, RECENT, RESTARTING_FOR, Report, STARTING_FOR,
+};
+use crate::engine::grant::NodeId;
+use crate::engine::time::Timestamp;
+
+/// How long the conditions for a new cluster must hold, so that it includes the nodes that give up
+/// at about the same time.
+const STABLE_FOR: Duration = Duration::from_millis(600);
+
+/// How a node came to its cluster.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub enum Origin {
+    /// It had no cluster when it started.
+    New,
+    /// It found its cluster in its storage.
+    Restarted,
+}
+
+/// What a node does next.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub enum Step<A> {
+    /// Its cluster works, or may be electing a leader.
+    Stay,
+    /// Its cluster does not work, and cannot be replaced yet.
+    Wait(Obstacle),
+    /// Drop the log and the id, and start as a new node.
+    StartAsNewNode,
+    /// Found a new cluster with this node's ledger.
+    Inherit(Predecessor<A>),
+}
+
+/// Why a cluster that does not work is not replaced.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub enum Obstacle {
+    /// This node does not take part in healing.
+    HealingOff,
+    /// The names of the peers cannot be looked up.
+    NoRecords,
+    /// The records do not list this node.
+    NotListed,
+    /// A node that does not take part in healing is missing. It would go on granting.
+    Unguarded(NodeId),
+    /// Too few of the listed nodes have given their cluster up, or have none.
+    TooFew {
+        /// How many have.
+        ready: usize,
+        /// How many are needed.
+        needed: usize,
+        /// How many are listed.
+        listed: usize,
+    },
+    /// Missing nodes may be restarting.
+    Restarting,
+    /// A new cluster is being formed.
+    InProgress,
+}
+
+/// Decides when one node leaves its cluster.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub struct Succession {
+    expect: NonZeroUsize,
+    /// Whether the node has not seen its cluster work since it found it in its storage.
+    is_restarted: bool,
+    /// Whether the node has served callers.
+    has_served: bool,
+    /// When its cluster last worked, or when the node started.
+    worked_at: Timestamp,
+    /// When the node last knew of a log of its cluster.
+    log_seen_at: Timestamp,
+    /// When the node last reported that it is leaving.
+    leaving_at: Option<Timestamp>,
+    /// Since when nothing has prevented a new cluster.
+    possible_since: Option<Timestamp>,
+    is_lost: bool,
+}
+
+impl Succession {
+    /// For a node that starts at `now`. A new cluster needs at least `expect` nodes.
+    #[must_use]
+    pub fn new(now: Timestamp, origin: Origin, expect: NonZeroUsize) -> Self {
+        Self {
+            expect,
+            is_restarted: origin == Origin::Restarted,
+            has_served: false,
+            worked_at: now,
+            log_seen_at: now,
+            leaving_at: None,
+            possible_since: None,
+            is_lost: false,
+        }
+    }
+
+    /// Records that the node serves callers. From then on, only healing ends its binding: it may be
+    /// one of many observers that are cut off together.
+    pub const fn on_serving(&mut self) {
+        self.has_served = true;
+    }
+
+    /// Whether the node has given its cluster up, as of the last step.
+    #[must_use]
+    pub const fn is_lost(&self) -> bool {
+        self.is_lost
+    }
+
+    /// The next step. Call it several times a second.
+    pub fn next<A: Ord>(&mut self, census: &Census<'_, A>) -> Step<A> {
+        self.observe(census);
+        let (now, own) = (census.now, census.own);
+        let down_for = now.saturating_since(self.worked_at);
+        // Others count the address of a node that has announced its end as vacant.
+        let has_left = self.leaving_at.is_some_and(|at| now < at + LEFT_LASTS + RECENT);
+        self.is_lost = own.cluster.is_some() && !has_left && down_for >= self.patience(LOST_AFTER);
+        let possible_since = self.possible_since.take();
+        if own.cluster.is_none() || own.is_leaving {
+            return Step::Stay;
+        }
+        if self.has_binding_lapsed(now) {
+            return Step::StartAsNewNode;
+        }
+        if down_for < LOST_AFTER {
+            return Step::Stay;
+        }
+        if !has_left && has_successor(census) {
+            return Step::StartAsNewNode;
+        }
+        if let Some(obstacle) = self.obstacle(census, down_for) {
+            return Step::Wait(obstacle);
+        }
+        if now < *self.possible_since.insert(possible_since.unwrap_or(now)) + STABLE_FOR {
+            return Step::Wait(Obstacle::InProgress);
+        }
+        match heir(census) {
+            // Nodes without a cluster found one as usual.
+            None => Step::StartAsNewNode,
+            Some(heir) if heir == own.incarnation.node => Step::Inherit(predecessor(census)),
+            Some(_) => Step::Wait(Obstacle::InProgress),
+        }
+    }
+
+    fn observe<A: Ord>(&mut self, census: &Census<'_, A>) {
+        let (now, own) = (census.now, census.own);
+        let members = || census.others().chain([own]).filter(|report| census.is_member(report));
+        if own.cluster.is_none() || members().any(|report| is_working(&report)) {
+            (self.worked_at, self.is_restarted) = (now, false);
+        }
+        if own.cluster.is_none() || members().any(|report| report.healing.log.is_some()) {
+            self.log_seen_at = now;
+        }
+        if own.is_leaving {
+            self.leaving_at = Some(now);
+        }
+    }
+
+    const fn patience(&self, usual: Duration) -> Duration {
+        if self.is_restarted { STARTING_FOR } else { usual }
+    }
+
+    /// Whether the cluster has ended before this node got anything from it.
+    fn has_binding_lapsed(&self, now: Timestamp) -> bool {
+        !self.has_served && now >= self.log_seen_at + self.patience(RECENT)
+    }
+
+    fn obstacle<A: Ord>(&self, census: &Census<'_, A>, down_for: Duration) -> Option<Obstacle> {
+        if !census.own.healing.heals {
+            return Some(Obstacle::HealingOff);
+        }
+        if !census.has_fresh_records() {
+            return Some(Obstacle::NoRecords);
+        }
+        if !census.lists_own() {
+            return Some(Obstacle::NotListed);
+        }
+        let last_member = |address: &A| {
+            census.answer(address).map(|answer| answer.report).filter(|last| census.is_member(last))
+        };
+        let missing = census.contacts.keys().filter(|address| census.is_in_doubt(address));
+        if let Some(last) = missing.filter_map(last_member).find(|last| !last.healing.heals) {
+            return Some(Obstacle::Unguarded(last.incarnation.node));
+        }
+        let is_restarting = |address: &A| {
+            census.refuses(address) && last_member(address).is_some_and(|last| !last.is_leaving)
+        };
+        if !self.is_lost || (down_for < RESTARTING_FOR && census.listed().any(is_restarting)) {
+            return Some(Obstacle::Restarting);
+        }
+        if census.listed_reports().any(|report| is_working(&report)) {
+            return Some(Obstacle::InProgress);
+        }
+        let is_ready = |report: &Report| {
+            report.healing.heals && (report.healing.is_lost || report.cluster.is_none())
+        };
+        let ready: BTreeSet<NodeId> =
+            census.listed_reports().filter(is_ready).map(|node| node.incarnation.node).collect();
+        let (ready, listed) = (ready.len(), census.listed().count());
+        let needed = self.expect.get().max(listed / 2 + 1);
+        (ready < needed).then_some(Obstacle::TooFew { ready, needed, listed })
+    }
+}
+
+/// Whether a node shows that its cluster grants, or is about to.
+const fn is_working(report: &Report) -> bool {
+    report.serves || report.healing.gathers
+}
+
+/// Whether another cluster has taken the place of this node's.
+fn has_successor<A: Ord>(census: &Census<'_, A>) -> bool {
+    let own = census.own;
+    let is_forced = |other: Report| other.serves && other.healing.replaces == own.cluster;
+    let is_healed = |other: Report| {
+        let has_longer_ledger = other.healing.gathers && other.healing.log >= own.healing.log;
+        census.is_foreign(&other) && other.healing.heals && (other.serves || has_longer_ledger)
+    };
+    census.others().any(is_forced) || (own.healing.heals && census.listed_reports().any(is_healed))
+}
+
+/// The listed node with the longest ledger. `None` if there is no ledger.
+fn heir<A: Ord>(census: &Census<'_, A>) -> Option<NodeId> {
+    let staying = census.listed_reports().filter(|node| node.healing.heals && !node.is_leaving);
+    let ranks =
+        staying.filter_map(|node| Some((node.healing.log?, Reverse(node.incarnation.node))));
+    ranks.max().map(|(_, Reverse(node))| node)
+}
+
+fn predecessor<A: Ord>(census: &Census<'_, A>) -> Predecessor<A> {
+    let is_accounted_for = |address: &A| match census.report(address) {
+        // The new cluster does not ping a node that is not listed.
+        Some(report) => report.cluster.is_none() || census.is_listed(address),
+        None => !census.is_in_doubt(address),
+    };
+    if census.contacts.keys().chain(census.listed()).all(is_accounted_for) {
+        Predecessor::AccountedFor
+    } else {
+        Predecessor::MayRun
+    }
+}

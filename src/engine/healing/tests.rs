@@ -1,0 +1,1 @@
+//! Tables of what a node knows, and what it decides.
