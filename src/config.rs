@@ -5,6 +5,8 @@ use std::num::{NonZeroU16, NonZeroUsize};
 use std::path::PathBuf;
 use std::time::Duration;
 
+use thiserror::Error;
+
 use crate::discovery::{Discovery, PeerSource};
 use crate::engine::grant::NodeId;
 use crate::security::PeerTls;
@@ -44,6 +46,31 @@ pub struct ClusterConfig {
     pub expect: NonZeroUsize,
     /// How the nodes recognise each other. By default, all that reach `listen` can act as a node.
     pub tls: Option<PeerTls>,
+    /// Whether a cluster that has lost its majority is replaced without an operator. The DNS records
+    /// of `peers` then decide which nodes exist, so all entries must be names. `None`, the default,
+    /// heals if they are, and [`NodeConfig::expected_node`] is not set.
+    pub heal: Option<bool>,
+}
+
+/// Why a node cannot heal, although [`ClusterConfig::heal`] is set.
+#[derive(Debug, Clone, PartialEq, Eq, Error)]
+#[non_exhaustive]
+pub enum CannotHeal {
+    /// A peer is given by its address.
+    #[error(
+        "the peer {address} is a plain address, which does not tell a dead node from one that is \
+         cut off; give all peers as dns:NAME:PORT or srv:NAME, or turn healing off"
+    )]
+    PlainAddress {
+        /// The first such address.
+        address: String,
+    },
+    /// The data directory must belong to one particular node.
+    #[error(
+        "a node joins a healed cluster under a new id, so it cannot be an expected node; expect \
+         no particular node, or turn healing off"
+    )]
+    ExpectedNode,
 }
 
 impl ClusterConfig {
@@ -62,6 +89,7 @@ impl ClusterConfig {
             nameserver: None,
             expect,
             tls: None,
+            heal: None,
         }
     }
 
@@ -81,6 +109,12 @@ impl ClusterConfig {
     #[must_use]
     pub fn with_nameserver(self, address: SocketAddr) -> Self {
         Self { nameserver: Some(address), ..self }
+    }
+
+    /// Sets [`ClusterConfig::heal`].
+    #[must_use]
+    pub fn with_heal(self, heal: bool) -> Self {
+        Self { heal: Some(heal), ..self }
     }
 
     /// The address that this node sends to its peers.
@@ -173,6 +207,23 @@ impl NodeConfig {
     #[must_use]
     pub fn with_strict_limits(self, strict_limits: bool) -> Self {
         Self { strict_limits, ..self }
+    }
+
+    /// Whether this node heals.
+    ///
+    /// # Errors
+    /// When it is configured to, and cannot.
+    pub(crate) fn heals(&self) -> Result<bool, CannotHeal> {
+        let Some(cluster) = &self.cluster else { return Ok(false) };
+        let address = cluster.peers.iter().find_map(PeerSource::address);
+        let obstacle = address
+            .map(|address| CannotHeal::PlainAddress { address: address.to_owned() })
+            .or_else(|| self.expected_node.map(|_| CannotHeal::ExpectedNode));
+        match (cluster.heal, obstacle) {
+            (Some(true), Some(obstacle)) => Err(obstacle),
+            (Some(false), _) | (None, Some(_)) => Ok(false),
+            (Some(true) | None, None) => Ok(!cluster.peers.is_empty()),
+        }
     }
 
     /// The hold of this node.

@@ -24,8 +24,13 @@ use crate::peers::{self, Peers};
 /// How often the progress is checked.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// How long no other node may be reachable before a drain is abandoned.
-const NO_OTHER_NODE_TIMEOUT: Duration = Duration::from_millis(500);
+/// How long no other node may be staying before the cluster counts as ending. It then takes no new
+/// replica, which would be left with a log but without a majority.
+const CLOSE_AFTER: Duration = Duration::from_millis(500);
+
+/// How long no other node may be staying before a drain is abandoned. By then the leader has closed
+/// the cluster, and this node knows of any replica that was added before.
+const NO_OTHER_NODE_TIMEOUT: Duration = Duration::from_millis(1200);
 
 /// Why a node was not drained.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
@@ -77,6 +82,12 @@ impl Drain {
     /// When no other node is reachable, or the hand-over takes longer than `timeout`. The node then
     /// stays in the cluster.
     pub(crate) async fn run(&self, timeout: Duration) -> Result<(), DrainError> {
+        self.run_before_end(timeout).await.inspect_err(|_| self.peers.cancel_leaving())
+    }
+
+    /// Like [`Self::run`], for a node that ends in any case. It keeps reporting that it is leaving,
+    /// so that no other node relies on it.
+    pub(crate) async fn run_before_end(&self, timeout: Duration) -> Result<(), DrainError> {
         let handed_over = async {
             tokio::select! {
                 () = self.hand_over() => Ok(()),
@@ -99,7 +110,6 @@ impl Drain {
                     %error,
                     "not drained: if the node ends now, its connections wait for a failover"
                 );
-                self.peers.cancel_leaving();
             }
         }
         ended
@@ -109,9 +119,15 @@ impl Drain {
     async fn wait_until_no_other_node(&self) {
         let clock = self.peers.clock();
         let mut seen_at = clock.now();
-        while clock.now().saturating_since(seen_at) < NO_OTHER_NODE_TIMEOUT {
+        loop {
             if self.peers.others_stay() {
                 seen_at = clock.now();
+            }
+            let alone_for = clock.now().saturating_since(seen_at);
+            let is_closed = alone_for >= CLOSE_AFTER;
+            self.peers.set_closed(is_closed);
+            if alone_for >= NO_OTHER_NODE_TIMEOUT || (is_closed && !self.peers.reaches_others()) {
+                return;
             }
             clock::sleep(POLL_INTERVAL).await;
         }

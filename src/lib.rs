@@ -128,7 +128,7 @@ mod wire;
 #[cfg(any(feature = "client", feature = "node"))]
 pub use client::{AcquireError, Connection, OnUnreachable, Permit, Request, Throttler};
 #[cfg(feature = "node")]
-pub use config::{ClusterConfig, NodeConfig, Storage};
+pub use config::{CannotHeal, ClusterConfig, NodeConfig, Storage};
 #[doc(hidden)]
 pub use deprecated::*;
 pub use engine::algorithm::Algorithm;

@@ -1,34 +1,29 @@
 //! A node: consensus, owners and a router in one process.
 
 mod joining;
+mod run;
+mod runs;
 mod start_error;
 
-use std::num::NonZeroU64;
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
-use tokio::sync::watch;
+use tokio::sync::{oneshot, watch};
 use tokio::task::JoinSet;
 
-use self::joining::{join_cluster, wait_until_serving};
+use self::run::Serving;
+use self::runs::{Handles, Runs};
 pub use self::start_error::StartError;
-use crate::admin::Admin;
+use crate::admin::{Admin, Recovery};
 use crate::client::Throttler;
 use crate::clock::Clock;
 use crate::config::{NodeConfig, Storage};
-use crate::consensus::proposer::{Ownership, Proposer};
-use crate::consensus::transport::{NoTransport, Transport};
-use crate::consensus::{self, Consensus};
 pub use crate::consensus::{LogDamage, StorageError};
-use crate::drain::Drain;
-use crate::engine::grant::{Incarnation, NodeId};
+use crate::engine::grant::NodeId;
 pub use crate::engine::ledger::{Level, UnknownLevel, UpgradeNeeded};
-use crate::owner::{AdminResponder, Owners, OwnersHandle};
 pub use crate::peers::BindError;
-use crate::peers::{self, LocalNode, NodeServices, PeerServer, PeerSessions, Peers};
 use crate::router::Router;
-use crate::security::PeerTls;
 pub use crate::stop_reason::StopReason;
 use crate::telemetry;
 pub use crate::wire::codec::CodecError;
@@ -43,10 +38,11 @@ pub struct Node {
     id: NodeId,
     throttler: Throttler,
     admin: Admin,
-    consensus: Arc<Consensus>,
-    owners: Option<Owners>,
     stopped: watch::Sender<Option<StopReason>>,
-    tasks: JoinSet<()>,
+    /// Dropping it has the supervisor stop the run in order.
+    closing: Option<oneshot::Sender<()>>,
+    /// The one task that owns the node's runs. Dropping the set aborts it.
+    supervisor: JoinSet<()>,
 }
 
 impl Node {
@@ -56,174 +52,42 @@ impl Node {
     /// # Errors
     /// When the storage, the address for peers or consensus fails. Nothing keeps running then.
     pub fn start(config: NodeConfig) -> impl Future<Output = Result<Self, StartError>> + Send {
-        // As `dyn`, the future is compiled here, and not again in each crate that starts a node.
-        let start: BoxFuture<'static, _> = Box::pin(Self::open_and_join(config));
-        start
+        Self::start_with(config, Recovery::default())
     }
 
-    async fn open_and_join(config: NodeConfig) -> Result<Self, StartError> {
+    /// Like [`Self::start`]. `recovery` refers to the node before the start has ended.
+    pub(crate) fn start_with(
+        config: NodeConfig,
+        recovery: Recovery,
+    ) -> BoxFuture<'static, Result<Self, StartError>> {
+        // As `dyn`, the future is compiled here, and not again in each crate that starts a node.
+        Box::pin(Self::open_and_join(config, recovery))
+    }
+
+    async fn open_and_join(config: NodeConfig, recovery: Recovery) -> Result<Self, StartError> {
         if let (Storage::Memory, Some(expected)) = (&config.storage, config.expected_node) {
             return Err(StartError::ExpectedNodeInMemory { expected });
         }
+        config.heals()?;
         telemetry::register();
-        let clock = Clock::start();
-        let opened = consensus::open(&config.storage, config.expected_node, clock).await?;
-        let member = Incarnation { node: opened.node(), run: random_run() };
-        // If the start fails or is cancelled, dropping this set aborts all tasks.
-        let mut tasks = JoinSet::new();
-        let services = watch::Sender::new(NodeServices::default());
-        let peers = match &config.cluster {
-            Some(cluster) => {
-                let tls = cluster.tls.as_ref().map(PeerTls::load).transpose()?;
-                let (tls_server, tls_client) = tls.unzip();
-                let peers = Peers::new(
-                    member,
-                    Arc::clone(opened.identity()),
-                    clock,
-                    cluster.advertised_address(),
-                    tls_client,
-                );
-                let listener = peers::bind(cluster.listen).await?;
-                tasks.spawn(peers::serve(
-                    PeerServer::new(peers.clone(), services.subscribe()),
-                    listener,
-                    tls_server,
-                ));
-                Some(peers)
-            }
-            None => None,
-        };
-        let transport: Arc<dyn Transport> = match &peers {
-            Some(peers) => Arc::new(peers.clone()),
-            None => Arc::new(NoTransport),
-        };
-        let consensus = Arc::new(Consensus::start(opened, transport, clock).await?);
-        tasks.spawn(consensus.log_cluster_events());
-        if config.storage != Storage::Memory {
-            tasks.spawn(consensus.save_raised_levels());
-        }
-        match Self::join_and_serve(config, clock, member, peers, services, &consensus, tasks).await
-        {
-            Ok(node) => Ok(node),
-            Err(error) => {
-                // Whichever part has ended first, a failed disk is the cause.
-                let failure = consensus.storage_failure();
-                consensus.shutdown().await;
-                Err(failure.map_or(error, |reason| StartError::Stopped { reason }))
-            }
-        }
+        let (clock, max_in_flight) = (Clock::start(), config.max_in_flight);
+        // If the start fails or is cancelled, dropping the runs aborts all tasks.
+        let mut runs = Runs::open(config, recovery.clone(), clock).await?;
+        let Serving { route, admin } = runs.until_serving().await?;
+        let (id, stopped) = (admin.consensus.node(), watch::Sender::new(None));
+        let upstreams = Arc::clone(&admin.consensus.ledger().upstreams().borrow());
+        let upstreams = watch::Sender::new(upstreams);
+        let router = Arc::new(Router::new(route, stopped.subscribe(), clock, max_in_flight));
+        let admin = Admin::new(admin, recovery, upstreams.subscribe(), stopped.subscribe());
+        let throttler = Throttler::new(Arc::clone(&router));
+        let handles = Handles { router, admin: admin.clone(), upstreams, stopped: stopped.clone() };
+        let ((closing, closed), mut supervisor) = (oneshot::channel(), JoinSet::new());
+        supervisor.spawn(runs.supervise(handles, closed));
+        Ok(Self { id, throttler, admin, stopped, closing: Some(closing), supervisor })
     }
 
-    async fn join_and_serve(
-        config: NodeConfig,
-        clock: Clock,
-        member: Incarnation,
-        peers: Option<Peers>,
-        services: watch::Sender<NodeServices>,
-        consensus: &Arc<Consensus>,
-        mut tasks: JoinSet<()>,
-    ) -> Result<Self, StartError> {
-        let id = member.node;
-        let (submitter, commits) = consensus.submitter();
-        tasks.spawn(commits);
-        services.send_modify(|services| {
-            services.consensus = Some((Arc::clone(consensus), submitter.clone()))
-        });
-        // A node without peers may own connections at once.
-        let may_own = watch::Sender::new(peers.is_none());
-        let cold_start_hold = config.effective_cold_start_hold();
-        let ownership = Ownership { may_own: may_own.subscribe(), cold_start_hold };
-        match (&peers, &config.cluster) {
-            (Some(peers), Some(cluster)) => {
-                join_cluster(peers, cluster, consensus, &submitter, may_own, &mut tasks).await?;
-            }
-            _ => {
-                consensus.found_single_node().await?;
-                let (submitter, level) = (submitter.clone(), consensus.ledger().level());
-                // No other node can be too old for the new level. If consensus ends, the node stops
-                // below.
-                tasks.spawn(async move {
-                    drop(consensus::raise_level(&submitter, level, Level::newest()).await)
-                });
-            }
-        }
-        let (ledger, max_in_flight) = (consensus.ledger().clone(), config.max_in_flight);
-        let (proposer, proposals) = Proposer::new(
-            member,
-            config.shards,
-            submitter.clone(),
-            ledger.clone(),
-            ownership,
-            clock,
-        );
-        let (rings, mut proposals) = (ledger.ring(), Box::pin(proposals));
-        // Owners that start with the ring that added this node have nothing to take over.
-        let epoch = tokio::select! {
-            epoch = wait_until_serving(id, peers.as_ref(), proposer.joined(), rings.clone()) => {
-                epoch?
-            }
-            reason = consensus.ended() => return Err(StartError::Stopped { reason }),
-            reason = &mut proposals => return Err(StartError::Stopped { reason }),
-            reason = release_outdated(peers.as_ref()) => {
-                return Err(StartError::Stopped { reason });
-            }
-        };
-        let owners = Owners::start(id, config, clock, proposer.clone(), ledger).await;
-        let owners = owners.map_err(|error| StartError::Stopped {
-            reason: StopReason::internal(format!("its owners did not start: {error}")),
-        })?;
-        let sessions = peers.clone().map_or(PeerSessions::none(), PeerSessions::new);
-        if let Some(peers) = &peers {
-            let (owners, proposer) = (owners.handle(), proposer.clone());
-            let responder = AdminResponder::new(owners.clone(), consensus.ledger().clone());
-            let local = LocalNode {
-                peers: peers.clone(),
-                owners,
-                responder,
-                rings: rings.clone(),
-                proposer,
-                clock,
-                max_in_flight,
-            };
-            services.send_modify(|services| services.local = Some(local));
-            tasks.spawn(sessions.clone().end_departed(rings.clone()));
-        }
-        let stopped = watch::Sender::new(None);
-        let router = Router::new(
-            owners.handle(),
-            rings.clone(),
-            sessions,
-            proposer,
-            stopped.subscribe(),
-            clock,
-            max_in_flight,
-        );
-        tasks.spawn(consensus.upkeep(submitter.clone()));
-        tasks.spawn(stop_with_components(
-            proposals,
-            Arc::clone(consensus),
-            owners.handle(),
-            peers.clone(),
-            services,
-            stopped.clone(),
-        ));
-        tracing::info!(node = %id, epoch = epoch.0.0, "serving");
-        let drain = peers.clone().map(|peers| {
-            Drain::new(peers, Arc::clone(consensus), submitter.clone(), owners.handle())
-        });
-        let admin = Admin::new(
-            Arc::clone(consensus),
-            peers,
-            owners.handle(),
-            submitter,
-            drain,
-            stopped.subscribe(),
-        );
-        let (throttler, consensus) = (Throttler::new(Arc::new(router)), Arc::clone(consensus));
-        Ok(Self { id, throttler, admin, consensus, owners: Some(owners), stopped, tasks })
-    }
-
-    /// The node's id.
+    /// The id with which the node has started. It gets another one if it joins a cluster that has
+    /// replaced its own; [`Admin::status`] has the current one.
     #[must_use]
     pub const fn id(&self) -> NodeId {
         self.id
@@ -267,55 +131,18 @@ impl Node {
     async fn hand_over_and_stop(mut self) {
         let serves = set_stop_reason(&self.stopped, StopReason::ShutDown);
         if serves {
-            // The shutdown continues in any case. A failed drain was logged.
-            drop(self.admin.drain(HAND_OVER_TIMEOUT).await);
+            self.admin.drain_before_end(HAND_OVER_TIMEOUT).await;
         }
-        if let Some(owners) = self.owners.take() {
-            owners.stop().await;
+        self.closing = None;
+        if let Some(Err(error)) = self.supervisor.join_next().await {
+            tracing::warn!(%error, "the node ended abnormally");
         }
-        self.consensus.shutdown().await;
-        self.tasks.shutdown().await;
     }
 }
 
 impl Drop for Node {
     fn drop(&mut self) {
-        // The owners stop with their handle. Raft ends and releases the data directory when the
-        // last task that uses it has been aborted.
         set_stop_reason(&self.stopped, StopReason::Dropped);
-    }
-}
-
-/// Waits until the proposer, consensus or the owners end. Then it publishes the reason and stops
-/// answering peers, so that they consider this node gone.
-async fn stop_with_components(
-    proposals: impl Future<Output = StopReason>,
-    consensus: Arc<Consensus>,
-    owners: OwnersHandle,
-    peers: Option<Peers>,
-    services: watch::Sender<NodeServices>,
-    stopped: watch::Sender<Option<StopReason>>,
-) {
-    let end = tokio::select! {
-        reason = proposals => reason,
-        // The disk may fail while no proposals are made.
-        reason = consensus.ended() => reason,
-        () = owners.ended() => StopReason::internal("its owners have ended"),
-        reason = release_outdated(peers.as_ref()) => reason,
-    };
-    let reason = consensus.storage_failure().unwrap_or(end);
-    if set_stop_reason(&stopped, reason.clone()) {
-        tracing::error!(%reason, "the node has stopped");
-    }
-    drop(services);
-}
-
-/// Returns when this release is too old for its cluster. That never happens to a node without
-/// peers. Cancel-safe.
-async fn release_outdated(peers: Option<&Peers>) -> StopReason {
-    match peers {
-        Some(peers) => StopReason::UnknownLevel(peers.outdated().await),
-        None => std::future::pending().await,
     }
 }
 
@@ -328,10 +155,6 @@ fn set_stop_reason(stopped: &watch::Sender<Option<StopReason>>, reason: StopReas
         }
         is_first
     })
-}
-
-fn random_run() -> NonZeroU64 {
-    NonZeroU64::new(rand::random()).unwrap_or(NonZeroU64::MIN)
 }
 
 #[cfg(test)]

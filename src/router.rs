@@ -1,8 +1,9 @@
 //! Routes each acquire to the connection's owner and returns the owner's answer.
 //!
 //! The router keeps a pending acquire in the caller's own task until it is answered. If the owner
-//! crashes or the connection moves, the router sends the acquire again with its original age, and
-//! the caller only waits longer. If the caller stops waiting, its request leaves the queue.
+//! crashes, the connection moves or the cluster is replaced, the router sends the acquire again
+//! with its original age, and the caller only waits longer. If the caller stops waiting, its
+//! request leaves the queue.
 //!
 //! Promises: each acquire gets one answer. No grant is returned after its delivery bound. Must not:
 //! decide which request is served next.
@@ -16,6 +17,7 @@ mod adjust;
 mod explain;
 mod metrics;
 mod pending_acquire;
+mod route;
 mod route_error;
 
 use std::sync::Arc;
@@ -28,20 +30,16 @@ use tokio::sync::watch;
 use tokio::task::coop;
 
 use self::metrics::RouterMetrics;
-use self::pending_acquire::{Owner, OwnerRef, Target, Unanswered, granted_slot};
+use self::pending_acquire::{Target, granted_slot};
+pub(crate) use self::route::Route;
 pub(crate) use self::route_error::RouteError;
 use self::route_error::stopped_error;
 use crate::clock::{self, Clock};
-use crate::consensus::proposer::Proposer;
 pub(crate) use crate::engine::acquire_request::AcquireRequest;
 use crate::engine::attempts::Attempts;
-use crate::engine::grant::{Epoch, ShardId};
-use crate::engine::key::ConnectionKey;
-use crate::engine::ring::Ring;
 use crate::engine::throttle::{Patience, Refusal};
 use crate::engine::time::Timestamp;
 use crate::owner::{Admission, GrantedSlot, OwnersHandle, Ticket};
-use crate::peers::PeerSessions;
 use crate::stop_reason::StopReason;
 
 /// How long a failed call waits for the node to publish why it has stopped.
@@ -53,10 +51,7 @@ pub(crate) type StopReceiver = watch::Receiver<Option<StopReason>>;
 /// Routes the acquires of one node.
 #[derive(Debug)]
 pub(crate) struct Router {
-    owners: OwnersHandle,
-    ring: watch::Receiver<Arc<Ring>>,
-    sessions: PeerSessions,
-    proposer: Proposer,
+    routes: watch::Sender<Arc<Route>>,
     stopped: StopReceiver,
     /// One wait for all requests. A wait of its own would take each of them 120 bytes.
     until_stopped: Shared<BoxFuture<'static, ()>>,
@@ -78,10 +73,7 @@ pub(crate) struct RoutedGrant {
 
 impl Router {
     pub(crate) fn new(
-        owners: OwnersHandle,
-        ring: watch::Receiver<Arc<Ring>>,
-        sessions: PeerSessions,
-        proposer: Proposer,
+        route: Route,
         stopped: StopReceiver,
         clock: Clock,
         max_in_flight: usize,
@@ -91,10 +83,7 @@ impl Router {
         // The channel may also close without a reason.
         let until_stopped = async move { drop(reason.wait_for(Option::is_some).await) };
         Self {
-            owners,
-            ring,
-            sessions,
-            proposer,
+            routes: watch::Sender::new(Arc::new(route)),
             stopped,
             // A task without cooperative budget would wake all others that share the wait.
             until_stopped: coop::unconstrained(until_stopped).boxed().shared(),
@@ -116,8 +105,8 @@ impl Router {
     }
 
     /// The owners of this node.
-    pub(crate) const fn owners(&self) -> &OwnersHandle {
-        &self.owners
+    pub(crate) fn owners(&self) -> OwnersHandle {
+        self.routes.borrow().owners.clone()
     }
 
     /// Returns when the node has stopped serving. Cancel-safe.
@@ -193,9 +182,15 @@ impl Router {
     ) -> impl Future<Output = Result<RoutedGrant, RouteError>> + Send + 'a {
         async move {
             let mut ticket = self.admit()?;
-            let mut target = Target::Owner(self.owner_of(&request.key).await?);
+            let mut route = self.route();
+            let owner = route.reachable_owner(&request.key);
+            let mut target = Target::Owner(match owner {
+                Some(owner) => owner,
+                None => Box::pin(self.await_owner(&mut route, &request.key)).await,
+            });
             loop {
-                let mut pending = self.enqueue(request, target, attempts.next(request), ticket);
+                let mut pending =
+                    self.enqueue(&route, request, target, attempts.next(request), ticket);
                 let reply = pending.reply().await;
                 ticket = pending
                     .take_ticket()
@@ -205,8 +200,9 @@ impl Router {
                     Ok(slot) => slot,
                     // Boxed, like all rare cases, to keep the future of a waiting request small.
                     Err(unanswered) => {
-                        let next = self.next_owner(&request.key, pending.into_owner(), unanswered);
-                        target = Target::Owner(Box::pin(next).await?);
+                        let (key, former) = (&request.key, pending.into_owner());
+                        let next = self.next_owner(&mut route, key, former, unanswered);
+                        target = Target::Owner(Box::pin(next).await);
                         continue;
                     }
                 };
@@ -222,83 +218,6 @@ impl Router {
                 );
                 self.metrics.count_stale_grant();
                 target = Target::Again(slot, pending.into_owner());
-            }
-        }
-    }
-
-    /// Returns the owner after one that has not answered.
-    async fn next_owner(
-        &self,
-        key: &ConnectionKey,
-        former: OwnerRef,
-        unanswered: Unanswered,
-    ) -> Result<Owner, RouteError> {
-        match (unanswered, former) {
-            (Unanswered::Ended, OwnerRef::Local(id, shard)) => {
-                let mut owners = self.owners.clone();
-                let next = owners
-                    .successor(id, &shard)
-                    .await
-                    .ok_or_else(|| stopped_error("its owners have ended"))?;
-                return Ok(Owner::Local(id, next));
-            }
-            (Unanswered::NotOwner(epoch), _) => self.await_ring(epoch).await?,
-            (Unanswered::Ended | Unanswered::Moved, _) => {}
-        }
-        self.owner_of(key).await
-    }
-
-    /// Waits until this node has applied the ring of `epoch`, which another node has reported.
-    async fn await_ring(&self, epoch: Epoch) -> Result<(), RouteError> {
-        let mut ring = self.ring.clone();
-        ring.wait_for(|ring| ring.epoch() >= epoch)
-            .await
-            .map_err(|_| stopped_error("its consensus has ended"))?;
-        Ok(())
-    }
-
-    /// Returns the connection's owner according to the newest ring. Waits until the ring has an
-    /// owner and this node has a session with it.
-    fn owner_of<'a>(
-        &'a self,
-        key: &'a ConnectionKey,
-    ) -> impl Future<Output = Result<Owner, RouteError>> + Send + 'a {
-        async move {
-            if let Some(owner) = self.reachable_owner(key) {
-                return Ok(owner);
-            }
-            Box::pin(self.await_owner(key)).await
-        }
-    }
-
-    /// The connection's owner, if an acquire can be sent there at once.
-    fn reachable_owner(&self, key: &ConnectionKey) -> Option<Owner> {
-        let owner = self.ring.borrow().owner(key);
-        self.local_owner(owner).or_else(|| self.sessions.with(owner?.node).map(Owner::Remote))
-    }
-
-    fn local_owner(&self, owner: Option<ShardId>) -> Option<Owner> {
-        owner.and_then(|id| self.owners.shard(id).map(|shard| Owner::Local(id, shard)))
-    }
-
-    async fn await_owner(&self, key: &ConnectionKey) -> Result<Owner, RouteError> {
-        let mut ring = self.ring.clone();
-        loop {
-            let owner = ring.borrow_and_update().owner(key);
-            if let Some(owner) = self.local_owner(owner) {
-                return Ok(owner);
-            }
-            let session = async {
-                match owner {
-                    Some(id) => self.sessions.wait_for(id.node).await,
-                    None => std::future::pending().await,
-                }
-            };
-            tokio::select! {
-                session = session => return Ok(Owner::Remote(session)),
-                changed = ring.changed() => {
-                    changed.map_err(|_| stopped_error("its consensus has ended"))?;
-                }
             }
         }
     }

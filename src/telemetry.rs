@@ -155,6 +155,10 @@ pub(crate) const ELECTIONS: Metric = counter(
     "turnstile_elections_total",
     "Raft terms that have begun since this node started; each begins with an election",
 );
+pub(crate) const CLUSTER_CHANGES: Metric = counter(
+    "turnstile_cluster_changes_total",
+    "times that this node has left a cluster without a majority for a new one",
+);
 pub(crate) const IS_LEADER: Metric = gauge(
     "turnstile_is_leader",
     "1 while this node is the leader and a majority has recently acknowledged it",
@@ -203,6 +207,7 @@ pub const METRICS: &[Metric] = &[
     EPOCH,
     HANDOVERS,
     ELECTIONS,
+    CLUSTER_CHANGES,
     IS_LEADER,
     TERM,
     LAST_APPLIED,

@@ -28,7 +28,8 @@ impl Admin {
         client: NamedClient,
         former: Option<Token>,
     ) -> Result<Result<Token, Superseded>, AdminError> {
-        let newest = self.owners.allocations().next_token(self.consensus.ledger());
+        let parts = self.parts();
+        let newest = parts.owners.allocations().next_token(parts.consensus.ledger());
         let mut token = former.unwrap_or(newest);
         loop {
             let replies =
@@ -72,7 +73,7 @@ impl Admin {
         token: Token,
         interests: &[Interest],
     ) -> Result<Result<Vec<Allocation>, HeartbeatError>, AdminError> {
-        let ring = self.consensus.ledger().ring().borrow().clone();
+        let ring = self.parts().consensus.ledger().ring().borrow().clone();
         let owns = |node: NodeId, interest: &Interest| {
             ring.owner(&interest.key).is_some_and(|shard| shard.node == node)
         };
@@ -117,7 +118,7 @@ impl Admin {
 
     /// How often a client should send a heartbeat.
     pub(crate) fn heartbeat_interval(&self) -> Duration {
-        self.owners.allocations().heartbeat_interval()
+        self.parts().owners.allocations().heartbeat_interval()
     }
 
     /// What a client may use of a connection. Changes nothing.
@@ -182,7 +183,7 @@ impl Admin {
         &self,
         question: impl Fn(NodeId) -> AllocationQuery,
     ) -> Result<Vec<(NodeId, AllocationReply)>, AdminError> {
-        let members = self.consensus.ledger().ring().borrow().members().clone();
+        let members = self.parts().consensus.ledger().ring().borrow().members().clone();
         let ask = async |node: NodeId| Some((node, self.ask_owner(node, question(node)).await?));
         let replies: Vec<_> =
             join_all(members.keys().copied().map(ask)).await.into_iter().flatten().collect();
@@ -202,7 +203,7 @@ impl Admin {
         key: &ConnectionKey,
         query: AllocationQuery,
     ) -> Result<AllocationReply, AdminError> {
-        let owner = self.consensus.ledger().ring().borrow().owner(key);
+        let owner = self.parts().consensus.ledger().ring().borrow().owner(key);
         let reply = match owner {
             Some(shard) => self.ask_owner(shard.node, query).await,
             None => None,

@@ -27,7 +27,7 @@ impl Admin {
     /// so one that moves or changes meanwhile may be missed.
     pub async fn top_connections(&self, top: usize) -> TopConnections {
         let owners: Vec<NodeId> =
-            self.consensus.ledger().ring().borrow().members().keys().copied().collect();
+            self.parts().consensus.ledger().ring().borrow().members().keys().copied().collect();
         let answers = owners
             .iter()
             .map(|&node| async move { (node, self.query(node, AdminQuery::Busiest(top)).await) });
@@ -55,7 +55,7 @@ impl Admin {
         key: &ConnectionKey,
     ) -> Result<(NodeId, ConnectionReport), AdminError> {
         let no_quorum = |_| AdminError::NoQuorum { waited: CLUSTER_TIMEOUT };
-        let owner = self.consensus.ledger().ring().borrow().owner(key);
+        let owner = self.parts().consensus.ledger().ring().borrow().owner(key);
         let ShardId { node, .. } = owner.ok_or(NoAnswer).map_err(no_quorum)?;
         let reply = self.query(node, AdminQuery::Connection(key.clone())).await;
         let found = match reply.map_err(no_quorum)? {
@@ -71,10 +71,10 @@ impl Admin {
         node: NodeId,
         query: AdminQuery,
     ) -> Result<AdminReply, NoAnswer> {
-        if node == self.consensus.node() {
-            return Ok(self.responder.answer(query).await);
+        if node == self.parts().consensus.node() {
+            return Ok(self.parts().responder.answer(query).await);
         }
-        let peers = self.peers.as_ref().ok_or(NoAnswer)?;
+        let peers = self.parts().peers.clone().ok_or(NoAnswer)?;
         peers.admin_query(node, &query).await.map_err(|error| {
             tracing::debug!(%error, "a node did not answer an operator's query");
             NoAnswer
@@ -84,9 +84,9 @@ impl Admin {
     /// Answers a query on this node if it has the log, and otherwise on the first replica that
     /// replies.
     pub(super) async fn query_replica(&self, query: AdminQuery) -> Result<AdminReply, NoAnswer> {
-        let ring = self.consensus.ledger().ring().borrow().clone();
-        if self.peers.is_none() || ring.has(self.consensus.node()) {
-            return Ok(self.responder.answer(query).await);
+        let ring = self.parts().consensus.ledger().ring().borrow().clone();
+        if self.parts().peers.is_none() || ring.has(self.parts().consensus.node()) {
+            return Ok(self.parts().responder.answer(query).await);
         }
         for node in ring.members().keys() {
             if let Ok(reply) = self.query(*node, query.clone()).await {

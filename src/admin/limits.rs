@@ -90,12 +90,14 @@ impl Admin {
             // A cluster that was just founded raises its level within a few of these waits.
             let (mut is_retry, mut waits) = (false, 20_u8);
             loop {
-                match self.submitter.submit(command).await {
+                match self.parts().submitter.submit(command).await {
                     Ok(answer) => return Ok((answer, is_retry)),
-                    Err(CommitError::Stopped { reason }) => {
-                        // The end of consensus may be a consequence of what the node has published.
-                        let reason = self.stopped.borrow().clone().unwrap_or(reason);
-                        return Err(AdminError::Stopped { reason });
+                    // Consensus also ends when the node changes its cluster.
+                    Err(CommitError::Stopped { .. }) => {
+                        if let Some(reason) = self.stopped.borrow().clone() {
+                            return Err(AdminError::Stopped { reason });
+                        }
+                        clock::sleep(RETRY_DELAY).await;
                     }
                     Err(CommitError::UpgradeNeeded(needed)) => {
                         waits = waits.checked_sub(1).ok_or(needed)?;

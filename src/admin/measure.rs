@@ -62,14 +62,15 @@ impl Admin {
     pub async fn measure(&self) {
         let gauges = &self.gauges;
         let _guard = gauges.measuring.lock().await;
-        let (raft, ledger) = (self.consensus.raft_status(), self.consensus.ledger());
+        let parts = self.parts();
+        let (raft, ledger) = (parts.consensus.raft_status(), parts.consensus.ledger());
         gauges.tracked.set(gauge_count(ledger.tracked()));
         gauges.limit_violations.absolute(ledger.limit_violations());
         gauges.epoch.set(gauge_value(ledger.ring().borrow().epoch().0.0));
-        gauges.is_leader.set(if self.consensus.leads() { 1.0 } else { 0.0 });
+        gauges.is_leader.set(if parts.consensus.leads() { 1.0 } else { 0.0 });
         gauges.term.set(gauge_value(raft.term));
         gauges.last_applied.set(gauge_value(raft.applied_index.unwrap_or_default()));
-        let peers = self.peers.as_ref().map(Peers::report).unwrap_or_default();
+        let peers = parts.peers.as_ref().map(Peers::report).unwrap_or_default();
         let reachable = peers
             .iter()
             .filter(|peer| peer.silent_for.is_some_and(|silent| silent < PRESENT_WITHIN))
@@ -77,10 +78,10 @@ impl Admin {
         gauges.reachable.set(gauge_count(reachable));
         gauges.silent.set(gauge_count(peers.len() - reachable));
 
-        let (clients, resources) = self.owners.allocations().sizes();
+        let (clients, resources) = parts.owners.allocations().sizes();
         gauges.allocation_clients.set(gauge_count(clients));
         gauges.shared_connections.set(gauge_count(resources));
-        let stats = self.owners.stats().await;
+        let stats = parts.owners.stats().await;
         gauges.active_keys.set(gauge_count(stats.connections));
         gauges.limit_utilization_max.set(gauge_value(stats.max_utilization) / 1e6);
         gauges.saturated_limits.set(gauge_count(stats.saturated));

@@ -6,6 +6,7 @@ mod connections;
 mod limits;
 mod measure;
 mod readiness;
+mod recovery;
 #[cfg(feature = "server")]
 mod upstreams;
 
@@ -14,10 +15,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use thiserror::Error;
+use tokio::sync::watch;
 
 pub use self::connections::TopConnections;
 use self::measure::Gauges;
 pub use self::readiness::NotReady;
+pub(crate) use self::recovery::Recovery;
 use crate::consensus::Consensus;
 use crate::consensus::submitter::Submitter;
 use crate::drain::Drain;
@@ -26,7 +29,7 @@ use crate::engine::format::RELEASE;
 pub use crate::engine::grant::NodeId;
 use crate::engine::grant::ShardId;
 use crate::engine::key::ConnectionKey;
-use crate::engine::ledger::{Level, UpgradeNeeded};
+use crate::engine::ledger::{Level, RegisteredUpstreams, UpgradeNeeded};
 pub use crate::engine::membership::Role;
 pub use crate::engine::pattern::LimitPattern;
 pub use crate::engine::rate::Limits;
@@ -35,6 +38,8 @@ pub use crate::owner::ShardReport;
 use crate::owner::{AdminResponder, OwnersHandle};
 pub use crate::peers::PeerReport;
 use crate::peers::Peers;
+#[cfg(feature = "server")]
+use crate::peers::Relay;
 use crate::router::StopReceiver;
 use crate::stop_reason::StopReason;
 
@@ -147,64 +152,91 @@ pub struct NoPeers;
 /// A handle to inspect and operate a node and its cluster. It is cheap to clone.
 #[derive(Debug, Clone)]
 pub struct Admin {
-    consensus: Arc<Consensus>,
-    peers: Option<Peers>,
-    owners: OwnersHandle,
-    responder: AdminResponder,
-    submitter: Submitter,
-    /// `None` for a node without peers.
-    drain: Option<Drain>,
+    parts: watch::Sender<Arc<Parts>>,
+    recovery: Recovery,
+    /// Those of the cluster that the node is in now.
+    #[cfg_attr(not(feature = "server"), expect(dead_code, reason = "only the gateway has any"))]
+    upstreams: watch::Receiver<Arc<RegisteredUpstreams>>,
+    #[cfg(feature = "server")]
+    relay: Relay,
     stopped: StopReceiver,
     gauges: Arc<Gauges>,
 }
 
+/// The parts of a node that belong to one cluster.
+#[derive(Debug)]
+pub(crate) struct Parts {
+    pub consensus: Arc<Consensus>,
+    pub peers: Option<Peers>,
+    pub owners: OwnersHandle,
+    pub responder: AdminResponder,
+    pub submitter: Submitter,
+    /// `None` for a node without peers.
+    pub drain: Option<Drain>,
+}
+
 impl Admin {
     pub(crate) fn new(
-        consensus: Arc<Consensus>,
-        peers: Option<Peers>,
-        owners: OwnersHandle,
-        submitter: Submitter,
-        drain: Option<Drain>,
+        parts: Parts,
+        recovery: Recovery,
+        upstreams: watch::Receiver<Arc<RegisteredUpstreams>>,
         stopped: StopReceiver,
     ) -> Self {
-        let responder = AdminResponder::new(owners.clone(), consensus.ledger().clone());
         Self {
-            consensus,
-            peers,
-            owners,
-            responder,
-            submitter,
-            drain,
+            #[cfg(feature = "server")]
+            relay: Relay::new(parts.peers.clone(), parts.consensus.ledger().ring()),
+            parts: watch::Sender::new(Arc::new(parts)),
+            recovery,
+            upstreams,
             stopped,
             gauges: Gauges::new(),
         }
     }
 
+    /// The parts that served last. While the node changes its cluster, they have ended.
+    pub(crate) fn parts(&self) -> Arc<Parts> {
+        Arc::clone(&self.parts.borrow())
+    }
+
+    /// Continues in the node's next cluster.
+    pub(crate) fn switch_to(&self, parts: Parts) {
+        #[cfg(feature = "server")]
+        self.relay.switch_to(parts.peers.clone(), parts.consensus.ledger().ring());
+        self.parts.send_replace(Arc::new(parts));
+    }
+
+    #[cfg(feature = "server")]
+    pub(crate) const fn recovery(&self) -> &Recovery {
+        &self.recovery
+    }
+
     /// Returns the status of the node and its cluster.
     pub async fn status(&self) -> Status {
-        let (raft, ledger) = (self.consensus.raft_status(), self.consensus.ledger());
-        let report = self.owners.report().await;
+        let parts = self.parts();
+        let (raft, ledger) = (parts.consensus.raft_status(), parts.consensus.ledger());
+        let report = parts.owners.report().await;
         let ring = Arc::clone(&ledger.ring().borrow());
-        let by_log =
-            || self.consensus.known_replicas().map(|(known, _)| known.replicas).unwrap_or_default();
-        let replicas = self.peers.as_ref().and_then(Peers::replicas).unwrap_or_else(by_log);
-        let role = replicas.role(self.consensus.node());
+        let by_log = || {
+            parts.consensus.known_replicas().map(|(known, _)| known.replicas).unwrap_or_default()
+        };
+        let replicas = parts.peers.as_ref().and_then(Peers::replicas).unwrap_or_else(by_log);
+        let role = replicas.role(parts.consensus.node());
         Status {
-            node: self.consensus.node(),
-            cluster: self.consensus.identity().cluster().to_string(),
+            node: parts.consensus.node(),
+            cluster: parts.consensus.identity().cluster().to_string(),
             term: raft.term,
             epoch: ring.epoch().0.0,
             leader: raft
                 .leader
                 .filter(|_| role != Role::Observer)
-                .or_else(|| self.peers.as_ref()?.leader()),
+                .or_else(|| parts.peers.as_ref()?.leader()),
             is_leader: raft.is_leader,
             since_quorum: raft.since_quorum_ack,
             role,
             voters: replicas.voters,
             learners: replicas.learners,
             members: ring.members().keys().copied().collect(),
-            level: self.submitter.level().get(),
+            level: parts.submitter.level().get(),
             newest_level: Level::newest().get(),
             release: RELEASE,
             last_log_index: raft.last_log_index.unwrap_or_default(),
@@ -212,7 +244,7 @@ impl Admin {
             tracked: ledger.tracked(),
             active_keys: report.connections,
             waiters: report.waiters,
-            peers: self.peers.as_ref().map(Peers::report).unwrap_or_default(),
+            peers: parts.peers.as_ref().map(Peers::report).unwrap_or_default(),
         }
     }
 
@@ -220,7 +252,7 @@ impl Admin {
     /// node, and the index of the owner actor on it. `None` while there is no owner.
     #[must_use]
     pub fn owner(&self, key: &ConnectionKey) -> Option<(NodeId, u16)> {
-        let owner = self.consensus.ledger().ring().borrow().owner(key);
+        let owner = self.parts().consensus.ledger().ring().borrow().owner(key);
         owner.map(|ShardId { node, index }| (node, index))
     }
 
@@ -232,14 +264,27 @@ impl Admin {
     /// When there is no other node, or the hand-over takes longer than `timeout`. The node
     /// continues as before.
     pub async fn drain(&self, timeout: Duration) -> Result<(), DrainError> {
-        self.drain.as_ref().ok_or(DrainError::NoPeers)?.run(timeout).await
+        self.parts().drain.as_ref().ok_or(DrainError::NoPeers)?.run(timeout).await
+    }
+
+    /// Like [`Self::drain`], for a node that ends whatever the result. A failure is logged.
+    pub(crate) async fn drain_before_end(&self, timeout: Duration) {
+        if let Some(drain) = &self.parts().drain {
+            drop(drain.run_before_end(timeout).await);
+        }
     }
 
     /// Returns when the node has been drained. Cancel-safe.
     pub(crate) async fn drained(&self) {
-        match &self.drain {
-            Some(drain) => drain.drained().await,
-            None => std::future::pending().await,
+        let mut parts = self.parts.subscribe();
+        loop {
+            let drain = parts.borrow_and_update().drain.clone();
+            let Some(drain) = drain else { return std::future::pending().await };
+            tokio::select! {
+                () = drain.drained() => return,
+                // The channel cannot close, because `self` has its sender.
+                _ = parts.changed() => {}
+            }
         }
     }
 
@@ -249,7 +294,7 @@ impl Admin {
     /// # Errors
     /// When the node has no peers.
     pub fn inject_partition(&self, nodes: impl IntoIterator<Item = NodeId>) -> Result<(), NoPeers> {
-        self.peers.as_ref().ok_or(NoPeers)?.inject_partition(nodes);
+        self.parts().peers.as_ref().ok_or(NoPeers)?.inject_partition(nodes);
         Ok(())
     }
 }

@@ -3,7 +3,7 @@
 use thiserror::Error;
 
 use super::Admin;
-use crate::peers::QUORUM_TIMEOUT;
+use crate::peers::{Peers, QUORUM_TIMEOUT};
 use crate::stop_reason::StopReason;
 
 /// Why callers should use another node.
@@ -30,6 +30,10 @@ pub enum NotReady {
          {QUORUM_TIMEOUT:?}"
     )]
     NoQuorum,
+    /// The node is new, and a voter is being replaced. If a rollout ended the next old node now, the
+    /// cluster could lose its majority. The node serves requests meanwhile.
+    #[error("this node is new, and waits until a missing or leaving voter has been replaced")]
+    ReplacingVoter,
 }
 
 impl Admin {
@@ -43,24 +47,38 @@ impl Admin {
         if let Some(reason) = self.stopped.borrow().clone() {
             return Err(NotReady::Stopped { reason });
         }
-        if self.peers.as_ref().is_some_and(crate::peers::Peers::is_leaving) {
+        let parts = self.parts();
+        if parts.peers.as_ref().is_some_and(Peers::is_leaving) {
             return Err(NotReady::Draining);
         }
-        if self.consensus.ledger().ring().borrow().members().is_empty() {
+        if parts.consensus.ledger().ring().borrow().members().is_empty() {
             return Err(NotReady::NoOwner);
         }
-        let is_in_touch = match &self.peers {
+        let is_in_touch = match &parts.peers {
             Some(peers) => peers.since_quorum_contact().is_some_and(|since| since < QUORUM_TIMEOUT),
             // A single node is its own majority.
-            None => self.consensus.raft_status().is_leader,
+            None => parts.consensus.raft_status().is_leader,
         };
-        if is_in_touch { Ok(()) } else { Err(NotReady::NoQuorum) }
+        if !is_in_touch {
+            return Err(NotReady::NoQuorum);
+        }
+        if parts.peers.as_ref().is_some_and(Peers::awaits_voters) {
+            return Err(NotReady::ReplacingVoter);
+        }
+        Ok(())
+    }
+
+    /// Why this node's cluster grants nothing, and what to do about it, as text for people. `None`
+    /// while the cluster works, and for the first 2 s without a majority.
+    #[must_use]
+    pub fn outage(&self) -> Option<String> {
+        self.recovery.outage()
     }
 
     /// Waits until this node has lost its contact with a majority. Cancel-safe.
     #[cfg(feature = "server")]
     pub(crate) async fn isolated(&self) {
-        match &self.peers {
+        match &self.parts().peers {
             Some(peers) => peers.isolated().await,
             None => std::future::pending().await,
         }

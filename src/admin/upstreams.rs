@@ -77,12 +77,12 @@ impl Admin {
     /// The registered upstreams, as this node knows them, and their changes. All nodes know them,
     /// also those without a log.
     pub(crate) fn upstreams(&self) -> watch::Receiver<Arc<RegisteredUpstreams>> {
-        self.consensus.ledger().upstreams()
+        self.upstreams.clone()
     }
 
     /// Sends requests of the gateway to the nodes that own their connections.
     pub(crate) fn relay(&self) -> Relay {
-        Relay::new(self.peers.clone(), self.consensus.ledger().ring())
+        self.relay.clone()
     }
 
     /// Waits until this node knows a change, so that the operator's next request here sees it. The

@@ -203,6 +203,12 @@ impl Problem {
         Self::unavailable("NO_QUORUM", error.to_string())
     }
 
+    /// Adds why the cluster grants nothing, and the remedy, if they are known.
+    pub(super) fn with_outage(self, outage: Option<String>) -> Self {
+        let Some(outage) = outage else { return self };
+        Self { message: format!("{}: {outage}", self.message), ..self }
+    }
+
     /// The call can succeed later, or at another node.
     pub(super) fn unavailable(reason: &'static str, message: String) -> Self {
         Self::new(ProblemKind::Unavailable, reason, message).with_retry_after(RETRY_AFTER)

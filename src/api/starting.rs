@@ -1,16 +1,18 @@
-//! The API of a node that is starting: liveness only.
+//! The API of a node that is starting: liveness, and why the start takes long.
 
 use std::future::Future;
 
-use axum::extract::Request;
+use axum::Router;
+use axum::extract::{Request, State};
 use axum::http::header;
-use axum::middleware::{Next, from_fn};
+use axum::middleware::{Next, from_fn_with_state};
 use axum::response::Response;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tonic::Status;
 
 use super::{ApiServices, Bounds, build_services, http, http_bounds, serve_until};
+use crate::admin::Recovery;
 use crate::listener::{HttpServer, Services};
 use crate::security::{SecurityError, TlsFiles, TlsServer};
 
@@ -49,8 +51,8 @@ impl StartingApi {
     #[must_use]
     pub fn with_bounds(bounds: Bounds, listener: TcpListener) -> Self {
         let (drain, draining) = watch::channel(false);
-        let services = http::startup_routes().layer(from_fn(answer_grpc));
-        let services = Services { usual: services.clone(), when_full: services };
+        let routes = startup_routes(Recovery::default());
+        let services = Services { usual: routes.clone(), when_full: routes };
         Self {
             server: HttpServer::new(listener, services, http_bounds(bounds), draining),
             drain,
@@ -65,6 +67,25 @@ impl StartingApi {
     pub fn with_tls(self, files: &TlsFiles) -> Result<Self, SecurityError> {
         let tls = TlsServer::new(files, None)?;
         Ok(Self { server: self.server.with_tls(Some(tls)), ..self })
+    }
+
+    /// Explains why the start takes long, and serves `RecoveryService`. A node without a majority
+    /// never finishes its start.
+    #[cfg(feature = "cli")]
+    pub(crate) fn offer_recovery(&self, recovery: &Recovery, access: Option<&super::Access>) {
+        let when_full = startup_routes(recovery.clone());
+        let service = Router::new().route_service(
+            "/turnstile.v1.RecoveryService/{method}",
+            super::grpc::recovery::service(recovery.clone()),
+        );
+        let service = match access {
+            Some(access) => {
+                service.route_layer(from_fn_with_state(access.clone(), super::access::guard))
+            }
+            None => service,
+        };
+        let usual = service.fallback_service(when_full.clone());
+        self.server.replace(Services { usual, when_full }, self.drain.subscribe());
     }
 
     /// How many connections are open.
@@ -92,11 +113,16 @@ impl StartingApi {
     }
 }
 
+fn startup_routes(recovery: Recovery) -> Router {
+    http::startup_routes(recovery.clone()).layer(from_fn_with_state(recovery, answer_grpc))
+}
+
 /// Answers gRPC calls with a gRPC status, so that clients see its message instead of an HTTP error.
-async fn answer_grpc(request: Request, next: Next) -> Response {
+async fn answer_grpc(State(recovery): State<Recovery>, request: Request, next: Next) -> Response {
     let content_type = request.headers().get(header::CONTENT_TYPE);
     if content_type.is_some_and(|kind| kind.as_bytes().starts_with(b"application/grpc")) {
-        return Status::unavailable("the node is starting").into_http();
+        let outage = recovery.outage().map(|outage| format!(": {outage}")).unwrap_or_default();
+        return Status::unavailable(format!("the node is starting{outage}")).into_http();
     }
     next.run(request).await
 }

@@ -68,7 +68,7 @@ enum Command {
         after_long_help = "Example:\n  turnstile config check --config node.toml"
     )]
     Config(config_command::ConfigCommand),
-    /// Start a new cluster from this node's data after losing a majority of the voters
+    /// Start a new cluster from one node's data after losing a majority of the voters
     ForceNewCluster(force_new_cluster::ForceNewClusterArgs),
     /// Wait for a slot and print it; exit code 1 on timeout
     Acquire(client::AcquireArgs),
@@ -204,6 +204,7 @@ fn exit_code(error: &CliError) -> ExitCode {
     let is_usage_error = match error {
         CliError::Command(error)
         | CliError::Exec(client::ExecError::Command(error))
+        | CliError::ForceNewCluster(ForceNewClusterError::Command(error))
         | CliError::Load(load::LoadError::Ask(error)) => error.is_usage_error(),
         CliError::Algorithms(error) => {
             matches!(error, AlgorithmsError::Limit(_) | AlgorithmsError::NoTime { .. })

@@ -7,7 +7,7 @@
 //!
 //! Promises: stamps increase in log order. A command is answered after its entry was committed and
 //! applied. Must not: stamp a command before this leader has applied an entry of its own term. Only
-//! then does it know the newest stamp.
+//! then does it know the newest stamp. Nor may it stamp one without a mandate.
 
 use std::sync::Arc;
 
@@ -17,6 +17,7 @@ use thiserror::Error;
 use tokio::sync::{mpsc, oneshot};
 
 use super::check_quorum::CheckQuorum;
+use super::mandate_gate::MandateGate;
 use super::state_machine::LedgerReader;
 use super::storage_failure::StorageFailure;
 use super::types::Raft;
@@ -82,12 +83,13 @@ impl Committer {
         raft: Raft,
         ledger: LedgerReader,
         check_quorum: Arc<CheckQuorum>,
+        mandate: Arc<MandateGate>,
         failure: StorageFailure,
         clock: Clock,
     ) -> (Self, impl Future<Output = ()> + Send + 'static) {
         let (submissions, inbox) = mpsc::channel(QUEUE_LENGTH);
         let leader_clock = LeaderClock::default();
-        let writer = Writer { raft, ledger, check_quorum, failure, clock, leader_clock };
+        let writer = Writer { raft, ledger, check_quorum, mandate, failure, clock, leader_clock };
         (Self { submissions }, writer.run(inbox))
     }
 
@@ -108,6 +110,7 @@ struct Writer {
     raft: Raft,
     ledger: LedgerReader,
     check_quorum: Arc<CheckQuorum>,
+    mandate: Arc<MandateGate>,
     failure: StorageFailure,
     clock: Clock,
     leader_clock: LeaderClock,
@@ -178,7 +181,11 @@ impl Writer {
                 metrics.last_applied.map(|last| last.leader_id.term),
             )
         };
+        if !self.mandate.is_open(now) {
+            return Err(CommitError::NotLeader { leader: None });
+        }
         let applied = (last_applied_term == Some(term)).then(|| self.ledger.newest_stamp());
+        let applied = applied.map(|(stamp, at)| (stamp, at.max(self.mandate.opened_at())));
         let stamp = self.leader_clock.stamp(now, term, applied);
         stamp
             .map(|stamp| (stamp, term))
@@ -211,6 +218,7 @@ mod tests {
             raft: raft.clone(),
             ledger,
             check_quorum,
+            mandate: Arc::default(),
             failure,
             clock,
             leader_clock: LeaderClock::default(),

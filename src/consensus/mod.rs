@@ -11,6 +11,7 @@ mod cluster_events;
 mod cluster_identity;
 pub(crate) mod committer;
 mod joining;
+mod mandate_gate;
 mod network;
 mod open;
 pub(crate) mod proposer;
@@ -18,7 +19,6 @@ mod raft_config;
 mod raft_status;
 #[cfg(test)]
 pub(crate) mod recorded_log;
-#[cfg(feature = "cli")]
 pub(crate) mod recovery;
 mod replicas;
 mod snapshot_codec;
@@ -29,6 +29,7 @@ pub(crate) mod state_machine;
 pub(crate) mod storage;
 mod storage_failure;
 pub(crate) mod submitter;
+mod succession;
 #[cfg(test)]
 mod tests;
 pub(crate) mod transport;
@@ -49,6 +50,7 @@ use self::committer::{CommitError, Committer};
 #[cfg(test)]
 pub(crate) use self::joining::join_ring;
 pub(crate) use self::joining::{hold_connections, log_raised_level, raise_level};
+use self::mandate_gate::MandateGate;
 use self::network::Network;
 #[cfg(fuzzing)]
 pub(crate) use self::network::decode_raft_message;
@@ -57,12 +59,12 @@ use self::raft_config::raft_config;
 use self::snapshot_schedule::{Sizes, SnapshotSchedule};
 use self::snapshot_transfer::IncomingSnapshot;
 use self::state_machine::LedgerReader;
-use self::storage::disk_length;
 pub use self::storage::{LogDamage, StorageError};
+use self::storage::{LogReader, disk_length};
 use self::storage_failure::StorageFailure;
 use self::submitter::Submitter;
 use self::transport::Transport;
-use self::types::Raft;
+use self::types::{Raft, TypeConfig};
 use crate::clock::{self, Clock};
 use crate::engine::founding::Founding;
 use crate::engine::grant::{ClusterId, NodeId};
@@ -97,6 +99,16 @@ pub(crate) enum ConsensusError {
     Stopped(StopReason),
 }
 
+impl From<ConsensusError> for StopReason {
+    fn from(error: ConsensusError) -> Self {
+        match error {
+            ConsensusError::Storage(error) => Self::from(&error),
+            ConsensusError::UnknownLevel(unknown) => Self::UnknownLevel(unknown),
+            ConsensusError::Stopped(reason) => reason,
+        }
+    }
+}
+
 impl From<ClusterIdentityError> for ConsensusError {
     fn from(error: ClusterIdentityError) -> Self {
         match error {
@@ -117,7 +129,9 @@ pub(crate) struct Consensus {
     ledger: LedgerReader,
     /// Notified when an entry has raised the level.
     level_raised: watch::Receiver<()>,
+    log: LogReader<TypeConfig>,
     log_bytes: Arc<AtomicU64>,
+    mandate: Arc<MandateGate>,
     timeouts: ElectionTimeouts,
     check_quorum: Arc<CheckQuorum>,
     failure: StorageFailure,
@@ -146,7 +160,7 @@ impl Consensus {
     ) -> Result<Self, ConsensusError> {
         let OpenedNode { node, identity, log, state_machine, timeouts, in_use } = opened;
         let (log_bytes, ledger) = (log.log_bytes(), state_machine.reader());
-        let level_raised = state_machine.level_raised();
+        let (level_raised, log_reader) = (state_machine.level_raised(), log.reader());
         let failure = StorageFailure([log.failure(), state_machine.failure()]);
         let check_quorum = Arc::new(CheckQuorum::new(timeouts.election().start));
         let network = Network {
@@ -167,7 +181,9 @@ impl Consensus {
             transport,
             ledger,
             level_raised,
+            log: log_reader,
             log_bytes,
+            mandate: Arc::default(),
             timeouts,
             check_quorum,
             failure,
@@ -181,7 +197,7 @@ impl Consensus {
         Ok(consensus)
     }
 
-    /// Binds this node to `cluster` permanently.
+    /// Binds this node to `cluster`.
     ///
     /// # Errors
     /// When the node is already bound to another cluster, or its identity cannot be saved.
@@ -264,6 +280,7 @@ impl Consensus {
             self.raft.clone(),
             self.ledger.clone(),
             Arc::clone(&self.check_quorum),
+            Arc::clone(&self.mandate),
             self.failure.clone(),
             self.clock,
         );

@@ -28,6 +28,16 @@ pub(crate) struct OpenedNode {
 }
 
 impl OpenedNode {
+    pub(super) fn in_memory(
+        node: NodeId,
+        identity: Arc<ClusterIdentity>,
+        log: LogStore<TypeConfig>,
+        state_machine: StateMachine,
+    ) -> Self {
+        let (timeouts, in_use) = (ElectionTimeouts::for_disk(Duration::ZERO), watch::channel(()).1);
+        Self { node, identity, log, state_machine, timeouts, in_use }
+    }
+
     pub(crate) const fn node(&self) -> NodeId {
         self.node
     }
@@ -63,16 +73,7 @@ fn open_node_blocking(
             let node = expected.unwrap_or_else(|| NodeId::new(rand::random()));
             let state_machine = StateMachine::load(SnapshotStore::in_memory(), clock)?;
             let identity = Arc::new(ClusterIdentity::in_memory(node));
-            let (log, timeouts) =
-                (LogStore::in_memory(), ElectionTimeouts::for_disk(Duration::ZERO));
-            Ok(OpenedNode {
-                node,
-                identity,
-                log,
-                state_machine,
-                timeouts,
-                in_use: watch::channel(()).1,
-            })
+            Ok(OpenedNode::in_memory(node, identity, LogStore::in_memory(), state_machine))
         }
         Storage::Disk(path) => {
             let directory = Arc::new(DataDir::open(path, expected.map(NodeId::get))?);

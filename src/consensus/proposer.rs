@@ -151,6 +151,13 @@ impl ProposerTask {
             std::future::pending::<()>().await;
         }
         let is_first_ring = self.ledger.ring().borrow().epoch() == Epoch::default();
+        if is_first_ring {
+            tracing::info!(
+                "the cluster is new and starts empty: it has no charges, and no limits, pauses, \
+                 upstreams or allocations but those of the settings file; `turnstile import` \
+                 restores an export"
+            );
+        }
         if is_first_ring && !self.ownership.cold_start_hold.is_zero() {
             // Each of the first members does this before any node can own a connection.
             hold_connections(&self.submitter, self.ownership.cold_start_hold).await?;

@@ -8,8 +8,10 @@ use openraft::metrics::RaftServerMetrics;
 use tokio::sync::watch;
 
 use super::Consensus;
+use super::mandate_gate::MandateGate;
 use crate::clock;
 use crate::engine::grant::NodeId;
+use crate::engine::healing::LogPosition;
 
 /// The state of consensus as seen by one node.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -59,6 +61,21 @@ impl Consensus {
             applied_index: metrics.last_applied.map(|last| last.index),
             since_quorum_ack: metrics.millis_since_quorum_ack.map(Duration::from_millis),
         }
+    }
+
+    /// The end of this node's log. `None` if it has no entries.
+    pub(crate) fn log_position(&self) -> Option<LogPosition> {
+        self.log.last().map(|last| LogPosition { term: last.leader_id.term, index: last.index })
+    }
+
+    /// Until when this node may stamp entries.
+    pub(crate) fn mandate(&self) -> &MandateGate {
+        &self.mandate
+    }
+
+    /// Whether this node may stamp entries now, if it leads.
+    pub(crate) fn has_mandate(&self) -> bool {
+        self.mandate.is_open(self.clock.now())
     }
 
     /// Whether this node is the leader and a quorum has recently acknowledged it.

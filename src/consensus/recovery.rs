@@ -1,5 +1,5 @@
 //! Creates a new single-node cluster from one node's data directory, after a majority of its voters
-//! was lost for good.
+//! was lost for good. An operator does this, or the node itself when its cluster heals.
 //!
 //! ```text
 //! snapshot, log ──► ledger ──► no members, all connections held back, this node the only voter
@@ -10,7 +10,7 @@
 //! The whole log is applied, including entries that may never have been committed: an additional
 //! charge is safe, a missing one is not. Grants of the lost nodes that this node never received are
 //! missing from its ledger. So each connection is held back until every earlier grant has left its
-//! longest window.
+//! longest window, or for the hold of a new cluster if the cluster heals.
 //!
 //! Promises: an interrupted recovery has changed nothing, or has finished, or leaves a node that
 //! grants nothing until the recovery is repeated. The new cluster id is written first. With it the
@@ -28,12 +28,11 @@ use openraft::storage::{RaftLogStorage, RaftStateMachine};
 use openraft::{CommittedLeaderId, Entry, EntryPayload, LogId, Membership, RaftLogReader, Vote};
 use thiserror::Error;
 
-use super::state_machine::{LedgerReader, StateMachine};
+use super::state_machine::StateMachine;
 use super::storage::{DataDir, Identity, LogStore, SnapshotStore, StorageError};
 use super::types::TypeConfig;
 use crate::clock::Clock;
 use crate::engine::grant::{ClusterId, NodeId};
-use crate::engine::ledger::{Command, LedgerEntry};
 
 /// Why a recovery was refused or has failed.
 #[derive(Debug, Error)]
@@ -48,6 +47,7 @@ pub(crate) enum RecoveryError {
     )]
     NoLog { node: NodeId },
     /// The node is the only voter of its cluster and still works.
+    #[cfg(feature = "cli")]
     #[error(
         "node {node} is the only voter of its cluster, so there is nothing to recover: start the \
          node"
@@ -80,7 +80,6 @@ pub(crate) struct RecoverableNode {
     directory: Arc<DataDir>,
     log: LogStore<TypeConfig>,
     state_machine: StateMachine,
-    ledger: LedgerReader,
     summary: RecoverySummary,
 }
 
@@ -90,7 +89,33 @@ impl RecoverableNode {
     ///
     /// # Errors
     /// When the directory cannot be used, or the node does not need a recovery.
+    #[cfg(feature = "cli")]
     pub(crate) async fn open(
+        path: PathBuf,
+        expected: Option<NodeId>,
+        clock: Clock,
+    ) -> Result<Self, RecoveryError> {
+        let opened = Self::apply_log(path, expected, clock).await?;
+        let RecoverySummary { node, voters, .. } = &opened.summary;
+        // A node that was recovered but not started since has no members. Its recovery may be
+        // repeated.
+        if voters.iter().eq([node]) && !opened.state_machine.reader().members().is_empty() {
+            return Err(RecoveryError::SingleNode { node: *node });
+        }
+        Ok(opened)
+    }
+
+    /// Opens the data directory of a node that becomes an heir. Even the only voter of a cluster
+    /// does, if its mandate has lapsed.
+    pub(super) async fn open_heir(
+        path: PathBuf,
+        node: NodeId,
+        clock: Clock,
+    ) -> Result<Self, RecoveryError> {
+        Self::apply_log(path, Some(node), clock).await
+    }
+
+    async fn apply_log(
         path: PathBuf,
         expected: Option<NodeId>,
         clock: Clock,
@@ -107,11 +132,6 @@ impl RecoverableNode {
         let (node, tracked) = (NodeId::new(node), ledger.tracked());
         let last = last.ok_or(RecoveryError::NoLog { node })?;
         let voters: BTreeSet<NodeId> = membership.voter_ids().map(NodeId::new).collect();
-        // A node that was recovered but not started since has no members. Its recovery may be
-        // repeated.
-        if voters.iter().eq([&node]) && !ledger.members().is_empty() {
-            return Err(RecoveryError::SingleNode { node });
-        }
         let summary = RecoverySummary {
             node,
             cluster,
@@ -120,7 +140,7 @@ impl RecoverableNode {
             last_term: last.leader_id.term,
             tracked,
         };
-        Ok(Self { directory, log, state_machine, ledger, summary })
+        Ok(Self { directory, log, state_machine, summary })
     }
 
     /// Reads what a node's data directory contains, and changes nothing. A directory of a former
@@ -128,6 +148,7 @@ impl RecoverableNode {
     ///
     /// # Errors
     /// The same as [`Self::open`].
+    #[cfg(feature = "cli")]
     pub(crate) async fn preview(
         path: PathBuf,
         expected: Option<NodeId>,
@@ -142,6 +163,7 @@ impl RecoverableNode {
         Ok(Self::open(readable.await.map_err(failed)??, expected, clock).await?.summary)
     }
 
+    #[cfg(feature = "cli")]
     pub(crate) const fn summary(&self) -> &RecoverySummary {
         &self.summary
     }
@@ -151,50 +173,56 @@ impl RecoverableNode {
     ///
     /// # Errors
     /// When the directory cannot be written. Repeating the recovery continues where it has stopped.
-    pub(crate) async fn recover(mut self) -> Result<ClusterId, RecoveryError> {
+    #[cfg(feature = "cli")]
+    pub(crate) async fn recover(self) -> Result<ClusterId, RecoveryError> {
+        self.inherit(Duration::MAX).await
+    }
+
+    /// Like `recover`, but connections are held back for at most `hold`.
+    pub(super) async fn inherit(mut self, hold: Duration) -> Result<ClusterId, RecoveryError> {
         let cluster = ClusterId(rand::random());
         let identity = Identity { cluster, is_bound: true, ..self.directory.identity() };
         let directory = Arc::clone(&self.directory);
         tokio::task::spawn_blocking(move || directory.write_identity(identity))
             .await
             .map_err(failed)??;
-        // Use a new term, which no entry of the other nodes has, and no leader: the node elects
-        // itself when it starts.
-        let term = self
-            .log
-            .read_vote()
-            .await
-            .map_err(failed)?
-            .map_or(0, |vote| vote.leader_id().term)
-            .saturating_add(1);
-        self.log.save_vote(&Vote::new(term, identity.node)).await.map_err(failed)?;
-        let last_entries = self.last_entries(term);
-        self.state_machine.apply(last_entries).await.map_err(failed)?;
-        let saved = self.state_machine.get_snapshot_builder().await.save().await.map_err(failed)?;
-        if let Some(last) = saved.last_log_id {
-            self.log.purge(last).await.map_err(failed)?;
-        }
+        let vote = self.log.read_vote().await.map_err(failed)?;
+        let (node, term) = (self.summary.node, vote.map_or(0, |vote| vote.leader_id().term));
+        begin_new_cluster(&mut self.log, &mut self.state_machine, node, term, hold).await?;
         Ok(cluster)
     }
+}
 
-    /// The last entries of the former cluster's history. They exist only in the snapshot.
-    fn last_entries(&self, term: u64) -> [Entry<TypeConfig>; 2] {
-        let RecoverySummary { node, last_index, .. } = self.summary;
-        let leader = CommittedLeaderId::new(term, node.get());
-        let entry = |after, payload| Entry {
-            log_id: LogId::new(leader, last_index.saturating_add(after)),
-            payload,
-        };
-        let (stamp, _) = self.ledger.newest_stamp();
-        let all_down =
-            self.ledger.members().into_iter().map(|incarnation| Command::MarkDown { incarnation });
-        let commands = all_down.chain([Command::Hold { at_most: Duration::MAX }]).collect();
-        let alone = Membership::new(vec![BTreeSet::from([node.get()])], ());
-        [
-            entry(1, EntryPayload::Normal(LedgerEntry { stamp, commands })),
-            entry(2, EntryPayload::Membership(alone)),
-        ]
+/// Ends the former cluster's history with two entries that exist only in the snapshot: the
+/// inheritance, and `node` as the only voter. `state_machine` has applied the whole log.
+pub(super) async fn begin_new_cluster(
+    log: &mut LogStore<TypeConfig>,
+    state_machine: &mut StateMachine,
+    node: NodeId,
+    former_term: u64,
+    hold: Duration,
+) -> Result<(), RecoveryError> {
+    // Use a new term, which no entry of the other nodes has, and no leader: the node elects itself
+    // when it starts.
+    let term = former_term.saturating_add(1);
+    log.save_vote(&Vote::new(term, node.get())).await.map_err(failed)?;
+    let last = state_machine.snapshot_covers().ok_or(RecoveryError::NoLog { node })?;
+    let leader = CommittedLeaderId::new(term, node.get());
+    let entry = |after, payload| Entry {
+        log_id: LogId::new(leader, last.index.saturating_add(after)),
+        payload,
+    };
+    let alone = Membership::new(vec![BTreeSet::from([node.get()])], ());
+    let last_entries = [
+        entry(1, EntryPayload::Normal(state_machine.reader().inheritance(hold))),
+        entry(2, EntryPayload::Membership(alone)),
+    ];
+    state_machine.apply(last_entries).await.map_err(failed)?;
+    let saved = state_machine.get_snapshot_builder().await.save().await.map_err(failed)?;
+    if let Some(last) = saved.last_log_id {
+        log.purge(last).await.map_err(failed)?;
     }
+    Ok(())
 }
 
 type OpenedDirectory = (Arc<DataDir>, LogStore<TypeConfig>, StateMachine);
@@ -215,9 +243,9 @@ fn open_blocking(
     Ok((directory, log, state_machine))
 }
 
-fn failed(error: impl Error) -> RecoveryError {
+pub(super) fn failed(error: impl Error) -> RecoveryError {
     RecoveryError::Failed { reason: error.to_string() }
 }
 
-#[cfg(test)]
+#[cfg(all(test, feature = "cli"))]
 mod tests;

@@ -18,7 +18,7 @@ use hickory_resolver::config::{
 };
 use hickory_resolver::net::NetError;
 use hickory_resolver::net::runtime::TokioRuntimeProvider;
-use hickory_resolver::proto::rr::{IntoName, Name, RData};
+use hickory_resolver::proto::rr::{IntoName, Name, RData, Record};
 use hickory_resolver::system_conf::read_system_conf;
 
 use crate::clock;
@@ -91,6 +91,34 @@ impl std::fmt::Debug for HostResolver {
 pub(super) struct LookupResult {
     pub(super) addresses: BTreeSet<String>,
     pub(super) errors: BTreeSet<String>,
+    /// The longest time to live of the records.
+    pub(super) ttl: Duration,
+    /// Whether a query has no answer. The answer that there are no such records is one.
+    pub(super) is_incomplete: bool,
+}
+
+/// The records of one query, and their longest time to live.
+type Answered<T> = Result<(T, Duration), LookupError>;
+
+/// Why a query has returned no records.
+#[derive(Debug)]
+struct LookupError {
+    reason: String,
+    /// Whether a name server has answered that there are none.
+    is_answer: bool,
+}
+
+impl LookupError {
+    fn of(error: &NetError, records: &str) -> Self {
+        let is_answer = error.is_nx_domain() || error.is_no_records_found();
+        Self { reason: describe_error(error, records), is_answer }
+    }
+}
+
+impl From<String> for LookupError {
+    fn from(reason: String) -> Self {
+        Self { reason, is_answer: false }
+    }
 }
 
 impl DnsClient {
@@ -110,9 +138,12 @@ impl DnsClient {
     pub(super) async fn lookup_service(&self, name: &str) -> LookupResult {
         let mut result = LookupResult::default();
         let targets = match with_timeout(self.targets(name)).await {
-            Ok(targets) => targets,
+            Ok((targets, ttl)) => {
+                result.ttl = ttl;
+                targets
+            }
             Err(error) => {
-                result.errors.insert(error);
+                result.fail(error);
                 return result;
             }
         };
@@ -124,7 +155,11 @@ impl DnsClient {
         }
         let lookup = |(target, port): (Name, u16)| async move {
             let addresses = self.addresses(target.clone()).await;
-            (addresses.map_err(|error| format!("its target {target}: {error}")), port)
+            let name_target = |error: LookupError| LookupError {
+                reason: format!("its target {target}: {}", error.reason),
+                ..error
+            };
+            (addresses.map_err(name_target), port)
         };
         let mut lookups = stream::iter(targets.into_iter().take(MAX_RECORDS))
             .map(lookup)
@@ -135,30 +170,30 @@ impl DnsClient {
             }
         };
         if clock::timeout(LOOKUP_TIMEOUT, collected).await.is_err() {
-            result.errors.insert(format!(
+            result.fail(LookupError::from(format!(
                 "not all of its {count} targets could be looked up within {LOOKUP_TIMEOUT:?}"
-            ));
+            )));
         }
         result.truncated()
     }
 
-    async fn addresses(&self, name: impl IntoName) -> Result<Vec<IpAddr>, String> {
+    async fn addresses(&self, name: impl IntoName) -> Answered<Vec<IpAddr>> {
         let found = self
             .resolver()?
             .lookup_ip(name)
             .await
-            .map_err(|error| describe_error(&error, "addresses"))?;
-        Ok(found.iter().collect())
+            .map_err(|error| LookupError::of(&error, "addresses"))?;
+        Ok((found.iter().collect(), longest_ttl(found.as_lookup().answers())))
     }
 
     /// Returns the targets of the SRV records. Their priorities and weights are ignored, because
     /// all nodes are needed.
-    async fn targets(&self, name: &str) -> Result<BTreeSet<(Name, u16)>, String> {
+    async fn targets(&self, name: &str) -> Answered<BTreeSet<(Name, u16)>> {
         let found = self
             .resolver()?
             .srv_lookup(name)
             .await
-            .map_err(|error| describe_error(&error, "SRV records"))?;
+            .map_err(|error| LookupError::of(&error, "SRV records"))?;
         let target = |data: &RData| {
             if let RData::SRV(record) = data {
                 Some((record.target.clone(), record.port))
@@ -166,7 +201,8 @@ impl DnsClient {
                 None
             }
         };
-        Ok(found.answers().iter().filter_map(|record| target(&record.data)).collect())
+        let targets = found.answers().iter().filter_map(|record| target(&record.data)).collect();
+        Ok((targets, longest_ttl(found.answers())))
     }
 
     fn resolver(&self) -> Result<&TokioResolver, String> {
@@ -175,15 +211,20 @@ impl DnsClient {
 }
 
 impl LookupResult {
-    fn add(&mut self, addresses: Result<Vec<IpAddr>, String>, port: u16) {
+    fn add(&mut self, addresses: Answered<Vec<IpAddr>>, port: u16) {
         match addresses {
-            Ok(addresses) => self
-                .addresses
-                .extend(addresses.into_iter().map(|ip| SocketAddr::new(ip, port).to_string())),
-            Err(error) => {
-                self.errors.insert(error);
+            Ok((addresses, ttl)) => {
+                let with_port = |ip| SocketAddr::new(ip, port).to_string();
+                self.addresses.extend(addresses.into_iter().map(with_port));
+                self.ttl = self.ttl.max(ttl);
             }
+            Err(error) => self.fail(error),
         }
+    }
+
+    fn fail(&mut self, error: LookupError) {
+        self.is_incomplete |= !error.is_answer;
+        self.errors.insert(error.reason);
     }
 
     /// Keeps the first [`MAX_RECORDS`] addresses in sorted order. Answers come in any order, so
@@ -236,8 +277,14 @@ fn single_nameserver(nameserver: SocketAddr) -> ResolverConfig {
     )])
 }
 
-async fn with_timeout<T>(lookup: impl Future<Output = Result<T, String>>) -> Result<T, String> {
-    clock::timeout(LOOKUP_TIMEOUT, lookup).await.unwrap_or_else(|_| Err(timeout_message()))
+fn longest_ttl(records: &[Record]) -> Duration {
+    Duration::from_secs(records.iter().map(|record| record.ttl).max().unwrap_or_default().into())
+}
+
+async fn with_timeout<T, E: From<String>>(
+    lookup: impl Future<Output = Result<T, E>>,
+) -> Result<T, E> {
+    clock::timeout(LOOKUP_TIMEOUT, lookup).await.unwrap_or_else(|_| Err(timeout_message().into()))
 }
 
 fn timeout_message() -> String {

@@ -15,6 +15,7 @@ mod source;
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
+use std::time::Duration;
 
 use futures_util::future::join_all;
 
@@ -42,6 +43,14 @@ pub struct DiscoveredPeers {
     pub errors: Vec<DiscoveryError>,
 }
 
+/// The addresses that all sources list together.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Listing {
+    pub addresses: BTreeSet<String>,
+    /// The longest time to live of the records.
+    pub ttl: Duration,
+}
+
 /// An error of a source, or of a part of it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DiscoveryError {
@@ -61,16 +70,30 @@ impl Discovery {
 
     /// Queries all sources once, concurrently. Cancel-safe.
     pub async fn discover(&self) -> DiscoveredPeers {
+        self.discover_and_list().await.0
+    }
+
+    /// Like [`Self::discover`]. Also returns the listing, or why there is none: a query has no
+    /// answer, or nothing is listed. Cancel-safe.
+    pub(crate) async fn discover_and_list(&self) -> (DiscoveredPeers, Result<Listing, String>) {
         let dns = DnsClient::new(self.nameserver);
         let results = join_all(self.sources.iter().map(|source| lookup(source, &dns))).await;
+        let is_complete = results.iter().all(|result| !result.is_incomplete);
+        let ttl = results.iter().map(|result| result.ttl).max().unwrap_or_default();
         let mut found = DiscoveredPeers::default();
-        for (source, LookupResult { addresses, errors }) in self.sources.iter().zip(results) {
+        for (source, LookupResult { addresses, errors, .. }) in self.sources.iter().zip(results) {
             found.addresses.extend(addresses);
             found.errors.extend(
                 errors.into_iter().map(|reason| DiscoveryError { source: source.clone(), reason }),
             );
         }
-        found
+        let listing = if is_complete && !found.addresses.is_empty() {
+            Ok(Listing { addresses: found.addresses.clone(), ttl })
+        } else {
+            let describe = |error: &DiscoveryError| format!("{}: {}", error.source, error.reason);
+            Err(found.errors.first().map_or_else(|| "no peers are given".to_owned(), describe))
+        };
+        (found, listing)
     }
 }
 

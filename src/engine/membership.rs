@@ -4,8 +4,8 @@
 //! *learners*, which can replace a voter. All other nodes are *observers*: they follow the ring
 //! and store no log.
 //!
-//! `leader` is what the leader does about it, `standing` what a node may do itself, `departure` how
-//! one leaves, and `following` how an observer chooses a replica.
+//! `leader` is what the leader does about it, `standing` what a node may do itself, `newcomer` when
+//! a new one is ready, `departure` how one leaves, and `following` how an observer chooses a replica.
 //!
 //! Promises: one change at a time; after each change a majority of the voters is present; the same
 //! observations give the same change. Must not: apply changes, or observe nodes itself.
@@ -13,6 +13,7 @@
 mod departure;
 mod following;
 mod leader;
+mod newcomer;
 mod standing;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,6 +22,7 @@ use std::time::Duration;
 pub use self::departure::{Departing, Departure, DepartureStep};
 pub use self::following::{FollowTurn, REPLICA_TIMEOUT, RING_HEARTBEAT_INTERVAL};
 pub use self::leader::{LEADER_CHECK_INTERVAL, LeaderStep, is_caught_up, next_leader, next_step};
+pub use self::newcomer::{NEWCOMER_TIMEOUT, awaits_voters};
 pub use self::standing::{
     Leader, PING_INTERVAL_OBSERVER, PING_INTERVAL_REPLICA, PING_INTERVAL_SEARCHING, Standing,
     ping_interval,

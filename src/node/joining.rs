@@ -6,7 +6,6 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
-use super::StartError;
 use crate::clock;
 use crate::config::ClusterConfig;
 use crate::consensus::Consensus;
@@ -28,7 +27,7 @@ pub(super) async fn join_cluster(
     submitter: &Submitter,
     may_own: watch::Sender<bool>,
     tasks: &mut JoinSet<()>,
-) -> Result<(), StartError> {
+) -> Result<(), StopReason> {
     tasks.spawn({
         let (peers, discovery) = (peers.clone(), cluster.discovery());
         async move { peers::discover_peers(&peers, &discovery).await }
@@ -62,7 +61,7 @@ pub(super) async fn wait_until_serving(
     peers: Option<&Peers>,
     mut joined: watch::Receiver<Option<Epoch>>,
     mut rings: watch::Receiver<Arc<Ring>>,
-) -> Result<Epoch, StartError> {
+) -> Result<Epoch, StopReason> {
     // A former replica finds a ring in its own log, also if its release cannot take part any more.
     let is_observer =
         || peers.is_some_and(|peers| peers.is_observer() && peers.reaches_serving_replica());
@@ -79,8 +78,6 @@ pub(super) async fn wait_until_serving(
             changed = rings.changed() => changed,
             () = clock::sleep(PEERS_CHECK_INTERVAL) => Ok(()),
         };
-        changed.map_err(|_| StartError::Stopped {
-            reason: StopReason::internal("its consensus has ended"),
-        })?;
+        changed.map_err(|_| StopReason::internal("its consensus has ended"))?;
     }
 }

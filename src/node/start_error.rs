@@ -2,6 +2,7 @@
 
 use thiserror::Error;
 
+use crate::config::CannotHeal;
 use crate::consensus::{ConsensusError, StorageError};
 use crate::engine::grant::NodeId;
 use crate::peers::BindError;
@@ -25,6 +26,9 @@ pub enum StartError {
         /// The node that was expected.
         expected: NodeId,
     },
+    /// The node is configured to heal, and cannot.
+    #[error("the node cannot heal: {0}")]
+    CannotHeal(#[from] CannotHeal),
     /// The node cannot listen on its address for peers.
     #[error(transparent)]
     Listen(#[from] BindError),

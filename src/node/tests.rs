@@ -31,7 +31,7 @@ async fn waiting_node() -> (Node, JoinHandle<Result<(), AcquireError>>) {
 #[tokio::test]
 async fn the_end_of_consensus_stops_an_idle_node_and_fails_waiting_calls() {
     let (node, call) = waiting_node().await;
-    node.consensus.shutdown().await;
+    node.admin.parts().consensus.shutdown().await;
     let reason = soon(node.stopped()).await;
     assert!(
         matches!(&reason, StopReason::Internal { message } if message.contains("raft stopped")),
@@ -49,12 +49,8 @@ async fn the_end_of_consensus_stops_an_idle_node_and_fails_waiting_calls() {
 #[tokio::test]
 async fn the_end_of_the_owners_stops_the_node_and_fails_waiting_calls() {
     let (node, call) = waiting_node().await;
-    let shard = node
-        .owners
-        .as_ref()
-        .unwrap()
-        .handle()
-        .shard(crate::engine::grant::ShardId { node: node.id, index: 0 });
+    let id = crate::engine::grant::ShardId { node: node.id, index: 0 };
+    let shard = node.admin.parts().owners.shard(id);
     shard.unwrap().try_get_supervisor().unwrap().kill();
     let reason = StopReason::internal("its owners have ended");
     assert_eq!(soon(node.stopped()).await, reason);
@@ -65,7 +61,7 @@ async fn the_end_of_the_owners_stops_the_node_and_fails_waiting_calls() {
 #[tokio::test]
 async fn a_shard_that_keeps_crashing_stops_the_node_and_fails_waiting_calls() {
     let (node, call) = waiting_node().await;
-    let owners = node.owners.as_ref().unwrap().handle();
+    let owners = node.admin.parts().owners.clone();
     let id = crate::engine::grant::ShardId { node: node.id, index: 0 };
     let mut crashes = 0;
     let crashing = async {

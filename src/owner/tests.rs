@@ -24,7 +24,7 @@ use crate::engine::key::ConnectionKey;
 use crate::engine::rate::{Limits, Niceness, RateLimit};
 use crate::engine::throttle::{Acquire, Patience, Refusal};
 use crate::engine::time::Timestamp;
-use crate::router::{AcquireRequest, RouteError, Router};
+use crate::router::{AcquireRequest, Route, RouteError, Router};
 use crate::stop_reason::StopReason;
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -64,15 +64,9 @@ async fn start(mut config: NodeConfig) -> Parts {
     let owners =
         Owners::start(consensus.node(), config, clock, proposer.clone(), ledger).await.unwrap();
     let stopped = watch::Sender::new(None);
-    let router = Router::new(
-        owners.handle(),
-        ring,
-        crate::peers::PeerSessions::none(),
-        proposer,
-        stopped.subscribe(),
-        clock,
-        max_in_flight,
-    );
+    let sessions = crate::peers::PeerSessions::none();
+    let route = Route { owners: owners.handle(), ring, sessions, proposer };
+    let router = Router::new(route, stopped.subscribe(), clock, max_in_flight);
     let proposals: Pin<Box<dyn Future<Output = StopReason> + Send>> = Box::pin(proposals);
     Parts {
         router: Arc::new(router),

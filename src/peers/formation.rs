@@ -1,8 +1,8 @@
 //! Joins or founds a cluster when a node starts.
 //!
 //! A node with a log stays in its cluster. Otherwise it joins the cluster of the nodes that it
-//! reaches, if they have a quorum. If no reachable node has a cluster, enough of them found one by
-//! a Paxos round: see `engine::founding`. The node with the lowest id proposes.
+//! reaches, if it grants or is about to. If no reachable node has a cluster, enough of them found
+//! one by a Paxos round: see `engine::founding`. The node with the lowest id proposes.
 
 use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
@@ -76,11 +76,14 @@ pub(crate) async fn join_or_found_cluster(
         }
         let (now, reachable): (_, Vec<PeerObservation>) =
             (clock.now(), peers.reachable().collect());
-        let serving: BTreeSet<ClusterId> = reachable
+        let mut serving: BTreeSet<ClusterId> = reachable
             .iter()
             .filter(|peer| peer.status.serves)
             .filter_map(|peer| peer.cluster)
             .collect();
+        if serving.is_empty() {
+            serving = peers.gathering_clusters();
+        }
         let bound = reachable.iter().filter(|peer| peer.cluster.is_some()).count();
         if let (1, Some(cluster)) = (serving.len(), serving.first()) {
             reachable
@@ -106,6 +109,7 @@ pub(crate) async fn join_or_found_cluster(
         let incompatible = peers.incompatible_peer();
         if bound == 0
             && incompatible.is_none()
+            && !peers.expects_heir()
             && is_first
             && unbound.len() >= expect.get()
             && now.saturating_since(since) >= STABLE_FOR

@@ -2,13 +2,14 @@
 
 use std::net::SocketAddr;
 
-use tonic::{Request, Status};
+use prost::Message as _;
+use tonic::{Code, Request, Status};
 
 use super::{Peers, compatibility};
 use crate::engine::grant::NodeId;
 use crate::engine::membership::Role;
 use crate::listener::{RemoteAddress, ReservedConnection};
-use crate::wire::{node_status, v1};
+use crate::wire::{healing, node_status, v1};
 
 /// The connection over which a call has arrived.
 #[derive(Debug)]
@@ -40,6 +41,12 @@ impl Peers {
         request: v1::GreetRequest,
         origin: &Origin,
     ) -> Result<v1::GreetResponse, Status> {
+        let caller = self.identify_of_any_cluster(request.sender.as_ref())?;
+        if let Some(message) = self.cluster_mismatch(&caller) {
+            // One of the two clusters may replace the other, so each must know how the other is.
+            let response = self.response_to(caller.incarnation.node, Vec::new()).encode_to_vec();
+            return Err(Status::with_details(Code::FailedPrecondition, message, response.into()));
+        }
         // A node pings itself, too: this is how it recognises its own address.
         let peer = self.verify_sender(request.sender.as_ref())?;
         if let Some(reserved) = origin.reserved.as_ref().filter(|reserved| !reserved.is_kept()) {
@@ -51,12 +58,17 @@ impl Peers {
         for link in self.shared.links.to(peer.incarnation.node).iter() {
             link.record_status(peer.incarnation, &status, self.clock().now());
         }
-        Ok(v1::GreetResponse {
-            sender: Some(self.sender(peer.incarnation.node)),
+        Ok(self.response_to(peer.incarnation.node, self.known_addresses()))
+    }
+
+    fn response_to(&self, node: NodeId, addresses: Vec<String>) -> v1::GreetResponse {
+        v1::GreetResponse {
+            sender: Some(self.sender(node)),
             status: Some(node_status::to_node_status(&self.status())),
-            addresses: self.known_addresses(),
+            addresses,
             formats: Some(compatibility::own_formats()),
-        })
+            healing: Some(healing::to_healing(self.healing_status())),
+        }
     }
 
     /// Keeps a reserved connection if it comes from a replica. The cluster works without an

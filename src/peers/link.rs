@@ -15,6 +15,7 @@ use super::ping::ping;
 use super::router_session::RouterSession;
 use crate::clock;
 use crate::engine::grant::{ClusterId, Incarnation, NodeId};
+use crate::engine::healing::{Answer, Contact};
 use crate::engine::membership::Role;
 use crate::engine::time::Timestamp;
 use crate::security::TlsClient;
@@ -82,6 +83,8 @@ pub(super) struct Link {
     reported_at: Mutex<Timestamp>,
     /// `None` until the first ping has ended.
     last_ping: Mutex<Option<PingResult>>,
+    /// What healing knows of this address. Unlike `observation`, it covers other clusters.
+    contact: Mutex<Contact>,
     /// A process at this address that uses the id of a node elsewhere.
     duplicate: Mutex<Option<Incarnation>>,
     session: Mutex<Option<Arc<RouterSession>>>,
@@ -111,6 +114,7 @@ impl Link {
             observation: Mutex::default(),
             reported_at: Mutex::default(),
             last_ping: Mutex::new(error.map(PingResult::Failed)),
+            contact: Mutex::default(),
             duplicate: Mutex::default(),
             session: Mutex::default(),
             exchange: Mutex::default(),
@@ -171,6 +175,19 @@ impl Link {
             && self.session().is_some()
             && self.last_error().is_none()
             && self.observed(|peer| now.saturating_since(peer.at) + peer.round_trip < interval / 2)
+    }
+
+    pub(super) fn contact(&self) -> Contact {
+        *self.contact.lock()
+    }
+
+    pub(super) fn record_answer(&self, answer: Answer) {
+        self.contact.lock().answer = Some(answer);
+    }
+
+    /// Records that the connection for a ping which was sent at `asked_at` was refused.
+    pub(super) fn record_refusal(&self, asked_at: Timestamp) {
+        self.contact.lock().refused_at = Some(asked_at);
     }
 
     pub(super) fn duplicate(&self) -> Option<Incarnation> {

@@ -38,8 +38,25 @@ pub struct BindError {
     pub source: io::Error,
 }
 
-pub(crate) async fn bind(address: SocketAddr) -> Result<TcpListener, BindError> {
-    TcpListener::bind(address).await.map_err(|source| BindError { address, source })
+/// The socket for peers. It stays open while a node changes its cluster: a refused connection tells
+/// other nodes that no node runs here.
+#[derive(Debug)]
+pub(crate) struct PeerListener {
+    socket: std::net::TcpListener,
+    address: SocketAddr,
+}
+
+impl PeerListener {
+    pub(crate) async fn bind(address: SocketAddr) -> Result<Self, BindError> {
+        let socket = TcpListener::bind(address).await.and_then(TcpListener::into_std);
+        Ok(Self { socket: socket.map_err(|source| BindError { address, source })?, address })
+    }
+
+    /// A listener on the same socket, for one server.
+    pub(crate) fn share(&self) -> Result<TcpListener, BindError> {
+        let shared = self.socket.try_clone().and_then(TcpListener::from_std);
+        shared.map_err(|source| BindError { address: self.address, source })
+    }
 }
 
 /// Serves peers until the node has ended, or until it is dropped. A node that has ended must not

@@ -11,6 +11,7 @@
 //! formation: joins or founds a cluster             status: what each node reports about itself
 //! mark_down: marks silent members down             reconcile: replaces missing replicas
 //! compatibility: the formats of other releases     raise_level: ends an upgrade
+//! healing: the mandate, and when a node leaves a cluster that has lost its majority
 //! ```
 //!
 //! Promises: every message names its sender, and is refused unless it comes from this cluster, is
@@ -25,6 +26,7 @@ mod formation;
 #[cfg(fuzzing)]
 mod fuzz;
 mod greeting;
+mod healing;
 mod link;
 mod links;
 mod listener;
@@ -47,6 +49,7 @@ mod transport;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use parking_lot::Mutex;
@@ -58,10 +61,14 @@ pub(crate) use self::formation::FoundingMessage;
 pub(crate) use self::formation::join_or_found_cluster;
 #[cfg(fuzzing)]
 pub use self::fuzz::decode_from_peer;
+use self::healing::HealingState;
+#[cfg(feature = "server")]
+pub(crate) use self::healing::{ForceError, Survivor};
+pub(crate) use self::healing::{HealingConfig, Inheritance, Restart, heal};
 use self::link::{Link, PeerObservation};
 use self::links::{LinkList, Links};
 pub use self::listener::BindError;
-pub(crate) use self::listener::{bind, serve};
+pub(crate) use self::listener::{PeerListener, serve};
 pub(crate) use self::local_node::LocalNode;
 pub(crate) use self::mark_down::mark_silent_members_down;
 use self::peer_discovery::Hints;
@@ -80,7 +87,8 @@ use crate::consensus::ClusterIdentity;
 use crate::engine::grant::{Incarnation, NodeId};
 use crate::engine::ledger::Level;
 use crate::engine::membership::{
-    PING_INTERVAL_OBSERVER, PING_INTERVAL_SEARCHING, PRESENT_WITHIN, ping_interval,
+    NEWCOMER_TIMEOUT, PING_INTERVAL_OBSERVER, PING_INTERVAL_SEARCHING, PRESENT_WITHIN,
+    ping_interval,
 };
 use crate::engine::time::Timestamp;
 use crate::security::TlsClient;
@@ -109,6 +117,12 @@ struct Shared {
     status: Mutex<NodeStatus>,
     /// Whether this node is shutting down, and must not own connections again.
     is_handing_over: watch::Sender<bool>,
+    /// Whether the whole cluster is ending, so that it must take no new replica.
+    is_closed: AtomicBool,
+    /// Until when this node is not ready while a voter is replaced. `None` for a node that had a
+    /// log when it started, and once it has been ready.
+    newcomer_until: Mutex<Option<Timestamp>>,
+    healing: HealingState,
     /// When this node last had contact with a majority of the voters.
     quorum_seen_at: Mutex<Option<Timestamp>>,
     /// Whether there was no such contact within [`QUORUM_TIMEOUT`].
@@ -157,6 +171,7 @@ impl Peers {
         let status =
             Mutex::new(NodeStatus { newest_level: Level::newest(), ..NodeStatus::default() });
         let changed = watch::Sender::new(());
+        let newcomer_until = (!identity.is_bound()).then(|| clock.now() + NEWCOMER_TIMEOUT);
         Self {
             shared: Arc::new(Shared {
                 own,
@@ -168,6 +183,9 @@ impl Peers {
                 hints,
                 status,
                 is_handing_over,
+                is_closed: AtomicBool::new(false),
+                newcomer_until: Mutex::new(newcomer_until),
+                healing: HealingState::default(),
                 quorum_seen_at,
                 is_isolated: watch::Sender::new(false),
                 partitioned,
@@ -247,6 +265,16 @@ impl Peers {
         answered_at.map(|at| now.saturating_since(at))
     }
 
+    /// Whether `node` is this one, or has answered recently.
+    fn is_present(&self, node: NodeId) -> bool {
+        node == self.node() || self.silent_for(node).is_some_and(|silent| silent < PRESENT_WITHIN)
+    }
+
+    /// Ends all sessions, so that their requests look for another owner.
+    pub(crate) fn end_sessions(&self) {
+        self.links().iter().for_each(|link| link.end_session());
+    }
+
     /// How often `link` is pinged; `None` if not at all.
     fn ping_interval(&self, link: &Link) -> Option<Duration> {
         let knows_its_cluster = self.shared.identity.is_bound() && self.status().known.is_some();
@@ -258,6 +286,8 @@ impl Peers {
         match ping_interval(self.role_of(self.node()), self.role_of(node), has_session) {
             // A node without a cluster may be looking for this one.
             None if peer.cluster.is_none() => Some(PING_INTERVAL_OBSERVER),
+            // The observers may be all that is left.
+            None if self.healing_status().is_lost => Some(PING_INTERVAL_OBSERVER),
             Some(_) if self.is_redundant_link(link, node) => Some(PING_INTERVAL_OBSERVER),
             interval => interval,
         }

@@ -12,7 +12,6 @@ use tokio::task::{AbortHandle, JoinSet};
 
 use super::Peers;
 use super::link::{self, Link};
-use crate::clock;
 use crate::discovery::{Discovery, DiscoveryError};
 use crate::engine::membership::{FORGOTTEN_AFTER, Role};
 use crate::engine::time::Timestamp;
@@ -20,6 +19,14 @@ use crate::engine::time::Timestamp;
 /// How often discovery runs: while this node has no cluster or reaches no peer, and afterwards.
 const LOOKUP_INTERVAL_SEARCHING: Duration = Duration::from_secs(1);
 const LOOKUP_INTERVAL: Duration = Duration::from_secs(5);
+
+/// How often a node that heals looks the records up while it is a replica.
+const LOOKUP_INTERVAL_MANDATE: Duration = Duration::from_secs(2);
+
+/// The pause after its first failed lookups in a row, and how many get it. Its mandate depends on
+/// an answer within a few seconds.
+const LOOKUP_RETRY_DELAY: Duration = Duration::from_millis(200);
+const QUICK_RETRIES: u32 = 5;
 
 /// The most addresses that are accepted from other nodes, or sent to them.
 const MAX_HINTS: usize = 1000;
@@ -92,26 +99,48 @@ pub(crate) async fn discover_peers(peers: &Peers, discovery: &Discovery) {
     let mut links = PeerDiscovery { peers, tasks: JoinSet::new(), addresses: BTreeMap::new() };
     // Each failing source is logged once, although it is queried again and again.
     let mut logged = BTreeSet::new();
+    let mut failures = 0_u32;
     loop {
-        let found = discovery.discover().await;
+        let asked_at = peers.clock().now();
+        let (mut found, listing) = discovery.discover_and_list().await;
+        if peers.healing_status().heals {
+            failures = if listing.is_ok() { 0 } else { failures.saturating_add(1) };
+            peers.record_lookup(asked_at, listing);
+            // The last records count until there are new ones.
+            found.addresses.extend(peers.listed_addresses());
+        }
         for DiscoveryError { source, reason } in found.errors {
             if logged.insert(source.to_string()) {
                 tracing::warn!(%source, %reason, "could not discover peers; retrying");
             }
         }
-        let has_peers = peers.shared.identity.is_bound() && peers.reachable().next().is_some();
-        let next_lookup =
-            clock::sleep(if has_peers { LOOKUP_INTERVAL } else { LOOKUP_INTERVAL_SEARCHING });
         links.update(found.addresses);
-        tokio::pin!(next_lookup);
+        let (answered_at, mut changed) = (peers.clock().now(), peers.shared.changed.subscribe());
         loop {
             let hints = std::mem::take(&mut *peers.shared.hints.addresses.lock());
             hints.into_iter().for_each(|address| links.add(address));
+            let due_at = answered_at + lookup_interval(peers, failures);
+            // All branches only wait. A node that becomes a replica needs records sooner.
             tokio::select! {
-                () = &mut next_lookup => break,
+                () = peers.shared.clock.sleep_until(due_at) => break,
                 () = peers.shared.hints.added.notified() => {}
+                _ = changed.changed() => {}
             }
         }
+    }
+}
+
+fn lookup_interval(peers: &Peers, failures: u32) -> Duration {
+    let heals = peers.healing_status().heals;
+    let has_peers = peers.shared.identity.is_bound() && peers.reachable().next().is_some();
+    if (1..=QUICK_RETRIES).contains(&failures) {
+        LOOKUP_RETRY_DELAY
+    } else if !has_peers || failures > 0 || (heals && !peers.has_working_cluster()) {
+        LOOKUP_INTERVAL_SEARCHING
+    } else if heals && !peers.is_observer() {
+        LOOKUP_INTERVAL_MANDATE
+    } else {
+        LOOKUP_INTERVAL
     }
 }
 

@@ -48,6 +48,31 @@ impl Peers {
     /// # Errors
     /// A status that describes why the message is refused.
     pub(super) fn identify(&self, sender: Option<&v1::Sender>) -> Result<PeerIdentity, Status> {
+        let identity = self.identify_of_any_cluster(sender)?;
+        match self.cluster_mismatch(&identity) {
+            Some(message) => Err(Status::failed_precondition(message)),
+            None => Ok(identity),
+        }
+    }
+
+    /// Describes the two clusters, if `peer` belongs to another one than this node.
+    pub(super) fn cluster_mismatch(&self, peer: &PeerIdentity) -> Option<String> {
+        // In this order, because the cluster of a node changes only before it is bound.
+        let (is_bound, own) = (self.shared.identity.is_bound(), self.shared.identity.cluster());
+        let (node, cluster) = (peer.incarnation.node, peer.cluster);
+        (peer.is_bound && is_bound && cluster != own).then(|| {
+            format!("node {node} belongs to cluster {cluster}, this node to cluster {own}")
+        })
+    }
+
+    /// Like [`Self::identify`], but accepts a node of another cluster.
+    ///
+    /// # Errors
+    /// A status that describes why the message is refused.
+    pub(super) fn identify_of_any_cluster(
+        &self,
+        sender: Option<&v1::Sender>,
+    ) -> Result<PeerIdentity, Status> {
         let sender =
             sender.ok_or_else(|| Status::invalid_argument("sender: is not set: it is required"))?;
         check_protocol(sender)?;
@@ -73,13 +98,6 @@ impl Peers {
             return Err(Status::failed_precondition(format!(
                 "the message is for node {meant}, but this is node {found}"
             )));
-        }
-        let own_cluster = self.shared.identity.cluster();
-        if sender.is_bound && self.shared.identity.is_bound() && cluster != own_cluster {
-            let message = format!(
-                "node {node} belongs to cluster {cluster}, this node to cluster {own_cluster}"
-            );
-            return Err(Status::failed_precondition(message));
         }
         if self.is_partitioned(node) {
             return Err(Status::unavailable(format!(

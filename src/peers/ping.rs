@@ -1,5 +1,7 @@
 //! Pings an address to learn which node is there, and its status.
 
+use std::error::Error;
+use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -14,8 +16,9 @@ use super::link::{Link, PeerObservation, PingResult};
 use super::{PeerIdentity, Peers};
 use crate::clock;
 use crate::engine::grant::Incarnation;
-use crate::wire::node_status;
-use crate::wire::v1;
+use crate::engine::healing::{Answer, Report};
+use crate::engine::time::Timestamp;
+use crate::wire::{healing, node_status, v1};
 
 const PING_TIMEOUT: Duration = Duration::from_millis(300);
 
@@ -42,7 +45,10 @@ pub(super) async fn ping(peers: &Peers, link: &Arc<Link>) {
         }
         for _ in 0..=MAX_SKIPPED {
             let interval = until_due(peers, link, &mut changed).await;
-            let leads = peers.shared.status.lock().leader == Some(peers.node());
+            let leads = {
+                let status = peers.shared.status.lock();
+                status.serves && status.leader == Some(peers.node())
+            };
             if !(leads && link.is_up_to_date(peers.shared.clock.now(), interval)) {
                 break;
             }
@@ -53,11 +59,19 @@ pub(super) async fn ping(peers: &Peers, link: &Arc<Link>) {
 /// Sends one ping and records its answer.
 async fn ping_once(peers: &Peers, link: &Arc<Link>) -> Result<Incarnation, PingError> {
     let pinged_at = peers.shared.clock.now();
-    let response = within_timeout(greet(link, peers.greeting())).await?;
+    let response = within_timeout(greet(peers, link, pinged_at)).await?;
     let round_trip = peers.shared.clock.now().saturating_since(pinged_at);
     match within_timeout(peers.incompatibility(link, &response)).await? {
         Some(incompatible) => Err(PingError::Incompatible(incompatible)),
-        None => record_response(peers, link, response, round_trip),
+        None => {
+            let answer = parse_answer(peers, &response, pinged_at);
+            let recorded = record_response(peers, link, response, round_trip);
+            // A node that was bound to another cluster while it answered is refused only here.
+            if let Some(answer) = answer.filter(|_| link.duplicate().is_none()) {
+                link.record_answer(answer);
+            }
+            recorded
+        }
     }
 }
 
@@ -113,14 +127,54 @@ fn is_overdue(peers: &Peers, link: &Link, interval: Duration) -> bool {
 }
 
 /// Sends a ping. During a session, it shares the stream of small calls.
-async fn greet(link: &Link, request: v1::GreetRequest) -> Result<v1::GreetResponse, String> {
+async fn greet(
+    peers: &Peers,
+    link: &Link,
+    pinged_at: Timestamp,
+) -> Result<v1::GreetResponse, String> {
+    let request = peers.greeting();
     if link.session().is_none() {
         let response = link.client().greet(request).await;
-        return response.map(Response::into_inner).map_err(|status| status.message().to_owned());
+        return response.map(Response::into_inner).map_err(|status| {
+            record_failure(peers, link, &status, pinged_at);
+            status.message().to_owned()
+        });
     }
     let (kind, body) = (v1::CallKind::Greet.into(), request.encode_to_vec());
     let body = link.exchange().call(v1::CallRequest { sender: None, kind, body }).await?;
     v1::GreetResponse::decode(&*body).map_err(|error| error.to_string())
+}
+
+/// Records what a failed ping shows: that no node runs there, or one of another cluster.
+fn record_failure(peers: &Peers, link: &Link, status: &Status, pinged_at: Timestamp) {
+    let mut causes = std::iter::successors(status.source(), |cause| (*cause).source());
+    let is_refusal = |error: &io::Error| error.kind() == io::ErrorKind::ConnectionRefused;
+    if causes.any(|cause| cause.downcast_ref().is_some_and(is_refusal)) {
+        link.record_refusal(pinged_at);
+    } else if let Ok(response) = v1::GreetResponse::decode(status.details())
+        && let Some(answer) = parse_answer(peers, &response, pinged_at)
+    {
+        link.record_answer(answer);
+    }
+}
+
+/// What healing needs of a response from a node of any cluster. `None` if it is not valid.
+fn parse_answer(
+    peers: &Peers,
+    response: &v1::GreetResponse,
+    asked_at: Timestamp,
+) -> Option<Answer> {
+    let PeerIdentity { incarnation, cluster, is_bound } =
+        peers.identify_of_any_cluster(response.sender.as_ref()).ok()?;
+    let status = node_status::parse_node_status(response.status.clone());
+    let report = Report {
+        incarnation,
+        cluster: is_bound.then_some(cluster),
+        serves: status.serves,
+        is_leaving: status.is_leaving,
+        healing: healing::parse_healing(response.healing.clone(), &status),
+    };
+    Some(Answer { asked_at, report })
 }
 
 /// Why a ping has failed.

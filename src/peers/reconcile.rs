@@ -11,9 +11,10 @@ use crate::clock;
 use crate::consensus::Consensus;
 use crate::consensus::submitter::Submitter;
 use crate::engine::grant::{Incarnation, NodeId};
+use crate::engine::healing::{MandateState, RECENT};
 use crate::engine::ledger::Command;
 use crate::engine::membership::{
-    self, LEADER_CHECK_INTERVAL, LeaderStep, NodeObservation, PING_INTERVAL_REPLICA,
+    self, LEADER_CHECK_INTERVAL, LeaderStep, NodeObservation, PING_INTERVAL_REPLICA, Role,
 };
 
 /// How often another node checks whether it leads, unless Raft's state changes before.
@@ -39,6 +40,16 @@ pub(crate) async fn reconcile(peers: &Peers, consensus: &Consensus, submitter: &
             continue;
         };
         let seen = seen(peers, consensus);
+        // A new cluster copies its ledger while it waits for its mandate.
+        if !consensus.has_mandate() && !consensus.ledger().is_new() {
+            let has_mandate = |node| has_mandate(peers, node);
+            if let Some(next) =
+                membership::next_leader(peers.node(), &known.replicas, &seen, has_mandate)
+            {
+                consensus.transfer_leadership(next).await;
+            }
+            continue;
+        }
         let step = membership::next_step(
             peers.node(),
             &known.replicas,
@@ -85,9 +96,20 @@ fn seen(peers: &Peers, consensus: &Consensus) -> BTreeMap<NodeId, NodeObservatio
             is_caught_up: consensus.is_caught_up(node),
             has_newest_replicas: consensus.has_newest_replicas(node),
         };
-        seen.insert(node, observation);
+        if !(peers.is_closed() && peers.role_of(node) == Role::Observer) {
+            seen.insert(node, observation);
+        }
     }
     seen
+}
+
+/// Whether `node` has recently reported that it holds a mandate.
+fn has_mandate(peers: &Peers, node: NodeId) -> bool {
+    let answer = peers.link_to(node).and_then(|link| link.contact().answer);
+    answer.is_some_and(|answer| {
+        answer.report.healing.mandate == MandateState::Held
+            && peers.clock().now() < answer.asked_at + RECENT
+    })
 }
 
 /// Marks members down that no longer have a log.

@@ -5,6 +5,7 @@
 
 use std::sync::Arc;
 
+use parking_lot::RwLock;
 use tokio::sync::{Semaphore, watch};
 
 use super::{Peers, RelayService};
@@ -20,28 +21,43 @@ const MAX_REQUESTS: usize = 1_000;
 /// Sends requests to the nodes that own their connections.
 #[derive(Debug, Clone)]
 pub(crate) struct Relay {
+    cluster: Arc<RwLock<Cluster>>,
+    places: Arc<Semaphore>,
+}
+
+/// The cluster that the node is in now.
+#[derive(Debug)]
+struct Cluster {
     peers: Option<Peers>,
     ring: watch::Receiver<Arc<Ring>>,
-    places: Arc<Semaphore>,
 }
 
 impl Relay {
     pub(crate) fn new(peers: Option<Peers>, ring: watch::Receiver<Arc<Ring>>) -> Self {
-        Self { peers, ring, places: Arc::new(Semaphore::new(MAX_REQUESTS)) }
+        let cluster = Arc::new(RwLock::new(Cluster { peers, ring }));
+        Self { cluster, places: Arc::new(Semaphore::new(MAX_REQUESTS)) }
+    }
+
+    /// Continues in the node's next cluster, with the same service.
+    pub(crate) fn switch_to(&self, peers: Option<Peers>, ring: watch::Receiver<Arc<Ring>>) {
+        let former = std::mem::replace(&mut *self.cluster.write(), Cluster { peers, ring });
+        if let Some(service) = former.peers.and_then(|peers| peers.shared.relay.lock().take()) {
+            self.serve(service);
+        }
     }
 
     /// Answers requests of other nodes with `service`, from now on.
     pub(crate) fn serve(&self, service: Arc<dyn RelayService>) {
-        if let Some(peers) = &self.peers {
+        if let Some(peers) = &self.cluster.read().peers {
             *peers.shared.relay.lock() = Some(service);
         }
     }
 
     /// The owner of a connection. `None` if it is this node, or there is none.
     pub(crate) fn other_owner(&self, key: &ConnectionKey) -> Option<NodeId> {
-        let peers = self.peers.as_ref()?;
-        let owner = self.ring.borrow().owner(key)?.node;
-        (owner != peers.node()).then_some(owner)
+        let Cluster { peers, ring } = &*self.cluster.read();
+        let owner = ring.borrow().owner(key)?.node;
+        (owner != peers.as_ref()?.node()).then_some(owner)
     }
 
     /// Sends a request to a node, and waits for its response for as long as the node is there.
@@ -56,7 +72,8 @@ impl Relay {
         let unreachable = |reason: &str| Unreachable { node: to, reason: reason.to_owned() };
         let _place =
             self.places.try_acquire().map_err(|_| unreachable("too many requests are there"))?;
-        let link = self.peers.as_ref().and_then(|peers| Some((peers, peers.link_to(to)?)));
+        let peers = self.cluster.read().peers.clone();
+        let link = peers.as_ref().and_then(|peers| Some((peers, peers.link_to(to)?)));
         let (peers, link) = link.ok_or_else(|| unreachable("its address is not known"))?;
         if peers.is_partitioned(to) {
             return Err(unreachable("it is cut off by fault injection"));

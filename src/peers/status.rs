@@ -1,5 +1,6 @@
 //! The status of this node: what it reports to others, and what it learns from their reports.
 
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use tokio::sync::watch;
@@ -11,6 +12,7 @@ use crate::engine::grant::NodeId;
 use crate::engine::ledger::UnknownLevel;
 use crate::engine::membership::{
     KnownReplicas, Leader, PING_INTERVAL_REPLICA, PRESENT_WITHIN, Replicas, Role, Standing,
+    awaits_voters,
 };
 use crate::wire::node_status::NodeStatus;
 
@@ -104,6 +106,28 @@ impl Peers {
         at.map(|at| self.shared.clock.now().saturating_since(at))
     }
 
+    /// Whether this node's cluster was granting a moment ago.
+    pub(super) fn has_working_cluster(&self) -> bool {
+        self.since_quorum_contact().is_some_and(|since| since < PRESENT_WITHIN)
+    }
+
+    /// Whether this node is new, and must not be ready before a voter has been replaced.
+    pub(crate) fn awaits_voters(&self) -> bool {
+        if self.shared.newcomer_until.lock().is_none_or(|until| self.clock().now() >= until) {
+            return false;
+        }
+        let is_staying = |node| {
+            self.reachable().any(|peer| peer.incarnation.node == node && !peer.status.is_leaving)
+        };
+        let awaits = self
+            .replicas()
+            .is_none_or(|replicas| awaits_voters(self.node(), &replicas, is_staying));
+        if !awaits && self.has_working_cluster() {
+            self.shared.newcomer_until.lock().take();
+        }
+        awaits
+    }
+
     /// Waits until there was no contact with a majority for [`QUORUM_TIMEOUT`]. Cancel-safe.
     #[cfg(feature = "server")]
     pub(crate) async fn isolated(&self) {
@@ -119,6 +143,16 @@ impl Peers {
     pub(crate) fn cancel_leaving(&self) {
         self.shared.status.lock().is_leaving = false;
         self.shared.is_handing_over.send_replace(false);
+        self.set_closed(false);
+    }
+
+    /// Sets whether the whole cluster is ending, so that this node must add no replica to it.
+    pub(crate) fn set_closed(&self, is_closed: bool) {
+        self.shared.is_closed.store(is_closed, Ordering::Relaxed);
+    }
+
+    pub(super) fn is_closed(&self) -> bool {
+        self.shared.is_closed.load(Ordering::Relaxed)
     }
 
     /// Waits until the cluster's ledger has a level that this release does not know. Cancel-safe.
@@ -142,10 +176,22 @@ impl Peers {
         })
     }
 
-    /// Whether another node of this cluster is reachable and not leaving.
+    /// Whether another node of this cluster is reachable.
+    pub(crate) fn reaches_others(&self) -> bool {
+        let cluster = Some(self.shared.identity.cluster());
+        self.reachable().any(|peer| peer.cluster == cluster)
+    }
+
+    /// Whether another node of this cluster is reachable, not leaving, and can take over. In a
+    /// cluster that is closed, only a replica can.
     pub(crate) fn others_stay(&self) -> bool {
         let cluster = Some(self.shared.identity.cluster());
-        self.reachable().any(|peer| peer.cluster == cluster && !peer.status.is_leaving)
+        let can_take_over = |node| !self.is_closed() || self.role_of(node) != Role::Observer;
+        self.reachable().any(|peer| {
+            peer.cluster == cluster
+                && !peer.status.is_leaving
+                && can_take_over(peer.incarnation.node)
+        })
     }
 }
 
@@ -169,7 +215,9 @@ pub(crate) async fn run_status_loop(
             peers.reachable().any(|peer| peer.incarnation.node == node && peer.status.serves)
         };
         let serves = standing.serves(match own.leader {
-            _ if own.is_leader => Leader::Own { has_quorum: consensus.leads() },
+            _ if own.is_leader => {
+                Leader::Own { has_quorum: consensus.leads() && consensus.has_mandate() }
+            }
             Some(leader) => Leader::Other { serves: reports_quorum(leader) },
             None => Leader::Unknown,
         });
@@ -180,6 +228,8 @@ pub(crate) async fn run_status_loop(
         }
         let is_isolated = peers.since_quorum_contact().is_none_or(|since| since >= QUORUM_TIMEOUT);
         set_flag(&peers.shared.is_isolated, is_isolated);
+        // Ends the wait of a new node, also if its readiness is never asked for.
+        peers.awaits_voters();
         let level = consensus.ledger().level();
         {
             let mut status = peers.shared.status.lock();

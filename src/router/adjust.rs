@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use super::pending_acquire::Owner;
-use super::{RouteError, Router, stopped_error};
+use super::{RouteError, Router};
 use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::{Adjustment, AdjustmentOutcome};
 use crate::owner::{self, OwnerReply, Ticket};
@@ -40,27 +40,33 @@ impl Router {
         adjustment: Adjustment,
         ticket: &Arc<Ticket>,
     ) -> Result<AdjustmentOutcome, RouteError> {
+        let mut route = self.route();
         loop {
-            let owner = self.owner_of(key).await?;
-            let epoch = self.ring.borrow().epoch();
+            let owner = self.await_owner(&mut route, key).await;
+            let epoch = route.epoch();
             match owner {
                 Owner::Local(_, shard) => {
                     let ticket = Arc::clone(ticket);
-                    let admitted = self.owners.admit_pause(key, &adjustment);
+                    let admitted = route.owners.admit_pause(key, &adjustment);
                     admitted.map_err(|max_keys| RouteError::TooManyKeys { max_keys })?;
                     let answer = owner::adjust(
-                        &self.proposer,
+                        &route.proposer,
                         self.clock,
                         epoch,
                         key,
                         adjustment,
                         &shard,
                         ticket,
-                    )
-                    .await;
-                    match answer.ok_or_else(|| stopped_error("its consensus has ended"))? {
-                        Ok(adjusted) => return Ok(adjusted),
-                        Err(epoch) => self.await_ring(epoch).await?,
+                    );
+                    let answer = tokio::select! {
+                        answer = answer => answer,
+                        // A proposal of a run that has ended stays in its queue.
+                        () = route.owners.clone().ended() => None,
+                    };
+                    match answer {
+                        Some(Ok(adjusted)) => return Ok(adjusted),
+                        Some(Err(epoch)) => route.await_ring(epoch).await,
+                        None => self.replace_ended(&mut route).await,
                     }
                 }
                 Owner::Remote(session) => {
@@ -75,7 +81,7 @@ impl Router {
                         Ok(OwnerReply::TooManyInFlight { max_in_flight }) => {
                             return Err(RouteError::TooManyInFlight { max_in_flight });
                         }
-                        Ok(OwnerReply::NotOwner(epoch)) => self.await_ring(epoch).await?,
+                        Ok(OwnerReply::NotOwner(epoch)) => route.await_ring(epoch).await,
                         Ok(_) | Err(_) => {}
                     }
                 }

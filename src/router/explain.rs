@@ -8,6 +8,7 @@ use crate::engine::grant::RequestId;
 use crate::engine::key::ConnectionKey;
 use crate::engine::throttle::Explanation;
 use crate::owner::{Message, OwnerReply, ReplySender};
+use crate::stop_reason::StopReason;
 
 impl Router {
     /// Returns a waiting request's position and estimated wait. `None` if it is not waiting.
@@ -20,7 +21,10 @@ impl Router {
         request: RequestId,
     ) -> Result<Option<Explanation>, RouteError> {
         let _ticket = self.admit()?;
-        let explanation = clock::timeout(TRY_TIMEOUT, self.explain_at_owner(key, request)).await;
+        let explanation = tokio::select! {
+            answer = clock::timeout(TRY_TIMEOUT, self.explain_at_owner(key, request)) => answer,
+            () = self.stopped() => Ok(Err(RouteError::Stopped { reason: StopReason::ShutDown })),
+        };
         match explanation.unwrap_or(Err(RouteError::OwnerUnreachable { waited: TRY_TIMEOUT })) {
             Ok(explanation) => Ok(explanation),
             Err(error) => Err(self.with_stop_reason(error).await),
@@ -32,8 +36,9 @@ impl Router {
         key: &ConnectionKey,
         request: RequestId,
     ) -> Result<Option<Explanation>, RouteError> {
+        let mut route = self.route();
         loop {
-            let answer = match self.owner_of(key).await? {
+            let answer = match self.await_owner(&mut route, key).await {
                 Owner::Local(_, shard) => {
                     let (reply, answer) = ReplySender::channel();
                     drop(shard.cast(Message::Explain(key.clone(), request, reply)));
@@ -48,7 +53,7 @@ impl Router {
                 Ok(OwnerReply::TooManyInFlight { max_in_flight }) => {
                     return Err(RouteError::TooManyInFlight { max_in_flight });
                 }
-                Ok(OwnerReply::NotOwner(epoch)) => self.await_ring(epoch).await?,
+                Ok(OwnerReply::NotOwner(epoch)) => route.await_ring(epoch).await,
                 // The owner has crashed or the session has ended. Try the next owner.
                 Ok(_) | Err(_) => tokio::task::yield_now().await,
             }

@@ -7,7 +7,7 @@ use ractor::ActorRef;
 use tokio::sync::oneshot;
 
 use super::route_error::{RouteError, stopped_error};
-use super::{AcquireRequest, Router};
+use super::{AcquireRequest, Route, Router};
 use crate::engine::attempts;
 use crate::engine::grant::{Epoch, ShardId};
 use crate::engine::session::RoutedAcquire;
@@ -102,6 +102,7 @@ impl Router {
     /// Sends the acquire to its owner.
     pub(super) fn enqueue<'a>(
         &self,
+        route: &Route,
         request: &'a AcquireRequest,
         target: Target,
         attempts::Message { attempt, began_at }: attempts::Message,
@@ -109,8 +110,7 @@ impl Router {
     ) -> PendingAcquire<'a> {
         let now = self.clock.now();
         let waited = began_at.map(|at| now.saturating_since(at)).unwrap_or_default();
-        let routed =
-            || RoutedAcquire::new(request, now, self.ring.borrow().epoch(), attempt, began_at);
+        let routed = || RoutedAcquire::new(request, now, route.epoch(), attempt, began_at);
         let (owner, answer) = match target {
             Target::Owner(Owner::Local(id, shard)) => {
                 let (reply, answer) = ReplySender::channel();

@@ -17,6 +17,8 @@ pub(crate) mod codec;
 #[cfg(feature = "node")]
 pub(crate) mod explanation;
 pub(crate) mod fields;
+#[cfg(feature = "node")]
+pub(crate) mod healing;
 #[cfg(feature = "server")]
 pub(crate) mod json;
 #[cfg(any(feature = "client", feature = "server"))]

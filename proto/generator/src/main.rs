@@ -7,8 +7,12 @@ use std::path::Path;
 use std::process::ExitCode;
 
 /// The definitions that reflection shows to clients.
-const PUBLIC: [&str; 3] =
-    ["turnstile/v1/throttle.proto", "turnstile/v1/admin.proto", "turnstile/v1/allocation.proto"];
+const PUBLIC: [&str; 4] = [
+    "turnstile/v1/throttle.proto",
+    "turnstile/v1/admin.proto",
+    "turnstile/v1/allocation.proto",
+    "turnstile/v1/recovery.proto",
+];
 
 fn main() -> Result<ExitCode, Box<dyn Error>> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");

@@ -95,6 +95,7 @@ pub const ACCESS_RULES: &[AccessRule] = &[
     rule("*", "/turnstile.v1.AllocationService/GetResourceLimit", Needed::Reader),
     rule("*", "/turnstile.v1.AllocationService/ListResources", Needed::Reader),
     rule("*", "/turnstile.v1.AdminService/GetStatus", Needed::Reader),
+    rule("*", "/turnstile.v1.RecoveryService/GetOutage", Needed::Reader),
     rule("*", "/turnstile.v1.AdminService/GetOwner", Needed::Reader),
     rule("*", "/turnstile.v1.AdminService/GetLimits", Needed::Reader),
     rule("*", "/turnstile.v1.AdminService/ListLimits", Needed::Reader),

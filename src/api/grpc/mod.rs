@@ -5,6 +5,7 @@ mod allocation;
 mod decode_errors;
 mod deprecated;
 mod health;
+pub(super) mod recovery;
 mod reflection;
 mod session;
 mod status;
@@ -40,6 +41,7 @@ pub(super) async fn services(
     let routes = Routes::new(throttle.max_decoding_message_size(MAX_MESSAGE_BYTES))
         .add_service(admin.max_decoding_message_size(MAX_MESSAGE_BYTES))
         .add_service(allocation.max_decoding_message_size(MAX_MESSAGE_BYTES))
+        .add_service(recovery::service(api.admin.recovery().clone()))
         .add_service(health_service)
         .add_service(reflection::service());
     let routes = deprecated::with_former_names(routes.prepare().into_axum_router());

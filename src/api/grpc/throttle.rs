@@ -54,7 +54,9 @@ impl ThrottleApi {
             tokio::select! {
                 biased;
                 () = wait_for_drain(&mut draining) => Problem::draining(),
-                () = admin.isolated(), if can_fail_over => Problem::no_quorum(&NotReady::NoQuorum),
+                () = admin.isolated(), if can_fail_over => {
+                    Problem::no_quorum(&NotReady::NoQuorum).with_outage(admin.outage())
+                }
             }
         })
     }
@@ -188,7 +190,8 @@ impl ThrottleService for ThrottleApi {
         let failover = request.metadata().get(wire::FAILOVER_HEADER);
         let can_fail_over = failover.is_some_and(|value| value == "true");
         if can_fail_over && self.admin.isolated().now_or_never().is_some() {
-            return Err(Problem::no_quorum(&NotReady::NoQuorum).into());
+            let problem = Problem::no_quorum(&NotReady::NoQuorum);
+            return Err(problem.with_outage(self.admin.outage()).into());
         }
         let session = Session::new(
             caller,

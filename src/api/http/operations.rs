@@ -14,7 +14,7 @@ use serde_json::json;
 use tokio::sync::watch;
 
 use super::error::HttpError;
-use crate::admin::{Admin, NotReady};
+use crate::admin::{Admin, NotReady, Recovery};
 use crate::api::problem::Problem;
 use crate::api::{ApiServices, MetricsRenderer};
 use crate::clock;
@@ -44,7 +44,8 @@ pub(super) fn routes<S: Clone + Send + Sync + 'static>(
 }
 
 /// Builds the routes of a node that is starting: `/livez` only. Other requests get 503.
-pub(in crate::api) fn startup_routes() -> Router {
+pub(in crate::api) fn startup_routes(recovery: Recovery) -> Router {
+    let starting = async move || HttpError::from(starting(&recovery)).into_response();
     Router::new().route("/livez", get(ok)).fallback(starting)
 }
 
@@ -52,12 +53,9 @@ async fn ok() -> Response {
     axum::Json(json!({ "status": "ok" })).into_response()
 }
 
-async fn starting() -> Response {
-    HttpError::from(Problem::unavailable(
-        "STARTING",
-        "the node is starting: it opens its log and joins its cluster".to_owned(),
-    ))
-    .into_response()
+fn starting(recovery: &Recovery) -> Problem {
+    let message = "the node is starting: it opens its log and joins its cluster";
+    Problem::unavailable("STARTING", message.to_owned()).with_outage(recovery.outage())
 }
 
 async fn ready(State(Operations { admin, draining, .. }): State<Operations>) -> Response {
@@ -66,7 +64,9 @@ async fn ready(State(Operations { admin, draining, .. }): State<Operations>) -> 
     }
     match admin.ready() {
         Ok(()) => ok().await,
-        Err(error) => HttpError::from(not_ready(&error)).into_response(),
+        Err(error) => {
+            HttpError::from(not_ready(&error).with_outage(admin.outage())).into_response()
+        }
     }
 }
 
@@ -92,5 +92,6 @@ fn not_ready(error: &NotReady) -> Problem {
         NotReady::Draining => Problem::unavailable("DRAINING", message),
         NotReady::NoOwner => Problem::unavailable("NO_OWNER", message),
         NotReady::NoQuorum => Problem::unavailable("NO_QUORUM", message),
+        NotReady::ReplacingVoter => Problem::unavailable("REPLACING_VOTER", message),
     }
 }

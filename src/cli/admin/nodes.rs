@@ -100,6 +100,12 @@ impl NodesArgs {
 }
 
 impl CredentialsArgs {
+    /// For a command that has flags for TLS of its own: the CA, the certificate and its key.
+    pub(crate) fn new(token_file: Option<PathBuf>, tls: [Option<PathBuf>; 3]) -> Self {
+        let [tls_ca, tls_cert, tls_key] = tls;
+        Self { token_file, tls_ca, tls_cert, tls_key }
+    }
+
     /// The nodes at these addresses.
     ///
     /// # Errors
@@ -140,7 +146,7 @@ impl Nodes {
         &self.credentials
     }
 
-    async fn connect(&self, address: &str) -> NodeResult<NodeChannel> {
+    pub(crate) async fn connect(&self, address: &str) -> NodeResult<NodeChannel> {
         self.connect_with(address, |endpoint| endpoint).await
     }
 

@@ -28,6 +28,7 @@ use tracing_subscriber::util::TryInitError;
 
 use super::settings::{self, DeprecatedSetting, Security, Settings, SettingsArgs, SettingsProblem};
 use super::shutdown;
+use crate::admin::Recovery;
 use crate::api;
 use crate::gateway;
 use crate::node::{Node, StartError, StopReason};
@@ -181,9 +182,11 @@ async fn start_and_serve(
     let access = access_file.map(api::Access::from_file).transpose()?;
     let (listen, source) = (settings.listen, &settings.listen_source);
     let mut surface = PublicApi::bind(listen, source, descriptors::bounds()?, tls.as_ref()).await?;
+    let recovery = Recovery::default();
+    surface.offer_recovery(&recovery, access.as_ref());
     let starting = async {
         tokio::select! {
-            started = Node::start(settings.node) => Some(started),
+            started = Node::start_with(settings.node, recovery) => Some(started),
             // Cancelling the start is like a crash, which the log survives. Nothing was granted
             // yet.
             () = signals.shutdown_requested() => None,

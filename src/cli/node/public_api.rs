@@ -7,6 +7,7 @@ use tokio::net::TcpListener;
 use tokio::sync::watch;
 
 use super::NodeError;
+use crate::admin::Recovery;
 use crate::api;
 use crate::cli::settings::SettingSource;
 use crate::security::TlsFiles;
@@ -63,6 +64,11 @@ impl PublicApi {
     /// How many connections are open.
     pub(super) fn open_connections(&self) -> watch::Receiver<usize> {
         self.starting.open_connections()
+    }
+
+    /// Lets operators see and end an outage while the node is starting.
+    pub(super) fn offer_recovery(&self, recovery: &Recovery, access: Option<&api::Access>) {
+        self.starting.offer_recovery(recovery, access);
     }
 
     /// Runs `start`. Until it ends, the API responds that the node is starting.

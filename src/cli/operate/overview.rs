@@ -1,7 +1,8 @@
 //! Combines the status replies of several nodes.
 //!
 //! Promises: a node is shown as the leader only if a majority has confirmed it recently. A node is
-//! not shown as a voter if the leader has marked it down.
+//! not shown as a voter if the leader has marked it down. A replica counts as up only if it has
+//! answered recently, because a cluster without a majority can mark no node down.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -9,6 +10,7 @@ use std::time::Duration;
 use serde::{Serialize, Serializer};
 
 use crate::cli::admin::NodeResult;
+use crate::engine::membership::PRESENT_WITHIN;
 use crate::wire::v1::{GetStatusResponse, Peer};
 
 /// The longest time since a majority replied to a node that counts as the leader. A healthy leader
@@ -55,6 +57,9 @@ pub(super) struct Cluster {
     pub(super) leader: Option<String>,
     /// The nodes that own connections.
     pub(super) members: BTreeSet<String>,
+    /// The members that have answered this command, or recently a node that has.
+    #[serde(skip)]
+    pub(super) up: BTreeSet<String>,
     pub(super) voters: BTreeSet<String>,
     /// The nodes that replicate the log, but do not vote.
     pub(super) learners: BTreeSet<String>,
@@ -100,13 +105,15 @@ impl Overview {
             // A node that was not called may be the leader. A node that was called has reported it
             // itself.
             let known = view.leader.clone().filter(|leader| !called.contains(leader.as_str()));
-            let leader = if leads(view) { Some(view.node.clone()) } else { known };
             let ids = |nodes: &[String]| nodes.iter().cloned().collect();
             let in_cluster = replies.iter().filter(|status| status.cluster == id);
+            let is_up = |node: &String| in_cluster.clone().any(|status| reaches(status, node));
+            let leader = if leads(view) { Some(view.node.clone()) } else { known.filter(is_up) };
             let cluster = Cluster {
                 id: id.to_owned(),
                 leader,
                 members: ids(&view.members),
+                up: view.members.iter().filter(|member| is_up(member)).cloned().collect(),
                 voters: ids(&view.voters),
                 learners: ids(&view.learners),
                 tracked: view.tracked,
@@ -165,6 +172,16 @@ fn commit_round_trip(leader: &GetStatusResponse) -> Option<Duration> {
     round_trips.get(needed.checked_sub(1)?).copied()
 }
 
+/// Whether `node` is the one that reports, or has answered it recently.
+fn reaches(status: &GetStatusResponse, node: &String) -> bool {
+    let is_recent = |peer: &Peer| {
+        let silent_for = peer.silent_for.and_then(|span| Duration::try_from(span).ok());
+        silent_for.is_some_and(|silent_for| silent_for < PRESENT_WITHIN)
+    };
+    status.node == *node
+        || status.peers.iter().any(|peer| peer.node.as_ref() == Some(node) && is_recent(peer))
+}
+
 /// Whether a node is the leader and a majority has confirmed it recently.
 fn leads(status: &GetStatusResponse) -> bool {
     status.is_leader && since_quorum(status).is_some_and(|since| since <= QUORUM_TIMEOUT)
@@ -197,8 +214,24 @@ mod tests {
             members: members.iter().map(|&member| member.to_owned()).collect(),
             applied_index,
             voters: ["1", "2", "3", "9"].map(str::to_owned).into(),
+            peers: members.iter().map(|member| peer_silent_for(member, 0)).collect(),
             ..GetStatusResponse::default()
         })
+    }
+
+    fn peer_silent_for(node: &str, seconds: i64) -> Peer {
+        let silent_for = Some(prost_types::Duration { seconds, nanos: 0 });
+        Peer { node: Some(node.to_owned()), silent_for, ..Peer::default() }
+    }
+
+    #[test]
+    fn a_silent_member_is_neither_up_nor_the_leader() {
+        let survivor = status("1", "2", &["1", "2", "3"], 5).map(|status| GetStatusResponse {
+            peers: vec![peer_silent_for("2", 4), peer_silent_for("3", 4)],
+            ..status
+        });
+        let cluster = &Overview::of(&[survivor]).clusters["c"];
+        assert_eq!((&cluster.up, &cluster.leader), (&BTreeSet::from(["1".to_owned()]), &None));
     }
 
     fn states(answers: &[NodeResult<GetStatusResponse>]) -> (Vec<&'static str>, bool) {

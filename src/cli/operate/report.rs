@@ -12,6 +12,9 @@ use crate::wire::v1::GetStatusResponse;
 pub(super) struct JsonOverview<'a> {
     clusters: Vec<&'a Cluster>,
     nodes: Vec<JsonNode<'a>>,
+    /// Why nothing is granted, and the remedy.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    outages: Vec<&'a String>,
 }
 
 /// A node: what it responds to `GET /v1/cluster`, or why it does not reply.
@@ -41,6 +44,11 @@ impl<'a> JsonOverview<'a> {
         Self {
             clusters: overview.clusters.values().collect(),
             nodes: addresses.iter().zip(answers).map(node).collect(),
+            outages: Vec::new(),
         }
+    }
+
+    pub(super) fn with_outages(self, outages: impl IntoIterator<Item = &'a String>) -> Self {
+        Self { outages: outages.into_iter().collect(), ..self }
     }
 }

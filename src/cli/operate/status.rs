@@ -1,14 +1,21 @@
 //! `turnstile status`: shows the state of the nodes of a cluster.
 
+use std::collections::BTreeSet;
 use std::process::ExitCode;
 use std::time::Duration;
 
+use futures_util::future::join_all;
+
 use super::overview::{Cluster, Overview, since_quorum};
 use super::report::JsonOverview;
-use crate::cli::admin::{self, CommandError, NodeResult, NodesArgs, printable};
+use crate::cli::admin::{
+    self, CommandError, NodeResult, Nodes, NodesArgs, REPLY_TIMEOUT, printable,
+};
 use crate::cli::deprecated;
 use crate::cli::table::{Row, table};
-use crate::wire::v1::GetStatusResponse;
+use crate::cli::time::timeout;
+use crate::wire::v1::recovery_service_client::RecoveryServiceClient;
+use crate::wire::v1::{GetOutageRequest, GetStatusResponse};
 
 /// Commits that take at least this long are reported.
 const SLOW_COMMIT: Duration = Duration::from_millis(20);
@@ -42,25 +49,36 @@ pub(crate) struct StatusArgs {
     json: bool,
 }
 
-/// Prints the state of all nodes. The exit code is 1 if a node does not reply or there is no
-/// leader.
+/// Prints the state of all nodes. The exit code is 1 if a node does not reply, or the cluster
+/// grants nothing.
 ///
 /// # Errors
 /// See [`CommandError`].
 pub(crate) async fn run(args: StatusArgs) -> Result<ExitCode, CommandError> {
     let nodes = args.nodes.resolve()?;
-    let answers = super::statuses(&nodes).await;
+    let (answers, outages) = tokio::join!(super::statuses(&nodes), outages(&nodes));
     let overview = Overview::of(&answers);
     let rows: Vec<(&str, &NodeResult<GetStatusResponse>)> =
         nodes.addresses().iter().map(String::as_str).zip(&answers).collect();
     admin::write(&if args.json {
         let overview = JsonOverview::new(&overview, nodes.addresses(), &answers);
-        admin::json_line(&deprecated::json::status(overview))?
+        admin::json_line(&deprecated::json::status(overview.with_outages(&outages)))?
     } else {
-        page(&rows, &overview)
+        let lines = outages.iter().map(|outage| format!("nothing is granted: {outage}\n"));
+        page(&rows, &overview) + &lines.collect::<String>()
     })?;
-    let is_healthy = answers.iter().all(Result::is_ok) && overview.is_led();
+    let is_healthy = answers.iter().all(Result::is_ok) && overview.is_led() && outages.is_empty();
     Ok(if is_healthy { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}
+
+/// The different causes and remedies that the nodes report. A node of release 0.1.0 reports none.
+async fn outages(nodes: &Nodes) -> BTreeSet<String> {
+    let outage = async |address: &String| {
+        let mut client = RecoveryServiceClient::new(nodes.connect(address).await.ok()?);
+        client.get_outage(GetOutageRequest {}).await.ok()?.into_inner().outage
+    };
+    let calls = nodes.addresses().iter().map(|address| timeout(REPLY_TIMEOUT, outage(address)));
+    join_all(calls).await.into_iter().flatten().flatten().map(|text| printable(&text)).collect()
 }
 
 /// A table of the nodes, and a summary of each cluster.
@@ -122,8 +140,8 @@ fn commit_latency(Cluster { commit_round_trip, .. }: &Cluster) -> String {
 }
 
 fn cluster_line(cluster: &Cluster) -> String {
-    let Cluster { id, members, voters, tracked, .. } = cluster;
-    let present = cluster.replicas().filter(|replica| members.contains(*replica)).count();
+    let Cluster { id, up, voters, tracked, .. } = cluster;
+    let present = cluster.replicas().filter(|replica| up.contains(*replica)).count();
     let (voters, all, id) = (voters.len(), cluster.replicas().count(), printable(id));
     format!(
         "cluster {id}: {present} of {all} replicas are up, {voters} of them voters, {tracked} \

@@ -36,12 +36,14 @@ impl Reader {
         let nameserver = self.read(Key::Nameserver, &rule::NAME_SERVER);
         let has_expect = is_set(self, Key::Expect);
         let expect = self.read(Key::Expect, &rule::COUNT);
+        let heal = self.read(Key::Heal, &rule::SWITCH);
         if !has_peers {
             let needs_peers = [
                 (Key::PeerListen, has_listen),
                 (Key::PeerAdvertise, has_advertise),
                 (Key::Nameserver, has_nameserver),
                 (Key::Expect, has_expect),
+                (Key::Heal, heal == Some(true)),
             ];
             let unused = needs_peers
                 .into_iter()
@@ -91,7 +93,7 @@ impl Reader {
             )?,
         };
         let tls = None;
-        Some(Some(ClusterConfig { listen, advertise, peers, nameserver, expect, tls }))
+        Some(Some(ClusterConfig { listen, advertise, peers, nameserver, expect, tls, heal }))
     }
 
     /// Parses the entries of the list, each of which must occur once.

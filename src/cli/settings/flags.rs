@@ -68,6 +68,17 @@ pub(crate) struct SettingsArgs {
     /// DNS server for the names in --peers [default: those of the system]
     #[arg(long, value_name = "ADDRESS:PORT", help_heading = "Cluster")]
     nameserver: Option<String>,
+    /// Replace a cluster that has lost its majority, by the DNS records of --peers [default: true
+    /// if all peers are names]
+    #[arg(
+        long,
+        value_name = "true|false",
+        num_args = 0..=1,
+        default_missing_value = "true",
+        require_equals = true,
+        help_heading = "Cluster"
+    )]
+    heal: Option<String>,
     /// Longest time for which a new cluster or node grants nothing on a connection, in case another
     /// has just used its limit [default: 60s, and none without --peers]
     #[arg(long, value_name = "SPAN", help_heading = "Cluster")]
@@ -208,6 +219,11 @@ impl SettingsArgs {
         }
     }
 
+    /// The flags for the CA, the certificate and its key.
+    pub(crate) fn tls_files(&self) -> [Option<PathBuf>; 3] {
+        [&self.tls_ca, &self.tls_cert, &self.tls_key].map(|file| file.as_ref().map(PathBuf::from))
+    }
+
     /// The flags that were given, each as a key of the file with its value.
     pub(super) fn values(&self) -> impl Iterator<Item = (&str, &str)> {
         let given = |key: Key| Some((key.name(), self.of(key).as_deref()?));
@@ -226,6 +242,7 @@ impl SettingsArgs {
             Key::Peers => &self.peers,
             Key::Nameserver => &self.nameserver,
             Key::Expect => &self.expect,
+            Key::Heal => &self.heal,
             Key::ColdStartHold => &self.cold_start_hold,
             Key::EnableFaultInjection => &self.enable_fault_injection,
             Key::Threads => &self.threads,

@@ -29,6 +29,8 @@ pub(crate) enum Key {
     Nameserver,
     /// How many nodes found the cluster.
     Expect,
+    /// Whether a cluster that has lost its majority is replaced without an operator.
+    Heal,
     /// The longest time for which a new cluster or node grants nothing on a connection.
     ColdStartHold,
     /// Whether an operator may disconnect the node from others.
@@ -84,7 +86,7 @@ pub(super) enum ValueKind {
 
 impl Key {
     /// All settings in display order.
-    pub(crate) const ALL: [Self; 30] = [
+    pub(crate) const ALL: [Self; 31] = [
         Self::Listen,
         Self::Data,
         Self::Memory,
@@ -94,6 +96,7 @@ impl Key {
         Self::Peers,
         Self::Nameserver,
         Self::Expect,
+        Self::Heal,
         Self::ColdStartHold,
         Self::EnableFaultInjection,
         Self::Threads,
@@ -129,6 +132,7 @@ impl Key {
             Self::Peers => "peers",
             Self::Nameserver => "nameserver",
             Self::Expect => "expect",
+            Self::Heal => "heal",
             Self::ColdStartHold => "cold_start_hold",
             Self::EnableFaultInjection => "enable_fault_injection",
             Self::Threads => "threads",
@@ -190,9 +194,11 @@ impl Key {
             | Self::MaxKeys
             | Self::MaxInFlight
             | Self::GatewayBufferBytes => ValueKind::Number,
-            Self::Memory | Self::EnableFaultInjection | Self::StrictLimits | Self::Insecure => {
-                ValueKind::Switch
-            }
+            Self::Memory
+            | Self::Heal
+            | Self::EnableFaultInjection
+            | Self::StrictLimits
+            | Self::Insecure => ValueKind::Switch,
         }
     }
 }

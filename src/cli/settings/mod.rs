@@ -112,16 +112,25 @@ pub(crate) fn load(flags: &SettingsArgs, environment: &BTreeMap<OsString, OsStri
 
     let mut reader = Reader { merged, problems, deprecated };
     let settings = reader.settings();
+    let heals = settings.as_ref().map(|settings| settings.node.heals());
+    if let Some(Err(reason)) = heals.clone() {
+        reader
+            .problems
+            .push(SettingsProblem::CannotHeal { heal: reader.source(Key::Heal), reason });
+    }
     let (data, memory) = (reader.source(Key::Data), reader.source(Key::Memory));
     let mut reported: Vec<ReportedSetting> =
         Key::ALL.into_iter().map(|key| reader.reported(key)).collect();
     let settings = settings.filter(|_| reader.problems.is_empty()).ok_or(reader.problems);
     let cluster = settings.as_ref().ok().and_then(|settings| settings.node.cluster.as_ref());
-    if let (Some(cluster), Some(row)) =
-        (cluster, reported.iter_mut().find(|row| row.source.key == Key::Expect))
-    {
-        // The default of `expect` depends on other settings.
-        row.value = Some(cluster.expect.get().into());
+    if let (Some(cluster), Some(Ok(heals))) = (cluster, heals) {
+        // These defaults depend on other settings.
+        for (key, value) in [(Key::Expect, cluster.expect.get().into()), (Key::Heal, heals.into())]
+        {
+            if let Some(row) = reported.iter_mut().find(|row| row.source.key == key) {
+                row.value = Some(value);
+            }
+        }
     }
     let reported = mark_overruled(reported, settings.as_ref().ok(), &data, &memory);
     Loaded { reported, settings, deprecated: reader.deprecated }

@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use super::key::{Key, SettingSource};
+use crate::config::CannotHeal;
 use crate::discovery::{InvalidPeerSource, PeerSource};
 use crate::wire::fields::BadField;
 
@@ -106,6 +107,8 @@ pub(crate) enum SettingsProblem {
         Key::Expect.flag()
     )]
     ExpectUnknown { peer_listen: SettingSource, address: SocketAddr, peers: SettingSource },
+    #[error("{heal} is true, but {reason}")]
+    CannotHeal { heal: SettingSource, reason: CannotHeal },
     #[error("{set} is set, but {} is not: set both", missing.flag())]
     Incomplete { set: SettingSource, missing: Key },
     #[error(

@@ -7,9 +7,10 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 
 use super::{AppliedState, publish, publish_upstreams};
+use crate::consensus::snapshots::Meta;
 use crate::engine::grant::{Incarnation, NodeId};
 use crate::engine::key::ConnectionKey;
-use crate::engine::ledger::{Level, Policies, RegisteredUpstreams};
+use crate::engine::ledger::{LedgerEntry, LedgerSnapshot, Level, Policies, RegisteredUpstreams};
 use crate::engine::limiter::Limiter;
 use crate::engine::ring::Ring;
 use crate::engine::time::{LedgerTime, Timestamp};
@@ -45,6 +46,27 @@ impl LedgerReader {
     /// The incarnations that own connections.
     pub(crate) fn members(&self) -> Vec<Incarnation> {
         self.applied.lock().ledger.members().collect()
+    }
+
+    /// Whether the cluster has committed nothing since it took over the ledger of another one.
+    pub(crate) fn is_just_inherited(&self) -> bool {
+        self.applied.lock().ledger.is_just_inherited()
+    }
+
+    /// Whether the cluster has committed nothing since it was founded or inherited.
+    pub(crate) fn is_new(&self) -> bool {
+        let ledger = &self.applied.lock().ledger;
+        ledger.now() == LedgerTime::ZERO || ledger.is_just_inherited()
+    }
+
+    /// The entry with which a new cluster takes this ledger over.
+    pub(in crate::consensus) fn inheritance(&self, hold: Duration) -> LedgerEntry {
+        self.applied.lock().ledger.inheritance(hold)
+    }
+
+    /// A copy of the ledger, and the part of the log that it covers.
+    pub(in crate::consensus) fn snapshot(&self) -> (Meta, LedgerSnapshot) {
+        self.applied.lock().snapshot()
     }
 
     /// The ledger level that applies to the next entry.

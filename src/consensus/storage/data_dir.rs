@@ -5,6 +5,7 @@
 //!   identity, founding, vote, purged, snapshot, probe      small files, replaced atomically
 //!   format                    the release that the directory needs
 //!   log-<first index>.wal     segments of the log
+//!   retired/                  the files of the former node, if its cluster was replaced
 //! ```
 //!
 //! Promises: a directory that holds foreign files, or that needs another release, is never written
@@ -22,7 +23,7 @@ use tokio::sync::watch;
 
 use super::error::StorageError;
 use super::small_file::{self, SmallFile};
-use super::{format_file, migration};
+use super::{format_file, migration, retirement};
 use crate::clock::Clock;
 use crate::engine::format::Format;
 use crate::engine::grant::ClusterId;
@@ -104,6 +105,7 @@ impl DataDir {
         refuse_foreign(&path)?;
         refuse_unknown_format(&path)?;
         let lock = lock(&path)?;
+        retirement::complete(&path)?;
         migration::migrate(&path, expected_node)?;
         let format = Mutex::new(format_file::check(&path)?);
         for file in SmallFile::ALL {
@@ -130,6 +132,17 @@ impl DataDir {
             }
         };
         Ok(Self { path, identity, format, lock, in_use: watch::Sender::new(()) })
+    }
+
+    /// Moves the files of the node in `path` aside, so that the next open creates a new node.
+    ///
+    /// # Errors
+    /// Fails when the directory is in use or not writable.
+    pub(crate) fn retire(path: &Path) -> Result<(), StorageError> {
+        let lock = lock(path)?;
+        let retired = retirement::retire(path);
+        // As in `drop`.
+        retired.and(lock.unlock().map_err(StorageError::io("unlock", path)))
     }
 
     /// If opening `path` would migrate it, writes the migrated files into the empty directory `copy`
@@ -232,7 +245,7 @@ fn write_identity(directory: &Path, identity: Identity) -> Result<(), StorageErr
 
 /// Refuses a directory that has no identity but holds files that no interrupted first start leaves.
 fn refuse_foreign(directory: &Path) -> Result<(), StorageError> {
-    if DataDir::has_identity(directory) {
+    if DataDir::has_identity(directory) || retirement::has_used(directory) {
         return Ok(());
     }
     let half_made = SmallFile::Identity.temporary_name();

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use openraft::{
-    Entry, ErrorSubject, ErrorVerb, OptionalSend, RaftLogReader, RaftTypeConfig,
+    Entry, ErrorSubject, ErrorVerb, LogId, OptionalSend, RaftLogReader, RaftTypeConfig,
     StorageError as RaftError,
 };
 use parking_lot::Mutex;
@@ -43,6 +43,11 @@ where
 {
     pub(super) fn new(memory: MemoryLog<C>, disk: Option<DiskReader>) -> Self {
         Self { memory: Arc::new(Mutex::new(memory)), disk }
+    }
+
+    /// The last entry of the log, or of the snapshot that has replaced it.
+    pub(crate) fn last(&self) -> Option<LogId<u64>> {
+        self.memory.lock().state().last_log_id
     }
 
     /// Reads entries until they reach `limit` encoded bytes, at least one.

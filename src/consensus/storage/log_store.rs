@@ -97,6 +97,10 @@ where
         require_snapshot(self.reader.memory.lock().purged(), snapshot)
     }
 
+    pub(crate) fn reader(&self) -> LogReader<C> {
+        self.reader.clone()
+    }
+
     /// The size of the log in encoded bytes. The value is updated with every change.
     pub(crate) fn log_bytes(&self) -> Arc<AtomicU64> {
         self.reader.memory.lock().bytes()

@@ -25,6 +25,7 @@ mod log_store;
 mod memory;
 mod migration;
 mod record;
+mod retirement;
 mod segment;
 mod small_file;
 mod snapshot_store;
@@ -38,7 +39,7 @@ pub(crate) use data_dir::{DataDir, Identity};
 #[cfg(test)]
 pub(super) use disk::PurgePoint;
 pub use error::{LogDamage, StorageError};
-pub(crate) use log_reader::ENTRIES_PER_TURN;
+pub(crate) use log_reader::{ENTRIES_PER_TURN, LogReader};
 pub(crate) use log_store::LogStore;
 pub(crate) use snapshot_store::SnapshotStore;
 

@@ -4560,6 +4560,432 @@ pub mod allocation_service_server {
         const NAME: &'static str = SERVICE_NAME;
     }
 }
+/// Request of RecoveryService.GetOutage.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetOutageRequest {}
+/// Response of RecoveryService.GetOutage.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetOutageResponse {
+    /// The cause and the remedy, for people. Not set while the cluster works.
+    #[prost(string, optional, tag = "1")]
+    pub outage: ::core::option::Option<::prost::alloc::string::String>,
+}
+/// Request of RecoveryService.ForceNewCluster.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ForceNewClusterRequest {
+    /// Id of the cluster to replace, from an earlier response. Without it, nothing is changed. If the
+    /// node has another cluster by now, the call fails with FAILED_PRECONDITION.
+    #[prost(string, optional, tag = "1")]
+    pub cluster: ::core::option::Option<::prost::alloc::string::String>,
+}
+/// Response of RecoveryService.ForceNewCluster.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ForceNewClusterResponse {
+    /// Id of the node.
+    #[prost(string, tag = "1")]
+    pub node: ::prost::alloc::string::String,
+    /// Id of the cluster that has lost its majority.
+    #[prost(string, tag = "2")]
+    pub cluster: ::prost::alloc::string::String,
+    /// Ids of its voters, ascending.
+    #[prost(string, repeated, tag = "3")]
+    pub voters: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Index of the last entry in the node's log.
+    #[prost(uint64, tag = "4")]
+    pub last_index: u64,
+    /// Term of that entry.
+    #[prost(uint64, tag = "5")]
+    pub last_term: u64,
+    /// Number of connections in the node's ledger.
+    #[prost(uint64, tag = "6")]
+    pub tracked: u64,
+    /// Address of a reachable peer with a longer log, which would be the better choice.
+    #[prost(string, optional, tag = "7")]
+    pub longer_log_at: ::core::option::Option<::prost::alloc::string::String>,
+    /// Id of the new cluster. Not set if nothing was changed.
+    #[prost(string, optional, tag = "8")]
+    pub new_cluster: ::core::option::Option<::prost::alloc::string::String>,
+}
+/// Generated client implementations.
+pub mod recovery_service_client {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+        clippy::double_must_use,
+    )]
+    use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
+    /// Explains and ends an outage. A node also serves it while it is starting, because a node without
+    /// a majority never finishes its start.
+    #[derive(Debug, Clone)]
+    pub struct RecoveryServiceClient<T> {
+        inner: tonic::client::Grpc<T>,
+    }
+    impl<T> RecoveryServiceClient<T>
+    where
+        T: tonic::client::GrpcService<tonic::body::Body>,
+        T::Error: Into<StdError>,
+        T::ResponseBody: Body<Data = Bytes> + std::marker::Send + 'static,
+        <T::ResponseBody as Body>::Error: Into<StdError> + std::marker::Send,
+    {
+        pub fn new(inner: T) -> Self {
+            let inner = tonic::client::Grpc::new(inner);
+            Self { inner }
+        }
+        pub fn with_origin(inner: T, origin: Uri) -> Self {
+            let inner = tonic::client::Grpc::with_origin(inner, origin);
+            Self { inner }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> RecoveryServiceClient<InterceptedService<T, F>>
+        where
+            F: tonic::service::Interceptor,
+            T::ResponseBody: Default,
+            T: tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
+                >,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
+        {
+            RecoveryServiceClient::new(InterceptedService::new(inner, interceptor))
+        }
+        /// Compress requests with the given encoding.
+        ///
+        /// This requires the server to support it otherwise it might respond with an
+        /// error.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.send_compressed(encoding);
+            self
+        }
+        /// Enable decompressing responses.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.accept_compressed(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_decoding_message_size(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_encoding_message_size(limit);
+            self
+        }
+        /// Returns why the cluster of this node grants nothing.
+        pub async fn get_outage(
+            &mut self,
+            request: impl tonic::IntoRequest<super::GetOutageRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetOutageResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = crate::wire::protobuf::ProtobufCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/turnstile.v1.RecoveryService/GetOutage",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("turnstile.v1.RecoveryService", "GetOutage"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Makes a new cluster of this node alone, with everything in its log. The missing nodes must be
+        /// gone for good. Fails with FAILED_PRECONDITION if the node's cluster works, or it has no log.
+        pub async fn force_new_cluster(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ForceNewClusterRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ForceNewClusterResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = crate::wire::protobuf::ProtobufCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/turnstile.v1.RecoveryService/ForceNewCluster",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("turnstile.v1.RecoveryService", "ForceNewCluster"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
+    }
+}
+/// Generated server implementations.
+#[cfg(feature = "node")]
+pub mod recovery_service_server {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+        clippy::double_must_use,
+    )]
+    use tonic::codegen::*;
+    /// Generated trait containing gRPC methods that should be implemented for use with RecoveryServiceServer.
+    #[async_trait]
+    pub trait RecoveryService: std::marker::Send + std::marker::Sync + 'static {
+        /// Returns why the cluster of this node grants nothing.
+        async fn get_outage(
+            &self,
+            request: tonic::Request<super::GetOutageRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetOutageResponse>,
+            tonic::Status,
+        >;
+        /// Makes a new cluster of this node alone, with everything in its log. The missing nodes must be
+        /// gone for good. Fails with FAILED_PRECONDITION if the node's cluster works, or it has no log.
+        async fn force_new_cluster(
+            &self,
+            request: tonic::Request<super::ForceNewClusterRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ForceNewClusterResponse>,
+            tonic::Status,
+        >;
+    }
+    /// Explains and ends an outage. A node also serves it while it is starting, because a node without
+    /// a majority never finishes its start.
+    #[derive(Debug)]
+    pub struct RecoveryServiceServer<T> {
+        inner: Arc<T>,
+        accept_compression_encodings: EnabledCompressionEncodings,
+        send_compression_encodings: EnabledCompressionEncodings,
+        max_decoding_message_size: Option<usize>,
+        max_encoding_message_size: Option<usize>,
+    }
+    impl<T> RecoveryServiceServer<T> {
+        pub fn new(inner: T) -> Self {
+            Self::from_arc(Arc::new(inner))
+        }
+        pub fn from_arc(inner: Arc<T>) -> Self {
+            Self {
+                inner,
+                accept_compression_encodings: Default::default(),
+                send_compression_encodings: Default::default(),
+                max_decoding_message_size: None,
+                max_encoding_message_size: None,
+            }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
+        where
+            F: tonic::service::Interceptor,
+        {
+            InterceptedService::new(Self::new(inner), interceptor)
+        }
+        /// Enable decompressing requests with the given encoding.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.accept_compression_encodings.enable(encoding);
+            self
+        }
+        /// Compress responses with the given encoding, if the client supports it.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.send_compression_encodings.enable(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.max_decoding_message_size = Some(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.max_encoding_message_size = Some(limit);
+            self
+        }
+    }
+    impl<T, B> tonic::codegen::Service<http::Request<B>> for RecoveryServiceServer<T>
+    where
+        T: RecoveryService,
+        B: Body + std::marker::Send + 'static,
+        B::Error: Into<StdError> + std::marker::Send + 'static,
+    {
+        type Response = http::Response<tonic::body::Body>;
+        type Error = std::convert::Infallible;
+        type Future = BoxFuture<Self::Response, Self::Error>;
+        fn poll_ready(
+            &mut self,
+            _cx: &mut Context<'_>,
+        ) -> Poll<std::result::Result<(), Self::Error>> {
+            Poll::Ready(Ok(()))
+        }
+        fn call(&mut self, req: http::Request<B>) -> Self::Future {
+            match req.uri().path() {
+                "/turnstile.v1.RecoveryService/GetOutage" => {
+                    #[allow(non_camel_case_types)]
+                    struct GetOutageSvc<T: RecoveryService>(pub Arc<T>);
+                    impl<
+                        T: RecoveryService,
+                    > tonic::server::UnaryService<super::GetOutageRequest>
+                    for GetOutageSvc<T> {
+                        type Response = super::GetOutageResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::GetOutageRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as RecoveryService>::get_outage(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = GetOutageSvc(inner);
+                        let codec = crate::wire::protobuf::ProtobufCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/turnstile.v1.RecoveryService/ForceNewCluster" => {
+                    #[allow(non_camel_case_types)]
+                    struct ForceNewClusterSvc<T: RecoveryService>(pub Arc<T>);
+                    impl<
+                        T: RecoveryService,
+                    > tonic::server::UnaryService<super::ForceNewClusterRequest>
+                    for ForceNewClusterSvc<T> {
+                        type Response = super::ForceNewClusterResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ForceNewClusterRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as RecoveryService>::force_new_cluster(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ForceNewClusterSvc(inner);
+                        let codec = crate::wire::protobuf::ProtobufCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
+            }
+        }
+    }
+    impl<T> Clone for RecoveryServiceServer<T> {
+        fn clone(&self) -> Self {
+            let inner = self.inner.clone();
+            Self {
+                inner,
+                accept_compression_encodings: self.accept_compression_encodings,
+                send_compression_encodings: self.send_compression_encodings,
+                max_decoding_message_size: self.max_decoding_message_size,
+                max_encoding_message_size: self.max_encoding_message_size,
+            }
+        }
+    }
+    /// Generated gRPC service name
+    pub const SERVICE_NAME: &str = "turnstile.v1.RecoveryService";
+    impl<T> tonic::server::NamedService for RecoveryServiceServer<T> {
+        const NAME: &'static str = SERVICE_NAME;
+    }
+}
 /// The identity of the sender, and the receiver that it means.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Sender {
@@ -4616,6 +5042,41 @@ pub struct GreetResponse {
     /// knows CALL_KIND_GREET, and format 3 otherwise.
     #[prost(message, optional, tag = "4")]
     pub formats: ::core::option::Option<Formats>,
+    /// The sender's part in healing. Not set by release 0.1.0.
+    #[prost(message, optional, tag = "5")]
+    pub healing: ::core::option::Option<Healing>,
+}
+/// A node's part in replacing a cluster that has lost its majority.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Healing {
+    /// True if the node heals, and grants only with a mandate.
+    #[prost(bool, tag = "1")]
+    pub heals: bool,
+    /// The node's mandate.
+    #[prost(enumeration = "Mandate", tag = "2")]
+    pub mandate: i32,
+    /// True if the node leads a cluster that is about to get its mandate, and others should join.
+    #[prost(bool, tag = "3")]
+    pub gathers: bool,
+    /// True if the node has given its cluster up, and would join a new one.
+    #[prost(bool, tag = "4")]
+    pub is_lost: bool,
+    /// The last entry of the node's log. Not set if it has none.
+    #[prost(message, optional, tag = "5")]
+    pub log: ::core::option::Option<LogPosition>,
+    /// Id of the cluster that an operator has replaced by the node's; 16 bytes.
+    #[prost(bytes = "vec", optional, tag = "6")]
+    pub replaces: ::core::option::Option<::prost::alloc::vec::Vec<u8>>,
+}
+/// The position of a log entry.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct LogPosition {
+    /// Term of the entry.
+    #[prost(uint64, tag = "1")]
+    pub term: u64,
+    /// Index of the entry.
+    #[prost(uint64, tag = "2")]
+    pub index: u64,
 }
 /// The versions of the nodes' own binary encoding that a node reads and writes.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -5270,6 +5731,39 @@ pub struct RelayResponse {
     #[prost(bytes = "vec", tag = "3")]
     pub body: ::prost::alloc::vec::Vec<u8>,
 }
+/// The right of a cluster to grant, which the nodes in the DNS records give it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum Mandate {
+    /// The node has no mandate, and knows no reason against one.
+    Unspecified = 0,
+    /// The node may commit charges while it leads.
+    Held = 1,
+    /// The mandate has expired, and a missing node may have founded a new cluster since.
+    Lapsed = 2,
+}
+impl Mandate {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "MANDATE_UNSPECIFIED",
+            Self::Held => "MANDATE_HELD",
+            Self::Lapsed => "MANDATE_LAPSED",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "MANDATE_UNSPECIFIED" => Some(Self::Unspecified),
+            "MANDATE_HELD" => Some(Self::Held),
+            "MANDATE_LAPSED" => Some(Self::Lapsed),
+            _ => None,
+        }
+    }
+}
 /// The type of the message in a CallRequest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]
@@ -5405,7 +5899,8 @@ pub mod peer_service_client {
             self
         }
         /// Exchanges the status of two nodes. Nodes call each other several times a second; a response
-        /// proves that the peer is alive.
+        /// proves that the peer is alive. If the sender belongs to another cluster, the details of the
+        /// error are the GreetResponse.
         pub async fn greet(
             &mut self,
             request: impl tonic::IntoRequest<super::GreetRequest>,
@@ -5568,7 +6063,8 @@ pub mod peer_service_server {
     #[async_trait]
     pub trait PeerService: std::marker::Send + std::marker::Sync + 'static {
         /// Exchanges the status of two nodes. Nodes call each other several times a second; a response
-        /// proves that the peer is alive.
+        /// proves that the peer is alive. If the sender belongs to another cluster, the details of the
+        /// error are the GreetResponse.
         async fn greet(
             &self,
             request: tonic::Request<super::GreetRequest>,

@@ -1,0 +1,66 @@
+//! `RecoveryService`: explains an outage, and lets an operator end it.
+
+use std::time::Duration;
+
+use tonic::{Request, Response, Status};
+
+use crate::admin::Recovery;
+use crate::api::MAX_MESSAGE_BYTES;
+use crate::api::problem::{Problem, ProblemKind};
+use crate::clock;
+use crate::engine::grant::NodeId;
+use crate::peers::{ForceError, Survivor};
+use crate::wire::v1;
+use crate::wire::v1::recovery_service_server::{RecoveryService, RecoveryServiceServer};
+
+/// How long a node may take to convert its log. A million connections take seconds.
+const FORCE_TIMEOUT: Duration = Duration::from_secs(60);
+
+#[derive(Debug)]
+pub(in crate::api) struct RecoveryApi(Recovery);
+
+pub(in crate::api) fn service(recovery: Recovery) -> RecoveryServiceServer<RecoveryApi> {
+    RecoveryServiceServer::new(RecoveryApi(recovery)).max_decoding_message_size(MAX_MESSAGE_BYTES)
+}
+
+#[tonic::async_trait]
+impl RecoveryService for RecoveryApi {
+    async fn get_outage(
+        &self,
+        _: Request<v1::GetOutageRequest>,
+    ) -> Result<Response<v1::GetOutageResponse>, Status> {
+        Ok(Response::new(v1::GetOutageResponse { outage: self.0.outage() }))
+    }
+
+    async fn force_new_cluster(
+        &self,
+        request: Request<v1::ForceNewClusterRequest>,
+    ) -> Result<Response<v1::ForceNewClusterResponse>, Status> {
+        let Survivor { node, cluster, voters, log, tracked, longer_log_at } =
+            self.0.survivor().map_err(refusal)?;
+        let new_cluster = match request.into_inner().cluster {
+            None => None,
+            Some(expected) if expected != cluster.to_string() => {
+                return Err(refusal(ForceError::OtherCluster { expected, found: cluster }));
+            }
+            Some(_) => {
+                let forced = clock::timeout(FORCE_TIMEOUT, self.0.force_new_cluster()).await;
+                Some(forced.map_err(|error| Problem::no_quorum(&error))?.map_err(refusal)?)
+            }
+        };
+        Ok(Response::new(v1::ForceNewClusterResponse {
+            node: node.to_string(),
+            cluster: cluster.to_string(),
+            voters: voters.iter().map(NodeId::to_string).collect(),
+            last_index: log.index,
+            last_term: log.term,
+            tracked: u64::try_from(tracked).unwrap_or(u64::MAX),
+            longer_log_at,
+            new_cluster: new_cluster.map(|cluster| cluster.to_string()),
+        }))
+    }
+}
+
+fn refusal(error: ForceError) -> Status {
+    Problem::new(ProblemKind::Precondition, "NOT_RECOVERABLE", error.to_string()).into()
+}

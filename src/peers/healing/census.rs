@@ -1,0 +1,98 @@
+//! Collects the records of the peers' names, and the answers of the nodes there.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use crate::discovery::Listing;
+use crate::engine::grant::ClusterId;
+use crate::engine::healing::{Answer, Census, Contact, RECENT, Records, Report};
+use crate::engine::time::Timestamp;
+use crate::peers::Peers;
+
+/// How long an heir may be silent while it converts its log.
+const HEIR_TIMEOUT: Duration = Duration::from_secs(60);
+
+impl Peers {
+    /// Calls `read` with what this node knows now.
+    pub(super) fn with_census<T>(&self, read: impl FnOnce(&Census<'_, String>) -> T) -> T {
+        let (identity, status) = (&self.shared.identity, self.status());
+        let own = Report {
+            incarnation: self.shared.own,
+            cluster: identity.is_bound().then(|| identity.cluster()),
+            serves: status.serves,
+            is_leaving: self.is_leaving(),
+            healing: self.healing_status(),
+        };
+        let links = self.links();
+        let contacts: BTreeMap<String, Contact> =
+            links.iter().map(|link| (link.address().to_owned(), link.contact())).collect();
+        let records = self.shared.healing.records.lock().clone();
+        read(&Census {
+            now: self.clock().now(),
+            own,
+            records: records.as_deref(),
+            contacts: &contacts,
+        })
+    }
+
+    /// Records the result of a lookup that began at `asked_at`. A failed one changes no records.
+    pub(in crate::peers) fn record_lookup(
+        &self,
+        asked_at: Timestamp,
+        listing: Result<Listing, String>,
+    ) {
+        let state = &self.shared.healing;
+        *state.lookup_error.lock() = listing.as_ref().err().cloned();
+        let Ok(Listing { addresses, ttl }) = listing else { return };
+        let addresses = self.of_one_family(addresses);
+        let mut records = state.records.lock();
+        // A cache returns what is left of the time to live.
+        let ttl = records.as_ref().map_or(ttl, |former| former.ttl.max(ttl));
+        *records = Some(Arc::new(Records { addresses, asked_at, ttl }));
+    }
+
+    /// The addresses of the last records.
+    pub(in crate::peers) fn listed_addresses(&self) -> BTreeSet<String> {
+        let records = self.shared.healing.records.lock();
+        records.as_ref().map(|records| records.addresses.clone()).unwrap_or_default()
+    }
+
+    /// A pod may have an address of each family, and must count once. IPv4 is used, unless this
+    /// node answers only at IPv6.
+    fn of_one_family(&self, addresses: BTreeSet<String>) -> BTreeSet<String> {
+        let is_v4 = |address: &String| address.parse::<SocketAddr>().is_ok_and(|ip| ip.is_ipv4());
+        let (v4, v6): (BTreeSet<String>, _) = addresses.into_iter().partition(is_v4);
+        let is_own = |address: &String| {
+            let answer = self.shared.links.at(address).and_then(|link| link.contact().answer);
+            answer.is_some_and(|answer| answer.report.incarnation == self.shared.own)
+        };
+        let is_v6 = v4.is_empty() || (v6.iter().any(is_own) && !v4.iter().any(is_own));
+        if is_v6 { v6 } else { v4 }
+    }
+
+    /// The clusters that are about to get their mandate, and need more nodes for it.
+    pub(in crate::peers) fn gathering_clusters(&self) -> BTreeSet<ClusterId> {
+        let (now, links) = (self.clock().now(), self.links());
+        let answers = links.iter().filter_map(|link| link.contact().answer);
+        answers
+            .filter(|answer| now < answer.asked_at + RECENT && answer.report.healing.gathers)
+            .filter_map(|answer| answer.report.cluster)
+            .collect()
+    }
+
+    /// Whether a node may be about to return as an heir. A new cluster would lack its ledger.
+    pub(in crate::peers) fn expects_heir(&self) -> bool {
+        let now = self.clock().now();
+        self.links().iter().any(|link| {
+            let Contact { answer: Some(Answer { asked_at, report }), refused_at } = link.contact()
+            else {
+                return false;
+            };
+            let was_candidate =
+                report.healing.heals && report.healing.is_lost && report.healing.log.is_some();
+            was_candidate && refused_at < Some(asked_at) && now < asked_at + HEIR_TIMEOUT
+        })
+    }
+}

@@ -1,0 +1,198 @@
+//! Keeps this node's mandate up to date, and decides when the node leaves its cluster.
+//!
+//! [`crate::engine::healing`] makes the decisions. `census` gives it the records and the answers to
+//! pings, `outage` explains to operators what it waits for, and `force` lets them decide instead.
+//!
+//! Must not: change the node's storage. It returns a [`Restart`], which `node` performs.
+
+mod census;
+#[cfg(feature = "server")]
+mod force;
+mod outage;
+
+use std::num::NonZeroUsize;
+use std::sync::Arc;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+
+#[cfg(feature = "server")]
+pub(crate) use self::force::{ForceError, Survivor};
+use self::outage::OutageLog;
+use super::Peers;
+use crate::clock;
+use crate::consensus::Consensus;
+use crate::engine::grant::ClusterId;
+use crate::engine::healing::{
+    Census, Duty, HealingStatus, Mandate, Origin, Predecessor, Records, Step, Succession,
+};
+use crate::engine::membership::Role;
+
+/// How often the mandate is renewed while the cluster works, and otherwise.
+const STEADY_INTERVAL: Duration = Duration::from_millis(500);
+const INTERVAL: Duration = Duration::from_millis(50);
+
+/// How a node takes part in healing.
+#[derive(Debug, Clone)]
+pub(crate) struct HealingConfig {
+    /// Whether it heals, and grants only with a mandate.
+    pub heals: bool,
+    /// The fewest nodes of a new cluster.
+    pub expect: NonZeroUsize,
+    /// Whether its data directory must keep its node id.
+    pub keeps_id: bool,
+    pub inheritance: Inheritance,
+}
+
+/// What an heir remembers of the cluster that it continues.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Inheritance {
+    pub predecessor: Predecessor<String>,
+    /// The former cluster, if an operator has replaced it.
+    pub replaces: Option<ClusterId>,
+}
+
+/// How a node continues when it has left its cluster.
+#[derive(Debug, Clone)]
+pub(crate) enum Restart {
+    AsNewNode,
+    AsHeir(Inheritance),
+}
+
+/// The state of healing that other tasks of the node read and write.
+#[derive(Debug, Default)]
+pub(super) struct HealingState {
+    status: Mutex<HealingStatus>,
+    records: Mutex<Option<Arc<Records<String>>>>,
+    /// Why the last lookup has failed, if it has.
+    lookup_error: Mutex<Option<String>>,
+    /// Why nothing is granted, and what to do about it.
+    outage: Mutex<Option<String>>,
+    /// What an operator has ordered.
+    forced: Mutex<Option<Inheritance>>,
+    has_served: Mutex<bool>,
+}
+
+impl Peers {
+    /// This node's part in healing, as it reports it to others.
+    pub(super) fn healing_status(&self) -> HealingStatus {
+        *self.shared.healing.status.lock()
+    }
+
+    /// Why this node's cluster grants nothing, and what to do about it. `None` while it works.
+    pub(crate) fn outage(&self) -> Option<String> {
+        self.shared.healing.outage.lock().clone().filter(|_| *self.shared.is_isolated.borrow())
+    }
+
+    /// Records that this node serves callers.
+    pub(crate) fn on_serving(&self) {
+        *self.shared.healing.has_served.lock() = true;
+    }
+}
+
+/// Prepares healing, and returns its task. The task ends when the node must leave its cluster.
+pub(crate) fn heal(
+    peers: Peers,
+    consensus: Arc<Consensus>,
+    config: HealingConfig,
+) -> impl Future<Output = Restart> + Send + 'static {
+    let (now, Inheritance { predecessor, replaces }) =
+        (peers.clock().now(), config.inheritance.clone());
+    // Both before the first ping is answered, and before the first entry is stamped.
+    let (heals, log) = (config.heals, consensus.log_position());
+    *peers.shared.healing.status.lock() =
+        HealingStatus { heals, log, replaces, ..HealingStatus::default() };
+    if heals {
+        consensus.mandate().set(now, None);
+    }
+    let origin = if peers.shared.identity.is_bound() { Origin::Restarted } else { Origin::New };
+    let succession = Succession::new(now, origin, config.expect);
+    let (mandate, outages) = (Mandate::new(predecessor), OutageLog::new(now));
+    Healer { peers, consensus, config, mandate, succession, outages }.run()
+}
+
+struct Healer {
+    peers: Peers,
+    consensus: Arc<Consensus>,
+    config: HealingConfig,
+    mandate: Mandate<String>,
+    succession: Succession,
+    outages: OutageLog,
+}
+
+impl Healer {
+    async fn run(mut self) -> Restart {
+        loop {
+            let peers = self.peers.clone();
+            if let Some(restart) = peers.with_census(|census| self.step(census)) {
+                return restart;
+            }
+            let awaits_mandate = self.config.heals
+                && self.mandate.until().is_none()
+                && peers.role_of(peers.node()) != Role::Observer;
+            let is_steady = peers.has_working_cluster() && !awaits_mandate;
+            let interval = if is_steady { STEADY_INTERVAL } else { INTERVAL };
+            // A new replica may be the leader within a moment, so a change of roles ends the wait.
+            let mut changed = peers.shared.changed.subscribe();
+            drop(clock::timeout(clock::until_tick(interval), changed.changed()).await);
+        }
+    }
+
+    fn step(&mut self, census: &Census<'_, String>) -> Option<Restart> {
+        let state = &self.peers.shared.healing;
+        if let Some(inheritance) = state.forced.lock().take() {
+            tracing::warn!("an operator has forced a new cluster with this node's ledger");
+            return Some(Restart::AsHeir(inheritance));
+        }
+        if self.config.heals {
+            self.mandate.update(census, self.duty());
+            self.consensus.mandate().set(census.now, self.mandate.until());
+        }
+        if self.config.keeps_id || *state.has_served.lock() {
+            self.succession.on_serving();
+        }
+        let step = self.succession.next(census);
+        let status = HealingStatus {
+            mandate: self.mandate.state(),
+            gathers: self.mandate.gathers(),
+            is_lost: self.succession.is_lost(),
+            log: self.consensus.log_position(),
+            ..census.own.healing
+        };
+        if std::mem::replace(&mut *state.status.lock(), status).is_lost != status.is_lost {
+            // It now needs to know all other nodes, or no longer does.
+            self.peers.shared.changed.send_replace(());
+        }
+        let outage = self.peers.describe_outage(census, &step, &self.config, &self.consensus);
+        self.outages.log(census.now, outage.as_deref());
+        *state.outage.lock() = outage;
+        match step {
+            Step::Stay | Step::Wait(_) => None,
+            Step::StartAsNewNode if self.config.keeps_id => None,
+            Step::StartAsNewNode => {
+                tracing::warn!("this node's cluster has ended: it starts again as a new node");
+                Some(Restart::AsNewNode)
+            }
+            Step::Inherit(predecessor) => {
+                tracing::warn!(
+                    "the cluster has lost its majority: this node has the longest ledger, and \
+                     continues with it as a new cluster"
+                );
+                Some(Restart::AsHeir(Inheritance { predecessor, replaces: None }))
+            }
+        }
+    }
+
+    fn duty(&self) -> Duty {
+        let (peers, ledger) = (&self.peers, self.consensus.ledger());
+        let (own, replicas) = (peers.node(), peers.replicas().unwrap_or_default());
+        Duty {
+            is_replica: replicas.role(own) != Role::Observer,
+            leads: self.consensus.leads(),
+            is_only_voter: replicas.voters.iter().eq([&own])
+                && replicas.learners.iter().all(|learner| peers.is_present(*learner)),
+            is_new: ledger.is_new(),
+            is_heir: ledger.is_just_inherited(),
+        }
+    }
+}

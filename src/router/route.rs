@@ -1,0 +1,121 @@
+//! Finds the owner of a connection, in the cluster that the node is in now.
+
+use std::sync::Arc;
+
+use tokio::sync::watch;
+
+use super::Router;
+use super::pending_acquire::{Owner, OwnerRef, Unanswered};
+use crate::consensus::proposer::Proposer;
+use crate::engine::grant::{Epoch, ShardId};
+use crate::engine::key::ConnectionKey;
+use crate::engine::ring::Ring;
+use crate::owner::OwnersHandle;
+use crate::peers::PeerSessions;
+
+/// The way to the owners of one cluster.
+#[derive(Debug)]
+pub(crate) struct Route {
+    pub owners: OwnersHandle,
+    pub ring: watch::Receiver<Arc<Ring>>,
+    pub sessions: PeerSessions,
+    pub proposer: Proposer,
+}
+
+impl Route {
+    pub(super) fn epoch(&self) -> Epoch {
+        self.ring.borrow().epoch()
+    }
+
+    /// The connection's owner, if a request can be sent there at once.
+    pub(super) fn reachable_owner(&self, key: &ConnectionKey) -> Option<Owner> {
+        let owner = self.ring.borrow().owner(key);
+        self.local_owner(owner).or_else(|| self.sessions.with(owner?.node).map(Owner::Remote))
+    }
+
+    fn local_owner(&self, owner: Option<ShardId>) -> Option<Owner> {
+        owner.and_then(|id| self.owners.shard(id).map(|shard| Owner::Local(id, shard)))
+    }
+
+    /// Waits until the ring has an owner and this node has a session with it. `None` if the route
+    /// has ended.
+    async fn await_owner(&self, key: &ConnectionKey) -> Option<Owner> {
+        let mut ring = self.ring.clone();
+        loop {
+            ring.has_changed().ok()?;
+            let owner = ring.borrow_and_update().owner(key);
+            if let Some(owner) = self.local_owner(owner) {
+                return Some(owner);
+            }
+            let session = async {
+                match owner {
+                    Some(id) => self.sessions.wait_for(id.node).await,
+                    None => std::future::pending().await,
+                }
+            };
+            tokio::select! {
+                session = session => return Some(Owner::Remote(session)),
+                changed = ring.changed() => changed.ok()?,
+            }
+        }
+    }
+
+    /// Waits until this node has applied the ring of `epoch`, which another node has reported, or
+    /// until the route has ended.
+    pub(super) async fn await_ring(&self, epoch: Epoch) {
+        drop(self.ring.clone().wait_for(|ring| ring.epoch() >= epoch).await);
+    }
+}
+
+impl Router {
+    /// The current route.
+    pub(super) fn route(&self) -> Arc<Route> {
+        Arc::clone(&self.routes.borrow())
+    }
+
+    /// Continues in the node's next cluster. Waiting requests move there with their age.
+    pub(crate) fn switch_to(&self, route: Route) {
+        self.routes.send_replace(Arc::new(route));
+    }
+
+    /// Replaces a route that has ended by the next one. Waits for ever if the node has stopped
+    /// instead, so callers must also wait for [`Self::stopped`].
+    pub(super) async fn replace_ended(&self, route: &mut Arc<Route>) {
+        let mut routes = self.routes.subscribe();
+        // The channel cannot close, because `self` has its sender.
+        drop(routes.wait_for(|next| !Arc::ptr_eq(next, route)).await);
+        *route = self.route();
+    }
+
+    /// Returns the connection's owner according to the newest ring, and sets `route` to the one that
+    /// leads there.
+    pub(super) async fn await_owner(&self, route: &mut Arc<Route>, key: &ConnectionKey) -> Owner {
+        loop {
+            if let Some(owner) = route.await_owner(key).await {
+                return owner;
+            }
+            self.replace_ended(route).await;
+        }
+    }
+
+    /// Returns the owner after one that has not answered.
+    pub(super) async fn next_owner(
+        &self,
+        route: &mut Arc<Route>,
+        key: &ConnectionKey,
+        former: OwnerRef,
+        unanswered: Unanswered,
+    ) -> Owner {
+        match (unanswered, former) {
+            (Unanswered::Ended, OwnerRef::Local(id, shard)) => {
+                if let Some(next) = route.owners.clone().successor(id, &shard).await {
+                    return Owner::Local(id, next);
+                }
+                self.replace_ended(route).await;
+            }
+            (Unanswered::NotOwner(epoch), _) => route.await_ring(epoch).await,
+            (Unanswered::Ended | Unanswered::Moved, _) => {}
+        }
+        self.await_owner(route, key).await
+    }
+}

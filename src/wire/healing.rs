@@ -1,0 +1,78 @@
+//! A node's part in healing, in the answer to a ping.
+
+use super::node_status::NodeStatus;
+use super::v1;
+use crate::engine::grant::ClusterId;
+use crate::engine::healing::{HealingStatus, LogPosition, MandateState};
+
+pub(crate) fn to_healing(status: HealingStatus) -> v1::Healing {
+    let HealingStatus { heals, mandate, gathers, is_lost, log, replaces } = status;
+    let mandate = match mandate {
+        MandateState::Awaited => v1::Mandate::Unspecified,
+        MandateState::Held => v1::Mandate::Held,
+        MandateState::Lapsed => v1::Mandate::Lapsed,
+    };
+    v1::Healing {
+        heals,
+        mandate: mandate.into(),
+        gathers,
+        is_lost,
+        log: log.map(|LogPosition { term, index }| v1::LogPosition { term, index }),
+        replaces: replaces.map(|cluster| cluster.0.to_be_bytes().to_vec()),
+    }
+}
+
+/// Parses a node's part in healing. A node of release 0.1.0 states none.
+pub(crate) fn parse_healing(message: Option<v1::Healing>, status: &NodeStatus) -> HealingStatus {
+    // A node that does not heal grants without a mandate. Others take that for one.
+    let without_healing = if status.serves { MandateState::Held } else { MandateState::Awaited };
+    let Some(message) = message else {
+        let log = status.known.is_some().then(LogPosition::default);
+        return HealingStatus { mandate: without_healing, log, ..HealingStatus::default() };
+    };
+    let mandate = match message.mandate() {
+        _ if !message.heals => without_healing,
+        v1::Mandate::Unspecified => MandateState::Awaited,
+        v1::Mandate::Held => MandateState::Held,
+        v1::Mandate::Lapsed => MandateState::Lapsed,
+    };
+    let v1::Healing { heals, gathers, is_lost, log, replaces, .. } = message;
+    let replaces = replaces.and_then(|id| id.try_into().ok()).map(u128::from_be_bytes);
+    HealingStatus {
+        heals,
+        mandate,
+        gathers,
+        is_lost,
+        log: log.map(|v1::LogPosition { term, index }| LogPosition { term, index }),
+        replaces: replaces.map(ClusterId),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_status_survives_a_round_trip() {
+        for mandate in [MandateState::Awaited, MandateState::Held, MandateState::Lapsed] {
+            let status = HealingStatus {
+                heals: true,
+                mandate,
+                gathers: true,
+                is_lost: true,
+                log: Some(LogPosition { term: 3, index: 9 }),
+                replaces: Some(ClusterId(u128::MAX - 1)),
+            };
+            assert_eq!(parse_healing(Some(to_healing(status)), &NodeStatus::default()), status);
+        }
+    }
+
+    #[test]
+    fn a_serving_node_that_does_not_heal_hands_its_mandate_on() {
+        let serving = NodeStatus { serves: true, ..NodeStatus::default() };
+        for message in [None, Some(to_healing(HealingStatus::default()))] {
+            let parsed = parse_healing(message, &serving);
+            assert_eq!((parsed.heals, parsed.mandate), (false, MandateState::Held));
+        }
+    }
+}
