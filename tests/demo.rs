@@ -108,6 +108,18 @@ fn clients_with_shares_keep_to_the_limit_together() {
 }
 
 #[test]
+fn the_demo_heals_after_its_majority_is_killed() {
+    let output = turnstile(&["demo", "--seconds", "4", "--kill", "majority", "--json"]).output();
+    let output = output.unwrap();
+    let (page, verdict) = (String::from_utf8_lossy(&output.stderr), verdict(&output));
+    assert!(page.contains("were killed; the cluster healed after"), "{page}");
+    for guarantee in ["limit", "priority", "order", "answer", "once"] {
+        assert_eq!(verdict["guarantees"][guarantee], "holds", "{page}");
+    }
+    assert!(verdict["guarantees"]["healing"].is_string(), "{page}");
+}
+
+#[test]
 fn the_demo_survives_the_death_of_an_owner() {
     let folder = tempfile::tempdir().unwrap();
     let history = folder.path().join("history.jsonl").display().to_string();

@@ -2,18 +2,23 @@
 
 use std::io;
 use std::net::SocketAddr;
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use futures_util::future::{join_all, select_all, try_join_all};
 
 use super::child::{ChildError, ChildProcess};
 use super::guarantees;
+use super::name_server::NameServer;
 use super::ports::free_addresses;
 use crate::cli::admin::Nodes;
 use crate::cli::connections::ConnectionSpec;
 use crate::cli::node::Ready;
-use crate::cli::operate;
+use crate::cli::{operate, time};
 use crate::wire::v1;
+
+/// The hold of a cluster that heals.
+const HOLD: Duration = Duration::from_secs(1);
 
 /// Why the cluster cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -36,6 +41,8 @@ pub(crate) enum Kill {
     Owner,
     /// The node that leads
     Leader,
+    /// Two of the three voters; two new nodes start, and the cluster heals
+    Majority,
     /// No node
     None,
 }
@@ -44,6 +51,8 @@ pub(crate) enum Kill {
 struct NodeProcess {
     id: String,
     address: SocketAddr,
+    /// Its address for the other nodes.
+    peer: SocketAddr,
     /// `None` once it was killed.
     process: Option<ChildProcess>,
 }
@@ -52,44 +61,60 @@ struct NodeProcess {
 #[derive(Debug)]
 pub(crate) struct Cluster {
     nodes: Vec<NodeProcess>,
+    folder: PathBuf,
+    /// The flags that all nodes have, apart from those for their peers.
+    flags: Vec<String>,
+    /// `None` if the nodes have a list of addresses, and so do not heal.
+    names: Option<NameServer>,
 }
 
 impl Cluster {
-    /// Starts the nodes with their data in this folder and these flags, and waits until all serve.
+    /// Starts the nodes with their data in this folder and these flags, and waits until all grant.
+    /// If the majority is to be killed, they find each other by name.
     ///
     /// # Errors
     /// When a node does not start.
     pub(crate) async fn start(
         nodes: u32,
+        kill: Kill,
         folder: &Path,
         flags: &[&str],
     ) -> Result<Self, ClusterError> {
-        let peers = free_addresses(nodes).map_err(|source| ClusterError::Port { source })?;
-        let list = peers.iter().map(ToString::to_string).collect::<Vec<_>>().join(",");
-        let start = |(number, peer): (usize, &SocketAddr)| {
-            let mut arguments = vec![
-                "node".to_owned(),
-                "--until-input-ends".to_owned(),
-                format!("--data={}", folder.join(format!("node-{number}")).display()),
-                "--listen=127.0.0.1:0".to_owned(),
-                format!("--peer-listen={peer}"),
-                format!("--peers={list}"),
-                "--cold-start-hold=0s".to_owned(),
-                "--gateway-allow-hosts=127.0.0.1".to_owned(),
-            ];
-            arguments.extend(flags.iter().map(ToString::to_string));
-            let process = ChildProcess::start(&format!("node {number}"), folder, &arguments);
-            async move {
-                let mut process = process?;
-                let Ready { node, listening, .. } = process.line().await?;
-                Ok::<_, ChildError>(NodeProcess {
-                    id: node,
-                    address: listening,
-                    process: Some(process),
-                })
+        let names = if kill == Kill::Majority { Some(NameServer::start().await) } else { None };
+        let names = names.transpose().map_err(|source| ClusterError::Port { source })?;
+        let hold = if names.is_some() { HOLD } else { Duration::ZERO };
+        let mut flags: Vec<String> = flags.iter().map(ToString::to_string).collect();
+        flags.push(format!("--cold-start-hold={}s", hold.as_secs()));
+        if let Some(names) = &names {
+            flags.extend(names.flags());
+            flags.push(format!("--expect={}", nodes / 2 + 1));
+        }
+        let mut cluster = Self { nodes: Vec::new(), folder: folder.to_owned(), flags, names };
+        cluster.add(nodes).await?;
+        time::sleep(hold).await;
+        Ok(cluster)
+    }
+
+    /// Starts more nodes, and waits until they serve. Dropping the future kills them.
+    ///
+    /// # Errors
+    /// When a node does not start.
+    pub(crate) async fn add(&mut self, count: u32) -> Result<(), ClusterError> {
+        let new = free_addresses(count).map_err(|source| ClusterError::Port { source })?;
+        let running = self.nodes.iter().filter(|node| node.process.is_some());
+        let all = running.map(|node| node.peer).chain(new.iter().copied());
+        let mut flags = self.flags.clone();
+        match &self.names {
+            Some(names) => names.list(all),
+            None => {
+                let list: Vec<String> = all.map(|peer| peer.to_string()).collect();
+                flags.push(format!("--peers={}", list.join(",")));
             }
-        };
-        Ok(Self { nodes: try_join_all((1..).zip(&peers).map(start)).await? })
+        }
+        let start = |(number, peer)| start_node(number, peer, &self.folder, &flags);
+        let started = try_join_all((self.nodes.len() + 1..).zip(new).map(start)).await?;
+        self.nodes.extend(started);
+        Ok(())
     }
 
     /// The public addresses of all nodes, including killed ones.
@@ -101,7 +126,22 @@ impl Cluster {
         Nodes::own(self.addresses())
     }
 
-    /// The number of the node to kill, from 1, and what it does.
+    /// The numbers of the two voters that do not lead. The leader has every charge, so the limits
+    /// hold for all windows although the hold is short.
+    ///
+    /// # Errors
+    /// When the cluster has no three voters.
+    pub(crate) async fn following_voters(&self) -> Result<[usize; 2], ClusterError> {
+        let answers = (1..).zip(operate::statuses(&self.nodes()).await);
+        let follows =
+            |status: &v1::GetStatusResponse| status.role() == v1::Role::Voter && !status.is_leader;
+        let voters = answers.filter(|(_, answer)| answer.as_ref().is_ok_and(follows));
+        let voters: Vec<usize> = voters.map(|(number, _)| number).collect();
+        let reason = || "the cluster does not have three voters and a leader".to_owned();
+        voters.try_into().map_err(|_| ClusterError::Unknown { reason: reason() })
+    }
+
+    /// The number of the one node to kill, from 1, and what it does.
     ///
     /// # Errors
     /// When no node knows it.
@@ -111,7 +151,7 @@ impl Cluster {
         busiest: &ConnectionSpec,
     ) -> Result<Option<(usize, String)>, ClusterError> {
         Ok(match which {
-            Kill::None => None,
+            Kill::None | Kill::Majority => None,
             Kill::Leader => Some((self.leader().await?, "led".to_owned())),
             Kill::Owner => {
                 Some((self.owner(busiest).await?, format!("owned {}", guarantees::name(busiest))))
@@ -179,4 +219,25 @@ impl Cluster {
         join_all(self.nodes.into_iter().filter_map(|node| node.process).map(ChildProcess::stop))
             .await;
     }
+}
+
+/// Starts a node, and waits until it serves.
+async fn start_node(
+    number: usize,
+    peer: SocketAddr,
+    folder: &Path,
+    flags: &[String],
+) -> Result<NodeProcess, ChildError> {
+    let mut arguments = vec![
+        "node".to_owned(),
+        "--until-input-ends".to_owned(),
+        format!("--data={}", folder.join(format!("node-{number}")).display()),
+        "--listen=127.0.0.1:0".to_owned(),
+        format!("--peer-listen={peer}"),
+        "--gateway-allow-hosts=127.0.0.1".to_owned(),
+    ];
+    arguments.extend_from_slice(flags);
+    let mut process = ChildProcess::start(&format!("node {number}"), folder, &arguments)?;
+    let Ready { node, listening, .. } = process.line().await?;
+    Ok(NodeProcess { id: node, address: listening, peer, process: Some(process) })
 }

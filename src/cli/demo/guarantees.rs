@@ -1,5 +1,7 @@
 //! The guarantees of a run: those of `turnstile check`, and two that need to know the load.
 
+use std::time::Duration;
+
 use super::traffic::is_saturated;
 use crate::cli::check::{Failover, Finding, Guarantee, LONGEST_GAP, SteadyUsage, Verdict};
 use crate::cli::connections::ConnectionSpec;
@@ -7,6 +9,9 @@ use crate::cli::load::Counts;
 
 /// The share of its slots that a saturated connection may leave free.
 const SPARE_SHARE: f64 = 0.01;
+
+/// How long a cluster may take to heal, without its hold.
+pub(crate) const LONGEST_HEALING: Duration = Duration::from_secs(20);
 
 /// All guarantees, in the order of the final page.
 pub(crate) fn guarantees(
@@ -117,6 +122,18 @@ fn served_again(failover: &Failover, verdict: &Verdict) -> Guarantee {
     Guarantee { summary, ..guarantee }
 }
 
+/// Judges the time from the loss of a majority until a new cluster served.
+pub(crate) fn healing(took: Duration, verdict: &Verdict) -> Guarantee {
+    let late = (took > LONGEST_HEALING).then(|| Finding::overall("it healed too late".to_owned()));
+    let summary = format!(
+        "a new cluster had the ledger {:.1} s after two voters were killed, {} s are allowed",
+        took.as_secs_f64(),
+        LONGEST_HEALING.as_secs()
+    );
+    let guarantee = Guarantee::timed("healing", Vec::from_iter(late), verdict.machine.as_ref());
+    Guarantee { summary, ..guarantee }
+}
+
 /// A connection as the user sees it.
 pub(crate) fn name(spec: &ConnectionSpec) -> String {
     format!("{}/{}", spec.platform, spec.connection)
@@ -124,8 +141,6 @@ pub(crate) fn name(spec: &ConnectionSpec) -> String {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use super::*;
     use crate::cli::check::history::Machine;
     use crate::cli::check::{Outcome, Usage};

@@ -6,7 +6,7 @@
 //!       ├─ starts ─► `turnstile node`, several of them               (child, cluster)
 //!       ├─ starts ─► the load, which calls one through the others    (traffic, cli/load)
 //!       │               └─ records ─► history ─► the live view       (view)
-//!       ├─ kills ──► a node in the middle of the run                 (cluster)
+//!       ├─ kills ──► a node, or the majority, in the middle          (cluster, name_server)
 //!       └─ judges ─► the history                           (cli/check, guarantees, report)
 //! ```
 //!
@@ -19,6 +19,7 @@ mod disk;
 mod gateway;
 mod guarantees;
 mod json;
+mod name_server;
 mod output;
 mod ports;
 mod report;
@@ -132,6 +133,8 @@ pub(crate) enum DemoError {
     Record(#[from] RecordError),
     #[error(transparent)]
     Check(#[from] CheckError),
+    #[error("--allocation kills one node: give --kill owner, leader or none")]
+    AllocationHeals,
     #[error("interrupted before the load began")]
     Interrupted,
     #[error("cannot write the result")]
@@ -153,6 +156,9 @@ struct Killed {
 /// # Errors
 /// When a process cannot be started or ends early, or a file cannot be written.
 pub(crate) async fn run(args: DemoArgs) -> Result<ExitCode, DemoError> {
+    if args.allocation && args.kill == Kill::Majority {
+        return Err(DemoError::AllocationHeals);
+    }
     if args.allocation {
         return allocation::run(&args).await;
     }
@@ -164,7 +170,7 @@ pub(crate) async fn run(args: DemoArgs) -> Result<ExitCode, DemoError> {
     let windows = specs.iter().flat_map(|spec| &spec.limits).map(|limit| limit.window);
     let recorder = Recorder::create(Some(&history), windows.max().unwrap_or_default())?;
     let (platform, address, cluster) = tokio::select! {
-        started = start(args.nodes, folder.path(), CONNECTIONS, &[]) => started?,
+        started = start(&args, folder.path(), CONNECTIONS, &[]) => started?,
         // Dropping the future kills the processes.
         () = signals.shutdown_requested() => return Err(DemoError::Interrupted),
     };
@@ -193,10 +199,11 @@ pub(crate) async fn run(args: DemoArgs) -> Result<ExitCode, DemoError> {
         load,
         view,
         signals,
+        healed_after: None,
     };
     let killed = run.go_on().await;
     let lasted = recorder.now();
-    let Run { platform, cluster, load, view, .. } = run;
+    let Run { platform, cluster, load, view, healed_after, .. } = run;
     drop(view);
     let stopped = load.stop().await;
     disk.shutdown().await;
@@ -210,6 +217,7 @@ pub(crate) async fn run(args: DemoArgs) -> Result<ExitCode, DemoError> {
     let failure = recorder.first_failure();
     let mut guarantees =
         guarantees::guarantees(&specs, &verdict, recorder.counts(|_| true), failure.as_deref());
+    guarantees.extend(healed_after.map(|after| guarantees::healing(after, &verdict)));
     if args.gateway {
         guarantees.push(gateway::refusals(&report?, &verdict));
     }
@@ -233,7 +241,7 @@ pub(crate) async fn run(args: DemoArgs) -> Result<ExitCode, DemoError> {
 
 /// Starts the emulator and the cluster, with their files in this folder.
 async fn start(
-    nodes: u32,
+    args: &DemoArgs,
     folder: &Path,
     connections: &str,
     node_flags: &[&str],
@@ -243,7 +251,7 @@ async fn start(
     let arguments = ["platform".to_owned(), format!("--limits={}", file.display())];
     let mut platform = ChildProcess::start("the platform emulator", folder, &arguments)?;
     let platform::Ready { listening } = platform.line().await?;
-    Ok((platform, listening, Cluster::start(nodes, folder, node_flags).await?))
+    Ok((platform, listening, Cluster::start(args.nodes, args.kill, folder, node_flags).await?))
 }
 
 /// Everything that runs.
@@ -256,6 +264,8 @@ struct Run<'a> {
     load: Load,
     view: View<'a>,
     signals: shutdown::Signals,
+    /// How long the cluster took to heal, if its majority was killed.
+    healed_after: Option<Duration>,
 }
 
 impl Run<'_> {
@@ -265,9 +275,44 @@ impl Run<'_> {
         if self.watch(duration / 2).await? {
             return Ok(None);
         }
+        if self.args.kill == Kill::Majority {
+            let killed = self.kill_majority().await?;
+            if let Some(healing) = self.healed_after {
+                self.watch(duration + healing).await?;
+            }
+            return Ok(Some(killed));
+        }
         let killed = self.kill().await?;
         self.watch(duration).await?;
         Ok(killed)
+    }
+
+    /// Kills two voters and starts two new nodes. Returns when those serve, or a signal comes.
+    async fn kill_majority(&mut self) -> Result<Killed, DemoError> {
+        let [first, second] = self.cluster.following_voters().await?;
+        let at = self.recorder.now();
+        self.cluster.kill(first).await?;
+        self.cluster.kill(second).await?;
+        let (what, seconds) = (format!("nodes {first} and {second}"), at.as_secs_f64());
+        self.view.remark(format!(
+            "{what}, two of the three voters, were killed at {seconds:.1} s; two new nodes start"
+        ));
+        let Self { cluster, view, signals, .. } = self;
+        view.prolong(guarantees::LONGEST_HEALING);
+        let has_healed = tokio::select! {
+            added = cluster.add(2) => added.map(|()| true)?,
+            () = signals.shutdown_requested() => false,
+            () = view.follow() => false,
+        };
+        let now = self.recorder.now();
+        self.recorder.outage(at..now, &format!("kill {what}"));
+        if has_healed {
+            let took = *self.healed_after.insert(now.saturating_sub(at));
+            let took = took.as_secs_f64();
+            self.view.remark(format!("{what} were killed; the cluster healed after {took:.1} s"));
+            self.view.prolong(now.saturating_sub(at));
+        }
+        Ok(Killed { node: first, at })
     }
 
     /// Shows the run until this moment. Returns true if a signal came before.

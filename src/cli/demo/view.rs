@@ -21,6 +21,8 @@ pub(crate) struct View<'a> {
     output: Output,
     /// What was done to the cluster.
     remark: Option<String>,
+    /// How long the run lasts.
+    seconds: u32,
 }
 
 impl<'a> View<'a> {
@@ -29,7 +31,8 @@ impl<'a> View<'a> {
         specs: &'a [ConnectionSpec],
         recorder: &'a Recorder,
     ) -> Self {
-        Self { args, specs, recorder, output: Output::open(args.json), remark: None }
+        let (output, seconds) = (Output::open(args.json), args.seconds);
+        Self { args, specs, recorder, output, remark: None, seconds }
     }
 
     /// Shows the run until the future is dropped.
@@ -46,6 +49,11 @@ impl<'a> View<'a> {
         self.remark = Some(remark);
     }
 
+    /// Shows from now on that the run lasts so much longer than planned.
+    pub(crate) fn prolong(&mut self, by: std::time::Duration) {
+        self.seconds = self.args.seconds + u32::try_from(by.as_secs()).unwrap_or_default();
+    }
+
     fn waiting(&self, kind: Kind, group: Option<usize>) -> u64 {
         let counts = self.recorder.counts(|class| {
             class.niceness == kind.niceness() && group.is_none_or(|group| group == class.group)
@@ -59,13 +67,13 @@ impl<'a> View<'a> {
         format!(
             "{:>4} of {} s: {granted} granted, {refused} refused by the platforms, waiting: {}",
             self.recorder.now().as_secs(),
-            self.args.seconds,
+            self.seconds,
             waiting.join(", "),
         )
     }
 
     fn page(&self, palette: Palette) -> String {
-        let DemoArgs { seconds, nodes, workers, seed, .. } = self.args;
+        let (DemoArgs { nodes, workers, seed, .. }, seconds) = (self.args, self.seconds);
         let now = self.recorder.now();
         let millis = u32::try_from(now.as_millis()).unwrap_or(u32::MAX);
         let title = palette.paint(Ink::Strong, "turnstile demo");

@@ -263,6 +263,13 @@ impl Recorder {
         self.state.lock().write(|| Line::Fault(fault));
     }
 
+    /// A fault was injected, and has ended.
+    pub(crate) fn outage(&self, span: std::ops::Range<Duration>, what: &str) {
+        let (at_nanos, until_nanos) = (nanos(span.start), Some(nanos(span.end)));
+        let fault = Fault { at_nanos, what: what.to_owned(), until_nanos, struck: true };
+        self.state.lock().write(|| Line::Fault(fault));
+    }
+
     /// The sums over some classes.
     pub(crate) fn counts(&self, is_meant: impl Fn(Class) -> bool) -> Counts {
         let state = self.state.lock();

@@ -112,7 +112,7 @@ pub(super) async fn run(args: &DemoArgs) -> Result<ExitCode, DemoError> {
     let mut signals = Signals::listen().map_err(preparing)?;
     let folder = tempfile::Builder::new().prefix("turnstile-demo-").tempdir().map_err(preparing)?;
     let (emulator, address, cluster) = tokio::select! {
-        started = super::start(args.nodes, folder.path(), CONNECTIONS, &[CLIENT_TIMEOUT]) => {
+        started = super::start(args, folder.path(), CONNECTIONS, &[CLIENT_TIMEOUT]) => {
             started?
         }
         // Dropping the future kills the processes.
