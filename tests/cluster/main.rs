@@ -25,6 +25,7 @@ mod embedded;
 mod explain;
 mod fake_peer;
 mod faults;
+mod fleet;
 mod formation;
 mod forwarding;
 mod kills;

@@ -36,18 +36,27 @@ pub(crate) struct NameServer {
 }
 
 impl NameServer {
+    /// A server whose records live for a minute.
     pub(crate) fn start() -> Self {
+        Self::with_ttl(60)
+    }
+
+    pub(crate) fn with_ttl(seconds: u16) -> Self {
         let socket = UdpSocket::bind("127.0.0.1:0").unwrap();
         let (address, zone) = (socket.local_addr().unwrap(), Zone::default());
         let served = Arc::clone(&zone);
-        Self { address, zone, thread: Some(std::thread::spawn(move || serve(&socket, &served))) }
+        Self {
+            address,
+            zone,
+            thread: Some(std::thread::spawn(move || serve(&socket, &served, seconds))),
+        }
     }
 
     pub(crate) const fn address(&self) -> SocketAddr {
         self.address
     }
 
-    /// Replaces the records of a name. Their time to live is a minute.
+    /// Replaces the records of a name.
     pub(crate) fn set_records(&self, name: &str, records: impl IntoIterator<Item = Record>) {
         self.zone.lock().unwrap().insert(name.to_owned(), records.into_iter().collect());
     }
@@ -74,21 +83,21 @@ pub(crate) fn service_record(target: &str, port: u16) -> Record {
     Record::Service(target.to_owned(), port)
 }
 
-fn serve(socket: &UdpSocket, zone: &Zone) {
+fn serve(socket: &UdpSocket, zone: &Zone, ttl: u16) {
     let mut question = [0; 512];
     loop {
         let (length, from) = socket.recv_from(&mut question).unwrap();
         if length == 0 {
             return;
         }
-        if let Some(answer) = answer(&question[..length], zone) {
+        if let Some(answer) = answer(&question[..length], zone, ttl) {
             socket.send_to(&answer, from).unwrap();
         }
     }
 }
 
 /// The response to a message with one question (RFC 1035, section 4; RFC 2782).
-fn answer(message: &[u8], zone: &Zone) -> Option<Vec<u8>> {
+fn answer(message: &[u8], zone: &Zone, ttl: u16) -> Option<Vec<u8>> {
     let (id, question) = (&message[..2], &message[12..]);
     let (name, end) = parse_name(question);
     let kind = u16::from_be_bytes([question[end], question[end + 1]]);
@@ -106,9 +115,9 @@ fn answer(message: &[u8], zone: &Zone) -> Option<Vec<u8>> {
     answer.extend([flags, 1, count, 0, 0].into_iter().flat_map(u16::to_be_bytes));
     answer.extend(&question[..end + 4]);
     for data in found {
-        // Pointer to the name at byte 12, type, class IN, time to live of 60 s, length.
+        // Pointer to the name at byte 12, type, class IN, time to live, length.
         answer.extend(
-            [0xc00c, kind, 1, 0, 60, u16::try_from(data.len()).unwrap()]
+            [0xc00c, kind, 1, 0, ttl, u16::try_from(data.len()).unwrap()]
                 .into_iter()
                 .flat_map(u16::to_be_bytes),
         );

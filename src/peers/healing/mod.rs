@@ -30,7 +30,7 @@ use crate::engine::membership::Role;
 
 /// How often the mandate is renewed while the cluster works, and otherwise.
 const STEADY_INTERVAL: Duration = Duration::from_millis(500);
-const INTERVAL: Duration = Duration::from_millis(50);
+const INTERVAL: Duration = Duration::from_millis(100);
 
 /// How a node takes part in healing.
 #[derive(Debug, Clone)]

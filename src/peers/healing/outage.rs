@@ -5,11 +5,12 @@ use std::time::Duration;
 
 use super::HealingConfig;
 use crate::consensus::Consensus;
-use crate::engine::healing::{Census, LOST_AFTER, MandateState, Obstacle, Step};
+use crate::engine::healing::{Census, MandateState, Obstacle, Step};
 use crate::engine::time::Timestamp;
 use crate::peers::Peers;
 
-/// How often an outage is logged.
+/// When an outage is first logged, and how often then. Healing has usually begun before.
+const FIRST_LOG_AFTER: Duration = Duration::from_secs(5);
 const LOG_INTERVAL: Duration = Duration::from_secs(10);
 
 /// How many nodes or addresses a message names.
@@ -152,7 +153,7 @@ pub(super) struct OutageLog {
 
 impl OutageLog {
     pub(super) fn new(now: Timestamp) -> Self {
-        Self { due_at: now + LOST_AFTER, is_logged: false }
+        Self { due_at: now + FIRST_LOG_AFTER, is_logged: false }
     }
 
     pub(super) fn log(&mut self, now: Timestamp, outage: Option<&str>) {

@@ -1,0 +1,165 @@
+//! A fleet whose majority is killed continues with its ledger.
+
+use std::net::{Ipv4Addr, SocketAddr};
+use std::num::NonZeroUsize;
+use std::time::{Duration, Instant};
+
+use tokio::task::JoinHandle;
+use turnstile::admin::Role;
+use turnstile::{CannotHeal, ClusterConfig, Node, NodeConfig, StartError};
+
+use super::pods::{Fleet, HEALED_WITHIN, NAME, PATIENCE, request, until};
+use super::{in_groups, runs};
+use crate::name_server::{NameServer, Record};
+use crate::support::{connection, free_addresses, soon};
+
+const HOLD: Duration = Duration::from_secs(1);
+const HOUR: Duration = Duration::from_secs(3600);
+
+/// What operators set, as commands that show it.
+const STATE: [&str; 3] = ["limits list --json", "upstreams list --json", "allocations list"];
+
+/// A fleet that has healed.
+struct Healed {
+    fleet: Fleet,
+    killed: Vec<usize>,
+    running: Vec<usize>,
+    /// From the kill to the next grant.
+    outage: Duration,
+}
+
+/// Kills two of three voters and starts two new pods. Checks that the cluster keeps what operators
+/// have set, its windows and its waiting requests.
+async fn kill_majority(storage: &[&str], stay_listed: bool) -> Healed {
+    let mut fleet = Fleet::of_four(&[storage, &["--cold-start-hold=1s"]].concat()).await;
+    let (killed, mut running) = fleet.two_voters_and_rest(&[0, 1, 2, 3]).await;
+    let survivor = fleet.api(running[1]).clone();
+    until("the hold ends", async || survivor.take("daily", 2, 86_400).await).await;
+    assert!(survivor.take("daily", 2, 86_400).await);
+    survivor.succeed("pause --platform test --connection paused").await;
+    survivor.succeed("limits set --platform test --connection strict --limit 1/1h").await;
+    survivor.succeed("allocations set test/shared --limit 100/1s").await;
+    survivor.succeed("upstreams set crm --url https://crm.example.com --limit 1/1s").await;
+    let mut state = Vec::new();
+    for command in STATE {
+        state.push(survivor.succeed(command).await);
+    }
+    let former = survivor.status().await["cluster"].clone();
+
+    let began = Instant::now();
+    fleet.kill(&killed);
+    fleet.set_listed(&killed, stay_listed);
+    running.extend(fleet.start(2));
+    let waiting = survivor.call("/v1/acquire", Some(request("waits", 1, 1)), PATIENCE).await;
+    let outage = began.elapsed();
+    assert_eq!(waiting.map(|(status, _)| status), Some(200), "a waiting request is granted");
+    assert_ne!(fleet.until_complete(&running).await, former);
+    for (command, before) in STATE.iter().zip(&state) {
+        assert_eq!(&fleet.api(running[3]).succeed(command).await, before, "{command}");
+        assert_eq!(&survivor.succeed(command).await, before, "{command}");
+    }
+    until("the hold ends", async || survivor.take("strict", 9, 1).await).await;
+    assert!(!survivor.take("strict", 9, 1).await, "the operator's limit applies");
+    assert!(!survivor.take("daily", 2, 86_400).await, "the window is still full");
+    assert!(!survivor.take("paused", 9, 1).await, "the pause is kept");
+    Healed { fleet, killed, running, outage }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_fleet_heals_with_its_state_and_a_returning_voter_joins_as_a_new_node() {
+    let Healed { mut fleet, killed, mut running, outage } = kill_majority(&[], false).await;
+    println!("granted again after {outage:.1?}");
+    let cluster = fleet.api(running[0]).status().await["cluster"].clone();
+    // Together they are a majority of the former voters.
+    fleet.run(&killed);
+    running.extend(&killed);
+    assert_eq!(fleet.until_complete(&running).await, cluster);
+    for pod in killed {
+        assert!(!fleet.api(pod).take("daily", 2, 86_400).await);
+        assert!(fleet.pods[pod].data.join("retired/identity").exists(), "its log is kept");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "takes minutes: `make fleet`"]
+async fn every_fleet_heals_in_time() {
+    for (storage, stay_listed) in [(&[][..], false), (&["--memory"], false), (&[], true)] {
+        let trial = async move |_| kill_majority(storage, stay_listed).await.outage;
+        let mut outages = in_groups(runs(20), 4, trial).await;
+        outages.sort();
+        let (median, longest) = (outages[outages.len() / 2], outages[outages.len() - 1]);
+        println!(
+            "{storage:?}, dead pods listed: {stay_listed}: {} of {} healed, with a hold of {HOLD:?} \
+             after {median:.1?} (median), {longest:.1?} at most",
+            outages.len(),
+            runs(20)
+        );
+        assert!(longest <= HEALED_WITHIN + HOLD);
+    }
+}
+
+/// The configuration of a node in this process that finds its peers by name.
+fn by_name(names: &NameServer, address: SocketAddr) -> NodeConfig {
+    let peers = [format!("dns:{NAME}:{}", address.port()).parse().unwrap()];
+    let cluster = ClusterConfig::new(address, peers, NonZeroUsize::new(3).unwrap());
+    let cluster = cluster.with_nameserver(names.address());
+    NodeConfig::in_memory().with_cluster(cluster).with_cold_start_hold(Duration::ZERO)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_handles_of_a_node_in_memory_stay_valid_when_it_heals() {
+    let (names, port) = (NameServer::with_ttl(1), free_addresses(1)[0].port());
+    let ip = |number| Ipv4Addr::new(127, 0, 4, number);
+    let list = |numbers: [u8; 3]| {
+        names.set_records(NAME, numbers.map(|number| Record::Address(ip(number).into())));
+    };
+    let start = |number| -> JoinHandle<_> {
+        tokio::spawn(Node::start(by_name(&names, (ip(number), port).into())))
+    };
+    list([1, 2, 3]);
+    let mut nodes = Vec::new();
+    for started in [1, 2, 3].map(start) {
+        nodes.push(soon(started).await.unwrap().unwrap());
+    }
+    let (throttler, admin) = (nodes[0].throttler(), nodes[0].admin());
+    let hourly = connection("hourly", 1, HOUR);
+    soon(throttler.throttle(&hourly, || async {})).await.unwrap();
+    // A later entry shows that this node has applied the charge.
+    until("the charge is applied", async || admin.status().await.tracked == 1).await;
+    let former = admin.status().await.cluster;
+
+    nodes.truncate(1);
+    list([1, 4, 5]);
+    let new = [4, 5].map(start);
+    let waits = connection("waits", 1, HOUR);
+    let waiting = tokio::time::timeout(PATIENCE, throttler.throttle(&waits, || async {}));
+    waiting.await.unwrap().unwrap();
+    assert_eq!(throttler.try_throttle(&hourly, || async {}).await, Ok(None));
+    let status = admin.status().await;
+    assert_ne!(status.cluster, former);
+    assert_eq!((status.node, status.role, admin.outage()), (nodes[0].id(), Role::Voter, None));
+    for started in new {
+        nodes.push(soon(started).await.unwrap().unwrap());
+    }
+}
+
+#[tokio::test]
+async fn healing_with_a_plain_address_is_refused_with_the_reason() {
+    let address = free_addresses(1)[0];
+    let peers = [address.to_string().parse().unwrap()];
+    let cluster = ClusterConfig::new(address, peers, NonZeroUsize::MIN).with_heal(true);
+    let refused = Node::start(NodeConfig::in_memory().with_cluster(cluster)).await.unwrap_err();
+    let StartError::CannotHeal(reason @ CannotHeal::PlainAddress { .. }) = refused else {
+        panic!("{refused}");
+    };
+    assert!(reason.to_string().contains(&address.to_string()), "{reason}");
+
+    let flags = [format!("--peer-listen={address}"), format!("--peers={address}")];
+    let mut node = crate::support::turnstile(&["node", "--memory", "--heal"]);
+    let output = node.args(flags).output().unwrap();
+    let message = format!("turnstile: --heal is true, but {reason}\n");
+    assert_eq!(
+        (output.status.code(), String::from_utf8(output.stderr).unwrap()),
+        (Some(2), message)
+    );
+}

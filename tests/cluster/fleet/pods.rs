@@ -1,0 +1,270 @@
+//! A Deployment of pods: node processes with addresses of their own, which find each other by DNS.
+
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::path::PathBuf;
+use std::process::{Output, Stdio};
+use std::time::{Duration, Instant};
+
+use serde_json::{Value, json};
+
+use crate::name_server::{NameServer, Record};
+use crate::support::{KillOnDrop, free_addresses, send_signal, turnstile};
+
+pub(crate) const NAME: &str = "pods.example";
+
+/// The longest time from the loss of a majority until a new cluster serves.
+pub(crate) const HEALED_WITHIN: Duration = Duration::from_secs(20);
+
+/// How long a test waits for a fleet. It is no claim about speed.
+pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
+
+const CHECK_INTERVAL: Duration = Duration::from_millis(100);
+
+/// How long a node may take to answer. One that is paused never does.
+const REPLY_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// Waits until `condition` holds. It is checked seldom, because each check is work for the nodes.
+pub(crate) async fn until(what: &str, mut condition: impl AsyncFnMut() -> bool) {
+    let began = Instant::now();
+    while !condition().await {
+        assert!(began.elapsed() < PATIENCE, "{what}: not within {PATIENCE:?}");
+        tokio::time::sleep(CHECK_INTERVAL).await;
+    }
+}
+
+/// The public API of one pod.
+#[derive(Debug, Clone)]
+pub(crate) struct Api {
+    pub(crate) address: SocketAddr,
+    http: reqwest::Client,
+}
+
+impl Api {
+    /// The status and the body of the response. `None` if there is none within `timeout`.
+    pub(crate) async fn call(
+        &self,
+        path: &str,
+        body: Option<Value>,
+        timeout: Duration,
+    ) -> Option<(u16, Value)> {
+        let url = format!("http://{}{path}", self.address);
+        let request = match body {
+            Some(body) => self.http.post(url).json(&body),
+            None => self.http.get(url),
+        };
+        let response = request.timeout(timeout).send().await.ok()?;
+        Some((response.status().as_u16(), response.json().await.ok()?))
+    }
+
+    pub(crate) async fn get(&self, path: &str) -> Option<(u16, Value)> {
+        self.call(path, None, REPLY_TIMEOUT).await
+    }
+
+    pub(crate) async fn is_ready(&self) -> bool {
+        self.get("/readyz").await.is_some_and(|(status, _)| status == 200)
+    }
+
+    /// The status of the node. `Null` while it is starting.
+    pub(crate) async fn status(&self) -> Value {
+        let response = self.get("/v1/cluster").await;
+        response.filter(|(status, _)| *status == 200).map_or(Value::Null, |(_, body)| body)
+    }
+
+    /// Whether a slot is free, and was taken.
+    pub(crate) async fn take(&self, connection: &str, count: u32, seconds: u32) -> bool {
+        let body = request(connection, count, seconds);
+        self.call("/v1/try", Some(body), REPLY_TIMEOUT)
+            .await
+            .is_some_and(|(status, _)| status == 200)
+    }
+
+    /// Runs a command of the binary with this node.
+    pub(crate) async fn command(&self, words: &str) -> Output {
+        let mut command = turnstile(&words.split(' ').collect::<Vec<_>>());
+        command.arg(format!("--node={}", self.address));
+        tokio::task::spawn_blocking(move || command.output().unwrap()).await.unwrap()
+    }
+
+    /// Runs a command that must succeed, and returns what it prints.
+    pub(crate) async fn succeed(&self, words: &str) -> String {
+        let output = self.command(words).await;
+        assert!(output.status.success(), "{words}: {output:?}");
+        String::from_utf8(output.stdout).unwrap()
+    }
+}
+
+/// The body of an acquire.
+pub(crate) fn request(connection: &str, count: u32, seconds: u32) -> Value {
+    let limit = json!({ "requestCount": count, "windowSeconds": seconds });
+    json!({ "platform": "test", "connection": connection, "rateLimit": limit })
+}
+
+pub(crate) struct Pod {
+    pub(crate) api: Api,
+    /// A server of its own, so that pods can get different answers.
+    pub(crate) names: NameServer,
+    /// Whether its name server keeps its answers when the records change.
+    pub(crate) is_stale: bool,
+    pub(crate) data: PathBuf,
+    is_listed: bool,
+    process: Option<KillOnDrop>,
+}
+
+pub(crate) struct Fleet {
+    pub(crate) pods: Vec<Pod>,
+    flags: Vec<String>,
+    pub(crate) peer_port: u16,
+    public_port: u16,
+    http: reqwest::Client,
+    home: tempfile::TempDir,
+}
+
+impl Fleet {
+    /// A fleet without pods. Its nodes get these flags, and a data directory unless one is
+    /// `--memory`.
+    pub(crate) fn new(flags: &[&str]) -> Self {
+        let ports = free_addresses(2);
+        Self {
+            pods: Vec::new(),
+            flags: flags.iter().map(ToString::to_string).collect(),
+            peer_port: ports[0].port(),
+            public_port: ports[1].port(),
+            http: reqwest::Client::builder().no_proxy().build().unwrap(),
+            home: tempfile::tempdir().unwrap(),
+        }
+    }
+
+    /// A fleet of four pods, which all have the log.
+    pub(crate) async fn of_four(flags: &[&str]) -> Self {
+        let mut fleet = Self::new(flags);
+        let pods = fleet.start(4);
+        fleet.until_complete(&pods).await;
+        fleet
+    }
+
+    /// Creates a pod that neither runs nor is listed yet.
+    pub(crate) fn add(&mut self) -> usize {
+        let index = self.pods.len();
+        let ip = Ipv4Addr::new(127, 0, 3, u8::try_from(index + 1).unwrap());
+        self.pods.push(Pod {
+            api: Api { address: (ip, self.public_port).into(), http: self.http.clone() },
+            names: NameServer::with_ttl(1),
+            is_stale: false,
+            data: self.home.path().join(format!("pod-{index}")),
+            is_listed: false,
+            process: None,
+        });
+        index
+    }
+
+    /// Starts new pods together.
+    pub(crate) fn start(&mut self, count: usize) -> Vec<usize> {
+        let pods: Vec<usize> = (0..count).map(|_| self.add()).collect();
+        self.run(&pods);
+        pods
+    }
+
+    /// Lists these pods, and starts their nodes with the data that they have.
+    pub(crate) fn run(&mut self, pods: &[usize]) {
+        self.set_listed(pods, true);
+        for index in pods {
+            let pod = &mut self.pods[*index];
+            let mut command = turnstile(&["node", "--expect=3", "--enable-fault-injection"]);
+            command.args(&self.flags).args([
+                format!("--listen={}", pod.api.address),
+                format!("--peer-listen={}:{}", pod.api.address.ip(), self.peer_port),
+                format!("--peers=dns:{NAME}:{}", self.peer_port),
+                format!("--nameserver={}", pod.names.address()),
+            ]);
+            if !self.flags.iter().any(|flag| flag == "--memory") {
+                command.arg(format!("--data={}", pod.data.display()));
+            }
+            let mut log = std::fs::File::options();
+            let log = log.create(true).append(true).open(pod.data.with_extension("log")).unwrap();
+            pod.process =
+                Some(KillOnDrop(command.stdout(Stdio::null()).stderr(log).spawn().unwrap()));
+        }
+    }
+
+    pub(crate) fn set_listed(&mut self, pods: &[usize], is_listed: bool) {
+        pods.iter().for_each(|index| self.pods[*index].is_listed = is_listed);
+        let listed = self.pods.iter().filter(|pod| pod.is_listed);
+        let listed: Vec<IpAddr> = listed.map(|pod| pod.api.address.ip()).collect();
+        for pod in self.pods.iter().filter(|pod| !pod.is_stale) {
+            pod.names.set_records(NAME, listed.iter().copied().map(Record::Address));
+        }
+    }
+
+    /// Kills these pods without a warning. They stay listed.
+    pub(crate) fn kill(&mut self, pods: &[usize]) {
+        pods.iter().for_each(|index| self.pods[*index].process = None);
+    }
+
+    pub(crate) fn signal(&self, pods: &[usize], name: &str) {
+        for index in pods {
+            send_signal(&self.pods[*index].process.as_ref().unwrap().0, name);
+        }
+    }
+
+    /// Removes the pods that have ended from the records. Returns whether all of `pods` have.
+    pub(crate) fn unlist_ended(&mut self, pods: &[usize]) -> bool {
+        let mut ended = pods.to_vec();
+        ended.retain(|index| {
+            let process = self.pods[*index].process.as_mut();
+            process.is_none_or(|process| process.0.try_wait().unwrap().is_some())
+        });
+        self.set_listed(&ended, false);
+        ended.len() == pods.len()
+    }
+
+    pub(crate) fn api(&self, pod: usize) -> &Api {
+        &self.pods[pod].api
+    }
+
+    pub(crate) fn log(&self, pod: usize) -> String {
+        std::fs::read_to_string(self.pods[pod].data.with_extension("log")).unwrap_or_default()
+    }
+
+    /// Splits pods into two voters and the rest. The first of the two is the leader.
+    pub(crate) async fn two_voters_and_rest(&self, pods: &[usize]) -> (Vec<usize>, Vec<usize>) {
+        let mut ranked = Vec::new();
+        for pod in pods {
+            let status = self.api(*pod).status().await;
+            ranked.push((status["isLeader"] != true, status["role"] != "voter", *pod));
+        }
+        ranked.sort_unstable();
+        let mut voters: Vec<usize> = ranked.into_iter().map(|(.., pod)| pod).collect();
+        let rest = voters.split_off(2);
+        (voters, rest)
+    }
+
+    /// Waits until these pods are ready, and are the owners of one cluster with three voters.
+    /// Returns its id.
+    pub(crate) async fn until_complete(&self, pods: &[usize]) -> Value {
+        let mut cluster = Value::Null;
+        until("the pods are one cluster", async || {
+            cluster = self.api(pods[0]).status().await["cluster"].clone();
+            for pod in pods {
+                let status = self.api(*pod).status().await;
+                let count = |field: &str| status[field].as_array().map(Vec::len);
+                let is_complete = status["cluster"] == cluster
+                    && count("voters") == Some(3)
+                    && count("members") == Some(pods.len().min(5));
+                if !is_complete || !self.api(*pod).is_ready().await {
+                    return false;
+                }
+            }
+            true
+        })
+        .await;
+        cluster
+    }
+}
+
+impl Drop for Fleet {
+    fn drop(&mut self) {
+        if std::thread::panicking() {
+            (0..self.pods.len()).for_each(|pod| println!("--- pod {pod}\n{}", self.log(pod)));
+        }
+    }
+}
