@@ -1,12 +1,16 @@
-# docker build -f deploy/Dockerfile -t turnstile .
-FROM rust:1.95-bookworm AS build
+# make image, or: docker build -f deploy/Dockerfile -t turnstile .
+ARG BUILD_IMAGE=docker.io/library/rust:1.95-bookworm
+# The C library and certificates, without a shell.
+ARG BASE_IMAGE=gcr.io/distroless/cc-debian12:nonroot
+
+FROM ${BUILD_IMAGE} AS build
 WORKDIR /src
 COPY . .
 RUN rustup component add llvm-tools && deploy/packages/program.sh
 
-# The C library and certificates, without a shell. The user is not root.
-FROM gcr.io/distroless/cc-debian12:nonroot
+FROM ${BASE_IMAGE}
 COPY --from=build /src/target/dist/turnstile /usr/bin/turnstile
+USER 65532:65532
 EXPOSE 7878 7978
 ENTRYPOINT ["/usr/bin/turnstile"]
 CMD ["node"]
