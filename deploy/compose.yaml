@@ -32,8 +32,8 @@ services:
   node-2: *node
   node-3: *node
   platform:
+    # Not read-only: Compose copies the config into the container.
     image: turnstile
-    read_only: true
     # It ends with its standard input.
     stdin_open: true
     ports: ["127.0.0.1:8080:8080"]
