@@ -2,7 +2,10 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: connectors-worker
-  labels: {app: connectors-worker}
+  labels:
+    app: connectors-worker
+    # The components patch only Deployments with this label.
+    turnstile.dev/node: "true"
 spec:
   replicas: 4
   selector:
@@ -19,6 +22,16 @@ spec:
       serviceAccountName: turnstile
       # The workers end first. Then the node hands its connections over, for which it takes 10 s.
       terminationGracePeriodSeconds: 60
+      # The pods of a dead machine are replaced 30 s after Kubernetes notices it, instead of 300 s.
+      tolerations:
+        - key: node.kubernetes.io/unreachable
+          operator: Exists
+          effect: NoExecute
+          tolerationSeconds: 30
+        - key: node.kubernetes.io/not-ready
+          operator: Exists
+          effect: NoExecute
+          tolerationSeconds: 30
       containers:
         - name: worker
           image: connectors-worker

@@ -6,4 +6,4 @@ resources:
   - ../../base
   - ../../workers
 components:
-  - ../../components/library
+  - ../../components/in-process

@@ -4,4 +4,4 @@ kind: Kustomization
 resources:
   - ../connectors-worker
 components:
-  - ../../components/tls
+  - ../../components/secure

@@ -5,7 +5,7 @@ resources:
   - ../../base
   - ../../workers
 components:
-  - ../../components/embed
+  - ../../components/sidecar
 images:
   - name: turnstile
     newName: turnstile

@@ -8,7 +8,7 @@ resources:
   - service.yaml
   - network_policy.yaml
 components:
-  - ../../components/tls
+  - ../../components/secure
 images:
   - name: turnstile
     newName: turnstile

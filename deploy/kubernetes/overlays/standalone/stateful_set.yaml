@@ -2,7 +2,9 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: turnstile
-  labels: {app: turnstile}
+  labels:
+    app: turnstile
+    turnstile.dev/node: "true"
 spec:
   replicas: 3
   serviceName: turnstile-peers
@@ -18,6 +20,17 @@ spec:
     spec:
       serviceAccountName: turnstile
       securityContext: {fsGroup: 65532}
+      # Forwarded calls have 30 s to end, and the node needs 10 s to hand its connections over.
+      terminationGracePeriodSeconds: 60
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels:
+                    turnstile.dev/node: "true"
       containers:
         - name: turnstile
           image: turnstile
@@ -28,15 +41,19 @@ spec:
             - {name: TURNSTILE_DATA, value: /data}
             - {name: TURNSTILE_LISTEN, value: "0.0.0.0:7878"}
             - {name: TURNSTILE_PEER_LISTEN, value: "0.0.0.0:7978"}
+            # With the last dot, no search domain is tried first.
             - name: TURNSTILE_PEERS
-              value: dns:turnstile-peers.$(POD_NAMESPACE).svc.cluster.local:7978
+              value: dns:turnstile-peers.$(POD_NAMESPACE).svc.cluster.local.:7978
             - {name: TURNSTILE_EXPECT, value: "2"}
+            # Half of the memory limit below. Change them together.
+            - {name: TURNSTILE_GATEWAY_BUFFER_BYTES, value: "536870912"}
             - {name: TURNSTILE_LOG_FORMAT, value: json}
           ports:
             - {name: turnstile, containerPort: 7878}
             - {name: peers, containerPort: 7978}
+          # Not /startz: a restart would not bring the missing pods that a node waits for.
           startupProbe:
-            httpGet: {path: /startz, port: turnstile}
+            httpGet: {path: /livez, port: turnstile}
             periodSeconds: 1
             failureThreshold: 300
           livenessProbe:

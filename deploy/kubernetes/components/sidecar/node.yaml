@@ -20,20 +20,25 @@ spec:
             - {name: TURNSTILE_DATA, value: /data}
             - {name: TURNSTILE_LISTEN, value: "0.0.0.0:7878"}
             - {name: TURNSTILE_PEER_LISTEN, value: "0.0.0.0:7978"}
+            # With the last dot, no search domain is tried first.
             - name: TURNSTILE_PEERS
-              value: dns:turnstile-peers.$(POD_NAMESPACE).svc.cluster.local:7978
+              value: dns:turnstile-peers.$(POD_NAMESPACE).svc.cluster.local.:7978
             # More than half of the pods that may start together.
             - {name: TURNSTILE_EXPECT, value: "3"}
-            # The NetworkPolicy of the base protects the ports. The component `tls` does without it.
+            # The NetworkPolicy of the base protects the ports. The component `secure` needs none.
             - {name: TURNSTILE_INSECURE, value: "true"}
+            # Half of the memory limit below. Change them together.
+            - {name: TURNSTILE_GATEWAY_BUFFER_BYTES, value: "536870912"}
             - {name: TURNSTILE_LOG_FORMAT, value: json}
           ports:
             - {name: turnstile, containerPort: 7878}
             - {name: peers, containerPort: 7978}
+          # The workers start when the node has joined. A restart would not bring the missing pods
+          # that it waits for, so the probe practically never gives up.
           startupProbe:
             httpGet: {path: /startz, port: turnstile}
             periodSeconds: 1
-            failureThreshold: 300
+            failureThreshold: 1000000
           livenessProbe:
             httpGet: {path: /livez, port: turnstile}
             periodSeconds: 5
