@@ -1,0 +1,99 @@
+{{- /*
+The parts of a pod that runs a node. Each template takes a cluster, which is a dictionary:
+  name     the prefix of its resources, and the value of the label turnstile.dev/cluster
+  release  Helm's .Release
+  values   see values.yaml
+  expect   how many nodes found it
+*/}}
+
+{{- /* The node's container, without a startup probe. */}}
+{{- define "turnstile.container" -}}
+{{- include "turnstile.checkValues" .values -}}
+{{- $scheme := ternary "HTTP" "HTTPS" (empty .values.tlsSecret) -}}
+name: turnstile
+image: {{ printf "%s:%s" .values.image.repository .values.image.tag | quote }}
+imagePullPolicy: {{ .values.image.pullPolicy }}
+args: [node]
+env:
+  {{- $variables := include "turnstile.variables" . | fromYaml }}
+  {{- include "turnstile.checkOverrides" (dict "values" .values "variables" $variables) }}
+  {{- range $name, $value := $variables }}
+  - {name: {{ $name }}, value: {{ quote $value }}}
+  {{- end }}
+  {{- with .values.env }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
+ports:
+  - {name: turnstile, containerPort: 7878}
+  - {name: turnstile-peers, containerPort: 7978}
+livenessProbe:
+  httpGet: {path: /livez, port: turnstile, scheme: {{ $scheme }}}
+  periodSeconds: 5
+readinessProbe:
+  httpGet: {path: /readyz, port: turnstile, scheme: {{ $scheme }}}
+  periodSeconds: 2
+  failureThreshold: 2
+resources: {{ toJson (.values.resources | default dict) }}
+securityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  readOnlyRootFilesystem: true
+  allowPrivilegeEscalation: false
+  capabilities: {drop: [ALL]}
+  seccompProfile: {type: RuntimeDefault}
+volumeMounts:
+  - {name: turnstile-data, mountPath: /data}
+  {{- /* Directories, because Kubernetes never updates a subPath. */}}
+  - {name: turnstile-settings, mountPath: /etc/turnstile, readOnly: true}
+  {{- if .values.tlsSecret }}
+  - {name: turnstile-tls, mountPath: /tls, readOnly: true}
+  - {name: turnstile-access, mountPath: /access, readOnly: true}
+  {{- end }}
+{{- end }}
+
+{{- /* The settings that follow from the values. */}}
+{{- define "turnstile.variables" -}}
+TURNSTILE_CONFIG: /etc/turnstile/turnstile.toml
+TURNSTILE_DATA: /data
+TURNSTILE_LISTEN: "0.0.0.0:7878"
+TURNSTILE_PEER_LISTEN: "0.0.0.0:7978"
+{{- /* With the last dot, no search domain is tried first. */}}
+TURNSTILE_PEERS: "dns:{{ .name }}-peers.{{ .release.Namespace }}.svc.{{ trimSuffix "." .values.clusterDomain }}.:7978"
+TURNSTILE_EXPECT: {{ quote .expect }}
+{{- with include "turnstile.gatewayBufferBytes" .values }}
+TURNSTILE_GATEWAY_BUFFER_BYTES: {{ quote . }}
+{{- end }}
+{{- if .values.tlsSecret }}
+TURNSTILE_TLS_CERT: /tls/tls.crt
+TURNSTILE_TLS_KEY: /tls/tls.key
+TURNSTILE_TLS_CA: /tls/ca.crt
+TURNSTILE_TLS_PEER_NAME: {{ quote .values.tlsPeerName }}
+TURNSTILE_ACCESS_FILE: /access/access
+{{- else }}
+TURNSTILE_INSECURE: "true"
+{{- end }}
+{{- end }}
+
+{{- /* The container's volumes, except for turnstile-data. */}}
+{{- define "turnstile.volumes" -}}
+- name: turnstile-settings
+  configMap:
+    name: {{ .values.settingsConfigMap | default (printf "%s-settings" .name) | quote }}
+{{- if .values.tlsSecret }}
+- name: turnstile-tls
+  secret: {secretName: {{ quote .values.tlsSecret }}}
+- name: turnstile-access
+  secret: {secretName: {{ quote .values.accessSecret }}}
+{{- end }}
+{{- end }}
+
+{{- /* An affinity by which the scheduler prefers machines without a node of this cluster. */}}
+{{- define "turnstile.affinity" -}}
+podAntiAffinity:
+  preferredDuringSchedulingIgnoredDuringExecution:
+    - weight: 100
+      podAffinityTerm:
+        topologyKey: kubernetes.io/hostname
+        labelSelector:
+          matchLabels: {{ include "turnstile.selector" . }}
+{{- end }}
