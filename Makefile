@@ -1,4 +1,5 @@
-# Everything a developer or user runs. `make` alone lists the targets.
+# Everything a developer or user runs. `make` alone lists the targets, in the order and the groups
+# (##@) of this file.
 
 SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
@@ -10,18 +11,11 @@ CARGO_FLAGS := --locked --features cli,local-async,tower,reqwest-middleware
 DEMO_FLAGS ?=
 
 .PHONY: help
-help: ## List the targets
-	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sort | awk -F ':.*## ' '{ printf "  make %-23s %s\n", $$1, $$2 }'
+help:
+	@awk -F ':.*## ' '/^##@ / { printf "%s%s\n", gap, substr($$0, 5); gap = "\n" } \
+		/^[a-z-]+:.*## / { printf "  make %-23s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
-.PHONY: demo
-demo: toolchain ## Run the demo against a platform that counts (DEMO_FLAGS="--seconds 60")
-	@program="$$(deploy/program.sh)" && "$$program" demo $(DEMO_FLAGS)
-
-.PHONY: picture
-picture: toolchain ## Run the demo and draw its result for the README
-	@[ -x target/picture/bin/python ] || { python3 -m venv target/picture && target/picture/bin/pip install -q --disable-pip-version-check rich==14.1.0; }
-	@program="$$(deploy/program.sh)" && CLICOLOR_FORCE=1 "$$program" demo $(DEMO_FLAGS) > target/demo.txt
-	@target/picture/bin/python deploy/picture.py < target/demo.txt > deploy/demo.svg
+##@ A cluster on this machine
 
 .PHONY: cluster
 cluster: toolchain ## Start a cluster of processes on this machine (NODES=3)
@@ -31,6 +25,14 @@ cluster: toolchain ## Start a cluster of processes on this machine (NODES=3)
 .PHONY: status
 status: ## Show how the nodes of the cluster are
 	@deploy/cluster.sh status
+
+.PHONY: top
+top: ## Watch the cluster and its busiest connections (TOP_FLAGS="--every 5s")
+	@deploy/cluster.sh top $(TOP_FLAGS)
+
+.PHONY: logs
+logs: ## Follow the logs of all nodes, or of one (NODE=2; FOLLOW=no prints them and ends)
+	@deploy/cluster.sh logs "$(or $(FOLLOW),yes)" "$(NODE)"
 
 .PHONY: kill
 kill: ## Kill a node of the cluster without a warning (NODE=2)
@@ -68,16 +70,26 @@ drain: ## Have a node leave the cluster in order (NODE=3)
 stop: ## End the cluster
 	@deploy/cluster.sh stop
 
+##@ The demo
+
+.PHONY: demo
+demo: toolchain ## Run the demo against a platform that counts (DEMO_FLAGS="--seconds 60"; DEMO_FLAGS="--kill majority" shows healing)
+	@program="$$(deploy/program.sh)" && "$$program" demo $(DEMO_FLAGS)
+
+.PHONY: picture
+picture: toolchain ## Run the demo and draw its result for the README
+	@[ -x target/picture/bin/python ] || { python3 -m venv target/picture && target/picture/bin/pip install -q --disable-pip-version-check rich==14.1.0; }
+	@program="$$(deploy/program.sh)" && CLICOLOR_FORCE=1 "$$program" demo $(DEMO_FLAGS) > target/demo.txt
+	@target/picture/bin/python deploy/picture.py < target/demo.txt > deploy/demo.svg
+
+##@ Tests
+
 .PHONY: test
 test: toolchain schemathesis ## Run all tests
 	@$(PROTO_GENERATOR) --check
 	cargo test $(CARGO_FLAGS)
 
 PROTO_GENERATOR := cargo run --quiet --locked --manifest-path proto/generator/Cargo.toml --target-dir target/proto --
-
-.PHONY: proto
-proto: toolchain ## Generate the Rust code of the protobuf definitions
-	@$(PROTO_GENERATOR)
 
 # Tries the HTTP surface by its description.
 SCHEMATHESIS := target/schemathesis
@@ -144,18 +156,31 @@ clients/python/.venv/installed: clients/python/pyproject.toml
 	@cd clients/python && .venv/bin/pip install -q --disable-pip-version-check --editable . --group dev
 	@touch $@
 
-# Kustomize comes from npm, and promtool from Debian's package, which is unpacked and not installed.
-DEPLOY_CHECK := target/deploy-check
+# promtool comes from Debian's package, which is unpacked and not installed. Kubernetes and Helm come
+# from conda-forge, or else from the PATH. A test whose program is missing says that it was skipped.
+DEPLOY_CHECK := $(abspath target/deploy-check)
+KUBERNETES_PACKAGES := kubernetes-server=1.34.3 kubernetes-client=1.34.3 kubernetes-helm=4.2.0 etcd=3.4.16
 .PHONY: deploy-check
-deploy-check: test-clients-binary $(DEPLOY_CHECK)/installed ## Check the files for Kubernetes, containers and Prometheus
-	@$(DEPLOY_CHECK)/bin/python tests/deploy/check.py "$(CLIENT_TESTS_BIN)" $(DEPLOY_CHECK)/node_modules/.bin/kustomize $(DEPLOY_CHECK)/usr/bin/promtool
+deploy-check: test-clients-binary $(DEPLOY_CHECK)/installed kubernetes-programs ## Apply the overlays and charts to a real API server; check the image's steps and the alerts (ONLY=helm)
+	$(DEPLOY_CHECK)/bin/ruff format --check tests/deploy && $(DEPLOY_CHECK)/bin/ruff check tests/deploy
+	cd tests/deploy && PATH="$(DEPLOY_CHECK)/bin:$(DEPLOY_CHECK)/usr/bin:$(DEPLOY_CHECK)/kubernetes/bin:$$PATH" \
+		TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" $(DEPLOY_CHECK)/bin/pytest -k "$(ONLY)"
 
 $(DEPLOY_CHECK)/installed: tests/deploy/requirements.txt
 	@python3 -m venv $(DEPLOY_CHECK)
 	@$(DEPLOY_CHECK)/bin/pip install -q --disable-pip-version-check -r $<
-	@npm install --silent --no-audit --no-fund --prefix $(DEPLOY_CHECK) kustomize@4.5.4
 	@cd $(DEPLOY_CHECK) && { apt-get download -qq prometheus || { apt-get update -qq && apt-get download -qq prometheus; }; } 2>/dev/null && dpkg -x prometheus_*.deb .
 	@touch $@
+
+.PHONY: kubernetes-programs
+kubernetes-programs:
+	@grep -qsFx '$(KUBERNETES_PACKAGES)' $(DEPLOY_CHECK)/kubernetes/installed || { \
+		command -v micromamba >/dev/null && \
+		micromamba create -qy -p $(DEPLOY_CHECK)/kubernetes --override-channels -c conda-forge $(KUBERNETES_PACKAGES) && \
+		echo '$(KUBERNETES_PACKAGES)' >$(DEPLOY_CHECK)/kubernetes/installed; \
+	} || echo "make: Kubernetes and Helm can't be installed with micromamba; tests that find none on the PATH will be skipped" >&2
+
+##@ Faults and proofs
 
 .PHONY: failover
 failover: toolchain ## Kill owners, leading or not, and show how long nobody is served (RUNS=10 of each)
@@ -206,6 +231,8 @@ mutants: toolchain ## Plant bugs, one after the other, and see whether the simul
 	@cargo test -q $(ENGINE_ONLY) --features planted-faults --lib planted_faults_are_found -- --ignored --nocapture
 	@cargo test -q $(CARGO_FLAGS),planted-faults --test cluster planted_faults_are_found -- --ignored --nocapture
 
+##@ Development
+
 .PHONY: quick
 quick: toolchain ## Check the formatting, and lint and test the engine, in two minutes
 	cargo fmt --check
@@ -231,6 +258,21 @@ fix: toolchain ## Format, and apply what clippy can mend
 	cargo clippy $(CARGO_FLAGS) --all-targets --fix --allow-dirty --allow-staged
 	cargo fmt
 
+.PHONY: proto
+proto: toolchain ## Generate the Rust code of the protobuf definitions
+	@$(PROTO_GENERATOR)
+
+.PHONY: deny
+deny: toolchain ## Check licences and advisories of all dependencies (installs cargo-deny)
+	@command -v cargo-deny >/dev/null || cargo install --locked cargo-deny
+	cargo deny check
+
+.PHONY: clean
+clean: ## Remove what was built
+	cargo clean
+
+##@ Benchmarks
+
 .PHONY: scale
 scale: toolchain ## Measure a cluster at growing sizes (PART=keys, locks, tracked, waiters, limits, clients, allocations, nodes, distance, clocks or idle)
 	cargo bench $(CARGO_FLAGS),jemalloc --bench scale -- $(PART)
@@ -255,20 +297,22 @@ bench-peers: toolchain target/dist/turnstile ## Compare with Redis, etcd, BullMQ
 	@ROUNDS="$(or $(ROUNDS),5)" SECONDS="$(or $(SECONDS),3)" \
 		target/peers/release/turnstile-bench-peers target/dist/turnstile target/peers.svg
 
+##@ Releases
+
 .PHONY: dist
 dist: toolchain target/dist/turnstile ## Build the packages of a release for this platform, in target/packages
 	@rm -rf target/packages
 	@deploy/packages/build.sh target/dist/turnstile target/packages
 	@ls -sh target/packages
 
-.PHONY: deny
-deny: toolchain ## Check licences and advisories of all dependencies (installs cargo-deny)
-	@command -v cargo-deny >/dev/null || cargo install --locked cargo-deny
-	cargo deny check
+IMAGE ?= turnstile:$(shell sed -n '0,/^version = "\(.*\)"/s//\1/p' Cargo.toml)
+ENGINE ?= $(shell for engine in docker podman buildah; do $$engine info >/dev/null 2>&1 && echo $$engine && break; done)
 
-.PHONY: clean
-clean: ## Remove what was built
-	cargo clean
+.PHONY: image
+image: ## Build the container image with Docker, Podman or Buildah (IMAGE=turnstile:VERSION ENGINE=podman)
+	@engine="$(ENGINE)"; \
+		[ -n "$$engine" ] || { echo "make: no container engine answers: start Docker, or install Podman or Buildah" >&2; exit 1; }; \
+		"$$engine" build -f deploy/Dockerfile -t "$(IMAGE)" $(IMAGE_FLAGS) .
 
 .PHONY: toolchain
 toolchain:

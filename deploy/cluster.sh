@@ -106,12 +106,12 @@ launch() { # NODE
     echo "$!" >"$directory/pid"
 }
 
-ask_all() {
+ask_all() { # COMMAND [FLAG ...]
     local flags=() number
     for number in $(numbers); do
         flags+=(--node "$(address "$number")")
     done
-    "$binary" status "${flags[@]}"
+    "$binary" "$@" "${flags[@]}"
 }
 
 # Whether there is a leader and all nodes have joined. Fails at once if one has ended.
@@ -124,7 +124,7 @@ is_formed() {
             fail "node $number has ended; its log is $run/$number/log"
         }
     done
-    status=$(ask_all) || return 1
+    status=$(ask_all status) || return 1
     ! awk '$3 == "down"' <<<"$status" | grep -q .
 }
 
@@ -158,7 +158,7 @@ start() { # COUNT
     within "$forms_within" is_formed ||
         fail "no cluster after $forms_within s; the logs are in $run"
     trap - EXIT
-    ask_all
+    ask_all status
     echo
     for number in $(numbers); do
         describe "$number"
@@ -272,6 +272,37 @@ partition() { # NODES
     echo "cut off from each other: ${inside} | ${outside% }"
 }
 
+# Prints the logs in the order of time, each line with its node. Also reads those of nodes and
+# clusters that have ended.
+logs() { # FOLLOW [NODE]
+    local files file
+    [[ $1 =~ ^(yes|no)$ ]] || fail "FOLLOW is \"$1\": it must be yes or no"
+    [ -d "$run" ] && cd "$run" && files=$(compgen -G '*/log') ||
+        fail "there are no logs in $run: make cluster starts a cluster"
+    if [ -n "$2" ]; then
+        grep -Fqx -- "$2/log" <<<"$files" || fail "there is no log of node $2: NODE is one of" \
+            "$(cut -d / -f 1 <<<"$files" | sort -n | paste -sd ' ' -)"
+        files=$2/log
+    fi
+    # Following starts where printing ends, so that no line is lost or repeated.
+    local -A printed
+    for file in $files; do
+        printed[$file]=$(wc -l <"$file")
+    done
+    # A line without a time, as of a panic, stays behind the line before it.
+    for file in $files; do
+        awk -v node="${file%/log}" -v last="${printed[$file]}" 'NR > last { exit }
+            /^[0-9]+-[0-9]+-[0-9]+T/ { time = $1 }
+            { print time "\t" "node " node " | " $0 }' "$file"
+    done | LC_ALL=C sort -s -t $'\t' -k 1,1 | cut -f 2-
+    [ "$1" = yes ] || return 0
+    for file in $files; do
+        tail --pid=$$ -n "+$((${printed[$file]} + 1))" -f "$file" |
+            sed -u "s/^/node ${file%/log} | /" &
+    done
+    wait
+}
+
 all_are_gone() {
     local number
     for number in $(numbers); do
@@ -305,7 +336,9 @@ command=${1:-}
 shift || true
 case "$command" in
 start) start "${1:-3}" ;;
-status) need_cluster && ask_all ;;
+status) need_cluster && ask_all status ;;
+top) need_cluster && ask_all top "$@" ;;
+logs) logs "${1:-yes}" "${2:-}" ;;
 kill) need_node "${1:-}" && kill_node "$1" ;;
 add) need_cluster && add ;;
 drain) need_node "${1:-}" && drain "$1" ;;
@@ -316,7 +349,7 @@ partition) need_cluster && partition "$@" ;;
 heal) need_cluster && heal ;;
 stop) need_cluster && stop ;;
 *)
-    fail "\"$command\" is none of start, status, add, drain, kill, restart, pause, resume," \
-        "partition, heal, stop"
+    fail "\"$command\" is none of start, status, top, logs, add, drain, kill, restart, pause," \
+        "resume, partition, heal, stop"
     ;;
 esac
