@@ -1,0 +1,65 @@
+"""Runs the programs that the tests need, and skips a test whose program is missing."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import subprocess
+import time
+from collections.abc import Callable
+from pathlib import Path
+from typing import TypeVar
+
+import pytest
+
+ROOT = Path(__file__).resolve().parents[2]
+TURNSTILE = Path(os.environ.get("TURNSTILE_BIN", ROOT / "target/debug/turnstile"))
+PATIENCE_SECONDS = 120
+
+T = TypeVar("T")
+
+
+class ProgramError(Exception):
+    """A program has failed. The message has its output."""
+
+
+def find(program: str | Path) -> str:
+    found = shutil.which(program)
+    if found is None:
+        pytest.skip(f"{program} is not installed")
+    return found
+
+
+def run(
+    program: str | Path,
+    *arguments: str | Path,
+    text: str = "",
+    cwd: Path = ROOT,
+    variables: dict[str, str] | None = None,
+) -> str:
+    """Returns a program's output for the input `text`.
+
+    The program gets neither the user's settings nor the user's Kubernetes cluster.
+    """
+    ended = subprocess.run(
+        [find(program), *arguments],
+        cwd=cwd,
+        env={"PATH": os.environ["PATH"], "KUBECONFIG": os.devnull, **(variables or {})},
+        input=text,
+        capture_output=True,
+        text=True,
+        timeout=PATIENCE_SECONDS,
+        check=False,
+    )
+    if ended.returncode != 0:
+        raise ProgramError(f"{program} has failed:\n{ended.stdout}{ended.stderr}")
+    return ended.stdout
+
+
+def wait_for(what: str, look: Callable[[], T | None]) -> T:
+    """Returns the first result of `look` that is true."""
+    deadline = time.monotonic() + PATIENCE_SECONDS
+    while not (found := look()):
+        assert time.monotonic() < deadline, f"waited {PATIENCE_SECONDS} s for {what}"
+        time.sleep(0.1)
+    return found

@@ -1,0 +1,102 @@
+"""The Dockerfile's steps work on the context that its ignore file leaves.
+
+No container engine is needed, and nothing is compiled: `make image` does that.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import shutil
+from pathlib import Path
+
+import pytest
+import yaml
+from docker.utils.build import exclude_paths
+
+from programs import ROOT, TURNSTILE, find, run
+
+DOCKERFILE = ROOT / "deploy/Dockerfile"
+
+# The real cargo reads the manifest and looks for its targets. The program is the one under test.
+CARGO = """#!/bin/sh -eu
+"$REAL_CARGO" metadata --locked --offline --no-deps --format-version 1 >/dev/null
+while [ $# -gt 0 ]; do
+    case $1 in --profile) profile=$2 ;; --target) target=$2 ;; --target-dir) folder=$2 ;; esac
+    shift
+done
+install -D "$TURNSTILE_BIN" "$folder/$target/$profile/turnstile"
+"""
+
+
+def instructions(name: str) -> list[str]:
+    text = DOCKERFILE.read_text().replace("\\\n", " ")
+    return re.findall(rf"^{name} +(.*)", text, re.MULTILINE)
+
+
+@pytest.fixture(scope="module")
+def context(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """The files that Docker's own library sends to a build."""
+    folder = tmp_path_factory.mktemp("context")
+    lines = DOCKERFILE.with_suffix(".dockerignore").read_text().splitlines()
+    patterns = [line for line in lines if line and not line.startswith("#")]
+    for name in exclude_paths(str(ROOT), patterns):
+        if (ROOT / name).is_file():
+            (folder / name).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(ROOT / name, folder / name)
+    return folder
+
+
+def test_the_steps_build_the_program_that_the_image_starts(context: Path, tmp_path: Path) -> None:
+    for name, text in (("cargo", CARGO), ("rustup", "#!/bin/sh\n")):
+        (tmp_path / name).write_text(text)
+        (tmp_path / name).chmod(0o755)
+    variables = {
+        **os.environ,
+        "PATH": f"{tmp_path}:{os.environ['PATH']}",
+        "REAL_CARGO": find("cargo"),
+        "TURNSTILE_BIN": str(TURNSTILE),
+        # Taking a profile would need 40 s.
+        "LLVM_PROFDATA": os.devnull,
+    }
+    for command in instructions("RUN"):
+        run("sh", "-c", command, cwd=context, variables=variables)
+    (workdir,) = instructions("WORKDIR")
+    whole_context, result = instructions("COPY")
+    assert whole_context == ". ."
+    _, built, installed = result.split()
+    assert json.loads(*instructions("ENTRYPOINT")) == [installed]
+    program = context / Path(built).relative_to(workdir)
+    assert "Usage:" in run(program, *json.loads(*instructions("CMD")), "--help")
+
+
+def test_the_context_has_each_script_that_a_script_runs(context: Path) -> None:
+    pending, scripts = instructions("RUN"), set()
+    while pending:
+        for script in set(re.findall(r"deploy/[\w/]+\.sh", pending.pop())) - scripts:
+            assert os.access(context / script, os.X_OK), f"{script} is not in the context"
+            scripts.add(script)
+            pending.append((context / script).read_text())
+    assert scripts
+
+
+def test_the_context_has_each_file_that_the_compiler_reads(context: Path) -> None:
+    macro = re.compile(r'(?:include(?:_str|_bytes)?!\(\s*|#\[path = )"([^"]+)"')
+    sources = list((ROOT / "src").rglob("*.rs"))
+    included = [file.parent / name for file in sources for name in macro.findall(file.read_text())]
+    assert included
+    names = (file.resolve().relative_to(ROOT) for file in (*sources, *included))
+    assert [name for name in names if not (context / name).exists()] == []
+
+
+def test_the_dockerfile_passes_its_linter() -> None:
+    run("hadolint", DOCKERFILE)
+
+
+def test_the_compose_file_is_valid() -> None:
+    file = ROOT / "deploy/compose.yaml"
+    run("check-jsonschema", "--builtin-schema", "vendor.compose-spec", file)
+    for name, service in yaml.safe_load(file.read_text())["services"].items():
+        # Compose refuses to copy the content of a config into a read-only container.
+        assert not (service.get("read_only") and service.get("configs")), name

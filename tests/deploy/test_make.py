@@ -1,0 +1,82 @@
+"""The targets that show things: `make help`, `make logs` and `make top`."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import signal
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from programs import ROOT, TURNSTILE, ProgramError, run, wait_for
+
+
+def make(cluster: Path, *words: str) -> list[str]:
+    variables = [f"CLUSTER_DIRECTORY={cluster}", f"CLUSTER_PROGRAM={TURNSTILE}"]
+    return ["make", "--no-print-directory", *variables, *words]
+
+
+def log(cluster: Path, node: int, text: str) -> None:
+    (cluster / str(node)).mkdir(exist_ok=True)
+    with (cluster / str(node) / "log").open("a") as file:
+        file.write(text)
+
+
+def test_help_lists_each_target_in_a_group_and_the_cluster_first() -> None:
+    groups = run("make", "help").split("\n\n")
+    assert all(re.match(r"\w.*\n  make ", group) for group in groups)
+    listed = [re.findall(r"^  make (\S+)", group, re.MULTILINE) for group in groups]
+    assert listed[0][:4] == ["cluster", "status", "top", "logs"]
+    described = re.findall(r"^([\w-]+):.*## ", (ROOT / "Makefile").read_text(), re.MULTILINE)
+    assert [target for group in listed for target in group] == described
+
+
+def test_logs_are_merged_by_time(tmp_path: Path) -> None:
+    log(tmp_path, 1, "2030-01-01T00:00:01Z a\npanicked\n2030-01-01T00:00:03Z c\n")
+    log(tmp_path, 2, "2030-01-01T00:00:02Z b\n")
+    assert run(*make(tmp_path, "logs", "FOLLOW=no")).splitlines() == [
+        "node 1 | 2030-01-01T00:00:01Z a",
+        "node 1 | panicked",
+        "node 2 | 2030-01-01T00:00:02Z b",
+        "node 1 | 2030-01-01T00:00:03Z c",
+    ]
+    assert run(*make(tmp_path, "logs", "FOLLOW=no", "NODE=2")).count("\n") == 1
+    with pytest.raises(ProgramError, match="no log of node 3: NODE is one of 1 2"):
+        run(*make(tmp_path, "logs", "NODE=3"))
+
+
+def test_logs_without_a_cluster_name_the_remedy(tmp_path: Path) -> None:
+    with pytest.raises(ProgramError, match="make cluster starts a cluster"):
+        run(*make(tmp_path / "missing", "logs"))
+
+
+def test_logs_are_followed(tmp_path: Path) -> None:
+    log(tmp_path, 1, "old\n")
+    shown = tmp_path / "shown"
+    with shown.open("w") as file:
+        process = subprocess.Popen(
+            make(tmp_path, "logs"), cwd=ROOT, stdout=file, start_new_session=True
+        )
+    try:
+        wait_for("the old line", lambda: "old" in shown.read_text())
+        log(tmp_path, 1, "new\n")
+        wait_for("the new line", lambda: "new" in shown.read_text())
+        assert shown.read_text() == "node 1 | old\nnode 1 | new\n"
+    finally:
+        os.killpg(process.pid, signal.SIGKILL)
+        process.wait()
+
+
+def test_top_shows_the_nodes_of_the_cluster(tmp_path: Path) -> None:
+    command = [str(TURNSTILE), "node", "--memory", "--listen=127.0.0.1:0"]
+    with subprocess.Popen(command, env={}, stdout=subprocess.PIPE) as process:
+        try:
+            assert process.stdout is not None
+            node = json.loads(process.stdout.readline())
+            (tmp_path / "nodes").write_text(f"1 {node['listening'].split(':')[1]} 0\n")
+            assert node["node"] in run(*make(tmp_path, "top", "TOP_FLAGS=--json"))
+        finally:
+            process.kill()

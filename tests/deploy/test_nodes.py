@@ -1,0 +1,134 @@
+"""What holds for the nodes of every overlay and chart."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+import pytest
+
+from manifests import (
+    CHART,
+    OVERLAYS,
+    Resource,
+    helm,
+    kustomize,
+    named,
+    node,
+    overlay,
+    pod,
+    variables,
+    workload,
+)
+from programs import ROOT, TURNSTILE, run
+
+SETTINGS = "max_keys = 4711\n"
+OTHERS = ["own with settings", "standalone with settings", "chart", "chart with TLS", "example"]
+
+
+@pytest.fixture(scope="module", params=[*OVERLAYS, *OTHERS])
+def rendered(
+    request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory
+) -> list[Resource]:
+    folder = tmp_path_factory.mktemp("own")
+    settings = {
+        "apiVersion": "v1",
+        "kind": "ConfigMap",
+        "metadata": {"name": "turnstile-settings"},
+        "data": {"turnstile.toml": SETTINGS},
+    }
+    match request.param:
+        case "own with settings":
+            return kustomize(folder, [settings, "workers"], "sidecar", "settings")
+        case "standalone with settings":
+            return kustomize(folder, [settings, "overlays/standalone"], "settings")
+        case "chart":
+            return helm(CHART, insecure=True, replicas=4)
+        case "chart with TLS":
+            return helm(CHART, tlsSecret="tls", accessSecret="access", settings=SETTINGS)
+        case "example":
+            return helm(request.getfixturevalue("example_chart"))
+        case name:
+            return overlay(name)
+
+
+@pytest.fixture(scope="module")
+def settings(rendered: list[Resource], tmp_path_factory: pytest.TempPathFactory) -> dict[str, str]:
+    """The settings as the node reads them from its container's variables and files."""
+    container = node(workload(rendered))
+    given: dict[str, str] = {}
+    for source in container.get("envFrom", []):
+        given |= named(rendered, source["configMapRef"]["name"])["data"]
+    given |= variables(container)
+    given = {name: value.replace("$(POD_NAMESPACE)", "default") for name, value in given.items()}
+    if "TURNSTILE_CONFIG" in given:
+        path = Path(given["TURNSTILE_CONFIG"])
+        (mount,) = (m for m in container["volumeMounts"] if Path(m["mountPath"]) == path.parent)
+        assert "subPath" not in mount
+        (volume,) = (v for v in pod(workload(rendered))["volumes"] if v["name"] == mount["name"])
+        file = tmp_path_factory.mktemp("settings") / path.name
+        file.write_text(named(rendered, volume["configMap"]["name"])["data"][path.name])
+        given["TURNSTILE_CONFIG"] = str(file)
+    if container["name"] != "turnstile":
+        # A worker keeps its log in memory. One in Rust has no public port, and needs no `insecure`.
+        given["TURNSTILE_MEMORY"] = "true"
+        if "TURNSTILE_LISTEN" not in given:
+            given["TURNSTILE_INSECURE"] = "true"
+    run(TURNSTILE, "config", "check", variables=given)
+    shown = run(TURNSTILE, "config", "show", variables=given)
+    return dict(re.findall(r"^(\w+) +(\S+)", shown, re.MULTILINE))
+
+
+def test_expect_is_a_majority_of_the_pods(
+    rendered: list[Resource], settings: dict[str, str]
+) -> None:
+    replicas = workload(rendered)["spec"]["replicas"]
+    assert replicas / 2 < int(settings["expect"]) <= replicas
+
+
+def test_the_gateway_leaves_half_of_the_memory(
+    rendered: list[Resource], settings: dict[str, str]
+) -> None:
+    container = node(workload(rendered))
+    if container["name"] == "turnstile":
+        limit = int(container["resources"]["limits"]["memory"].removesuffix("Gi")) << 30
+        assert int(settings["gateway_buffer_bytes"]) <= limit / 2
+
+
+def test_a_mounted_settings_file_is_read(
+    rendered: list[Resource], settings: dict[str, str]
+) -> None:
+    has_file = any(each.get("data") == {"turnstile.toml": SETTINGS} for each in rendered)
+    assert (settings["max_keys"] == "4711") == has_file
+
+
+def test_a_node_that_waits_for_its_cluster_is_not_restarted(rendered: list[Resource]) -> None:
+    container = node(workload(rendered))
+    for probe in (container.get("startupProbe"), container.get("livenessProbe")):
+        if probe and probe["httpGet"]["path"] != "/livez":
+            assert probe["periodSeconds"] * probe["failureThreshold"] > 7 * 24 * 3600
+
+
+def test_a_rollout_waits_for_each_new_node(
+    rendered: list[Resource], settings: dict[str, str]
+) -> None:
+    nodes = workload(rendered)
+    if nodes["kind"] == "Deployment":
+        assert nodes["spec"]["strategy"]["rollingUpdate"] == {"maxSurge": 1, "maxUnavailable": 0}
+    if settings["listen"] == "0.0.0.0:7878":
+        probe = node(nodes)["readinessProbe"]["httpGet"]
+        assert probe["path"] == "/readyz"
+        assert (probe.get("scheme") == "HTTPS") == (settings["tls_cert"] != "-")
+
+
+def test_the_version_is_that_of_the_release() -> None:
+    version = re.findall(r'^version = "(.*)"', (ROOT / "Cargo.toml").read_text(), re.MULTILINE)[0]
+    named_versions = {
+        (str(file.relative_to(ROOT)), found)
+        for file in (ROOT / "deploy").rglob("*.yaml")
+        for found in re.findall(
+            r"^ *(?:newTag|tag|version|appVersion): (.*)", file.read_text(), re.M
+        )
+    }
+    assert named_versions
+    assert [each for each in named_versions if each[1] != version] == []
