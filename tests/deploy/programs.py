@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import shutil
 import subprocess
 import time
@@ -14,6 +15,7 @@ import pytest
 
 ROOT = Path(__file__).resolve().parents[2]
 TURNSTILE = Path(os.environ.get("TURNSTILE_BIN", ROOT / "target/debug/turnstile"))
+VERSION = re.findall(r'^version = "(.*)"', (ROOT / "Cargo.toml").read_text(), re.MULTILINE)[0]
 PATIENCE_SECONDS = 120
 
 T = TypeVar("T")

@@ -20,9 +20,9 @@ from manifests import (
     own_deployment,
     workload,
 )
-from programs import wait_for
+from programs import VERSION, wait_for
 
-# By its own rules, the scheduler fills the large machine first.
+# By its own rules, the scheduler fills the large machine, which is empty and has the images.
 MACHINES = {"large": ("640", "2560Gi"), "small-1": ("40", "80Gi"), "small-2": ("40", "80Gi")}
 
 
@@ -41,11 +41,13 @@ def kubernetes(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ControlPlan
 def machine(name: str) -> Iterator[Resource]:
     """A Node, and a pod that takes most of a small one."""
     cpu, memory = MACHINES[name]
+    names = ["connectors-worker:latest", f"turnstile:{VERSION}"] if name == "large" else []
+    images = [{"names": [image], "sizeBytes": 10 << 30} for image in names]
     yield {
         "apiVersion": "v1",
         "kind": "Node",
         "metadata": {"name": name, "labels": {"kubernetes.io/hostname": name}},
-        "status": {"capacity": {"cpu": cpu, "memory": memory, "pods": "110"}},
+        "status": {"capacity": {"cpu": cpu, "memory": memory, "pods": "110"}, "images": images},
     }
     requests = {"cpu": "30", "memory": "60Gi"}
     container = {"name": "other", "image": "other", "resources": {"requests": requests}}

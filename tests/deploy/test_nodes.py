@@ -20,7 +20,7 @@ from manifests import (
     variables,
     workload,
 )
-from programs import ROOT, TURNSTILE, run
+from programs import ROOT, TURNSTILE, VERSION, run
 
 SETTINGS = "max_keys = 4711\n"
 OTHERS = ["own with settings", "standalone with settings", "chart", "chart with TLS", "example"]
@@ -122,7 +122,6 @@ def test_a_rollout_waits_for_each_new_node(
 
 
 def test_the_version_is_that_of_the_release() -> None:
-    version = re.findall(r'^version = "(.*)"', (ROOT / "Cargo.toml").read_text(), re.MULTILINE)[0]
     named_versions = {
         (str(file.relative_to(ROOT)), found)
         for file in (ROOT / "deploy").rglob("*.yaml")
@@ -131,4 +130,4 @@ def test_the_version_is_that_of_the_release() -> None:
         )
     }
     assert named_versions
-    assert [each for each in named_versions if each[1] != version] == []
+    assert [each for each in named_versions if each[1] != VERSION] == []

@@ -1,4 +1,4 @@
-# The deprecated components patch every StatefulSet. They do so by labelling those without the label.
+# The deprecated `tls` patches every StatefulSet. It does so by labelling those without the label.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

@@ -2,7 +2,7 @@
 
 {{- define "turnstile.checkValues" -}}
 {{- if ne (empty .tlsSecret) (empty .accessSecret) -}}
-{{- fail "only one of tlsSecret and accessSecret is set: a node needs TLS and roles, so set both" -}}
+{{- fail "only one of tlsSecret and accessSecret is set: nodes need TLS and roles, so set both" -}}
 {{- end -}}
 {{- if not (or .tlsSecret .insecure) -}}
 {{- fail (print "other pods reach the nodes, which needs TLS and roles: set tlsSecret and "

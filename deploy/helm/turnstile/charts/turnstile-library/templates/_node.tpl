@@ -58,7 +58,8 @@ TURNSTILE_DATA: /data
 TURNSTILE_LISTEN: "0.0.0.0:7878"
 TURNSTILE_PEER_LISTEN: "0.0.0.0:7978"
 {{- /* With the last dot, no search domain is tried first. */}}
-TURNSTILE_PEERS: "dns:{{ .name }}-peers.{{ .release.Namespace }}.svc.{{ trimSuffix "." .values.clusterDomain }}.:7978"
+{{- $domain := printf "%s." (trimSuffix "." .values.clusterDomain) }}
+TURNSTILE_PEERS: "dns:{{ .name }}-peers.{{ .release.Namespace }}.svc.{{ $domain }}:7978"
 TURNSTILE_EXPECT: {{ quote .expect }}
 {{- with include "turnstile.gatewayBufferBytes" .values }}
 TURNSTILE_GATEWAY_BUFFER_BYTES: {{ quote . }}

@@ -18,7 +18,8 @@ The values are those under the key `turnstile`, so give the dependency that alia
 {{- fail (printf "the template %s renders several resources: it must render one Deployment" .) -}}
 {{- end -}}
 {{- $deployment := fromYaml $text -}}
-{{- if not (and (eq (toString $deployment.kind) "Deployment") (($deployment.spec).template).spec) -}}
+{{- if not (and (eq (toString $deployment.kind) "Deployment")
+  (($deployment.spec).template).spec) -}}
 {{- fail (printf "the template %s must render a Deployment: %s" .
   ($deployment.Error | default (printf "it renders the kind %v" $deployment.kind))) -}}
 {{- end -}}
@@ -71,11 +72,13 @@ it waits for, so the probe practically never gives up. */ -}}
 {{- $started := merge (dict "path" "/startz") $node.livenessProbe.httpGet -}}
 {{- $_ = set $node "startupProbe"
   (dict "httpGet" $started "periodSeconds" 1 "failureThreshold" 1000000) -}}
-{{- $_ = set $pod.spec "initContainers" (prepend ($pod.spec.initContainers | default list) $node) -}}
+{{- $_ = set $pod.spec "initContainers"
+  (prepend ($pod.spec.initContainers | default list) $node) -}}
 {{- $_ = set $pod.spec "volumes" (concat ($pod.spec.volumes | default list)
   (list (dict "name" "turnstile-data" "emptyDir" dict))
   (include "turnstile.volumes" $cluster | fromYamlArray)) -}}
-{{- $_ = merge $pod (dict "metadata" (dict "labels" (include "turnstile.selector" $cluster | fromJson))) -}}
+{{- $_ = merge $pod (dict "metadata"
+  (dict "labels" (include "turnstile.selector" $cluster | fromJson))) -}}
 {{- end }}
 
 {{- /* Takes the cluster and a Deployment's spec, and adds what that does not decide itself. */}}
@@ -101,7 +104,8 @@ it waits for, so the probe practically never gives up. */ -}}
 {{- range $taint := list "node.kubernetes.io/unreachable" "node.kubernetes.io/not-ready" -}}
 {{- $isDecided := false -}}
 {{- range $pod.tolerations -}}
-{{- if and (has (.key | default "") (list "" $taint)) (has (.effect | default "") (list "" "NoExecute")) -}}
+{{- if and (has (.key | default "") (list "" $taint))
+  (has (.effect | default "") (list "" "NoExecute")) -}}
 {{- $isDecided = true -}}
 {{- end -}}
 {{- end -}}
