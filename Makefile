@@ -187,8 +187,14 @@ failover: toolchain ## Kill owners, leading or not, and show how long nobody is 
 	@TURNSTILE_TEST_RUNS="$(or $(RUNS),10)" cargo test -q $(CARGO_FLAGS) --test cluster kills::owners -- --ignored --nocapture
 
 .PHONY: chaos
-chaos: toolchain ## Do things to clusters under load, one by one, and have what their callers saw judged (SEED=1 NEMESIS=KillOwner)
-	@TURNSTILE_TEST_SEED="$(or $(SEED),1)" TURNSTILE_TEST_NEMESIS="$(NEMESIS)" cargo test -q $(CARGO_FLAGS) --test cluster chaos::no_fault -- --ignored --nocapture
+chaos: toolchain ## Do things to clusters under load, one by one, and have what their callers saw judged (SEED=1 NEMESIS=KillOwner; RUNS=1 of each fault of healing)
+	@TURNSTILE_TEST_SEED="$(or $(SEED),1)" TURNSTILE_TEST_NEMESIS="$(NEMESIS)" TURNSTILE_TEST_RUNS="$(RUNS)" \
+		cargo test -q $(CARGO_FLAGS) --test cluster no_fault_breaks -- --ignored --nocapture --test-threads 1
+
+.PHONY: fleet
+fleet: toolchain ## Kill the majority of a fleet 20 times in three ways, and replace all its pods 200 times (RUNS=…)
+	@TURNSTILE_TEST_RUNS="$(RUNS)" cargo test -q $(CARGO_FLAGS) --test cluster -- --ignored --nocapture --test-threads 1 \
+		every_fleet_heals no_fleet_stays_down
 
 .PHONY: model
 model: toolchain ## Explore every order of events in a small cluster, and show how each rule left out breaks it

@@ -1,5 +1,5 @@
-//! The cluster to which a node belongs, for its whole life. Before that, the state of its Paxos
-//! acceptor while a cluster is being founded.
+//! The cluster to which a node belongs, for one run. Before that, the state of its Paxos acceptor
+//! while a cluster is being founded.
 
 use std::sync::{Arc, Weak};
 

@@ -47,7 +47,12 @@ fn no_fault_breaks_a_promise() {
     let name_part = std::env::var("TURNSTILE_TEST_NEMESIS").unwrap_or_default();
     let chosen: Vec<Nemesis> =
         ALL.into_iter().filter(|nemesis| format!("{nemesis:?}").contains(&name_part)).collect();
-    assert!(!chosen.is_empty(), "no fault name contains {name_part:?}: choose from {ALL:?}");
+    if chosen.is_empty() {
+        let of_fleets = crate::fleet::faults::ALL;
+        let is_known = of_fleets.iter().any(|fault| format!("{fault:?}").contains(&name_part));
+        assert!(is_known, "no fault name contains {name_part:?}: choose from {ALL:?}, {of_fleets:?}");
+        return;
+    }
     print_header();
     let duration = |nemesis| match nemesis {
         Nemesis::Flood | Nemesis::VeryFarNode => LONG_DURATION,

@@ -24,7 +24,7 @@ const CALL_INTERVAL: Duration = Duration::from_millis(200);
 const DNS_FAULT: Duration = Duration::from_secs(14);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Fault {
+pub(crate) enum Fault {
     /// Two voters are killed and replaced, and return with their data.
     KillMajority,
     /// The same, but they stay in the records.
@@ -45,7 +45,7 @@ enum Fault {
     EmptyDns,
 }
 
-const ALL: [Fault; 9] = [
+pub(crate) const ALL: [Fault; 9] = [
     Fault::KillMajority,
     Fault::KillListedMajority,
     Fault::PauseMajority,
