@@ -71,7 +71,7 @@ const DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
 /// Time that a client has to send its first byte.
 const FIRST_BYTE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Connections that are accepted beyond the maximum, for health checks and metrics.
+/// The fewest connections that are accepted beyond the maximum, for health checks and metrics.
 const RESERVED_CONNECTIONS: usize = 32;
 
 /// HTTP/2 flow-control windows: the unread bytes that a client can send on one stream, and on all
@@ -264,10 +264,10 @@ async fn serve_until(
     closing.drain(timeout).await;
 }
 
-const fn http_bounds(bounds: Bounds) -> listener::HttpBounds {
+fn http_bounds(bounds: Bounds) -> listener::HttpBounds {
     listener::HttpBounds {
         max_connections: bounds.max_connections,
-        reserved_connections: RESERVED_CONNECTIONS,
+        reserved_connections: RESERVED_CONNECTIONS.max(bounds.max_connections / 8),
         first_byte_timeout: FIRST_BYTE_TIMEOUT,
         allows_http1: true,
         max_streams_per_connection: bounds.max_streams_per_connection,

@@ -38,10 +38,16 @@ const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(2);
 /// request on a connection that is being closed.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(75);
 
-/// How long the client of a reserved connection may take to send its first bytes, and how long the
-/// connection may last. Short, because other clients want to query the node's state, too.
-const RESERVED_FIRST_BYTE_TIMEOUT: Duration = Duration::from_millis(500);
+/// How long a reserved connection may take until its protocol is known, and how long it may last
+/// after that.
 const RESERVED_LIFETIME: Duration = Duration::from_secs(3);
+
+/// How long a reserved connection keeps its place while all places are taken: until its first byte,
+/// for the TLS handshake, and for its calls. A health check waits in the backlog for about this
+/// long for each round of idle clients before it, and Kubernetes gives it one second.
+const FIRST_BYTE_GRACE: Duration = Duration::from_millis(50);
+const HANDSHAKE_GRACE: Duration = Duration::from_millis(200);
+const CALLS_GRACE: Duration = Duration::from_millis(100);
 
 /// The largest size of a request's headers.
 const MAX_HEADER_BYTES: u32 = 16 * 1024;
@@ -56,9 +62,7 @@ pub(super) async fn serve(
     tls: Option<TlsServer>,
 ) {
     let current = || active.lock().clone();
-    let first_byte_timeout =
-        if guard.is_reserved { RESERVED_FIRST_BYTE_TIMEOUT } else { bounds.first_byte_timeout };
-    let mut detection = pin!(detect_protocol(stream, tls, first_byte_timeout));
+    let mut detection = pin!(detect(stream, tls, &guard, bounds.first_byte_timeout));
     let detected = loop {
         let mut draining = current().draining;
         tokio::select! {
@@ -83,7 +87,7 @@ pub(super) async fn serve(
         }
     };
     let ActiveServices { services: Services { usual, when_full }, draining } = current();
-    let reserved = guard.is_reserved.then(ReservedConnection::default);
+    let reserved = guard.is_reserved().then(ReservedConnection::default);
     let is_reserved = reserved.is_some();
     let services = TowerToHyperService::new(if is_reserved { when_full } else { usual });
     let extension = reserved.clone();
@@ -116,7 +120,8 @@ pub(super) async fn serve(
     };
     let mut serving = pin!(serving);
     if let Some(reserved) = reserved {
-        if clock::timeout(RESERVED_LIFETIME, serving.as_mut()).await.is_ok() {
+        let calls = guard.unless_displaced(CALLS_GRACE, serving.as_mut());
+        if let Ok(Some(())) = clock::timeout(RESERVED_LIFETIME, calls).await {
             return;
         }
         if !reserved.is_kept() {
@@ -125,7 +130,28 @@ pub(super) async fn serve(
         }
     }
     serving.await;
-    drop(guard);
+}
+
+/// Detects the protocol. A reserved connection has less time than `timeout`, above all while its
+/// place is needed.
+async fn detect(
+    stream: TcpStream,
+    tls: Option<TlsServer>,
+    guard: &QuotaGuard,
+    timeout: Duration,
+) -> Result<Detected, DetectionError> {
+    if !guard.is_reserved() {
+        return detect_protocol(stream, tls, timeout).await;
+    }
+    let timeout = timeout.min(RESERVED_LIFETIME);
+    // Boxed, because a TLS stream is large, and few connections are reserved.
+    let detecting = Box::pin(async {
+        let spoken = guard.unless_displaced(FIRST_BYTE_GRACE, stream.readable()).await;
+        spoken.ok_or(DetectionError::Displaced)??;
+        let handshake = detect_protocol(stream, tls, timeout);
+        guard.unless_displaced(HANDSHAKE_GRACE, handshake).await.ok_or(DetectionError::Displaced)?
+    });
+    clock::timeout(timeout, detecting).await?
 }
 
 fn http2_builder(bounds: HttpBounds) -> http2::Builder<TokioExecutor> {

@@ -1,13 +1,15 @@
 //! An HTTP server on a listener, for gRPC and HTTP calls.
 //!
 //! Promises: connections, and what each may hold, stay within [`HttpBounds`]; no client can end the
-//! server or occupy it forever. Must not: know what is served.
+//! server or occupy it forever; idle clients cannot keep a health check waiting. Must not: know
+//! what is served.
 
 mod connection;
 mod protocol;
 
 use std::convert::Infallible;
 use std::io;
+use std::mem;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -33,7 +35,8 @@ pub(crate) struct HttpBounds {
     pub max_connections: usize,
     /// How many more connections are accepted when all regular ones are taken. They are served by
     /// [`Services::when_full`] and end soon, unless [`ReservedConnection::keep`] was called.
-    /// Further connections wait in the listener's backlog.
+    /// When these are taken too, the slow ones are closed to make room. Further connections wait in
+    /// the listener's backlog until then.
     pub reserved_connections: usize,
     /// How long a client may take to send enough bytes to recognise its protocol.
     pub first_byte_timeout: Duration,
@@ -206,13 +209,51 @@ impl RemainingConnections {
 struct ConnectionQuota {
     usual: Arc<Semaphore>,
     reserved: Arc<Semaphore>,
+    /// Whether no further connection can be accepted until one ends.
+    is_exhausted: watch::Sender<bool>,
 }
 
 /// Counts one connection until it is dropped.
 #[derive(Debug)]
 struct QuotaGuard {
     _permit: OwnedSemaphorePermit,
-    is_reserved: bool,
+    /// Only for a reserved connection: whether the quota is exhausted.
+    is_exhausted: Option<watch::Receiver<bool>>,
+}
+
+impl QuotaGuard {
+    const fn regular(permit: OwnedSemaphorePermit) -> Self {
+        Self { _permit: permit, is_exhausted: None }
+    }
+
+    const fn is_reserved(&self) -> bool {
+        self.is_exhausted.is_some()
+    }
+
+    /// Runs one step of the connection. Returns `None` if the connection is reserved, the step has
+    /// taken longer than `grace`, and its place is needed for another connection.
+    async fn unless_displaced<T>(
+        &self,
+        grace: Duration,
+        step: impl Future<Output = T>,
+    ) -> Option<T> {
+        let displaced = async {
+            let Some(mut is_exhausted) = self.is_exhausted.clone() else {
+                return std::future::pending().await;
+            };
+            clock::sleep(grace).await;
+            // A server that no longer accepts connections needs no places.
+            if is_exhausted.wait_for(|is_exhausted| *is_exhausted).await.is_err() {
+                std::future::pending::<()>().await;
+            }
+        };
+        tokio::select! {
+            // What the client has sent counts, even if this process was too busy to read it.
+            biased;
+            done = step => Some(done),
+            () = displaced => None,
+        }
+    }
 }
 
 impl ConnectionQuota {
@@ -221,19 +262,28 @@ impl ConnectionQuota {
         Self {
             usual: semaphore(bounds.max_connections),
             reserved: semaphore(bounds.reserved_connections),
+            is_exhausted: watch::Sender::new(false),
         }
     }
 
     /// Waits until a connection of either kind may be accepted; regular ones come first.
     async fn acquire(&self) -> io::Result<QuotaGuard> {
         let (usual, reserved) = (Arc::clone(&self.usual), Arc::clone(&self.reserved));
+        // Only the task that accepts takes permits, so both counts can only grow after this.
+        self.set_exhausted(usual.available_permits() == 0 && reserved.available_permits() == 0);
         let (permit, is_reserved) = tokio::select! {
             // Cancel-safe: only the position in a queue of one waiter is lost.
             biased;
             permit = usual.acquire_owned() => (permit, false),
             permit = reserved.acquire_owned() => (permit, true),
         };
-        Ok(QuotaGuard { _permit: permit.map_err(io::Error::other)?, is_reserved })
+        self.set_exhausted(false);
+        let is_exhausted = is_reserved.then(|| self.is_exhausted.subscribe());
+        Ok(QuotaGuard { _permit: permit.map_err(io::Error::other)?, is_exhausted })
+    }
+
+    fn set_exhausted(&self, is_exhausted: bool) {
+        self.is_exhausted.send_if_modified(|was| mem::replace(was, is_exhausted) != is_exhausted);
     }
 }
 
@@ -246,12 +296,8 @@ async fn accept(
     let (stream, from) = listener.accept().await?;
     // A regular connection may have ended since.
     let usual =
-        if guard.is_reserved { Arc::clone(&quota.usual).try_acquire_owned().ok() } else { None };
-    Ok((
-        stream,
-        from,
-        usual.map_or(guard, |permit| QuotaGuard { _permit: permit, is_reserved: false }),
-    ))
+        if guard.is_reserved() { Arc::clone(&quota.usual).try_acquire_owned().ok() } else { None };
+    Ok((stream, from, usual.map_or(guard, QuotaGuard::regular)))
 }
 
 fn log_panic(ended: Result<(), JoinError>) {

@@ -44,6 +44,8 @@ pub(super) enum DetectionError {
     Tls(io::Error),
     #[error("the client sent too little to recognise its protocol: {0}")]
     Silent(#[from] TimedOut),
+    #[error("the client sent too little, and its place is needed for another one")]
+    Displaced,
 }
 
 /// A connection with or without TLS.

@@ -17,7 +17,8 @@ pub(crate) struct TooFewDescriptors {
 }
 
 /// Raises the limit as far as the system allows. Returns bounds for the API that leave a quarter of
-/// the descriptors to the log and the peers.
+/// the descriptors to the log, the peers and health checks. Health checks take at most 32 of them,
+/// or an eighth of `max_connections` if that is more.
 ///
 /// # Errors
 /// If the system allows fewer than [`MIN_DESCRIPTORS`].

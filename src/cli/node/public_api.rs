@@ -3,7 +3,7 @@
 use std::io;
 use std::net::SocketAddr;
 
-use tokio::net::TcpListener;
+use tokio::net::{TcpListener, TcpSocket};
 use tokio::sync::watch;
 
 use super::NodeError;
@@ -11,6 +11,10 @@ use crate::admin::Recovery;
 use crate::api;
 use crate::cli::settings::SettingSource;
 use crate::security::TlsFiles;
+
+/// How many connections may wait to be accepted. The kernel ignores further ones, and their clients
+/// try again only after a second, which is too late for a health check.
+const BACKLOG: u32 = 1024;
 
 #[derive(Debug, thiserror::Error)]
 #[error("{setting}: cannot listen on {address}")]
@@ -41,7 +45,7 @@ impl PublicApi {
         tls: Option<&TlsFiles>,
     ) -> Result<Self, NodeError> {
         let failed = |source| ListenError { setting: setting.clone(), address, source };
-        let listener = TcpListener::bind(address).await.map_err(failed)?;
+        let listener = listen(address).map_err(failed)?;
         let address = listener.local_addr().map_err(failed)?;
         let starting = api::StartingApi::with_bounds(bounds, listener);
         let starting = match tls {
@@ -80,4 +84,12 @@ impl PublicApi {
     pub(super) async fn serve(self, served: api::ApiServices, shutdown: impl Future<Output = ()>) {
         self.starting.serve(served, shutdown).await;
     }
+}
+
+fn listen(address: SocketAddr) -> io::Result<TcpListener> {
+    let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
+    // A node that restarts must not wait for the connections of its predecessor to time out.
+    socket.set_reuseaddr(true)?;
+    socket.bind(address)?;
+    socket.listen(BACKLOG)
 }
