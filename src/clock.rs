@@ -90,6 +90,12 @@ pub(crate) fn machine_now() -> Duration {
     Duration::from_nanos(read(ClockId::Monotonic))
 }
 
+/// The wall time since the Unix epoch. It can jump, so it only measures a single node's downtime.
+#[cfg(feature = "node")]
+pub(crate) fn wall_now() -> Duration {
+    Duration::from_nanos(read(ClockId::Realtime))
+}
+
 /// Reads a clock, in nanoseconds since the machine's start. An `u64` holds 584 years.
 fn read(clock: ClockId) -> u64 {
     let now = clock_gettime(clock);

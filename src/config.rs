@@ -137,6 +137,8 @@ pub struct NodeConfig {
     /// The node to which the data directory must belong. `None`, the default, accepts any. A node
     /// in memory is always new, so it cannot be expected.
     pub expected_node: Option<NodeId>,
+    /// Whether a node without peers counts the time for which it was down, by the wall clock.
+    pub(crate) counts_downtime: bool,
     /// How many owner actors share the node's connections. The default is one for each core, at
     /// most 8.
     pub shards: NonZeroU16,
@@ -237,6 +239,7 @@ impl NodeConfig {
         Self {
             storage,
             expected_node: None,
+            counts_downtime: false,
             shards: u16::try_from(cores).ok().and_then(NonZeroU16::new).unwrap_or(NonZeroU16::MIN),
             max_waiters_per_connection: 100_000,
             max_keys: 1_000_000,

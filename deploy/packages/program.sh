@@ -38,7 +38,7 @@ with_cluster() { # NAME COMMAND
 idle() {
     local home node
     home=$(mktemp -d)
-    node=$(HOME=$home XDG_RUNTIME_DIR=$home "$program" local --idle-timeout=3s)
+    node=$(HOME=$home XDG_RUNTIME_DIR=$home TMPDIR=$home "$program" local --idle-timeout=3s)
     # It writes its profile when it ends.
     node=${node##*\"pid\":}
     tail --pid="${node%\}}" -f /dev/null

@@ -10,6 +10,7 @@ mod check_quorum;
 mod cluster_events;
 mod cluster_identity;
 pub(crate) mod committer;
+mod downtime;
 mod joining;
 mod mandate_gate;
 mod network;

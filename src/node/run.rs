@@ -214,6 +214,9 @@ impl Run {
             return Ok(());
         }
         consensus.found_single_node().await?;
+        if let (Storage::Disk(path), true) = (&config.storage, config.counts_downtime) {
+            tasks.spawn(consensus.count_downtime(path, self.member).await);
+        }
         let (submitter, level) = (submitter.clone(), consensus.ledger().level());
         // No other node can be too old for the new level. If consensus ends, so does the run.
         tasks.spawn(async move {

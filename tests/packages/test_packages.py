@@ -43,6 +43,7 @@ def environment(tmp_path: Path) -> Iterator[dict[str, str]]:
     runtime = tmp_path / "runtime"
     runtime.mkdir(mode=0o700)
     variables = {"PATH": str(tools), "HOME": str(tmp_path), "XDG_RUNTIME_DIR": str(runtime)}
+    variables["TMPDIR"] = str(tmp_path)
     npm = {name: value for name, value in os.environ.items() if name.lower().startswith("npm_")}
     pip = {name: value for name, value in os.environ.items() if name.startswith("PIP_")}
     yield variables | npm | pip

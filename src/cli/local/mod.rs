@@ -1,25 +1,30 @@
 //! `turnstile local`: finds the node that all programs of a user share, or starts it.
 //!
 //! ```text
-//! program ──► turnstile local ──► socket in the runtime directory ──► address of the node
-//!                   └─ nothing listens there: start a node, which outlives this process
+//! program ──► turnstile local ─┬─► record in the home directory ───┬─► address of the node
+//!                              ├─► socket in a runtime directory ──┘
+//!                              └─ neither has a node: start one, which outlives this process
 //! ```
 //!
-//! Promises: programs that ask at the same time get the same node. If a node in memory replaces one
-//! that ended while it was used, each connection is first held back for one window.
+//! Promises: programs with the same home directory get the same node, also if they ask at the same
+//! time. If a node in memory replaces one that ended while it was used, each connection is first
+//! held back for one window.
 
-mod runtime_directory;
+mod directories;
+mod record;
+mod sockets;
 
 use std::ffi::OsString;
 use std::fs::{self, File};
 use std::io::{self, BufRead as _, BufReader};
-use std::os::unix::net::UnixStream;
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use self::runtime_directory::runtime_directory;
+use self::directories::Directories;
+pub(super) use self::record::HeldRecord;
+use self::sockets::Sockets;
 use super::node::Ready;
 use super::settings::PREFIX;
 use super::span::span;
@@ -29,7 +34,7 @@ use crate::api::hex_digest;
 /// that ends has left nothing to hold back for.
 const DEFAULT_IDLE_TIMEOUT: Duration = Duration::from_secs(600);
 
-/// How long a node may take to answer at its socket. It only writes a line.
+/// How long a node may take to answer. It only writes a line.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Flags of `turnstile local`.
@@ -41,7 +46,8 @@ pub(crate) struct LocalArgs {
     /// [default: none, the log is in memory]
     #[arg(long, value_name = "DIRECTORY")]
     data: Option<PathBuf>,
-    /// How long a new node runs without being used [default: 10m]
+    /// How long a new node runs without being used; it also stays while a charge counts
+    /// [default: 10m]
     #[arg(long, value_name = "SPAN", value_parser = span)]
     idle_timeout: Option<Duration>,
 }
@@ -56,8 +62,8 @@ pub(crate) enum LocalError {
         source: io::Error,
     },
     #[error(
-        "{} belongs to another user, or others can change it; remove it, or set XDG_RUNTIME_DIR to \
-         a directory of your own", path.display()
+        "{} belongs to another user, or others can change it; remove it, or set HOME and \
+         XDG_RUNTIME_DIR to directories of your own", path.display()
     )]
     NotPrivate { path: PathBuf },
     /// Another node would grant the same slots again.
@@ -89,50 +95,55 @@ pub(crate) fn find_or_start(args: &LocalArgs) -> Result<Ready, LocalError> {
         }
         None => "node".to_owned(),
     };
-    let directory = runtime_directory()?;
-    let socket = directory.join(format!("{name}.sock"));
-    if let Some(ready) = ask(&socket)? {
+    let directories = Directories::open()?;
+    let sockets = Sockets::of(&name, &directories);
+    let record = directories.home.as_ref().map(|home| home.join(format!("{name}.json")));
+    if let Some(ready) = find(record.as_deref(), &sockets)? {
         return Ok(ready);
     }
-    let lock = directory.join("lock");
-    let locked = File::create(&lock).and_then(|file| file.lock().map(|()| file));
-    let _guard = locked.map_err(|source| LocalError::File { path: lock, source })?;
+    // Former releases take only the second lock.
+    let locked = || directories.home.iter().chain(&directories.runtime);
+    let _guards: Vec<File> =
+        locked().map(|path| directories::lock(path)).collect::<Result<_, _>>()?;
     // Another program may have started it since.
-    if let Some(ready) = ask(&socket)? {
+    if let Some(ready) = find(record.as_deref(), &sockets)? {
         return Ok(ready);
     }
-    let mut flags: Vec<OsString> = vec!["--shared-socket".into(), socket.clone().into()];
     let idle_timeout = args.idle_timeout.unwrap_or(DEFAULT_IDLE_TIMEOUT);
-    flags.push(format!("--idle-timeout={}ns", idle_timeout.as_nanos()).into());
+    let mut flags: Vec<OsString> =
+        vec![format!("--idle-timeout={}ns", idle_timeout.as_nanos()).into()];
+    let shared =
+        [("--shared-socket", sockets.for_new_node()), ("--shared-record", record.as_deref())];
+    for (flag, path) in shared {
+        flags.extend(path.into_iter().flat_map(|path| [flag.into(), path.into()]));
+    }
     match data {
         Some(path) => flags.extend(["--data".into(), path.into()]),
-        // A node that ends because it is not used removes its socket.
-        None if socket.exists() => {
+        None if sockets.is_abandoned() || record.as_deref().is_some_and(record::is_abandoned) => {
             flags.extend(["--memory".into(), "--cold-start-hold=60s".into()])
         }
         None => flags.push("--memory".into()),
     }
-    start(&flags, &directory.join(format!("{name}.log")))
+    // The runtime directory if there is one.
+    let log = locked().next_back().map(|directory| directory.join(format!("{name}.log")));
+    let ready = start(&flags, &log.unwrap_or_default())?;
+    sockets.remember(sockets.for_new_node());
+    sockets.link_for_former_releases();
+    Ok(ready)
+}
+
+/// Returns the node that runs, if there is one.
+fn find(record: Option<&Path>, sockets: &Sockets) -> Result<Option<Ready>, LocalError> {
+    let found = match record.map(record::find).transpose()?.flatten() {
+        Some(ready) => Some(ready),
+        None => sockets.find()?,
+    };
+    Ok(found.inspect(|_| sockets.link_for_former_releases()))
 }
 
 fn create_data_directory(path: &Path) -> Result<PathBuf, LocalError> {
     let created = fs::create_dir_all(path).and_then(|()| path.canonicalize());
     created.map_err(|source| LocalError::File { path: path.to_owned(), source })
-}
-
-/// Asks the node at this socket for its address. `None` if there is no node.
-///
-/// # Errors
-/// [`LocalError::Silent`] if it does not answer.
-fn ask(socket: &Path) -> Result<Option<Ready>, LocalError> {
-    let Ok(stream) = UnixStream::connect(socket) else { return Ok(None) };
-    let mut line = String::new();
-    let read = stream
-        .set_read_timeout(Some(ANSWER_TIMEOUT))
-        .and_then(|()| BufReader::new(stream).read_line(&mut line));
-    read.map_err(|source| LocalError::Silent { socket: socket.to_owned(), source })?;
-    // A node that has just ended closes the connection without an answer.
-    Ok(serde_json::from_str(&line).ok())
 }
 
 /// Starts a node that outlives this process, and waits until it serves.

@@ -145,7 +145,8 @@ pub(crate) struct Ready {
 pub(crate) fn run(args: NodeArgs) -> Result<(), NodeError> {
     let NodeArgs { settings, until_input_ends, shared_socket } = args;
     let loaded = settings::load(&settings, &settings::environment());
-    let settings = loaded.settings.map_err(|problems| NodeError::Settings { problems })?;
+    let mut settings = loaded.settings.map_err(|problems| NodeError::Settings { problems })?;
+    settings.node.counts_downtime = shared_socket.is_shared();
     logs::start(settings.log.clone(), settings.log_format)
         .map_err(|source| NodeError::Log { source })?;
     loaded.deprecated.iter().for_each(DeprecatedSetting::log);
@@ -232,7 +233,7 @@ async fn serve(
     let open_connections = surface.open_connections();
     let unused = async {
         match &shared_socket {
-            Some(socket) => socket.serve_until_idle(open_connections).await,
+            Some(socket) => socket.serve_until_idle(open_connections, node.admin()).await,
             None => std::future::pending().await,
         }
     };
@@ -247,7 +248,7 @@ async fn serve(
         }
         tracing::info!(node = %node.id(), "shutting down");
     };
-    surface.serve(served, shutdown).await;
+    Box::pin(surface.serve(served, shutdown)).await;
     reason.map_or(Ok(()), |reason| Err(NodeError::Stopped { reason }))
 }
 

@@ -1,7 +1,9 @@
-//! The socket at which `turnstile local` finds a node that all programs of a user share.
+//! The socket and the record by which `turnstile local` finds the node that all programs of a user
+//! share.
 //!
-//! Promises: the socket file is removed only when the node ends because no program has used it for
-//! a while. So a file without a listener tells that the node has ended while it was used.
+//! Promises: the node ends by itself only when no program has used it for a while and no charge
+//! counts. Only then is the socket file removed and the record cleared. So a file without a
+//! listener, or a record without a node, tells that the node has ended while it was used.
 
 use std::convert::Infallible;
 use std::io;
@@ -12,65 +14,90 @@ use tokio::io::AsyncWriteExt as _;
 use tokio::net::UnixListener;
 use tokio::sync::watch;
 
+use crate::admin::Admin;
+use crate::cli::local::HeldRecord;
 use crate::clock;
 
 /// The pause after a connection could not be accepted.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
+/// How often an unused node checks whether charges still count. The ledger ticks as often.
+const CHARGES_INTERVAL: Duration = Duration::from_secs(1);
+
 /// The flags with which `turnstile local` starts a node.
 #[derive(Debug, Clone, clap::Args)]
+#[command(group(clap::ArgGroup::new("shared").multiple(true).requires("idle_timeout")))]
 pub(crate) struct SharedSocketArgs {
     /// Socket that tells programs of this user where the node listens
-    #[arg(long, hide = true, requires = "idle_timeout")]
+    #[arg(long, hide = true, group = "shared")]
     shared_socket: Option<PathBuf>,
-    /// End after this time without a connection
-    #[arg(long, hide = true, value_parser = crate::cli::span::span, requires = "shared_socket")]
+    /// File that tells programs of this user where the node listens
+    #[arg(long, hide = true, group = "shared")]
+    shared_record: Option<PathBuf>,
+    /// End after this time without a connection, unless a charge still counts
+    #[arg(long, hide = true, value_parser = crate::cli::span::span, requires = "shared")]
     idle_timeout: Option<Duration>,
 }
 
-/// A bound socket.
+/// A bound socket, a held record, or both.
 #[derive(Debug)]
 pub(super) struct SharedSocket {
-    listener: UnixListener,
-    path: PathBuf,
+    socket: Option<(UnixListener, PathBuf)>,
+    record: Option<HeldRecord>,
     idle_timeout: Duration,
     /// The line that each connection gets.
     line: String,
 }
 
 impl SharedSocketArgs {
-    /// Binds the socket, if there is one. Programs that connect get `line`.
+    /// Whether `turnstile local` has started this node.
+    pub(super) const fn is_shared(&self) -> bool {
+        self.idle_timeout.is_some()
+    }
+
+    /// Binds the socket and writes the record, if the node is shared. Programs get `line`.
     ///
     /// # Errors
-    /// If the file cannot be replaced.
+    /// If a file cannot be replaced.
     pub(super) fn bind(&self, line: String) -> io::Result<Option<SharedSocket>> {
-        let (Some(path), Some(idle_timeout)) = (self.shared_socket.clone(), self.idle_timeout)
-        else {
-            return Ok(None);
-        };
-        remove_if_present(&path)?;
-        let listener = UnixListener::bind(&path)?;
-        Ok(Some(SharedSocket { listener, path, idle_timeout, line }))
+        let Some(idle_timeout) = self.idle_timeout else { return Ok(None) };
+        let socket = self.shared_socket.clone().map(|path| {
+            remove_if_present(&path)?;
+            UnixListener::bind(&path).map(|listener| (listener, path))
+        });
+        let socket = socket.transpose()?;
+        let record = self.shared_record.as_deref().map(|path| HeldRecord::create(path, &line));
+        Ok(Some(SharedSocket { socket, record: record.transpose()?, idle_timeout, line }))
     }
 }
 
 impl SharedSocket {
-    /// Serves the socket until no connection to the node was open for a while. Then it removes the
-    /// file, so that the next program starts another node.
-    pub(super) async fn serve_until_idle(&self, mut open_connections: watch::Receiver<usize>) {
+    /// Serves the socket until no connection to the node was open for a while, and no charge
+    /// counts. Then it withdraws the address, so that the next program starts another node.
+    pub(super) async fn serve_until_idle(
+        &self,
+        mut open_connections: watch::Receiver<usize>,
+        admin: Admin,
+    ) {
         tokio::select! {
             never = self.serve() => match never {},
-            () = idle(&mut open_connections, self.idle_timeout) => {}
+            () = idle(&mut open_connections, self.idle_timeout, &admin) => {}
         }
-        if let Err(error) = remove_if_present(&self.path) {
-            tracing::warn!(%error, path = %self.path.display(), "cannot remove the socket");
+        if let Some((_, path)) = &self.socket
+            && let Err(error) = remove_if_present(path)
+        {
+            tracing::warn!(%error, path = %path.display(), "cannot remove the socket");
+        }
+        if let Some(Err(error)) = self.record.as_ref().map(HeldRecord::clear) {
+            tracing::warn!(%error, "cannot clear the record of this node");
         }
         tracing::info!(idle = ?self.idle_timeout, "no program uses this node any more");
     }
 
     async fn serve(&self) -> Infallible {
+        let Some((listener, _)) = &self.socket else { return std::future::pending().await };
         loop {
-            match self.listener.accept().await {
+            match listener.accept().await {
                 // The line fits into the buffer of the socket. The program may be gone.
                 Ok((mut program, _)) => drop(program.write_all(self.line.as_bytes()).await),
                 Err(error) => {
@@ -82,15 +109,18 @@ impl SharedSocket {
     }
 }
 
-/// Returns when no connection was open for this time.
-async fn idle(open_connections: &mut watch::Receiver<usize>, timeout: Duration) {
-    loop {
-        // A closed channel means that the server has ended.
-        if open_connections.wait_for(|open| *open == 0).await.is_err() {
-            return;
-        }
-        if clock::timeout(timeout, open_connections.changed()).await.is_err() {
-            return;
+/// Returns when no connection was open for `timeout`, and the ledger has no charge or pause.
+async fn idle(open_connections: &mut watch::Receiver<usize>, timeout: Duration, admin: &Admin) {
+    // A closed channel means that the server has ended.
+    while open_connections.wait_for(|open| *open == 0).await.is_ok() {
+        let mut wait = timeout;
+        while clock::timeout(wait, open_connections.changed()).await.is_err() {
+            let is_empty = admin.status().await.tracked == 0;
+            // A program may have connected while the status was gathered.
+            if is_empty && !open_connections.has_changed().unwrap_or(false) {
+                return;
+            }
+            wait = CHARGES_INTERVAL;
         }
     }
 }

@@ -192,6 +192,7 @@ impl Reader {
             node: NodeConfig {
                 storage: storage?,
                 expected_node,
+                counts_downtime: false,
                 shards: shards?,
                 max_waiters_per_connection: max_waiters?.get(),
                 max_keys: max_keys?.get(),

@@ -35,6 +35,12 @@ impl LedgerReader {
         (applied.ledger.now(), applied.applied_at)
     }
 
+    /// Makes the next stamp later by `span`, as if the newest one had been applied earlier.
+    pub(crate) fn backdate_newest_stamp(&self, span: Duration) {
+        let mut applied = self.applied.lock();
+        applied.applied_at = applied.applied_at.saturating_sub(span);
+    }
+
     /// Returns a copy of a connection's limiter, and the stamp of the newest applied entry. If the
     /// connection is not tracked, returns the number of connections that count towards the bound
     /// instead.

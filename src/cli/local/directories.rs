@@ -1,0 +1,117 @@
+//! The directories in which the programs of a user find their node.
+//!
+//! Only the home directory is the same however the user logged in: a cron job has no
+//! `XDG_RUNTIME_DIR`, `/run/user` is removed at logout, and `TMPDIR` differs. Former releases know
+//! only the runtime directory, so it is used as well.
+//!
+//! Promises: no directory is returned in which another user could replace a file.
+
+use std::fs::{self, DirBuilder, File, Metadata, TryLockError};
+use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _};
+use std::path::{Path, PathBuf};
+
+use rustix::process::geteuid;
+
+use super::LocalError;
+
+/// Not `.local/state/turnstile`, which the help suggests as a data directory.
+const BELOW_HOME: [&str; 3] = [".local", "state", "turnstile-local"];
+
+const LOCK: &str = "lock";
+
+/// Permission bits.
+const GROUP_WRITES: u32 = 0o020;
+const OTHERS_WRITE: u32 = 0o002;
+
+/// The directories of this user. At least one of `home` and `runtime` is set.
+#[derive(Debug)]
+pub(super) struct Directories {
+    /// Has the records of the nodes. `None` without a home directory that the user can write to.
+    pub(super) home: Option<PathBuf>,
+    /// Where a former release looks for sockets in this environment.
+    pub(super) runtime: Option<PathBuf>,
+    /// Where it looks without a login session, if that is another directory.
+    pub(super) without_session: Option<PathBuf>,
+}
+
+impl Directories {
+    /// Finds the directories, and creates those that are missing.
+    ///
+    /// # Errors
+    /// If none can be used, or others can change one that is in the user's own directories.
+    pub(super) fn open() -> Result<Self, LocalError> {
+        let user = geteuid().as_raw();
+        let home = below_home()?;
+        let stated = std::env::var_os("XDG_RUNTIME_DIR").map(PathBuf::from);
+        let usual = PathBuf::from(format!("/run/user/{user}"));
+        let of_session = stated.into_iter().chain([usual]).find(|path| path.is_dir());
+        // Any user can create this one first. That must not keep this user from having a node.
+        let temporary = private(&std::env::temp_dir().join(format!("turnstile-{user}")));
+        let (runtime, without_session) = match of_session {
+            Some(path) => (Some(private(&path.join("turnstile"))?), temporary.ok()),
+            None if home.is_some() => (temporary.ok(), None),
+            None => (Some(temporary?), None),
+        };
+        Ok(Self { home, runtime, without_session })
+    }
+}
+
+/// Whether `path` is a directory that only this user can change.
+pub(super) fn is_private(path: &Path) -> bool {
+    // Not following links: another user may have placed one there.
+    fs::symlink_metadata(path).is_ok_and(|found| is_own(&found, GROUP_WRITES | OTHERS_WRITE))
+}
+
+fn is_own(found: &Metadata, forbidden_bits: u32) -> bool {
+    found.is_dir() && found.uid() == geteuid().as_raw() && found.mode() & forbidden_bits == 0
+}
+
+/// Creates a private directory if it is missing, and returns its absolute path.
+fn private(path: &Path) -> Result<PathBuf, LocalError> {
+    let created = DirBuilder::new().recursive(true).mode(0o700).create(path);
+    let absolute = created.and_then(|()| std::path::absolute(path));
+    let path = absolute.map_err(|source| LocalError::File { path: path.to_owned(), source })?;
+    if is_private(&path) { Ok(path) } else { Err(LocalError::NotPrivate { path }) }
+}
+
+/// The directory for this machine in the home directory. Machines that share a home directory do
+/// not share their loopback addresses.
+fn below_home() -> Result<Option<PathBuf>, LocalError> {
+    // Many systems give each user a group, and let it write.
+    let is_usable = |path: &Path| fs::metadata(path).is_ok_and(|it| is_own(&it, OTHERS_WRITE));
+    let Some(mut path) = std::env::home_dir().filter(|home| is_usable(home)) else {
+        return Ok(None);
+    };
+    for name in BELOW_HOME {
+        path.push(name);
+        // It usually exists. The check below covers all other failures.
+        drop(DirBuilder::new().mode(0o700).create(&path));
+        if !is_usable(&path) {
+            return Ok(None);
+        }
+    }
+    let host = fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
+    let is_plain = |letter: &char| letter.is_ascii_alphanumeric() || "-_.".contains(*letter);
+    path.push(format!("host-{}", host.chars().filter(is_plain).collect::<String>()));
+    match private(&path) {
+        Ok(path) => Ok(can_lock(&path).then_some(path)),
+        Err(LocalError::File { .. }) => Ok(None),
+        Err(error) => Err(error),
+    }
+}
+
+/// A file system may be read-only, or have no locks.
+fn can_lock(directory: &Path) -> bool {
+    let file = File::create(directory.join(LOCK));
+    file.is_ok_and(|file| !matches!(file.try_lock(), Err(TryLockError::Error(_))))
+}
+
+/// Keeps other programs from starting a node until the returned file is closed.
+///
+/// # Errors
+/// If the lock file cannot be created or locked.
+pub(super) fn lock(directory: &Path) -> Result<File, LocalError> {
+    let path = directory.join(LOCK);
+    let locked = File::create(&path).and_then(|file| file.lock().map(|()| file));
+    locked.map_err(|source| LocalError::File { path, source })
+}

@@ -1,0 +1,118 @@
+//! The sockets at which a shared node reports its address. Former releases know no other way to
+//! find a node, or to be found.
+//!
+//! A node binds one socket, in the runtime directory of the program that started it. Links lead
+//! there from two sides:
+//! - from other runtime directories, for the programs of former releases;
+//! - from the home directory, if the node has no record because it is of a former release.
+
+use std::fs;
+use std::io::{BufRead as _, BufReader};
+use std::os::unix::fs::{FileTypeExt as _, symlink};
+use std::os::unix::net::UnixStream;
+use std::path::{Path, PathBuf};
+
+use super::directories::{Directories, is_private};
+use super::{ANSWER_TIMEOUT, LocalError};
+use crate::cli::node::Ready;
+
+/// The paths at which the socket of one node, or a link to it, may be.
+#[derive(Debug)]
+pub(super) struct Sockets {
+    in_home: Option<PathBuf>,
+    runtime: Option<PathBuf>,
+    without_session: Option<PathBuf>,
+}
+
+impl Sockets {
+    pub(super) fn of(name: &str, directories: &Directories) -> Self {
+        let within = |directory: &Option<PathBuf>| {
+            directory.as_ref().map(|directory| directory.join(format!("{name}.sock")))
+        };
+        Self {
+            in_home: within(&directories.home),
+            runtime: within(&directories.runtime),
+            without_session: within(&directories.without_session),
+        }
+    }
+
+    /// The socket that a new node binds.
+    pub(super) fn for_new_node(&self) -> Option<&Path> {
+        self.runtime.as_deref()
+    }
+
+    /// Whether a node has ended while it was used. Only valid if none runs.
+    pub(super) fn is_abandoned(&self) -> bool {
+        self.remembered().iter().chain(&self.runtime).any(|path| is_socket(path))
+    }
+
+    /// Asks the sockets for the address of a node. `None` if there is no node.
+    ///
+    /// # Errors
+    /// [`LocalError::Silent`] if it does not answer.
+    pub(super) fn find(&self) -> Result<Option<Ready>, LocalError> {
+        let remembered = self.remembered();
+        let all = remembered.iter().chain(&self.runtime).chain(&self.without_session);
+        // A program with a home directory follows no link in a runtime directory. It may lead to
+        // the node of another home directory, such as that of a test.
+        for socket in all.filter(|path| self.in_home.is_none() || is_socket(path)) {
+            if let Some(ready) = ask(socket)? {
+                self.remember(Some(socket));
+                return Ok(Some(ready));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Notes in the home directory where the node's socket is, or that it has none.
+    pub(super) fn remember(&self, socket: Option<&Path>) {
+        match (&self.in_home, socket) {
+            (Some(in_home), Some(socket)) => link(in_home, socket),
+            (Some(in_home), None) => drop(fs::remove_file(in_home)),
+            (None, _) => {}
+        }
+    }
+
+    /// Lets the programs of former releases find the node, unless they have another one.
+    pub(super) fn link_for_former_releases(&self) {
+        let Some(socket) = self.remembered().filter(|socket| is_socket(socket)) else { return };
+        for path in self.runtime.iter().chain(&self.without_session) {
+            if *path != socket && UnixStream::connect(path).is_err() {
+                link(path, &socket);
+            }
+        }
+    }
+
+    /// The socket to which the home directory leads. Its directory may have been removed since, and
+    /// created again by another user.
+    fn remembered(&self) -> Option<PathBuf> {
+        let socket = fs::read_link(self.in_home.as_ref()?).ok()?;
+        socket.parent().is_some_and(is_private).then_some(socket)
+    }
+}
+
+/// Whether `path` is a socket itself, and not a link to one.
+fn is_socket(path: &Path) -> bool {
+    fs::symlink_metadata(path).is_ok_and(|found| found.file_type().is_socket())
+}
+
+/// Replaces `path` by a link. A failure is ignored, because this program has its node anyway.
+fn link(path: &Path, socket: &Path) {
+    let temporary = path.with_extension(std::process::id().to_string());
+    drop(symlink(socket, &temporary).and_then(|()| fs::rename(&temporary, path)));
+}
+
+/// Asks the node at this socket for its address. `None` if there is no node.
+///
+/// # Errors
+/// [`LocalError::Silent`] if it does not answer.
+fn ask(socket: &Path) -> Result<Option<Ready>, LocalError> {
+    let Ok(stream) = UnixStream::connect(socket) else { return Ok(None) };
+    let mut line = String::new();
+    let read = stream
+        .set_read_timeout(Some(ANSWER_TIMEOUT))
+        .and_then(|()| BufReader::new(stream).read_line(&mut line));
+    read.map_err(|source| LocalError::Silent { socket: socket.to_owned(), source })?;
+    // A node that has just ended closes the connection without an answer.
+    Ok(serde_json::from_str(&line).ok())
+}
