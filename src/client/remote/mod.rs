@@ -22,6 +22,7 @@ mod owner_sessions;
 mod refusal;
 mod session;
 mod slot;
+mod stall;
 mod unconfirmed;
 mod waiting;
 

@@ -13,6 +13,7 @@ use super::failure::{NodeFailure, Refusals};
 use super::messages::{Answer, ReceivedGrant, to_acquire};
 use super::node::{NodeAddress, NodeState, OpenSession, REPLY_TIMEOUT};
 use super::refusal::{is_out_of_service, to_acquire_error};
+use super::stall::StallWatch;
 use super::unconfirmed::UnconfirmedEnds;
 use super::waiting::WaitingAcquires;
 use super::{Command, NodeCalls};
@@ -52,6 +53,7 @@ pub(super) struct SessionClient {
     failures: u32,
     /// Whether the state has refusals. It saves a lock for each response.
     has_refusals: bool,
+    stall: StallWatch,
 }
 
 impl SessionClient {
@@ -74,6 +76,7 @@ impl SessionClient {
             state,
             failures: 0,
             has_refusals: false,
+            stall: StallWatch::default(),
         }
     }
 
@@ -96,6 +99,7 @@ impl SessionClient {
             };
             self.close_session(node, &failure, nodes.len());
             self.fail_refused(node, &failure, nodes.len());
+            self.warn_if_all_fail(nodes.len());
             clock::sleep((RECONNECT_PAUSE * self.failures).min(LONGEST_RECONNECT_PAUSE)).await;
         }
         self.finish_tasks().await;
@@ -154,7 +158,7 @@ impl SessionClient {
             self.send_acquire(number, now);
         }
         self.state.send_modify(|state| {
-            (state.channel, state.node) = (Some(channel), id);
+            (state.channel, state.node) = (Some(channel.clone()), id);
             node.text().clone_into(&mut state.address);
             state.failures.clear();
             state.is_refused_by_all = false;
@@ -180,6 +184,10 @@ impl SessionClient {
                 },
                 () = &mut stamp_due, if !self.waiting.is_empty() => {
                     self.send(None);
+                    if let Some(warning) = self.stall.poll(clock.now()) {
+                        let address = node.text().to_owned();
+                        self.run_task(warning.log_if_isolated(address, channel.clone()));
+                    }
                     let interval = self.waiting.tightest_bound().map(|bound| bound / 4);
                     let interval = interval
                         .unwrap_or(LONGEST_STAMP_INTERVAL)
@@ -228,6 +236,17 @@ impl SessionClient {
                 }
             }
         });
+    }
+
+    /// Warns with the nodes' own messages if requests wait while no node accepts a session.
+    fn warn_if_all_fail(&mut self, nodes: usize) {
+        let state = self.state.borrow();
+        if !self.waiting.is_empty()
+            && state.failures.len() == nodes
+            && let Some(warning) = self.stall.poll(self.clock.now())
+        {
+            warning.log(&state.describe_failures());
+        }
     }
 
     /// Counts a failure for each waiting request, and ends those that no node will serve.
@@ -325,6 +344,9 @@ impl SessionClient {
             return if is_late { Ok(()) } else { Err(answer.unexpected(id)) };
         };
         let now = self.clock.now();
+        if matches!(answer, Answer::Granted(_) | Answer::NotNow { .. }) {
+            self.stall.on_served();
+        }
         match answer {
             Answer::Granted(granted) => {
                 match ReceivedGrant::parse(*granted, &waiting, self.session, now) {

@@ -63,7 +63,7 @@ impl SessionClient {
         }
     }
 
-    fn run_task(&mut self, task: impl Future<Output = ()> + Send + 'static) {
+    pub(super) fn run_task(&mut self, task: impl Future<Output = ()> + Send + 'static) {
         while self.tasks.try_join_next().is_some() {}
         self.tasks.spawn(task);
     }
