@@ -1,31 +1,61 @@
 //! `turnstile local`: one node for all programs of a user.
 
 use std::fs;
-use std::os::unix::fs::PermissionsExt as _;
-use std::os::unix::net::UnixListener;
+use std::os::unix::fs::{DirBuilderExt as _, PermissionsExt as _};
+use std::os::unix::net::{UnixListener, UnixStream};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
+use rustix::process::geteuid;
 use serde_json::Value;
 use tempfile::TempDir;
 
-use crate::support::{CommandOutput, run, turnstile, wait_until};
+use crate::support::{BackgroundCommand, CommandOutput, run, turnstile, wait_until};
 
-/// A user with a runtime directory of its own. The node ends with it.
+/// A user with directories of its own. The node ends with it.
 struct User {
+    home: TempDir,
     runtime: TempDir,
+    temporary: TempDir,
 }
 
 impl User {
     fn new() -> Self {
-        Self { runtime: tempfile::tempdir().unwrap() }
+        let [home, runtime, temporary] = [(); 3].map(|()| tempfile::tempdir().unwrap());
+        Self { home, runtime, temporary }
     }
 
     fn command(&self, args: &[&str]) -> Command {
         let mut command = turnstile(args);
+        command.env("HOME", self.home.path()).env("TMPDIR", self.temporary.path());
         command.env("XDG_RUNTIME_DIR", self.runtime.path());
         command
+    }
+
+    /// `turnstile local` as cron starts it. `None` if the real user has a login session, whose node
+    /// it would find.
+    fn without_session(&self) -> Option<Command> {
+        let mut command = self.command(&["local"]);
+        command.env_remove("XDG_RUNTIME_DIR");
+        (!Path::new(&format!("/run/user/{}", geteuid().as_raw())).exists()).then_some(command)
+    }
+
+    /// The directory in which a former release has its sockets without a login session.
+    fn former_directory(&self) -> PathBuf {
+        self.temporary.path().join(format!("turnstile-{}", geteuid().as_raw()))
+    }
+
+    /// `turnstile local` in a login that shares only the home directory with the others.
+    fn in_login(&self, directory: &Path) -> Command {
+        let mut command = self.command(&["local"]);
+        command.env("XDG_RUNTIME_DIR", directory).env("TMPDIR", directory);
+        command
+    }
+
+    /// Starts the node of a data directory.
+    fn node_with(&self, data: &Path) -> FoundNode {
+        FoundNode::by(self.command(&["local", "--data"]).arg(data))
     }
 
     /// Asks for a slot of a connection that has `limit`.
@@ -58,6 +88,58 @@ impl Drop for User {
             self.kill_node();
         }
     }
+}
+
+/// A node that `turnstile local` has reported. Dropping it kills the node.
+#[derive(Debug, PartialEq)]
+struct FoundNode(Value);
+
+impl FoundNode {
+    fn by(command: &mut Command) -> Self {
+        Self(ready_line(command))
+    }
+
+    /// Whether a try gets a slot. Each limit has a connection of its own.
+    fn grants(&self, limit: &str) -> bool {
+        let (node, connection) = (self.0["listening"].as_str().unwrap(), limit.replace('/', "-"));
+        let flags = ["--connection", &connection, "--limit", limit, "--node", node];
+        let tried = run(turnstile(&["try", "--platform=test"]).args(flags));
+        assert!(matches!(tried.code, Some(0 | 1)), "{}", tried.stderr);
+        tried.code == Some(0)
+    }
+
+    fn has_ended(&self) -> bool {
+        has_ended(&self.0["pid"].to_string())
+    }
+}
+
+impl Drop for FoundNode {
+    fn drop(&mut self) {
+        if !self.has_ended() {
+            Command::new("kill").args(["-KILL", &self.0["pid"].to_string()]).status().unwrap();
+            wait_until("the node has ended", || self.has_ended());
+        }
+    }
+}
+
+fn ready_line(command: &mut Command) -> Value {
+    let found = run(command);
+    serde_json::from_str(&found.stdout).unwrap_or_else(|_| panic!("{}", found.stderr))
+}
+
+/// The node that a former release finds at this socket.
+fn found_by_former_release(socket: &Path) -> Value {
+    serde_json::from_reader(UnixStream::connect(socket).unwrap()).unwrap()
+}
+
+/// Makes it look to the next node as if the wall clock had moved on by this many hours.
+fn move_wall_clock(data: &Path, hours: i64) {
+    let line = fs::read_to_string(data.join("clock")).unwrap();
+    let words: Vec<&str> = line.split(' ').collect();
+    let origin = words[0].parse::<i64>().unwrap() - hours * 3_600_000_000_000;
+    let fields = format!("{origin} {} {}", words[1], words[2]);
+    let line = format!("{fields} {}\n", crc32fast::hash(fields.as_bytes()));
+    fs::write(data.join("clock"), line).unwrap();
 }
 
 /// Whether a process has ended. It may stay as a zombie.
@@ -148,4 +230,106 @@ fn a_directory_that_others_can_change_is_refused() {
     let refused = run(&mut user.command(&["local"]));
     assert_eq!((refused.code, refused.stdout.as_str()), (Some(1), ""));
     assert!(refused.stderr.contains("others can change it"), "{}", refused.stderr);
+}
+
+#[test]
+fn an_unused_node_stays_while_a_charge_counts() {
+    let user = User::new();
+    let node = FoundNode::by(&mut user.command(&["local", "--idle-timeout", "1500ms"]));
+    let began = Instant::now();
+    assert!(node.grants("1/3s"));
+    wait_until("the node has ended", || node.has_ended());
+    assert!(began.elapsed() >= Duration::from_secs(3), "{:?}", began.elapsed());
+}
+
+#[test]
+fn a_killed_node_with_a_directory_counts_its_downtime_once() {
+    let (user, data) = (User::new(), tempfile::tempdir().unwrap());
+    let grants = || {
+        let node = user.node_with(data.path());
+        [node.grants("1/1h"), node.grants("1/3h")]
+    };
+    assert_eq!(grants(), [true, true]);
+    move_wall_clock(data.path(), 2);
+    assert_eq!(grants(), [true, false]);
+    assert_eq!(grants(), [false, false]);
+
+    // The clock is wrong during one run, and right again at the next start.
+    move_wall_clock(data.path(), -48);
+    assert_eq!(grants(), [false, false]);
+    move_wall_clock(data.path(), 48);
+    assert_eq!(grants(), [false, false]);
+}
+
+#[test]
+fn downtime_is_not_counted_after_another_program_has_used_the_directory() {
+    let (user, data) = (User::new(), tempfile::tempdir().unwrap());
+    drop(user.node_with(data.path()));
+    move_wall_clock(data.path(), 2);
+    let mut other = turnstile(&["node", "--listen=127.0.0.1:0", "--log=error", "--data"]);
+    let mut other = BackgroundCommand::start(other.arg(data.path()));
+    assert!(FoundNode(serde_json::from_str(&other.next_line()).unwrap()).grants("1/1h"));
+    assert!(!user.node_with(data.path()).grants("1/1h"));
+}
+
+#[test]
+fn all_logins_of_a_user_get_the_same_node() {
+    let (user, first, second) =
+        (User::new(), tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let node = FoundNode::by(&mut user.in_login(first.path()));
+    // A logout removes the runtime directory.
+    first.close().unwrap();
+    assert_eq!(ready_line(&mut user.in_login(second.path())), node.0);
+    if let Some(mut cron) = user.without_session() {
+        assert_eq!(ready_line(&mut cron), node.0);
+    }
+    drop(node);
+    let next = FoundNode::by(&mut user.in_login(second.path()));
+    assert!(!next.grants("1/1h"), "the killed node of another login may have granted this slot");
+}
+
+#[test]
+fn former_releases_find_the_node_with_and_without_a_session() {
+    let user = User::new();
+    let node = user.node();
+    assert_eq!(found_by_former_release(&user.socket()), node);
+    assert_eq!(found_by_former_release(&user.former_directory().join("node.sock")), node);
+}
+
+#[test]
+fn the_node_of_a_former_release_is_found_from_other_logins() {
+    let (user, login) = (User::new(), tempfile::tempdir().unwrap());
+    fs::DirBuilder::new().mode(0o700).create(user.former_directory()).unwrap();
+    // This is how a former release starts its node from cron.
+    let mut former = turnstile(&["node", "--memory", "--listen=127.0.0.1:0", "--idle-timeout=1m"]);
+    former.arg("--shared-socket").arg(user.former_directory().join("node.sock"));
+    let mut former = BackgroundCommand::start(&mut former);
+    let node: Value = serde_json::from_str(&former.next_line()).unwrap();
+    assert_eq!(user.node(), node);
+    assert_eq!(ready_line(&mut user.in_login(login.path())), node);
+    assert_eq!(found_by_former_release(&user.socket()), node);
+    user.kill_node();
+    fs::remove_file(user.socket()).unwrap();
+}
+
+#[test]
+fn a_temporary_directory_that_others_can_change_is_not_used() {
+    let user = User::new();
+    fs::create_dir(user.former_directory()).unwrap();
+    fs::set_permissions(user.former_directory(), fs::Permissions::from_mode(0o777)).unwrap();
+    let planted = UnixListener::bind(user.former_directory().join("node.sock")).unwrap();
+    planted.set_nonblocking(true).unwrap();
+    let mut command = user.without_session().unwrap_or_else(|| user.command(&["local"]));
+    let node = FoundNode::by(&mut command);
+    assert_eq!(user.node(), node.0);
+    assert_eq!(planted.accept().unwrap_err().kind(), std::io::ErrorKind::WouldBlock);
+    assert_eq!(fs::read_dir(user.former_directory()).unwrap().count(), 1);
+}
+
+#[test]
+fn a_user_without_a_home_directory_of_its_own_has_a_node() {
+    let user = User::new();
+    fs::set_permissions(user.home.path(), fs::Permissions::from_mode(0o777)).unwrap();
+    assert_eq!(user.node(), user.node());
+    assert_eq!(fs::read_dir(user.home.path()).unwrap().count(), 0);
 }

@@ -6,7 +6,7 @@ use tokio::sync::oneshot;
 use tonic::Code;
 use turnstile::api::v1::admin_service_client::AdminServiceClient;
 use turnstile::api::{self, ApiServices, v1};
-use turnstile::{Node, NodeConfig};
+use turnstile::{Connection, Node, NodeConfig, RateLimit, Throttler};
 
 use crate::cluster::{Cluster, is_up};
 use crate::support::{
@@ -99,4 +99,28 @@ async fn an_embedded_node_serves_health_but_no_metrics() {
     assert_eq!(get(address, "/livez").await.status, 200);
     drop(stop);
     soon(serving).await.unwrap();
+}
+
+#[tokio::test]
+async fn a_client_with_one_address_warns_with_the_message_of_its_isolated_node() {
+    let log = tempfile::NamedTempFile::new().unwrap();
+    let subscriber = tracing_subscriber::fmt().with_max_level(tracing::Level::WARN);
+    let subscriber = subscriber.with_ansi(false).with_writer(log.reopen().unwrap());
+    let _logging = tracing::subscriber::set_default(subscriber.finish());
+    let read_log = || std::fs::read_to_string(log.path()).unwrap();
+
+    let mut cluster = Cluster::started(3).await;
+    let first = cluster.addresses[0];
+    let throttler = soon(Throttler::connect([first.to_string()]).into_future()).await.unwrap();
+    cluster.kill(1);
+    cluster.kill(2);
+    let connection = Connection::new("test", "waits", RateLimit::new(1, HOUR).unwrap()).unwrap();
+    let waiting = tokio::spawn(async move { throttler.acquire(&connection).await.map(drop) });
+    let warning = format!("the cluster cannot grant reason={first}: ");
+    eventually("the client warns", || async { read_log().contains(&warning) }).await;
+    assert!(read_log().contains("majority"), "{}", read_log());
+
+    cluster.start(1);
+    soon(waiting).await.unwrap().unwrap();
+    assert_eq!(read_log().matches(&warning).count(), 1, "{}", read_log());
 }
