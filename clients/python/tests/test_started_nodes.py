@@ -34,11 +34,16 @@ def connection(count: int, window: float) -> Connection:
     return Connection("test", "started", rate_limit=RateLimit(count, window))
 
 
-def running_node(runtime: Path) -> dict[str, str]:
+def user_at(directory: Path) -> dict[str, str]:
+    """The variables of a user whose directories are all this one."""
+    return dict.fromkeys(("HOME", "XDG_RUNTIME_DIR", "TMPDIR"), str(directory))
+
+
+def running_node(runtime: Path, *flags: str) -> dict[str, str]:
     """The shared node of the user with this runtime directory."""
     found = subprocess.run(
-        [BINARY, "local"],
-        env=environment() | {"XDG_RUNTIME_DIR": str(runtime)},
+        [BINARY, "local", *flags],
+        env=environment() | user_at(runtime),
         capture_output=True,
         text=True,
         check=True,
@@ -56,7 +61,8 @@ def kill(pid: int) -> None:
 @pytest.fixture
 def runtime(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
     """A runtime directory for this test. Its node ends with the test."""
-    monkeypatch.setenv("XDG_RUNTIME_DIR", str(tmp_path))
+    for name, value in user_at(tmp_path).items():
+        monkeypatch.setenv(name, value)
     monkeypatch.setenv("TURNSTILE_BIN", BINARY)
     yield tmp_path
     kill(int(running_node(tmp_path)["pid"]))
@@ -70,7 +76,7 @@ def test_fifty_processes_that_start_at_once_share_one_node_and_one_limit(runtime
             stdout=subprocess.PIPE,
             stderr=subprocess.PIPE,
             text=True,
-            env=environment() | {"XDG_RUNTIME_DIR": str(runtime), "TURNSTILE_BIN": BINARY},
+            env=environment() | user_at(runtime) | {"TURNSTILE_BIN": BINARY},
         )
         for _ in range(50)
     ]
@@ -110,6 +116,19 @@ def test_the_variable_for_nodes_can_name_the_shared_node(
         assert client.throttle(connection(1, 1), lambda: "called") == "called"
 
 
+def test_the_shared_node_of_a_directory_keeps_a_daily_limit(runtime: Path) -> None:
+    data = runtime / "my däta"
+    for expected in ("called", None):
+        try:
+            with Turnstile.local(data) as client:
+                client.acquire(
+                    Connection("test", "connects", rate_limit=RateLimit(9, 1)), timeout=20
+                )
+                assert client.try_throttle(connection(1, 86400), lambda: "called") == expected
+        finally:
+            kill(int(running_node(runtime, "--data", str(data))["pid"]))
+
+
 def test_an_embedded_node_joins_its_peers_and_ends_with_its_client(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -145,8 +164,11 @@ def test_an_embedded_node_that_was_killed_starts_again(monkeypatch: pytest.Monke
         assert client.throttle(connection(1, 0.1), lambda: 1) == 1
         node = client._handle._own_node
         assert node is not None
+        address = node.address()
         os.kill(node.pid, signal.SIGKILL)
         assert client.throttle(connection(1, 0.1), lambda: 2, timeout=20) == 2
+        # Forked processes know only this address.
+        assert node.address() == address
 
 
 def test_wrong_settings_and_a_missing_program_are_errors_at_once(

@@ -24,7 +24,7 @@ def call_json(
     :class:`NodeFault` if the answer is not that of a node. Another node may answer.
     """
     try:
-        status, content = _call(node, credentials, method, path, body)
+        status, content = call_http(node, credentials, method, path, body)
     except (OSError, http.client.HTTPException, ValueError) as error:
         forget_address(node)
         if isinstance(error, OSError):
@@ -50,9 +50,10 @@ def to_fault(status: int, answer: dict[str, Any]) -> NodeFault:
     return NodeFault(answer.get("detail", f"status {status}"), answer.get("reason", PROTOCOL_ERROR))
 
 
-def _call(
+def call_http(
     node: str, credentials: Credentials, method: str, path: str, body: dict[str, Any] | None
 ) -> tuple[int, bytes]:
+    """Makes a call, and returns the status and the body of any answer."""
     address = find_address(node, is_recent_enough=True)
     host, port = split_address(address)
     link: http.client.HTTPConnection

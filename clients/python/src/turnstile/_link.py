@@ -12,7 +12,7 @@ import time
 
 from ._faults import to_failure
 from ._grpc import Event, GrpcConnection, NodeFailed
-from ._started_nodes import find_address, is_started_here
+from ._started_nodes import find_address, is_started_here, known_address
 from .credentials import Credentials, has_tls, headers, tls_context
 
 ANSWER_TIMEOUT_SECONDS = 1.0
@@ -99,7 +99,9 @@ class Link:
         self.socket = connected
         self.node = node
         scheme = "https" if isinstance(connected, ssl.SSLSocket) else "http"
-        self.grpc = GrpcConnection(_without_scheme(node), scheme, headers(credentials))
+        # A name such as `local:/data` is not a valid authority.
+        authority = _without_scheme(known_address(node) or "localhost")
+        self.grpc = GrpcConnection(authority, scheme, headers(credentials))
         self._unsent = b""
         self._received_at = time.monotonic()
         self._pinged_at: float | None = None

@@ -56,13 +56,23 @@ class SessionHandle:
 
         Raises :class:`~turnstile.InvalidInput` if an address or a file is not valid.
         """
-        self.nodes = check_nodes(nodes)
+        checked = check_nodes(nodes)
         self._own_node = own_node
-        self._target = (self.nodes, check_credentials(credentials, self.nodes))
+        self._target = (checked, check_credentials(credentials, checked))
         self._sessions: OwnerSessions | None = None
         self._registry: _SessionRegistry | None = None
         """The registry that counts this handle."""
         self._is_closed = False
+
+    @property
+    def nodes(self) -> tuple[str, ...]:
+        """The addresses of the nodes."""
+        return self._target[0]
+
+    @property
+    def is_closed(self) -> bool:
+        """Whether :meth:`close` was called."""
+        return self._is_closed
 
     @property
     def sessions(self) -> OwnerSessions:

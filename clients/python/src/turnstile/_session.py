@@ -30,6 +30,7 @@ from ._grpc import NodeFailed
 from ._interrupt import InterruptWatch
 from ._link import ANSWER_TIMEOUT_SECONDS, Link, connect, connect_timeout
 from ._pending import HeldSlot, PendingAcquire, UnaryCall
+from ._readiness import StallWatch
 from ._session_protocol import SessionProtocol
 from .credentials import Credentials
 from .errors import Closed, TurnstileError
@@ -61,6 +62,7 @@ class Session:
         self._credentials = credentials
         self._protocol = SessionProtocol(len(self.nodes))
         self._interrupts = InterruptWatch()
+        self._stalls = StallWatch(self.nodes, credentials)
         self._commands: deque[
             tuple[Callable[[], None], Callable[[TurnstileError], object] | None]
         ] = deque()
@@ -217,7 +219,9 @@ class Session:
         now = time.monotonic()
         if self._protocol.has_pending_acquires and self._interrupts.is_interrupted(now):
             self._protocol.interrupt()
-        next_at = min(until, self._protocol.poll(now))
+        answers, has_requests = self._protocol.answers, self._protocol.has_pending_acquires
+        check_at = self._stalls.poll(now, self.address, answers, has_requests=has_requests)
+        next_at = min(until, check_at, self._protocol.poll(now))
         if not self._protocol.is_idle:
             self._used_at = now
         elif now - self._used_at >= self._idle_seconds:

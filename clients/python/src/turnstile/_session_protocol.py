@@ -79,6 +79,8 @@ class SessionProtocol:
         self.has_answered = False
         """Whether the node has answered a request in this session, other than that it can't serve.
         """
+        self.answers = 0
+        """The number of grants, and of answers that a limit is full."""
         self._failures = 0
         """The number of sessions that ended and of connection attempts that failed."""
         self._failure_reason = ""
@@ -445,6 +447,7 @@ class SessionProtocol:
                 f"the node sent {kind!r} for the unknown request {response.request_id!r}"
                 + (f": {response.failed.message}" if kind == "failed" else "")
             )
+        self.answers += kind != "failed"
         match kind:
             case "granted":
                 self._handle_grant(pending, Grant.of(response.granted))

@@ -17,6 +17,7 @@ import sysconfig
 import threading
 from collections.abc import Mapping, Sequence
 from pathlib import Path
+from typing import IO
 
 from .errors import Unavailable
 
@@ -75,6 +76,11 @@ def find_address(node: str, *, is_recent_enough: bool = False) -> str:
     if found is None:
         found = _found[node] = _find(node)
     return found
+
+
+def known_address(node: str) -> str | None:
+    """Where a node listened when it was last found. Never starts it."""
+    return _found.get(node) if is_started_here(node) else node
 
 
 def forget_address(node: str) -> None:
@@ -167,7 +173,7 @@ class OwnNode:
         )
         self._process = process
         assert process.stdout is not None
-        line = process.stdout.readline()
+        line = self._read_ready_line(process.stdout)
         if not line:
             raise Unavailable(
                 f"{self._command[0]} exited with code {process.wait()} while it started; "
@@ -175,6 +181,9 @@ class OwnNode:
             )
         self._address = _address_in(line)
         _own_nodes[self.name] = self
+
+    def _read_ready_line(self, output: IO[str]) -> str:
+        return output.readline()
 
     def stop(self) -> None:
         """Ends the node, which first hands over its connections. Does nothing in a forked child."""

@@ -8,11 +8,13 @@ from collections.abc import Sequence
 from types import TracebackType
 
 from ._check import NANOS
+from ._default_handle import add_embedded
+from ._embedded_node import EmbeddedNode
 from ._interrupt import blocks_exit
 from ._pending import PendingAcquire
 from ._process import SessionHandle
 from ._slot import SessionSlot
-from ._started_nodes import LOCAL, OwnNode, settings_as_flags
+from ._started_nodes import LOCAL
 from .aio import AsyncTurnstile
 from .connection import Connection, ConnectionLike
 from .credentials import Credentials
@@ -44,7 +46,8 @@ class Turnstile(BlockingThrottling):
     @classmethod
     def local(cls, data: str | os.PathLike[str] | None = None) -> Turnstile:
         """Creates a client of the node that all programs of this user share on this machine. The
-        first program starts it. It ends when no program has used it for 10 minutes.
+        first program starts it. It ends when no program has used it for 10 minutes, and no call
+        counts against a limit any more.
 
         ``data`` is a directory for its log, so that daily limits survive a restart. By default, the
         log is in memory.
@@ -62,6 +65,12 @@ class Turnstile(BlockingThrottling):
         ``TURNSTILE_TLS_CERT``. The log is in memory, unless ``data`` is set, and the port for peers
         is 7978. When the client is closed or the process ends, the node hands over its connections.
 
+        Until then, :func:`~turnstile.throttle` and :func:`~turnstile.default_client` use this node,
+        also in forked processes, unless ``TURNSTILE_NODES`` is set.
+
+        Blocks until the node has joined its cluster. If that takes more than a few seconds, the
+        logger ``turnstile`` warns with the node's reason.
+
         Raises ``FileNotFoundError`` if the ``turnstile`` program is missing, and
         :class:`~turnstile.Unavailable` if the node does not start.
         """
@@ -77,14 +86,20 @@ class Turnstile(BlockingThrottling):
             settings["listen"] = "127.0.0.1:0"
         if is_set("peers") and not is_set("peer_listen"):
             settings["peer_listen"] = "0.0.0.0:7978"
-        node = OwnNode(settings_as_flags(settings), os.environ)
+        node = EmbeddedNode(settings)
         try:
             node.address()
         except BaseException:
             node.stop()
             raise
+        handle = SessionHandle([node.name], own_node=node)
+        add_embedded(handle)
+        return cls._with_handle(handle)
+
+    @classmethod
+    def _with_handle(cls, handle: SessionHandle) -> Turnstile:
         client = cls.__new__(cls)
-        client._handle = SessionHandle([node.name], own_node=node)
+        client._handle = handle
         return client
 
     @property

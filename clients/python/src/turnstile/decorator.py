@@ -11,6 +11,7 @@ from datetime import timedelta
 from typing import Any, ParamSpec, Protocol, TypeVar, overload
 
 from . import _check
+from ._default_handle import DefaultHandle
 from ._schedule import once_every
 from .client import Turnstile
 from .connection import Connection, RateLimit, RateLimitLike, rate_limits
@@ -28,12 +29,14 @@ _default: BlockingThrottling | None = None
 
 
 def default_client() -> BlockingThrottling:
-    """The client of decorated functions without ``client``. It uses the nodes in
-    ``TURNSTILE_NODES``, and is created at the first call.
+    """The client of decorated functions without ``client``. It is created at the first call, and
+    uses the nodes in ``TURNSTILE_NODES``. Without that variable, it uses the node of
+    :meth:`Turnstile.embedded() <turnstile.Turnstile.embedded>` while the process has one, and
+    otherwise ``127.0.0.1:7878``.
     """
     global _default
     if _default is None:
-        client = Turnstile()
+        client = Turnstile._with_handle(DefaultHandle())
         # Without a lock, because a fork could leave it held in the child. If two threads create a
         # client at once, one client stays unused and never connects.
         if _default is None:
@@ -147,8 +150,8 @@ def throttle(
         slot, because it may have sent something.
     :param on_unreachable: if no node answers, ``"closed"`` handles the call like one without a
         slot, and ``"open"`` calls the function without a slot.
-    :param client: client to use. Default: one for the nodes in ``TURNSTILE_NODES``. An ``async``
-        function accepts both kinds of clients.
+    :param client: client to use. Default: :func:`default_client`. An ``async`` function accepts
+        both kinds of clients.
     """
     if name is not None and key is not None:
         raise InvalidInput("key", "is set together with name: set one of them")

@@ -1,0 +1,85 @@
+"""The node of :meth:`Turnstile.embedded`, which may wait for its cluster while it starts."""
+
+from __future__ import annotations
+
+import errno
+import logging
+import os
+import selectors
+import socket
+import time
+from collections.abc import Mapping
+from typing import IO
+
+from ._readiness import CHECK_SECONDS, WARNING_SECONDS, why_not_ready
+from ._started_nodes import OwnNode, settings_as_flags
+from .credentials import Credentials
+from .errors import Unavailable
+
+_log = logging.getLogger("turnstile")
+
+_PORT_ATTEMPTS = 3
+
+
+class EmbeddedNode(OwnNode):
+    """A node whose address is known before it serves, so that it can be asked why it does not.
+
+    For port 0, this process chooses the port. A node that starts again gets the same one if it is
+    free, because forked processes can't learn another.
+    """
+
+    def __init__(self, settings: Mapping[str, object]) -> None:
+        """Raises ``FileNotFoundError`` if there is no program."""
+        self._listen = str(settings.get("listen", os.environ.get("TURNSTILE_LISTEN"))).strip()
+        self._host, _, port = self._listen.rpartition(":")
+        self._chooses_port = port == "0"
+        self._port = 0
+        if self._chooses_port:
+            settings = {name: value for name, value in settings.items() if name != "listen"}
+        super().__init__(settings_as_flags(settings), os.environ)
+        self._without_port = self._command
+
+    def _start(self) -> None:
+        for attempts_left in reversed(range(_PORT_ATTEMPTS)):
+            if self._chooses_port:
+                self._port = _free_port(self._host, self._port)
+                self._listen = f"{self._host}:{self._port}"
+                self._command = [*self._without_port, f"--listen={self._listen}"]
+            try:
+                super()._start()
+            except Unavailable:
+                # Another process may have taken the port before the node could.
+                is_taken = self._port != 0 and _free_port(self._host, self._port) != self._port
+                if not (is_taken and attempts_left):
+                    raise
+            else:
+                return
+
+    def _read_ready_line(self, output: IO[str]) -> str:
+        warns_at = 0.0
+        with selectors.DefaultSelector() as selector:
+            selector.register(output, selectors.EVENT_READ)
+            while not selector.select(CHECK_SECONDS):
+                if time.monotonic() < warns_at:
+                    continue
+                # Any source of settings may have enabled TLS.
+                addresses = [f"https://{self._listen}", self._listen]
+                reason = why_not_ready(addresses, Credentials.from_environment())
+                if reason is not None:
+                    warns_at = time.monotonic() + WARNING_SECONDS
+                    _log.warning("waiting for the embedded node to start: %s", reason)
+        return output.readline()
+
+
+def _free_port(host: str, preferred: int) -> int:
+    """The preferred port, or any free one if that is 0 or taken. Returns 0 if the host can't be
+    used, which the node then reports.
+    """
+    family = socket.AF_INET6 if host.startswith("[") else socket.AF_INET
+    try:
+        with socket.socket(family) as probe:
+            probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            probe.bind((host.strip("[]"), preferred))
+            return int(probe.getsockname()[1])
+    except OSError as error:
+        return _free_port(host, 0) if preferred and error.errno == errno.EADDRINUSE else 0
