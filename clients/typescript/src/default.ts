@@ -3,26 +3,40 @@ import type { AcquireOptions, Connection, TryOptions } from "./connection.js";
 import type { Permit } from "./permit.js";
 import { parseFunction } from "./request.js";
 import { parseAddresses } from "./session/node_list.js";
-import type { TryThrottleOptions } from "./throttler.js";
-import { Turnstile } from "./turnstile.js";
+import { SharedTurnstile } from "./shared_turnstile.js";
+import type { Throttler, TryThrottleOptions } from "./throttler.js";
+import type { Turnstile } from "./turnstile.js";
 
 const DEFAULT_NODES = "127.0.0.1:7878";
 
 let client: Turnstile | undefined;
+let installed: Throttler | undefined;
 
 /**
  * Returns the shared client of the plain functions. It uses the nodes in the environment variable
  * `TURNSTILE_NODES`: `host:port`, separated by commas, or `local`, as for `Turnstile.local`.
- * Default: `127.0.0.1:7878`.
+ * Without that variable, it uses the node of `Turnstile.embedded` while the process has one, and
+ * otherwise `127.0.0.1:7878`. An installed fake takes the place of all of them.
  *
  * @throws RangeError if `TURNSTILE_NODES` is malformed.
  */
 export function defaultTurnstile(): Turnstile {
   if (client === undefined) {
-    const nodes = process.env["TURNSTILE_NODES"] ?? DEFAULT_NODES;
-    client = new Turnstile({ nodes: parseAddresses("TURNSTILE_NODES", nodes.split(",")) });
+    const named = process.env["TURNSTILE_NODES"];
+    client = new SharedTurnstile({
+      nodes: parseAddresses("TURNSTILE_NODES", (named ?? DEFAULT_NODES).split(",")),
+      prefersEmbedded: named === undefined,
+      installed: () => installed,
+    });
   }
   return client;
+}
+
+/** Makes the shared client pass its calls to `throttler`. Returns the one that it replaces. */
+export function replaceInstalled(throttler: Throttler | undefined): Throttler | undefined {
+  const former = installed;
+  installed = throttler;
+  return former;
 }
 
 /** Calls `Turnstile.throttle` of the shared client. */

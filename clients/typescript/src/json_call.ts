@@ -29,32 +29,7 @@ export async function callJson(
   body: unknown,
   withinMs: number,
 ): Promise<JsonAnswer> {
-  const { status, text } = await new Promise<{ status: number; text: string }>(
-    (resolve, reject) => {
-      const { scheme, authority } = splitScheme(node);
-      const options = {
-        method,
-        headers: { "content-type": "application/json", ...identity.headers },
-        signal: AbortSignal.timeout(withinMs),
-      };
-      const url = `${scheme}://${authority}${path}`;
-      const request =
-        scheme === "https"
-          ? requestHttps(url, { ...options, ...identity.tls })
-          : requestHttp(url, options);
-      request.on("error", (error) => {
-        reject(faultOfConnection(error) ?? error);
-      });
-      request.on("response", (response) => {
-        const chunks: Buffer[] = [];
-        response.on("error", reject).on("data", (chunk: Buffer) => chunks.push(chunk));
-        response.on("end", () => {
-          resolve({ status: response.statusCode ?? 0, text: Buffer.concat(chunks).toString() });
-        });
-      });
-      request.end(body === undefined ? undefined : JSON.stringify(body));
-    },
-  );
+  const { status, text } = await callHttp(node, identity, method, path, body, withinMs);
   const parsed = parseObject(text);
   if (UNAVAILABLE_HTTP_STATUSES.has(status))
     throw new Error(detailOf({ status, body: parsed ?? {} }));
@@ -62,6 +37,41 @@ export async function callJson(
     throw new NodeFault(`the server sent HTTP status ${status} without JSON; ${CHECK_ADDRESS}`);
   }
   return { status, body: parsed };
+}
+
+/** Makes a call, and returns any answer. Rejects if there is none within `withinMs`. */
+export async function callHttp(
+  node: string,
+  identity: Identity,
+  method: string,
+  path: string,
+  body: unknown,
+  withinMs: number,
+): Promise<{ status: number; text: string }> {
+  return await new Promise<{ status: number; text: string }>((resolve, reject) => {
+    const { scheme, authority } = splitScheme(node);
+    const options = {
+      method,
+      headers: { "content-type": "application/json", ...identity.headers },
+      signal: AbortSignal.timeout(withinMs),
+    };
+    const url = `${scheme}://${authority}${path}`;
+    const request =
+      scheme === "https"
+        ? requestHttps(url, { ...options, ...identity.tls })
+        : requestHttp(url, options);
+    request.on("error", (error) => {
+      reject(faultOfConnection(error) ?? error);
+    });
+    request.on("response", (response) => {
+      const chunks: Buffer[] = [];
+      response.on("error", reject).on("data", (chunk: Buffer) => chunks.push(chunk));
+      response.on("end", () => {
+        resolve({ status: response.statusCode ?? 0, text: Buffer.concat(chunks).toString() });
+      });
+    });
+    request.end(body === undefined ? undefined : JSON.stringify(body));
+  });
 }
 
 /** Converts an answer that reports an error. */
@@ -84,7 +94,8 @@ function detailOf({ status, body: { detail } }: JsonAnswer): string {
   return typeof detail === "string" ? detail : `status ${status}`;
 }
 
-function parseObject(text: string): JsonAnswer["body"] | undefined {
+/** Returns `undefined` if the text is not a JSON object. */
+export function parseObject(text: string): JsonAnswer["body"] | undefined {
   try {
     const parsed: unknown = text === "" ? {} : JSON.parse(text);
     return typeof parsed === "object" && parsed !== null ? { ...parsed } : undefined;

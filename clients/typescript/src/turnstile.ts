@@ -12,6 +12,7 @@ import { parseAddresses } from "./session/node_list.js";
 import type { AcquireListener } from "./session/pending_acquire.js";
 import { OwnerSessions } from "./session/owner_sessions.js";
 import { findBinary } from "./started/binary.js";
+import { addEmbedded, removeEmbedded } from "./started/embedded_nodes.js";
 import { LOCAL, OwnNode } from "./started/started_nodes.js";
 import { Throttler, type NoSlot } from "./throttler.js";
 
@@ -78,8 +79,9 @@ export class Turnstile extends Throttler {
 
   /**
    * Creates a client of the node that all programs of this user share on this machine. The first
-   * program starts it. It ends when no program has used it for 10 minutes. Its log is in memory, or
-   * in the directory `data`: then daily limits survive a restart.
+   * program starts it. It ends when no program has used it for 10 minutes, and no call counts
+   * against a limit any more. Its log is in memory, or in the directory `data`: then daily limits
+   * survive a restart.
    *
    * @throws Error if the `turnstile` program is missing.
    */
@@ -94,25 +96,33 @@ export class Turnstile extends Throttler {
    * `TURNSTILE_TLS_CERT`. The log is in memory, unless `data` is set, and the port for peers is
    * 7978.
    *
-   * Await `close` before the process ends: the node then hands over its connections.
+   * Await `close` before the process ends: the node then hands over its connections. Until then,
+   * the plain functions use this node, unless `TURNSTILE_NODES` is set.
+   *
+   * Resolves when the node has joined its cluster. If that takes more than a few seconds, the
+   * process emits the warning `TURNSTILE_NOT_READY` with the node's reason.
    *
    * @throws Error if the `turnstile` program is missing, or the node does not start.
    */
   static async embedded(settings: NodeSettings = {}): Promise<Turnstile> {
     const flags = { ...defaults(settings), ...settings };
-    const node = await OwnNode.start({
+    const options = {
       binary: findBinary(),
       flags: Object.entries(flags).map(([name, value]) => `--${kebabCase(name)}=${String(value)}`),
       env: process.env,
       logs: true,
-    });
+    };
+    const listen = String(flags["listen"] ?? process.env["TURNSTILE_LISTEN"]).trim();
+    const node = await OwnNode.start(options, listen);
     const turnstile = new Turnstile({ nodes: [node.name] });
     turnstile.#ownNode = node;
+    addEmbedded(node.name);
     return turnstile;
   }
 
   override async close(): Promise<void> {
-    await this.#sessions.close();
+    const unfollowed = this.#ownNode && removeEmbedded(this.#ownNode.name);
+    await Promise.all([this.#sessions.close(), unfollowed]);
     await this.#ownNode?.close();
   }
 

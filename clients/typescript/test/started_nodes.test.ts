@@ -3,19 +3,7 @@ import { test, type TestContext } from "node:test";
 
 import { Turnstile } from "../src/index.js";
 import { connection } from "./support/client.js";
-import { TURNSTILE, folder, freePorts, run, until } from "./support/processes.js";
-
-/** Sets variables of this process until the end of the test. */
-function setVariables(t: TestContext, variables: Record<string, string>): void {
-  for (const [name, value] of Object.entries(variables)) {
-    const former = process.env[name];
-    process.env[name] = value;
-    t.after(() => {
-      if (former === undefined) Reflect.deleteProperty(process.env, name);
-      else process.env[name] = former;
-    });
-  }
-}
+import { TURNSTILE, folder, freePorts, run, setVariables, until } from "./support/processes.js";
 
 async function isRunning(pid: number): Promise<boolean> {
   const { stdout } = await run("ps", ["-o", "stat=", "-p", String(pid)]).catch(() => ({
@@ -24,15 +12,23 @@ async function isRunning(pid: number): Promise<boolean> {
   return !stdout.startsWith("Z");
 }
 
+/** Gives this process the directories of a new user. Returns the home directory. */
+async function newUser(t: TestContext): Promise<string> {
+  const home = await folder(t);
+  setVariables(t, { TURNSTILE_BIN: TURNSTILE, HOME: home, XDG_RUNTIME_DIR: home, TMPDIR: home });
+  return home;
+}
+
+/** Kills the shared node with these flags. */
+async function kill(...flags: string[]): Promise<void> {
+  const { stdout } = await run(TURNSTILE, ["local", ...flags]);
+  const { pid } = JSON.parse(stdout) as { pid: number };
+  process.kill(pid, "SIGKILL");
+  await until("the node has ended", async () => !(await isRunning(pid)));
+}
+
 test("the node that all programs of a user share", async (t) => {
-  const env = { TURNSTILE_BIN: TURNSTILE, XDG_RUNTIME_DIR: await folder(t) };
-  setVariables(t, env);
-  const kill = async () => {
-    const { stdout } = await run(TURNSTILE, ["local"]);
-    const { pid } = JSON.parse(stdout) as { pid: number };
-    process.kill(pid, "SIGKILL");
-    await until("the node has ended", async () => !(await isRunning(pid)));
-  };
+  await newUser(t);
   const warnings: unknown[] = [];
   const note = (warning: Error & { code?: string }) => warnings.push(warning.code);
   process.on("warning", note);
@@ -53,6 +49,20 @@ test("the node that all programs of a user share", async (t) => {
   } finally {
     // While its folder and the variables are still there.
     await kill();
+  }
+});
+
+test("the shared node of a directory keeps a daily limit", async (t) => {
+  const data = `${await newUser(t)}/my däta`;
+  const daily = connection(1, 86_400);
+  for (const expected of ["called", null]) {
+    try {
+      await using turnstile = Turnstile.local({ data });
+      await turnstile.throttle(connection(1, 1), () => "connected", { timeoutSeconds: 20 });
+      assert.equal(await turnstile.tryThrottle(daily, () => "called"), expected);
+    } finally {
+      await kill("--data", data);
+    }
   }
 });
 

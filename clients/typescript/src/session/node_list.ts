@@ -45,6 +45,11 @@ export class NodeList {
     return this.#addresses.length > 1;
   }
 
+  /** Address of the current node. */
+  get address(): string {
+    return this.#addresses[this.#index] ?? "";
+  }
+
   /** Whether the current node is the first one. */
   get isAtFirst(): boolean {
     return this.#index === this.#first;

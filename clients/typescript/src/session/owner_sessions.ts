@@ -1,5 +1,7 @@
 import type { Identity } from "../credentials.js";
+import { ReadinessWatch } from "../readiness.js";
 import type { ParsedRequest } from "../request.js";
+import { knownAddress } from "../started/started_nodes.js";
 import { AcquireSender } from "./acquire_sender.js";
 import { SessionClient, type SessionContext } from "./session_client.js";
 import { UnconfirmedSends } from "./unconfirmed_sends.js";
@@ -40,6 +42,13 @@ export class OwnerSessions {
     this.#context = {
       addresses,
       identity,
+      readiness: new ReadinessWatch({
+        message: "calls get no slots, because the cluster cannot grant",
+        identity,
+        addresses: () =>
+          [...new Set([this.#first.address, ...addresses])].flatMap((it) => knownAddress(it) ?? []),
+        isWaiting: () => [...this.#all].some((session) => session.isWaiting),
+      }),
       sender: new AcquireSender(),
       unconfirmed: new UnconfirmedSends(),
       onDetour: (request, owner) => {
@@ -63,6 +72,7 @@ export class OwnerSessions {
   }
 
   async close(): Promise<void> {
+    this.#context.readiness.stop();
     await Promise.all([...this.#all].map((session) => session.close()));
   }
 

@@ -18,6 +18,7 @@ import {
   type SessionResponse,
 } from "../gen/turnstile/v1/throttle_pb.js";
 import { random } from "../random.js";
+import type { ReadinessWatch } from "../readiness.js";
 import type { ParsedRequest } from "../request.js";
 import type { AcquireSender, SendAcquire } from "./acquire_sender.js";
 import { describeBlocker } from "./blocker.js";
@@ -47,6 +48,7 @@ const CLOSE_TIMEOUT_MS = 1000;
 export interface SessionContext {
   readonly addresses: readonly string[];
   readonly identity: Identity;
+  readonly readiness: ReadinessWatch;
   readonly sender: AcquireSender;
   readonly unconfirmed: UnconfirmedSends;
   /** Called with each grant of another node than that of its session. */
@@ -104,6 +106,7 @@ export class SessionClient implements LinkListener {
       failures: 0,
       isRenamed: false,
     };
+    this.#context.readiness.onWait();
     this.#submit(pending);
     return pending;
   }
@@ -118,6 +121,11 @@ export class SessionClient implements LinkListener {
   /** Id of the node that accepted the last session, unless it has failed. */
   get node(): bigint | undefined {
     return this.#link.node;
+  }
+
+  /** Address of the current node. */
+  get address(): string {
+    return this.#nodes.address;
   }
 
   /** Whether the session is with the node that it began with. */
@@ -231,6 +239,7 @@ export class SessionClient implements LinkListener {
       this.#onUnknownRequest(response);
       return undefined;
     }
+    if (message.case !== "failed") this.#context.readiness.onAnswer();
     if (message.case === "granted") return this.#onGranted(pending, message.value);
     switch (message.case) {
       case "throttled": {

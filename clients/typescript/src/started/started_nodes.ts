@@ -8,12 +8,8 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 
 import { findBinary } from "./binary.js";
-import {
-  addressIn,
-  startNodeProcess,
-  type NodeProcess,
-  type NodeProcessOptions,
-} from "./node_process.js";
+import { startEmbeddedProcess } from "./embedded_process.js";
+import { addressIn, type NodeProcess, type NodeProcessOptions } from "./node_process.js";
 
 /** Stands for the node that all programs of this user share. */
 export const LOCAL = "local";
@@ -45,6 +41,11 @@ export async function callNode<T>(
     found.delete(address);
     throw error;
   }
+}
+
+/** Returns where a node listened when it was last found. Never starts it. */
+export function knownAddress(address: string): string | undefined {
+  return isStartedHere(address) ? found.get(address) : address;
 }
 
 /** Returns where a node listens. Rejects if it does not start. */
@@ -86,17 +87,19 @@ export class OwnNode {
   /** Stands for the node in the addresses of a client. */
   readonly name: string;
   readonly #options: NodeProcessOptions;
+  readonly #listen: string;
   #process: Promise<NodeProcess> | undefined;
 
-  private constructor(options: NodeProcessOptions) {
+  private constructor(options: NodeProcessOptions, listen: string) {
     count += 1;
     this.name = `${OWN}${count}`;
     this.#options = options;
+    this.#listen = listen;
   }
 
   /** Starts a node. Rejects if it does not serve. */
-  static async start(options: NodeProcessOptions): Promise<OwnNode> {
-    const node = new OwnNode(options);
+  static async start(options: NodeProcessOptions, listen: string): Promise<OwnNode> {
+    const node = new OwnNode(options, listen);
     await node.address();
     ownNodes.set(node.name, node);
     return node;
@@ -108,7 +111,7 @@ export class OwnNode {
     const running = await last?.catch(() => undefined);
     if (running?.hasEnded === false) return running.address;
     // Another caller may have started it since.
-    if (this.#process === last) this.#process = startNodeProcess(this.#options);
+    if (this.#process === last) this.#process = startEmbeddedProcess(this.#options, this.#listen);
     return (await this.#process)?.address ?? "";
   }
 

@@ -226,3 +226,15 @@ async function ready(child: Child): Promise<TestNode> {
   };
   return { child, id: node, address: listening };
 }
+
+/** Sets variables of this process until the end of the test. */
+export function setVariables(t: TestContext, variables: Record<string, string>): void {
+  for (const [name, value] of Object.entries(variables)) {
+    const former = process.env[name];
+    process.env[name] = value;
+    t.after(() => {
+      if (former === undefined) Reflect.deleteProperty(process.env, name);
+      else process.env[name] = former;
+    });
+  }
+}

@@ -1,0 +1,105 @@
+/* eslint "@typescript-eslint/dot-notation": ["error", { allowProtectedClassPropertyAccess: true }]
+   -- Only an index reaches the protected methods of another client. */
+import { ClosedError } from "./errors.js";
+import type { Permit } from "./permit.js";
+import type { ConnectionKey, ParsedRequest } from "./request.js";
+import { embeddedNode, followers, type Follower } from "./started/embedded_nodes.js";
+import type { NoSlot, Throttler } from "./throttler.js";
+import { Turnstile } from "./turnstile.js";
+
+/** The options of a shared client. */
+export interface SharedOptions {
+  readonly nodes: readonly string[];
+  /** Whether an embedded node of this process takes the place of `nodes`. */
+  readonly prefersEmbedded: boolean;
+  /** Returns the client that a test has installed, if there is one. */
+  readonly installed: () => Throttler | undefined;
+}
+
+/**
+ * The client of the plain functions. It chooses the target of each call when the call begins, so
+ * programs may keep it before they start their embedded node or install a fake.
+ */
+export class SharedTurnstile extends Turnstile {
+  readonly #options: SharedOptions;
+  /** The client of the current nodes, created by the first call. */
+  #client: Turnstile | undefined;
+  /** Clients that were closed so that their waiting calls move to the embedded node. */
+  readonly #superseded = new WeakSet<Throttler>();
+  #superseding: Promise<void> | undefined;
+  #isClosed = false;
+
+  readonly #follower: Follower = {
+    nodeStarted: () => {
+      if (this.#client !== undefined) this.#superseded.add(this.#client);
+      this.#superseding = this.#closeClient();
+    },
+    nodeClosing: () => this.#closeClient(),
+  };
+
+  constructor(options: SharedOptions) {
+    super({ nodes: options.nodes });
+    this.#options = options;
+    if (options.prefersEmbedded) followers.add(this.#follower);
+  }
+
+  /** Ends the waiting calls of this client. An embedded node goes on running. */
+  override async close(): Promise<void> {
+    this.#isClosed = true;
+    followers.delete(this.#follower);
+    await Promise.all([super.close(), this.#superseding, this.#client?.close()]);
+  }
+
+  protected override async pause(key: ConnectionKey, seconds: number): Promise<void> {
+    await this.#target()["pause"](key, seconds);
+  }
+
+  protected override async enter<T>(
+    request: ParsedRequest,
+    start: (permit: Permit) => T,
+  ): Promise<Awaited<T>> {
+    return await this.#call(start, (target, once) => target["enter"](request, once));
+  }
+
+  protected override async tryEnter<T>(
+    request: ParsedRequest,
+    start: (permit: Permit) => T,
+  ): Promise<{ started: Awaited<T> } | { noSlot: NoSlot }> {
+    return await this.#call(start, (target, once) => target["tryEnter"](request, once));
+  }
+
+  /** Makes a call, and repeats it at the embedded node if that starts while the call waits. */
+  async #call<T, R>(
+    start: (permit: Permit) => T,
+    call: (target: Throttler, start: (permit: Permit) => T) => Promise<R>,
+  ): Promise<R> {
+    const target = this.#target();
+    const progress = { hasStarted: false };
+    try {
+      return await call(target, (permit) => {
+        progress.hasStarted = true;
+        return start(permit);
+      });
+    } catch (error) {
+      const hasMoved = error instanceof ClosedError && this.#superseded.has(target);
+      if (progress.hasStarted || !hasMoved) throw error;
+      return await this.#call(start, call);
+    }
+  }
+
+  #target(): Throttler {
+    if (this.#isClosed) throw new ClosedError();
+    const { nodes, prefersEmbedded, installed } = this.#options;
+    const fake = installed();
+    if (fake !== undefined) return fake;
+    const embedded = prefersEmbedded ? embeddedNode() : undefined;
+    this.#client ??= new Turnstile({ nodes: embedded === undefined ? nodes : [embedded] });
+    return this.#client;
+  }
+
+  async #closeClient(): Promise<void> {
+    const closing = this.#client;
+    this.#client = undefined;
+    await closing?.close();
+  }
+}

@@ -1,0 +1,63 @@
+/** The warnings that quote a node while its cluster cannot grant. */
+import assert from "node:assert/strict";
+import { describe, test, type TestContext } from "node:test";
+
+import { Turnstile } from "../src/index.js";
+import { client, connection } from "./support/client.js";
+import {
+  TURNSTILE,
+  freePorts,
+  kill,
+  setVariables,
+  startCluster,
+  startNode,
+  until,
+} from "./support/processes.js";
+
+/** Collects the warnings that begin with `start`, without it. */
+function warningsOf(t: TestContext, start: string): string[] {
+  const reasons: string[] = [];
+  const note = ({ code, message }: Error & { code?: string }) => {
+    if (code === "TURNSTILE_NOT_READY" && message.startsWith(start)) {
+      reasons.push(message.slice(start.length));
+    }
+  };
+  process.on("warning", note);
+  t.after(() => process.off("warning", note));
+  return reasons;
+}
+
+describe("warnings", { concurrency: true }, () => {
+  test("a lost majority is reported, and a full limit is not", async (t) => {
+    const reasons = warningsOf(t, "calls get no slots, because the cluster cannot grant: ");
+    const [healthy, [survivor, ...others]] = await Promise.all([startNode(t), startCluster(t)]);
+    assert.ok(survivor !== undefined);
+    const one = connection(1, 3600);
+    const full = client(t, healthy.address);
+    await full.throttle(one, () => undefined);
+    await Promise.all(others.map((node) => kill(node.child, "SIGKILL")));
+    for (const turnstile of [full, client(t, survivor.address)]) {
+      // The end of the test closes the client.
+      turnstile.acquire(one).catch(() => undefined);
+    }
+    await until("a warning", () => reasons.length > 0);
+    const response = await fetch(`http://${survivor.address}/readyz`);
+    const { detail } = (await response.json()) as { detail: string };
+    assert.deepEqual(reasons, [`${survivor.address}: ${detail}`]);
+  });
+
+  test("an embedded node that waits for its peers is quoted", async (t) => {
+    setVariables(t, { TURNSTILE_BIN: TURNSTILE });
+    const reasons = warningsOf(t, "waiting for the embedded node to start: ");
+    const peers = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
+    const start = (peerListen = "") => Turnstile.embedded({ peers, peerListen, log: "error" });
+    const first = start(peers[0]);
+    try {
+      await until("a warning", () => reasons.length > 0);
+      assert.match(reasons.join("\n"), /^127\.0\.0\.1:\d+: the node is starting.*$/);
+    } finally {
+      const both = await Promise.all([first, start(peers[1])]);
+      await Promise.all(both.map((turnstile) => turnstile.close()));
+    }
+  });
+});
