@@ -50,7 +50,10 @@ fn no_fault_breaks_a_promise() {
     if chosen.is_empty() {
         let of_fleets = crate::fleet::faults::ALL;
         let is_known = of_fleets.iter().any(|fault| format!("{fault:?}").contains(&name_part));
-        assert!(is_known, "no fault name contains {name_part:?}: choose from {ALL:?}, {of_fleets:?}");
+        assert!(
+            is_known,
+            "no fault name contains {name_part:?}: choose from {ALL:?}, {of_fleets:?}"
+        );
         return;
     }
     print_header();
