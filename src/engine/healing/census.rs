@@ -3,11 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::{LEFT_LASTS, MandateState, RECENT, RECORDS_LAST};
+use super::{MAX_TTL, MandateState, RECENT, RECORDS_LAST};
 use crate::engine::grant::{ClusterId, Incarnation};
 use crate::engine::time::Timestamp;
 
-/// The last entry of a log. The higher position has the longer ledger.
+/// The last entry of a log. Within a cluster, the higher position has the longer ledger. Between
+/// clusters only the index compares: an heir continues it, but each cluster has its own elections.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct LogPosition {
     /// The term of the entry.
@@ -21,7 +22,7 @@ pub struct LogPosition {
 pub struct HealingStatus {
     /// Whether the node takes part in healing, and grants only with a mandate.
     pub heals: bool,
-    /// The node's mandate.
+    /// The node's mandate, by [`Mandate::state_at`](super::Mandate::state_at).
     pub mandate: MandateState,
     /// Whether the node leads a cluster that is about to get its mandate, and others should join.
     pub gathers: bool,
@@ -31,6 +32,13 @@ pub struct HealingStatus {
     pub log: Option<LogPosition>,
     /// The cluster that an operator has replaced by this node's.
     pub replaces: Option<ClusterId>,
+}
+
+impl HealingStatus {
+    /// The length of the node's log, for a comparison with a node of another cluster.
+    pub(super) fn log_index(&self) -> Option<u64> {
+        self.log.map(|log| log.index)
+    }
 }
 
 /// What a node reports about itself.
@@ -110,6 +118,11 @@ impl<'a, A: Ord> Census<'a, A> {
         self.records.is_some_and(|records| self.now < records.asked_at + RECORDS_LAST)
     }
 
+    /// How far a lookup may be behind.
+    pub(super) fn ttl(&self) -> Duration {
+        self.records.map_or(Duration::ZERO, |records| records.ttl.min(MAX_TTL))
+    }
+
     /// Whether `count` addresses are more than half of the listed ones.
     pub(super) fn is_majority(&self, count: usize) -> bool {
         count > self.listed().count() / 2
@@ -132,6 +145,11 @@ impl<'a, A: Ord> Census<'a, A> {
     pub(super) fn report(&self, address: &A) -> Option<Report> {
         let answer = self.answer(address).filter(|answer| self.is_recent(answer.asked_at))?;
         (self.refused_at(address) < Some(answer.asked_at)).then_some(answer.report)
+    }
+
+    /// The last report at an address, however old, if it came from a node of this cluster.
+    pub(super) fn last_member(&self, address: &A) -> Option<Report> {
+        self.answer(address).map(|answer| answer.report).filter(|last| self.is_member(last))
     }
 
     /// The reports of all other nodes that answer now.
@@ -162,11 +180,17 @@ impl<'a, A: Ord> Census<'a, A> {
     }
 
     /// Whether the last node at an address has announced its end, and no other is expected there.
+    ///
+    /// A new node may take the address at once, and count for another cluster. So the address must
+    /// be in doubt again before that cluster has waited for its mandate.
     pub(super) fn has_left(&self, address: &A) -> bool {
         self.answer(address).is_some_and(|Answer { asked_at, report }| {
-            let is_listed_again = self.is_listed(address)
-                && self.records.is_some_and(|records| records.asked_at >= asked_at + LEFT_LASTS);
-            report.is_leaving && !self.is_foreign(&report) && !is_listed_again
+            let is_listed_again = |records: &Records<A>| {
+                records.asked_at >= asked_at + self.ttl() * 2 + RECENT && self.is_listed(address)
+            };
+            report.is_leaving
+                && !self.is_foreign(&report)
+                && !self.records.is_some_and(is_listed_again)
         })
     }
 

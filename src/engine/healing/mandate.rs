@@ -4,7 +4,7 @@
 //!              a majority has belonged to the cluster for long enough
 //!   Awaited ─────────────────────────────────────────────────────────► Held ◄─┐ renewed by pings
 //!      ▲                                                                │  └──┘ and lookups
-//!      └────── all missing nodes are back ────── Lapsed ◄── expired ────┘
+//!      └───── enough missing nodes are back ──── Lapsed ◄── expired ────┘
 //! ```
 //!
 //! Every replica keeps a mandate of its own, so that a new leader has one. Only the leader acquires
@@ -13,7 +13,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::{CONTACT_LASTS, Census, GATHERING_FOR, MARGIN, MAX_TTL, RECORDS_LAST};
+use super::{CONTACT_LASTS, Census, GATHERING_FOR, MARGIN, RECORDS_LAST, Report};
 use crate::engine::fault::Fault;
 use crate::engine::grant::Incarnation;
 use crate::engine::time::Timestamp;
@@ -52,8 +52,10 @@ pub enum Predecessor<A> {
     /// Some of its nodes may be running unseen. This is assumed if nothing is known.
     #[default]
     MayRun,
-    /// Each of its nodes has ended, or will join the heir.
+    /// Each of its nodes has ended, or has left it.
     AccountedFor,
+    /// The same, apart from the nodes at these addresses. They may go on until they have left it.
+    Remains(BTreeSet<A>),
     /// An operator has declared its missing nodes dead. They were at these addresses.
     DeclaredDead(BTreeSet<A>),
 }
@@ -65,12 +67,21 @@ pub struct Mandate<A> {
     state: MandateState,
     /// The end of the last mandate. `None` if there was none.
     until: Option<Timestamp>,
-    /// After a lapse, the addresses of the nodes that may have become the heir.
-    suspects: BTreeSet<A>,
+    /// `None` unless a former mandate has ended.
+    lapse: Option<Lapse<A>>,
     /// Whether the records have ever listed this node.
     was_listed: bool,
     /// `None` unless the node leads and awaits its mandate.
     claim: Option<Claim<A>>,
+}
+
+/// What may have happened since a mandate ended.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+struct Lapse<A> {
+    /// The addresses of the nodes that may have formed another cluster.
+    suspects: BTreeSet<A>,
+    /// So many of them were never a majority of the records.
+    too_few: usize,
 }
 
 /// A leader's progress towards a mandate.
@@ -93,7 +104,7 @@ impl<A: Ord + Clone> Mandate<A> {
             predecessor,
             state: MandateState::Awaited,
             until: None,
-            suspects: BTreeSet::new(),
+            lapse: None,
             was_listed: false,
             claim: None,
         }
@@ -103,6 +114,13 @@ impl<A: Ord + Clone> Mandate<A> {
     #[must_use]
     pub const fn state(&self) -> MandateState {
         self.state
+    }
+
+    /// The state to report to other nodes. A process that was paused may answer a ping before its
+    /// next update, and must not hand on a mandate that has expired.
+    #[must_use]
+    pub fn state_at(&self, now: Timestamp) -> MandateState {
+        if self.until().is_some_and(|until| until <= now) { MandateState::Lapsed } else { self.state }
     }
 
     /// The moment from which the node must not stamp a log entry. `None` if it holds no mandate.
@@ -119,13 +137,11 @@ impl<A: Ord + Clone> Mandate<A> {
 
     /// Renews, ends or acquires the mandate. Call it several times within [`CONTACT_LASTS`].
     pub fn update(&mut self, census: &Census<'_, A>, duty: Duty) {
-        self.was_listed |= census.lists_own();
-        if let Predecessor::DeclaredDead(dead) = &mut self.predecessor {
-            dead.retain(|address| census.report(address).is_none());
-        }
+        self.was_listed = self.was_listed || census.lists_own();
+        self.observe_predecessor(census);
         if !duty.is_replica {
             (self.state, self.until, self.claim) = (MandateState::Awaited, None, None);
-            self.suspects.clear();
+            self.lapse = None;
             return;
         }
         let renewal = self.renewal(census, duty).filter(|until| census.now < *until);
@@ -138,15 +154,43 @@ impl<A: Ord + Clone> Mandate<A> {
         let is_handed_on = members().any(|report| report.healing.mandate == MandateState::Held);
         let may_claim = duty.leads
             && self.state == MandateState::Awaited
-            && members().all(|report| report.healing.mandate != MandateState::Lapsed);
+            && members().all(|report| report.healing.mandate != MandateState::Lapsed)
+            && !census.listed_reports().any(|other| self.yields_to(&other, census, duty));
         if !may_claim {
             self.claim = None;
         }
         let is_acquired = may_claim && self.advance_claim(census, duty);
         if renewal.is_some() && (is_handed_on || is_acquired) {
             (self.state, self.until, self.claim) = (MandateState::Held, renewal, None);
-            self.suspects.clear();
+            self.lapse = None;
         }
+    }
+
+    fn observe_predecessor(&mut self, census: &Census<'_, A>) {
+        match &mut self.predecessor {
+            Predecessor::DeclaredDead(dead) => {
+                dead.retain(|address| census.report(address).is_none());
+            }
+            Predecessor::Remains(rest) => {
+                rest.retain(|address| census.is_in_doubt(address));
+                if rest.is_empty() {
+                    self.predecessor = Predecessor::AccountedFor;
+                }
+            }
+            Predecessor::MayRun | Predecessor::AccountedFor => {}
+        }
+    }
+
+    /// Whether a node of another cluster may have charges or settings that this cluster would lose.
+    /// Without a claim, the nodes of both clusters give up, and the longest ledger is inherited.
+    fn yields_to(&self, other: &Report, census: &Census<'_, A>, duty: Duty) -> bool {
+        let has_more = if duty.is_new {
+            other.healing.log_index() > census.own.healing.log_index()
+        } else {
+            // It may have granted, and this cluster would continue without a hold.
+            other.healing.mandate != MandateState::Awaited
+        };
+        has_more && other.healing.heals && census.is_foreign(other) && !self.is_forced()
     }
 
     /// Until when the census rules out that another cluster acquires a mandate.
@@ -180,12 +224,12 @@ impl<A: Ord + Clone> Mandate<A> {
     /// to be their heir. So no node may be missing.
     fn by_all(&self, census: &Census<'_, A>) -> Option<Timestamp> {
         let listed_at = census.records.map(|records| records.asked_at);
-        let has_joined_since = |address: &&A| {
-            census.answer(address).is_some_and(|answer| {
-                census.is_member(&answer.report) && Some(answer.asked_at) > listed_at
-            })
+        // The records may have been too old to list it. It may answer as the heir by now.
+        let may_be_new = |address: &&A| {
+            let answer = census.answer(address);
+            answer.is_some_and(|answer| Some(answer.asked_at + census.ttl() + MARGIN) > listed_at)
         };
-        let mut all = census.listed().chain(census.contacts.keys().filter(has_joined_since));
+        let mut all = census.listed().chain(census.contacts.keys().filter(may_be_new));
         let oldest = all.try_fold(census.now, |oldest, address| {
             Some(oldest.min(self.cleared_at(census, address)?))
         });
@@ -196,33 +240,44 @@ impl<A: Ord + Clone> Mandate<A> {
         if self.is_declared_dead(address) { Some(census.now) } else { census.cleared_at(address) }
     }
 
+    const fn is_forced(&self) -> bool {
+        matches!(self.predecessor, Predecessor::DeclaredDead(_))
+    }
+
     fn is_declared_dead(&self, address: &A) -> bool {
         matches!(&self.predecessor, Predecessor::DeclaredDead(dead) if dead.contains(address))
     }
 
-    /// A former mandate can be acquired again only while every node that could have become the heir
-    /// shows that it has not: it still belongs to this cluster.
+    /// A former mandate can be acquired again only if no other cluster can have had one since: the
+    /// nodes that do not answer as members were never a majority. If this node has not seen the
+    /// records all the time, one missing node is enough.
     fn state_without_mandate(&mut self, census: &Census<'_, A>) -> MandateState {
         if self.until.is_none() {
             return MandateState::Awaited;
         }
         let had_cluster = |address: &&A| {
             census.answer(address).is_some_and(|answer| answer.report.cluster.is_some())
-                && !census.has_left(address)
         };
-        self.suspects.extend(census.contacts.keys().filter(had_cluster).cloned());
-        self.suspects.retain(|address| !census.has_left(address));
+        let lapse = self.lapse.get_or_insert(Lapse { suspects: BTreeSet::new(), too_few: usize::MAX });
+        let suspects = census.contacts.keys().filter(had_cluster).chain(census.in_doubt());
+        lapse.suspects.extend(suspects.cloned());
+        lapse.suspects.retain(|address| !census.has_left(address));
+        let sees_records = census.has_fresh_records() && census.lists_own();
+        lapse.too_few = lapse.too_few.min(if sees_records { census.listed().count() / 2 } else { 0 });
         let is_back =
             |address: &A| census.report(address).is_some_and(|report| census.is_member(&report));
-        if self.suspects.iter().all(is_back) { MandateState::Awaited } else { MandateState::Lapsed }
+        let missing = lapse.suspects.iter().filter(|address| !is_back(address)).count();
+        if missing <= lapse.too_few { MandateState::Awaited } else { MandateState::Lapsed }
     }
 
     /// Returns whether the mandate of any other cluster has ended by now.
     fn advance_claim(&mut self, census: &Census<'_, A>, duty: Duty) -> bool {
         let now = census.now;
         let is_fresh = census.has_fresh_records();
-        let is_declared = matches!(self.predecessor, Predecessor::DeclaredDead(_));
-        let is_unopposed = (is_fresh || is_declared || !duty.is_heir)
+        // Records that list no node of this cluster may be too old to list another one.
+        let is_known =
+            duty.is_only_voter || census.listed_reports().any(|report| census.is_member(&report));
+        let is_unopposed = (self.is_forced() || if duty.is_heir { is_fresh } else { is_known })
             && census.in_doubt().all(|address| self.is_declared_dead(address));
         let claim = self.claim.get_or_insert(Claim {
             began_at: now,
@@ -235,13 +290,13 @@ impl<A: Ord + Clone> Mandate<A> {
         claim.gathers = claim.majority.is_some()
             || (duty.is_new && (is_unopposed || now < claim.began_at + GATHERING_FOR));
 
-        let ttl = census.records.map_or(Duration::ZERO, |records| records.ttl.min(MAX_TTL));
+        let ttl = census.ttl();
         let wait_unopposed = match self.predecessor {
             _ if !duty.is_heir => Duration::ZERO,
             Predecessor::DeclaredDead(_) => Duration::ZERO,
             Predecessor::AccountedFor => CONTACT_LASTS + MARGIN,
             // Its nodes learn up to one time to live later that they are no longer listed.
-            Predecessor::MayRun => ttl + RECORDS_LAST + MARGIN,
+            Predecessor::MayRun | Predecessor::Remains(_) => ttl + RECORDS_LAST + MARGIN,
         };
         // These records may be one time to live behind, and those of the other side as well.
         let wait_opposed = ttl * 2 + RECORDS_LAST + MARGIN;

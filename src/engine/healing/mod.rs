@@ -48,8 +48,8 @@ pub const MARGIN: Duration = RECENT.saturating_mul(2);
 /// The longest time to live of a record that is respected.
 pub const MAX_TTL: Duration = Duration::from_secs(60);
 
-/// How long the address of a node that has left may stay in the records before another node is
-/// expected there.
+/// How long a node that has taken back its leave stays with its cluster. Nodes that have missed
+/// this count its address as vacant.
 pub const LEFT_LASTS: Duration = MAX_TTL;
 
 /// How long a cluster must have been without a leader before a node gives it up. An election takes

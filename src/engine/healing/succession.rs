@@ -4,7 +4,7 @@
 //! least as long. Must not: be relied on for safety. That is the job of the mandate.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroUsize;
 use std::time::Duration;
 
@@ -49,7 +49,7 @@ pub enum Obstacle {
     NoRecords,
     /// The records do not list this node.
     NotListed,
-    /// A node that does not take part in healing is missing. It would go on granting.
+    /// A node that does not take part in healing may still run. It would go on granting.
     Unguarded(NodeId),
     /// Too few of the listed nodes have given their cluster up, or have none.
     TooFew {
@@ -82,6 +82,11 @@ pub struct Succession {
     leaving_at: Option<Timestamp>,
     /// Since when nothing has prevented a new cluster.
     possible_since: Option<Timestamp>,
+    /// When the node took its last step.
+    stepped_at: Timestamp,
+    /// Whether the node has reached all nodes of its cluster ever since that last granted.
+    /// Otherwise the cluster may have taken in nodes that this one has never heard of.
+    knows_all: bool,
     is_lost: bool,
 }
 
@@ -97,6 +102,8 @@ impl Succession {
             log_seen_at: now,
             leaving_at: None,
             possible_since: None,
+            stepped_at: now,
+            knows_all: false,
             is_lost: false,
         }
     }
@@ -114,7 +121,7 @@ impl Succession {
     }
 
     /// The next step. Call it several times a second.
-    pub fn next<A: Ord>(&mut self, census: &Census<'_, A>) -> Step<A> {
+    pub fn next<A: Ord + Clone>(&mut self, census: &Census<'_, A>) -> Step<A> {
         self.observe(census);
         let (now, own) = (census.now, census.own);
         let down_for = now.saturating_since(self.worked_at);
@@ -143,7 +150,7 @@ impl Succession {
         match heir(census) {
             // Nodes without a cluster found one as usual.
             None => Step::StartAsNewNode,
-            Some(heir) if heir == own.incarnation.node => Step::Inherit(predecessor(census)),
+            Some(heir) if heir == own.incarnation.node => Step::Inherit(self.predecessor(census)),
             Some(_) => Step::Wait(Obstacle::InProgress),
         }
     }
@@ -160,6 +167,13 @@ impl Succession {
         if own.is_leaving {
             self.leaving_at = Some(now);
         }
+        let is_missing =
+            |address: &A| census.is_in_doubt(address) && census.last_member(address).is_some();
+        let was_paused = now >= self.stepped_at + RECENT;
+        self.knows_all = (self.knows_all || members().any(|report| report.serves))
+            && !was_paused
+            && !census.contacts.keys().any(is_missing);
+        self.stepped_at = now;
     }
 
     const fn patience(&self, usual: Duration) -> Duration {
@@ -181,11 +195,13 @@ impl Succession {
         if !census.lists_own() {
             return Some(Obstacle::NotListed);
         }
-        let last_member = |address: &A| {
-            census.answer(address).map(|answer| answer.report).filter(|last| census.is_member(last))
+        let last_member = |address: &A| census.last_member(address);
+        // It never joins an heir. While it is listed, it may restart with its log.
+        let may_run = |address: &&A| {
+            !census.has_left(address) && (census.is_listed(address) || !census.refuses(address))
         };
-        let missing = census.contacts.keys().filter(|address| census.is_in_doubt(address));
-        if let Some(last) = missing.filter_map(last_member).find(|last| !last.healing.heals) {
+        let mut members = census.contacts.keys().filter(may_run).filter_map(last_member);
+        if let Some(last) = members.find(|last| !last.healing.heals) {
             return Some(Obstacle::Unguarded(last.incarnation.node));
         }
         let is_restarting = |address: &A| {
@@ -206,6 +222,18 @@ impl Succession {
         let needed = self.expect.get().max(listed / 2 + 1);
         (ready < needed).then_some(Obstacle::TooFew { ready, needed, listed })
     }
+
+    fn predecessor<A: Ord + Clone>(&self, census: &Census<'_, A>) -> Predecessor<A> {
+        let known = || census.contacts.keys().chain(census.listed());
+        let is_silent = |address: &A| census.report(address).is_none() && census.is_in_doubt(address);
+        if !self.knows_all || known().any(is_silent) {
+            return Predecessor::MayRun;
+        }
+        let is_bound = |address: &&A| {
+            !census.is_own(address) && census.report(address).is_some_and(|it| it.cluster.is_some())
+        };
+        Predecessor::Remains(known().filter(is_bound).cloned().collect())
+    }
 }
 
 /// Whether a node shows that its cluster grants, or is about to.
@@ -218,7 +246,8 @@ fn has_successor<A: Ord>(census: &Census<'_, A>) -> bool {
     let own = census.own;
     let is_forced = |other: Report| other.serves && other.healing.replaces == own.cluster;
     let is_healed = |other: Report| {
-        let has_longer_ledger = other.healing.gathers && other.healing.log >= own.healing.log;
+        let has_longer_ledger =
+            other.healing.gathers && other.healing.log_index() >= own.healing.log_index();
         census.is_foreign(&other) && other.healing.heals && (other.serves || has_longer_ledger)
     };
     census.others().any(is_forced) || (own.healing.heals && census.listed_reports().any(is_healed))
@@ -227,20 +256,11 @@ fn has_successor<A: Ord>(census: &Census<'_, A>) -> bool {
 /// The listed node with the longest ledger. `None` if there is no ledger.
 fn heir<A: Ord>(census: &Census<'_, A>) -> Option<NodeId> {
     let staying = census.listed_reports().filter(|node| node.healing.heals && !node.is_leaving);
-    let ranks =
-        staying.filter_map(|node| Some((node.healing.log?, Reverse(node.incarnation.node))));
-    ranks.max().map(|(_, Reverse(node))| node)
-}
-
-fn predecessor<A: Ord>(census: &Census<'_, A>) -> Predecessor<A> {
-    let is_accounted_for = |address: &A| match census.report(address) {
-        // The new cluster does not ping a node that is not listed.
-        Some(report) => report.cluster.is_none() || census.is_listed(address),
-        None => !census.is_in_doubt(address),
-    };
-    if census.contacts.keys().chain(census.listed()).all(is_accounted_for) {
-        Predecessor::AccountedFor
-    } else {
-        Predecessor::MayRun
+    let mut best_of_cluster = BTreeMap::new();
+    for node in staying {
+        let best = best_of_cluster.entry(node.cluster).or_insert(None);
+        *best = node.healing.log.map(|log| (log, Reverse(node.incarnation.node))).max(*best);
     }
+    let ranks = best_of_cluster.into_values().flatten().map(|(log, node)| (log.index, node));
+    ranks.max().map(|(_, Reverse(node))| node)
 }
