@@ -17,6 +17,7 @@
 //!   nothing happens.
 //! - `trace` prints counterexamples.
 //! - `founding` is a separate model: how nodes form a cluster.
+//! - `healing` is another one: how a cluster that has lost its majority is replaced.
 //!
 //! # Abstractions
 //!
@@ -51,6 +52,7 @@
 mod audit;
 mod cluster;
 mod founding;
+mod healing;
 mod log;
 mod node;
 mod reachability;

@@ -11,6 +11,8 @@
 //! A run has a phase with faults and a phase without, in which every call must be answered.
 //! `recorder` records what happens, and `invariants` checks it. The same seed always gives the same
 //! run: `make sim SEED=…` replays one.
+//!
+//! `healing` is a separate simulation: fleets of pods that lose their majority.
 
 #![allow(
     clippy::expect_used,
@@ -32,6 +34,7 @@ mod coverage;
 mod drain;
 mod elections;
 mod faults;
+mod healing;
 mod invariants;
 mod log;
 mod membership_history;
@@ -186,7 +189,10 @@ fn every_planted_fault_is_found() {
 
     let plant = |fault: Fault| {
         fault.plant();
-        find_fault(&format!("{fault:?}"), QuorumRule::Joint).is_some()
+        match fault {
+            Fault::OldGenerationGrants => healing::finds_fault(&format!("{fault:?}")),
+            _ => find_fault(&format!("{fault:?}"), QuorumRule::Joint).is_some(),
+        }
     };
     let wanted = std::env::var("TURNSTILE_TEST_FAULT").unwrap_or_default();
     // The tests of `engine::allocation` find those of leases.

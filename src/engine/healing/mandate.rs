@@ -120,7 +120,11 @@ impl<A: Ord + Clone> Mandate<A> {
     /// next update, and must not hand on a mandate that has expired.
     #[must_use]
     pub fn state_at(&self, now: Timestamp) -> MandateState {
-        if self.until().is_some_and(|until| until <= now) { MandateState::Lapsed } else { self.state }
+        if self.until().is_some_and(|until| until <= now) {
+            MandateState::Lapsed
+        } else {
+            self.state
+        }
     }
 
     /// The moment from which the node must not stamp a log entry. `None` if it holds no mandate.
@@ -258,12 +262,14 @@ impl<A: Ord + Clone> Mandate<A> {
         let had_cluster = |address: &&A| {
             census.answer(address).is_some_and(|answer| answer.report.cluster.is_some())
         };
-        let lapse = self.lapse.get_or_insert(Lapse { suspects: BTreeSet::new(), too_few: usize::MAX });
+        let lapse =
+            self.lapse.get_or_insert(Lapse { suspects: BTreeSet::new(), too_few: usize::MAX });
         let suspects = census.contacts.keys().filter(had_cluster).chain(census.in_doubt());
         lapse.suspects.extend(suspects.cloned());
         lapse.suspects.retain(|address| !census.has_left(address));
         let sees_records = census.has_fresh_records() && census.lists_own();
-        lapse.too_few = lapse.too_few.min(if sees_records { census.listed().count() / 2 } else { 0 });
+        lapse.too_few =
+            lapse.too_few.min(if sees_records { census.listed().count() / 2 } else { 0 });
         let is_back =
             |address: &A| census.report(address).is_some_and(|report| census.is_member(&report));
         let missing = lapse.suspects.iter().filter(|address| !is_back(address)).count();

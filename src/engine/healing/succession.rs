@@ -225,7 +225,8 @@ impl Succession {
 
     fn predecessor<A: Ord + Clone>(&self, census: &Census<'_, A>) -> Predecessor<A> {
         let known = || census.contacts.keys().chain(census.listed());
-        let is_silent = |address: &A| census.report(address).is_none() && census.is_in_doubt(address);
+        let is_silent =
+            |address: &A| census.report(address).is_none() && census.is_in_doubt(address);
         if !self.knows_all || known().any(is_silent) {
             return Predecessor::MayRun;
         }

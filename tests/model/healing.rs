@@ -1,0 +1,182 @@
+//! Exhaustive exploration of healing: no timing of faults lets two clusters grant.
+//!
+//! Mandates and successions are the real ones (`engine::healing`). A, B and C are the voters of a
+//! cluster that grants, and D and E are pods that may start. An exploration names some events. Each
+//! happens once, at any second or never, in any order.
+//!
+//! - `model`: the fleet and its events.
+//! - `node`: one run of a node.
+//! - `variant`: the invariants, the situations that must be reachable, and variants that leave out
+//!   one rule or assumption each.
+//! - `trace` prints counterexamples.
+//!
+//! # Abstractions
+//!
+//! - All nodes share a clock that counts seconds. Each second, a node gets the answers to its last
+//!   pings and lookup, decides, and asks again. The simulator has drifting clocks.
+//! - The answers of the name server are as old as the time to live allows for A and B, or for the
+//!   other nodes, and current for the rest. Both cases are explored.
+//! - The first voter that reaches a majority of the voters leads. The voters never change, so an
+//!   heir needs no other node for its quorum. All other nodes of a cluster are learners.
+//! - States that differ only in their time, or in ages beyond the longest wait, count as one.
+//! - No node leaves gracefully, and there are no charges. The simulator has both.
+
+#![allow(clippy::indexing_slicing, reason = "pods are indexed by their number")]
+
+mod model;
+mod node;
+mod trace;
+mod variant;
+
+use stateright::{Checker, Model};
+
+use self::model::Change::{
+    Crash, Cut, Inherit, Kill, Mend, Pause, Restart, Resume, Start, StartAsNew, StartDns, StopDns,
+    Unlist,
+};
+use self::model::{Event, HealingModel};
+use self::trace::Trace;
+use self::variant::{
+    HEIR_GRANTS, LAPSES, NO_RETURN, ONE_MANDATE, RESUMES, TWO_HEIRS, VOTER_RETURNS, Variant,
+};
+use super::shortest;
+
+/// Explores all states. Asserts that the invariants hold and that the situations occur.
+fn explore(name: &str, ttl: u8, events: &'static [Event], situations: &[&'static str]) {
+    let model = HealingModel { ttl, events, variant: Variant::Correct };
+    let checker = model.checker().spawn_dfs().join();
+    let (states, transitions) = (checker.unique_state_count(), checker.state_count());
+    println!("{name}: {states} states, {transitions} transitions");
+    for invariant in [ONE_MANDATE, NO_RETURN] {
+        if let Some(path) = checker.discovery(invariant) {
+            panic!("{name} violates: {invariant}\n{}", Trace { path });
+        }
+    }
+    assert!(checker.is_done());
+    for situation in situations {
+        assert!(checker.discovery(situation).is_some(), "{name}: never reached: {situation}");
+    }
+}
+
+#[test]
+fn voters_that_are_cut_off_never_grant_beside_their_heir() {
+    let events: &[Event] = &[&[Cut("AB")], &[Start("DE")], &[Mend]];
+    explore(
+        "two voters are cut off, and return",
+        1,
+        events,
+        &[HEIR_GRANTS, VOTER_RETURNS, RESUMES],
+    );
+}
+
+#[test]
+fn stale_and_empty_answers_never_let_two_clusters_grant() {
+    let events: &[Event] = &[&[Cut("AB"), Start("DE")], &[Unlist("AB")], &[StopDns("AB")]];
+    explore("two voters are replaced while they run", 2, events, &[HEIR_GRANTS, LAPSES]);
+}
+
+#[test]
+fn paused_voters_never_grant_beside_their_heir() {
+    let events: &[Event] = &[&[Pause("AB"), Start("DE")], &[Unlist("AB")], &[Resume]];
+    explore("two voters are paused", 1, events, &[HEIR_GRANTS, VOTER_RETURNS, RESUMES]);
+}
+
+#[test]
+fn nodes_that_inherit_at_any_time_never_grant_together() {
+    let events: &[Event] = &[&[Cut("AD"), Start("DE")], &[Inherit("A")], &[Inherit("C")]];
+    explore("two nodes inherit at any time", 0, events, &[TWO_HEIRS, HEIR_GRANTS]);
+}
+
+#[test]
+#[ignore = "takes minutes: `make model` runs it"]
+fn four_events_at_any_times_never_let_two_clusters_grant() {
+    let explorations: [(&str, &[Event]); 5] = [
+        ("cut off, replaced and back", &[&[Cut("AB")], &[Start("DE")], &[Unlist("AB")], &[Mend]]),
+        (
+            "cut off while DNS fails and returns",
+            &[&[Cut("AB"), Start("DE")], &[StopDns("ABC")], &[StartDns], &[Mend]],
+        ),
+        (
+            "the heir dies, and paused voters return",
+            &[&[Pause("AB"), Start("DE")], &[Kill("C")], &[Unlist("C")], &[Resume]],
+        ),
+        (
+            "voters crash, and restart behind a partition",
+            &[&[Crash("AB"), Start("DE")], &[Cut("AB")], &[Restart("AB")]],
+        ),
+        (
+            "nodes inherit and drop their logs at any time",
+            &[&[Cut("AD"), Start("DE")], &[Inherit("C")], &[StartAsNew("B")], &[Mend]],
+        ),
+    ];
+    for (name, events) in explorations {
+        explore(name, 1, events, &[HEIR_GRANTS]);
+    }
+}
+
+/// Asserts that a variant violates an invariant, and prints the shortest way.
+fn assert_violates(invariant: &'static str, variant: Variant, ttl: u8, events: &'static [Event]) {
+    let path = shortest(&HealingModel { ttl, events, variant }, invariant);
+    let path = path.unwrap_or_else(|| panic!("{variant:?} never violates: {invariant}"));
+    let length = path.clone().into_actions().len();
+    println!("{variant:?} violates after {length} steps: {invariant}\n{}", Trace { path });
+}
+
+/// The same for a variant whose events are harmless if all rules are kept.
+fn assert_rule_is_needed(variant: Variant, ttl: u8, events: &'static [Event]) {
+    explore(&format!("the events of {variant:?}"), ttl, events, &[HEIR_GRANTS]);
+    assert_violates(ONE_MANDATE, variant, ttl, events);
+}
+
+const REPLACED: Event = &[Cut("AB"), Start("DE"), Unlist("AB")];
+const PAUSED: Event = &[Pause("AB"), Start("DE"), Unlist("AB")];
+
+#[test]
+fn a_firewall_that_refuses_connections_lets_two_clusters_grant() {
+    assert_rule_is_needed(Variant::SilenceIsRefusal, 0, &[&[Cut("AB"), Start("DE")]]);
+}
+
+#[test]
+fn answers_older_than_their_time_to_live_let_two_clusters_grant() {
+    assert_rule_is_needed(Variant::TtlIgnored, 16, &[REPLACED]);
+}
+
+#[test]
+fn a_failed_lookup_that_renews_the_records_lets_two_clusters_grant() {
+    let events: &[Event] = &[&[Cut("AB"), Start("DE"), StopDns("AB")]];
+    assert_rule_is_needed(Variant::FailedLookupRenews, 0, events);
+}
+
+#[test]
+fn an_heir_that_does_not_wait_grants_beside_its_predecessor() {
+    assert_rule_is_needed(Variant::HeirDoesNotWait, 6, &[REPLACED]);
+}
+
+#[test]
+fn answers_that_count_from_their_arrival_let_paused_voters_grant() {
+    assert_rule_is_needed(Variant::StampedOnArrival, 0, &[PAUSED, &[Resume]]);
+}
+
+#[test]
+fn a_leader_that_does_not_read_its_clock_grants_after_a_pause() {
+    assert_rule_is_needed(Variant::ExpiryUnchecked, 0, &[PAUSED, &[Resume]]);
+}
+
+#[test]
+fn exception_a_whole_cluster_without_dns_grants_beside_its_replacement() {
+    let events: &[Event] = &[&[Cut("ABC"), StopDns("ABC"), Unlist("ABC"), Start("DE")]];
+    assert_violates(ONE_MANDATE, Variant::Correct, 0, events);
+}
+
+#[test]
+fn exception_an_empty_cluster_does_not_wait_for_nodes_that_are_not_listed() {
+    let events: &[Event] = &[&[Cut("ABC"), Unlist("ABC"), Start("DE")]];
+    assert_violates(ONE_MANDATE, Variant::Correct, 2, events);
+}
+
+#[test]
+fn exception_restarted_voters_have_forgotten_that_they_were_replaced() {
+    let events: &[Event] =
+        &[&[Cut("AB"), Start("DE")], &[Kill("CDE"), Unlist("CDE"), Crash("AB"), Restart("AB")]];
+    assert_violates(NO_RETURN, Variant::Correct, 0, events);
+}

@@ -1,0 +1,395 @@
+//! The fleet, its events, and the passing of a second.
+
+use std::collections::VecDeque;
+use std::hash::{Hash, Hasher};
+use std::time::Duration;
+
+use stateright::{Model, Property};
+use turnstile::engine::healing::{
+    MARGIN, MandateState, Origin, Predecessor, RECORDS_LAST, Report, STARTING_FOR, Step,
+};
+use turnstile::engine::time::Timestamp;
+
+use super::node::{EXPECT, Run};
+use super::variant::{Variant, properties};
+
+pub const PODS: usize = 5;
+pub const FIRST_CLUSTER: Cluster =
+    Cluster { number: 1, voters: Pods(0b111), log: 10, is_inherited: false };
+
+/// The exploration ends before the next cluster.
+const MAX_CLUSTERS: u8 = 5;
+
+/// The origin of the clock. All other numbers in a state are smaller.
+const ORIGIN: Timestamp = Timestamp::from_nanos(1 << 50);
+
+/// A set of pods.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
+pub struct Pods(u8);
+
+impl Pods {
+    fn named(letters: &str) -> Self {
+        letters.bytes().map(|letter| usize::from(letter - b'A')).collect()
+    }
+
+    pub const fn has(self, pod: usize) -> bool {
+        self.0 >> pod & 1 == 1
+    }
+
+    pub fn iter(self) -> impl Iterator<Item = usize> {
+        (0..PODS).filter(move |pod| self.has(*pod))
+    }
+}
+
+impl FromIterator<usize> for Pods {
+    fn from_iter<I: IntoIterator<Item = usize>>(pods: I) -> Self {
+        Self(pods.into_iter().fold(0, |set, pod| set | 1 << pod))
+    }
+}
+
+/// Something that happens to the pods with these letters. `trace` describes each.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Change {
+    Start(&'static str),
+    Unlist(&'static str),
+    Cut(&'static str),
+    Mend,
+    StopDns(&'static str),
+    StartDns,
+    Pause(&'static str),
+    Resume,
+    Kill(&'static str),
+    Crash(&'static str),
+    Restart(&'static str),
+    Inherit(&'static str),
+    StartAsNew(&'static str),
+}
+
+/// Changes that happen together.
+pub type Event = &'static [Change];
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Action {
+    Tick,
+    /// The event with this index.
+    Happen(usize, Event),
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub struct Cluster {
+    pub number: u8,
+    pub voters: Pods,
+    /// The length of its log.
+    pub log: u8,
+    pub is_inherited: bool,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
+pub struct Pod {
+    pub cluster: Option<Cluster>,
+    /// How many ids and runs it has had.
+    pub ids: u8,
+    pub runs: u8,
+    pub run: Option<Run>,
+    /// Whether its address refuses connections while no process runs.
+    pub refuses: bool,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Fleet {
+    pub second: u64,
+    /// Beyond this age, no decision depends on how old something is.
+    longest_wait: Duration,
+    pub pods: [Pod; PODS],
+    /// The records of the last seconds. The first are one time to live old.
+    records: VecDeque<Pods>,
+    listed: Pods,
+    gets_stale_records: Pods,
+    gets_no_records: Pods,
+    cut_off: Pods,
+    paused: Pods,
+    /// One bit for each event.
+    happened: u8,
+    clusters: u8,
+    /// The clusters that have granted, in order.
+    pub granted: Vec<Cluster>,
+    pub has_returned: bool,
+    pub has_stopped: bool,
+}
+
+/// Hashes each timestamp as its age. Mandates keep theirs private, so they are told by their size.
+struct ByAge<'a, H> {
+    hasher: &'a mut H,
+    now: Timestamp,
+    oldest: Timestamp,
+}
+
+impl<H: Hasher> Hasher for ByAge<'_, H> {
+    fn finish(&self) -> u64 {
+        self.hasher.finish()
+    }
+
+    fn write(&mut self, bytes: &[u8]) {
+        self.hasher.write(bytes);
+    }
+
+    fn write_u64(&mut self, value: u64) {
+        let age = || self.now.as_nanos().wrapping_sub(value.max(self.oldest.as_nanos()));
+        self.hasher.write_u64(if value < ORIGIN.as_nanos() { value } else { age() });
+    }
+}
+
+impl Hash for Fleet {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        let oldest = self.now().saturating_sub(self.longest_wait);
+        self.pods.hash(&mut ByAge { hasher, now: self.now(), oldest });
+        (&self.records, self.listed, self.gets_stale_records, self.gets_no_records).hash(hasher);
+        (self.cut_off, self.paused, self.happened, self.clusters).hash(hasher);
+        (&self.granted, self.has_returned, self.has_stopped).hash(hasher);
+    }
+}
+
+impl Fleet {
+    pub fn now(&self) -> Timestamp {
+        ORIGIN + Duration::from_secs(self.second)
+    }
+
+    pub fn run(&self, node: usize) -> &Run {
+        self.pods[node].run.as_ref().unwrap()
+    }
+
+    pub fn run_mut(&mut self, node: usize) -> &mut Run {
+        self.pods[node].run.as_mut().unwrap()
+    }
+
+    pub fn awake(&self) -> impl Iterator<Item = usize> + use<> {
+        let runs = |node: &usize| self.pods[*node].run.is_some() && !self.paused.has(*node);
+        (0..PODS).filter(runs).collect::<Pods>().iter()
+    }
+
+    pub const fn reaches(&self, from: usize, to: usize) -> bool {
+        self.cut_off.has(from) == self.cut_off.has(to)
+    }
+
+    pub fn answers(&self, from: usize, to: usize) -> bool {
+        self.reaches(from, to) && self.pods[to].run.is_some() && !self.paused.has(to)
+    }
+
+    /// The leader that a node follows.
+    pub fn leader(&self, node: usize) -> Option<usize> {
+        let cluster = self.pods[node].cluster?;
+        let votes = |it: &usize| self.answers(node, *it) && self.pods[*it].cluster == Some(cluster);
+        let reached: Pods = cluster.voters.iter().filter(votes).collect();
+        reached.iter().next().filter(|_| reached.0.count_ones() > cluster.voters.0.count_ones() / 2)
+    }
+
+    pub fn leads(&self, node: usize) -> bool {
+        self.leader(node) == Some(node)
+    }
+
+    pub fn holds_mandate(&self, node: usize, variant: Variant) -> bool {
+        let mandate = &self.run(node).mandate;
+        let checks = variant != Variant::ExpiryUnchecked;
+        (if checks { mandate.state_at(self.now()) } else { mandate.state() }) == MandateState::Held
+    }
+
+    pub fn granting(&self) -> Option<Cluster> {
+        let grants =
+            |node: &usize| self.holds_mandate(*node, Variant::Correct) && self.leads(*node);
+        self.pods[self.awake().find(grants)?].cluster
+    }
+
+    pub fn look_up(&self, node: usize) -> Option<Pods> {
+        let is_stale = self.gets_stale_records.has(node);
+        let listed = if is_stale { self.records[0] } else { self.listed };
+        (listed != Pods::default() && !self.gets_no_records.has(node)).then_some(listed)
+    }
+
+    fn start(&mut self, node: usize, predecessor: Predecessor<usize>) {
+        let (now, pod) = (self.now(), &mut self.pods[node]);
+        let origin = if pod.cluster.is_some() { Origin::Restarted } else { Origin::New };
+        (pod.run, pod.runs) = (Some(Run::new(now, origin, predecessor)), pod.runs + 1);
+    }
+
+    fn perform(&mut self, node: usize, step: Step<usize>) {
+        let pod = &mut self.pods[node];
+        match (step, pod.cluster) {
+            (Step::StartAsNewNode, Some(_)) => {
+                (pod.cluster, pod.ids) = (None, pod.ids + 1);
+                self.start(node, Predecessor::MayRun);
+            }
+            (Step::Inherit(predecessor), Some(former)) => {
+                self.clusters += 1;
+                let (number, voters) = (self.clusters, [node].into_iter().collect());
+                pod.cluster =
+                    Some(Cluster { number, voters, log: former.log + 2, is_inherited: true });
+                self.start(node, predecessor);
+            }
+            _ => {}
+        }
+    }
+
+    /// An unbound node binds to the one cluster that works, or founds one with other such nodes.
+    fn find_cluster(&mut self, node: usize, seen: &[Option<Report>; PODS]) {
+        let works = |it: &usize| seen[*it].is_some_and(|it| it.serves || it.healing.gathers);
+        let is_as_seen = |it: &usize| {
+            let number = self.pods[*it].cluster.map(|cluster| u128::from(cluster.number));
+            seen[*it].is_some_and(|report| report.cluster.map(|id| id.0) == number)
+        };
+        let mut working =
+            (0..PODS).filter(works).filter(is_as_seen).map(|it| self.pods[it].cluster);
+        if let Some(one) = working.next() {
+            self.pods[node].cluster = one.filter(|_| working.all(|other| other == one));
+            return;
+        }
+        let voters: Pods = (0..PODS).filter(is_as_seen).collect();
+        let are_unbound = seen.iter().flatten().all(|report| report.cluster.is_none());
+        if are_unbound && voters.iter().count() >= EXPECT.get() {
+            self.clusters += 1;
+            let cluster = Cluster { number: self.clusters, voters, log: 1, is_inherited: false };
+            voters.iter().for_each(|voter| self.pods[voter].cluster = Some(cluster));
+        }
+    }
+
+    fn tick(&mut self, model: &HealingModel) {
+        self.second += 1;
+        self.records.push_back(self.listed);
+        self.records.pop_front();
+        let now = self.now();
+        for node in self.awake() {
+            let (own, duty) = (self.report(node), self.duty(node, model.variant));
+            let seen = self.run_mut(node).receive(model, now);
+            let step = self.run_mut(node).decide(now, own, duty);
+            self.perform(node, step);
+            if own.cluster.is_none() {
+                self.find_cluster(node, &seen);
+            }
+        }
+        let mut reports = [None; PODS];
+        self.awake().for_each(|node| reports[node] = Some(self.report(node)));
+        self.awake().for_each(|node| self.ask(model, node, &reports));
+    }
+
+    fn apply(&mut self, change: Change) {
+        match change {
+            Change::Start(pods) => {
+                self.listed.0 |= Pods::named(pods).0;
+                Pods::named(pods).iter().for_each(|node| self.start(node, Predecessor::MayRun));
+            }
+            Change::Unlist(pods) => self.listed.0 &= !Pods::named(pods).0,
+            Change::Cut(pods) => self.cut_off = Pods::named(pods),
+            Change::Mend => self.cut_off = Pods::default(),
+            Change::StopDns(pods) => self.gets_no_records = Pods::named(pods),
+            Change::StartDns => self.gets_no_records = Pods::default(),
+            Change::Pause(pods) => self.paused = Pods::named(pods),
+            Change::Resume => self.paused = Pods::default(),
+            Change::Kill(pods) | Change::Crash(pods) => {
+                for node in Pods::named(pods).iter() {
+                    let pod = &mut self.pods[node];
+                    (pod.run, pod.refuses) = (None, matches!(change, Change::Crash(_)));
+                }
+            }
+            Change::Restart(pods) => {
+                Pods::named(pods).iter().for_each(|node| self.start(node, Predecessor::MayRun));
+            }
+            Change::Inherit(pods) => {
+                let step = Step::Inherit(Predecessor::MayRun);
+                Pods::named(pods).iter().for_each(|node| self.perform(node, step.clone()));
+            }
+            Change::StartAsNew(pods) => {
+                Pods::named(pods).iter().for_each(|node| self.perform(node, Step::StartAsNewNode));
+            }
+        }
+    }
+
+    fn record_grants(&mut self) {
+        match self.granting() {
+            Some(cluster) if self.granted.last() != Some(&cluster) => {
+                self.has_returned |= self.granted.contains(&cluster);
+                self.granted.push(cluster);
+            }
+            Some(_) => {}
+            None => self.has_stopped = true,
+        }
+    }
+}
+
+#[derive(Debug, Clone)]
+pub struct HealingModel {
+    /// The time to live of the records, in seconds.
+    pub ttl: u8,
+    pub events: &'static [Event],
+    pub variant: Variant,
+}
+
+impl HealingModel {
+    /// A cluster that has granted for so long that nothing changes any more.
+    fn steady_fleet(&self, gets_stale_records: Pods) -> Fleet {
+        let mut changes = self.events.iter().copied().flatten();
+        let restarts = changes.any(|change| matches!(change, Change::Restart(_)));
+        let for_mandate = Duration::from_secs(2 * u64::from(self.ttl)) + RECORDS_LAST + MARGIN;
+        let longest_wait = if restarts { STARTING_FOR.max(for_mandate) } else { for_mandate };
+        let listed = FIRST_CLUSTER.voters;
+        let mut fleet = Fleet {
+            second: 0,
+            longest_wait,
+            pods: Default::default(),
+            records: vec![listed; usize::from(self.ttl) + 1].into(),
+            listed,
+            gets_stale_records,
+            gets_no_records: Pods::default(),
+            cut_off: Pods::default(),
+            paused: Pods::default(),
+            happened: 0,
+            clusters: 1,
+            granted: vec![FIRST_CLUSTER],
+            has_returned: false,
+            has_stopped: false,
+        };
+        for node in listed.iter() {
+            fleet.pods[node].cluster = Some(FIRST_CLUSTER);
+            fleet.start(node, Predecessor::MayRun);
+        }
+        (0..10).for_each(|_| fleet.tick(self));
+        assert_eq!(fleet.granting(), Some(FIRST_CLUSTER));
+        fleet
+    }
+}
+
+impl Model for HealingModel {
+    type State = Fleet;
+    type Action = Action;
+
+    fn init_states(&self) -> Vec<Fleet> {
+        let stale = if self.ttl == 0 { &[""][..] } else { &["AB", "CDE"] };
+        stale.iter().map(|pods| self.steady_fleet(Pods::named(pods))).collect()
+    }
+
+    fn actions(&self, fleet: &Fleet, actions: &mut Vec<Action>) {
+        let open =
+            self.events.iter().enumerate().filter(|(index, _)| fleet.happened >> index & 1 == 0);
+        actions.extend(open.map(|(index, event)| Action::Happen(index, event)));
+        actions.push(Action::Tick);
+    }
+
+    fn next_state(&self, fleet: &Fleet, action: Action) -> Option<Fleet> {
+        let mut fleet = fleet.clone();
+        match action {
+            Action::Tick => fleet.tick(self),
+            Action::Happen(index, event) => {
+                fleet.happened |= 1 << index;
+                event.iter().for_each(|change| fleet.apply(*change));
+            }
+        }
+        fleet.record_grants();
+        Some(fleet)
+    }
+
+    fn within_boundary(&self, fleet: &Fleet) -> bool {
+        fleet.clusters <= MAX_CLUSTERS
+    }
+
+    fn properties(&self) -> Vec<Property<Self>> {
+        properties()
+    }
+}

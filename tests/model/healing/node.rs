@@ -1,0 +1,145 @@
+//! One run of a node, and what it does each second.
+
+use std::collections::BTreeMap;
+use std::num::{NonZeroU64, NonZeroUsize};
+use std::time::Duration;
+
+use turnstile::engine::grant::{ClusterId, Incarnation, NodeId};
+use turnstile::engine::healing::{
+    Answer, Census, Contact, Duty, HealingStatus, LogPosition, Mandate, Origin, Predecessor,
+    Records, Report, Step, Succession,
+};
+use turnstile::engine::time::Timestamp;
+
+use super::model::{Fleet, HealingModel, PODS, Pods};
+use super::variant::Variant;
+
+/// How many nodes a new cluster needs.
+pub const EXPECT: NonZeroUsize = NonZeroUsize::new(2).unwrap();
+
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub struct Run {
+    pub mandate: Mandate<usize>,
+    succession: Succession,
+    contacts: BTreeMap<usize, Contact>,
+    records: Option<Records<usize>>,
+    /// The answers that are on their way, or wait in the sockets of a paused process.
+    pending: Option<Pending>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+struct Pending {
+    asked_at: Timestamp,
+    listed: Option<Pods>,
+    reports: [Option<Report>; PODS],
+    refused: Pods,
+}
+
+impl Run {
+    pub fn new(now: Timestamp, origin: Origin, predecessor: Predecessor<usize>) -> Self {
+        Self {
+            mandate: Mandate::new(predecessor),
+            succession: Succession::new(now, origin, EXPECT),
+            contacts: BTreeMap::new(),
+            records: None,
+            pending: None,
+        }
+    }
+
+    /// Takes the pending answers in. Returns the reports among them.
+    pub fn receive(&mut self, model: &HealingModel, now: Timestamp) -> [Option<Report>; PODS] {
+        let Some(Pending { asked_at, listed, reports, refused }) = self.pending.take() else {
+            return [None; PODS];
+        };
+        let asked_at = if model.variant == Variant::StampedOnArrival { now } else { asked_at };
+        let ttl = if model.variant == Variant::TtlIgnored { 0 } else { model.ttl.into() };
+        match (listed, &mut self.records) {
+            (Some(listed), records) => {
+                let addresses = listed.iter().collect();
+                *records = Some(Records { addresses, asked_at, ttl: Duration::from_secs(ttl) });
+            }
+            (None, Some(last)) if model.variant == Variant::FailedLookupRenews => {
+                last.asked_at = asked_at;
+            }
+            (None, _) => {}
+        }
+        for (address, report) in reports.into_iter().enumerate() {
+            if let Some(report) = report {
+                let answer = Some(Answer { asked_at, report });
+                self.contacts.insert(address, Contact { answer, refused_at: None });
+            } else if refused.has(address) {
+                self.contacts.entry(address).or_default().refused_at = Some(asked_at);
+            }
+        }
+        reports
+    }
+
+    pub fn decide(&mut self, now: Timestamp, own: Report, duty: Duty) -> Step<usize> {
+        let census = Census { now, own, records: self.records.as_ref(), contacts: &self.contacts };
+        self.mandate.update(&census, duty);
+        self.succession.next(&census)
+    }
+}
+
+impl Fleet {
+    pub fn report(&self, node: usize) -> Report {
+        let (pod, run) = (&self.pods[node], self.run(node));
+        let id = NodeId::new(node as u64 + PODS as u64 * u64::from(pod.ids));
+        Report {
+            incarnation: Incarnation {
+                node: id,
+                run: NonZeroU64::MIN.saturating_add(pod.runs.into()),
+            },
+            cluster: pod.cluster.map(|cluster| ClusterId(cluster.number.into())),
+            serves: self.leader(node).is_some_and(|it| self.holds_mandate(it, Variant::Correct)),
+            is_leaving: false,
+            healing: HealingStatus {
+                heals: true,
+                mandate: run.mandate.state_at(self.now()),
+                gathers: run.mandate.gathers(),
+                is_lost: run.succession.is_lost(),
+                log: pod.cluster.map(|it| LogPosition { term: 1, index: it.log.into() }),
+                replaces: None,
+            },
+        }
+    }
+
+    pub fn duty(&self, node: usize, variant: Variant) -> Duty {
+        let Some(cluster) = self.pods[node].cluster else { return Duty::default() };
+        let is_new = !self.granted.contains(&cluster);
+        let mut members = (0..PODS).filter(|other| self.pods[*other].cluster == Some(cluster));
+        Duty {
+            is_replica: true,
+            leads: self.leads(node),
+            is_only_voter: cluster.voters.iter().eq([node])
+                && members.all(|other| self.answers(node, other)),
+            is_new,
+            is_heir: is_new && cluster.is_inherited && variant != Variant::HeirDoesNotWait,
+        }
+    }
+
+    /// Looks the records up, and pings the listed addresses and all that the node has met.
+    pub fn ask(&mut self, model: &HealingModel, node: usize, reports: &[Option<Report>; PODS]) {
+        let listed = self.look_up(node);
+        let run = self.run(node);
+        let is_known = |other: &usize| {
+            listed.is_some_and(|listed| listed.has(*other))
+                || run.records.as_ref().is_some_and(|records| records.addresses.contains(other))
+                || run.contacts.contains_key(other)
+        };
+        let known: Pods = (0..PODS).filter(is_known).collect();
+        let refuses = |other: &usize| match self.reaches(node, *other) {
+            true => self.pods[*other].run.is_none() && self.pods[*other].refuses,
+            false => model.variant == Variant::SilenceIsRefusal,
+        };
+        let pending = Pending {
+            asked_at: self.now(),
+            listed,
+            reports: std::array::from_fn(|other| {
+                reports[other].filter(|_| known.has(other) && self.answers(node, other))
+            }),
+            refused: known.iter().filter(refuses).collect(),
+        };
+        self.run_mut(node).pending = Some(pending);
+    }
+}

@@ -1,0 +1,64 @@
+//! The invariants, the situations that must be reachable, and variants that leave out one rule.
+//!
+//! Mandates and successions are the real ones in every variant. A variant changes their input, or
+//! what the leader does with their result.
+
+use stateright::Property;
+use turnstile::engine::healing::MandateState;
+
+use super::model::{FIRST_CLUSTER, Fleet, HealingModel};
+
+pub const ONE_MANDATE: &str = "at most one cluster holds a mandate";
+pub const NO_RETURN: &str = "a cluster that was replaced never grants again";
+
+pub const HEIR_GRANTS: &str = "the cluster of an heir grants";
+pub const LAPSES: &str = "the mandate of a leader has lapsed";
+pub const RESUMES: &str = "the first cluster grants again after it has stopped";
+pub const VOTER_RETURNS: &str = "A has joined another cluster as a new node";
+pub const TWO_HEIRS: &str = "two heirs gather nodes";
+
+/// The protocol, complete or with one rule or assumption left out.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Variant {
+    Correct,
+    /// A partition refuses connections, and does not drop them.
+    SilenceIsRefusal,
+    /// The answers of the name server are older than their time to live.
+    TtlIgnored,
+    /// A failed or empty lookup counts as a confirmation of the last records.
+    FailedLookupRenews,
+    /// An heir acquires its mandate like a cluster that has restarted.
+    HeirDoesNotWait,
+    /// Pings and lookups count from the arrival of their answers.
+    StampedOnArrival,
+    /// The leader grants by the state of its mandate, and does not compare its end with the clock.
+    ExpiryUnchecked,
+}
+
+pub fn properties() -> Vec<Property<HealingModel>> {
+    vec![
+        Property::always(ONE_MANDATE, |model: &HealingModel, fleet: &Fleet| {
+            let holders = fleet.awake().filter(|node| fleet.holds_mandate(*node, model.variant));
+            let mut clusters = holders.map(|node| fleet.pods[node].cluster);
+            clusters.next().is_none_or(|one| clusters.all(|other| other == one))
+        }),
+        Property::always(NO_RETURN, |_, fleet: &Fleet| !fleet.has_returned),
+        Property::sometimes(HEIR_GRANTS, |_, fleet: &Fleet| {
+            fleet.granted.last().is_some_and(|cluster| cluster.is_inherited)
+        }),
+        Property::sometimes(LAPSES, |_, fleet: &Fleet| {
+            let has_lapsed = |node| fleet.run(node).mandate.state() == MandateState::Lapsed;
+            fleet.awake().any(|node| fleet.leads(node) && has_lapsed(node))
+        }),
+        Property::sometimes(RESUMES, |_, fleet: &Fleet| {
+            fleet.has_stopped && fleet.granting() == Some(FIRST_CLUSTER)
+        }),
+        Property::sometimes(VOTER_RETURNS, |_, fleet: &Fleet| {
+            let cluster = fleet.pods[0].cluster;
+            cluster.is_some_and(|it| it != FIRST_CLUSTER && !it.voters.has(0))
+        }),
+        Property::sometimes(TWO_HEIRS, |_, fleet: &Fleet| {
+            fleet.awake().filter(|node| fleet.run(*node).mandate.gathers()).count() > 1
+        }),
+    ]
+}

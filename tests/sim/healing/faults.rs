@@ -1,0 +1,321 @@
+//! What happens to a fleet: faults, and what its orchestrator does.
+
+use rand::RngExt as _;
+use rand::seq::{IndexedRandom as _, SliceRandom as _};
+use turnstile::engine::healing::{Origin, Predecessor};
+
+use super::coverage::Event;
+use super::fleet::{ADDRESSES, Addresses, Fleet, MACHINES, Pod};
+use super::judge::Violation;
+use crate::clock::{Moment, SECOND};
+
+/// How long a pod may take to leave before it is killed.
+const GRACE_PERIOD: Moment = 30 * SECOND;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Fault {
+    KillPods,
+    KillVoters,
+    /// Its pods are silent, and may stay listed.
+    KillMachine,
+    RestartWithData,
+    RestartWithoutData,
+    Partition,
+    OneWayPartition,
+    /// Two machines do not reach each other, and the others reach both.
+    Bridge,
+    /// A machine is cut off, and its pods are replaced while they run.
+    Eviction,
+    DnsOutage,
+    Pause,
+    ScaleUp,
+    ScaleDown,
+    ReplaceAll,
+}
+
+impl Fault {
+    pub const ALL: [Self; 14] = [
+        Self::KillPods,
+        Self::KillVoters,
+        Self::KillMachine,
+        Self::RestartWithData,
+        Self::RestartWithoutData,
+        Self::Partition,
+        Self::OneWayPartition,
+        Self::Bridge,
+        Self::Eviction,
+        Self::DnsOutage,
+        Self::Pause,
+        Self::ScaleUp,
+        Self::ScaleDown,
+        Self::ReplaceAll,
+    ];
+}
+
+/// Something that the orchestrator does later.
+#[derive(Debug, Clone, Copy)]
+pub enum Change {
+    /// Creates a pod on another machine than this one.
+    Create {
+        avoids: Option<usize>,
+    },
+    Delete(usize),
+}
+
+impl Fleet {
+    pub fn inject_fault(&mut self) {
+        let any = *Fault::ALL.choose(&mut self.random).unwrap();
+        let grave = [Fault::KillMachine, Fault::Eviction, Fault::Partition];
+        let grave = *grave.choose(&mut self.random).unwrap();
+        let fault = if self.random.random_ratio(1, 4) { grave } else { any };
+        self.coverage.count(Event::Fault(fault));
+        let voters = self.voters();
+        let voters_on =
+            |it: &usize| voters.iter().filter(|at| self.pods[*at].machine == *it).count();
+        let worst = (0..self.machines).max_by_key(voters_on).unwrap();
+        let any = self.random.random_range(0..self.machines);
+        let machine = if self.random.random_ratio(2, 3) { worst } else { any };
+        let longest = [8 * SECOND, 90 * SECOND + 4 * self.names.ttl];
+        let longest = longest[usize::from(self.random.random_ratio(2, 3))];
+        let until = self.now + self.random.random_range(SECOND..=longest);
+        let pods = match fault {
+            Fault::KillMachine | Fault::Eviction => self.wanted(|pod| pod.machine == machine),
+            Fault::KillVoters => self.some(self.voters(), 2),
+            Fault::ReplaceAll => self.wanted(|_| true),
+            Fault::ScaleDown => self.surplus(),
+            Fault::KillPods | Fault::RestartWithData | Fault::RestartWithoutData | Fault::Pause => {
+                let count = self.random.random_range(1..=self.size);
+                self.some(self.wanted(|_| true), count)
+            }
+            _ => Addresses::default(),
+        };
+        let whom: Vec<usize> = pods.iter().collect();
+        self.tell(format!("FAULT {fault:?} {whom:?}, until {} s if it lasts", until / SECOND));
+        match fault {
+            Fault::Partition | Fault::OneWayPartition => {
+                let side = Addresses(self.random.random_range(1..(1 << self.machines) - 1));
+                let side = if self.random.random() { side } else { Addresses(1 << machine) };
+                self.cut_off(side, fault == Fault::Partition, until);
+            }
+            Fault::Bridge => {
+                let other = (machine + 1) % self.machines;
+                self.tell(format!("machines {machine} and {other} do not reach each other"));
+                (self.cut_until[machine][other], self.cut_until[other][machine]) = (until, until);
+            }
+            Fault::Eviction => self.cut_off([machine].into_iter().collect(), true, until),
+            Fault::DnsOutage => self.stop_dns(until),
+            Fault::ScaleUp => self.scale_up(),
+            _ => {}
+        }
+        let is_listed_on = self.random.random();
+        for address in pods.iter() {
+            self.strike(fault, address, until, is_listed_on);
+        }
+    }
+
+    /// Does to one pod what a fault does. A lost pod may stay listed until the fault ends.
+    fn strike(&mut self, fault: Fault, address: usize, until: Moment, is_listed_on: bool) {
+        let soon = self.now + self.random.random_range(0..=3 * SECOND);
+        let machine = self.pods[address].machine;
+        match fault {
+            Fault::KillPods | Fault::KillVoters => {
+                self.delete_pod(address);
+                self.planned.push((soon, Change::Create { avoids: None }));
+            }
+            Fault::KillMachine | Fault::Eviction => {
+                let pod = &mut self.pods[address];
+                (pod.is_wanted, pod.starts_at) = (false, None);
+                pod.listed_until = if is_listed_on { Moment::MAX } else { soon };
+                if fault == Fault::KillMachine {
+                    (pod.node, pod.refuses) = (None, false);
+                }
+                self.planned.push((soon, Change::Create { avoids: Some(machine) }));
+                self.planned.push((until, Change::Delete(address)));
+            }
+            Fault::RestartWithData | Fault::RestartWithoutData => {
+                if fault == Fault::RestartWithoutData {
+                    self.pods[address].storage = self.new_storage();
+                }
+                let starts_at = if self.random.random() { soon } else { until };
+                let pod = &mut self.pods[address];
+                // Its machine may be rebooting.
+                (pod.node, pod.starts_at, pod.refuses) = (None, Some(starts_at), is_listed_on);
+            }
+            Fault::Pause => {
+                self.pods[address].node.iter_mut().for_each(|node| node.paused_until = until);
+            }
+            Fault::ScaleDown => self.terminate(address, GRACE_PERIOD),
+            Fault::ReplaceAll => {
+                let grace = self.random.random_range(0..=5 * SECOND);
+                self.terminate(address, grace);
+                self.planned.push((soon, Change::Create { avoids: None }));
+            }
+            _ => {}
+        }
+    }
+
+    /// Makes one change that must stop nothing, and waits until all caches know it.
+    pub fn change_calmly(&mut self) -> Result<(), Violation> {
+        match self.random.random_range(0..4) {
+            0 => {
+                let span = self.random.random_range(10 * SECOND..=70 * SECOND);
+                self.stop_dns(self.now + span);
+                self.pass(span)?;
+            }
+            1 => self.scale_up(),
+            2 => self.surplus().iter().for_each(|address| self.terminate(address, GRACE_PERIOD)),
+            _ => self.roll_out()?,
+        }
+        self.pass(self.names.ttl + 12 * SECOND)
+    }
+
+    /// Replaces one pod after the other, each when its successor has joined.
+    fn roll_out(&mut self) -> Result<(), Violation> {
+        let pace = self.random.random_range(SECOND..=5 * SECOND);
+        for old in self.wanted(|_| true).iter() {
+            self.create_pod(None);
+            while !self.is_settled() {
+                self.tick()?;
+            }
+            self.pass(pace)?;
+            self.terminate(old, GRACE_PERIOD);
+        }
+        Ok(())
+    }
+
+    /// Repairs everything. Pods with healing off are replaced, because they prevent a healing.
+    pub fn end_faults(&mut self) {
+        self.tell("THE FAULTS END".to_owned());
+        let now = self.now;
+        let ends = self.cut_until.iter_mut().flatten().chain(&mut self.names.down_until);
+        ends.for_each(|until| *until = now.min(*until));
+        self.planned.iter_mut().for_each(|(at, _)| *at = now);
+        for pod in &mut self.pods {
+            pod.starts_at = pod.starts_at.map(|_| now);
+            pod.node.iter_mut().for_each(|node| node.paused_until = node.paused_until.min(now));
+        }
+        for address in self.wanted(|pod| !pod.heals).iter() {
+            self.delete_pod(address);
+            self.create_pod(None);
+        }
+        self.orchestrate();
+    }
+
+    pub fn orchestrate(&mut self) {
+        let now = self.now;
+        let due: Vec<_> = self.planned.extract_if(.., |(at, _)| *at <= now).collect();
+        for (_, change) in due {
+            match change {
+                Change::Create { avoids } => drop(self.create_pod(avoids)),
+                Change::Delete(address) => self.delete_pod(address),
+            }
+        }
+        for address in self.pods_where(|pod| pod.starts_at.is_some_and(|at| at <= now)).iter() {
+            let is_bound = self.pods[address].storage.cluster.is_some();
+            let origin = if is_bound { Origin::Restarted } else { Origin::New };
+            self.start_node(address, origin, Predecessor::MayRun);
+        }
+    }
+
+    /// A pod is listed before its process starts. It may get the address of a deleted one.
+    pub fn create_pod(&mut self, avoids: Option<usize>) -> usize {
+        let mut machine = self.random.random_range(0..self.machines);
+        if Some(machine) == avoids {
+            machine = (machine + 1) % self.machines;
+        }
+        let is_free = |pod: &Pod| pod.node.is_none() && pod.listed_until <= self.now;
+        let free = self.pods_where(is_free).iter().find(|address| {
+            !self.planned.iter().any(|(_, it)| matches!(it, Change::Delete(at) if at == address))
+        });
+        let reuses = self.pods.len() == ADDRESSES || self.random.random_ratio(1, 4);
+        let pod = Pod {
+            machine,
+            is_wanted: true,
+            listed_until: Moment::MAX,
+            refuses: true,
+            heals: true,
+            storage: self.new_storage(),
+            node: None,
+            starts_at: Some(self.now + self.random.random_range(0..=2 * SECOND)),
+        };
+        let address = free.filter(|_| reuses).unwrap_or(self.pods.len());
+        self.pods.splice(address..self.pods.len().min(address + 1), [pod]);
+        self.tell(format!("pod {address} is created on machine {machine}"));
+        address
+    }
+
+    pub fn delete_pod(&mut self, address: usize) {
+        self.planned.retain(|(_, change)| !matches!(change, Change::Delete(at) if *at == address));
+        let unlisted_at = self.now + self.random.random_range(0..=2 * SECOND);
+        let pod = &mut self.pods[address];
+        (pod.is_wanted, pod.node, pod.starts_at) = (false, None, None);
+        (pod.listed_until, pod.refuses) = (pod.listed_until.min(unlisted_at), self.deleted_refuse);
+        self.tell(format!("pod {address} is deleted"));
+    }
+
+    fn terminate(&mut self, address: usize, grace: Moment) {
+        self.tell(format!("pod {address} is told to leave"));
+        let pod = &mut self.pods[address];
+        pod.is_wanted = false;
+        pod.node.iter_mut().for_each(|node| node.is_terminated = true);
+        let grace = if pod.node.is_some() { grace } else { 0 };
+        self.planned.push((self.now + grace, Change::Delete(address)));
+    }
+
+    fn scale_up(&mut self) {
+        let more = self.random.random_range(1..=self.size + 1).min(12 - self.size);
+        self.size += more;
+        for _ in 0..more {
+            self.create_pod(None);
+        }
+    }
+
+    /// Lowers the size of the fleet, and returns the pods that must go.
+    fn surplus(&mut self) -> Addresses {
+        let fewer = self.random.random_range(0..=self.size - 3);
+        let surplus = self.some(self.wanted(|_| true), fewer);
+        self.size -= surplus.iter().count();
+        surplus
+    }
+
+    /// Cuts these machines off from the others, and sometimes from the name server too.
+    fn cut_off(&mut self, side: Addresses, is_both_ways: bool, until: Moment) {
+        let loses_dns = self.random.random();
+        let machines: Vec<usize> = side.iter().collect();
+        self.tell(format!("machines {machines:?} are cut off (from DNS too: {loses_dns})"));
+        for inside in side.iter() {
+            for outside in (0..MACHINES).filter(|machine| !side.has(*machine)) {
+                self.cut_until[inside][outside] = until;
+                if is_both_ways {
+                    self.cut_until[outside][inside] = until;
+                }
+            }
+            if loses_dns {
+                self.names.down_until[inside] = until;
+            }
+        }
+    }
+
+    fn stop_dns(&mut self, until: Moment) {
+        let some = Addresses(self.random.random_range(1..1 << self.machines));
+        let is_total = self.random.random();
+        let machines: Vec<usize> =
+            (0..self.machines).filter(|it| is_total || some.has(*it)).collect();
+        self.tell(format!("machines {machines:?} get failed or empty lookups"));
+        machines.into_iter().for_each(|machine| self.names.down_until[machine] = until);
+    }
+
+    fn wanted(&self, condition: impl Fn(&Pod) -> bool) -> Addresses {
+        self.pods_where(|pod| pod.is_wanted && condition(pod))
+    }
+
+    fn voters(&self) -> Addresses {
+        self.wanted(|pod| self.is_voter(&pod.storage))
+    }
+
+    fn some(&mut self, among: Addresses, count: usize) -> Addresses {
+        let mut all: Vec<usize> = among.iter().collect();
+        all.shuffle(&mut self.random);
+        all.into_iter().take(count).collect()
+    }
+}

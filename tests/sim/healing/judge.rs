@@ -1,0 +1,189 @@
+//! The invariants, and the exceptions under which they may be broken. The judge sees all nodes.
+
+use std::collections::BTreeSet;
+
+use turnstile::engine::grant::NodeId;
+
+use super::coverage::{Event, Exception};
+use super::fleet::{Fleet, Pod};
+use super::platform::Calls;
+use crate::clock::{Moment, SECOND};
+
+/// The promise that is broken, and how.
+pub type Violation = (&'static str, String);
+
+#[derive(Debug, Default)]
+pub struct Judge {
+    /// The cluster that grants in this tick.
+    pub granting: Option<usize>,
+    /// The cluster that has granted last, and when.
+    last_granted: Option<(usize, Moment)>,
+    has_granted: BTreeSet<usize>,
+    /// Whether nothing may stop the grants.
+    pub must_grant: bool,
+    /// Whether an exception has occurred. From then on, two clusters may grant.
+    pub is_excused: bool,
+    pub calls: Vec<Calls>,
+    pub has_exceeded: bool,
+}
+
+/// How a cluster came to be.
+#[derive(Debug)]
+pub struct Birth {
+    at: Moment,
+    founder: NodeId,
+    /// The cluster of the heir. `None` for an empty cluster.
+    predecessor: Option<usize>,
+    /// The nodes whose answers the founder had.
+    known: BTreeSet<NodeId>,
+    /// How many of the operator's limits a replica had that the founder could reach.
+    owed_policies: usize,
+}
+
+impl Fleet {
+    pub fn birth(&self, founder: usize, predecessor: Option<usize>) -> Birth {
+        let node = self.node(founder);
+        let is_witness = |address: &usize| {
+            let (pod, other) = (&self.pods[*address], self.node(*address));
+            let disturbed_at = (self.cut_until(founder, *address))
+                .max(self.names.down_until[self.pods[founder].machine])
+                .max(other.paused_until)
+                .max(other.started_at);
+            let is_listed = self.names.always_lists(*address);
+            disturbed_at + 3 * SECOND <= self.now && is_listed && pod.heals && !other.is_terminated
+        };
+        let witnesses = || self.awake().iter().filter(is_witness).map(|it| &self.pods[it]);
+        let logs: BTreeSet<_> = (self.awake().iter().map(|address| self.pods[address].storage))
+            .filter_map(|storage| storage.cluster.filter(|_| storage.log > 0))
+            .collect();
+        let policies = witnesses().map(|pod| self.policies(pod));
+        // Of the logs of two clusters that have both granted, only one can be continued.
+        let owed =
+            if logs.len() == 1 { policies.max() } else { policies.filter(|it| *it > 0).min() };
+        let staying = node.contacts.values().filter_map(|contact| contact.answer);
+        let staying = staying.filter(|answer| !answer.report.is_leaving);
+        Birth {
+            at: self.now,
+            founder: node.incarnation.node,
+            predecessor,
+            known: staying.map(|answer| answer.report.incarnation.node).collect(),
+            owed_policies: owed.unwrap_or(0).min(if logs.len() == 1 { usize::MAX } else { 1 }),
+        }
+    }
+
+    /// How many of the operator's limits the log of a pod has.
+    fn policies(&self, pod: &Pod) -> usize {
+        let log = pod.storage.cluster.map(|id| &self.clusters[id].log[..pod.storage.log]);
+        log.and_then(<[_]>::last).map_or(0, |entry| entry.policies)
+    }
+
+    /// A node never drops the last copy of the operator's limits, unless a cluster grants without.
+    pub fn check_dropped_log(&mut self, address: usize) -> Result<(), Violation> {
+        let (pod, node) = (&self.pods[address], self.node(address));
+        let is_replaced =
+            self.judge.last_granted.is_some_and(|it| Some(it.0) != pod.storage.cluster);
+        let has_copy = |id: usize| self.clusters[id].log.last().is_some_and(|it| it.policies > 0);
+        let is_safe = node.reports(self.now).filter_map(|(_, other)| other.cluster).any(|id| {
+            let id = usize::try_from(id.0).unwrap();
+            Some(id) != pod.storage.cluster && has_copy(id)
+        });
+        let were_lost = self.judge.has_granted.iter().any(|id| !has_copy(*id));
+        if self.policies(pod) > 0 && !is_safe && !were_lost {
+            return Err(("the operator's limits are kept", format!("pod {address} drops them")));
+        }
+        if is_replaced && self.is_voter(&pod.storage) {
+            self.coverage.count(Event::VoterReturned);
+        }
+        Ok(())
+    }
+
+    /// A cluster that grants has what it owes, and was not replaced in between.
+    pub fn check_granting(&mut self, id: usize, leader: usize) -> Result<(), Violation> {
+        self.judge.granting = Some(id);
+        let last = self.judge.last_granted.replace((id, self.now));
+        let Some((other, at)) = last.filter(|(other, _)| *other != id) else {
+            self.judge.has_granted.insert(id);
+            return Ok(());
+        };
+        if !self.judge.has_granted.insert(id) {
+            let what = format!("cluster {id} grants after cluster {other}");
+            let forgotten = self.has_forgotten(id, leader, at).then_some(Exception::LapseForgotten);
+            let exception = self.exception(id, other).or(self.exception(other, id)).or(forgotten);
+            return self.excuse(exception, ("a replaced cluster never grants again", what));
+        }
+        self.tell(format!("CLUSTER {id} GRANTS"));
+        let cluster = &self.clusters[id];
+        let (owed, has) = (cluster.birth.owed_policies, cluster.ledger.policies().iter().count());
+        if has < owed {
+            let what = format!("cluster {id} has {has} of {owed} limits");
+            return Err(("the operator's limits are kept", what));
+        }
+        let is_heir = cluster.birth.predecessor.is_some();
+        let is_dead = |pod: &Pod| pod.node.is_none() && !pod.refuses && self.now < pod.listed_until;
+        let events = [
+            (Event::StateKept, owed > 0),
+            (Event::StartedEmpty, !is_heir),
+            (Event::Healed, is_heir),
+            (Event::HealedBesideOldNodes, is_heir && self.members(other).0 != 0),
+            (Event::HealedBesideListedDead, is_heir && self.pods.iter().any(is_dead)),
+        ];
+        events.into_iter().filter(|it| it.1).for_each(|(event, _)| self.coverage.count(event));
+        Ok(())
+    }
+
+    /// No two clusters hold a mandate, whether or not they have a leader.
+    pub fn check_mandates(&mut self, was_granting: Option<usize>) -> Result<(), Violation> {
+        if self.judge.must_grant {
+            let (id, at) = self.judge.last_granted.unwrap();
+            if self.now > at + 2 * SECOND || was_granting.is_some_and(|former| former != id) {
+                return Err(("a planned change stops nothing", self.describe_nodes()));
+            }
+        }
+        let holds = |pod: &&Pod| pod.node.as_ref().is_some_and(|it| it.holds_mandate(self.now));
+        let holders = self.pods.iter().filter(holds).filter_map(|pod| pod.storage.cluster);
+        let mut holders = holders.chain(self.judge.granting);
+        let Some(one) = holders.next() else { return Ok(()) };
+        let Some(other) = holders.find(|other| *other != one) else { return Ok(()) };
+        let exception = self.exception(one, other).or(self.exception(other, one));
+        let what = format!("clusters {one} and {other} hold a mandate{}", self.describe_nodes());
+        self.excuse(exception, ("never two clusters that grant", what))
+    }
+
+    fn excuse(&mut self, by: Option<Exception>, violation: Violation) -> Result<(), Violation> {
+        if !self.judge.is_excused {
+            let exception = by.ok_or(violation)?;
+            self.tell(format!("EXCEPTION {exception:?}"));
+            self.coverage.count(Event::Exception(exception));
+            self.judge.is_excused = true;
+        }
+        Ok(())
+    }
+
+    /// The exception by which cluster `old` may go on although cluster `new` exists.
+    fn exception(&self, old: usize, new: usize) -> Option<Exception> {
+        let birth = &self.clusters[new].birth;
+        let members = || self.members(old).iter().map(|it| (&self.pods[it], self.node(it)));
+        let holders = || members().filter(|(_, node)| node.holds_mandate(self.now));
+        let is_stranger =
+            |pod: &Pod| birth.predecessor != Some(old) || !birth.known.contains(&pod.storage.id);
+        if members().any(|(pod, _)| !pod.heals && is_stranger(pod)) {
+            return Some(Exception::UnknownNodeWithoutHealing);
+        }
+        holders().next()?;
+        if holders()
+            .any(|(_, node)| node.blind_at >= birth.at && !node.met.contains(&birth.founder))
+        {
+            return Some(Exception::OutnumberedWithoutDns);
+        }
+        let is_unlisted = holders().all(|(pod, _)| pod.listed_until <= self.now);
+        (birth.predecessor.is_none() && is_unlisted).then_some(Exception::EmptyBesideUnlisted)
+    }
+
+    /// Whether no node that the leader reaches has had a mandate in its current run before `at`.
+    fn has_forgotten(&self, id: usize, leader: usize, at: Moment) -> bool {
+        let members = self.members(id);
+        let reached = self.node(leader).reports(self.now).map(|(address, _)| address);
+        let mut reached = reached.chain([leader]).filter(|address| members.has(*address));
+        reached.all(|address| self.node(address).first_mandate_at.is_none_or(|first| first > at))
+    }
+}

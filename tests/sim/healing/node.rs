@@ -1,0 +1,344 @@
+//! One run of a node: its lookups and pings, and what it does about them.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::num::NonZeroU64;
+
+use rand::RngExt as _;
+use turnstile::engine::grant::{ClusterId, Incarnation, NodeId};
+use turnstile::engine::healing::{
+    Answer, Census, Contact, HealingStatus, Mandate, MandateState, Obstacle, Origin, Predecessor,
+    RECENT, RECORDS_LAST, Records, Report, Step, Succession,
+};
+use turnstile::engine::ledger::LeaderClock;
+use turnstile::engine::time::{LedgerTime, Timestamp};
+
+use super::coverage::Event;
+use super::fleet::{ADDRESSES, Addresses, Fleet, TICK};
+use super::judge::Violation;
+use crate::clock::{Clock, Moment, SECOND};
+
+const LOOKUP_INTERVAL: Moment = 2 * SECOND;
+const FORGOTTEN_AFTER: Moment = 60 * SECOND;
+
+/// What a restart with data keeps.
+#[derive(Debug, Clone, Copy)]
+pub struct Storage {
+    pub id: NodeId,
+    pub cluster: Option<usize>,
+    /// How many entries of its cluster's log it has.
+    pub log: usize,
+    pub is_replica: bool,
+}
+
+#[derive(Debug)]
+pub struct Node {
+    pub incarnation: Incarnation,
+    pub clock: Clock,
+    pub mandate: Mandate<usize>,
+    succession: Succession,
+    pub step: Step<usize>,
+    pub contacts: BTreeMap<usize, Contact>,
+    /// When each address was last listed or answered.
+    known_at: [Moment; ADDRESSES],
+    /// The results of pings that are on their way. `None` is a refused connection.
+    in_flight: Vec<(usize, Timestamp, Option<Report>)>,
+    /// The nodes of its cluster that answer. It passes them on as hints.
+    members: Addresses,
+    /// Addresses that other nodes have told it since its last step.
+    hints: Addresses,
+    pub records: Option<Records<usize>>,
+    looks_up_at: Moment,
+    steps_at: Moment,
+    /// Since when it has seen enough nodes to found a cluster.
+    may_found_since: Option<Moment>,
+    pub started_at: Moment,
+    pub paused_until: Moment,
+    pub is_terminated: bool,
+    /// When it last was a replica, or began to leave. `None` unless it reports that it leaves.
+    leaving_since: Option<Moment>,
+    /// Until when it reports that its cluster grants.
+    pub serves_until: Moment,
+    pub first_mandate_at: Option<Moment>,
+    /// The newest stamp of its log, and when it was applied.
+    pub applied: (LedgerTime, Timestamp),
+    pub leader_clock: LeaderClock,
+    /// For the judge: the nodes that have answered it, and have not announced their end.
+    pub met: BTreeSet<NodeId>,
+    /// For the judge: when it last was without current records.
+    pub blind_at: Moment,
+}
+
+impl Node {
+    /// The reports of the nodes that answer now.
+    pub fn reports(&self, now: Moment) -> impl Iterator<Item = (usize, Report)> {
+        let now = self.clock.at(now);
+        self.contacts.iter().filter_map(move |(address, contact)| {
+            let Answer { asked_at, report } = contact.answer?;
+            let is_current = now < asked_at + RECENT && contact.refused_at < Some(asked_at);
+            is_current.then_some((*address, report))
+        })
+    }
+
+    pub fn holds_mandate(&self, now: Moment) -> bool {
+        self.mandate.until().is_some_and(|until| self.clock.at(now) < until)
+    }
+
+    fn receive(&mut self, now: Moment) {
+        for (address, asked_at, report) in self.in_flight.drain(..) {
+            let contact = self.contacts.entry(address).or_default();
+            let Some(report) = report else {
+                contact.refused_at = Some(asked_at);
+                continue;
+            };
+            let former = contact.answer.replace(Answer { asked_at, report });
+            self.known_at[address] = now;
+            if report.is_leaving {
+                self.met.remove(&report.incarnation.node);
+            } else if former.is_none_or(|former| former.report.incarnation != report.incarnation) {
+                self.met.insert(report.incarnation.node);
+            }
+        }
+    }
+
+    /// Learns the addresses of hints and records, and forgets those that are no longer used.
+    fn update_addresses(&mut self, now: Moment) {
+        let listed = self.records.iter().flat_map(|records| &records.addresses);
+        let listed: Addresses = listed.copied().collect();
+        let mut new = Addresses(std::mem::take(&mut self.hints).0 | listed.0);
+        new.iter().for_each(|address| self.known_at[address] = now);
+        self.contacts.retain(|address, _| {
+            new.0 &= !(1 << address);
+            now < self.known_at[*address] + FORGOTTEN_AFTER
+        });
+        self.contacts.extend(new.iter().map(|address| (address, Contact::default())));
+    }
+}
+
+impl Fleet {
+    pub fn start_node(&mut self, address: usize, origin: Origin, former: Predecessor<usize>) {
+        let drift = self.random.random_range(-250..=250);
+        let clock = Clock::starting(self.now, self.random.random_range(0..1 << 50), drift);
+        let run = NonZeroU64::new(self.random.random()).unwrap_or(NonZeroU64::MIN);
+        let (pod, local) = (&mut self.pods[address], clock.at(self.now));
+        let is_terminated = pod.node.as_ref().is_some_and(|node| node.is_terminated);
+        (pod.starts_at, pod.refuses) = (None, true);
+        pod.node = Some(Box::new(Node {
+            incarnation: Incarnation { node: pod.storage.id, run },
+            clock,
+            mandate: Mandate::new(former),
+            succession: Succession::new(local, origin, self.expect),
+            step: Step::Stay,
+            contacts: BTreeMap::new(),
+            known_at: [0; ADDRESSES],
+            in_flight: Vec::new(),
+            members: Addresses::default(),
+            hints: Addresses::default(),
+            records: None,
+            looks_up_at: 0,
+            steps_at: 0,
+            may_found_since: None,
+            started_at: self.now,
+            paused_until: 0,
+            is_terminated,
+            leaving_since: None,
+            serves_until: 0,
+            first_mandate_at: None,
+            applied: (LedgerTime::ZERO, local),
+            leader_clock: LeaderClock::default(),
+            met: BTreeSet::new(),
+            blind_at: 0,
+        }));
+    }
+
+    pub fn report(&self, address: usize) -> Report {
+        let (pod, node) = (&self.pods[address], self.node(address));
+        let serves = self.now < node.serves_until;
+        let mandate = match (pod.heals, serves) {
+            (true, _) => node.mandate.state_at(node.clock.at(self.now)),
+            (false, true) => MandateState::Held,
+            (false, false) => MandateState::Awaited,
+        };
+        let Storage { cluster, log, .. } = pod.storage;
+        Report {
+            incarnation: node.incarnation,
+            cluster: cluster.map(|cluster| ClusterId(cluster as u128)),
+            serves,
+            is_leaving: node.leaving_since.is_some(),
+            healing: HealingStatus {
+                heals: pod.heals,
+                mandate,
+                gathers: node.mandate.gathers(),
+                is_lost: node.succession.is_lost(),
+                log: cluster.and_then(|cluster| self.clusters[cluster].position(log)),
+                replaces: None,
+            },
+        }
+    }
+
+    pub fn step_node(&mut self, address: usize) -> Result<(), Violation> {
+        let (now, storage) = (self.now, self.pods[address].storage);
+        if now < self.node(address).steps_at {
+            return Ok(());
+        }
+        self.node_mut(address).receive(now);
+        let own = self.report(address);
+        let is_served = |(_, other): (usize, Report)| other.serves && other.cluster == own.cluster;
+        let works = own.serves || self.node(address).reports(now).any(is_served);
+        let only_observes = works && !storage.is_replica;
+        if !only_observes {
+            self.look_up(address);
+        }
+        self.ping(address, only_observes);
+        let node = self.node_mut(address);
+        node.steps_at = now + if works { 2 * TICK } else { TICK };
+        if works {
+            node.succession.on_serving();
+        }
+        match self.decide(address) {
+            Step::StartAsNewNode => {
+                self.check_dropped_log(address)?;
+                self.pods[address].storage = self.new_storage();
+                self.start_node(address, Origin::New, Predecessor::MayRun);
+            }
+            Step::Inherit(predecessor) => {
+                self.inherit(address);
+                self.start_node(address, Origin::Restarted, predecessor);
+            }
+            _ if self.node(address).is_terminated => self.leave(address),
+            _ if storage.cluster.is_none() => self.find_cluster(address),
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn look_up(&mut self, address: usize) {
+        let (now, pod) = (self.now, &mut self.pods[address]);
+        let node = pod.node.as_mut().unwrap();
+        if now < node.looks_up_at {
+            return;
+        }
+        let Some((listed, ttl)) = self.names.look_up(now, pod.machine) else { return };
+        let ttl = node.records.as_ref().map_or(ttl, |former| former.ttl.max(ttl));
+        let asked_at = node.clock.at(now);
+        node.records = Some(Records { addresses: listed.iter().collect(), asked_at, ttl });
+        node.looks_up_at = now + LOOKUP_INTERVAL;
+    }
+
+    fn ping(&mut self, from: usize, only_replicas: bool) {
+        let (now, cluster) = (self.now, self.pods[from].storage.cluster);
+        self.node_mut(from).update_addresses(now);
+        let known: Addresses = self.node(from).contacts.keys().copied().collect();
+        let asked_at = self.node(from).clock.at(now);
+        let (mut members, mut hints) = (Addresses::default(), Addresses::default());
+        for to in known.iter() {
+            let pod = &self.pods[to];
+            if !self.reaches(from, to) || (only_replicas && !pod.storage.is_replica) {
+                continue;
+            }
+            let report = match &pod.node {
+                Some(node) if node.paused_until <= now => Some(self.report(to)),
+                None if pod.refuses => None,
+                _ => continue,
+            };
+            if report.is_some() {
+                if cluster.is_none() || cluster == pod.storage.cluster {
+                    members.insert(to);
+                    hints.0 |= self.node(to).members.0;
+                }
+                self.node_mut(to).hints.insert(from);
+            }
+            self.node_mut(from).in_flight.push((to, asked_at, report));
+        }
+        let is_slow = self.is_slow;
+        let node = self.node_mut(from);
+        (node.members, node.hints.0) = (members, node.hints.0 | hints.0);
+        if !is_slow {
+            node.receive(now);
+        }
+    }
+
+    fn decide(&mut self, address: usize) -> Step<usize> {
+        let (now, own, duty) = (self.now, self.report(address), self.duty(address));
+        let node = self.node_mut(address);
+        let (local, records) = (node.clock.at(now), node.records.as_ref());
+        if records.is_none_or(|records| records.asked_at + RECORDS_LAST <= local) {
+            node.blind_at = now;
+        }
+        let census = Census { now: local, own, records, contacts: &node.contacts };
+        let former = node.mandate.state();
+        if own.healing.heals {
+            node.mandate.update(&census, duty);
+        }
+        let (state, step) = (node.mandate.state(), node.succession.next(&census));
+        let former_step = std::mem::replace(&mut node.step, step.clone());
+        let had_mandate = node.first_mandate_at.is_some();
+        if state == MandateState::Held || !own.healing.heals {
+            node.first_mandate_at.get_or_insert(now);
+        }
+        if state != former && duty.is_replica {
+            self.tell(format!("pod {address} of cluster {:?}: {state:?}", own.cluster.unwrap().0));
+            if former == MandateState::Held {
+                self.coverage.count(Event::Lapsed);
+            } else if state == MandateState::Held && had_mandate && duty.leads {
+                self.coverage.count(Event::Resumed);
+            }
+        }
+        if step != former_step && step != Step::Stay {
+            self.tell(format!("pod {address}: {step:?}"));
+            if matches!(step, Step::Wait(Obstacle::Unguarded(_))) {
+                self.coverage.count(Event::Unguarded);
+            }
+        }
+        step
+    }
+
+    /// A node that is told to leave hands leadership over, and ends once it is an observer.
+    fn leave(&mut self, address: usize) {
+        let (now, is_replica) = (self.now, self.pods[address].storage.is_replica);
+        let since = self.node_mut(address).leaving_since.get_or_insert(now);
+        if is_replica {
+            *since = now;
+        } else if now >= *since + 6 * TICK {
+            self.delete_pod(address);
+        }
+    }
+
+    /// An unbound node binds to the one cluster that works, or founds one with other such nodes.
+    fn find_cluster(&mut self, address: usize) {
+        let now = self.now;
+        let since = self.node_mut(address).may_found_since.take().unwrap_or(now);
+        let node = self.node(address);
+        let working = node.reports(now).filter(|(_, other)| other.serves || other.healing.gathers);
+        let working: BTreeSet<ClusterId> = working.filter_map(|(_, other)| other.cluster).collect();
+        if let (Some(cluster), 1) = (working.first(), working.len()) {
+            self.pods[address].storage.cluster = Some(usize::try_from(cluster.0).unwrap());
+            self.tell(format!("pod {address} binds to cluster {}", cluster.0));
+            return;
+        }
+        let local = node.clock.at(now);
+        let may_inherit = |contact: &Contact| {
+            contact.answer.is_some_and(|Answer { asked_at, report }| {
+                let has_log = report.healing.is_lost && report.healing.log.is_some();
+                has_log && local < asked_at + std::time::Duration::from_nanos(FORGOTTEN_AFTER)
+            })
+        };
+        if node.reports(now).any(|(_, other)| other.cluster.is_some())
+            || node.contacts.values().any(may_inherit)
+        {
+            return;
+        }
+        let is_unbound = |other: &usize| {
+            let (pod, is_awake) = (&self.pods[*other], self.awake().has(*other));
+            is_awake && pod.storage.cluster.is_none() && !self.node(*other).is_terminated
+        };
+        let others = node.reports(now).map(|(other, _)| other);
+        let view: Addresses = others.chain([address]).filter(is_unbound).collect();
+        if view.iter().count() < self.expect.get() {
+            return;
+        }
+        self.node_mut(address).may_found_since = Some(since);
+        if now >= since + SECOND {
+            self.found(address, view);
+        }
+    }
+}

@@ -1,0 +1,287 @@
+//! A model of Raft. An entry is committed at once if the leader reaches a majority of the voters.
+//! Replicas that it does not reach fall behind, and learners always lag a little.
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use rand::RngExt as _;
+use turnstile::engine::grant::{Incarnation, LogIndex, NodeId};
+use turnstile::engine::healing::{Duty, LogPosition, MandateState};
+use turnstile::engine::ledger::{Command, CommandOutcome, Ledger, LedgerEntry};
+use turnstile::engine::membership::{
+    MembershipChange, NodeObservation, Replicas, Role, VOTERS, plan,
+};
+
+use super::coverage::Event;
+use super::fleet::{Addresses, Fleet};
+use super::judge::{Birth, Violation};
+use super::node::Storage;
+use super::platform::HOLD;
+use crate::clock::{Moment, SECOND};
+
+#[derive(Debug, Clone)]
+pub struct Entry {
+    term: u64,
+    /// The cluster that has committed it.
+    pub cluster: usize,
+    /// `None` for Raft's own entries.
+    content: Option<Rc<LedgerEntry>>,
+    /// How many limits an operator has set up to here.
+    pub policies: usize,
+}
+
+#[derive(Debug)]
+pub struct Cluster {
+    pub log: Vec<Entry>,
+    pub ledger: Ledger,
+    pub birth: Birth,
+    replicas: Replicas,
+    term: u64,
+    leader: Option<(usize, Incarnation)>,
+    elects_at: Moment,
+    /// The number of the last batch.
+    pub batches: u64,
+}
+
+impl Cluster {
+    /// The end of a log with this many entries.
+    pub fn position(&self, length: usize) -> Option<LogPosition> {
+        Some(LogPosition { term: self.log[..length].last()?.term, index: length as u64 })
+    }
+
+    fn append(&mut self, cluster: usize, entry: Option<LedgerEntry>) -> Vec<CommandOutcome> {
+        let index = LogIndex(self.log.len() as u64 + 1);
+        let outcomes = entry.as_ref().map(|entry| self.ledger.apply(index, entry));
+        let policies = self.ledger.policies().iter().count();
+        self.log.push(Entry { term: self.term, cluster, content: entry.map(Rc::new), policies });
+        outcomes.unwrap_or_default()
+    }
+
+    fn is_new(&self) -> bool {
+        self.ledger.is_just_inherited() || self.ledger.now().as_nanos() == 0
+    }
+}
+
+impl Fleet {
+    pub fn found(&mut self, founder: usize, nodes: Addresses) {
+        let (cluster, count) = (self.clusters.len(), nodes.iter().count());
+        self.tell(format!("pods {:?} found cluster {cluster}", nodes.iter().collect::<Vec<_>>()));
+        let voters = nodes.iter().take(if count < VOTERS { 1 } else { VOTERS }).collect();
+        let birth = self.birth(founder, None);
+        nodes.iter().for_each(|address| self.pods[address].storage.cluster = Some(cluster));
+        self.add_cluster(birth, Vec::new(), voters);
+    }
+
+    pub fn inherit(&mut self, heir: usize) {
+        let Storage { cluster: former, log, .. } = self.pods[heir].storage;
+        let (cluster, former) = (self.clusters.len(), former.unwrap());
+        self.tell(format!("pod {heir} continues cluster {former} as cluster {cluster}"));
+        self.coverage.count(Event::Inherited);
+        let (birth, log) = (self.birth(heir, Some(former)), &self.clusters[former].log[..log]);
+        self.add_cluster(birth, log.to_vec(), [heir].into_iter().collect());
+    }
+
+    fn add_cluster(&mut self, birth: Birth, log: Vec<Entry>, voters: Addresses) {
+        let mut ledger = Ledger::new();
+        for (index, entry) in (1..).zip(&log) {
+            entry.content.iter().for_each(|entry| drop(ledger.apply(LogIndex(index), entry)));
+        }
+        let inheritance = log.last().map(|_| ledger.inheritance(HOLD));
+        let ids = voters.iter().map(|address| self.pods[address].storage.id);
+        let mut cluster = Cluster {
+            term: log.last().map_or(0, |entry| entry.term) + 1,
+            log,
+            ledger,
+            birth,
+            replicas: Replicas { voters: ids.collect(), ..Replicas::default() },
+            leader: None,
+            elects_at: self.now,
+            batches: 0,
+        };
+        let id = self.clusters.len();
+        cluster.append(id, inheritance);
+        cluster.append(id, None);
+        for address in voters.iter() {
+            let storage = &mut self.pods[address].storage;
+            (storage.cluster, storage.log, storage.is_replica) =
+                (Some(id), cluster.log.len(), true);
+        }
+        self.clusters.push(cluster);
+    }
+
+    pub fn is_voter(&self, storage: &Storage) -> bool {
+        storage.cluster.is_some_and(|id| self.clusters[id].replicas.voters.contains(&storage.id))
+    }
+
+    pub fn duty(&self, address: usize) -> Duty {
+        let Storage { cluster, is_replica, log, id } = self.pods[address].storage;
+        let Some(index) = cluster else { return Duty::default() };
+        let (cluster, node) = (&self.clusters[index], self.node(address));
+        let Replicas { voters, learners } = &cluster.replicas;
+        let answers = |learner: &NodeId| {
+            node.reports(self.now).any(|(_, other)| other.incarnation.node == *learner)
+        };
+        let is_current = log == cluster.log.len();
+        Duty {
+            is_replica,
+            leads: cluster.leader == Some((address, node.incarnation)),
+            is_only_voter: voters.len() == 1
+                && voters.contains(&id)
+                && learners.iter().all(answers),
+            is_new: is_current && cluster.is_new(),
+            is_heir: is_current && cluster.ledger.is_just_inherited(),
+        }
+    }
+
+    pub fn step_cluster(&mut self, id: usize) -> Result<(), Violation> {
+        let members = Addresses(self.awake().0 & self.members(id).0);
+        let Some(leader) = self.elect(id, members) else { return Ok(()) };
+        let reached: Addresses = members.iter().filter(|to| self.reaches(leader, *to)).collect();
+        let may_grant = self.may_grant(leader);
+        if may_grant {
+            self.grant(id, leader)?;
+        }
+        let awaits = self.node(leader).mandate.state() == MandateState::Awaited;
+        if may_grant || (awaits && self.clusters[id].is_new()) {
+            self.change_replicas(id, leader, reached);
+        }
+        self.replicate(id, leader, reached, may_grant);
+        if !may_grant || self.node(leader).is_terminated {
+            let is_fit = |address: &usize| {
+                let holds =
+                    self.may_grant(*address) || !may_grant && self.node(leader).is_terminated;
+                let stays = !self.node(*address).is_terminated || !self.may_grant(leader);
+                *address != leader && holds && stays && self.may_lead(id, *address, members)
+            };
+            let is_useful = |next: &usize| self.may_grant(*next) || !self.node(*next).is_terminated;
+            if let Some(next) = reached.iter().filter(is_fit).find(is_useful) {
+                self.make_leader(id, next);
+            }
+        }
+        Ok(())
+    }
+
+    /// The pods of a cluster whose process runs.
+    pub fn members(&self, id: usize) -> Addresses {
+        self.pods_where(|pod| pod.node.is_some() && pod.storage.cluster == Some(id))
+    }
+
+    fn may_grant(&self, address: usize) -> bool {
+        !self.pods[address].heals || self.node(address).holds_mandate(self.now)
+    }
+
+    /// Whether a node is a voter with the whole log, and reaches a majority of the voters.
+    fn may_lead(&self, id: usize, address: usize, members: Addresses) -> bool {
+        let (cluster, storage) = (&self.clusters[id], &self.pods[address].storage);
+        let votes =
+            |to: &usize| self.reaches(address, *to) && self.is_voter(&self.pods[*to].storage);
+        self.is_voter(storage)
+            && storage.log == cluster.log.len()
+            && members.iter().filter(votes).count() > cluster.replicas.voters.len() / 2
+    }
+
+    fn elect(&mut self, id: usize, members: Addresses) -> Option<usize> {
+        if let Some((leader, run)) = self.clusters[id].leader {
+            let runs = members.has(leader) && self.node(leader).incarnation == run;
+            if runs && self.may_lead(id, leader, members) {
+                return Some(leader);
+            }
+            let timeout = self.random.random_range(SECOND / 2..=3 * SECOND / 2);
+            (self.clusters[id].leader, self.clusters[id].elects_at) = (None, self.now + timeout);
+        }
+        let fit: Vec<usize> = members.iter().filter(|it| self.may_lead(id, *it, members)).collect();
+        if fit.is_empty() || self.now < self.clusters[id].elects_at {
+            return None;
+        }
+        let leader = fit[self.random.random_range(0..fit.len())];
+        self.make_leader(id, leader);
+        Some(leader)
+    }
+
+    fn make_leader(&mut self, id: usize, leader: usize) {
+        self.tell(format!("pod {leader} leads cluster {id}"));
+        let run = self.node(leader).incarnation;
+        let cluster = &mut self.clusters[id];
+        (cluster.leader, cluster.term) = (Some((leader, run)), cluster.term + 1);
+        cluster.append(id, None);
+        let awake = Addresses(self.awake().0 & self.members(id).0);
+        let reached = awake.iter().filter(|to| self.reaches(leader, *to)).collect();
+        self.replicate(id, leader, reached, false);
+    }
+
+    /// Commits commands. Ledger time stands still until the first mandate of the leader's run.
+    pub fn commit(&mut self, id: usize, at: usize, commands: Vec<Command>) -> Vec<CommandOutcome> {
+        let (cluster, node) = (&mut self.clusters[id], self.pods[at].node.as_mut().unwrap());
+        let first_mandate = node.clock.at(node.first_mandate_at.unwrap_or(self.now));
+        let applied = (cluster.ledger.now(), node.applied.1.max(first_mandate));
+        let stamp = node.leader_clock.stamp(node.clock.at(self.now), cluster.term, Some(applied));
+        cluster.append(id, Some(LedgerEntry { stamp: stamp.unwrap(), commands }))
+    }
+
+    fn replicate(&mut self, id: usize, leader: usize, reached: Addresses, serves: bool) {
+        let cluster = &self.clusters[id];
+        for address in reached.iter() {
+            let pod = &mut self.pods[address];
+            let (role, node) = (cluster.replicas.role(pod.storage.id), pod.node.as_mut().unwrap());
+            if role == Role::Observer {
+                pod.storage.is_replica = false;
+                continue;
+            }
+            if role == Role::Voter || self.random.random() {
+                (pod.storage.log, pod.storage.is_replica) = (cluster.log.len(), true);
+                if node.applied.0 != cluster.ledger.now() {
+                    node.applied = (cluster.ledger.now(), node.clock.at(self.now));
+                }
+            }
+            if serves && pod.storage.is_replica {
+                node.serves_until = self.now + if address == leader { SECOND / 2 } else { SECOND };
+            }
+        }
+    }
+
+    fn change_replicas(&mut self, id: usize, leader: usize, reached: Addresses) {
+        let (node, own) = (self.node(leader), self.report(leader));
+        let (cluster, local) = (&self.clusters[id], node.clock.at(self.now));
+        let others = node.contacts.iter().filter_map(|(address, contact)| {
+            let answer = contact.answer.filter(|answer| answer.report.cluster == own.cluster)?;
+            Some((*address, answer.report, local.saturating_since(answer.asked_at)))
+        });
+        let observe =
+            |(address, report, silent_for): (usize, turnstile::engine::healing::Report, _)| {
+                let storage = &self.pods[address].storage;
+                let has_log = reached.has(address)
+                    && storage.id == report.incarnation.node
+                    && storage.log + 2 >= cluster.log.len();
+                let is_leaving = report.is_leaving;
+                let is_caught_up = has_log;
+                let seen = NodeObservation {
+                    silent_for,
+                    is_leaving,
+                    is_caught_up,
+                    has_newest_replicas: has_log,
+                };
+                (report.incarnation.node, seen)
+            };
+        let seen: BTreeMap<_, _> =
+            others.chain([(leader, own, Default::default())]).map(observe).collect();
+        let Some(change) = plan(own.incarnation.node, &cluster.replicas, &seen) else { return };
+        let ids = reached.iter().map(|address| (self.pods[address].storage.id, address));
+        let ids: BTreeMap<NodeId, usize> = ids.collect();
+        let replicas = &mut self.clusters[id].replicas;
+        match change {
+            MembershipChange::AddLearner(node) => drop(replicas.learners.insert(node)),
+            MembershipChange::RemoveLearner(node) => drop(replicas.learners.remove(&node)),
+            MembershipChange::SetVoters(voters) => {
+                let present: Vec<usize> =
+                    voters.iter().filter_map(|it| ids.get(it)).copied().collect();
+                if present.len() <= voters.len() / 2 {
+                    return;
+                }
+                replicas.learners.retain(|learner| !voters.contains(learner));
+                replicas.voters = voters;
+                self.tell(format!("the voters of cluster {id} include pods {present:?}"));
+            }
+        }
+        self.clusters[id].append(id, None);
+    }
+}
