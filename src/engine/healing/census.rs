@@ -17,6 +17,12 @@ pub struct LogPosition {
     pub index: u64,
 }
 
+impl LogPosition {
+    /// What a node reports while its ledger is empty. Raft's own entries must not outweigh a short
+    /// log that has an operator's limits.
+    pub const EMPTY: Self = Self { term: 0, index: 0 };
+}
+
 /// The part of a node's status that healing needs.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub struct HealingStatus {
@@ -28,7 +34,7 @@ pub struct HealingStatus {
     pub gathers: bool,
     /// Whether the node has given its cluster up, and would join a new one.
     pub is_lost: bool,
-    /// The end of the node's log. `None` if it has no entries.
+    /// The end of the node's log. `None` if it has no entries; see also [`LogPosition::EMPTY`].
     pub log: Option<LogPosition>,
     /// The cluster that an operator has replaced by this node's.
     pub replaces: Option<ClusterId>,

@@ -13,6 +13,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use super::lapse::Lapse;
 use super::{CONTACT_LASTS, Census, GATHERING_FOR, MARGIN, RECORDS_LAST, Report};
 use crate::engine::fault::Fault;
 use crate::engine::grant::Incarnation;
@@ -73,15 +74,6 @@ pub struct Mandate<A> {
     was_listed: bool,
     /// `None` unless the node leads and awaits its mandate.
     claim: Option<Claim<A>>,
-}
-
-/// What may have happened since a mandate ended.
-#[derive(Debug, Clone, PartialEq, Eq, Hash)]
-struct Lapse<A> {
-    /// The addresses of the nodes that may have formed another cluster.
-    suspects: BTreeSet<A>,
-    /// So many of them were never a majority of the records.
-    too_few: usize,
 }
 
 /// A leader's progress towards a mandate.
@@ -252,28 +244,13 @@ impl<A: Ord + Clone> Mandate<A> {
         matches!(&self.predecessor, Predecessor::DeclaredDead(dead) if dead.contains(address))
     }
 
-    /// A former mandate can be acquired again only if no other cluster can have had one since: the
-    /// nodes that do not answer as members were never a majority. If this node has not seen the
-    /// records all the time, one missing node is enough.
     fn state_without_mandate(&mut self, census: &Census<'_, A>) -> MandateState {
         if self.until.is_none() {
             return MandateState::Awaited;
         }
-        let had_cluster = |address: &&A| {
-            census.answer(address).is_some_and(|answer| answer.report.cluster.is_some())
-        };
-        let lapse =
-            self.lapse.get_or_insert(Lapse { suspects: BTreeSet::new(), too_few: usize::MAX });
-        let suspects = census.contacts.keys().filter(had_cluster).chain(census.in_doubt());
-        lapse.suspects.extend(suspects.cloned());
-        lapse.suspects.retain(|address| !census.has_left(address));
-        let sees_records = census.has_fresh_records() && census.lists_own();
-        lapse.too_few =
-            lapse.too_few.min(if sees_records { census.listed().count() / 2 } else { 0 });
-        let is_back =
-            |address: &A| census.report(address).is_some_and(|report| census.is_member(&report));
-        let missing = lapse.suspects.iter().filter(|address| !is_back(address)).count();
-        if missing <= lapse.too_few { MandateState::Awaited } else { MandateState::Lapsed }
+        let lapse = self.lapse.get_or_insert_with(Lapse::new);
+        lapse.observe(census);
+        if lapse.is_harmless(census) { MandateState::Awaited } else { MandateState::Lapsed }
     }
 
     /// Returns whether the mandate of any other cluster has ended by now.

@@ -20,6 +20,7 @@
 //! change a node's storage.
 
 mod census;
+mod lapse;
 mod mandate;
 mod succession;
 #[cfg(test)]

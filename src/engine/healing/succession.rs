@@ -1,7 +1,8 @@
 //! When a node gives its cluster up, and what it does then.
 //!
-//! Promises: a node drops its log only for a cluster that grants, or for an heir whose ledger is at
-//! least as long. Must not: be relied on for safety. That is the job of the mandate.
+//! Promises: a node drops its log only for a cluster that grants, for an heir whose ledger is at
+//! least as long, or for one that an operator has chosen. Must not: be relied on for safety. That
+//! is the job of the mandate.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -9,7 +10,8 @@ use std::num::NonZeroUsize;
 use std::time::Duration;
 
 use super::{
-    Census, LEFT_LASTS, LOST_AFTER, Predecessor, RECENT, RESTARTING_FOR, Report, STARTING_FOR,
+    Census, LEFT_LASTS, LOST_AFTER, LogPosition, Predecessor, RECENT, RESTARTING_FOR, Report,
+    STARTING_FOR,
 };
 use crate::engine::grant::NodeId;
 use crate::engine::time::Timestamp;
@@ -245,7 +247,7 @@ const fn is_working(report: &Report) -> bool {
 /// Whether another cluster has taken the place of this node's.
 fn has_successor<A: Ord>(census: &Census<'_, A>) -> bool {
     let own = census.own;
-    let is_forced = |other: Report| other.serves && other.healing.replaces == own.cluster;
+    let is_forced = |other: Report| is_working(&other) && other.healing.replaces == own.cluster;
     let is_healed = |other: Report| {
         let has_longer_ledger =
             other.healing.gathers && other.healing.log_index() >= own.healing.log_index();
@@ -263,5 +265,8 @@ fn heir<A: Ord>(census: &Census<'_, A>) -> Option<NodeId> {
         *best = node.healing.log.map(|log| (log, Reverse(node.incarnation.node))).max(*best);
     }
     let ranks = best_of_cluster.into_values().flatten().map(|(log, node)| (log.index, node));
-    ranks.max().map(|(_, Reverse(node))| node)
+    ranks
+        .max()
+        .filter(|(index, _)| *index > LogPosition::EMPTY.index)
+        .map(|(_, Reverse(node))| node)
 }

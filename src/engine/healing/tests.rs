@@ -1,1 +1,284 @@
 //! Tables of what a node knows, and what it decides.
+//!
+//! A history is a list of phases. A phase lasts some seconds, and has one letter for each address.
+//! A capital letter is an address that is not listed. After `!`, lookups fail.
+//!
+//! | own cluster                    | other cluster                    | no cluster            |
+//! |--------------------------------|----------------------------------|-----------------------|
+//! | `o` this node                  | `f` waits, with an empty ledger  | `u` unbound           |
+//! | `m` a member                   | `g` gathers, with a longer log   | `r` refuses           |
+//! | `h` holds a mandate, and grants| `k` gathers, with a shorter log  | `s` silent            |
+//! | `x` has lapsed                 | `v` grants, with a shorter log   | `.` not known         |
+//! | `l` lost, with a shorter log   | `t` lost, shorter, a later term  |                       |
+//! | `b` lost, with a longer log    | `d` forced, with a shorter log   |                       |
+//! | `e` is about to end            |                                  |                       |
+//! | `n` has healing off            |                                  |                       |
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::num::{NonZeroU64, NonZeroUsize};
+
+use super::MandateState::{Awaited, Held, Lapsed};
+use super::Predecessor::{AccountedFor, DeclaredDead, MayRun, Remains};
+use super::*;
+use crate::engine::grant::{ClusterId, Incarnation, NodeId};
+use crate::engine::time::Timestamp;
+
+type History<'a> = &'a [(u64, &'a str)];
+
+const OWN: ClusterId = ClusterId(1);
+const FOLLOWER: Duty =
+    Duty { is_replica: true, leads: false, is_only_voter: false, is_new: false, is_heir: false };
+const LEADER: Duty = Duty { leads: true, ..FOLLOWER };
+const FOUNDER: Duty = Duty { is_new: true, ..LEADER };
+const HEIR: Duty = Duty { is_heir: true, is_only_voter: true, ..FOUNDER };
+
+fn report(address: usize, letter: char) -> Report {
+    let log = match letter {
+        'u' => None,
+        'f' => Some(LogPosition::EMPTY),
+        'b' | 'g' => Some(LogPosition { term: 2, index: 200 }),
+        't' => Some(LogPosition { term: 9, index: 50 }),
+        'l' | 'k' | 'v' | 'd' => Some(LogPosition { term: 2, index: 50 }),
+        _ => Some(LogPosition { term: 2, index: 100 }),
+    };
+    let serves = "hv".contains(letter);
+    let cluster = if "fgkvtd".contains(letter) { ClusterId(2) } else { OWN };
+    Report {
+        incarnation: Incarnation { node: NodeId::new(address as u64), run: NonZeroU64::MIN },
+        cluster: (letter != 'u').then_some(cluster),
+        serves,
+        is_leaving: letter == 'e',
+        healing: HealingStatus {
+            heals: letter != 'n',
+            mandate: if serves {
+                Held
+            } else if letter == 'x' {
+                Lapsed
+            } else {
+                Awaited
+            },
+            gathers: "gkd".contains(letter),
+            is_lost: "lbt".contains(letter),
+            log,
+            replaces: (letter == 'd').then_some(OWN),
+        },
+    }
+}
+
+/// Calls `decide` twice a second. Returns each change of its result, with the second.
+fn changes<T: PartialEq>(
+    ttl: u64,
+    history: History<'_>,
+    mut decide: impl FnMut(Census<'_, usize>) -> T,
+) -> Vec<(u64, T)> {
+    let mut contacts: BTreeMap<usize, Contact> = BTreeMap::new();
+    let (mut records, mut changes) = (None, Vec::<(u64, T)>::new());
+    let steps = history.iter().flat_map(|(seconds, phase)| (0..seconds * 2).map(move |_| phase));
+    for (step, phase) in (0..).zip(steps) {
+        let now = Timestamp::ZERO + Duration::from_millis(500 * step);
+        let letters = phase.trim_start_matches('!').chars().enumerate();
+        if !phase.starts_with('!') {
+            let addresses = letters.clone().filter(|(_, it)| it.is_lowercase()).map(|it| it.0);
+            let ttl = Duration::from_secs(ttl);
+            records = Some(Records { addresses: addresses.collect(), asked_at: now, ttl });
+        }
+        for (address, letter) in letters.filter(|(_, letter)| *letter != '.') {
+            let contact = contacts.entry(address).or_default();
+            match letter.to_ascii_lowercase() {
+                's' => {}
+                'r' => contact.refused_at = Some(now),
+                it => contact.answer = Some(Answer { asked_at: now, report: report(address, it) }),
+            }
+        }
+        let own = report(0, 'o');
+        let result = decide(Census { now, own, records: records.as_ref(), contacts: &contacts });
+        if changes.last().is_none_or(|(_, last)| *last != result) {
+            changes.push((step / 2, result));
+        }
+    }
+    changes
+}
+
+fn mandates(
+    duty: Duty,
+    predecessor: Predecessor<usize>,
+    ttl: u64,
+    history: History<'_>,
+) -> Vec<(u64, MandateState)> {
+    let mut mandate = Mandate::new(predecessor);
+    changes(ttl, history, |census| {
+        mandate.update(&census, duty);
+        mandate.state()
+    })
+}
+
+/// The last step of a node that has started without a cluster, and since when it takes it.
+fn last_step(history: History<'_>) -> (u64, Step<usize>) {
+    let mut succession = succession(Origin::New);
+    changes(0, history, |census| next(&mut succession, census)).pop().unwrap()
+}
+
+fn succession(origin: Origin) -> Succession {
+    Succession::new(Timestamp::ZERO, origin, NonZeroUsize::new(3).unwrap())
+}
+
+fn next(succession: &mut Succession, mut census: Census<'_, usize>) -> Step<usize> {
+    census.own.healing.is_lost = succession.is_lost();
+    succession.next(&census)
+}
+
+fn addresses<const N: usize>(addresses: [usize; N]) -> BTreeSet<usize> {
+    addresses.into()
+}
+
+#[test]
+fn a_mandate_lasts_while_no_other_cluster_can_have_a_majority() {
+    let cases: &[(&str, History<'_>, Option<u64>)] = &[
+        ("one of three is silent", &[(10, "omm"), (30, "oms")], None),
+        ("two of three are silent", &[(10, "omm"), (30, "oss")], Some(13)),
+        ("two of three refuse", &[(10, "omm"), (30, "orr")], None),
+        ("new pods have no cluster", &[(10, "omm"), (30, "ommuuuu")], None),
+        ("half are silent", &[(10, "ommm"), (30, "omss")], None),
+        ("half grant in another cluster", &[(10, "ommm"), (30, "omvv")], Some(13)),
+        ("silent pods become the majority", &[(10, "omm"), (30, "omsss")], Some(13)),
+        ("it is no longer listed", &[(10, "omm"), (30, "Oms")], Some(13)),
+        ("DNS fails", &[(10, "omm"), (90, "!omm")], None),
+        ("DNS fails, and a node leaves", &[(10, "omm"), (1, "!ome"), (90, "!oms")], None),
+        ("DNS fails, and a node is silent", &[(10, "omm"), (30, "!oms")], Some(17)),
+        ("a later node is silent", &[(1, "omm"), (19, "!ommM"), (9, "!ommS")], Some(23)),
+        ("a later node is the heir", &[(1, "omm"), (19, "!ommM"), (9, "!ommG")], Some(23)),
+        ("stale records lack a node", &[(9, "ommM"), (1, "ommS"), (30, "!ommS")], Some(17)),
+        ("most have left", &[(10, "omm"), (1, "oee"), (10, "oss"), (30, "oSS")], None),
+        // New pods there could have a mandate after 10 + 2 * 5 + 11 s.
+        ("their addresses stay listed", &[(10, "omm"), (1, "oee"), (40, "oss")], Some(25)),
+    ];
+    for (case, history, ends_at) in cases {
+        let states = mandates(LEADER, MayRun, 5, history);
+        assert_eq!(states[0], (0, Held), "{case}");
+        assert_eq!(states.get(1).map(|(second, _)| *second), *ends_at, "{case}");
+    }
+}
+
+#[test]
+fn a_new_mandate_begins_when_any_other_has_ended() {
+    let only_voter = Duty { is_only_voter: true, ..LEADER };
+    let cases: &[(Duty, Predecessor<usize>, History<'_>, Option<u64>)] = &[
+        (FOUNDER, MayRun, &[(40, "omu")], Some(0)),
+        (FOUNDER, MayRun, &[(40, "oms")], Some(21)),
+        (FOUNDER, MayRun, &[(40, "omss")], None),
+        // Records without any node of the cluster are too old.
+        (FOUNDER, MayRun, &[(4, "OMrr"), (1, "omRR")], Some(4)),
+        // The majority must last, and the records must be current.
+        (FOUNDER, MayRun, &[(10, "oms"), (5, "oss"), (40, "oms")], Some(36)),
+        (FOUNDER, MayRun, &[(10, "oms"), (40, "!oms")], None),
+        (LEADER, MayRun, &[(40, "!omm")], None),
+        (only_voter, MayRun, &[(1, "!o")], Some(0)),
+        (HEIR, MayRun, &[(40, "omm")], Some(16)),
+        (HEIR, MayRun, &[(40, "ommss")], Some(21)),
+        (HEIR, AccountedFor, &[(40, "omr")], Some(7)),
+        (HEIR, Remains(addresses([2])), &[(2, "omt"), (40, "omm")], Some(9)),
+        // The node that has remained may go on, and learn late that it is not listed.
+        (HEIR, Remains(addresses([2])), &[(2, "omt"), (40, "omS")], Some(18)),
+        (HEIR, DeclaredDead(addresses([1, 2])), &[(40, "oss")], Some(0)),
+        // A new cluster yields to a longer ledger, unless an operator has chosen it.
+        (FOUNDER, MayRun, &[(40, "omk")], Some(21)),
+        (FOUNDER, MayRun, &[(40, "omg")], None),
+        (HEIR, DeclaredDead(addresses([])), &[(40, "omg")], Some(21)),
+        // A restarted cluster would lack the charges of the other, and has no hold.
+        (LEADER, MayRun, &[(40, "omv")], None),
+        (LEADER, MayRun, &[(40, "omx")], None),
+        (FOLLOWER, MayRun, &[(5, "omm"), (5, "ohm")], Some(5)),
+        (FOLLOWER, MayRun, &[(40, "ohsss")], None),
+        (Duty::default(), MayRun, &[(40, "ohh")], None),
+    ];
+    for (duty, predecessor, history, held_at) in cases {
+        let states = mandates(*duty, predecessor.clone(), 5, history);
+        let first = states.iter().find(|(_, state)| *state == Held).map(|(second, _)| *second);
+        assert_eq!(first, *held_at, "{duty:?}, {predecessor:?}, {history:?}");
+    }
+}
+
+#[test]
+fn a_lapse_ends_only_if_no_other_cluster_can_have_granted() {
+    let cases: &[(&str, History<'_>, MandateState)] = &[
+        ("all are back", &[(5, "omm"), (30, "!oss"), (1, "omm")], Held),
+        ("the missing node was no majority", &[(5, "omm"), (30, "oss"), (15, "oms")], Held),
+        ("it did not see the records", &[(5, "omm"), (30, "!oss"), (30, "oms")], Lapsed),
+        ("new pods were a majority with it", &[(5, "omm"), (30, "omsss"), (30, "omSSS")], Lapsed),
+        ("new pods alone were", &[(5, "omm"), (30, "ommssss"), (30, "ommSSSS")], Lapsed),
+        ("new pods were slow to answer", &[(5, "omm"), (30, "ommssss"), (1, "ommuuuu")], Held),
+        ("the others are new nodes", &[(5, "omm"), (30, "oss"), (30, "ouu")], Lapsed),
+    ];
+    for (case, history, state) in cases {
+        let states = mandates(LEADER, MayRun, 0, history);
+        assert_eq!(states[1].1, Lapsed, "{case}");
+        assert_eq!(states.last().unwrap().1, *state, "{case}");
+    }
+}
+
+#[test]
+fn a_mandate_that_expires_during_a_pause_is_not_reported() {
+    let mut mandate = Mandate::new(MayRun);
+    changes(0, &[(1, "omm")], |census| mandate.update(&census, LEADER));
+    let until = mandate.until().unwrap();
+    assert_eq!(mandate.state_at(until.saturating_sub(Duration::from_nanos(1))), Held);
+    assert_eq!(mandate.state_at(until), Lapsed);
+}
+
+#[test]
+fn a_node_gives_its_cluster_up_only_for_a_better_one() {
+    let too_few = |ready, needed, listed| Step::Wait(Obstacle::TooFew { ready, needed, listed });
+    let unguarded = Step::Wait(Obstacle::Unguarded(NodeId::new(1)));
+    let cases: &[(History<'_>, (u64, Step<usize>))] = &[
+        (&[(30, "ohm")], (0, Step::Stay)),
+        (&[(5, "ohm"), (30, "oSSuu")], (10, Step::Inherit(MayRun))),
+        (&[(5, "ohm"), (30, "ossuu")], (10, Step::Inherit(MayRun))),
+        (&[(5, "ohm"), (30, "oRRuu")], (9, Step::Inherit(Remains(addresses([]))))),
+        (&[(5, "ohmm"), (30, "oRRlu")], (9, Step::Inherit(Remains(addresses([3]))))),
+        // They may be restarting.
+        (&[(5, "ohm"), (30, "orruu")], (13, Step::Inherit(Remains(addresses([]))))),
+        // Before they ended, they may have handed over to nodes that this one does not know.
+        (&[(5, "ohm"), (5, "oss"), (30, "oRRuu")], (11, Step::Inherit(MayRun))),
+        (&[(5, "ohm"), (30, "oSSbu")], (9, Step::Wait(Obstacle::InProgress))),
+        (&[(5, "ohm"), (30, "oSStu")], (10, Step::Inherit(MayRun))),
+        (&[(5, "ohm"), (30, "oSSu")], (9, too_few(2, 3, 2))),
+        (&[(5, "ohmmm"), (30, "ossssuu")], (9, too_few(3, 4, 7))),
+        (&[(5, "ohm"), (30, "OSSuuu")], (8, Step::Wait(Obstacle::NotListed))),
+        (&[(5, "ohm"), (30, "!oss")], (12, Step::Wait(Obstacle::NoRecords))),
+        (&[(5, "onh"), (30, "oSSuu")], (8, unguarded.clone())),
+        (&[(5, "onh"), (30, "onSuu")], (8, unguarded.clone())),
+        (&[(5, "onh"), (30, "orSuu")], (8, unguarded)),
+        (&[(5, "onh"), (30, "oRSuu")], (10, Step::Inherit(MayRun))),
+        (&[(5, "ohm"), (30, "oSSg")], (8, Step::StartAsNewNode)),
+        (&[(5, "ohm"), (30, "oSSv")], (8, Step::StartAsNewNode)),
+        (&[(5, "ohm"), (30, "oSSd")], (8, Step::StartAsNewNode)),
+        (&[(5, "ohm"), (30, "oSSk")], (8, Step::Wait(Obstacle::InProgress))),
+    ];
+    let wrong = cases.iter().map(|(history, step)| (history, step, last_step(history)));
+    let wrong: Vec<_> = wrong.filter(|(_, expected, actual)| *expected != actual).collect();
+    assert!(wrong.is_empty(), "{wrong:?}");
+}
+
+#[test]
+fn a_restarted_node_waits_longer_and_assumes_the_worst() {
+    let mut succession = succession(Origin::Restarted);
+    let mut steps = changes(0, &[(40, "orruu")], |census| next(&mut succession, census));
+    assert_eq!(steps.pop(), Some((31, Step::Inherit(MayRun))));
+}
+
+#[test]
+fn a_node_without_a_ledger_starts_anew() {
+    let empty = Some(LogPosition::EMPTY);
+    // its log, whether it has served callers -> when it starts as a new node
+    for (log, has_served, second) in [(None, false, 3), (None, true, 6), (empty, false, 6)] {
+        let mut succession = succession(Origin::New);
+        if has_served {
+            succession.on_serving();
+        }
+        let mut steps = changes(0, &[(1, "ohh"), (30, "oSSuu")], |mut census| {
+            census.own.healing.log = log;
+            next(&mut succession, census)
+        });
+        assert_eq!(steps.pop(), Some((second, Step::StartAsNewNode)), "{log:?}, {has_served}");
+    }
+}

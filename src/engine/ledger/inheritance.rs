@@ -24,3 +24,45 @@ impl Ledger {
         self.members.is_empty() && self.hold.is_some_and(|hold| hold.since() == self.now)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::num::NonZeroU64;
+
+    use super::*;
+    use crate::engine::grant::{Epoch, Incarnation, LogIndex, NodeId, ShardCount};
+    use crate::engine::pattern::LimitPattern;
+    use crate::engine::rate::{Limits, RateLimit};
+    use crate::engine::time::LedgerTime;
+
+    fn apply(ledger: &mut Ledger, second: u64, commands: Vec<Command>) {
+        let stamp = LedgerTime::ZERO + Duration::from_secs(second);
+        ledger.apply(LogIndex(second), &LedgerEntry { stamp, commands });
+    }
+
+    #[test]
+    fn an_heir_keeps_the_policies_and_begins_a_hold_without_owners() {
+        let incarnation = Incarnation { node: NodeId::new(1), run: NonZeroU64::MIN };
+        let join = Command::Join { incarnation, shards: ShardCount::MIN, seen: Epoch::default() };
+        let limits = Limits::new([RateLimit::new(1, Duration::from_secs(1)).unwrap()]).unwrap();
+        let set = Command::SetLimits { pattern: LimitPattern::new("slack", "a").unwrap(), limits };
+        // In seconds: a hold that began 10 s ago, the hold of the heir -> how long it is held
+        for (former, hold, held_for) in [(0, 60, 60), (0, 0, 0), (30, 60, 60), (100, 60, 90)] {
+            let mut ledger = Ledger::new();
+            let former = Command::Hold { at_most: Duration::from_secs(former) };
+            apply(&mut ledger, 1, vec![former, join.clone(), set.clone()]);
+            apply(&mut ledger, 11, vec![Command::Tick]);
+            assert!(!ledger.is_just_inherited());
+
+            let inheritance = ledger.inheritance(Duration::from_secs(hold));
+            ledger.apply(LogIndex(12), &inheritance);
+            assert!(ledger.is_just_inherited(), "with a hold of {hold} s");
+            assert_eq!((ledger.members().count(), ledger.policies().iter().count()), (0, 1));
+            let ends_at = ledger.hold.unwrap().ends_at();
+            assert_eq!(ends_at.saturating_since(ledger.now()).as_secs(), held_for);
+
+            apply(&mut ledger, 13, vec![Command::Tick]);
+            assert!(!ledger.is_just_inherited());
+        }
+    }
+}
