@@ -88,9 +88,9 @@ fn nodes_that_inherit_at_any_time_never_grant_together() {
 }
 
 #[test]
-#[ignore = "takes minutes: `make model` runs it"]
-fn four_events_at_any_times_never_let_two_clusters_grant() {
-    let explorations: [(&str, &[Event]); 5] = [
+#[ignore = "takes a minute: `make model` runs it"]
+fn more_events_at_any_times_never_let_two_clusters_grant() {
+    let explorations: [(&str, &[Event]); 7] = [
         ("cut off, replaced and back", &[&[Cut("AB")], &[Start("DE")], &[Unlist("AB")], &[Mend]]),
         (
             "cut off while DNS fails and returns",
@@ -107,6 +107,14 @@ fn four_events_at_any_times_never_let_two_clusters_grant() {
         (
             "nodes inherit and drop their logs at any time",
             &[&[Cut("AD"), Start("DE")], &[Inherit("C")], &[StartAsNew("B")], &[Mend]],
+        ),
+        (
+            "cut off, replaced, without DNS, and back",
+            &[&[Cut("AB")], &[Start("DE")], &[Unlist("AB")], &[StopDns("AB")], &[Mend]],
+        ),
+        (
+            "a second partition during the healing",
+            &[&[Cut("AB"), Start("DE")], &[Cut("ABC")], &[Unlist("A")], &[Mend]],
         ),
     ];
     for (name, events) in explorations {

@@ -246,7 +246,7 @@ impl Fleet {
         let are_unbound = seen.iter().flatten().all(|report| report.cluster.is_none());
         if are_unbound && voters.iter().count() >= EXPECT.get() {
             self.clusters += 1;
-            let cluster = Cluster { number: self.clusters, voters, log: 1, is_inherited: false };
+            let cluster = Cluster { number: self.clusters, voters, log: 0, is_inherited: false };
             voters.iter().for_each(|voter| self.pods[voter].cluster = Some(cluster));
         }
     }

@@ -114,7 +114,7 @@ impl Fleet {
     }
 
     /// Does to one pod what a fault does. A lost pod may stay listed until the fault ends.
-    fn strike(&mut self, fault: Fault, address: usize, until: Moment, is_listed_on: bool) {
+    pub fn strike(&mut self, fault: Fault, address: usize, until: Moment, is_listed_on: bool) {
         let soon = self.now + self.random.random_range(0..=3 * SECOND);
         let machine = self.pods[address].machine;
         match fault {
@@ -309,7 +309,7 @@ impl Fleet {
         self.pods_where(|pod| pod.is_wanted && condition(pod))
     }
 
-    fn voters(&self) -> Addresses {
+    pub fn voters(&self) -> Addresses {
         self.wanted(|pod| self.is_voter(&pod.storage))
     }
 

@@ -94,6 +94,10 @@ impl Fleet {
         let mut random = StdRng::seed_from_u64(seed);
         let size = [3, 3, 3, 3, 4, 4, 4, 4, 5, 5, 6, 7, 9, 12][random.random_range(0..14)];
         let ttl = [0, 1, 1, 5, 5, 5, 10, 30][random.random_range(0..8)] * SECOND;
+        Self::with(random, size, ttl)
+    }
+
+    pub fn with(mut random: StdRng, size: usize, ttl: Moment) -> Self {
         let mut fleet = Self {
             now: 0,
             expect: NonZeroUsize::new(random.random_range(2..=3)).unwrap(),
@@ -150,7 +154,7 @@ impl Fleet {
     }
 
     /// Waits until all nodes are in one cluster that grants. Returns how long that took.
-    fn settle(&mut self) -> Result<Moment, Violation> {
+    pub fn settle(&mut self) -> Result<Moment, Violation> {
         // An address is forgotten after 60 s. Then a new cluster may have to wait for its mandate.
         let (began, bound) = (self.now, 90 * SECOND + 3 * self.names.ttl);
         while !self.is_settled() {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use turnstile::engine::grant::NodeId;
 
 use super::coverage::{Event, Exception};
-use super::fleet::{Fleet, Pod};
+use super::fleet::{Addresses, Fleet, Pod};
 use super::platform::Calls;
 use crate::clock::{Moment, SECOND};
 
@@ -34,6 +34,8 @@ pub struct Birth {
     founder: NodeId,
     /// The cluster of the heir. `None` for an empty cluster.
     predecessor: Option<usize>,
+    /// The founder's records.
+    listed: Addresses,
     /// The nodes whose answers the founder had.
     known: BTreeSet<NodeId>,
     /// How many of the operator's limits a replica had that the founder could reach.
@@ -52,22 +54,22 @@ impl Fleet {
             let is_listed = self.names.always_lists(*address);
             disturbed_at + 3 * SECOND <= self.now && is_listed && pod.heals && !other.is_terminated
         };
-        let witnesses = || self.awake().iter().filter(is_witness).map(|it| &self.pods[it]);
+        let witnesses = self.awake().iter().filter(is_witness).map(|it| &self.pods[it]);
         let logs: BTreeSet<_> = (self.awake().iter().map(|address| self.pods[address].storage))
             .filter_map(|storage| storage.cluster.filter(|_| storage.log > 0))
             .collect();
-        let policies = witnesses().map(|pod| self.policies(pod));
-        // Of the logs of two clusters that have both granted, only one can be continued.
-        let owed =
-            if logs.len() == 1 { policies.max() } else { policies.filter(|it| *it > 0).min() };
+        let most = witnesses.map(|pod| self.policies(pod)).max().unwrap_or(0);
+        // Of the logs of several clusters, only one is continued. All have the first limit.
+        let owed_policies = if logs.len() == 1 { most } else { most.min(1) };
         let staying = node.contacts.values().filter_map(|contact| contact.answer);
         let staying = staying.filter(|answer| !answer.report.is_leaving);
         Birth {
             at: self.now,
             founder: node.incarnation.node,
             predecessor,
+            listed: node.records.iter().flat_map(|records| &records.addresses).copied().collect(),
             known: staying.map(|answer| answer.report.incarnation.node).collect(),
-            owed_policies: owed.unwrap_or(0).min(if logs.len() == 1 { usize::MAX } else { 1 }),
+            owed_policies,
         }
     }
 
@@ -175,8 +177,12 @@ impl Fleet {
         {
             return Some(Exception::OutnumberedWithoutDns);
         }
-        let is_unlisted = holders().all(|(pod, _)| pod.listed_until <= self.now);
-        (birth.predecessor.is_none() && is_unlisted).then_some(Exception::EmptyBesideUnlisted)
+        let is_unseen = |address: usize| {
+            let is_listed = self.now < self.pods[address].listed_until && birth.listed.has(address);
+            !is_listed || !self.node(address).holds_mandate(self.now)
+        };
+        let is_unseen = birth.predecessor.is_none() && self.members(old).iter().all(is_unseen);
+        is_unseen.then_some(Exception::EmptyBesideUnlisted)
     }
 
     /// Whether no node that the leader reaches has had a mandate in its current run before `at`.

@@ -18,6 +18,7 @@ mod names;
 mod node;
 mod platform;
 mod raft;
+mod speed;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -108,6 +109,7 @@ pub fn finds_fault(planted: &str) -> bool {
     let found = (1..=SEEDS).map(run).find_map(|run| Some((run.seed, run.violation?)));
     match &found {
         Some((seed, (name, what))) => {
+            let what = what.lines().next().unwrap_or_default();
             println!("{planted:<26} found by seed {seed:<5} {name}: {what}");
         }
         None => println!("{planted:<26} NOT FOUND in {SEEDS} seeds"),

@@ -6,7 +6,7 @@ use std::rc::Rc;
 
 use rand::RngExt as _;
 use turnstile::engine::grant::{Incarnation, LogIndex, NodeId};
-use turnstile::engine::healing::{Duty, LogPosition, MandateState};
+use turnstile::engine::healing::{Duty, LogPosition, MandateState, Report};
 use turnstile::engine::ledger::{Command, CommandOutcome, Ledger, LedgerEntry};
 use turnstile::engine::membership::{
     MembershipChange, NodeObservation, Replicas, Role, VOTERS, plan,
@@ -46,7 +46,9 @@ pub struct Cluster {
 impl Cluster {
     /// The end of a log with this many entries.
     pub fn position(&self, length: usize) -> Option<LogPosition> {
-        Some(LogPosition { term: self.log[..length].last()?.term, index: length as u64 })
+        let term = self.log[..length].last()?.term;
+        let is_empty = self.log[..length].iter().all(|entry| entry.content.is_none());
+        Some(if is_empty { LogPosition::EMPTY } else { LogPosition { term, index: length as u64 } })
     }
 
     fn append(&mut self, cluster: usize, entry: Option<LedgerEntry>) -> Vec<CommandOutcome> {
@@ -146,19 +148,17 @@ impl Fleet {
             self.change_replicas(id, leader, reached);
         }
         self.replicate(id, leader, reached, may_grant);
-        if !may_grant || self.node(leader).is_terminated {
-            let is_fit = |address: &usize| {
-                let holds =
-                    self.may_grant(*address) || !may_grant && self.node(leader).is_terminated;
-                let stays = !self.node(*address).is_terminated || !self.may_grant(leader);
-                *address != leader && holds && stays && self.may_lead(id, *address, members)
-            };
-            let is_useful = |next: &usize| self.may_grant(*next) || !self.node(*next).is_terminated;
-            if let Some(next) = reached.iter().filter(is_fit).find(is_useful) {
-                self.make_leader(id, next);
-            }
+        if let Some(next) = self.next_leader(id, leader, members) {
+            self.make_leader(id, next);
         }
         Ok(())
+    }
+
+    /// A leader hands over to a voter that is better: above all it holds a mandate, and it stays.
+    fn next_leader(&self, id: usize, leader: usize, members: Addresses) -> Option<usize> {
+        let rank = |address: usize| (self.may_grant(address), !self.node(address).is_terminated);
+        let better = members.iter().filter(|it| rank(*it) > rank(leader));
+        better.filter(|it| self.reaches(leader, *it)).find(|it| self.may_lead(id, *it, members))
     }
 
     /// The pods of a cluster whose process runs.
@@ -246,22 +246,21 @@ impl Fleet {
             let answer = contact.answer.filter(|answer| answer.report.cluster == own.cluster)?;
             Some((*address, answer.report, local.saturating_since(answer.asked_at)))
         });
-        let observe =
-            |(address, report, silent_for): (usize, turnstile::engine::healing::Report, _)| {
-                let storage = &self.pods[address].storage;
-                let has_log = reached.has(address)
-                    && storage.id == report.incarnation.node
-                    && storage.log + 2 >= cluster.log.len();
-                let is_leaving = report.is_leaving;
-                let is_caught_up = has_log;
-                let seen = NodeObservation {
-                    silent_for,
-                    is_leaving,
-                    is_caught_up,
-                    has_newest_replicas: has_log,
-                };
-                (report.incarnation.node, seen)
+        let observe = |(address, report, silent_for): (usize, Report, _)| {
+            let storage = &self.pods[address].storage;
+            let has_log = reached.has(address)
+                && storage.id == report.incarnation.node
+                && storage.log + 2 >= cluster.log.len();
+            let is_leaving = report.is_leaving;
+            let is_caught_up = has_log;
+            let seen = NodeObservation {
+                silent_for,
+                is_leaving,
+                is_caught_up,
+                has_newest_replicas: has_log,
             };
+            (report.incarnation.node, seen)
+        };
         let seen: BTreeMap<_, _> =
             others.chain([(leader, own, Default::default())]).map(observe).collect();
         let Some(change) = plan(own.incarnation.node, &cluster.replicas, &seen) else { return };
