@@ -185,7 +185,9 @@ impl Writer {
             return Err(CommitError::NotLeader { leader: None });
         }
         let applied = (last_applied_term == Some(term)).then(|| self.ledger.newest_stamp());
-        let applied = applied.map(|(stamp, at)| (stamp, at.max(self.mandate.opened_at())));
+        let applied = applied.map(|(stamp, at)| {
+            (LeaderClock::continued_from(stamp), at.max(self.mandate.opened_at()))
+        });
         let stamp = self.leader_clock.stamp(now, term, applied);
         stamp
             .map(|stamp| (stamp, term))

@@ -138,7 +138,8 @@ async fn a_shutdown_returns_only_when_the_data_directory_is_free() {
 #[tokio::test]
 async fn ledger_time_continues_after_a_restart() {
     let parent = tempfile::tempdir().unwrap();
-    let mut newest = crate::engine::time::LedgerTime::ZERO;
+    let empty = crate::engine::time::LedgerTime::ZERO;
+    let mut newest = crate::engine::ledger::LeaderClock::continued_from(empty);
     for run in 0..5 {
         let running = start(&parent.path().join("data")).await;
         let (began, _) = running.consensus.ledger().newest_stamp();

@@ -10,7 +10,9 @@ use super::{Message, OwnersHandle};
 use crate::clock;
 use crate::consensus::state_machine::LedgerReader;
 use crate::engine::allocation::ResourceSettings;
+use crate::engine::format::Since;
 use crate::engine::key::ConnectionKey;
+use crate::engine::ledger::{ExportPage, ExportRequest, FilesStatus, Fingerprint};
 use crate::engine::pattern::LimitPattern;
 use crate::engine::rate::Limits;
 use crate::engine::shard::ConnectionReport;
@@ -33,6 +35,12 @@ pub(crate) enum AdminQuery {
     Allocation(AllocationQuery),
     /// The connections with settings for sharing.
     Resources,
+    /// Whether the ledger has this version of the settings file.
+    #[serde(serialize_with = "Since::<10>::variant", deserialize_with = "Since::<10>::deserialize")]
+    Files(Fingerprint),
+    /// A page of an export.
+    #[serde(serialize_with = "Since::<10>::variant", deserialize_with = "Since::<10>::deserialize")]
+    Export(ExportRequest),
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -41,6 +49,10 @@ pub(crate) enum AdminReply {
     Policies(Vec<(LimitPattern, Limits)>),
     Allocation(AllocationReply),
     Resources(Vec<(ConnectionKey, ResourceSettings)>),
+    #[serde(serialize_with = "Since::<10>::variant", deserialize_with = "Since::<10>::deserialize")]
+    Files(FilesStatus),
+    #[serde(serialize_with = "Since::<10>::variant", deserialize_with = "Since::<10>::deserialize")]
+    Export(ExportPage),
 }
 
 /// Answers the queries from the node's owners and ledger.
@@ -92,6 +104,10 @@ impl AdminResponder {
                 let resources = policies.resources().map(|(key, settings)| (key.clone(), settings));
                 AdminReply::Resources(resources.collect())
             }
+            AdminQuery::Files(fingerprint) => {
+                AdminReply::Files(self.ledger.files_status(fingerprint))
+            }
+            AdminQuery::Export(request) => AdminReply::Export(self.ledger.copy().export(&request)),
             AdminQuery::EffectiveLimits(key) => {
                 let policies = self.ledger.policies();
                 let policy = policies

@@ -114,6 +114,7 @@ impl Oracle {
             Command::Propose(batch) => self.check_batch(batch, outcome),
             Command::SetResource { .. } => panic!("no client shares a connection here"),
             Command::Restore(_) => panic!("nothing is migrated here"),
+            Command::Declare(_) | Command::Import(_) => panic!("no file is read here"),
             Command::SetLimits { pattern, limits } => {
                 let others = self.policies.len();
                 self.policies.retain(|(other, _)| other != pattern);

@@ -135,6 +135,7 @@ impl From<&CommandOutcome> for Reply {
             | CommandOutcome::UpstreamSet { .. }
             | CommandOutcome::TooManyUpstreams { .. }
             | CommandOutcome::UpstreamExists
+            | CommandOutcome::Merged(_)
             | CommandOutcome::UpstreamDeleted { .. } => Self::Done,
             CommandOutcome::Verdicts(verdicts) => match verdicts.as_slice() {
                 [Verdict::Charged { stamp, .. }] => Self::Charged { stamp: *stamp },

@@ -10,7 +10,9 @@ use super::{AppliedState, publish, publish_upstreams};
 use crate::consensus::snapshots::Meta;
 use crate::engine::grant::{Incarnation, NodeId};
 use crate::engine::key::ConnectionKey;
-use crate::engine::ledger::{LedgerEntry, LedgerSnapshot, Level, Policies, RegisteredUpstreams};
+use crate::engine::ledger::{
+    FilesStatus, Fingerprint, LedgerEntry, LedgerSnapshot, Level, Policies, RegisteredUpstreams,
+};
 use crate::engine::limiter::Limiter;
 use crate::engine::ring::Ring;
 use crate::engine::time::{LedgerTime, Timestamp};
@@ -47,6 +49,17 @@ impl LedgerReader {
     pub(crate) fn limiter(&self, key: &ConnectionKey) -> (Result<Limiter, usize>, LedgerTime) {
         let applied = self.applied.lock();
         (applied.ledger.limiter(key).ok_or_else(|| applied.ledger.weight()), applied.ledger.now())
+    }
+
+    /// A copy of the ledger that shares its memory. It may contain a part of an entry, so it must
+    /// not be stored.
+    pub(crate) fn copy(&self) -> LedgerSnapshot {
+        self.applied.lock().ledger.snapshot()
+    }
+
+    /// Whether the ledger has a version of the settings file, and how many it has.
+    pub(crate) fn files_status(&self, fingerprint: Fingerprint) -> FilesStatus {
+        self.applied.lock().ledger.files_status(fingerprint)
     }
 
     /// The incarnations that own connections.

@@ -1,5 +1,6 @@
 //! The ledger's record of one connection.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::command::{Adjustment, Demand, Reconcile, Release, SlotReturn};
@@ -9,6 +10,7 @@ use super::permits::{End, Permits};
 use crate::engine::allocation::{LeaseRound, Leases};
 use crate::engine::cost::{Cost, Dimension};
 use crate::engine::grant::{Charge, Incarnation};
+use crate::engine::key::ConnectionKey;
 use crate::engine::limiter::{Availability, Limiter, MAX_DELIVERY, RETRY_IF_IMPOSSIBLE};
 use crate::engine::rate::Limits;
 use crate::engine::time::LedgerTime;
@@ -207,6 +209,24 @@ impl Account {
     fn oldest_charge(&self, stamp: LedgerTime) -> LedgerTime {
         let longest = self.limiter.limits().map(|limit| limit.span()).max().unwrap_or_default();
         stamp.saturating_sub(longest + MAX_DELIVERY)
+    }
+
+    /// Updates the account's position in the order of expiry, after a change at `stamp`.
+    pub(super) fn list(
+        &mut self,
+        key: &ConnectionKey,
+        stamp: LedgerTime,
+        expiries: &mut BTreeSet<(LedgerTime, ConnectionKey)>,
+    ) {
+        // A position in the order of expiry may be too early, never too late. `prune` corrects it,
+        // so that a busy connection moves once per window instead of once per charge.
+        if self.listed_at <= stamp || self.expires_at() < self.listed_at {
+            // The listed key shares its text with that of the account.
+            let position = (self.listed_at, key.clone());
+            let (_, key) = expiries.take(&position).unwrap_or(position);
+            self.listed_at = self.expires_at().max(stamp);
+            expiries.insert((self.listed_at, key));
+        }
     }
 
     /// The approximate memory use in bytes, without the struct itself.

@@ -103,6 +103,18 @@ impl Accounts {
         self.partitions.values().flat_map(Partition::sorted)
     }
 
+    /// The accounts that follow `key` in the order of [`Self::iter`], or all of them.
+    pub(super) fn after<'a>(
+        &'a self,
+        key: Option<&'a ConnectionKey>,
+    ) -> impl Iterator<Item = (&'a ConnectionKey, &'a Account)> {
+        let first = key.map_or(0, |key| partition_of(key, PARTITIONS));
+        self.partitions.range(first..).flat_map(move |(number, partition)| {
+            let last_seen = key.filter(|_| *number == first);
+            partition.sorted().into_iter().filter(move |(key, _)| Some(*key) > last_seen)
+        })
+    }
+
     /// Copies of all accounts, in the order of [`Self::iter`]. Stops sharing each partition as soon
     /// as it is copied.
     pub(super) fn into_copies(self) -> impl Iterator<Item = (ConnectionKey, Account)> {

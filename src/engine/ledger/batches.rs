@@ -41,6 +41,9 @@ impl Ledger {
             return Verdict::Moved { epoch: self.epoch };
         }
         let (stamp, hold) = (self.now, self.hold);
+        if let Action::Adjust(adjustment) = &proposal.action {
+            self.note_adjustment(&proposal.key, adjustment);
+        }
         let account = self.accounts.get_or_default(&proposal.key);
         self.heap_bytes -= account.heap_bytes();
         let verdict = match &proposal.action {
@@ -68,15 +71,7 @@ impl Ledger {
         if let Verdict::Charged { cost, .. } = verdict {
             self.limit_violations += u64::from(account.limiter.is_violated_by(cost));
         }
-        // A position in the order of expiry may be too early, never too late. `prune` corrects it,
-        // so that a busy connection moves once per window instead of once per charge.
-        if account.listed_at <= stamp || account.expires_at() < account.listed_at {
-            // The listed key shares its text with that of the account.
-            let position = (account.listed_at, proposal.key.clone());
-            let (_, key) = self.expiries.take(&position).unwrap_or(position);
-            account.listed_at = account.expires_at().max(stamp);
-            self.expiries.insert((account.listed_at, key));
-        }
+        account.list(&proposal.key, stamp, &mut self.expiries);
         self.heap_bytes += account.heap_bytes();
         verdict
     }

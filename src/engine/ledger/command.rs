@@ -3,6 +3,8 @@
 use std::num::NonZeroU64;
 use std::time::Duration;
 
+use super::files::FileReport;
+use super::import::Import;
 use super::level::{Level, UnknownLevel};
 use super::restore::Restore;
 use super::upstreams::{RegisteredUpstream, UpstreamName};
@@ -124,6 +126,24 @@ pub enum Command {
         )
     )]
     Restore(Restore),
+    /// Reports which settings file a node has. The ledger follows the files of all nodes.
+    #[cfg_attr(
+        feature = "serde",
+        serde(
+            serialize_with = "Since::<10>::variant",
+            deserialize_with = "Since::<10>::deserialize"
+        )
+    )]
+    Declare(FileReport),
+    /// Merges a part of an export.
+    #[cfg_attr(
+        feature = "serde",
+        serde(
+            serialize_with = "Since::<10>::variant",
+            deserialize_with = "Since::<10>::deserialize"
+        )
+    )]
+    Import(Import),
 }
 
 /// The number of a batch in the order of its incarnation: 1, 2, 3, …

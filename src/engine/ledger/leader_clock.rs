@@ -23,7 +23,17 @@ pub struct LeaderClock {
     stamped: Option<Stamped>,
 }
 
+/// Where the time of a new cluster begins. The longest window fits before it, so that imported
+/// charges keep their age.
+const ORIGIN: Duration = Duration::from_secs(8 * 24 * 3600);
+
 impl LeaderClock {
+    /// The stamp that follows on a ledger at `newest`: that one, unless no entry was ever stamped.
+    #[must_use]
+    pub fn continued_from(newest: LedgerTime) -> LedgerTime {
+        if newest == LedgerTime::ZERO { newest + ORIGIN } else { newest }
+    }
+
     /// The stamp of the next entry of this term. Stamps strictly increase.
     ///
     /// `applied` is the newest applied stamp and the local time when it was applied. Pass it only

@@ -8,7 +8,11 @@ mod account;
 mod accounts;
 mod batches;
 mod command;
+mod declared;
+mod export;
+mod files;
 mod hold;
+mod import;
 mod inheritance;
 mod leader_clock;
 mod level;
@@ -17,22 +21,28 @@ mod outcome;
 mod permits;
 mod policies;
 mod restore;
+mod setting;
 mod snapshot;
 mod steps;
 mod upstreams;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 pub use self::command::{
     Action, Adjustment, Batch, BatchNumber, ChargeStart, Command, Demand, LedgerEntry, PermitId,
     Proposal, Reconcile, Release, SlotReturn,
 };
+pub use self::export::{ExportCursor, ExportPage, ExportRequest, StateEntry};
+pub use self::files::{FileReport, FilesStatus, MAX_FILES, REPORT_INTERVAL};
+pub use self::import::Import;
 pub use self::leader_clock::LeaderClock;
 pub use self::level::{Level, UnknownLevel, UpgradeNeeded};
-pub use self::outcome::{AdjustmentOutcome, CommandOutcome, Verdict};
+pub use self::outcome::{AdjustmentOutcome, CommandOutcome, Merged, Verdict};
 pub use self::policies::{MAX_POLICIES, MAX_RESOURCES, Policies};
 pub use self::restore::Restore;
+pub use self::setting::{Fingerprint, Setting, Subject};
 pub use self::snapshot::{LedgerSnapshot, SnapshotChunk};
 pub use self::steps::EntrySteps;
 pub use self::upstreams::{
@@ -42,7 +52,9 @@ pub use self::upstreams::{
 
 use self::account::Account;
 use self::accounts::Accounts;
+use self::declared::Declared;
 use self::hold::Hold;
+use self::import::Imported;
 use self::members::{Member, build_ring};
 use self::steps::{BatchProgress, BeforeEntry};
 use crate::engine::grant::{Epoch, LogIndex, NodeId};
@@ -81,6 +93,9 @@ pub struct Ledger {
     hold: Option<Hold>,
     policies: Policies,
     upstreams: RegisteredUpstreams,
+    /// The settings files of the nodes, and what they have set.
+    declared: Arc<Declared>,
+    imported: Arc<Imported>,
     /// How many charges exceeded a limit. Any is a bug.
     limit_violations: u64,
     /// The accounts by the time when to check their expiry. Derived from the accounts.
@@ -129,6 +144,7 @@ impl Ledger {
                 CommandOutcome::LevelRaised { level: self.level }
             }
             Command::SetLimits { pattern, limits } => {
+                self.disown(&Subject::Limits(pattern.clone()));
                 let set = self.policies.set(index, pattern, limits);
                 set.map_or_else(
                     |max| CommandOutcome::TooManyPolicies { max },
@@ -136,6 +152,7 @@ impl Ledger {
                 )
             }
             Command::DeleteLimits { pattern } => {
+                self.disown(&Subject::Limits(pattern.clone()));
                 CommandOutcome::LimitsDeleted { were_set: self.policies.delete(index, pattern) }
             }
             Command::SetResource { key, limits, settings } => {
@@ -148,6 +165,7 @@ impl Ledger {
                 if *only_if_new && self.upstreams.get(name.as_str()).is_some_and(is_other) {
                     return Some(CommandOutcome::UpstreamExists);
                 }
+                self.disown(&Subject::Upstream(name.clone()));
                 let set = self.upstreams.set(index, name, upstream);
                 set.map_or_else(
                     |max| CommandOutcome::TooManyUpstreams { max },
@@ -155,6 +173,7 @@ impl Ledger {
                 )
             }
             Command::DeleteUpstream { name } => {
+                self.disown(&Subject::Upstream(name.clone()));
                 let was_set = self.upstreams.delete(index, name);
                 CommandOutcome::UpstreamDeleted { was_set, at: index }
             }
@@ -162,7 +181,23 @@ impl Ledger {
                 self.restore(restore);
                 CommandOutcome::Ticked
             }
+            Command::Declare(report) => CommandOutcome::Merged(self.declare(index, report)),
+            Command::Import(import) => CommandOutcome::Merged(self.import(index, import)),
         })
+    }
+
+    /// Changes the limiter of a connection by a command that does not come from its owner.
+    fn change_limiter<T>(
+        &mut self,
+        key: &ConnectionKey,
+        change: impl FnOnce(&mut Limiter) -> T,
+    ) -> T {
+        let account = self.accounts.get_or_default(key);
+        self.heap_bytes -= account.heap_bytes();
+        let result = change(&mut account.limiter);
+        account.list(key, self.now, &mut self.expiries);
+        self.heap_bytes += account.heap_bytes();
+        result
     }
 
     fn remove_account(&mut self, key: &ConnectionKey) {

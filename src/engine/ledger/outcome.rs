@@ -2,6 +2,8 @@
 
 use super::level::Level;
 use crate::engine::cost::Cost;
+#[cfg(feature = "serde")]
+use crate::engine::format::Since;
 use crate::engine::grant::{Charge, Epoch, LogIndex, RequestId};
 use crate::engine::limiter::{Reservation, Share};
 use crate::engine::time::LedgerTime;
@@ -76,6 +78,27 @@ pub enum CommandOutcome {
         /// The log entry of the command.
         at: LogIndex,
     },
+    /// The settings of a file or an import were merged.
+    #[cfg_attr(
+        feature = "serde",
+        serde(
+            serialize_with = "Since::<10>::variant",
+            deserialize_with = "Since::<10>::deserialize"
+        )
+    )]
+    Merged(Merged),
+}
+
+/// What the ledger has made of the settings of a file or an import.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+pub struct Merged {
+    /// How many entries of an import were left out on purpose.
+    pub skipped: u32,
+    /// How many entries were not set, because the ledger has the maximum of their kind.
+    pub refused: u32,
+    /// The log entry that changed the upstreams last.
+    pub upstreams_at: LogIndex,
 }
 
 /// The ledger's answer to a [`Proposal`](super::Proposal).

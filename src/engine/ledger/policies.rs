@@ -3,8 +3,10 @@
 
 use std::sync::Arc;
 
-use super::{CommandOutcome, Ledger};
+use super::{CommandOutcome, Ledger, Subject};
 use crate::engine::allocation::ResourceSettings;
+#[cfg(feature = "serde")]
+use crate::engine::format::Since;
 use crate::engine::grant::LogIndex;
 use crate::engine::key::ConnectionKey;
 use crate::engine::pattern::LimitPattern;
@@ -17,7 +19,18 @@ pub const MAX_POLICIES: usize = 10_000;
 /// The highest number of connections with settings for sharing.
 pub const MAX_RESOURCES: usize = 10_000;
 
-type Stored = (LogIndex, Vec<(LimitPattern, Limits)>, Vec<(ConnectionKey, ResourceSettings)>);
+/// The most connections for which a change of the pause is remembered. Owners need only those
+/// since they last looked.
+const MAX_REPAUSED: usize = 20_000;
+
+type Stored =
+    (LogIndex, Vec<(LimitPattern, Limits)>, Vec<(ConnectionKey, ResourceSettings)>, Repaused);
+
+/// The stored form of [`Policies::repaused`].
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(transparent))]
+struct Repaused(
+    #[cfg_attr(feature = "serde", serde(with = "Since::<10>"))] Vec<(ConnectionKey, LogIndex)>,
+);
 
 /// All policies, by pattern. Clones share their memory.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -34,6 +47,9 @@ pub struct Policies {
     by_prefix: PersistentMap<Arc<str>, (LimitPattern, Limits)>,
     /// How clients share a connection, where it is set.
     resources: PersistentMap<ConnectionKey, ResourceSettings>,
+    /// The connections whose pause a settings file or an import has changed, each with the log
+    /// entry that did. Their owners learn of it from here, because they have not proposed it.
+    repaused: PersistentMap<ConnectionKey, LogIndex>,
 }
 
 impl Eq for Policies {}
@@ -90,11 +106,30 @@ impl Policies {
         self.all.differing(&former.all)
     }
 
-    /// Patterns for all connections with other limits or settings for sharing than in `former`.
+    /// Patterns for all connections with other limits, settings for sharing or declared pauses than
+    /// in `former`.
     #[must_use]
     pub fn sharing_changed_since(&self, former: &Self) -> Vec<LimitPattern> {
         let resources = self.resources.differing(&former.resources).map(LimitPattern::of);
-        self.changed_since(former).cloned().chain(resources).collect()
+        let repaused = self.repaused_since(former).map(LimitPattern::of);
+        self.changed_since(former).cloned().chain(resources).chain(repaused).collect()
+    }
+
+    /// The connections whose pause may have changed since `former` without a proposal.
+    pub fn repaused_since<'a>(
+        &'a self,
+        former: &'a Self,
+    ) -> impl Iterator<Item = &'a ConnectionKey> {
+        self.repaused.differing(&former.repaused)
+    }
+
+    /// Records that the log entry `at` has changed the pause of a connection without a proposal.
+    pub(super) fn repause(&mut self, at: LogIndex, key: &ConnectionKey) {
+        if self.repaused.len() >= MAX_REPAUSED {
+            self.repaused = PersistentMap::default();
+        }
+        self.changed_at = at;
+        self.repaused.insert(key.clone(), at);
     }
 
     /// Sets the policy of a pattern, by the log entry `at`. Returns whether it replaced other
@@ -161,6 +196,8 @@ impl Ledger {
         settings: Option<ResourceSettings>,
     ) -> CommandOutcome {
         let pattern = LimitPattern::of(key);
+        self.disown(&Subject::Limits(pattern.clone()));
+        self.disown(&Subject::Sharing(key.clone()));
         let set = match limits {
             Some(limits) => self.policies.set(index, &pattern, limits).map(|_| ()),
             None => {
@@ -176,8 +213,11 @@ impl Ledger {
 }
 
 impl From<Stored> for Policies {
-    fn from((changed_at, all, resources): Stored) -> Self {
+    fn from((changed_at, all, resources, Repaused(repaused)): Stored) -> Self {
         let mut policies = Self { changed_at, ..Self::default() };
+        for (key, at) in repaused {
+            policies.repaused.insert(key, at);
+        }
         for (key, settings) in resources.into_iter().take(MAX_RESOURCES) {
             policies.resources.insert(key, settings);
         }
@@ -193,7 +233,8 @@ impl From<Policies> for Stored {
     fn from(policies: Policies) -> Self {
         let all = policies.iter().map(|(pattern, limits)| (pattern.clone(), limits.clone()));
         let resources = policies.resources().map(|(key, settings)| (key.clone(), settings));
-        (policies.changed_at, all.collect(), resources.collect())
+        let repaused = policies.repaused.iter().map(|(key, at)| (key.clone(), **at));
+        (policies.changed_at, all.collect(), resources.collect(), Repaused(repaused.collect()))
     }
 }
 

@@ -4,12 +4,17 @@
 //! their accounts with the ledger; equal ledgers have equal chunks, whatever their history.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use super::account::Account;
 use super::accounts::Accounts;
+use super::declared::Declared;
 use super::hold::Hold;
+use super::import::Imported;
 use super::upstreams::{RegisteredUpstreams, UpstreamChanges};
 use super::{BYTES_PER_ACCOUNT, Ledger, Level, Member, Policies, build_ring};
+#[cfg(feature = "serde")]
+use crate::engine::format::Since;
 use crate::engine::grant::{Epoch, LogIndex, NodeId};
 use crate::engine::key::ConnectionKey;
 use crate::engine::time::LedgerTime;
@@ -21,9 +26,9 @@ const CHUNK_BYTES: usize = 4 << 20;
 /// An immutable copy of the ledger.
 #[derive(Debug, Clone, Default)]
 pub struct LedgerSnapshot {
-    head: Head,
-    upstreams: RegisteredUpstreams,
-    accounts: Accounts,
+    pub(super) head: Head,
+    pub(super) upstreams: RegisteredUpstreams,
+    pub(super) accounts: Accounts,
 }
 
 /// Everything except the accounts, the upstreams and the derived fields.
@@ -31,12 +36,16 @@ pub struct LedgerSnapshot {
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub(super) struct Head {
     level: Level,
-    now: LedgerTime,
+    pub(super) now: LedgerTime,
     epoch: Epoch,
     members: BTreeMap<NodeId, Member>,
-    hold: Option<Hold>,
-    policies: Policies,
+    pub(super) hold: Option<Hold>,
+    pub(super) policies: Policies,
     limit_violations: u64,
+    #[cfg_attr(feature = "serde", serde(with = "Since::<10>"))]
+    pub(super) declared: Arc<Declared>,
+    #[cfg_attr(feature = "serde", serde(with = "Since::<10>"))]
+    imported: Arc<Imported>,
 }
 
 /// One part of a snapshot.
@@ -62,7 +71,18 @@ impl Ledger {
         let Self { level, now, epoch, ref members, hold, ref policies, limit_violations, .. } =
             *self;
         let (members, policies) = (members.clone(), policies.clone());
-        let head = Head { level, now, epoch, members, hold, policies, limit_violations };
+        let (declared, imported) = (Arc::clone(&self.declared), Arc::clone(&self.imported));
+        let head = Head {
+            level,
+            now,
+            epoch,
+            members,
+            hold,
+            policies,
+            limit_violations,
+            declared,
+            imported,
+        };
         let (upstreams, accounts) = (self.upstreams.clone(), self.accounts.clone());
         LedgerSnapshot { head, upstreams, accounts }
     }
@@ -77,6 +97,8 @@ impl Ledger {
             hold: self.hold,
             policies: self.policies,
             limit_violations: self.limit_violations,
+            declared: self.declared,
+            imported: self.imported,
         } = head;
     }
 }
@@ -127,7 +149,17 @@ impl LedgerSnapshot {
     #[must_use]
     pub fn into_ledger(self) -> Ledger {
         let Self { head, upstreams, accounts } = self;
-        let Head { level, now, epoch, members, hold, policies, limit_violations } = head;
+        let Head {
+            level,
+            now,
+            epoch,
+            members,
+            hold,
+            policies,
+            limit_violations,
+            declared,
+            imported,
+        } = head;
         let mut heap_bytes = 0;
         let all = accounts.iter().inspect(|(_, account)| heap_bytes += account.heap_bytes());
         let expiries = all.map(|(key, account)| (account.listed_at, key.clone())).collect();
@@ -141,6 +173,8 @@ impl LedgerSnapshot {
             hold,
             policies,
             upstreams,
+            declared,
+            imported,
             limit_violations,
             heap_bytes,
             expiries,

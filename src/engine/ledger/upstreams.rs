@@ -252,6 +252,21 @@ impl RegisteredUpstreams {
         Ok(self.all.insert(name.clone(), RegisteredUpstream { definition, credential_key }))
     }
 
+    /// Gives a registered upstream the key that it had in another cluster.
+    pub(super) fn set_key(
+        &mut self,
+        at: LogIndex,
+        name: &UpstreamName,
+        credential_key: CredentialKey,
+    ) {
+        let other = self.all.get(name).filter(|former| former.credential_key != credential_key);
+        let Some(former) = other else { return };
+        // A copy, because the gateway decodes an upstream again only for another definition.
+        let definition = UpstreamDefinition(former.definition.as_bytes().into());
+        self.changed_at = at;
+        self.all.insert(name.clone(), RegisteredUpstream { definition, credential_key });
+    }
+
     /// Deletes an upstream. Returns whether there was one.
     pub(super) fn delete(&mut self, at: LogIndex, name: &UpstreamName) -> bool {
         self.changed_at = at;

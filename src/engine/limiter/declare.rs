@@ -80,7 +80,7 @@ impl Limiter {
     }
 
     /// The entry of a limit that is declared at `now`, and may have been replaced before.
-    fn entry_of(&self, limit: &RateLimit, now: LedgerTime) -> LimitEntry {
+    pub(super) fn entry_of(&self, limit: &RateLimit, now: LedgerTime) -> LimitEntry {
         let known = self.all().find(|entry| entry.limit == *limit);
         let (reserved, state) = known.map_or_else(
             || (0, self.initial_state(limit, now)),

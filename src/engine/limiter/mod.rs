@@ -19,6 +19,7 @@ mod schedule;
 mod sliding_window;
 mod spare_room;
 mod token_bucket;
+mod transfer;
 mod unconfirmed_charges;
 
 use std::time::Duration;
@@ -30,6 +31,7 @@ pub(in crate::engine) use self::reservation::delay_of;
 pub use self::reservation::{MILLION, Reservation, Share};
 pub use self::schedule::{ScheduleError, ScheduledCall, grant_times};
 pub use self::sliding_window::{MAX_RUNS, SlidingWindow};
+pub use self::transfer::{Counted, LimitCharges, MAX_COUNTED};
 use crate::engine::cost::Cost;
 use crate::engine::grant::Charge;
 use crate::engine::rate::{Limits, RateLimit};

@@ -87,7 +87,16 @@ impl<T: ReplyChannel> Shard<T> {
         for pattern in self.policies.changed_since(&former) {
             self.sweeps.policies.insert(pattern.clone(), pattern.range_start());
         }
-        self.sweep_policies(self.ledger_clock.now(local));
+        let now = self.ledger_clock.now(local);
+        let loaded = |key: &&ConnectionKey| self.connections.contains_key(key);
+        let repaused: Vec<_> =
+            self.policies.repaused_since(&former).filter(loaded).cloned().collect();
+        for key in repaused {
+            let (limiter, stamp) = view.limiter(&key);
+            let until = limiter.ok().and_then(|limiter| limiter.paused_until(stamp));
+            self.update(now, &key, |throttle, _, _| throttle.copy_pause(stamp, until));
+        }
+        self.sweep_policies(now);
     }
 }
 

@@ -18,6 +18,7 @@ impl<T> Throttle<T> {
             }
             AdjustmentOutcome::Resumed => {
                 self.limiter.resume();
+                self.resumed_at = self.resumed_at.max(stamp);
                 self.has_room_since(stamp);
             }
             AdjustmentOutcome::Released { charge, refunded, .. } => {
@@ -32,6 +33,17 @@ impl<T> Throttle<T> {
                 }
             }
             AdjustmentOutcome::Duplicate | AdjustmentOutcome::Unknown => {}
+        }
+    }
+
+    /// Takes the pause that the ledger has at `stamp`, after a settings file or an import has
+    /// changed it.
+    pub fn copy_pause(&mut self, stamp: LedgerTime, until: Option<LedgerTime>) {
+        // An operator may have resumed the connection by an entry that this node has not applied.
+        let is_outdated = self.resumed_at > stamp;
+        self.adjusted(stamp.max(self.resumed_at), &AdjustmentOutcome::Resumed);
+        if let Some(until) = until.filter(|_| !is_outdated) {
+            self.adjusted(stamp, &AdjustmentOutcome::Paused { until });
         }
     }
 

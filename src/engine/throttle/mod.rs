@@ -74,6 +74,8 @@ pub struct Throttle<T> {
     not_before: LedgerTime,
     /// When the ledger last got room other than by the passing of time.
     freed_at: Option<LedgerTime>,
+    /// The stamp at which the ledger last ended a pause.
+    resumed_at: LedgerTime,
     /// While it lasts, waiters of the previous owner come back in any order, and nothing is
     /// granted.
     failover_grace: Option<FailoverGrace>,
@@ -99,6 +101,7 @@ impl<T> Throttle<T> {
             unreported_starts: Vec::new(),
             not_before: LedgerTime::ZERO,
             freed_at: None,
+            resumed_at: LedgerTime::ZERO,
             failover_grace: None,
             policy: None,
         }
@@ -287,6 +290,9 @@ impl<T> Throttle<T> {
                     self.assign(now, slots, sequence, effects, &is_present);
                 }
             }
+            // The end of a declared pause can overtake a verdict that the pause has caused.
+            (Verdict::NotBefore { stamp, .. }, _)
+                if *stamp <= self.resumed_at && self.resumed_at > LedgerTime::ZERO => {}
             (Verdict::NotBefore { at, .. }, _) => self.not_before = *at,
             // The ledger has applied nothing, so returns and starts are proposed again.
             (Verdict::Moved { .. }, _) => {

@@ -2,8 +2,10 @@
 
 #![expect(clippy::wildcard_enum_match_arm, reason = "a test names the outcome it expects")]
 
+mod declaring;
 mod forgetting;
 mod holding;
+mod importing;
 mod members;
 mod reconciling;
 mod returns;
