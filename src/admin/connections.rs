@@ -60,7 +60,11 @@ impl Admin {
         let reply = self.query(node, AdminQuery::Connection(key.clone())).await;
         let found = match reply.map_err(no_quorum)? {
             AdminReply::Connections(mut found) => found.pop(),
-            AdminReply::Policies(_) | AdminReply::Allocation(_) | AdminReply::Resources(_) => None,
+            AdminReply::Policies(_)
+            | AdminReply::Allocation(_)
+            | AdminReply::Resources(_)
+            | AdminReply::Files(_)
+            | AdminReply::Export(_) => None,
         };
         Ok((node, found.unwrap_or_else(|| ConnectionReport::unused(key.clone()))))
     }

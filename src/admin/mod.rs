@@ -7,6 +7,10 @@ mod limits;
 mod measure;
 mod readiness;
 mod recovery;
+#[cfg(feature = "cli")]
+mod settings_file;
+#[cfg(feature = "server")]
+mod state;
 #[cfg(feature = "server")]
 mod upstreams;
 

@@ -87,7 +87,7 @@ impl Admin {
 
     /// Waits until this node knows a change, so that the operator's next request here sees it. The
     /// change is committed in any case.
-    async fn wait_for_upstreams(&self, at: LogIndex) {
+    pub(super) async fn wait_for_upstreams(&self, at: LogIndex) {
         let mut upstreams = self.upstreams();
         let known = upstreams.wait_for(|upstreams| upstreams.changed_at() >= at);
         if clock::timeout(FOLLOW_TIMEOUT, known).await.is_err() {

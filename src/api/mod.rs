@@ -24,6 +24,7 @@ mod grpc;
 mod http;
 mod problem;
 mod starting;
+mod state;
 mod status;
 
 use std::fmt::{self, Debug, Formatter};

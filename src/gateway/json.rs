@@ -165,6 +165,12 @@ pub(crate) fn json_field(field: &str) -> String {
 }
 
 impl JsonNamedUpstream {
+    /// The definition without the name.
+    #[cfg(feature = "cli")]
+    pub(crate) fn into_definition(self) -> JsonUpstream {
+        self.upstream
+    }
+
     pub(crate) fn new(name: &UpstreamName, upstream: &Upstream) -> Self {
         let seconds = |span: Duration, default| (span != default).then_some(span.as_secs_f64());
         let (estimate, niceness) = (upstream.output_estimate, upstream.niceness);

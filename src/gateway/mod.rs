@@ -36,8 +36,6 @@ mod options;
 mod places;
 mod queue;
 mod record;
-#[cfg(feature = "cli")]
-mod registration;
 mod registry;
 mod relay;
 mod retry;
@@ -77,8 +75,6 @@ use self::places::Places;
 use self::queue::Queue;
 pub(crate) use self::record::OpenRequests;
 use self::record::{GatewayMetrics, Outcome, Record};
-#[cfg(feature = "cli")]
-pub(crate) use self::registration::register_all;
 pub(crate) use self::registry::Upstreams;
 pub(crate) use self::route::PREFIX;
 use self::route::Route;

@@ -76,7 +76,7 @@ pub(crate) fn to_resource(key: &ConnectionKey) -> String {
 }
 
 /// Parses a number of requests, or of requests per second, as millionths.
-fn parse_rate(field: &str, rate: f64) -> Result<u64, BadField> {
+pub(super) fn parse_rate(field: &str, rate: f64) -> Result<u64, BadField> {
     if !(0.0..=MAX_RATE).contains(&rate) {
         return Err(BadField::new(field, format!("is {rate}: must be from 0 to {MAX_RATE}")));
     }
@@ -166,17 +166,8 @@ pub(crate) fn parse_resource_limit(
     let (rate, at_most) =
         (parse_rate("rate", message.rate)?, parse_rate("static_rate", message.static_rate)?);
     let burst = message.burst.map_or(Ok(rate), |burst| parse_rate("burst", burst))?;
-    let sharing = match message.sharing() {
-        v1::SharingPolicy::Unspecified | v1::SharingPolicy::Equal => Sharing::Equal,
-        v1::SharingPolicy::MaxMinFair => Sharing::MaxMinFair,
-        v1::SharingPolicy::Proportional => Sharing::Proportional,
-        v1::SharingPolicy::Static => Sharing::Static { at_most },
-    };
-    let leasable = message.leasable.unwrap_or(1.0);
-    if !(0.0..=1.0).contains(&leasable) {
-        return Err(BadField::new("leasable", format!("is {leasable}: must be from 0 to 1")));
-    }
-    let leasable = parse_rate("leasable", leasable)?;
+    let sharing = parse_sharing(message.sharing(), at_most);
+    let leasable = parse_leasable(message.leasable)?;
     if !message.limits.is_empty() {
         if message.rate != 0.0 {
             let rule = "is set beside `limits`: set one of them";
@@ -189,6 +180,35 @@ pub(crate) fn parse_resource_limit(
     let limits = if rate > 0 { Some(limit_of(rate, burst)?.into()) } else { None };
     let settings = ResourceSettings { sharing, leasable, rate: Some(rate) };
     Ok(ParsedResource { key, limits, settings })
+}
+
+/// `at_most` is the static rate, in millionths.
+pub(super) const fn parse_sharing(policy: v1::SharingPolicy, at_most: u64) -> Sharing {
+    match policy {
+        v1::SharingPolicy::Unspecified | v1::SharingPolicy::Equal => Sharing::Equal,
+        v1::SharingPolicy::MaxMinFair => Sharing::MaxMinFair,
+        v1::SharingPolicy::Proportional => Sharing::Proportional,
+        v1::SharingPolicy::Static => Sharing::Static { at_most },
+    }
+}
+
+/// The policy, and its static rate in millionths.
+pub(super) const fn to_sharing(sharing: Sharing) -> (v1::SharingPolicy, u64) {
+    match sharing {
+        Sharing::Equal => (v1::SharingPolicy::Equal, 0),
+        Sharing::MaxMinFair => (v1::SharingPolicy::MaxMinFair, 0),
+        Sharing::Proportional => (v1::SharingPolicy::Proportional, 0),
+        Sharing::Static { at_most } => (v1::SharingPolicy::Static, at_most),
+    }
+}
+
+/// Parses the part of a limit that clients may get, as millionths.
+pub(super) fn parse_leasable(leasable: Option<f64>) -> Result<u64, BadField> {
+    let leasable = leasable.unwrap_or(1.0);
+    if !(0.0..=1.0).contains(&leasable) {
+        return Err(BadField::new("leasable", format!("is {leasable}: must be from 0 to 1")));
+    }
+    parse_rate("leasable", leasable)
 }
 
 /// A token bucket without margins: it holds where calls begin.
@@ -212,12 +232,7 @@ pub(crate) fn to_resource_limit(
     limits: Option<&Limits>,
     settings: ResourceSettings,
 ) -> v1::ResourceLimit {
-    let (sharing, static_rate) = match settings.sharing {
-        Sharing::Equal => (v1::SharingPolicy::Equal, 0),
-        Sharing::MaxMinFair => (v1::SharingPolicy::MaxMinFair, 0),
-        Sharing::Proportional => (v1::SharingPolicy::Proportional, 0),
-        Sharing::Static { at_most } => (v1::SharingPolicy::Static, at_most),
-    };
+    let (sharing, static_rate) = to_sharing(settings.sharing);
     let first = limits.and_then(|limits| limits.iter().next());
     let burst = first.map(|limit| f64::from(limit.request_count().get()));
     let limits = limits.filter(|_| settings.rate.is_none());

@@ -33,6 +33,8 @@ mod protobuf;
 pub(crate) mod request_id;
 #[cfg(any(feature = "reqwest-middleware", feature = "server"))]
 pub(crate) mod retry_after;
+#[cfg(feature = "server")]
+pub(crate) mod state;
 #[cfg(any(feature = "client", feature = "server"))]
 pub(crate) mod throttle;
 pub mod v1;

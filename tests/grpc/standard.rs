@@ -85,6 +85,8 @@ async fn reflection_lists_all_services_and_includes_comments() {
             "grpc.reflection.v1.ServerReflection",
             ADMIN,
             ALLOCATION,
+            "turnstile.v1.RecoveryService",
+            "turnstile.v1.StateService",
             SERVICE,
         ]
     );

@@ -51,6 +51,19 @@ impl AuthorizedCaller {
             Err(Problem::forbidden_platform(&caller.name, platform))
         }
     }
+
+    /// Checks that the caller is an operator, for a call that others may make in part.
+    ///
+    /// # Errors
+    /// If it has another role.
+    pub(in crate::api) fn check_operator(&self) -> Result<(), Problem> {
+        match &self.0 {
+            Some((_, caller)) if !Needed::Operator.is_met_by(caller.role) => {
+                Err(Problem::forbidden(&caller.name, caller.role, Needed::Operator))
+            }
+            Some(_) | None => Ok(()),
+        }
+    }
 }
 
 impl<S: Sync> FromRequestParts<S> for AuthorizedCaller {

@@ -103,6 +103,7 @@ pub const ACCESS_RULES: &[AccessRule] = &[
     rule("*", "/turnstile.v1.AdminService/ListConnections", Needed::Reader),
     rule("*", "/turnstile.v1.AdminService/GetUpstream", Needed::Reader),
     rule("*", "/turnstile.v1.AdminService/ListUpstreams", Needed::Reader),
+    rule("*", "/turnstile.v1.StateService/ExportState", Needed::Reader),
 ];
 
 impl AccessRule {

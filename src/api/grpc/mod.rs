@@ -8,6 +8,7 @@ mod health;
 pub(super) mod recovery;
 mod reflection;
 mod session;
+mod state;
 mod status;
 mod throttle;
 
@@ -17,6 +18,7 @@ use tonic::service::Routes;
 
 use self::admin::AdminApi;
 pub(super) use self::health::Health;
+use self::state::StateApi;
 use self::throttle::ThrottleApi;
 use super::acquire::to_grant;
 use super::allocation::Allocations;
@@ -26,6 +28,7 @@ use crate::wire::throttle::to_token_count;
 use crate::wire::v1;
 use crate::wire::v1::admin_service_server::AdminServiceServer;
 use crate::wire::v1::allocation_service_server::AllocationServiceServer;
+use crate::wire::v1::state_service_server::StateServiceServer;
 use crate::wire::v1::throttle_service_server::ThrottleServiceServer;
 
 /// Builds the gRPC services of a node, and the handle that reports its health.
@@ -38,9 +41,11 @@ pub(super) async fn services(
     let throttle = ThrottleServiceServer::new(ThrottleApi::new(api, draining, bounds));
     let admin = AdminServiceServer::new(AdminApi::new(api));
     let allocation = AllocationServiceServer::new(Allocations::new(api.admin.clone()));
+    let state = StateServiceServer::new(StateApi::new(api));
     let routes = Routes::new(throttle.max_decoding_message_size(MAX_MESSAGE_BYTES))
         .add_service(admin.max_decoding_message_size(MAX_MESSAGE_BYTES))
         .add_service(allocation.max_decoding_message_size(MAX_MESSAGE_BYTES))
+        .add_service(state.max_decoding_message_size(MAX_MESSAGE_BYTES))
         .add_service(recovery::service(api.admin.recovery().clone()))
         .add_service(health_service)
         .add_service(reflection::service());

@@ -1823,6 +1823,155 @@ pub struct DeleteUpstreamRequest {
 /// Response of AdminService.DeleteUpstream: the upstream is deleted.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct DeleteUpstreamResponse {}
+/// One thing that an operator has set, or the charges of one connection.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct StateEntry {
+    /// True if the entry comes from a settings file. An import leaves it out if the settings files of
+    /// the cluster declare anything, because they may be newer than the export.
+    #[prost(bool, tag = "6")]
+    pub is_declared: bool,
+    /// For an upstream: the secret of 32 bytes from which the names of its connections are derived, if
+    /// it limits by credential. Set only if the export was requested with secrets.
+    #[prost(bytes = "vec", tag = "7")]
+    pub credential_key: ::prost::alloc::vec::Vec<u8>,
+    /// The content of the entry. Required.
+    #[prost(oneof = "state_entry::Entry", tags = "1, 2, 3, 4, 5")]
+    pub entry: ::core::option::Option<state_entry::Entry>,
+}
+/// Nested message and enum types in `StateEntry`.
+pub mod state_entry {
+    /// The content of the entry. Required.
+    #[derive(Clone, PartialEq, ::prost::Oneof)]
+    pub enum Entry {
+        /// The limits of a pattern.
+        #[prost(message, tag = "1")]
+        Limits(super::LimitPolicy),
+        /// How clients share a connection. Its limits are an entry of their own.
+        #[prost(message, tag = "2")]
+        Allocation(super::ConnectionSharing),
+        /// An upstream of the gateway.
+        #[prost(message, tag = "3")]
+        Upstream(super::Upstream),
+        /// A pause.
+        #[prost(message, tag = "4")]
+        Pause(super::ConnectionPause),
+        /// The charges that count against the limits of a connection.
+        #[prost(message, tag = "5")]
+        Charges(super::ConnectionCharges),
+    }
+}
+/// How the clients of AllocationService share the limits of a connection.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ConnectionSharing {
+    /// The connection. Required.
+    #[prost(message, optional, tag = "1")]
+    pub key: ::core::option::Option<ConnectionKey>,
+    /// How the limits are divided: `equal`, `max-min-fair`, `proportional` or `static`. Required.
+    #[prost(string, tag = "2")]
+    pub sharing: ::prost::alloc::string::String,
+    /// The most that one client gets with `static`, in requests per second.
+    #[prost(double, tag = "3")]
+    pub static_rate: f64,
+    /// The part of the limits that clients may get, from 0 to 1. Default: 1.
+    #[prost(double, optional, tag = "4")]
+    pub leasable: ::core::option::Option<f64>,
+    /// Requests per second of all clients together. Not set if limits were set instead of a rate.
+    #[prost(double, optional, tag = "5")]
+    pub rate: ::core::option::Option<f64>,
+}
+/// A paused connection.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ConnectionPause {
+    /// The connection. Required.
+    #[prost(message, optional, tag = "1")]
+    pub key: ::core::option::Option<ConnectionKey>,
+    /// Remaining time of the pause. Not set if it lasts until it is resumed.
+    #[prost(message, optional, tag = "2")]
+    pub remaining: ::core::option::Option<::prost_types::Duration>,
+}
+/// The charges of one connection.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ConnectionCharges {
+    /// The connection. Required.
+    #[prost(message, optional, tag = "1")]
+    pub key: ::core::option::Option<ConnectionKey>,
+    /// Its limits with their charges, 1 to 16.
+    #[prost(message, repeated, tag = "2")]
+    pub limits: ::prost::alloc::vec::Vec<LimitCharges>,
+}
+/// The charges that count against one limit.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct LimitCharges {
+    /// The limit. Required.
+    #[prost(message, optional, tag = "1")]
+    pub limit: ::core::option::Option<RateLimit>,
+    /// The charges, at most 130.
+    #[prost(message, repeated, tag = "2")]
+    pub counted: ::prost::alloc::vec::Vec<CountedUnits>,
+}
+/// Units or tokens that leave a window together.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CountedUnits {
+    /// Their number.
+    #[prost(uint32, tag = "1")]
+    pub amount: u32,
+    /// Milliseconds until they leave the window, at most 8 days. For a bucket: until one window after
+    /// they were charged.
+    #[prost(uint32, tag = "2")]
+    pub remaining_millis: u32,
+}
+/// Request of StateService.ExportState.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ExportStateRequest {
+    /// `next_page_token` of the previous page. Default: the first page.
+    #[prost(string, tag = "1")]
+    pub page_token: ::prost::alloc::string::String,
+    /// Charges are left out for limits with a shorter window. Default: 60 s.
+    #[prost(message, optional, tag = "2")]
+    pub min_window: ::core::option::Option<::prost_types::Duration>,
+    /// True to return the credential keys of upstreams. Needs the role `operator`.
+    #[prost(bool, tag = "3")]
+    pub with_secrets: bool,
+}
+/// Response of StateService.ExportState.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ExportStateResponse {
+    /// Id of the cluster: 32 hexadecimal digits. All pages of an export must have the same.
+    #[prost(string, tag = "1")]
+    pub cluster: ::prost::alloc::string::String,
+    /// The entries of this page. There may be none although more pages follow.
+    #[prost(message, repeated, tag = "2")]
+    pub entries: ::prost::alloc::vec::Vec<StateEntry>,
+    /// Token for the next page. Empty on the last page.
+    #[prost(string, tag = "3")]
+    pub next_page_token: ::prost::alloc::string::String,
+}
+/// Request of StateService.ImportState.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ImportStateRequest {
+    /// Any text that is the same for all requests of one export, and differs between exports. A
+    /// request is recognized by this id and its entries. Required.
+    #[prost(string, tag = "1")]
+    pub export_id: ::prost::alloc::string::String,
+    /// Id of the cluster that the entries come from. That cluster itself leaves out charges and timed
+    /// pauses, because it still has them.
+    #[prost(string, tag = "2")]
+    pub cluster: ::prost::alloc::string::String,
+    /// The entries. Remaining times count from this request on.
+    #[prost(message, repeated, tag = "3")]
+    pub entries: ::prost::alloc::vec::Vec<StateEntry>,
+    /// True to check the entries, and change nothing.
+    #[prost(bool, tag = "4")]
+    pub validate_only: bool,
+}
+/// Response of StateService.ImportState.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ImportStateResponse {
+    /// Number of entries that were left out, because the cluster has them already or takes them from
+    /// its settings files.
+    #[prost(uint32, tag = "1")]
+    pub skipped: u32,
+}
 /// The role of a node in its cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]
@@ -3447,6 +3596,387 @@ pub mod admin_service_server {
     /// Generated gRPC service name
     pub const SERVICE_NAME: &str = "turnstile.v1.AdminService";
     impl<T> tonic::server::NamedService for AdminServiceServer<T> {
+        const NAME: &'static str = SERVICE_NAME;
+    }
+}
+/// Generated client implementations.
+pub mod state_service_client {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+        clippy::double_must_use,
+    )]
+    use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
+    /// Carries what operators have set, and the charges of long windows, from one cluster to another.
+    #[derive(Debug, Clone)]
+    pub struct StateServiceClient<T> {
+        inner: tonic::client::Grpc<T>,
+    }
+    impl<T> StateServiceClient<T>
+    where
+        T: tonic::client::GrpcService<tonic::body::Body>,
+        T::Error: Into<StdError>,
+        T::ResponseBody: Body<Data = Bytes> + std::marker::Send + 'static,
+        <T::ResponseBody as Body>::Error: Into<StdError> + std::marker::Send,
+    {
+        pub fn new(inner: T) -> Self {
+            let inner = tonic::client::Grpc::new(inner);
+            Self { inner }
+        }
+        pub fn with_origin(inner: T, origin: Uri) -> Self {
+            let inner = tonic::client::Grpc::with_origin(inner, origin);
+            Self { inner }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> StateServiceClient<InterceptedService<T, F>>
+        where
+            F: tonic::service::Interceptor,
+            T::ResponseBody: Default,
+            T: tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
+                >,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
+        {
+            StateServiceClient::new(InterceptedService::new(inner, interceptor))
+        }
+        /// Compress requests with the given encoding.
+        ///
+        /// This requires the server to support it otherwise it might respond with an
+        /// error.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.send_compressed(encoding);
+            self
+        }
+        /// Enable decompressing responses.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.accept_compressed(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_decoding_message_size(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_encoding_message_size(limit);
+            self
+        }
+        /// Returns one page of all that operators have set, followed by the pauses and charges of the
+        /// connections. Each page shows the cluster at the time of its call.
+        pub async fn export_state(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ExportStateRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ExportStateResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = crate::wire::protobuf::ProtobufCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/turnstile.v1.StateService/ExportState",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("turnstile.v1.StateService", "ExportState"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Merges some entries of an export into the cluster: all of them, or none if one is invalid. A
+        /// repeated request adds no charges and prolongs no pause. FAILED_PRECONDITION until all nodes run
+        /// a release that can import. RESOURCE_EXHAUSTED if the cluster has no room for some entries; the
+        /// others are merged then.
+        pub async fn import_state(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ImportStateRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ImportStateResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = crate::wire::protobuf::ProtobufCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/turnstile.v1.StateService/ImportState",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("turnstile.v1.StateService", "ImportState"));
+            self.inner.unary(req, path, codec).await
+        }
+    }
+}
+/// Generated server implementations.
+#[cfg(feature = "node")]
+pub mod state_service_server {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+        clippy::double_must_use,
+    )]
+    use tonic::codegen::*;
+    /// Generated trait containing gRPC methods that should be implemented for use with StateServiceServer.
+    #[async_trait]
+    pub trait StateService: std::marker::Send + std::marker::Sync + 'static {
+        /// Returns one page of all that operators have set, followed by the pauses and charges of the
+        /// connections. Each page shows the cluster at the time of its call.
+        async fn export_state(
+            &self,
+            request: tonic::Request<super::ExportStateRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ExportStateResponse>,
+            tonic::Status,
+        >;
+        /// Merges some entries of an export into the cluster: all of them, or none if one is invalid. A
+        /// repeated request adds no charges and prolongs no pause. FAILED_PRECONDITION until all nodes run
+        /// a release that can import. RESOURCE_EXHAUSTED if the cluster has no room for some entries; the
+        /// others are merged then.
+        async fn import_state(
+            &self,
+            request: tonic::Request<super::ImportStateRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ImportStateResponse>,
+            tonic::Status,
+        >;
+    }
+    /// Carries what operators have set, and the charges of long windows, from one cluster to another.
+    #[derive(Debug)]
+    pub struct StateServiceServer<T> {
+        inner: Arc<T>,
+        accept_compression_encodings: EnabledCompressionEncodings,
+        send_compression_encodings: EnabledCompressionEncodings,
+        max_decoding_message_size: Option<usize>,
+        max_encoding_message_size: Option<usize>,
+    }
+    impl<T> StateServiceServer<T> {
+        pub fn new(inner: T) -> Self {
+            Self::from_arc(Arc::new(inner))
+        }
+        pub fn from_arc(inner: Arc<T>) -> Self {
+            Self {
+                inner,
+                accept_compression_encodings: Default::default(),
+                send_compression_encodings: Default::default(),
+                max_decoding_message_size: None,
+                max_encoding_message_size: None,
+            }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
+        where
+            F: tonic::service::Interceptor,
+        {
+            InterceptedService::new(Self::new(inner), interceptor)
+        }
+        /// Enable decompressing requests with the given encoding.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.accept_compression_encodings.enable(encoding);
+            self
+        }
+        /// Compress responses with the given encoding, if the client supports it.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.send_compression_encodings.enable(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.max_decoding_message_size = Some(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.max_encoding_message_size = Some(limit);
+            self
+        }
+    }
+    impl<T, B> tonic::codegen::Service<http::Request<B>> for StateServiceServer<T>
+    where
+        T: StateService,
+        B: Body + std::marker::Send + 'static,
+        B::Error: Into<StdError> + std::marker::Send + 'static,
+    {
+        type Response = http::Response<tonic::body::Body>;
+        type Error = std::convert::Infallible;
+        type Future = BoxFuture<Self::Response, Self::Error>;
+        fn poll_ready(
+            &mut self,
+            _cx: &mut Context<'_>,
+        ) -> Poll<std::result::Result<(), Self::Error>> {
+            Poll::Ready(Ok(()))
+        }
+        fn call(&mut self, req: http::Request<B>) -> Self::Future {
+            match req.uri().path() {
+                "/turnstile.v1.StateService/ExportState" => {
+                    #[allow(non_camel_case_types)]
+                    struct ExportStateSvc<T: StateService>(pub Arc<T>);
+                    impl<
+                        T: StateService,
+                    > tonic::server::UnaryService<super::ExportStateRequest>
+                    for ExportStateSvc<T> {
+                        type Response = super::ExportStateResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ExportStateRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as StateService>::export_state(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ExportStateSvc(inner);
+                        let codec = crate::wire::protobuf::ProtobufCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/turnstile.v1.StateService/ImportState" => {
+                    #[allow(non_camel_case_types)]
+                    struct ImportStateSvc<T: StateService>(pub Arc<T>);
+                    impl<
+                        T: StateService,
+                    > tonic::server::UnaryService<super::ImportStateRequest>
+                    for ImportStateSvc<T> {
+                        type Response = super::ImportStateResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ImportStateRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as StateService>::import_state(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ImportStateSvc(inner);
+                        let codec = crate::wire::protobuf::ProtobufCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
+            }
+        }
+    }
+    impl<T> Clone for StateServiceServer<T> {
+        fn clone(&self) -> Self {
+            let inner = self.inner.clone();
+            Self {
+                inner,
+                accept_compression_encodings: self.accept_compression_encodings,
+                send_compression_encodings: self.send_compression_encodings,
+                max_decoding_message_size: self.max_decoding_message_size,
+                max_encoding_message_size: self.max_encoding_message_size,
+            }
+        }
+    }
+    /// Generated gRPC service name
+    pub const SERVICE_NAME: &str = "turnstile.v1.StateService";
+    impl<T> tonic::server::NamedService for StateServiceServer<T> {
         const NAME: &'static str = SERVICE_NAME;
     }
 }

@@ -9,7 +9,7 @@ use libfuzzer_sys::{Corpus, fuzz_target};
 use turnstile_fuzz::Server;
 
 /// All methods, except the one that ends the node.
-const METHODS: [&str; 32] = [
+const METHODS: [&str; 34] = [
     "ThrottleService/Acquire",
     "ThrottleService/TryAcquire",
     "ThrottleService/Release",
@@ -33,6 +33,8 @@ const METHODS: [&str; 32] = [
     "AdminService/GetUpstream",
     "AdminService/ListUpstreams",
     "AdminService/DeleteUpstream",
+    "StateService/ExportState",
+    "StateService/ImportState",
     "AdminService/InjectPartition",
     "AllocationService/RegisterClient",
     "AllocationService/UnregisterClient",

@@ -1,0 +1,38 @@
+//! Reports the settings file of this node to the ledger, which follows the files of all nodes.
+
+use super::{Admin, AdminError, CLUSTER_TIMEOUT};
+use crate::engine::format::Format;
+use crate::engine::ledger::{Command, FileReport, FilesStatus, Fingerprint, Level, Merged};
+use crate::owner::{AdminQuery, AdminReply};
+
+/// The first format with settings files in the ledger.
+const FORMAT: Format = Format::new(10);
+
+impl Admin {
+    /// Whether all nodes run a release whose ledger follows settings files.
+    pub(crate) fn follows_files(&self) -> bool {
+        self.parts().submitter.level() >= Level::of(FORMAT)
+    }
+
+    /// Whether the ledger has a version of the settings file, and how many it has.
+    ///
+    /// # Errors
+    /// When this node has no log and no replica answers.
+    pub(crate) async fn files_status(
+        &self,
+        fingerprint: Fingerprint,
+    ) -> Result<FilesStatus, AdminError> {
+        match self.query_replica(AdminQuery::Files(fingerprint)).await {
+            Ok(AdminReply::Files(status)) => Ok(status),
+            _ => Err(AdminError::NoQuorum { waited: CLUSTER_TIMEOUT }),
+        }
+    }
+
+    /// Reports which settings file this node has.
+    ///
+    /// # Errors
+    /// When a node runs a former release, the cluster does not answer, or the node has stopped.
+    pub(crate) async fn report_file(&self, report: FileReport) -> Result<Merged, AdminError> {
+        self.merge(&Command::Declare(report)).await
+    }
+}

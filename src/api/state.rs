@@ -1,0 +1,86 @@
+//! The calls that export the state of a cluster, and import it.
+
+use std::time::Duration;
+
+use prost::Message as _;
+
+use super::access::AuthorizedCaller;
+use super::problem::Problem;
+use crate::admin::{Admin, AdminError};
+use crate::engine::ledger::{
+    ExportRequest, Import, MAX_POLICIES, MAX_UPSTREAMS, Setting, StateEntry,
+};
+use crate::gateway::{GatewayConfig, encode_upstream};
+use crate::wire::fields::{BadField, parse_duration};
+use crate::wire::{state as wire, v1};
+
+/// The hold of a new cluster covers shorter windows, unless it is configured otherwise.
+const DEFAULT_MIN_WINDOW: Duration = crate::config::DEFAULT_COLD_START_HOLD;
+
+fn failed(error: AdminError) -> Problem {
+    Problem::from_admin_error(&error)
+}
+
+pub(super) async fn export(
+    admin: &Admin,
+    caller: &AuthorizedCaller,
+    request: v1::ExportStateRequest,
+) -> Result<v1::ExportStateResponse, Problem> {
+    let v1::ExportStateRequest { page_token, min_window, with_secrets } = request;
+    if with_secrets {
+        caller.check_operator()?;
+    }
+    let cursor = wire::parse_page_token(&page_token)?;
+    let min_window =
+        min_window.map_or(Ok(DEFAULT_MIN_WINDOW), |span| parse_duration("min_window", span))?;
+    let page = admin.export(ExportRequest { cursor, min_window }).await.map_err(failed)?;
+    let entries = page.entries.iter().map(|entry| {
+        let mut message = wire::to_entry(entry)?;
+        if with_secrets
+            && let StateEntry::Setting { setting: Setting::Upstream(_, upstream), .. } = entry
+        {
+            message.credential_key = upstream.credential_key.as_bytes().to_vec();
+        }
+        Ok(message)
+    });
+    Ok(v1::ExportStateResponse {
+        cluster: admin.cluster_id(),
+        entries: entries.collect::<Result<_, BadField>>()?,
+        next_page_token: page.next.as_ref().map(wire::to_page_token).unwrap_or_default(),
+    })
+}
+
+pub(super) async fn import(
+    admin: &Admin,
+    gateway: &GatewayConfig,
+    request: v1::ImportStateRequest,
+) -> Result<v1::ImportStateResponse, Problem> {
+    if request.export_id.is_empty() {
+        return Err(BadField::missing("export_id").into());
+    }
+    let fingerprint = wire::fingerprint(&request.encode_to_vec());
+    let count = request.entries.len();
+    let entries = request.entries.into_iter().enumerate().map(|(index, entry)| {
+        let parsed = wire::parse_entry(entry, |upstream| encode_upstream(upstream, gateway));
+        parsed.map_err(|bad| bad.within_item("entries", index))
+    });
+    let mut entries = entries.collect::<Result<Vec<_>, _>>()?;
+    if request.validate_only {
+        return Ok(v1::ImportStateResponse { skipped: 0 });
+    }
+    if request.cluster == admin.cluster_id() {
+        entries.retain(|entry| !entry.is_timed());
+    }
+    let own = u32::try_from(count - entries.len()).unwrap_or(u32::MAX);
+    let has_upstreams = entries
+        .iter()
+        .any(|entry| matches!(entry, StateEntry::Setting { setting: Setting::Upstream(..), .. }));
+    let merged = admin.import(Import { fingerprint, entries }).await.map_err(failed)?;
+    match merged.refused {
+        0 => Ok(v1::ImportStateResponse { skipped: merged.skipped.saturating_add(own) }),
+        _ if has_upstreams && admin.upstreams().borrow().iter().count() >= MAX_UPSTREAMS => {
+            Err(failed(AdminError::TooManyUpstreams { max: MAX_UPSTREAMS }))
+        }
+        _ => Err(failed(AdminError::TooManyPatterns { max: MAX_POLICIES })),
+    }
+}
