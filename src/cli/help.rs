@@ -20,6 +20,8 @@ const GROUPS: [(&str, &[&str]); 4] = [
             "upstreams",
             "pause",
             "resume",
+            "export",
+            "import",
             "drain",
             "token",
             "fault",

@@ -26,10 +26,12 @@ mod screen;
 mod settings;
 mod shutdown;
 mod span;
+mod state;
 mod table;
 mod time;
 mod token;
 mod upstreams;
+mod wall_clock;
 
 use std::error::Error;
 use std::io;
@@ -101,6 +103,10 @@ enum Command {
     /// End a pause
     #[command(after_long_help = "Example:\n  turnstile resume --platform slack --connection acme")]
     Resume(admin::ConnectionArgs),
+    /// Print all that operators have set, and the charges of long windows
+    Export(state::ExportArgs),
+    /// Merge an export into the cluster; twice is the same as once
+    Import(state::ImportArgs),
     /// Hand a node's connections and waiting requests to other nodes, then stop it
     Drain(operate::DrainArgs),
     /// Inject faults, for tests; nodes need --enable-fault-injection
@@ -147,6 +153,8 @@ enum CliError {
     Command(#[from] CommandError),
     #[error(transparent)]
     Exec(#[from] client::ExecError),
+    #[error(transparent)]
+    State(#[from] state::StateError),
     #[error(transparent)]
     Load(#[from] load::LoadError),
     #[error(transparent)]
@@ -206,6 +214,7 @@ fn exit_code(error: &CliError) -> ExitCode {
         | CliError::Exec(client::ExecError::Command(error))
         | CliError::ForceNewCluster(ForceNewClusterError::Command(error))
         | CliError::Load(load::LoadError::Ask(error)) => error.is_usage_error(),
+        CliError::State(error) => error.is_usage_error(),
         CliError::Algorithms(error) => {
             matches!(error, AlgorithmsError::Limit(_) | AlgorithmsError::NoTime { .. })
         }
@@ -248,6 +257,8 @@ fn dispatch(cli: Cli) -> Result<ExitCode, CliError> {
         Command::Upstreams(command) => runtime()?.block_on(upstreams::run(command))?,
         Command::Pause(args) => runtime()?.block_on(operate::pause(args))?,
         Command::Resume(args) => runtime()?.block_on(operate::resume(args))?,
+        Command::Export(args) => runtime()?.block_on(state::export(args))?,
+        Command::Import(args) => runtime()?.block_on(state::import(args))?,
         Command::Load(args) => return Ok(runtime()?.block_on(load::run(args))?),
         Command::Token(args) => token::run(&args)?,
         Command::Completions(args) => completions::run(&args, &command())?,

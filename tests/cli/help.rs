@@ -52,6 +52,8 @@ fn the_help_lists_the_subcommands() {
         "limits             Set, show and delete",
         "pause              Hold back all requests",
         "resume             End a pause",
+        "export             Print all",
+        "import             Merge an export",
         "drain              Hand a node's connections",
         "fault              Inject faults",
         "demo               Saturate",

@@ -13,6 +13,8 @@ mod admin;
 mod algorithms;
 mod client;
 mod cluster_settings;
+mod declared;
+mod export;
 mod force_new_cluster;
 mod help;
 mod invalid_settings;

@@ -135,6 +135,14 @@ impl RunningNode {
             .unwrap_or_else(|_| panic!("{args:?}: {}{}", output.stdout, output.stderr))
     }
 
+    /// Runs a command against this node, and fails unless it succeeds. Returns its output.
+    #[track_caller]
+    pub(crate) fn succeed(&self, command: &str) -> String {
+        let output = self.run(&command.split_whitespace().collect::<Vec<_>>());
+        assert_eq!(output.code, Some(0), "{command}: {}", output.stderr);
+        output.stdout
+    }
+
     /// Starts a command against this node.
     pub(crate) fn start_command(&self, args: &[&str]) -> BackgroundCommand {
         BackgroundCommand::start(turnstile(args).env("TURNSTILE_NODES", &self.address))

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use serde_json::{Value, json};
 
-use crate::support::{RunningNode, run, turnstile, wait_until};
+use crate::support::{RunningNode, run, turnstile};
 
 #[test]
 fn upstreams_are_set_shown_and_deleted() {
@@ -100,14 +100,13 @@ fn a_node_registers_the_upstreams_of_its_settings_file() {
         rate_limits = [{ request_count = 5, window = "1500ms", algorithm = "leaky_bucket" }]
         max_wait = "30s"
 
-        [upstreams.kept]
+        [upstreams.dropped]
         url = "https://example.com"
     "#;
     let mut node =
         RunningNode::start(&mut turnstile(&["node", "--config", &settings(home.path(), first)]));
-    wait_until("the upstreams are registered", || {
-        url(&node, "kept") != Value::Null && url(&node, "local") != Value::Null
-    });
+    assert_eq!(url(&node, "dropped"), "https://example.com");
+    node.run(&["upstreams", "set", "kept", "--url", "https://example.org"]);
     let expected = json!({
         "name": "local",
         "url": "http://localhost:1",
@@ -121,8 +120,9 @@ fn a_node_registers_the_upstreams_of_its_settings_file() {
     let second = "[upstreams.local]\nurl = \"http://localhost:2\"\n";
     let node =
         RunningNode::start(&mut turnstile(&["node", "--config", &settings(home.path(), second)]));
-    wait_until("the last start wins", || url(&node, "local") == "http://localhost:2");
-    assert_eq!(url(&node, "kept"), "https://example.com", "a restart keeps all upstreams");
+    assert_eq!(url(&node, "local"), "http://localhost:2");
+    assert_eq!(url(&node, "dropped"), Value::Null, "it has left the file");
+    assert_eq!(url(&node, "kept"), "https://example.org", "a command has set it");
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! `turnstile node`: runs one node that serves callers in other processes, alone or in a cluster.
 //!
 //! ```text
-//! settings ──► bind ──► open the log ──► print the ready line ──► serve
+//! settings ──► bind ──► open the log ──► declare ──► ready line ──► serve
 //!               │                                                   │
 //!               └─ /livez: "starting"                               ├─ signal or drained: exit 0
 //!                                                                   └─ node failure: exit 1
@@ -12,10 +12,12 @@
 //!
 //! Must not: start anything before all settings are valid.
 
+mod declaring;
 mod descriptors;
 pub(super) mod logs;
 mod metrics;
 mod public_api;
+mod settings_file;
 mod shared_socket;
 
 use std::io::{self, Write as _};
@@ -30,12 +32,13 @@ use super::settings::{self, DeprecatedSetting, Security, Settings, SettingsArgs,
 use super::shutdown;
 use crate::admin::Recovery;
 use crate::api;
-use crate::gateway;
 use crate::node::{Node, StartError, StopReason};
 use crate::security::SecurityError;
+use declaring::Declarer;
 use descriptors::TooFewDescriptors;
 use metrics::Recorder;
 use public_api::{ListenError, PublicApi};
+use settings_file::SettingsFile;
 use shared_socket::SharedSocketArgs;
 
 /// Flags of `turnstile node`.
@@ -143,8 +146,9 @@ pub(crate) struct Ready {
 /// # Errors
 /// See [`NodeError`].
 pub(crate) fn run(args: NodeArgs) -> Result<(), NodeError> {
-    let NodeArgs { settings, until_input_ends, shared_socket } = args;
-    let loaded = settings::load(&settings, &settings::environment());
+    let NodeArgs { settings: flags, until_input_ends, shared_socket } = args;
+    let loaded = settings::load(&flags, &settings::environment());
+    let file = SettingsFile::of(flags, &loaded);
     let mut settings = loaded.settings.map_err(|problems| NodeError::Settings { problems })?;
     settings.node.counts_downtime = shared_socket.is_shared();
     logs::start(settings.log.clone(), settings.log_format)
@@ -152,7 +156,7 @@ pub(crate) fn run(args: NodeArgs) -> Result<(), NodeError> {
     loaded.deprecated.iter().for_each(DeprecatedSetting::log);
     let recorder = Recorder::install().map_err(|source| NodeError::Metrics { source })?;
     let runtime = runtime(settings.threads).map_err(|source| NodeError::Runtime { source })?;
-    let serving = start_and_serve(settings, until_input_ends, &shared_socket, &recorder);
+    let serving = start_and_serve(settings, file, until_input_ends, &shared_socket, &recorder);
     runtime.block_on(async {
         tokio::select! {
             ended = serving => ended,
@@ -171,6 +175,7 @@ fn runtime(threads: NonZeroUsize) -> io::Result<Runtime> {
 
 async fn start_and_serve(
     settings: Settings,
+    file: Option<SettingsFile>,
     until_input_ends: bool,
     shared_socket: &SharedSocketArgs,
     recorder: &Recorder,
@@ -195,6 +200,20 @@ async fn start_and_serve(
     };
     let Some(started) = surface.while_starting(Box::pin(starting)).await else { return Ok(()) };
     let node = started.map_err(|source| NodeError::Start { source })?;
+    let mut declarer = file.map(|file| Declarer::new(&node, file, settings.declared));
+    if let Some(declarer) = &mut declarer {
+        // No caller is served before the cluster has the limits and pauses of the file.
+        let declaring = async {
+            tokio::select! {
+                () = declarer.declare_first() => true,
+                () = signals.shutdown_requested() => false,
+            }
+        };
+        if !surface.while_starting(Box::pin(declaring)).await {
+            node.shutdown().await;
+            return Ok(());
+        }
+    }
     let recorder = recorder.clone();
     let served =
         api::ApiServices::new(node.throttler(), node.admin()).with_metrics(move || recorder.text());
@@ -202,14 +221,15 @@ async fn start_and_serve(
         .with_access(access)
         .with_fault_injection(settings.fault_injection)
         .with_gateway(settings.gateway);
-    let admin = node.admin();
-    let registered = async {
-        gateway::register_all(&admin, settings.upstreams).await;
-        std::future::pending().await
+    let following = async {
+        match declarer {
+            Some(declarer) => Box::pin(declarer.follow()).await,
+            None => std::future::pending().await,
+        }
     };
     let ended = tokio::select! {
         ended = serve(&node, surface, served, shared_socket, signals) => ended,
-        never = registered => match never {},
+        never = following => match never {},
     };
     node.shutdown().await;
     ended

@@ -37,7 +37,7 @@ impl fmt::Display for DeprecatedSetting {
 ///
 /// It defines no flag, because completions list even hidden ones. [`with_former_flags`] adds them
 /// to the parser alone.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct FormerFlags(pub(super) Vec<(&'static str, String)>);
 
 impl FromArgMatches for FormerFlags {

@@ -25,7 +25,7 @@ pub(crate) fn sources_and_examples(examples: &[&str]) -> String {
 
 /// The settings of `turnstile node` as flags. All values are text, because the values of all
 /// sources are parsed in one place. The flags without a heading come first in the help.
-#[derive(Debug, Default, clap::Args)]
+#[derive(Debug, Clone, Default, clap::Args)]
 pub(crate) struct SettingsArgs {
     /// Directory of the log; created if it is missing [no default: set this or --memory]
     #[arg(long, value_name = "DIRECTORY")]

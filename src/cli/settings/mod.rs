@@ -12,10 +12,14 @@
 //!
 //! Must not: open, bind or start anything except the settings file.
 
+mod allocations;
 mod cluster;
+mod declared;
 mod deprecated;
 mod flags;
 mod key;
+mod limits;
+mod pauses;
 mod problem;
 mod rule;
 mod security;
@@ -26,6 +30,7 @@ use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::net::SocketAddr;
 use std::num::NonZeroUsize;
+use std::path::PathBuf;
 
 use figment::Figment;
 use figment::value::Value;
@@ -33,11 +38,11 @@ use tracing_subscriber::filter::Targets;
 
 use crate::api::FaultInjection;
 use crate::config::{NodeConfig, Storage};
-use crate::engine::ledger::{RegisteredUpstream, UpstreamName};
 use crate::gateway::GatewayConfig;
 use rule::ValueRule;
 use source::Layer;
 
+pub(crate) use declared::Declaration;
 pub(crate) use deprecated::{DeprecatedSetting, FORMER_NAMES, with_former_flags};
 pub(crate) use flags::{SOURCES, SettingsArgs, TESTING, sources_and_examples};
 pub(crate) use key::{Key, Origin, PREFIX, SettingSource};
@@ -66,8 +71,8 @@ pub(crate) struct Settings {
     pub(crate) security: Security,
     pub(crate) fault_injection: FaultInjection,
     pub(crate) gateway: GatewayConfig,
-    /// The upstreams of the file. The node registers them when it starts.
-    pub(crate) upstreams: Vec<(UpstreamName, RegisteredUpstream)>,
+    /// The limits, allocations, pauses and upstreams of the file.
+    pub(crate) declared: Declaration,
     /// By default level info, which is a few lines per hour for an idle node.
     pub(crate) log: Targets,
     pub(crate) log_format: LogFormat,
@@ -91,6 +96,8 @@ pub(crate) struct Loaded {
     pub(crate) settings: Result<Settings, Vec<SettingsProblem>>,
     /// The settings with former names, about which the command warns.
     pub(crate) deprecated: Vec<DeprecatedSetting>,
+    /// The settings file, if there is one.
+    pub(crate) file: Option<PathBuf>,
 }
 
 pub(crate) fn load(flags: &SettingsArgs, environment: &BTreeMap<OsString, OsString>) -> Loaded {
@@ -99,6 +106,7 @@ pub(crate) fn load(flags: &SettingsArgs, environment: &BTreeMap<OsString, OsStri
     let path_of_flag = flags.config.clone().map(|path| ("--config", path));
     let path =
         path_of_flag.or_else(|| Some((source::FILE_VARIABLE, source::file_variable(environment)?)));
+    let file = path.as_ref().map(|(_, path)| path.clone());
     if let Some((named_by, path)) = path {
         match std::fs::read_to_string(&path) {
             Ok(text) => layers.push(Layer::file(&path, &text, &mut problems)),
@@ -133,7 +141,7 @@ pub(crate) fn load(flags: &SettingsArgs, environment: &BTreeMap<OsString, OsStri
         }
     }
     let reported = mark_overruled(reported, settings.as_ref().ok(), &data, &memory);
-    Loaded { reported, settings, deprecated: reader.deprecated }
+    Loaded { reported, settings, deprecated: reader.deprecated, file }
 }
 
 /// Marks `--data` or `--memory` if the other one overrides it.
@@ -183,7 +191,7 @@ impl Reader {
         let client_timeout = self.read(Key::ClientTimeout, &rule::CLIENT_TIMEOUT);
         let strict_limits = self.read(Key::StrictLimits, &rule::SWITCH);
         let gateway = self.gateway();
-        let upstreams = gateway.as_ref().map(|gateway| self.upstreams(gateway));
+        let declared = self.declaration(gateway.as_ref());
         let log = self.read(Key::Log, &rule::FILTER);
         let log_format = self.read(Key::LogFormat, &rule::FORMAT);
         Some(Settings {
@@ -210,7 +218,7 @@ impl Reader {
                 FaultInjection::Disabled
             },
             gateway: gateway?,
-            upstreams: upstreams?,
+            declared,
             log: log?,
             log_format: log_format?,
         })

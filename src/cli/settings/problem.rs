@@ -121,9 +121,9 @@ pub(crate) enum SettingsProblem {
         /// The flags that protect it.
         needed: &'static str,
     },
-    /// An invalid field of an upstream.
+    /// An invalid field of an upstream, a limit, an allocation or a pause.
     #[error("{}: {invalid}", path.display())]
-    Upstream { path: PathBuf, invalid: BadField },
+    Entry { path: PathBuf, invalid: BadField },
     #[error(
         "no storage is set; set --data DIRECTORY, or --memory if a restart may forget all charges"
     )]

@@ -12,6 +12,7 @@ use std::path::{Path, PathBuf};
 use figment::value::{Dict, Map, Value};
 use figment::{Metadata, Profile, Provider, Source};
 
+use super::declared::{PAUSES, TABLES};
 use super::deprecated::{DeprecatedSetting, FORMER_NAMES};
 use super::key::{Key, Origin, PREFIX, SettingSource, ValueKind, variable};
 use super::problem::SettingsProblem;
@@ -27,8 +28,6 @@ const TOKEN_VARIABLE: &str = "TURNSTILE_TOKEN";
 const BIN_VARIABLE: &str = "TURNSTILE_BIN";
 /// How similar a name must be to a known one to be suggested, from 0 to 1.
 const MIN_SIMILARITY: f64 = 0.75;
-/// The tables with the upstreams of the gateway. Only the file can have them.
-pub(super) const UPSTREAMS: &str = "upstreams";
 const ENVIRONMENT: &str = "environment";
 const FLAGS: &str = "flags";
 
@@ -98,10 +97,15 @@ impl Layer {
         let mut values = Dict::new();
         match text.parse::<toml::Table>() {
             Ok(table) => {
-                for (name, value) in table {
+                for (name, mut value) in table {
+                    if name == PAUSES {
+                        dates_to_text(&mut value);
+                    }
                     match (key_named(&name), Value::serialize(&value)) {
                         (Some(_), Ok(value)) => drop(values.insert(name, value)),
-                        (None, Ok(value)) if name == UPSTREAMS => drop(values.insert(name, value)),
+                        (None, Ok(value)) if TABLES.contains(&name.as_str()) => {
+                            drop(values.insert(name, value))
+                        }
                         _ => problems.push(SettingsProblem::UnknownKey {
                             path: path.to_owned(),
                             suggestion: suggestion(&name, Key::name),
@@ -178,6 +182,15 @@ impl Layer {
             }
         }
         renamed
+    }
+}
+
+/// Replaces the dates of TOML by their text, because figment has no such type.
+fn dates_to_text(value: &mut toml::Value) {
+    if let toml::Value::Datetime(date) = value {
+        *value = date.to_string().into();
+    } else if let toml::Value::Table(table) = value {
+        table.iter_mut().for_each(|(_, inner)| dates_to_text(inner));
     }
 }
 

@@ -6,10 +6,10 @@
 //! rate_limits = [{ request_count = 500, window = "60s" }]
 //! ```
 
-use super::source::UPSTREAMS;
-use super::{Key, Origin, Reader, SettingsProblem, rule, source};
+use super::declared::{UPSTREAMS, deserialize};
+use super::{Key, Reader, rule};
 use crate::cli::upstreams::UpstreamFields;
-use crate::engine::ledger::{RegisteredUpstream, UpstreamName};
+use crate::engine::ledger::Setting;
 use crate::gateway::{GatewayConfig, encode_upstream};
 use crate::wire::fields::BadField;
 
@@ -30,46 +30,17 @@ impl Reader {
             url,
         })
     }
-
-    /// The valid upstreams of the settings file.
-    pub(super) fn upstreams(
-        &mut self,
-        gateway: &GatewayConfig,
-    ) -> Vec<(UpstreamName, RegisteredUpstream)> {
-        let Ok(tables) = self.merged.find_value(UPSTREAMS) else { return Vec::new() };
-        let Origin::File(path) = source::origin_of(self.merged.find_metadata(UPSTREAMS)) else {
-            return Vec::new();
-        };
-        let mut upstreams = Vec::new();
-        let mut add = |upstream: Result<_, BadField>| match upstream {
-            Ok(upstream) => upstreams.push(upstream),
-            Err(invalid) => {
-                self.problems.push(SettingsProblem::Upstream { path: path.clone(), invalid })
-            }
-        };
-        match serde_json::to_value(tables) {
-            Ok(serde_json::Value::Object(tables)) => {
-                tables.into_iter().for_each(|(name, table)| add(parse(&name, table, gateway)))
-            }
-            Ok(_) | Err(_) => {
-                let rule = "must be a table for each upstream, such as [upstreams.openai]";
-                add(Err(BadField::new(UPSTREAMS, rule)));
-            }
-        }
-        upstreams
-    }
 }
 
-fn parse(
+/// Parses the table of one upstream.
+pub(super) fn parse(
     name: &str,
     table: serde_json::Value,
     gateway: &GatewayConfig,
-) -> Result<(UpstreamName, RegisteredUpstream), BadField> {
+) -> Result<Setting, BadField> {
     let own = format!("{UPSTREAMS}.{name}");
-    let fields = serde_path_to_error::deserialize::<_, UpstreamFields>(table);
-    let fields = fields.map_err(|error| match error.path().to_string().as_str() {
-        "." => BadField::new(own.as_str(), error.inner()),
-        path => BadField::new(path, error.inner()).within(&own),
-    })?;
-    encode_upstream(fields.into_message(name), gateway).map_err(|invalid| invalid.within(&own))
+    let fields: UpstreamFields = deserialize(&own, table)?;
+    let encoded = encode_upstream(fields.into_message(name), gateway);
+    let (name, upstream) = encoded.map_err(|invalid| invalid.within(&own))?;
+    Ok(Setting::Upstream(name, upstream))
 }

@@ -81,7 +81,7 @@ pub(crate) struct UpstreamFields {
 /// A limit of the settings file.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct FileLimit {
+pub(crate) struct FileLimit {
     request_count: u32,
     #[serde(deserialize_with = "required_span", alias = "window_seconds")]
     window: Duration,
@@ -95,7 +95,7 @@ struct FileLimit {
 }
 
 impl FileLimit {
-    fn parse(&self) -> Result<RateLimit, String> {
+    pub(crate) fn parse(&self) -> Result<RateLimit, String> {
         let text = |invalid: crate::engine::invalid::InvalidInput| invalid.to_string();
         let mut limit = RateLimit::new(self.request_count, self.window).map_err(text)?;
         if let Some(name) = &self.dimension {

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use serde_json::json;
 
-pub(crate) use self::fields::UpstreamFields;
+pub(crate) use self::fields::{FileLimit, UpstreamFields};
 use super::admin::{self, CommandError, NodesArgs, call_first_available, json_line, printable};
 use super::table::{Row, table};
 use crate::engine::ledger::UpstreamName;

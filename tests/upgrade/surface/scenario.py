@@ -96,6 +96,7 @@ def played(cli: Program, server: Program, folder: Path, history: Path) -> Iterat
         scenario.output["platform"] = set(facts.fields(report))
         _slot_commands(scenario)
         _operator_commands(scenario)
+        _state(scenario)
         _tools(scenario, history)
         yield scenario
 
@@ -245,6 +246,14 @@ def _operator_commands(scenario: Scenario) -> None:
         nodes = ",".join([*scenario.nodes, down])
         scenario.command("top --once --json --node {nodes}", "with one down", nodes=nodes)
         scenario.command("status --json --node {nodes}", "that is down", nodes=down)
+
+
+def _state(scenario: Scenario) -> None:
+    exported = scenario.cli.run("export", env={"TURNSTILE_NODES": ",".join(scenario.nodes)})
+    file = scenario.folder / "state.jsonl"
+    file.write_text(exported.stdout)
+    scenario.command("export")
+    scenario.command("import {file} --json", file=file)
 
 
 def _tools(scenario: Scenario, history: Path) -> None:

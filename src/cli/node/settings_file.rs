@@ -1,0 +1,134 @@
+//! Notices when the settings file of a running node has changed, and reads it again.
+//!
+//! The file is polled by its path. That also follows editors that replace it, and Kubernetes, which
+//! swaps a symbolic link in its directory.
+//!
+//! Promises: a file is read only after it has stayed the same for [`SETTLE_TIME`]. A file that is
+//! missing, empty or invalid is logged once, and changes nothing.
+
+use std::fs;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use serde_json::Value;
+
+use crate::cli::settings::{self, Declaration, Loaded, SettingsArgs};
+use crate::cli::time::Stopwatch;
+
+/// A file that is being written may be valid without its last entries.
+const SETTLE_TIME: Duration = Duration::from_millis(900);
+
+/// The metadata that changes with the content of a file.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct Stamp {
+    inode: (u64, u64),
+    bytes: u64,
+    changed_at: (i64, i64),
+}
+
+impl Stamp {
+    /// `None` unless the path leads to a regular file.
+    fn of(path: &Path) -> Option<Self> {
+        let file = fs::metadata(path).ok().filter(fs::Metadata::is_file)?;
+        let (inode, changed_at) = ((file.dev(), file.ino()), (file.ctime(), file.ctime_nsec()));
+        Some(Self { inode, bytes: file.len(), changed_at })
+    }
+}
+
+/// The settings file of this node.
+#[derive(Debug, Clone)]
+pub(super) struct SettingsFile {
+    path: PathBuf,
+    flags: SettingsArgs,
+    /// The values of the settings with which the node runs.
+    running: Vec<Option<Value>>,
+    /// False for a pipe, which can be read only once.
+    is_followed: bool,
+    seen: Option<Stamp>,
+    /// Since when the file has that stamp. `None` when it was read since.
+    unread_since: Option<Stopwatch>,
+    /// The problems that were logged last.
+    problems: Option<String>,
+}
+
+impl SettingsFile {
+    /// The file from which these settings were loaded, if there is one.
+    pub(super) fn of(flags: SettingsArgs, loaded: &Loaded) -> Option<Self> {
+        let path = loaded.file.clone()?;
+        let seen = Stamp::of(&path);
+        Some(Self {
+            path,
+            flags,
+            running: loaded.reported.iter().map(|setting| setting.value.clone()).collect(),
+            is_followed: seen.is_some(),
+            seen,
+            // It may have changed between its reading and its stamp.
+            unread_since: Some(Stopwatch::start()),
+            problems: None,
+        })
+    }
+
+    /// Returns the entries of the file if it was changed, and is valid. Blocks on the disk.
+    pub(super) fn poll(&mut self) -> Option<Declaration> {
+        if !self.is_followed || self.has_changed() || self.unread_since?.elapsed() < SETTLE_TIME {
+            return None;
+        }
+        let read = self.read();
+        if self.has_changed() {
+            return None;
+        }
+        self.unread_since = None;
+        let path = self.path.display();
+        match read {
+            Ok((declaration, others)) => {
+                if self.problems.take().is_some() {
+                    tracing::info!(%path, "the settings file is valid again");
+                }
+                if !others.is_empty() {
+                    let settings = others.join(", ");
+                    tracing::warn!(%path, settings, "changed settings apply at the next start");
+                }
+                Some(declaration)
+            }
+            Err(problems) => {
+                if self.problems.as_ref() != Some(&problems) {
+                    tracing::error!(
+                        %path, problems,
+                        "the settings file is invalid; its former entries stay in force"
+                    );
+                }
+                self.problems = Some(problems);
+                None
+            }
+        }
+    }
+
+    /// Whether the file has changed since the last call.
+    fn has_changed(&mut self) -> bool {
+        let stamp = Stamp::of(&self.path);
+        let has_changed = std::mem::replace(&mut self.seen, stamp) != stamp;
+        if has_changed {
+            self.unread_since = Some(Stopwatch::start());
+        }
+        has_changed
+    }
+
+    /// The entries of the file and the names of other changed settings, or its problems.
+    fn read(&self) -> Result<(Declaration, Vec<&'static str>), String> {
+        match self.seen {
+            None => return Err("it is missing, or not a regular file".to_owned()),
+            Some(Stamp { bytes: 0, .. }) => {
+                return Err("it is empty; to remove all entries, leave a comment in it".to_owned());
+            }
+            Some(_) => {}
+        }
+        let loaded = settings::load(&self.flags, &settings::environment());
+        let settings = loaded.settings.map_err(|problems| {
+            problems.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ")
+        })?;
+        let changed =
+            loaded.reported.iter().zip(&self.running).filter(|(now, was)| now.value != **was);
+        Ok((settings.declared, changed.map(|(setting, _)| setting.source.key.name()).collect()))
+    }
+}

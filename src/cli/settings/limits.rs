@@ -1,0 +1,63 @@
+//! The limits in the settings file.
+//!
+//! ```toml
+//! [limits]
+//! "slack/*" = "50/60s"
+//! "openai/main" = ["500/60s", { request_count = 30000, window = "60s", dimension = "tokens" }]
+//! ```
+
+use serde::Deserialize;
+use serde_json::Value;
+
+use super::declared::{LIMITS, deserialize, field, parse_key};
+use crate::cli::admin::parse_limit;
+use crate::cli::upstreams::FileLimit;
+use crate::engine::ledger::Setting;
+use crate::engine::pattern::LimitPattern;
+use crate::engine::rate::{Limits, RateLimit};
+use crate::wire::fields::BadField;
+
+/// An entry that is written like an upstream.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Table {
+    rate_limits: Value,
+}
+
+/// Parses the limits of one pattern.
+pub(super) fn parse(name: &str, value: Value) -> Result<Setting, BadField> {
+    let own = field(LIMITS, name);
+    let key = parse_key(&own, name)?;
+    let pattern = LimitPattern::new(key.platform(), key.connection());
+    let pattern = pattern.map_err(|invalid| BadField::new(own.as_str(), invalid))?;
+    let limits = if value.get("rate_limits").is_some() {
+        let Table { rate_limits } = deserialize(&own, value)?;
+        parse_limits(&format!("{own}.rate_limits"), rate_limits)?
+    } else {
+        parse_limits(&own, value)?
+    };
+    Ok(Setting::Limits(pattern, limits))
+}
+
+/// Parses one limit, or a list of them. `own` is their path.
+pub(super) fn parse_limits(own: &str, value: Value) -> Result<Limits, BadField> {
+    let limits = if let Value::Array(values) = value {
+        let parsed = values.into_iter().enumerate();
+        let parsed = parsed.map(|(index, value)| parse_one(&format!("{own}[{index}]"), value));
+        parsed.collect::<Result<_, _>>()?
+    } else {
+        vec![parse_one(own, value)?]
+    };
+    Limits::new(limits).map_err(|invalid| BadField::new(own, invalid))
+}
+
+fn parse_one(own: &str, value: Value) -> Result<RateLimit, BadField> {
+    let parsed = match value {
+        Value::String(text) => parse_limit(&text).map_err(|rule| format!("is {text:?}; {rule}")),
+        Value::Object(_) => deserialize::<FileLimit>(own, value)?.parse(),
+        Value::Null | Value::Bool(_) | Value::Number(_) | Value::Array(_) => {
+            Err(format!(r#"is {value}; it must be a limit, such as "50/60s""#))
+        }
+    };
+    parsed.map_err(|rule| BadField::new(own, rule))
+}

@@ -1,0 +1,82 @@
+//! `turnstile export`.
+
+use std::time::Duration;
+
+use super::line::{End, Header, Line, VERSION};
+use super::{StateError, fetch_page};
+use crate::cli::admin::{self, CommandError, NodesArgs, json_line, printable};
+use crate::cli::span::span;
+use crate::cli::wall_clock;
+use crate::engine::format::RELEASE;
+use crate::wire::fields::to_duration;
+use crate::wire::v1;
+use crate::wire::v1::state_entry::Entry;
+
+/// Flags of `turnstile export`.
+#[derive(Debug, clap::Args)]
+#[command(after_long_help = "\
+Examples:
+  turnstile export > state.jsonl
+  turnstile export --node old:7878 | turnstile import --node new:7878 -")]
+pub(crate) struct ExportArgs {
+    /// Leave out the charges of limits with a shorter window [default: 60s]
+    #[arg(long, value_name = "SPAN", value_parser = span, allow_hyphen_values = true)]
+    min_window: Option<Duration>,
+    /// Also print the secret keys of upstreams, without which the charges of each credential are
+    /// lost; needs the role operator
+    #[arg(long)]
+    with_secrets: bool,
+    #[command(flatten)]
+    nodes: NodesArgs,
+}
+
+/// Prints the state of the cluster, page by page.
+///
+/// # Errors
+/// If no node serves a page, or the output cannot be written.
+pub(crate) async fn export(args: ExportArgs) -> Result<(), StateError> {
+    let ExportArgs { min_window, with_secrets, nodes } = args;
+    let nodes = nodes.resolve()?;
+    let request = |page_token| v1::ExportStateRequest {
+        page_token,
+        min_window: min_window.map(to_duration),
+        with_secrets,
+    };
+    let mut page = fetch_page(&nodes, request(String::new())).await?;
+    let cluster = page.cluster.clone();
+    admin::write(&json_line(&Line::TurnstileExport(Header {
+        version: VERSION,
+        release: RELEASE.to_owned(),
+        id: format!("{:032x}", rand::random::<u128>()),
+        cluster: cluster.clone(),
+        exported_at: wall_clock::format(wall_clock::now()),
+    }))?)?;
+    let mut entries = 0;
+    loop {
+        if page.cluster != cluster {
+            let (first, then) = (printable(&cluster), printable(&page.cluster));
+            return Err(StateError::TwoClusters { first, then });
+        }
+        entries += page.entries.len();
+        page.entries.iter().for_each(warn_of_missing_key);
+        let lines = page.entries.into_iter().map(|entry| json_line(&Line::of(entry)?));
+        admin::write(&lines.collect::<Result<String, CommandError>>()?)?;
+        if page.next_page_token.is_empty() {
+            return Ok(admin::write(&json_line(&Line::End(End { entries }))?)?);
+        }
+        page = fetch_page(&nodes, request(page.next_page_token)).await?;
+    }
+}
+
+fn warn_of_missing_key(entry: &v1::StateEntry) {
+    if let Some(Entry::Upstream(upstream)) = &entry.entry
+        && upstream.limit_by.iter().any(|part| part == "credential")
+        && entry.credential_key.is_empty()
+    {
+        eprintln!(
+            "turnstile: warning: upstream {} limits by credential; its charges and pauses apply in \
+             another cluster only if you export with --with-secrets",
+            printable(&upstream.name)
+        );
+    }
+}

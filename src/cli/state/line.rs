@@ -1,0 +1,323 @@
+//! The lines of an export: JSON objects with one field, which names their kind.
+//!
+//! The first line is a [`Header`], and the last one an [`End`]. Limits and upstreams have the
+//! fields of the HTTP API.
+
+use std::time::Duration;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use serde::{Deserialize, Serialize};
+
+use crate::engine::key::ConnectionKey;
+use crate::engine::rate::Limits;
+use crate::gateway::{JsonNamedUpstream, JsonUpstream, json_field, parse_upstream};
+use crate::wire::fields::{self, BadField, to_duration, to_limit, to_limits};
+use crate::wire::json::JsonLimit;
+use crate::wire::json::value::{WholeNumber, in_seconds, parse_seconds, positive};
+use crate::wire::state::{MAX_REMAINING, parse_allocation, parse_charges};
+use crate::wire::v1;
+use crate::wire::v1::state_entry::Entry;
+
+/// The version of the file's layout.
+pub(super) const VERSION: u32 = 1;
+
+/// The longest pause with an end. Ledger time can count to 584 years.
+const MAX_PAUSE: Duration = Duration::from_secs(600 * 365 * 24 * 3600);
+
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) enum Line {
+    TurnstileExport(Header),
+    Limits(LimitsLine),
+    Allocation(AllocationLine),
+    Upstream(Box<UpstreamLine>),
+    Pause(PauseLine),
+    Charges(ChargesLine),
+    End(End),
+}
+
+/// Where an export comes from. Unknown fields are allowed, so that a newer one is recognized.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct Header {
+    #[serde(deserialize_with = "positive")]
+    pub(super) version: u32,
+    pub(super) release: String,
+    /// Random. The cluster recognizes a repeated import by it.
+    #[serde(default)]
+    pub(super) id: String,
+    #[serde(default)]
+    pub(super) cluster: String,
+    /// For people. An import does not use it.
+    #[serde(default)]
+    pub(super) exported_at: String,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct End {
+    /// The number of lines between the first and this one.
+    #[serde(deserialize_with = "count")]
+    pub(super) entries: usize,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub(super) struct LimitsLine {
+    platform: String,
+    connection: String,
+    rate_limits: Vec<JsonLimit>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_declared: bool,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub(super) struct AllocationLine {
+    platform: String,
+    connection: String,
+    sharing: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    rate: Option<f64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    static_rate: Option<f64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    leasable: Option<f64>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_declared: bool,
+}
+
+/// It has no `Debug`, because it may hold a secret.
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub(super) struct UpstreamLine {
+    name: String,
+    definition: JsonUpstream,
+    /// In Base64.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    credential_key: Option<String>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_declared: bool,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub(super) struct PauseLine {
+    platform: String,
+    connection: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    remaining_seconds: Option<f64>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_declared: bool,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct ChargesLine {
+    platform: String,
+    connection: String,
+    limits: Vec<CountedLimit>,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct CountedLimit {
+    limit: JsonLimit,
+    /// Amounts, each with the seconds until it leaves the window.
+    #[serde(deserialize_with = "counted")]
+    counted: Vec<(u32, f64)>,
+}
+
+fn count<'de, D: serde::Deserializer<'de>>(reader: D) -> Result<usize, D::Error> {
+    usize::try_from(WholeNumber::deserialize(reader)?.0).map_err(serde::de::Error::custom)
+}
+
+fn counted<'de, D: serde::Deserializer<'de>>(reader: D) -> Result<Vec<(u32, f64)>, D::Error> {
+    let pairs = Vec::<(WholeNumber, f64)>::deserialize(reader)?;
+    Ok(pairs.into_iter().map(|(WholeNumber(amount), seconds)| (amount, seconds)).collect())
+}
+
+impl Line {
+    /// The line of an entry that a node has returned.
+    pub(super) fn of(message: v1::StateEntry) -> Result<Self, BadField> {
+        let v1::StateEntry { entry, is_declared, credential_key } = message;
+        let names = |key: Option<v1::ConnectionKey>| {
+            key.map(|key| (key.platform, key.connection)).ok_or_else(|| BadField::missing("key"))
+        };
+        Ok(match entry.ok_or_else(|| BadField::missing("entry"))? {
+            Entry::Limits(policy) => {
+                let v1::LimitPattern { platform, connection } = policy.pattern.unwrap_or_default();
+                let limits = fields::parse_limits("limits", &policy.limits)?;
+                let rate_limits = limits.iter().map(JsonLimit::from).collect();
+                Self::Limits(LimitsLine { platform, connection, rate_limits, is_declared })
+            }
+            Entry::Allocation(message) => {
+                let (platform, connection) = names(message.key)?;
+                Self::Allocation(AllocationLine {
+                    platform,
+                    connection,
+                    static_rate: (message.sharing == "static").then_some(message.static_rate),
+                    sharing: message.sharing,
+                    rate: message.rate,
+                    leasable: message.leasable,
+                    is_declared,
+                })
+            }
+            Entry::Upstream(message) => {
+                let (name, upstream) = parse_upstream(message)?;
+                Self::Upstream(Box::new(UpstreamLine {
+                    name: name.to_string(),
+                    definition: JsonNamedUpstream::new(&name, &upstream).into_definition(),
+                    credential_key: (!credential_key.is_empty())
+                        .then(|| STANDARD.encode(credential_key)),
+                    is_declared,
+                }))
+            }
+            Entry::Pause(pause) => {
+                let (platform, connection) = names(pause.key)?;
+                let remaining_seconds = pause.remaining.map(in_seconds);
+                Self::Pause(PauseLine { platform, connection, remaining_seconds, is_declared })
+            }
+            Entry::Charges(charges) => {
+                let (platform, connection) = names(charges.key)?;
+                let limits =
+                    charges.limits.iter().map(CountedLimit::of).collect::<Result<_, _>>()?;
+                Self::Charges(ChargesLine { platform, connection, limits })
+            }
+        })
+    }
+
+    /// What the line is about, for errors.
+    pub(super) fn title(&self) -> String {
+        let (kind, platform, connection) = match self {
+            Self::TurnstileExport(_) => return "the header".to_owned(),
+            Self::End(_) => return "the end".to_owned(),
+            Self::Upstream(line) => return format!("upstream {}", line.name),
+            Self::Limits(line) => ("limits", &line.platform, &line.connection),
+            Self::Allocation(line) => ("allocation", &line.platform, &line.connection),
+            Self::Pause(line) => ("pause", &line.platform, &line.connection),
+            Self::Charges(line) => ("charges", &line.platform, &line.connection),
+        };
+        format!("{kind} of {platform}/{connection}")
+    }
+
+    /// Checks an entry as far as that needs no node, and converts it.
+    pub(super) fn into_message(self) -> Result<v1::StateEntry, BadField> {
+        let (entry, is_declared) = match self {
+            Self::TurnstileExport(_) | Self::End(_) => {
+                let rule = "is in the middle of the file: import one export at a time";
+                return Err(BadField::new("turnstileExport", rule));
+            }
+            Self::Upstream(line) => return line.into_message(),
+            Self::Limits(line) => (line.to_entry()?, line.is_declared),
+            Self::Allocation(line) => (line.to_entry()?, line.is_declared),
+            Self::Pause(line) => (line.to_entry()?, line.is_declared),
+            Self::Charges(line) => (line.to_entry()?, false),
+        };
+        Ok(v1::StateEntry { entry: Some(entry), is_declared, credential_key: Vec::new() })
+    }
+}
+
+fn key(platform: &str, connection: &str) -> Result<v1::ConnectionKey, BadField> {
+    let field = if ConnectionKey::new(platform, "any").is_ok() { "connection" } else { "platform" };
+    let key = ConnectionKey::new(platform, connection);
+    Ok(fields::to_key(&key.map_err(|invalid| BadField::new(field, invalid))?))
+}
+
+/// Names the field of a message as JSON does.
+fn in_json(BadField { field, rule }: BadField) -> BadField {
+    BadField { field: json_field(&field), rule }
+}
+
+impl LimitsLine {
+    fn to_entry(&self) -> Result<Entry, BadField> {
+        let v1::ConnectionKey { platform, connection } = key(&self.platform, &self.connection)?;
+        let parsed = self.rate_limits.iter().enumerate();
+        let parsed = parsed
+            .map(|(at, limit)| limit.parse().map_err(|bad| bad.within_item("rateLimits", at)));
+        let limits = Limits::new(parsed.collect::<Result<Vec<_>, _>>()?);
+        let limits = to_limits(&limits.map_err(|invalid| BadField::new("rateLimits", invalid))?);
+        let pattern = Some(v1::LimitPattern { platform, connection });
+        Ok(Entry::Limits(v1::LimitPolicy { pattern, limits }))
+    }
+}
+
+impl AllocationLine {
+    fn to_entry(&self) -> Result<Entry, BadField> {
+        let message = v1::ConnectionSharing {
+            key: Some(key(&self.platform, &self.connection)?),
+            sharing: self.sharing.clone(),
+            static_rate: self.static_rate.unwrap_or_default(),
+            leasable: self.leasable,
+            rate: self.rate,
+        };
+        parse_allocation(message.clone()).map_err(in_json)?;
+        Ok(Entry::Allocation(message))
+    }
+}
+
+impl UpstreamLine {
+    fn into_message(self) -> Result<v1::StateEntry, BadField> {
+        let message = self.definition.into_message(self.name)?;
+        parse_upstream(message.clone()).map_err(in_json)?;
+        let decode = |text| STANDARD.decode(text).ok().filter(|key| key.len() == 32);
+        let credential_key = self.credential_key.map_or(Some(Vec::new()), decode);
+        let invalid = || BadField::new("credentialKey", "must be 32 bytes in Base64, as exported");
+        Ok(v1::StateEntry {
+            entry: Some(Entry::Upstream(message)),
+            is_declared: self.is_declared,
+            credential_key: credential_key.ok_or_else(invalid)?,
+        })
+    }
+}
+
+impl PauseLine {
+    fn to_entry(&self) -> Result<Entry, BadField> {
+        let parse = |seconds| parse_seconds("remainingSeconds", seconds, MAX_PAUSE);
+        Ok(Entry::Pause(v1::ConnectionPause {
+            key: Some(key(&self.platform, &self.connection)?),
+            remaining: self.remaining_seconds.map(parse).transpose()?.map(to_duration),
+        }))
+    }
+}
+
+impl ChargesLine {
+    fn to_entry(&self) -> Result<Entry, BadField> {
+        let limits = self.limits.iter().enumerate();
+        let limits = limits
+            .map(|(at, limit)| limit.to_message().map_err(|bad| bad.within_item("limits", at)));
+        let message = v1::ConnectionCharges {
+            key: Some(key(&self.platform, &self.connection)?),
+            limits: limits.collect::<Result<_, _>>()?,
+        };
+        parse_charges(message.clone())?;
+        Ok(Entry::Charges(message))
+    }
+}
+
+impl CountedLimit {
+    fn of(message: &v1::LimitCharges) -> Result<Self, BadField> {
+        let limit = message.limit.as_ref().ok_or_else(|| BadField::missing("limit"))?;
+        let counted = message.counted.iter();
+        let counted = counted.map(|units| (units.amount, f64::from(units.remaining_millis) / 1e3));
+        Ok(Self {
+            limit: JsonLimit::from(&fields::parse_limit(limit)?),
+            counted: counted.collect(),
+        })
+    }
+
+    fn to_message(&self) -> Result<v1::LimitCharges, BadField> {
+        let limit = self.limit.parse().map_err(|bad| bad.within("limit"))?;
+        let counted = self.counted.iter().map(|&(amount, seconds)| {
+            let remaining = parse_seconds("counted", seconds, MAX_REMAINING)?;
+            let millis = remaining.as_nanos().div_ceil(1_000_000);
+            Ok(v1::CountedUnits {
+                amount,
+                remaining_millis: u32::try_from(millis).unwrap_or(u32::MAX),
+            })
+        });
+        let counted = counted.collect::<Result<_, BadField>>()?;
+        Ok(v1::LimitCharges { limit: Some(to_limit(&limit)), counted })
+    }
+}

@@ -1,0 +1,236 @@
+//! Reads and checks a whole export, and divides its entries into parts that fit into a request.
+//!
+//! Promises: the same entries give the same parts, however the file is indented or its lines end.
+//! Settings have parts of their own, so that an edited limit does not change a part with charges,
+//! by which the cluster recognizes them.
+
+use std::cell::Cell;
+use std::io::{self, BufRead, Read};
+
+use prost::Message as _;
+use serde_json::value::RawValue;
+
+use super::line::{End, Header, Line, VERSION};
+use crate::cli::admin::printable;
+use crate::engine::format::RELEASE;
+use crate::wire::v1;
+use crate::wire::v1::state_entry::Entry;
+
+/// A node takes requests of 64 KiB.
+const MAX_PART_BYTES: usize = 60 * 1024;
+
+/// The ledger is locked while it merges a part.
+const MAX_PART_ENTRIES: usize = 512;
+
+/// The longest id and cluster of a header, which every request repeats.
+const MAX_ID_BYTES: usize = 256;
+
+const NOT_AN_EXPORT: &str = "the file does not begin like the output of `turnstile export`";
+
+/// Why a file cannot be imported.
+#[derive(Debug)]
+pub(super) enum ReadError {
+    Io(io::Error),
+    /// The text that follows the name of the file.
+    Invalid(String),
+}
+
+/// A setting of the file.
+#[derive(Debug)]
+pub(super) struct PlacedSetting {
+    /// Its line and title, for errors.
+    pub(super) place: String,
+    pub(super) message: v1::StateEntry,
+}
+
+/// A valid export.
+#[derive(Debug)]
+pub(super) struct Export {
+    pub(super) header: Header,
+    /// Limits, allocations and upstreams.
+    pub(super) settings: Vec<PlacedSetting>,
+    pub(super) pauses: Parts,
+    pub(super) charges: Parts,
+}
+
+/// Entries in parts. Each is encoded, which takes a tenth of the memory.
+#[derive(Debug, Default)]
+pub(super) struct Parts {
+    parts: Vec<(usize, Vec<u8>)>,
+    pub(super) entries: usize,
+}
+
+impl Parts {
+    pub(super) fn push(&mut self, entry: &v1::StateEntry) {
+        let bytes = entry.encode_length_delimited_to_vec();
+        let has_room = |(count, part): &&mut (usize, Vec<u8>)| {
+            *count < MAX_PART_ENTRIES && part.len() + bytes.len() <= MAX_PART_BYTES
+        };
+        match self.parts.last_mut().filter(has_room) {
+            Some((count, part)) => {
+                *count += 1;
+                part.extend(bytes);
+            }
+            None => self.parts.push((1, bytes)),
+        }
+        self.entries += 1;
+    }
+
+    pub(super) fn iter(&self) -> impl Iterator<Item = Vec<v1::StateEntry>> {
+        self.parts.iter().map(|(count, part)| {
+            let mut rest = part.as_slice();
+            // These bytes were encoded above.
+            (0..*count)
+                .filter_map(|_| v1::StateEntry::decode_length_delimited(&mut rest).ok())
+                .collect()
+        })
+    }
+}
+
+/// Counts the lines that the parser has read.
+struct CountingLines<'a, R> {
+    input: R,
+    line: &'a Cell<usize>,
+}
+
+impl<R: Read> Read for CountingLines<'_, R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let count = self.input.read(buffer)?;
+        let ends = buffer.iter().take(count).filter(|byte| **byte == b'\n').count();
+        self.line.set(self.line.get() + ends);
+        Ok(count)
+    }
+}
+
+/// Reads an export to its end.
+pub(super) fn read(mut input: impl BufRead) -> Result<Export, ReadError> {
+    skip_byte_order_mark(&mut input)?;
+    let last_line = Cell::new(1);
+    let input = CountingLines { input, line: &last_line };
+    let values = serde_json::Deserializer::from_reader(input).into_iter::<Box<RawValue>>();
+    let mut lines = values.map(|value| {
+        let value = value.map_err(not_json)?;
+        let number = last_line.get() - value.get().matches('\n').count();
+        Ok((number, parse(number, &value)))
+    });
+    let header = match lines.next().transpose()? {
+        Some((_, Ok(Line::TurnstileExport(header)))) => check_header(header)?,
+        Some((_, Err(ReadError::Invalid(problem)))) => {
+            return Err(ReadError::Invalid(format!("{problem}; {NOT_AN_EXPORT}")));
+        }
+        Some((number, _)) => return Err(invalid(number, NOT_AN_EXPORT)),
+        None => return Err(ReadError::Invalid(" is empty".to_owned())),
+    };
+    let (settings, pauses, charges) = Default::default();
+    let mut export = Export { header, settings, pauses, charges };
+    let mut last = (1, "the header".to_owned());
+    while let Some((number, line)) = lines.next().transpose()? {
+        let line = line?;
+        if let Line::End(End { entries }) = line {
+            if let Some((number, _)) = lines.next().transpose()? {
+                return Err(invalid(number, "follows the end: import one export at a time"));
+            }
+            return export.complete(number, entries);
+        }
+        last = (number, line.title());
+        export.add(&last, line)?;
+    }
+    let (number, title) = last;
+    Err(invalid(number, &format!("the file is cut off after this entry ({title}): export again")))
+}
+
+impl Export {
+    fn add(&mut self, (number, title): &(usize, String), line: Line) -> Result<(), ReadError> {
+        let place = || printable(&format!(", line {number} ({title})"));
+        let message = line.into_message();
+        let message = message.map_err(|bad| {
+            ReadError::Invalid(format!("{}: {}", place(), printable(&bad.to_string())))
+        })?;
+        match message.entry {
+            Some(Entry::Charges(_)) => self.charges.push(&message),
+            Some(Entry::Pause(_)) => self.pauses.push(&message),
+            Some(Entry::Limits(_) | Entry::Allocation(_) | Entry::Upstream(_)) | None => {
+                self.settings.push(PlacedSetting { place: place(), message });
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) const fn entries(&self) -> usize {
+        self.settings.len() + self.pauses.entries + self.charges.entries
+    }
+
+    /// The export, if it has as many entries as its end states.
+    fn complete(self, number: usize, stated: usize) -> Result<Self, ReadError> {
+        let found = self.entries();
+        if found == stated {
+            return Ok(self);
+        }
+        let problem = format!(
+            "the end states {stated} entries, but the file has {found}: export again, or correct \
+             the number if you have edited the file"
+        );
+        Err(invalid(number, &problem))
+    }
+}
+
+fn skip_byte_order_mark(input: &mut impl BufRead) -> Result<(), ReadError> {
+    match input.fill_buf().map_err(ReadError::Io)? {
+        [0xef, 0xbb, 0xbf, ..] => input.consume(3),
+        [0xff, 0xfe, ..] | [0xfe, 0xff, ..] => {
+            return Err(ReadError::Invalid(" is in UTF-16: save it as UTF-8".to_owned()));
+        }
+        _ => {}
+    }
+    Ok(())
+}
+
+fn check_header(header: Header) -> Result<Header, ReadError> {
+    let numbers = |release: &str| -> Vec<u64> {
+        release.split(['.', '-', '+']).take(3).map_while(|part| part.parse().ok()).collect()
+    };
+    if header.version > VERSION || numbers(&header.release) > numbers(RELEASE) {
+        let Header { version, release, .. } = header;
+        let problem = format!(
+            "the export is of release {release} (version {version}), which is newer than this \
+             release {RELEASE} (version {VERSION}): import it with that release"
+        );
+        return Err(invalid(1, &problem));
+    }
+    if header.id.is_empty() || header.id.len().max(header.cluster.len()) > MAX_ID_BYTES {
+        let problem =
+            format!("the header must have an id, and its texts at most {MAX_ID_BYTES} bytes");
+        return Err(invalid(1, &problem));
+    }
+    Ok(header)
+}
+
+fn parse(number: usize, value: &RawValue) -> Result<Line, ReadError> {
+    serde_json::from_str(value.get()).map_err(|error| {
+        // Tracking the path takes time, so only a line that has failed is read that way.
+        let mut reader = serde_json::Deserializer::from_str(value.get());
+        let path = serde_path_to_error::deserialize::<_, Line>(&mut reader).err();
+        let path = path.map(|error| error.path().to_string()).filter(|path| path != ".");
+        let field = path.map(|path| format!("{path}: ")).unwrap_or_default();
+        invalid(number, &format!("{field}{}", without_position(&error)))
+    })
+}
+
+fn not_json(error: serde_json::Error) -> ReadError {
+    if error.is_io() {
+        ReadError::Io(error.into())
+    } else if error.is_eof() {
+        invalid(error.line(), "the file is cut off within this entry: export again")
+    } else {
+        invalid(error.line(), &format!("not JSON: {}", without_position(&error)))
+    }
+}
+
+fn without_position(error: &serde_json::Error) -> String {
+    let text = error.to_string();
+    text.rsplit_once(" at line ").map_or(text.as_str(), |(problem, _)| problem).to_owned()
+}
+
+fn invalid(line: usize, problem: &str) -> ReadError {
+    ReadError::Invalid(format!(", line {line}: {}", printable(problem)))
+}
