@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use prost::Message as _;
 use tonic::{Code, Request, Status};
 
+use super::peer_discovery::reported_address;
 use super::{Peers, compatibility};
 use crate::engine::grant::NodeId;
 use crate::engine::membership::Role;
@@ -41,6 +42,10 @@ impl Peers {
         request: v1::GreetRequest,
         origin: &Origin,
     ) -> Result<v1::GreetResponse, Status> {
+        let address = reported_address(&request.listens_at, origin.address);
+        if let Some((sender, address)) = request.sender.as_ref().zip(address.as_ref()) {
+            self.locate(NodeId::new(sender.node), address);
+        }
         let caller = self.identify_of_any_cluster(request.sender.as_ref())?;
         if let Some(message) = self.cluster_mismatch(&caller) {
             // One of the two clusters may replace the other, so each must know how the other is.
@@ -52,7 +57,7 @@ impl Peers {
         if let Some(reserved) = origin.reserved.as_ref().filter(|reserved| !reserved.is_kept()) {
             self.admit(peer.incarnation.node, reserved)?;
         }
-        self.add_hint_from(&request.listens_at, origin.address);
+        self.add_hints(address);
         let status = node_status::parse_node_status(request.status);
         self.learn_from(&peer, &status);
         for link in self.shared.links.to(peer.incarnation.node).iter() {

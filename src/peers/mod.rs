@@ -33,6 +33,7 @@ mod listener;
 mod local_node;
 mod mark_down;
 mod owner_session;
+mod partition;
 mod peer_discovery;
 mod peer_identity;
 mod peer_sessions;
@@ -47,7 +48,6 @@ mod server;
 mod status;
 mod transport;
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
@@ -71,6 +71,7 @@ pub use self::listener::BindError;
 pub(crate) use self::listener::{PeerListener, serve};
 pub(crate) use self::local_node::LocalNode;
 pub(crate) use self::mark_down::mark_silent_members_down;
+use self::partition::Partition;
 use self::peer_discovery::Hints;
 pub(crate) use self::peer_discovery::discover_peers;
 use self::peer_identity::PeerIdentity;
@@ -127,8 +128,7 @@ struct Shared {
     quorum_seen_at: Mutex<Option<Timestamp>>,
     /// Whether there was no such contact within [`QUORUM_TIMEOUT`].
     is_isolated: watch::Sender<bool>,
-    /// The nodes from which fault injection has cut this node off.
-    partitioned: Mutex<BTreeSet<NodeId>>,
+    partition: Mutex<Partition>,
     /// Notified when a session begins or ends, when the replicas change, and when another node
     /// answers at an address.
     changed: watch::Sender<()>,
@@ -167,7 +167,7 @@ impl Peers {
         listens_at: String,
         tls: Option<TlsClient>,
     ) -> Self {
-        let (links, hints, is_handing_over, quorum_seen_at, partitioned) = Default::default();
+        let (links, hints, is_handing_over, quorum_seen_at, partition) = Default::default();
         let status =
             Mutex::new(NodeStatus { newest_level: Level::newest(), ..NodeStatus::default() });
         let changed = watch::Sender::new(());
@@ -185,10 +185,10 @@ impl Peers {
                 is_handing_over,
                 is_closed: AtomicBool::new(false),
                 newcomer_until: Mutex::new(newcomer_until),
-                healing: HealingState::default(),
+                healing: HealingState::new(),
                 quorum_seen_at,
                 is_isolated: watch::Sender::new(false),
-                partitioned,
+                partition,
                 changed,
                 relay: Mutex::default(),
             }),
@@ -223,21 +223,6 @@ impl Peers {
             to,
             oldest_protocol: Some(OLDEST_PROTOCOL),
         }
-    }
-
-    fn is_partitioned(&self, node: NodeId) -> bool {
-        self.shared.partitioned.lock().contains(&node)
-    }
-
-    /// Cuts this node off from `nodes`, and from no others, as a network partition would.
-    pub(crate) fn inject_partition(&self, nodes: impl IntoIterator<Item = NodeId>) {
-        *self.shared.partitioned.lock() = nodes.into_iter().collect();
-        for link in self.links().iter() {
-            if link.observation().is_some_and(|peer| self.is_partitioned(peer.incarnation.node)) {
-                link.end_session();
-            }
-        }
-        self.shared.changed.send_replace(());
     }
 
     /// The last observation of each link, however old, except those of this node itself.

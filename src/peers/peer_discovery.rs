@@ -55,21 +55,6 @@ impl Peers {
         }
     }
 
-    /// Adds the address that a node reports as its own. If its IP address is unspecified, such as
-    /// `0.0.0.0`, the one from which the node has called is used.
-    pub(super) fn add_hint_from(&self, listens_at: &str, from: Option<SocketAddr>) {
-        let address = match (listens_at.parse::<SocketAddr>(), from) {
-            (Ok(address), Some(from)) if address.ip().is_unspecified() => {
-                SocketAddr::new(from.ip().to_canonical(), address.port()).to_string()
-            }
-            (Ok(address), None) if address.ip().is_unspecified() => return,
-            _ => listens_at.to_owned(),
-        };
-        if !address.is_empty() {
-            self.add_hints([address]);
-        }
-    }
-
     /// The addresses of nodes that answered recently, for a node that pings this one. Only those of
     /// replicas if this node knows them, because a new node needs no others.
     pub(super) fn known_addresses(&self) -> Vec<String> {
@@ -90,6 +75,17 @@ impl Peers {
             .take(MAX_HINTS)
             .map(|link| link.address().to_owned())
             .collect()
+    }
+}
+
+/// The address that a node reports as its own. If its IP address is unspecified, such as `0.0.0.0`,
+/// the one from which the node has called is used.
+pub(super) fn reported_address(listens_at: &str, from: Option<SocketAddr>) -> Option<String> {
+    match listens_at.parse::<SocketAddr>() {
+        Ok(address) if address.ip().is_unspecified() => {
+            Some(SocketAddr::new(from?.ip().to_canonical(), address.port()).to_string())
+        }
+        Ok(_) | Err(_) => (!listens_at.is_empty()).then(|| listens_at.to_owned()),
     }
 }
 

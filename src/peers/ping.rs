@@ -15,7 +15,7 @@ use super::duplicate_node_id::DuplicateNodeId;
 use super::link::{Link, PeerObservation, PingResult};
 use super::{PeerIdentity, Peers};
 use crate::clock;
-use crate::engine::grant::Incarnation;
+use crate::engine::grant::{Incarnation, NodeId};
 use crate::engine::healing::{Answer, Report};
 use crate::engine::time::Timestamp;
 use crate::wire::{healing, node_status, v1};
@@ -64,7 +64,7 @@ async fn ping_once(peers: &Peers, link: &Arc<Link>) -> Result<Incarnation, PingE
     match within_timeout(peers.incompatibility(link, &response)).await? {
         Some(incompatible) => Err(PingError::Incompatible(incompatible)),
         None => {
-            let answer = parse_answer(peers, &response, pinged_at);
+            let answer = parse_answer(peers, link, &response, pinged_at);
             let recorded = record_response(peers, link, response, round_trip);
             // A node that was bound to another cluster while it answered is refused only here.
             if let Some(answer) = answer.filter(|_| link.duplicate().is_none()) {
@@ -152,7 +152,7 @@ fn record_failure(peers: &Peers, link: &Link, status: &Status, pinged_at: Timest
     if causes.any(|cause| cause.downcast_ref().is_some_and(is_refusal)) {
         link.record_refusal(pinged_at);
     } else if let Ok(response) = v1::GreetResponse::decode(status.details())
-        && let Some(answer) = parse_answer(peers, &response, pinged_at)
+        && let Some(answer) = parse_answer(peers, link, &response, pinged_at)
     {
         link.record_answer(answer);
     }
@@ -161,9 +161,11 @@ fn record_failure(peers: &Peers, link: &Link, status: &Status, pinged_at: Timest
 /// What healing needs of a response from a node of any cluster. `None` if it is not valid.
 fn parse_answer(
     peers: &Peers,
+    link: &Link,
     response: &v1::GreetResponse,
     asked_at: Timestamp,
 ) -> Option<Answer> {
+    peers.locate(NodeId::new(response.sender.as_ref()?.node), link.address());
     let PeerIdentity { incarnation, cluster, is_bound } =
         peers.identify_of_any_cluster(response.sender.as_ref()).ok()?;
     let status = node_status::parse_node_status(response.status.clone());
