@@ -82,7 +82,7 @@ const RELEASE_TIMEOUT: Duration = Duration::from_secs(60);
 #[cfg(test)]
 pub(crate) type PrivateValues = (
     (storage::Identity, cluster_identity::AcceptorState, storage::PurgePoint, openraft::Vote<u64>),
-    (openraft::Entry<types::TypeConfig>, snapshots::Meta),
+    (openraft::Entry<TypeConfig>, snapshots::Meta),
     (network::RaftMessage, network::RaftReply),
 );
 

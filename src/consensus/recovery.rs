@@ -247,5 +247,6 @@ pub(super) fn failed(error: impl Error) -> RecoveryError {
     RecoveryError::Failed { reason: error.to_string() }
 }
 
-#[cfg(all(test, feature = "cli"))]
+#[cfg(test)]
+#[cfg(feature = "cli")]
 mod tests;

@@ -27,7 +27,7 @@ HEALED_WITHIN_SECONDS = 20
 
 WORKER = """
 import sys
-from turnstile import Connection, RateLimit, Turnstile, throttle
+from turnstile import Connection, RateLimit, Turnstile
 with Turnstile.embedded() as client:
     print("ready", flush=True)
     for line in sys.stdin:
@@ -36,7 +36,7 @@ with Turnstile.embedded() as client:
         if verb == "try":
             print("granted" if client.try_acquire(connection) else "refused", flush=True)
         else:
-            throttle(connection)(print)("granted", flush=True)
+            client.throttle(connection, lambda: print("granted", flush=True))
 """
 
 

@@ -62,14 +62,13 @@ fn respond(query: &[u8], ports: &[u16]) -> Option<Vec<u8>> {
     let query = Message::from_vec(query).ok()?;
     let question = query.queries.first()?;
     let name = question.name();
-    let data: Vec<RData> = match question.query_type() {
-        RecordType::SRV => {
-            ports.iter().map(|port| RData::SRV(SRV::new(0, 0, *port, name.clone()))).collect()
-        }
-        kind => (kind == RecordType::A)
-            .then_some(RData::A(A(Ipv4Addr::LOCALHOST)))
-            .into_iter()
-            .collect(),
+    let kind = question.query_type();
+    let data: Vec<RData> = if kind == RecordType::SRV {
+        ports.iter().map(|port| RData::SRV(SRV::new(0, 0, *port, name.clone()))).collect()
+    } else if kind == RecordType::A {
+        vec![RData::A(A(Ipv4Addr::LOCALHOST))]
+    } else {
+        Vec::new()
     };
     let mut response = Message::response(query.metadata.id, OpCode::Query);
     response.add_query(question.clone());

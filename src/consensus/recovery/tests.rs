@@ -14,7 +14,8 @@ use crate::engine::cost::Cost;
 use crate::engine::grant::{Epoch, Incarnation, LogIndex, ShardCount};
 use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::{
-    Action, Batch, BatchNumber, CommandOutcome, Demand, Ledger, Proposal, Verdict,
+    Action, Batch, BatchNumber, Command, CommandOutcome, Demand, Ledger, LedgerEntry, Proposal,
+    Verdict,
 };
 use crate::engine::rate::{Limits, RateLimit};
 use crate::engine::time::LedgerTime;

@@ -74,8 +74,12 @@ impl LedgerReader {
 
     /// Whether the cluster has committed nothing since it was founded or inherited.
     pub(crate) fn is_new(&self) -> bool {
-        let ledger = &self.applied.lock().ledger;
-        ledger.now() == LedgerTime::ZERO || ledger.is_just_inherited()
+        self.is_empty() || self.is_just_inherited()
+    }
+
+    /// Whether no entry was ever applied to the ledger.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.applied.lock().ledger.now() == LedgerTime::ZERO
     }
 
     /// The entry with which a new cluster takes this ledger over.

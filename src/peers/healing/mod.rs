@@ -24,7 +24,8 @@ use crate::clock;
 use crate::consensus::Consensus;
 use crate::engine::grant::ClusterId;
 use crate::engine::healing::{
-    Census, Duty, HealingStatus, Mandate, Origin, Predecessor, Records, Step, Succession,
+    Census, Duty, HealingStatus, LogPosition, Mandate, Origin, Predecessor, Records, Step,
+    Succession,
 };
 use crate::engine::membership::Role;
 
@@ -60,8 +61,10 @@ pub(crate) enum Restart {
 }
 
 /// The state of healing that other tasks of the node read and write.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(super) struct HealingState {
+    mandate: Mutex<Mandate<String>>,
+    /// Without the state of the mandate, which depends on the time.
     status: Mutex<HealingStatus>,
     records: Mutex<Option<Arc<Records<String>>>>,
     /// Why the last lookup has failed, if it has.
@@ -73,10 +76,19 @@ pub(super) struct HealingState {
     has_served: Mutex<bool>,
 }
 
+impl HealingState {
+    pub(super) fn new() -> Self {
+        let mandate = Mutex::new(Mandate::new(Predecessor::default()));
+        let (status, records, lookup_error, outage, forced, has_served) = Default::default();
+        Self { mandate, status, records, lookup_error, outage, forced, has_served }
+    }
+}
+
 impl Peers {
     /// This node's part in healing, as it reports it to others.
     pub(super) fn healing_status(&self) -> HealingStatus {
-        *self.shared.healing.status.lock()
+        let mandate = self.shared.healing.mandate.lock().state_at(self.clock().now());
+        HealingStatus { mandate, ..*self.shared.healing.status.lock() }
     }
 
     /// Why this node's cluster grants nothing, and what to do about it. `None` while it works.
@@ -99,7 +111,7 @@ pub(crate) fn heal(
     let (now, Inheritance { predecessor, replaces }) =
         (peers.clock().now(), config.inheritance.clone());
     // Both before the first ping is answered, and before the first entry is stamped.
-    let (heals, log) = (config.heals, consensus.log_position());
+    let (heals, log) = (config.heals, reported_log(&consensus));
     *peers.shared.healing.status.lock() =
         HealingStatus { heals, log, replaces, ..HealingStatus::default() };
     if heals {
@@ -107,15 +119,22 @@ pub(crate) fn heal(
     }
     let origin = if peers.shared.identity.is_bound() { Origin::Restarted } else { Origin::New };
     let succession = Succession::new(now, origin, config.expect);
-    let (mandate, outages) = (Mandate::new(predecessor), OutageLog::new(now));
-    Healer { peers, consensus, config, mandate, succession, outages }.run()
+    *peers.shared.healing.mandate.lock() = Mandate::new(predecessor);
+    Healer { peers, consensus, config, succession, outages: OutageLog::new(now) }.run()
+}
+
+/// The end of the log, as nodes compare it. After a restart, the ledger is empty only because the
+/// log is not applied yet.
+fn reported_log(consensus: &Consensus) -> Option<LogPosition> {
+    let position = consensus.log_position()?;
+    let is_applied = consensus.raft_status().applied_index == Some(position.index);
+    Some(if is_applied && consensus.ledger().is_empty() { LogPosition::EMPTY } else { position })
 }
 
 struct Healer {
     peers: Peers,
     consensus: Arc<Consensus>,
     config: HealingConfig,
-    mandate: Mandate<String>,
     succession: Succession,
     outages: OutageLog,
 }
@@ -128,7 +147,7 @@ impl Healer {
                 return restart;
             }
             let awaits_mandate = self.config.heals
-                && self.mandate.until().is_none()
+                && !self.consensus.has_mandate()
                 && peers.role_of(peers.node()) != Role::Observer;
             let is_steady = peers.has_working_cluster() && !awaits_mandate;
             let interval = if is_steady { STEADY_INTERVAL } else { INTERVAL };
@@ -145,18 +164,20 @@ impl Healer {
             return Some(Restart::AsHeir(inheritance));
         }
         if self.config.heals {
-            self.mandate.update(census, self.duty());
-            self.consensus.mandate().set(census.now, self.mandate.until());
+            let duty = self.duty();
+            let mut mandate = state.mandate.lock();
+            mandate.update(census, duty);
+            self.consensus.mandate().set(census.now, mandate.until());
         }
         if self.config.keeps_id || *state.has_served.lock() {
             self.succession.on_serving();
         }
         let step = self.succession.next(census);
+        let gathers = state.mandate.lock().gathers();
         let status = HealingStatus {
-            mandate: self.mandate.state(),
-            gathers: self.mandate.gathers(),
+            gathers,
             is_lost: self.succession.is_lost(),
-            log: self.consensus.log_position(),
+            log: reported_log(&self.consensus),
             ..census.own.healing
         };
         if std::mem::replace(&mut *state.status.lock(), status).is_lost != status.is_lost {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::HealingConfig;
 use crate::consensus::Consensus;
-use crate::engine::healing::{Census, MandateState, Obstacle, Step};
+use crate::engine::healing::{Census, LogPosition, MandateState, Obstacle, Step};
 use crate::engine::time::Timestamp;
 use crate::peers::Peers;
 
@@ -38,8 +38,10 @@ impl Peers {
             return Some(self.without_cluster(config));
         }
         let cause = self.cause(census, consensus);
+        let is_new = census.own.healing.log.is_none_or(|log| log == LogPosition::EMPTY)
+            || consensus.ledger().is_just_inherited();
         let remedy = match step {
-            Step::Stay if census.own.healing.log.is_none() || consensus.ledger().is_new() => {
+            Step::Stay if is_new => {
                 return Some(awaited_mandate(census));
             }
             Step::Stay => "wait a few seconds".to_owned(),
@@ -133,7 +135,7 @@ fn awaited_mandate(census: &Census<'_, String>) -> String {
     format!(
         "a new cluster waits until no other can be granting at the listed addresses that do not \
          answer ({}); it needs more than half of the listed nodes, and starts sooner if the dead \
-         ones are removed from the records",
+         ones are removed from the records, or, {FORCE}",
         named(in_doubt)
     )
 }

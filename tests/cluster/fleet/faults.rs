@@ -160,11 +160,10 @@ impl Run {
         match fault {
             Fault::KillMajority | Fault::KillListedMajority => self.fleet.run(&lost),
             Fault::PauseMajority => self.fleet.signal(&lost, "CONT"),
-            // The survivor that has a new id is not cut off, so these may be starting again.
             _ => {
                 self.fleet.set_listed(&lost, true);
                 for pod in &lost {
-                    self.fleet.api(*pod).command("fault partition").await;
+                    self.fleet.api(*pod).succeed("fault partition").await;
                 }
             }
         }
