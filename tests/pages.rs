@@ -30,8 +30,8 @@ use support::server_process::ServerProcess;
 use turnstile::api::{ACCESS_RULES, AccessRule, Needed};
 
 /// Each page with its largest size in bytes.
-const PAGES: [(&str, usize); 19] = [
-    ("README.md", 8_192),
+const PAGES: [(&str, usize); 24] = [
+    ("README.md", 10_240),
     ("ARCHITECTURE.md", 25_000),
     ("CHANGELOG.md", 8_192),
     ("examples/README.md", 14_336),
@@ -44,6 +44,11 @@ const PAGES: [(&str, usize); 19] = [
     ("deploy/batching.md", 8_192),
     ("deploy/packages/README.md", 4_096),
     ("docs/operations/upgrading.md", 20_480),
+    ("docs/operations/kubernetes.md", 12_288),
+    ("docs/operations/recovery.md", 8_192),
+    ("docs/operations/state.md", 10_240),
+    ("docs/local-node.md", 8_192),
+    ("docs/internals/healing.md", 8_192),
     ("docs/internals/formats.md", 8_192),
     ("tests/README.md", 12_288),
     ("tests/releases/README.md", 4_096),
