@@ -30,7 +30,7 @@ use support::server_process::ServerProcess;
 use turnstile::api::{ACCESS_RULES, AccessRule, Needed};
 
 /// Each page with its largest size in bytes.
-const PAGES: [(&str, usize); 24] = [
+const PAGES: [(&str, usize); 25] = [
     ("README.md", 10_240),
     ("ARCHITECTURE.md", 25_000),
     ("CHANGELOG.md", 8_192),
@@ -48,6 +48,7 @@ const PAGES: [(&str, usize); 24] = [
     ("docs/operations/recovery.md", 8_192),
     ("docs/operations/state.md", 10_240),
     ("docs/local-node.md", 8_192),
+    ("docs/default-client.md", 4_096),
     ("docs/internals/healing.md", 8_192),
     ("docs/internals/formats.md", 8_192),
     ("tests/README.md", 12_288),
