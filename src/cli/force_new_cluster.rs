@@ -31,11 +31,11 @@ const CONSEQUENCES: &str = "\
 This makes a new cluster of this node alone, with everything in its log.
 
   The other nodes must be gone for good. If a majority of them runs or is started again, it keeps
-  granting slots in parallel with this node, and limits are exceeded. This command cannot detect
-  that.
+  granting slots in parallel with this node, and limits are exceeded. This command cannot rule that
+  out.
 
   Grants that are missing in this log are lost. To make up for them, the node grants nothing on a
-  connection until the longest window of that connection has passed after the next start.
+  connection until the longest window of that connection has passed in the new cluster.
 ";
 
 const REMAINING_IF_STOPPED: &str = "  \
@@ -159,7 +159,7 @@ async fn recover_running(
         let reply = async {
             let mut client = RecoveryServiceClient::new(nodes.connect(address).await?);
             let reply = client.force_new_cluster(ForceNewClusterRequest { cluster }).await;
-            reply.map(tonic::Response::into_inner).map_err(|status| admin::status_message(&status))
+            reply.map(tonic::Response::into_inner).map_err(|status| refusal(&status))
         };
         let reply = timeout(within, reply).await;
         reply.unwrap_or_else(|_| Err(format!("no reply within {within:?}"))).map_err(failed)
@@ -178,6 +178,15 @@ async fn recover_running(
     let cluster = call(Some(found.cluster), FORCE_TIMEOUT).await?.new_cluster.unwrap_or_default();
     print(&format!("Done: this node now leads cluster {}.\n", printable(&cluster)))?;
     Ok(ExitCode::SUCCESS)
+}
+
+fn refusal(status: &tonic::Status) -> String {
+    if status.code() == tonic::Code::Unimplemented {
+        return "it cannot be recovered while it runs: give the public address, not the peer \
+                address; stop a node of release 0.1.0, and use --data"
+            .to_owned();
+    }
+    admin::status_message(status)
 }
 
 /// What a running node would report of itself.

@@ -64,8 +64,7 @@ pub(crate) async fn run(args: StatusArgs) -> Result<ExitCode, CommandError> {
         let overview = JsonOverview::new(&overview, nodes.addresses(), &answers);
         admin::json_line(&deprecated::json::status(overview.with_outages(&outages)))?
     } else {
-        let lines = outages.iter().map(|outage| format!("nothing is granted: {outage}\n"));
-        page(&rows, &overview) + &lines.collect::<String>()
+        page(&rows, &overview, &outages)
     })?;
     let is_healthy = answers.iter().all(Result::is_ok) && overview.is_led() && outages.is_empty();
     Ok(if is_healthy { ExitCode::SUCCESS } else { ExitCode::FAILURE })
@@ -82,7 +81,11 @@ async fn outages(nodes: &Nodes) -> BTreeSet<String> {
 }
 
 /// A table of the nodes, and a summary of each cluster.
-fn page(nodes: &[(&str, &NodeResult<GetStatusResponse>)], overview: &Overview) -> String {
+fn page(
+    nodes: &[(&str, &NodeResult<GetStatusResponse>)],
+    overview: &Overview,
+    outages: &BTreeSet<String>,
+) -> String {
     let rows = nodes.iter().map(|(address, answer)| {
         let (address, state) = ((*address).to_owned(), overview.state(answer).name().to_owned());
         match answer {
@@ -108,18 +111,27 @@ fn page(nodes: &[(&str, &NodeResult<GetStatusResponse>)], overview: &Overview) -
     let clusters = overview.clusters.values().map(|cluster| {
         cluster_line(cluster) + &commit_latency(cluster) + &pending_upgrade(cluster, nodes)
     });
-    let no_leader = (!overview.clusters.is_empty() && !overview.is_led()).then(|| {
+    let led = overview.clusters.values().filter(|cluster| cluster.leader.is_some()).count();
+    let several = (led > 1).then(|| {
+        format!("{led} clusters grant: callers that use more than one can exceed their limits\n")
+    });
+    let subject = if led > 0 { "a node grants nothing" } else { "nothing is granted" };
+    let causes = outages.iter().map(|outage| format!("{subject}: {outage}\n"));
+    let is_leaderless = !overview.clusters.is_empty() && !overview.is_led();
+    let no_leader = (is_leaderless && outages.is_empty()).then(|| {
         "there is no leader, so nothing is granted: check that a majority of the voters runs\n"
             .to_owned()
     });
-    let no_node = overview.clusters.is_empty().then(|| {
+    let no_node = (overview.clusters.is_empty() && outages.is_empty()).then(|| {
         "no node answers: check that one runs there, or give other addresses with --node\n"
             .to_owned()
     });
     [table(HEAD, FIRST_NUMBER_COLUMN, &rows), "\n".to_owned()]
         .into_iter()
         .chain(clusters)
+        .chain(several)
         .chain(no_leader)
+        .chain(causes)
         .chain(no_node)
         .collect::<String>()
         .trim_end()

@@ -187,8 +187,8 @@ fn summary(export: &Export, skipped: u64, is_json: bool) -> Result<String, Comma
     );
     if skipped > 0 {
         text += &format!(
-            "left out: {skipped} of these, which the cluster has already or takes from its \
-             settings file\n"
+            "left out: {skipped} of these, which the cluster has already or which came from a \
+             settings file; check that the cluster's own file declares those\n"
         );
     }
     Ok(text)

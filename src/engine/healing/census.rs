@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::{MAX_TTL, MandateState, RECENT, RECORDS_LAST};
-use crate::engine::grant::{ClusterId, Incarnation};
+use crate::engine::grant::{ClusterId, Incarnation, NodeId};
 use crate::engine::time::Timestamp;
 
 /// The last entry of a log. Within a cluster, the higher position has the longer ledger. Between
@@ -176,6 +176,13 @@ impl<'a, A: Ord> Census<'a, A> {
     /// Whether a node belongs to another cluster than this node.
     pub(super) fn is_foreign(&self, report: &Report) -> bool {
         report.cluster.is_some() && report.cluster != self.own.cluster
+    }
+
+    /// A node that grants as a member of another cluster, with that cluster.
+    #[must_use]
+    pub fn rival(&self) -> Option<(NodeId, ClusterId)> {
+        let rival = self.others().find(|other| other.serves && self.is_foreign(other))?;
+        Some((rival.incarnation.node, rival.cluster?))
     }
 
     /// Whether an address refuses connections now.

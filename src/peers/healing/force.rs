@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use thiserror::Error;
 
-use super::Inheritance;
+use super::{Inheritance, outage};
 use crate::consensus::Consensus;
 use crate::engine::grant::{ClusterId, NodeId};
 use crate::engine::healing::{Contact, LogPosition, Predecessor, RECENT};
@@ -17,6 +17,8 @@ pub(crate) enum ForceError {
     NoCluster,
     #[error("the node's cluster has a majority, so there is nothing to recover")]
     Works,
+    #[error("a second cluster would exceed the limits, because {}", outage::replaced_by(*.0))]
+    Replaced((NodeId, ClusterId)),
     #[error(
         "node {node} has no log, so there is nothing to recover: choose a voter or a learner; if \
          none is left, start all nodes again with empty data directories"
@@ -42,10 +44,13 @@ impl Peers {
     /// Describes this node as the origin of a new cluster.
     ///
     /// # Errors
-    /// When its cluster works, or it has no log.
+    /// When its cluster or that of a peer works, or it has no log.
     pub(crate) fn survivor(&self, consensus: &Consensus) -> Result<Survivor, ForceError> {
         if !*self.shared.is_isolated.borrow() {
             return Err(ForceError::Works);
+        }
+        if let Some(rival) = self.with_census(|census| census.rival()) {
+            return Err(ForceError::Replaced(rival));
         }
         let (node, cluster) = (self.node(), self.shared.identity.cluster());
         let log = consensus.log_position().ok_or(ForceError::NoLog { node })?;

@@ -185,7 +185,10 @@ impl Healer {
             self.peers.shared.changed.send_replace(());
         }
         let outage = self.peers.describe_outage(census, &step, &self.config, &self.consensus);
-        self.outages.log(census.now, outage.as_deref());
+        // A node that leaves reports no outage, although that has not ended.
+        if !census.own.is_leaving {
+            self.outages.log(census.now, outage.as_deref());
+        }
         *state.outage.lock() = outage;
         match step {
             Step::Stay | Step::Wait(_) => None,

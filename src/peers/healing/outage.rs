@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use super::HealingConfig;
 use crate::consensus::Consensus;
+use crate::engine::grant::{ClusterId, NodeId};
 use crate::engine::healing::{Census, LogPosition, MandateState, Obstacle, Step};
 use crate::engine::time::Timestamp;
 use crate::peers::Peers;
@@ -17,7 +18,7 @@ const LOG_INTERVAL: Duration = Duration::from_secs(10);
 const MAX_NAMED: usize = 5;
 
 const FORCE: &str = "if they are gone for good, run `turnstile force-new-cluster --node ADDRESS` \
-                     for the node with the longest log";
+                     with the public address of the node that has the longest log";
 
 impl Peers {
     /// The cause and the remedy. `None` while the cluster works.
@@ -36,6 +37,9 @@ impl Peers {
         }
         if census.own.cluster.is_none() {
             return Some(self.without_cluster(config));
+        }
+        if let (Step::Wait(_), Some(rival)) = (step, census.rival()) {
+            return Some(replaced_by(rival));
         }
         let cause = self.cause(census, consensus);
         let is_new = census.own.healing.log.is_none_or(|log| log == LogPosition::EMPTY)
@@ -124,6 +128,15 @@ impl Peers {
             Obstacle::InProgress => "it is healing, and needs no action".to_owned(),
         }
     }
+}
+
+/// Explains why a node must not be recovered: its cluster would grant beside the other one.
+pub(super) fn replaced_by((node, cluster): (NodeId, ClusterId)) -> String {
+    format!(
+        "this node's cluster has no majority, and its peer {node} grants in cluster {cluster}: if \
+         that has replaced this one, start this node with an empty data directory, otherwise \
+         correct `peers`"
+    )
 }
 
 /// Explains the wait of a cluster that was just founded or inherited.

@@ -48,4 +48,19 @@ async fn an_outage_names_cause_and_remedy_and_a_running_node_becomes_a_new_clust
     assert_eq!(learner.succeed("limits list").await, limits);
     until("a grant", async || learner.take("short", 1, 1).await).await;
     assert!(!learner.take("long", 9, 3600).await, "each connection is held for its whole window");
+
+    // After a restart, the heir no longer tells former voters to join it.
+    fleet.kill(&running[..1]);
+    fleet.run(&running[..1]);
+    fleet.until_complete(&running).await;
+    fleet.set_listed(&killed[..1], true);
+    fleet.run(&killed[..1]);
+    let (former, rival) =
+        (fleet.api(killed[0]), format!("grants in cluster {}", cluster.as_str().unwrap()));
+    until("a former voter names the new cluster", async || {
+        former.get("/readyz").await.is_some_and(|(_, problem)| problem.to_string().contains(&rival))
+    })
+    .await;
+    let refused = former.command("force-new-cluster --yes").await;
+    assert!(String::from_utf8_lossy(&refused.stderr).contains(&rival), "{refused:?}");
 }
