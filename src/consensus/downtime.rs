@@ -22,6 +22,7 @@ use super::Consensus;
 use super::state_machine::LedgerReader;
 use crate::clock::{self, Clock};
 use crate::engine::grant::Incarnation;
+use crate::engine::ledger::LeaderClock;
 use crate::engine::time::nanos_of;
 
 const FILE: &str = "clock";
@@ -148,7 +149,7 @@ impl Consensus {
 /// The wall time minus ledger time. Delays between the readings make it later, which is safe.
 fn origin_now(ledger: &LedgerReader, clock: Clock) -> Duration {
     let (stamp, applied_at) = ledger.newest_stamp();
-    let ledger_now = stamp + clock.now().saturating_since(applied_at);
+    let ledger_now = LeaderClock::continued_from(stamp) + clock.now().saturating_since(applied_at);
     clock::wall_now().saturating_sub(Duration::from_nanos(ledger_now.as_nanos()))
 }
 
