@@ -46,7 +46,9 @@ impl Peers {
     /// # Errors
     /// When its cluster or that of a peer works, or it has no log.
     pub(crate) fn survivor(&self, consensus: &Consensus) -> Result<Survivor, ForceError> {
-        if !*self.shared.is_isolated.borrow() {
+        // A node that is catching up has had no contact with its majority yet.
+        let is_isolated = *self.shared.is_isolated.borrow();
+        if !is_isolated || self.reachable().any(|peer| peer.status.serves) {
             return Err(ForceError::Works);
         }
         if let Some(rival) = self.with_census(|census| census.rival()) {

@@ -19,7 +19,7 @@ use parking_lot::Mutex;
 #[cfg(feature = "server")]
 pub(crate) use self::force::{ForceError, Survivor};
 use self::outage::OutageLog;
-use super::Peers;
+use super::{Peers, QUORUM_TIMEOUT};
 use crate::clock;
 use crate::consensus::Consensus;
 use crate::engine::grant::ClusterId;
@@ -28,6 +28,7 @@ use crate::engine::healing::{
     Succession,
 };
 use crate::engine::membership::Role;
+use crate::engine::time::Timestamp;
 
 /// How often the mandate is renewed while the cluster works, and otherwise.
 const STEADY_INTERVAL: Duration = Duration::from_millis(500);
@@ -73,14 +74,14 @@ pub(super) struct HealingState {
     outage: Mutex<Option<String>>,
     /// What an operator has ordered.
     forced: Mutex<Option<Inheritance>>,
-    has_served: Mutex<bool>,
+    serves_since: Mutex<Option<Timestamp>>,
 }
 
 impl HealingState {
     pub(super) fn new() -> Self {
         let mandate = Mutex::new(Mandate::new(Predecessor::default()));
-        let (status, records, lookup_error, outage, forced, has_served) = Default::default();
-        Self { mandate, status, records, lookup_error, outage, forced, has_served }
+        let (status, records, lookup_error, outage, forced, serves_since) = Default::default();
+        Self { mandate, status, records, lookup_error, outage, forced, serves_since }
     }
 }
 
@@ -93,12 +94,15 @@ impl Peers {
 
     /// Why this node's cluster grants nothing, and what to do about it. `None` while it works.
     pub(crate) fn outage(&self) -> Option<String> {
-        self.shared.healing.outage.lock().clone().filter(|_| *self.shared.is_isolated.borrow())
+        let (state, now) = (&self.shared.healing, self.clock().now());
+        // A node that has just started may not have heard of its majority yet.
+        let is_new = state.serves_since.lock().is_some_and(|since| now < since + QUORUM_TIMEOUT);
+        state.outage.lock().clone().filter(|_| !is_new && *self.shared.is_isolated.borrow())
     }
 
     /// Records that this node serves callers.
     pub(crate) fn on_serving(&self) {
-        *self.shared.healing.has_served.lock() = true;
+        *self.shared.healing.serves_since.lock() = Some(self.clock().now());
     }
 }
 
@@ -169,7 +173,7 @@ impl Healer {
             mandate.update(census, duty);
             self.consensus.mandate().set(census.now, mandate.until());
         }
-        if self.config.keeps_id || *state.has_served.lock() {
+        if self.config.keeps_id || state.serves_since.lock().is_some() {
             self.succession.on_serving();
         }
         let step = self.succession.next(census);
