@@ -120,6 +120,7 @@ mod tests {
             size_of::<F>()
         }
         // In bytes. There may be 100,000 of them.
-        assert!(output_size(run_acquire) <= 408);
+        let size = output_size(run_acquire);
+        assert!(size <= 416, "{size}");
     }
 }

@@ -318,7 +318,10 @@ mod tests {
         };
         assert!(refused(&["--seconds", "0"]).contains("1..=3600"));
         assert!(refused(&["--workers", "0"]).contains("1..=64"));
-        assert!(refused(&["--kill", "everyone"]).contains("possible values: owner, leader, none"));
+        assert!(
+            refused(&["--kill", "everyone"])
+                .contains("possible values: owner, leader, majority, none")
+        );
         assert!(refused(&["--seed", "x"]).contains("invalid"));
     }
 }

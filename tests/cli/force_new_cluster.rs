@@ -57,7 +57,7 @@ fn a_missing_or_foreign_directory_is_refused() {
 fn the_data_directory_comes_from_the_nodes_settings() {
     let memory = run(turnstile(&["force-new-cluster"]).env("TURNSTILE_MEMORY", "true"));
     let reason = "turnstile: the settings keep the log in memory, so there is nothing to recover: \
-                  give --data DIRECTORY\n";
+                  give --data DIRECTORY, or --node ADDRESS if the node is running\n";
     assert_eq!((memory.code, memory.stderr.as_str()), (Some(1), reason));
     let nothing = run(&mut turnstile(&["force-new-cluster"]));
     assert_eq!(nothing.code, Some(2));

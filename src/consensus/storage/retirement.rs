@@ -101,12 +101,17 @@ fn remove_folder(folder: &Path) -> Result<(), StorageError> {
 mod tests {
     use super::super::DataDir;
     use super::*;
+    use crate::wire::codec;
+
+    fn body() -> Vec<u8> {
+        codec::encode(&7_u64).unwrap()
+    }
 
     /// Creates a node with a snapshot in `path`, and returns its id.
     fn node_with_snapshot(path: &Path) -> u64 {
         let directory = DataDir::open(path, None).unwrap();
-        directory.write(SmallFile::Snapshot, b"ledger").unwrap();
-        directory.write(SmallFile::Vote, b"vote").unwrap();
+        directory.write(SmallFile::Snapshot, &body()).unwrap();
+        directory.write(SmallFile::Vote, &body()).unwrap();
         directory.identity().node
     }
 
@@ -115,7 +120,7 @@ mod tests {
         assert_ne!(new.identity().node, node);
         assert_eq!(new.read(SmallFile::Vote).unwrap(), None);
         let former = DataDir::open(path.join(RETIRED), Some(node)).unwrap();
-        assert_eq!(former.read(SmallFile::Snapshot).unwrap().unwrap(), b"ledger");
+        assert_eq!(former.read(SmallFile::Snapshot).unwrap().unwrap(), body());
     }
 
     #[test]
