@@ -183,8 +183,7 @@ impl Router {
         async move {
             let mut ticket = self.admit()?;
             let mut route = self.route();
-            let owner = route.reachable_owner(&request.key);
-            let mut target = Target::Owner(match owner {
+            let mut target = Target::Owner(match route.reachable_owner(&request.key) {
                 Some(owner) => owner,
                 None => Box::pin(self.await_owner(&mut route, &request.key)).await,
             });
