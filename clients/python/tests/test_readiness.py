@@ -17,7 +17,9 @@ CALLS = Connection("test", "readiness", rate_limit=RateLimit(1, 3600))
 
 
 @pytest.fixture(autouse=True)
-def check_often(monkeypatch: pytest.MonkeyPatch) -> None:
+def check_often(monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture) -> None:
+    # The Celery worker of an earlier test raises the level of the root logger.
+    caplog.set_level("WARNING", "turnstile")
     for module in ("_readiness", "_embedded_node"):
         monkeypatch.setattr(f"turnstile.{module}.CHECK_SECONDS", 0.1)
 

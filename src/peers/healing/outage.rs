@@ -44,11 +44,16 @@ impl Peers {
         let cause = self.cause(census, consensus);
         let is_new = census.own.healing.log.is_none_or(|log| log == LogPosition::EMPTY)
             || consensus.ledger().is_just_inherited();
+        let has_served = self.shared.healing.serves_since.lock().is_some();
         let remedy = match step {
-            Step::Stay if is_new => {
+            Step::Stay if is_new && !has_served => {
                 return Some(awaited_mandate(census));
             }
-            Step::Stay => "wait a few seconds".to_owned(),
+            // A client quotes this at once, and then only after a minute.
+            Step::Stay if !config.heals => self.remedy(Obstacle::HealingOff),
+            Step::Stay => {
+                "it heals if enough nodes run; otherwise see `turnstile status`".to_owned()
+            }
             Step::StartAsNewNode if config.keeps_id => {
                 "another cluster has replaced this one: empty the data directory, and start the \
                  node without `expected_node`"
