@@ -96,8 +96,10 @@ impl Peers {
     pub(crate) fn outage(&self) -> Option<String> {
         let (state, now) = (&self.shared.healing, self.clock().now());
         // A node that has just started may not have heard of its majority yet.
-        let is_new = state.serves_since.lock().is_some_and(|since| now < since + QUORUM_TIMEOUT);
-        state.outage.lock().clone().filter(|_| !is_new && *self.shared.is_isolated.borrow())
+        let since_start = || state.serves_since.lock().map(|since| now.saturating_since(since));
+        // By the same reading as readiness, which quotes this.
+        let silence = self.since_quorum_contact().or_else(since_start);
+        state.outage.lock().clone().filter(|_| silence.is_none_or(|span| span >= QUORUM_TIMEOUT))
     }
 
     /// Records that this node serves callers.
