@@ -30,7 +30,9 @@ async fn a_starting_node_is_live_but_not_ready() {
     let mut early_client = client(first).await;
     let refused =
         soon(early_client.try_acquire(try_request(acquire("early", 1, HOUR)))).await.unwrap_err();
-    assert_eq!((refused.code(), refused.message()), (Code::Unavailable, "the node is starting"));
+    // The cause follows as soon as the node has opened its log.
+    let state = refused.message().split(": ").next();
+    assert_eq!((refused.code(), state), (Code::Unavailable, Some("the node is starting")));
 
     cluster.start(1);
     cluster.start(2);
