@@ -123,6 +123,8 @@ struct Shared {
     /// Until when this node is not ready while a voter is replaced. `None` for a node that had a
     /// log when it started, and once it has been ready.
     newcomer_until: Mutex<Option<Timestamp>>,
+    /// When this node started, if it already had a cluster then.
+    restarted_at: Option<Timestamp>,
     healing: HealingState,
     /// When this node last had contact with a majority of the voters.
     quorum_seen_at: Mutex<Option<Timestamp>>,
@@ -172,6 +174,7 @@ impl Peers {
             Mutex::new(NodeStatus { newest_level: Level::newest(), ..NodeStatus::default() });
         let changed = watch::Sender::new(());
         let newcomer_until = (!identity.is_bound()).then(|| clock.now() + NEWCOMER_TIMEOUT);
+        let restarted_at = identity.is_bound().then(|| clock.now());
         Self {
             shared: Arc::new(Shared {
                 own,
@@ -185,6 +188,7 @@ impl Peers {
                 is_handing_over,
                 is_closed: AtomicBool::new(false),
                 newcomer_until: Mutex::new(newcomer_until),
+                restarted_at,
                 healing: HealingState::new(),
                 quorum_seen_at,
                 is_isolated: watch::Sender::new(false),

@@ -18,7 +18,10 @@ const FORMER_RELEASE_GRACE: Duration = Duration::from_secs(10);
 /// Raises the level to the newest one that all nodes know.
 pub(super) async fn raise_level(peers: &Peers, submitter: &Submitter, replicas: &Replicas) {
     let level = submitter.level();
-    if level == Level::newest() {
+    // A restart forgets the answers of nodes without a log, and the node may lead again at once.
+    let now = peers.clock().now();
+    let has_forgotten = peers.shared.restarted_at.is_some_and(|at| now < at + FORMER_RELEASE_GRACE);
+    if level == Level::newest() || has_forgotten {
         return;
     }
     let Some(to) = known_by_all(peers, replicas).filter(|known| *known > level) else { return };

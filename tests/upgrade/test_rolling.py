@@ -207,7 +207,7 @@ def test_a_former_node_without_a_log_keeps_the_level_until_it_is_gone(processes,
     for place in range(5):
         # After a drain, the observer would become a replica.
         fleet.nodes.pop(place).kill()
-        fleet.nodes[place] = fleet.spawn(place, TODAY, others=[5]).ready()
+        fleet.nodes[place] = fleet.spawn(place, TODAY).ready()
     fleet.nodes[6] = fleet.spawn(6, TODAY).ready()
     fleet.configure()
     assert observer.is_ready()
