@@ -129,9 +129,13 @@ async fn the_handles_of_a_node_in_memory_stay_valid_when_it_heals() {
     let former = admin.status().await.cluster;
 
     nodes.truncate(1);
+    // Before that, the dropped nodes could still grant, and a new node could copy the log and
+    // become the heir.
+    until("the majority is lost", async || admin.outage().is_some()).await;
     list([1, 4, 5]);
     let new = [4, 5].map(start);
-    let waits = connection("waits", 1, HOUR);
+    // A leader without a majority still writes the charge to its log, where the heir finds it.
+    let waits = connection("waits", 1, Duration::from_millis(100));
     let waiting = tokio::time::timeout(PATIENCE, throttler.throttle(&waits, || async {}));
     waiting.await.unwrap().unwrap();
     assert_eq!(throttler.try_throttle(&hourly, || async {}).await, Ok(None));
