@@ -185,9 +185,10 @@ impl Writer {
             return Err(CommitError::NotLeader { leader: None });
         }
         let applied = (last_applied_term == Some(term)).then(|| self.ledger.newest_stamp());
-        let applied = applied.map(|(stamp, at)| {
-            (LeaderClock::continued_from(stamp), at.max(self.mandate.opened_at()))
-        });
+        let runs_from = self.mandate.runs_from().min(now);
+        let applied =
+            applied.map(|(stamp, at)| (LeaderClock::continued_from(stamp), at.max(runs_from)));
+        self.leader_clock.stand_still_until(runs_from);
         let stamp = self.leader_clock.stamp(now, term, applied);
         stamp
             .map(|stamp| (stamp, term))

@@ -2,28 +2,35 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use crate::engine::healing::Mandate;
 use crate::engine::time::Timestamp;
 
 /// The end of this node's mandate, as the committer reads it for every entry.
 #[derive(Debug)]
 pub(crate) struct MandateGate {
     until: AtomicU64,
-    /// When the first mandate of this run began. Zero if there was none, or none is needed.
-    opened_at: AtomicU64,
+    /// When this run first had a mandate and was not on probation. Zero if none is needed.
+    runs_from: AtomicU64,
 }
 
 impl Default for MandateGate {
     /// A node that does not heal needs no mandate.
     fn default() -> Self {
-        Self { until: Timestamp::END.as_nanos().into(), opened_at: 0.into() }
+        Self { until: Timestamp::END.as_nanos().into(), runs_from: 0.into() }
     }
 }
 
 impl MandateGate {
-    /// Sets the end of the mandate. `None` closes the gate.
-    pub(crate) fn set(&self, now: Timestamp, until: Option<Timestamp>) {
-        if until.is_some() && self.opened_at() == Timestamp::ZERO {
-            self.opened_at.store(now.as_nanos(), Ordering::Release);
+    /// Closes the gate of a node that heals, before it has stamped anything.
+    pub(crate) fn require(&self) {
+        self.until.store(Timestamp::ZERO.as_nanos(), Ordering::Release);
+        self.runs_from.store(Timestamp::END.as_nanos(), Ordering::Release);
+    }
+
+    pub(crate) fn follow(&self, now: Timestamp, mandate: &Mandate<String>) {
+        let until = mandate.until();
+        if until.is_some() && !mandate.is_on_probation() {
+            self.runs_from.fetch_min(now.as_nanos(), Ordering::AcqRel);
         }
         self.until.store(until.unwrap_or(Timestamp::ZERO).as_nanos(), Ordering::Release);
     }
@@ -32,9 +39,9 @@ impl MandateGate {
         now.as_nanos() < self.until.load(Ordering::Acquire)
     }
 
-    /// Ledger time stands still until this moment. Otherwise the hold of an heir would pass while
-    /// the former cluster may still grant.
-    pub(super) fn opened_at(&self) -> Timestamp {
-        Timestamp::from_nanos(self.opened_at.load(Ordering::Acquire))
+    /// Ledger time stands still until this moment. Otherwise the hold of a new cluster would pass
+    /// while the former cluster may still grant.
+    pub(super) fn runs_from(&self) -> Timestamp {
+        Timestamp::from_nanos(self.runs_from.load(Ordering::Acquire))
     }
 }

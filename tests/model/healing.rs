@@ -37,7 +37,8 @@ use self::model::Change::{
 use self::model::{Event, HealingModel};
 use self::trace::Trace;
 use self::variant::{
-    HEIR_GRANTS, LAPSES, NO_RETURN, ONE_MANDATE, RESUMES, TWO_HEIRS, VOTER_RETURNS, Variant,
+    EMPTY_GRANTS, HEIR_GRANTS, LAPSES, NO_RETURN, ONE_MANDATE, RESUMES, TWO_HEIRS, VOTER_RETURNS,
+    Variant,
 };
 use super::shortest;
 
@@ -161,6 +162,13 @@ fn an_heir_that_does_not_wait_grants_beside_its_predecessor() {
 }
 
 #[test]
+fn an_empty_cluster_without_probation_grants_beside_nodes_that_are_not_listed() {
+    let events: &[Event] = &[&[Cut("ABC"), Start("DE")], &[Unlist("ABC")]];
+    explore("all nodes are replaced while they run", 2, events, &[EMPTY_GRANTS]);
+    assert_violates(ONE_MANDATE, Variant::NoProbation, 2, events);
+}
+
+#[test]
 fn answers_that_count_from_their_arrival_let_paused_voters_grant() {
     assert_rule_is_needed(Variant::StampedOnArrival, 0, &[PAUSED, &[Resume]]);
 }
@@ -174,12 +182,6 @@ fn a_leader_that_does_not_read_its_clock_grants_after_a_pause() {
 fn exception_a_whole_cluster_without_dns_grants_beside_its_replacement() {
     let events: &[Event] = &[&[Cut("ABC"), StopDns("ABC"), Unlist("ABC"), Start("DE")]];
     assert_violates(ONE_MANDATE, Variant::Correct, 0, events);
-}
-
-#[test]
-fn exception_an_empty_cluster_does_not_wait_for_nodes_that_are_not_listed() {
-    let events: &[Event] = &[&[Cut("ABC"), Unlist("ABC"), Start("DE")]];
-    assert_violates(ONE_MANDATE, Variant::Correct, 2, events);
 }
 
 #[test]

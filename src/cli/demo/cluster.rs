@@ -1,5 +1,6 @@
 //! The cluster of the demo: a `turnstile node` process with a disk folder for each node.
 
+use std::error::Error;
 use std::io;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -14,8 +15,10 @@ use super::ports::free_addresses;
 use crate::cli::admin::Nodes;
 use crate::cli::connections::ConnectionSpec;
 use crate::cli::node::Ready;
-use crate::cli::{operate, time};
+use crate::cli::operate;
+use crate::client::Credentials;
 use crate::wire::v1;
+use crate::{Connection, RateLimit, Throttler};
 
 /// The hold of a cluster that heals.
 const HOLD: Duration = Duration::from_secs(1);
@@ -32,6 +35,8 @@ pub(crate) enum ClusterError {
     Process(#[from] ChildError),
     #[error("cannot find the node to kill: {reason}")]
     Unknown { reason: String },
+    #[error("the new cluster grants nothing: {reason}")]
+    NoGrant { reason: String },
 }
 
 /// The node to kill in the middle of a run.
@@ -91,8 +96,22 @@ impl Cluster {
         }
         let mut cluster = Self { nodes: Vec::new(), folder: folder.to_owned(), flags, names };
         cluster.add(nodes).await?;
-        time::sleep(hold).await;
+        if !hold.is_zero() {
+            cluster.until_granting().await?;
+        }
         Ok(cluster)
+    }
+
+    /// Returns when the hold of the new cluster has ended.
+    async fn until_granting(&self) -> Result<(), ClusterError> {
+        let failed = |error: &dyn Error| ClusterError::NoGrant { reason: error.to_string() };
+        let throttler = Throttler::connect(self.addresses())
+            .credentials(Credentials::default())
+            .await
+            .map_err(|it| failed(&it))?;
+        let limit = RateLimit::new(1, HOLD).map_err(|it| failed(&it))?;
+        let first = Connection::new("demo", "start", limit).map_err(|it| failed(&it))?;
+        throttler.throttle(&first, || async {}).await.map_err(|it| failed(&it))
     }
 
     /// Starts more nodes, and waits until they serve. Dropping the future kills them.

@@ -9,14 +9,18 @@
 //!
 //! Every replica keeps a mandate of its own, so that a new leader has one. Only the leader acquires
 //! it. The others take it over from a node of their cluster that holds it.
+//!
+//! An empty cluster gets its mandate without a wait, so that its nodes can start. It is then on
+//! *probation*: its ledger time stands still, and so its hold does not end, until it has waited
+//! like an heir.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::lapse::Lapse;
+use super::wait::{Wait, for_unlisted_nodes};
 use super::{CONTACT_LASTS, Census, GATHERING_FOR, MARGIN, RECORDS_LAST, Report};
 use crate::engine::fault::Fault;
-use crate::engine::grant::Incarnation;
 use crate::engine::time::Timestamp;
 
 /// The state of a node's mandate.
@@ -45,6 +49,9 @@ pub struct Duty {
     pub is_new: bool,
     /// Whether its cluster continues another one, and has committed nothing since.
     pub is_heir: bool,
+    /// Whether its ledger has a hold that may have to outlast an unknown cluster: ledger time has
+    /// not advanced since the ledger was empty.
+    pub is_untried: bool,
 }
 
 /// What a node knew about its former cluster when it became the heir.
@@ -74,16 +81,15 @@ pub struct Mandate<A> {
     was_listed: bool,
     /// `None` unless the node leads and awaits its mandate.
     claim: Option<Claim<A>>,
+    /// `None` when the probation has ended.
+    probation: Option<Wait<A>>,
 }
 
 /// A leader's progress towards a mandate.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 struct Claim<A> {
     began_at: Timestamp,
-    /// Since when these nodes, a majority, have belonged to the cluster without a restart.
-    majority: Option<(Timestamp, BTreeMap<A, Incarnation>)>,
-    /// Since when no listed address has been in doubt.
-    unopposed_since: Option<Timestamp>,
+    wait: Wait<A>,
     /// Whether other nodes should join.
     gathers: bool,
 }
@@ -99,6 +105,7 @@ impl<A: Ord + Clone> Mandate<A> {
             lapse: None,
             was_listed: false,
             claim: None,
+            probation: Some(Wait::new()),
         }
     }
 
@@ -125,6 +132,12 @@ impl<A: Ord + Clone> Mandate<A> {
         self.until.filter(|_| self.state == MandateState::Held)
     }
 
+    /// Whether ledger time must stand still while this node leads.
+    #[must_use]
+    pub const fn is_on_probation(&self) -> bool {
+        self.probation.is_some()
+    }
+
     /// Whether the node leads a cluster that is about to get its mandate.
     #[must_use]
     pub fn gathers(&self) -> bool {
@@ -133,6 +146,11 @@ impl<A: Ord + Clone> Mandate<A> {
 
     /// Renews, ends or acquires the mandate. Call it several times within [`CONTACT_LASTS`].
     pub fn update(&mut self, census: &Census<'_, A>, duty: Duty) {
+        self.update_state(census, duty);
+        self.advance_probation(census, duty);
+    }
+
+    fn update_state(&mut self, census: &Census<'_, A>, duty: Duty) {
         self.was_listed = self.was_listed || census.lists_own();
         self.observe_predecessor(census);
         if !duty.is_replica {
@@ -262,52 +280,36 @@ impl<A: Ord + Clone> Mandate<A> {
             duty.is_only_voter || census.listed_reports().any(|report| census.is_member(&report));
         let is_unopposed = (self.is_forced() || if duty.is_heir { is_fresh } else { is_known })
             && census.in_doubt().all(|address| self.is_declared_dead(address));
-        let claim = self.claim.get_or_insert(Claim {
-            began_at: now,
-            majority: None,
-            unopposed_since: None,
-            gathers: false,
-        });
-        claim.unopposed_since = is_unopposed.then(|| claim.unopposed_since.unwrap_or(now));
-        claim.majority = lasting_majority(census, claim.majority.take()).filter(|_| is_fresh);
-        claim.gathers = claim.majority.is_some()
+        let claim =
+            self.claim.get_or_insert(Claim { began_at: now, wait: Wait::new(), gathers: false });
+        claim.wait.observe(census, is_unopposed);
+        claim.gathers = claim.wait.has_majority()
             || (duty.is_new && (is_unopposed || now < claim.began_at + GATHERING_FOR));
 
-        let ttl = census.ttl();
-        let wait_unopposed = match self.predecessor {
+        let unopposed_for = match self.predecessor {
             _ if !duty.is_heir => Duration::ZERO,
             Predecessor::DeclaredDead(_) => Duration::ZERO,
             Predecessor::AccountedFor => CONTACT_LASTS + MARGIN,
-            // Its nodes learn up to one time to live later that they are no longer listed.
-            Predecessor::MayRun | Predecessor::Remains(_) => ttl + RECORDS_LAST + MARGIN,
+            Predecessor::MayRun | Predecessor::Remains(_) => for_unlisted_nodes(census),
         };
-        // These records may be one time to live behind, and those of the other side as well.
-        let wait_opposed = ttl * 2 + RECORDS_LAST + MARGIN;
-        claim.unopposed_since.is_some_and(|since| now >= since + wait_unopposed)
-            || claim.majority.as_ref().is_some_and(|(since, _)| now >= *since + wait_opposed)
+        claim.wait.is_over(census, unopposed_for)
     }
-}
 
-/// Continues with the nodes of `former` that still belong to the cluster, if they are a majority.
-/// Otherwise begins again with all that belong to it now.
-fn lasting_majority<A: Ord + Clone>(
-    census: &Census<'_, A>,
-    former: Option<(Timestamp, BTreeMap<A, Incarnation>)>,
-) -> Option<(Timestamp, BTreeMap<A, Incarnation>)> {
-    let member_at = |address: &A| {
-        let report = census.report(address).filter(|_| census.is_listed(address))?;
-        // The other side takes a node that leaves for gone.
-        (census.is_member(&report) && !report.is_leaving).then_some(report.incarnation)
-    };
-    if let Some((since, mut members)) = former {
-        members.retain(|address, member| member_at(address) == Some(*member));
-        if census.is_majority(members.len()) {
-            return Some((since, members));
+    /// Every replica waits by itself, so that a new leader does not begin again.
+    fn advance_probation(&mut self, census: &Census<'_, A>, duty: Duty) {
+        let (is_forced, is_held) = (self.is_forced(), self.state == MandateState::Held);
+        let Some(wait) = &mut self.probation else { return };
+        if !duty.is_replica {
+            *wait = Wait::new();
+            return;
+        }
+        // The name of a single node may never have records.
+        let is_alone = census.records.is_none() && duty.is_only_voter;
+        let is_known = is_alone || census.has_fresh_records();
+        wait.observe(census, is_known && census.in_doubt().next().is_none());
+        let has_waited = is_held && wait.is_over(census, for_unlisted_nodes(census));
+        if has_waited || is_forced || !duty.is_untried {
+            self.probation = None;
         }
     }
-    let members: BTreeMap<A, Incarnation> = census
-        .listed()
-        .filter_map(|address| Some((address.clone(), member_at(address)?)))
-        .collect();
-    census.is_majority(members.len()).then_some((census.now, members))
 }

@@ -16,8 +16,8 @@
 //!
 //! `docs/internals/healing.md` has the assumptions and the argument.
 //!
-//! Promises: two clusters never hold a mandate at the same time. Must not: look up names, ping, or
-//! change a node's storage.
+//! Promises: two clusters never hold a mandate at the same time, unless one is on probation. Must
+//! not: look up names, ping, or change a node's storage.
 
 mod census;
 mod lapse;
@@ -25,6 +25,7 @@ mod mandate;
 mod succession;
 #[cfg(test)]
 mod tests;
+mod wait;
 
 use std::time::Duration;
 

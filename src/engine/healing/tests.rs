@@ -26,8 +26,14 @@ use crate::engine::time::Timestamp;
 type History<'a> = &'a [(u64, &'a str)];
 
 const OWN: ClusterId = ClusterId(1);
-const FOLLOWER: Duty =
-    Duty { is_replica: true, leads: false, is_only_voter: false, is_new: false, is_heir: false };
+const FOLLOWER: Duty = Duty {
+    is_replica: true,
+    leads: false,
+    is_only_voter: false,
+    is_new: false,
+    is_heir: false,
+    is_untried: false,
+};
 const LEADER: Duty = Duty { leads: true, ..FOLLOWER };
 const FOUNDER: Duty = Duty { is_new: true, ..LEADER };
 const HEIR: Duty = Duty { is_heir: true, is_only_voter: true, ..FOUNDER };
@@ -280,5 +286,32 @@ fn a_node_without_a_ledger_starts_anew() {
             next(&mut succession, census)
         });
         assert_eq!(steps.pop(), Some((second, Step::StartAsNewNode)), "{log:?}, {has_served}");
+    }
+}
+
+#[test]
+fn an_empty_cluster_is_on_probation_until_it_has_waited_like_an_heir() {
+    let founder = Duty { is_untried: true, ..FOUNDER };
+    let follower = Duty { is_untried: true, ..FOLLOWER };
+    // duty, time to live, history -> the second in which the probation ends
+    let cases: [(Duty, u64, History<'_>, Option<u64>); 9] = [
+        (founder, 5, &[(30, "omm")], Some(16)),
+        (follower, 5, &[(30, "ohm")], Some(16)),
+        (follower, 5, &[(30, "omm")], None),
+        (founder, 5, &[(3, "omm"), (30, "omms")], Some(21)),
+        (founder, 0, &[(3, "omm"), (30, "ommsss")], None),
+        (founder, 0, &[(1, "omm"), (30, "!omm")], None),
+        (Duty { is_only_voter: true, ..founder }, 0, &[(30, "!o")], Some(11)),
+        (FOUNDER, 5, &[(30, "omm")], Some(0)),
+        (Duty::default(), 5, &[(30, "ohm")], None),
+    ];
+    for (duty, ttl, history, expected) in cases {
+        let mut mandate = Mandate::new(MayRun);
+        let changes = changes(ttl, history, |census| {
+            mandate.update(&census, duty);
+            mandate.is_on_probation()
+        });
+        let ended = changes.iter().find(|(_, is_on)| !is_on).map(|(second, _)| *second);
+        assert_eq!(ended, expected, "{duty:?} {history:?}");
     }
 }

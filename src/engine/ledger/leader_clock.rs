@@ -27,7 +27,24 @@ pub struct LeaderClock {
 /// charges keep their age.
 const ORIGIN: Duration = Duration::from_secs(8 * 24 * 3600);
 
+/// How far a clock that stands still can get. Each stamp adds a nanosecond.
+const STANDSTILL: Duration = Duration::from_millis(10);
+
 impl LeaderClock {
+    /// Whether a ledger at `newest` is empty, or its time has stood still ever since.
+    #[must_use]
+    pub fn has_not_begun(newest: LedgerTime) -> bool {
+        let origin = LedgerTime::ZERO + ORIGIN;
+        (origin..origin + STANDSTILL).contains(&Self::continued_from(newest))
+    }
+
+    /// Does not count the local time before `moment`.
+    pub fn stand_still_until(&mut self, moment: Timestamp) {
+        if let Some(stamped) = &mut self.stamped {
+            stamped.at = stamped.at.max(moment);
+        }
+    }
+
     /// The stamp that follows on a ledger at `newest`: that one, unless no entry was ever stamped.
     #[must_use]
     pub fn continued_from(newest: LedgerTime) -> LedgerTime {
@@ -80,6 +97,19 @@ mod tests {
             Some(ledger(107) + Duration::from_nanos(1)),
             "stamps strictly increase"
         );
+    }
+
+    #[test]
+    fn time_that_stands_still_has_not_begun() {
+        let (mut clock, origin) = (LeaderClock::default(), LedgerTime::ZERO + ORIGIN);
+        clock.stamp(local(0), 1, Some((origin, local(0))));
+        clock.stand_still_until(local(9_000));
+        let standing = clock.stamp(local(9_000), 1, None).unwrap();
+        let running = clock.stamp(local(9_050), 1, None).unwrap();
+        assert_eq!(running, standing + Duration::from_millis(50));
+        // The time of a former release began at zero.
+        let stamps = [LedgerTime::ZERO, standing, running, ledger(1)];
+        assert_eq!(stamps.map(LeaderClock::has_not_begun), [true, true, false, false]);
     }
 
     #[test]

@@ -27,6 +27,7 @@ use crate::engine::healing::{
     Census, Duty, HealingStatus, LogPosition, Mandate, Origin, Predecessor, Records, Step,
     Succession,
 };
+use crate::engine::ledger::LeaderClock;
 use crate::engine::membership::Role;
 use crate::engine::time::Timestamp;
 
@@ -39,6 +40,8 @@ const INTERVAL: Duration = Duration::from_millis(100);
 pub(crate) struct HealingConfig {
     /// Whether it heals, and grants only with a mandate.
     pub heals: bool,
+    /// Whether a new cluster holds back. Otherwise the operator has ruled out a former one.
+    pub holds: bool,
     /// The fewest nodes of a new cluster.
     pub expect: NonZeroUsize,
     /// Whether its data directory must keep its node id.
@@ -121,7 +124,7 @@ pub(crate) fn heal(
     *peers.shared.healing.status.lock() =
         HealingStatus { heals, log, replaces, ..HealingStatus::default() };
     if heals {
-        consensus.mandate().set(now, None);
+        consensus.mandate().require();
     }
     let origin = if peers.shared.identity.is_bound() { Origin::Restarted } else { Origin::New };
     let succession = Succession::new(now, origin, config.expect);
@@ -172,8 +175,16 @@ impl Healer {
         if self.config.heals {
             let duty = self.duty();
             let mut mandate = state.mandate.lock();
+            let was_on_probation = mandate.is_on_probation() && mandate.until().is_some();
             mandate.update(census, duty);
-            self.consensus.mandate().set(census.now, mandate.until());
+            self.consensus.mandate().follow(census.now, &mandate);
+            let is_on_probation = mandate.is_on_probation() && mandate.until().is_some();
+            if duty.leads && is_on_probation && !was_on_probation {
+                tracing::info!(
+                    "the hold of this new cluster begins when no former one can be granting, which \
+                     takes the records' time to live plus 11 s; `cold_start_hold = \"0s\"` skips both"
+                );
+            }
         }
         if self.config.keeps_id || state.serves_since.lock().is_some() {
             self.succession.on_serving();
@@ -223,6 +234,7 @@ impl Healer {
                 && replicas.learners.iter().all(|learner| peers.is_present(*learner)),
             is_new: ledger.is_new(),
             is_heir: ledger.is_just_inherited(),
+            is_untried: self.config.holds && LeaderClock::has_not_begun(ledger.newest_stamp().0),
         }
     }
 }

@@ -15,7 +15,7 @@ use super::variant::{Variant, properties};
 
 pub const PODS: usize = 5;
 pub const FIRST_CLUSTER: Cluster =
-    Cluster { number: 1, voters: Pods(0b111), log: 10, is_inherited: false };
+    Cluster { number: 1, voters: Pods(0b111), log: 10, is_inherited: false, began_untried: false };
 
 /// The exploration ends before the next cluster.
 const MAX_CLUSTERS: u8 = 5;
@@ -82,6 +82,8 @@ pub struct Cluster {
     /// The length of its log.
     pub log: u8,
     pub is_inherited: bool,
+    /// Whether no cluster had granted with its ledger when it was founded.
+    pub began_untried: bool,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
@@ -113,6 +115,8 @@ pub struct Fleet {
     clusters: u8,
     /// The clusters that have granted, in order.
     pub granted: Vec<Cluster>,
+    /// The clusters that have had a mandate, if only on probation.
+    pub served: Vec<Cluster>,
     pub has_returned: bool,
     pub has_stopped: bool,
 }
@@ -145,7 +149,7 @@ impl Hash for Fleet {
         self.pods.hash(&mut ByAge { hasher, now: self.now(), oldest });
         (&self.records, self.listed, self.gets_stale_records, self.gets_no_records).hash(hasher);
         (self.cut_off, self.paused, self.happened, self.clusters).hash(hasher);
-        (&self.granted, self.has_returned, self.has_stopped).hash(hasher);
+        (&self.granted, &self.served, self.has_returned, self.has_stopped).hash(hasher);
     }
 }
 
@@ -193,9 +197,16 @@ impl Fleet {
         (if checks { mandate.state_at(self.now()) } else { mandate.state() }) == MandateState::Held
     }
 
+    pub fn may_grant(&self, node: usize, variant: Variant) -> bool {
+        self.holds_mandate(node, variant) && !self.run(node).mandate.is_on_probation()
+    }
+
+    pub fn is_untried(&self, cluster: Cluster) -> bool {
+        cluster.began_untried && !self.granted.contains(&cluster)
+    }
+
     pub fn granting(&self) -> Option<Cluster> {
-        let grants =
-            |node: &usize| self.holds_mandate(*node, Variant::Correct) && self.leads(*node);
+        let grants = |node: &usize| self.may_grant(*node, Variant::Correct) && self.leads(*node);
         self.pods[self.awake().find(grants)?].cluster
     }
 
@@ -212,6 +223,7 @@ impl Fleet {
     }
 
     fn perform(&mut self, node: usize, step: Step<usize>) {
+        let began_untried = self.pods[node].cluster.is_some_and(|it| self.is_untried(it));
         let pod = &mut self.pods[node];
         match (step, pod.cluster) {
             (Step::StartAsNewNode, Some(_)) => {
@@ -221,8 +233,13 @@ impl Fleet {
             (Step::Inherit(predecessor), Some(former)) => {
                 self.clusters += 1;
                 let (number, voters) = (self.clusters, [node].into_iter().collect());
-                pod.cluster =
-                    Some(Cluster { number, voters, log: former.log + 2, is_inherited: true });
+                pod.cluster = Some(Cluster {
+                    number,
+                    voters,
+                    log: former.log + 2,
+                    is_inherited: true,
+                    began_untried,
+                });
                 self.start(node, predecessor);
             }
             _ => {}
@@ -246,7 +263,13 @@ impl Fleet {
         let are_unbound = seen.iter().flatten().all(|report| report.cluster.is_none());
         if are_unbound && voters.iter().count() >= EXPECT.get() {
             self.clusters += 1;
-            let cluster = Cluster { number: self.clusters, voters, log: 0, is_inherited: false };
+            let cluster = Cluster {
+                number: self.clusters,
+                voters,
+                log: 0,
+                is_inherited: false,
+                began_untried: true,
+            };
             voters.iter().for_each(|voter| self.pods[voter].cluster = Some(cluster));
         }
     }
@@ -303,6 +326,11 @@ impl Fleet {
     }
 
     fn record_grants(&mut self) {
+        for node in self.awake() {
+            let serves = self.holds_mandate(node, Variant::Correct) && self.leads(node);
+            let new = self.pods[node].cluster.filter(|it| serves && !self.served.contains(it));
+            self.served.extend(new);
+        }
         match self.granting() {
             Some(cluster) if self.granted.last() != Some(&cluster) => {
                 self.has_returned |= self.granted.contains(&cluster);
@@ -343,6 +371,7 @@ impl HealingModel {
             happened: 0,
             clusters: 1,
             granted: vec![FIRST_CLUSTER],
+            served: vec![FIRST_CLUSTER],
             has_returned: false,
             has_stopped: false,
         };

@@ -106,7 +106,7 @@ impl Fleet {
 
     pub fn duty(&self, node: usize, variant: Variant) -> Duty {
         let Some(cluster) = self.pods[node].cluster else { return Duty::default() };
-        let is_new = !self.granted.contains(&cluster);
+        let is_new = !self.served.contains(&cluster);
         let mut members = (0..PODS).filter(|other| self.pods[*other].cluster == Some(cluster));
         Duty {
             is_replica: true,
@@ -115,6 +115,7 @@ impl Fleet {
                 && members.all(|other| self.answers(node, other)),
             is_new,
             is_heir: is_new && cluster.is_inherited && variant != Variant::HeirDoesNotWait,
+            is_untried: self.is_untried(cluster) && variant != Variant::NoProbation,
         }
     }
 

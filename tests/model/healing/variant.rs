@@ -12,6 +12,7 @@ pub const ONE_MANDATE: &str = "at most one cluster holds a mandate";
 pub const NO_RETURN: &str = "a cluster that was replaced never grants again";
 
 pub const HEIR_GRANTS: &str = "the cluster of an heir grants";
+pub const EMPTY_GRANTS: &str = "a cluster that began empty grants";
 pub const LAPSES: &str = "the mandate of a leader has lapsed";
 pub const RESUMES: &str = "the first cluster grants again after it has stopped";
 pub const VOTER_RETURNS: &str = "A has joined another cluster as a new node";
@@ -29,6 +30,8 @@ pub enum Variant {
     FailedLookupRenews,
     /// An heir acquires its mandate like a cluster that has restarted.
     HeirDoesNotWait,
+    /// An empty cluster grants as soon as it has a mandate.
+    NoProbation,
     /// Pings and lookups count from the arrival of their answers.
     StampedOnArrival,
     /// The leader grants by the state of its mandate, and does not compare its end with the clock.
@@ -38,13 +41,16 @@ pub enum Variant {
 pub fn properties() -> Vec<Property<HealingModel>> {
     vec![
         Property::always(ONE_MANDATE, |model: &HealingModel, fleet: &Fleet| {
-            let holders = fleet.awake().filter(|node| fleet.holds_mandate(*node, model.variant));
+            let holders = fleet.awake().filter(|node| fleet.may_grant(*node, model.variant));
             let mut clusters = holders.map(|node| fleet.pods[node].cluster);
             clusters.next().is_none_or(|one| clusters.all(|other| other == one))
         }),
         Property::always(NO_RETURN, |_, fleet: &Fleet| !fleet.has_returned),
         Property::sometimes(HEIR_GRANTS, |_, fleet: &Fleet| {
             fleet.granted.last().is_some_and(|cluster| cluster.is_inherited)
+        }),
+        Property::sometimes(EMPTY_GRANTS, |_, fleet: &Fleet| {
+            fleet.granted.last().is_some_and(|cluster| cluster.began_untried)
         }),
         Property::sometimes(LAPSES, |_, fleet: &Fleet| {
             let has_lapsed = |node| fleet.run(node).mandate.state() == MandateState::Lapsed;

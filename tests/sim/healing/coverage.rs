@@ -43,7 +43,6 @@ pub enum Event {
 pub enum Exception {
     OutnumberedWithoutDns,
     LapseForgotten,
-    EmptyBesideUnlisted,
     UnknownNodeWithoutHealing,
 }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use turnstile::engine::grant::NodeId;
 
 use super::coverage::{Event, Exception};
-use super::fleet::{Addresses, Fleet, Pod};
+use super::fleet::{Fleet, Pod};
 use super::platform::Calls;
 use crate::clock::{Moment, SECOND};
 
@@ -19,6 +19,8 @@ pub struct Judge {
     /// The cluster that has granted last, and when.
     last_granted: Option<(usize, Moment)>,
     has_granted: BTreeSet<usize>,
+    /// The clusters that have had a mandate, if only on probation.
+    pub has_served: BTreeSet<usize>,
     /// Whether nothing may stop the grants.
     pub must_grant: bool,
     /// Whether an exception has occurred. From then on, two clusters may grant.
@@ -34,8 +36,6 @@ pub struct Birth {
     founder: NodeId,
     /// The cluster of the heir. `None` for an empty cluster.
     predecessor: Option<usize>,
-    /// The founder's records.
-    listed: Addresses,
     /// The nodes whose answers the founder had.
     known: BTreeSet<NodeId>,
     /// How many of the operator's limits a replica had that the founder could reach.
@@ -67,7 +67,6 @@ impl Fleet {
             at: self.now,
             founder: node.incarnation.node,
             predecessor,
-            listed: node.records.iter().flat_map(|records| &records.addresses).copied().collect(),
             known: staying.map(|answer| answer.report.incarnation.node).collect(),
             owed_policies,
         }
@@ -89,7 +88,7 @@ impl Fleet {
             let id = usize::try_from(id.0).unwrap();
             Some(id) != pod.storage.cluster && has_copy(id)
         });
-        let were_lost = self.judge.has_granted.iter().any(|id| !has_copy(*id));
+        let were_lost = self.judge.has_served.iter().any(|id| !has_copy(*id));
         if self.policies(pod) > 0 && !is_safe && !were_lost {
             return Err(("the operator's limits are kept", format!("pod {address} drops them")));
         }
@@ -133,7 +132,7 @@ impl Fleet {
         Ok(())
     }
 
-    /// No two clusters hold a mandate, whether or not they have a leader.
+    /// No two clusters hold a mandate after their probation, whether or not they have a leader.
     pub fn check_mandates(&mut self, was_granting: Option<usize>) -> Result<(), Violation> {
         if self.judge.must_grant {
             let (id, at) = self.judge.last_granted.unwrap();
@@ -141,7 +140,10 @@ impl Fleet {
                 return Err(("a planned change stops nothing", self.describe_nodes()));
             }
         }
-        let holds = |pod: &&Pod| pod.node.as_ref().is_some_and(|it| it.holds_mandate(self.now));
+        let holds = |pod: &&Pod| {
+            let node = pod.node.as_ref();
+            node.is_some_and(|it| it.holds_mandate(self.now) && it.may_grant_since.is_some())
+        };
         let holders = self.pods.iter().filter(holds).filter_map(|pod| pod.storage.cluster);
         let mut holders = holders.chain(self.judge.granting);
         let Some(one) = holders.next() else { return Ok(()) };
@@ -171,18 +173,9 @@ impl Fleet {
         if members().any(|(pod, _)| !pod.heals && is_stranger(pod)) {
             return Some(Exception::UnknownNodeWithoutHealing);
         }
-        holders().next()?;
-        if holders()
+        holders()
             .any(|(_, node)| node.blind_at >= birth.at && !node.met.contains(&birth.founder))
-        {
-            return Some(Exception::OutnumberedWithoutDns);
-        }
-        let is_unseen = |address: usize| {
-            let is_listed = self.now < self.pods[address].listed_until && birth.listed.has(address);
-            !is_listed || !self.node(address).holds_mandate(self.now)
-        };
-        let is_unseen = birth.predecessor.is_none() && self.members(old).iter().all(is_unseen);
-        is_unseen.then_some(Exception::EmptyBesideUnlisted)
+            .then_some(Exception::OutnumberedWithoutDns)
     }
 
     /// Whether no node that the leader reaches has had a mandate in its current run before `at`.

@@ -59,6 +59,8 @@ pub struct Node {
     /// Until when it reports that its cluster grants.
     pub serves_until: Moment,
     pub first_mandate_at: Option<Moment>,
+    /// When it first had a mandate, and was not on probation.
+    pub may_grant_since: Option<Moment>,
     /// The newest stamp of its log, and when it was applied.
     pub applied: (LedgerTime, Timestamp),
     pub leader_clock: LeaderClock,
@@ -143,6 +145,7 @@ impl Fleet {
             leaving_since: None,
             serves_until: 0,
             first_mandate_at: None,
+            may_grant_since: None,
             applied: (LedgerTime::ZERO, local),
             leader_clock: LeaderClock::default(),
             met: BTreeSet::new(),
@@ -274,6 +277,9 @@ impl Fleet {
         let had_mandate = node.first_mandate_at.is_some();
         if state == MandateState::Held || !own.healing.heals {
             node.first_mandate_at.get_or_insert(now);
+        }
+        if (state == MandateState::Held && !node.mandate.is_on_probation()) || !own.healing.heals {
+            node.may_grant_since.get_or_insert(now);
         }
         if state != former && duty.is_replica {
             self.tell(format!("pod {address} of cluster {:?}: {state:?}", own.cluster.unwrap().0));

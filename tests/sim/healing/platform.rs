@@ -48,7 +48,11 @@ fn set_limits(connection: &str) -> Command {
 impl Fleet {
     /// The leader may grant. It owns all connections, and charges them once a second.
     pub fn grant(&mut self, id: usize, leader: usize) -> Result<(), Violation> {
-        self.check_granting(id, leader)?;
+        self.judge.has_served.insert(id);
+        // On probation it proposes charges all the same, and the platform would see them.
+        if self.node(leader).may_grant_since.is_some() {
+            self.check_granting(id, leader)?;
+        }
         let (owner, ledger) = (self.node(leader).incarnation, &self.clusters[id].ledger);
         // The hold of the first cluster would only make the run longer.
         if id > 0 && ledger.now().as_nanos() == 0 {

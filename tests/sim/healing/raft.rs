@@ -7,7 +7,7 @@ use std::rc::Rc;
 use rand::RngExt as _;
 use turnstile::engine::grant::{Incarnation, LogIndex, NodeId};
 use turnstile::engine::healing::{Duty, LogPosition, MandateState, Report};
-use turnstile::engine::ledger::{Command, CommandOutcome, Ledger, LedgerEntry};
+use turnstile::engine::ledger::{Command, CommandOutcome, LeaderClock, Ledger, LedgerEntry};
 use turnstile::engine::membership::{
     MembershipChange, NodeObservation, Replicas, Role, VOTERS, plan,
 };
@@ -132,6 +132,8 @@ impl Fleet {
                 && learners.iter().all(answers),
             is_new: is_current && cluster.is_new(),
             is_heir: is_current && cluster.ledger.is_just_inherited(),
+            // The first cluster has no hold.
+            is_untried: index > 0 && LeaderClock::has_not_begun(node.applied.0),
         }
     }
 
@@ -209,11 +211,13 @@ impl Fleet {
         self.replicate(id, leader, reached, false);
     }
 
-    /// Commits commands. Ledger time stands still until the first mandate of the leader's run.
+    /// Commits commands. Ledger time stands still until the leader's run may first grant.
     pub fn commit(&mut self, id: usize, at: usize, commands: Vec<Command>) -> Vec<CommandOutcome> {
         let (cluster, node) = (&mut self.clusters[id], self.pods[at].node.as_mut().unwrap());
-        let first_mandate = node.clock.at(node.first_mandate_at.unwrap_or(self.now));
-        let applied = (cluster.ledger.now(), node.applied.1.max(first_mandate));
+        let runs_from = node.clock.at(node.may_grant_since.unwrap_or(self.now));
+        let applied =
+            (LeaderClock::continued_from(cluster.ledger.now()), node.applied.1.max(runs_from));
+        node.leader_clock.stand_still_until(runs_from);
         let stamp = node.leader_clock.stamp(node.clock.at(self.now), cluster.term, Some(applied));
         cluster.append(id, Some(LedgerEntry { stamp: stamp.unwrap(), commands }))
     }
