@@ -26,6 +26,10 @@ const PING_TIMEOUT: Duration = Duration::from_millis(300);
 /// report the same. Only its own pings measure the round trip and find new addresses.
 const MAX_SKIPPED: u32 = 7;
 
+/// The same for a leader that heals. Healing counts only answers to pings, and doubts an address
+/// whose last one is older than [`RECENT`](crate::engine::healing::RECENT).
+const MAX_SKIPPED_WITH_HEALING: u32 = 1;
+
 /// Pings the address of `link`. Runs until it is dropped, or until the address turns out to be this
 /// node's own.
 pub(super) async fn ping(peers: &Peers, link: &Arc<Link>) {
@@ -43,7 +47,8 @@ pub(super) async fn ping(peers: &Peers, link: &Arc<Link>) {
             Err(error) if is_news => log_error(link, &error),
             Ok(_) | Err(_) => {}
         }
-        for _ in 0..=MAX_SKIPPED {
+        let heals = peers.healing_status().heals;
+        for _ in 0..=if heals { MAX_SKIPPED_WITH_HEALING } else { MAX_SKIPPED } {
             let interval = until_due(peers, link, &mut changed).await;
             let leads = {
                 let status = peers.shared.status.lock();
