@@ -17,7 +17,9 @@ use criterion::{BatchSize, Criterion, criterion_group, criterion_main};
 #[path = "../src/gateway/batch"]
 mod batch {
     pub(crate) mod batcher;
+    pub(crate) mod habits;
     mod object;
+    pub(crate) mod parts;
     mod queue;
     pub(crate) mod trapi;
 }
@@ -27,6 +29,8 @@ mod engine {
 }
 
 use batch::batcher::Batcher as _;
+use batch::habits::Habits;
+use batch::parts::{Parts, Request};
 use batch::trapi::Trapi;
 
 const REQUESTS: usize = 100;
@@ -34,8 +38,11 @@ const RESULTS: usize = 1_000;
 
 fn merging(criterion: &mut Criterion) {
     let requests: Vec<Bytes> = (0..REQUESTS).map(query).collect();
-    let answer = answer();
-    let trapi = Trapi { strict_errors: false };
+    let answer = Bytes::from(answer());
+    let request = |body: &Bytes| Request { body: body.clone(), is_relayed: false };
+    // Otherwise the round number of results would count as a cut.
+    let habits = Habits { most_items: usize::MAX, ..Habits::default() };
+    let trapi = Trapi::default();
     let mut group = criterion.benchmark_group("100 queries with 1,000 results each");
     group.sample_size(20);
     group.bench_function("merge", |bencher| {
@@ -43,8 +50,13 @@ fn merging(criterion: &mut Criterion) {
     });
     group.bench_function(format!("split {} MB", answer.len() / 1_000_000), |bencher| {
         bencher.iter_batched(
-            || (),
-            |()| trapi.split(&requests, black_box(answer.as_bytes())).unwrap(),
+            || Parts::new(answer.clone(), requests.iter().map(request).collect(), usize::MAX),
+            |mut parts| {
+                trapi.split(black_box(&mut parts), &mut habits.clone()).unwrap();
+                let (parts, _) = parts.finish();
+                assert!(parts.iter().all(Option::is_some));
+                parts
+            },
             BatchSize::PerIteration,
         );
     });

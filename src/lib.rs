@@ -116,6 +116,9 @@ mod peers;
 mod router;
 #[cfg(feature = "tls")]
 pub mod security;
+#[cfg(any(feature = "client", feature = "tls"))]
+#[cfg_attr(not(feature = "cli"), allow(dead_code, reason = "each feature uses a part"))]
+mod spelling;
 #[cfg(any(feature = "client", feature = "node"))]
 #[cfg_attr(not(feature = "node"), allow(dead_code, reason = "only a node stops"))]
 mod stop_reason;
@@ -140,5 +143,8 @@ pub use node::{Node, StartError};
 #[cfg(fuzzing)]
 #[doc(hidden)]
 pub use peers::decode_from_peer;
+#[cfg(fuzzing)]
+#[doc(hidden)]
+pub use spelling::parse_all;
 #[cfg(any(feature = "client", feature = "node"))]
 pub use stop_reason::StopReason;

@@ -185,6 +185,13 @@ pub(crate) const PEERS: Metric = gauge(
 .with_label(PEER_STATE);
 pub(crate) const SESSIONS: Metric =
     gauge("turnstile_sessions", "open sessions of clients with this node");
+pub(crate) const CERTIFICATE_EXPIRY: Metric = Metric {
+    unit: Unit::Seconds,
+    ..gauge(
+        "turnstile_certificate_expiry_timestamp_seconds",
+        "when the certificate that this node uses expires, in seconds since 1970; 0 without TLS",
+    )
+};
 pub(crate) const BUILD_INFO: Metric =
     gauge("turnstile_build_info", "always 1; the label contains the release of this node")
         .with_label(RELEASE);
@@ -223,6 +230,7 @@ pub const METRICS: &[Metric] = &[
     GATEWAY_BATCH_SIZE,
     GATEWAY_WAITING,
     GATEWAY_BUFFERED_BYTES,
+    CERTIFICATE_EXPIRY,
     BUILD_INFO,
 ];
 

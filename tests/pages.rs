@@ -30,7 +30,7 @@ use support::server_process::ServerProcess;
 use turnstile::api::{ACCESS_RULES, AccessRule, Needed};
 
 /// Each page with its largest size in bytes.
-const PAGES: [(&str, usize); 25] = [
+const PAGES: [(&str, usize); 26] = [
     ("README.md", 10_240),
     ("ARCHITECTURE.md", 25_000),
     ("CHANGELOG.md", 8_192),
@@ -38,7 +38,7 @@ const PAGES: [(&str, usize); 25] = [
     ("proto/README.md", 8_192),
     ("deploy/README.md", 20_480),
     ("deploy/gateway.md", 8_192),
-    ("deploy/security.md", 8_192),
+    ("deploy/security.md", 12_288),
     ("SECURITY.md", 4_096),
     ("deploy/allocations.md", 6_144),
     ("deploy/batching.md", 8_192),
@@ -49,6 +49,7 @@ const PAGES: [(&str, usize); 25] = [
     ("docs/operations/state.md", 10_240),
     ("docs/local-node.md", 8_192),
     ("docs/default-client.md", 4_096),
+    ("docs/values.md", 6_144),
     ("docs/internals/healing.md", 8_192),
     ("docs/internals/formats.md", 8_192),
     ("tests/README.md", 12_288),
@@ -151,7 +152,7 @@ fn settings_in_the_pages_are_valid() {
     for block in blocks {
         let file = home.path().join("turnstile.toml");
         std::fs::write(&file, &block).unwrap();
-        let command = format!("turnstile config check --config {}", file.display());
+        let command = format!("turnstile config check --no-files --config {}", file.display());
         let (output, code) = bash(home.path(), "", &command);
         assert_eq!(code, Some(0), "{block}: {output}");
     }

@@ -15,6 +15,7 @@ use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::{Command, CommandOutcome};
 use crate::engine::rate::Limits;
 use crate::owner::{AdminQuery, AdminReply, AllocationQuery, AllocationReply};
+use crate::peers::Audience;
 
 impl Admin {
     /// Registers a run of a client at all owners. `former` is the token of the same run, if it was
@@ -156,7 +157,10 @@ impl Admin {
         limits: Option<Limits>,
         settings: Option<ResourceSettings>,
     ) -> Result<bool, AdminError> {
-        match self.commit(&Command::SetResource { key, limits, settings }).await? {
+        match self
+            .commit_for(Audience::Replicas, &Command::SetResource { key, limits, settings })
+            .await?
+        {
             (CommandOutcome::LimitsSet { has_replaced }, is_retry) => Ok(has_replaced || is_retry),
             (CommandOutcome::TooManyPolicies { max }, _) => {
                 Err(AdminError::TooManyPatterns { max })

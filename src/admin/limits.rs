@@ -9,6 +9,7 @@ use crate::engine::ledger::{Command, CommandOutcome};
 use crate::engine::pattern::LimitPattern;
 use crate::engine::rate::Limits;
 use crate::owner::{AdminQuery, AdminReply};
+use crate::peers::Audience;
 use crate::stop_reason::StopReason;
 
 use super::{CLUSTER_TIMEOUT, RETRY_DELAY};
@@ -25,7 +26,7 @@ impl Admin {
         pattern: LimitPattern,
         limits: Limits,
     ) -> Result<bool, AdminError> {
-        match self.commit(&Command::SetLimits { pattern, limits }).await? {
+        match self.commit_for(Audience::Replicas, &Command::SetLimits { pattern, limits }).await? {
             (CommandOutcome::LimitsSet { has_replaced }, _) => Ok(has_replaced),
             (CommandOutcome::TooManyPolicies { max }, _) => {
                 Err(AdminError::TooManyPatterns { max })
@@ -40,7 +41,7 @@ impl Admin {
     /// # Errors
     /// When the cluster does not answer, or the node has stopped.
     pub async fn delete_limits(&self, pattern: LimitPattern) -> Result<bool, AdminError> {
-        match self.commit(&Command::DeleteLimits { pattern }).await? {
+        match self.commit_for(Audience::Replicas, &Command::DeleteLimits { pattern }).await? {
             // The first attempt may have deleted them, and its answer was lost.
             (CommandOutcome::LimitsDeleted { were_set }, is_retry) => Ok(were_set || is_retry),
             (other, _) => Err(unexpected(&other)),

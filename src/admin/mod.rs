@@ -3,6 +3,7 @@
 #[cfg(feature = "server")]
 mod allocations;
 mod connections;
+mod consistency;
 mod limits;
 mod measure;
 mod readiness;

@@ -6,6 +6,7 @@ use crate::engine::ledger::{
     Command, CommandOutcome, ExportCursor, ExportPage, ExportRequest, Import, Merged,
 };
 use crate::owner::{AdminQuery, AdminReply};
+use crate::peers::Audience;
 
 impl Admin {
     /// The id of this node's cluster, as in its status.
@@ -44,7 +45,9 @@ impl Admin {
     /// # Errors
     /// When a node runs a former release, the cluster does not answer, or the node has stopped.
     pub(crate) async fn import(&self, import: Import) -> Result<Merged, AdminError> {
-        self.merge(&Command::Import(import)).await
+        let merged = self.merge(&Command::Import(import)).await?;
+        self.until_known(Audience::AllNodes).await;
+        Ok(merged)
     }
 
     /// Commits a command that merges settings, and waits until this node knows its upstreams.

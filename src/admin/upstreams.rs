@@ -12,7 +12,7 @@ use crate::engine::grant::LogIndex;
 use crate::engine::ledger::{
     Command, CommandOutcome, RegisteredUpstream, RegisteredUpstreams, UpstreamName,
 };
-use crate::peers::Relay;
+use crate::peers::{Audience, Relay};
 
 /// How long a command waits until this node knows its result. All nodes learn of a change within a
 /// few milliseconds, unless they are cut off.
@@ -46,7 +46,7 @@ impl Admin {
     }
 
     async fn commit_upstream(&self, command: Command) -> Result<bool, AdminError> {
-        match self.commit(&command).await? {
+        match self.commit_for(Audience::AllNodes, &command).await? {
             (CommandOutcome::UpstreamSet { has_replaced, at }, _) => {
                 self.wait_for_upstreams(at).await;
                 Ok(has_replaced)
@@ -64,7 +64,7 @@ impl Admin {
     /// # Errors
     /// When the cluster does not answer, or the node has stopped.
     pub(crate) async fn delete_upstream(&self, name: UpstreamName) -> Result<bool, AdminError> {
-        match self.commit(&Command::DeleteUpstream { name }).await? {
+        match self.commit_for(Audience::AllNodes, &Command::DeleteUpstream { name }).await? {
             (CommandOutcome::UpstreamDeleted { was_set, at }, is_retry) => {
                 self.wait_for_upstreams(at).await;
                 // The first attempt may have deleted it, and its answer was lost.

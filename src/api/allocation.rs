@@ -1,9 +1,11 @@
 //! The calls of `AllocationService`, for gRPC and HTTP.
 
+use futures_util::future::try_join_all;
+
 use super::access::AuthorizedCaller;
 use super::problem::Problem;
 use crate::admin::Admin;
-use crate::engine::allocation::HeartbeatError;
+use crate::engine::allocation::{Allocation, ClientId, HeartbeatError, NamedClient, NoShare};
 use crate::engine::key::ConnectionKey;
 use crate::wire::fields::{BadField, to_duration};
 use crate::wire::{allocation as wire, v1};
@@ -18,6 +20,29 @@ fn failed(error: crate::admin::AdminError) -> Problem {
     Problem::from_admin_error(&error)
 }
 
+/// The client of this name that belongs to the caller. Two callers may use the same name.
+fn own_client(caller: &AuthorizedCaller, name: &str) -> Result<NamedClient, BadField> {
+    let client = wire::parse_client(name)?;
+    let id = caller.client_name().map_or(client.id, |owner| id_within(owner, client.id));
+    Ok(NamedClient { id, ..client })
+}
+
+/// The clients of this name that the caller may see and remove: an operator may do so with all.
+fn reachable_ids(
+    caller: &AuthorizedCaller,
+    name: &str,
+) -> Result<impl Iterator<Item = ClientId> + use<>, BadField> {
+    let own = own_client(caller, name)?.id;
+    let others = caller.governed_clients().into_iter().map(move |owner| id_within(&owner, own));
+    Ok([own].into_iter().chain(others))
+}
+
+/// A hash, so that no name that another caller can choose has the same id.
+fn id_within(owner: &str, ClientId(id): ClientId) -> ClientId {
+    let hash = hmac_sha256::HMAC::mac(id.to_be_bytes(), owner);
+    ClientId(u128::from_be_bytes(hash.first_chunk().copied().unwrap_or_default()))
+}
+
 impl Allocations {
     pub(super) const fn new(admin: Admin) -> Self {
         Self(admin)
@@ -25,9 +50,10 @@ impl Allocations {
 
     pub(super) async fn register(
         &self,
+        caller: &AuthorizedCaller,
         request: v1::RegisterClientRequest,
     ) -> Answer<v1::RegisterClientResponse> {
-        let client = wire::parse_client(&request.client_id)?;
+        let client = own_client(caller, &request.client_id)?;
         let former = Some(wire::parse_token(&request.token)?).filter(|_| !request.token.is_empty());
         let registered = self.0.register_client(client, former).await.map_err(failed)?;
         let token = registered.map_err(|_| Problem::superseded_client())?;
@@ -37,11 +63,12 @@ impl Allocations {
 
     pub(super) async fn unregister(
         &self,
+        caller: &AuthorizedCaller,
         request: v1::UnregisterClientRequest,
     ) -> Answer<v1::UnregisterClientResponse> {
-        let client = wire::parse_client(&request.client_id)?;
+        let ids = reachable_ids(caller, &request.client_id)?;
         let token = wire::parse_token(&request.token)?;
-        self.0.unregister_client(client.id, token).await.map_err(failed)?;
+        try_join_all(ids.map(|id| self.0.unregister_client(id, token))).await.map_err(failed)?;
         Ok(v1::UnregisterClientResponse {})
     }
 
@@ -50,7 +77,7 @@ impl Allocations {
         caller: &AuthorizedCaller,
         request: v1::HeartbeatRequest,
     ) -> Answer<v1::HeartbeatResponse> {
-        let client = wire::parse_client(&request.client_id)?;
+        let client = own_client(caller, &request.client_id)?;
         let token = wire::parse_token(&request.token)?;
         let interests = wire::parse_interests(request.resources)?;
         for interest in &interests {
@@ -75,10 +102,13 @@ impl Allocations {
         caller: &AuthorizedCaller,
         request: v1::GetAllocationRequest,
     ) -> Answer<v1::GetAllocationResponse> {
-        let client = wire::parse_client(&request.client_id)?;
+        let ids = reachable_ids(caller, &request.client_id)?;
         let key = wire::parse_resource("resource_id", &request.resource_id)?;
         caller.check_platform(key.platform())?;
-        let allocation = self.0.allocation(client.id, &key).await.map_err(failed)?;
+        let found =
+            try_join_all(ids.map(|id| self.0.allocation(id, &key))).await.map_err(failed)?;
+        let unknown = Allocation::none(NoShare::NotInterested);
+        let allocation = found.into_iter().find(|found| *found != unknown).unwrap_or(unknown);
         Ok(v1::GetAllocationResponse { allocation: Some(wire::to_allocation(&key, &allocation)) })
     }
 
@@ -109,7 +139,7 @@ impl Allocations {
     ) -> Answer<v1::ListResourcesResponse> {
         let resources = self.0.resources().await.map_err(failed)?;
         let described = resources.iter().map(|(key, settings)| self.describe(key, Some(*settings)));
-        let resources = futures_util::future::try_join_all(described).await?;
+        let resources = try_join_all(described).await?;
         Ok(v1::ListResourcesResponse { resources })
     }
 

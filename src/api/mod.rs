@@ -20,6 +20,7 @@
 mod access;
 mod acquire;
 mod allocation;
+mod connections;
 mod grpc;
 mod http;
 mod problem;
@@ -33,12 +34,11 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::middleware::from_fn_with_state;
-use axum::{Extension, Router};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 
 pub use self::access::{ACCESS_RULES, Access, AccessRule, Needed};
+pub(crate) use self::access::{AllowedOrigins, Gate};
 #[cfg(feature = "cli")]
 pub(crate) use self::access::{Role, hex_digest};
 pub(crate) use self::http::HttpError;
@@ -119,8 +119,7 @@ pub struct ApiServices {
     metrics: Option<MetricsRenderer>,
     /// The gateway's requests that have not ended.
     open_requests: OpenRequests,
-    /// `None` if all callers may do everything.
-    access: Option<Access>,
+    gate: Gate,
 }
 
 /// Renders the metrics of this process in Prometheus text format.
@@ -154,15 +153,34 @@ impl ApiServices {
             fault_injection,
             metrics,
             open_requests,
-            access: None,
+            gate: Gate::default(),
         }
     }
 
     /// Serves only these callers, and each only as its role allows.
     #[must_use]
     pub fn with_access(mut self, access: Option<Access>) -> Self {
-        self.access = access;
+        self.gate.access = access;
         self
+    }
+
+    /// Serves web pages of these origins, such as `https://admin.example.com`. A host name alone
+    /// stands for any scheme and port. A server on loopback also answers to these hosts. By default,
+    /// requests that a browser sends for another site are refused.
+    ///
+    /// # Errors
+    /// The first entry that is no origin or host name.
+    pub fn with_allowed_origins<'a>(
+        mut self,
+        origins: impl IntoIterator<Item = &'a str>,
+    ) -> Result<Self, &'a str> {
+        self.gate.origins = AllowedOrigins::parse(origins)?;
+        Ok(self)
+    }
+
+    #[cfg(feature = "cli")]
+    pub(crate) fn with_gate(self, gate: Gate) -> Self {
+        Self { gate, ..self }
     }
 
     /// Enables or disables fault injection.
@@ -211,7 +229,7 @@ pub async fn serve_with_bounds(
 
 /// The routes of a node, for requests without a connection: see `make fuzz`.
 #[cfg(fuzzing)]
-pub async fn routes(api: &ApiServices) -> Router {
+pub async fn routes(api: &ApiServices) -> axum::Router {
     let draining = Box::leak(Box::new(watch::Sender::new(false))).subscribe();
     build_services(api, draining, Bounds::default()).await.0.usual
 }
@@ -223,16 +241,7 @@ async fn build_services(
     bounds: Bounds,
 ) -> (Services, grpc::Health) {
     let (grpc, health) = grpc::services(api, draining.clone(), bounds).await;
-    let when_full =
-        http::routes_when_full(api, draining.clone(), grpc.clone(), bounds.max_connections);
-    // The rest is for calls that do not wait.
-    let max_waiting = bounds.max_connections / 4 * 3;
-    let guarded = |routes: Router| match &api.access {
-        Some(access) => routes.layer(from_fn_with_state(access.clone(), access::guard)),
-        None => routes.layer(Extension(access::AuthorizedCaller::anyone())),
-    };
-    let usual = guarded(http::routes(api, draining, grpc, max_waiting));
-    (Services { usual, when_full: guarded(when_full) }, health)
+    (http::services(api, draining, grpc, bounds), health)
 }
 
 /// Serves a node until `shutdown` completes, then ends all calls.

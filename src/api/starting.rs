@@ -72,20 +72,19 @@ impl StartingApi {
     /// Explains why the start takes long, and serves `RecoveryService`. A node without a majority
     /// never finishes its start.
     #[cfg(feature = "cli")]
-    pub(crate) fn offer_recovery(&self, recovery: &Recovery, access: Option<&super::Access>) {
+    pub(crate) fn offer_recovery(&self, recovery: &Recovery, gate: &super::Gate) {
         let when_full = startup_routes(recovery.clone());
-        let service = Router::new().route_service(
-            "/turnstile.v1.RecoveryService/{method}",
-            super::grpc::recovery::service(recovery.clone()),
-        );
-        let service = match access {
-            Some(access) => {
-                service.route_layer(from_fn_with_state(access.clone(), super::access::guard))
-            }
-            None => service,
-        };
+        let service = axum::routing::any_service(super::grpc::recovery::service(recovery.clone()));
+        let service = std::sync::Arc::new(gate.clone()).guard_grpc(service);
+        let service = Router::new().route("/turnstile.v1.RecoveryService/{method}", service);
         let usual = service.fallback_service(when_full.clone());
         self.server.replace(Services { usual, when_full }, self.drain.subscribe());
+    }
+
+    /// Refuses the calls of other users of this machine.
+    #[cfg(feature = "cli")]
+    pub(crate) fn reserve_for_own_user(&mut self) {
+        self.server.reserve_for_own_user();
     }
 
     /// How many connections are open.

@@ -7,7 +7,12 @@ use clap::{Args, Subcommand};
 use serde_json::{Map, Value, json};
 
 use super::deprecated;
-use super::settings::{self, Loaded, Origin, ReportedSetting, SettingsArgs, SettingsProblem};
+use super::settings::{
+    self, Loaded, Origin, ReportedSetting, Settings, SettingsArgs, SettingsProblem,
+};
+use crate::api::Access;
+use crate::security::TlsServer;
+use crate::spelling::without_secrets;
 
 /// The subcommands of `turnstile config`.
 #[derive(Debug, Subcommand)]
@@ -18,7 +23,7 @@ pub(crate) enum ConfigCommand {
         after_long_help = settings::sources_and_examples(&["turnstile config check --config \
                                                             node.toml"])
     )]
-    Check(SettingsArgs),
+    Check(CheckArgs),
     /// Print each setting with its value and source
     #[command(
         after_help = settings::SOURCES,
@@ -26,6 +31,16 @@ pub(crate) enum ConfigCommand {
                                                             node.toml"])
     )]
     Show(ShowArgs),
+}
+
+/// Flags of `turnstile config check`.
+#[derive(Debug, Args)]
+pub(crate) struct CheckArgs {
+    /// Do not read the access file and the files for TLS, which may exist only where the node runs
+    #[arg(long)]
+    no_files: bool,
+    #[command(flatten)]
+    settings: SettingsArgs,
 }
 
 /// Flags of `turnstile config show`.
@@ -57,7 +72,12 @@ pub(crate) enum ConfigError {
 pub(crate) fn run(command: ConfigCommand) -> Result<(), ConfigError> {
     let (text, loaded) = match command {
         ConfigCommand::Check(args) => {
-            let loaded = settings::load(&args, &settings::environment());
+            let mut loaded = settings::load(&args.settings, &settings::environment());
+            let checked = loaded.settings.as_ref().ok().filter(|_| !args.no_files);
+            let problems = checked.map(problems_of_files).unwrap_or_default();
+            if !problems.is_empty() {
+                loaded.settings = Err(problems);
+            }
             (loaded.settings.as_ref().map_or("", |_| "ok\n").to_owned(), loaded)
         }
         ConfigCommand::Show(args) => {
@@ -65,15 +85,25 @@ pub(crate) fn run(command: ConfigCommand) -> Result<(), ConfigError> {
             (if args.json { object(&loaded) } else { table(&loaded) }, loaded)
         }
     };
-    for setting in &loaded.deprecated {
-        eprintln!("turnstile: warning: {setting}");
+    for warning in &loaded.warnings {
+        eprintln!("turnstile: warning: {warning}");
     }
     let mut stdout = io::stdout().lock();
     stdout
-        .write_all(text.as_bytes())
+        .write_all(without_secrets(&text).as_bytes())
         .and_then(|()| stdout.flush())
         .map_err(|source| ConfigError::Write { source })?;
     loaded.settings.map(|_| ()).map_err(|problems| ConfigError::Invalid { problems })
+}
+
+/// Reads the files that a node would read when it starts.
+fn problems_of_files(Settings { security, node, .. }: &Settings) -> Vec<SettingsProblem> {
+    let access = security.access_file.as_ref().and_then(|path| Access::from_file(path).err());
+    let tls = match node.cluster.as_ref().and_then(|cluster| cluster.tls.as_ref()) {
+        Some(peers) => peers.load().err(),
+        None => security.tls.as_ref().and_then(|files| TlsServer::new(files, None).err()),
+    };
+    access.into_iter().chain(tls).map(SettingsProblem::from).collect()
 }
 
 fn table(loaded: &Loaded) -> String {

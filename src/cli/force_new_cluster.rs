@@ -19,7 +19,7 @@ use tracing_subscriber::util::TryInitError;
 
 use super::admin::{self, CommandError, CredentialsArgs, Nodes, REPLY_TIMEOUT, printable};
 use super::node::logs;
-use super::settings::{self, DeprecatedSetting, SettingsArgs, SettingsProblem};
+use super::settings::{self, SettingsArgs, SettingsProblem};
 use super::time::timeout;
 use crate::clock::Clock;
 use crate::config::Storage;
@@ -76,7 +76,7 @@ pub(crate) struct ForceNewClusterArgs {
     )]
     node: Option<String>,
     /// File with the token of this caller [env: TURNSTILE_TOKEN has the token itself]
-    #[arg(long, value_name = "FILE", requires = "node")]
+    #[arg(long, value_name = "FILE", requires = "node", value_parser = crate::spelling::path)]
     token_file: Option<PathBuf>,
     #[command(flatten)]
     settings: SettingsArgs,
@@ -123,7 +123,7 @@ pub(crate) async fn run(args: ForceNewClusterArgs) -> Result<ExitCode, ForceNewC
         loaded.settings.map_err(|problems| ForceNewClusterError::Settings { problems })?;
     logs::start(settings.log, settings.log_format)
         .map_err(|source| ForceNewClusterError::Log { source })?;
-    loaded.deprecated.iter().for_each(DeprecatedSetting::log);
+    loaded.warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
     let Storage::Disk(directory) = settings.node.storage else {
         return Err(ForceNewClusterError::InMemory);
     };

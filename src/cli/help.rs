@@ -20,6 +20,7 @@ const GROUPS: [(&str, &[&str]); 4] = [
             "upstreams",
             "pause",
             "resume",
+            "reset",
             "export",
             "import",
             "drain",

@@ -25,7 +25,6 @@ mod platform;
 mod screen;
 mod settings;
 mod shutdown;
-mod span;
 mod state;
 mod table;
 mod time;
@@ -43,6 +42,8 @@ use admin::CommandError;
 use algorithms::AlgorithmsError;
 use config_command::ConfigError;
 use force_new_cluster::ForceNewClusterError;
+
+use crate::spelling::without_secrets;
 
 /// The exit code for invalid flags and settings. clap uses the same.
 const USAGE_ERROR: u8 = 2;
@@ -103,6 +104,9 @@ enum Command {
     /// End a pause
     #[command(after_long_help = "Example:\n  turnstile resume --platform slack --connection acme")]
     Resume(admin::ConnectionArgs),
+    /// Forget all charges of a connection, such as a wrong report of tokens
+    #[command(after_long_help = "Example:\n  turnstile reset --platform openai --connection main")]
+    Reset(admin::ConnectionArgs),
     /// Print all that operators have set, and the charges of long windows
     Export(state::ExportArgs),
     /// Merge an export into the cluster; twice is the same as once
@@ -184,7 +188,7 @@ fn parse() -> Result<Cli, clap::Error> {
 
 /// Runs the command line with the arguments of this process.
 pub fn run() -> ExitCode {
-    match dispatch(parse().unwrap_or_else(|error| error.exit())) {
+    match dispatch(parse().unwrap_or_else(|error| exit_with(&error))) {
         Ok(code) => code,
         Err(
             CliError::Node(node::NodeError::Settings { problems })
@@ -192,15 +196,26 @@ pub fn run() -> ExitCode {
             | CliError::ForceNewCluster(ForceNewClusterError::Settings { problems }),
         ) => {
             for problem in problems {
-                eprintln!("turnstile: {problem}");
+                eprintln!("turnstile: {}", without_secrets(&problem.to_string()));
             }
             ExitCode::from(USAGE_ERROR)
         }
         Err(error) => {
-            eprintln!("turnstile: {}", with_causes(&error));
+            eprintln!("turnstile: {}", without_secrets(&with_causes(&error)));
             exit_code(&error)
         }
     }
+}
+
+/// Ends the process as clap does, unless its message quotes a secret.
+fn exit_with(error: &clap::Error) -> ! {
+    let message = error.to_string();
+    let shown = without_secrets(&message);
+    if shown == message {
+        error.exit();
+    }
+    eprintln!("{}", shown.trim_end());
+    std::process::exit(USAGE_ERROR.into())
 }
 
 fn exit_code(error: &CliError) -> ExitCode {
@@ -215,6 +230,8 @@ fn exit_code(error: &CliError) -> ExitCode {
         | CliError::ForceNewCluster(ForceNewClusterError::Command(error))
         | CliError::Load(load::LoadError::Ask(error)) => error.is_usage_error(),
         CliError::State(error) => error.is_usage_error(),
+        // Code 1 would say that a guarantee was violated.
+        CliError::Check(_) => true,
         CliError::Algorithms(error) => {
             matches!(error, AlgorithmsError::Limit(_) | AlgorithmsError::NoTime { .. })
         }
@@ -225,7 +242,6 @@ fn exit_code(error: &CliError) -> ExitCode {
         | CliError::Exec(_)
         | CliError::Load(_)
         | CliError::ForceNewCluster(_)
-        | CliError::Check(_)
         | CliError::Demo(_)
         | CliError::Platform(_) => false,
     };
@@ -257,6 +273,7 @@ fn dispatch(cli: Cli) -> Result<ExitCode, CliError> {
         Command::Upstreams(command) => runtime()?.block_on(upstreams::run(command))?,
         Command::Pause(args) => runtime()?.block_on(operate::pause(args))?,
         Command::Resume(args) => runtime()?.block_on(operate::resume(args))?,
+        Command::Reset(args) => runtime()?.block_on(operate::reset(args))?,
         Command::Export(args) => runtime()?.block_on(state::export(args))?,
         Command::Import(args) => runtime()?.block_on(state::import(args))?,
         Command::Load(args) => return Ok(runtime()?.block_on(load::run(args))?),

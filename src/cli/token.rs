@@ -21,11 +21,16 @@ pub(crate) struct TokenArgs {
 }
 
 fn name(text: &str) -> Result<String, &'static str> {
-    let is_name = !text.is_empty() && !text.contains([':', '\n']);
-    if is_name { Ok(text.to_owned()) } else { Err("it must not be empty or contain a colon") }
+    let is_name = !text.is_empty() && !text.contains([':', '\n']) && !text.contains(" #");
+    if is_name {
+        Ok(text.to_owned())
+    } else {
+        Err("it must not be empty or contain a colon or a comment")
+    }
 }
 
 fn platform(text: &str) -> Result<String, &'static str> {
+    let text = text.trim();
     let is_platform = !text.is_empty() && !text.contains('\n');
     if is_platform { Ok(text.to_owned()) } else { Err("it must not be empty") }
 }

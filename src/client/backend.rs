@@ -46,6 +46,9 @@ pub(super) enum PauseChange {
     Penalize(Duration),
     Pause,
     Resume,
+    /// Forget all charges, which may block the connection as a pause does.
+    #[cfg(feature = "server")]
+    Reset,
 }
 
 impl Backend {
@@ -104,6 +107,8 @@ impl Backend {
                     PauseChange::Penalize(pause) => Adjustment::Penalize(pause),
                     PauseChange::Pause => Adjustment::Pause,
                     PauseChange::Resume => Adjustment::Resume,
+                    #[cfg(feature = "server")]
+                    PauseChange::Reset => Adjustment::Reset(()),
                 };
                 router.adjust(key, adjustment).await?;
                 Ok(())

@@ -9,6 +9,9 @@ use tonic::codegen::http::HeaderValue;
 use super::ConnectError;
 #[cfg(feature = "tls")]
 use crate::security::{TlsClient, TlsFiles};
+#[cfg(feature = "tls")]
+use crate::spelling::path;
+use crate::spelling::variable;
 
 /// What a program shows to nodes that serve only known callers, and how it recognises the nodes.
 #[derive(Clone, Default)]
@@ -32,14 +35,18 @@ impl Credentials {
         let credentials = Self::default();
         #[cfg(feature = "tls")]
         let credentials = {
-            let file = |name| std::env::var_os(name).map(std::path::PathBuf::from);
-            let identity = file("TURNSTILE_TLS_CERT").zip(file("TURNSTILE_TLS_KEY"));
-            credentials.with_tls(TlsFiles { identity, ca: file("TURNSTILE_TLS_CA") })
+            let file = |name: &str| match variable(name) {
+                Ok(text) => text.as_deref().map(path).transpose().map_err(|rule| {
+                    ConnectError::Credentials { reason: format!("{name} is invalid: {rule}") }
+                }),
+                Err(other_encoding) => Ok(Some(other_encoding.into())),
+            };
+            let identity = file("TURNSTILE_TLS_CERT")?.zip(file("TURNSTILE_TLS_KEY")?);
+            credentials.with_tls(TlsFiles { identity, ca: file("TURNSTILE_TLS_CA")? })
         };
-        match std::env::var("TURNSTILE_TOKEN") {
-            Ok(token) => credentials.with_token(token.trim()),
-            Err(std::env::VarError::NotPresent) => Ok(credentials),
-            Err(std::env::VarError::NotUnicode(_)) => Err(invalid_token()),
+        match variable("TURNSTILE_TOKEN").map_err(|_| invalid_token())? {
+            Some(token) => credentials.with_token(&token),
+            None => Ok(credentials),
         }
     }
 

@@ -165,6 +165,12 @@ impl Throttler {
         self.backend.change_pause(connection.as_ref(), PauseChange::Resume).await
     }
 
+    /// Forgets all charges of a connection. The cluster must have the level for it.
+    #[cfg(feature = "server")]
+    pub(crate) async fn reset(&self, key: &ConnectionKey) -> Result<(), AcquireError> {
+        self.backend.change_pause(key, PauseChange::Reset).await
+    }
+
     /// A throttler for threads outside the async runtime.
     #[must_use]
     pub fn blocking(&self) -> BlockingThrottler {

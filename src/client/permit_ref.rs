@@ -57,6 +57,7 @@ impl PermitRef {
             }
             AdjustmentOutcome::Unknown
             | AdjustmentOutcome::Paused { .. }
+            | AdjustmentOutcome::Reset(())
             | AdjustmentOutcome::Resumed
             | AdjustmentOutcome::Released { .. } => Err(ReconcileError::NotOpen),
         }
@@ -69,6 +70,7 @@ impl PermitRef {
             AdjustmentOutcome::Unknown
             | AdjustmentOutcome::Reconciled { .. }
             | AdjustmentOutcome::Paused { .. }
+            | AdjustmentOutcome::Reset(())
             | AdjustmentOutcome::Resumed => Ok(false),
         }
     }

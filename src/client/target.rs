@@ -16,6 +16,7 @@ use super::probe::{foreign_protocol, is_proxy_failure};
 use super::{ConnectError, Credentials};
 #[cfg(feature = "tls")]
 use crate::security::TlsClient;
+use crate::spelling::split_scheme;
 
 /// The address of a node, and what it needs.
 #[derive(Debug, Clone)]
@@ -40,22 +41,22 @@ impl Target {
     /// [`ConnectError::InvalidAddress`] for any other text, and [`ConnectError::Credentials`] if
     /// the files for TLS cannot be used.
     pub(crate) fn parse(text: &str, credentials: &Credentials) -> Result<Self, ConnectError> {
-        let (scheme, address) = text.split_once("://").unwrap_or(("http", text));
+        let invalid = || ConnectError::InvalidAddress { address: text.to_owned() };
+        let (is_tls, address) = split_scheme(text).ok_or_else(invalid)?;
         let uri = format!("http://{address}").parse::<Uri>().ok().filter(|uri| {
-            matches!(scheme, "http" | "https")
-                && uri.host().is_some_and(|host| !host.is_empty())
+            uri.host().is_some_and(|host| !host.is_empty())
                 && uri.port_u16().is_some_and(|port| port > 0)
                 && uri.path_and_query().is_none_or(|path| path == "/")
         });
-        let uri = uri.ok_or_else(|| ConnectError::InvalidAddress { address: text.to_owned() })?;
+        let uri = uri.ok_or_else(invalid)?;
         let authorization = credentials.authorization.clone();
         #[cfg(feature = "tls")]
         {
-            let tls = (scheme == "https").then(|| credentials.tls_client()).transpose()?;
+            let tls = is_tls.then(|| credentials.tls_client()).transpose()?;
             Ok(Self { uri, authorization, tls })
         }
         #[cfg(not(feature = "tls"))]
-        if scheme == "https" {
+        if is_tls {
             let reason = format!("{text} needs TLS: enable the feature `tls` of this library");
             Err(ConnectError::Credentials { reason })
         } else {

@@ -49,6 +49,13 @@ impl Consensus {
         RaftChanges(self.raft.server_metrics())
     }
 
+    /// Returns when this node has applied the entry at `index`, or Raft has stopped.
+    pub(crate) async fn until_applied(&self, index: u64) {
+        let mut metrics = self.raft.metrics();
+        let applied = metrics.wait_for(|it| it.last_applied.map_or(0, |last| last.index) >= index);
+        drop(applied.await);
+    }
+
     pub(crate) fn raft_status(&self) -> RaftStatus {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow();

@@ -23,6 +23,8 @@ pub(crate) enum CallKind {
     TriggerElection,
     /// A query for connections or limits, sent on behalf of an operator.
     AdminQuery,
+    /// A wait until the node knows an operator's change.
+    CatchUp,
 }
 
 /// A call that was not answered. The other node may have received and processed it.

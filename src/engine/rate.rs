@@ -1,13 +1,17 @@
 //! Rate limits with their margins, and priorities.
 
+use std::cmp::Ordering;
 use std::fmt;
-use std::num::NonZeroU32;
+use std::hash::{Hash, Hasher};
+use std::num::{NonZeroU16, NonZeroU32};
 use std::sync::Arc;
 use std::time::Duration;
 
 use crate::engine::algorithm::Algorithm;
 use crate::engine::cost::{Cost, Dimension};
 use crate::engine::fault::Fault;
+#[cfg(feature = "serde")]
+use crate::engine::format::Since;
 use crate::engine::invalid::InvalidInput;
 use crate::engine::time::Nanos;
 
@@ -47,7 +51,7 @@ impl Niceness {
 ///
 /// A grant takes time to reach the worker, and the call takes time to reach the platform. The limit
 /// keeps a margin for both: the delivery bound and the guard.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Debug, Clone, Copy)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct RateLimit {
     request_count: NonZeroU32,
@@ -56,6 +60,41 @@ pub struct RateLimit {
     delivery: Option<Nanos>,
     guard: Option<Nanos>,
     algorithm: Algorithm,
+    /// Not a part of the limit's identity: an equal limit of a caller shares its charges.
+    #[cfg_attr(feature = "serde", serde(with = "Since::<11>"))]
+    issuer: Option<Issuer>,
+}
+
+/// Stands for the upstream whose definition a limit comes from. The limits of callers apply beside
+/// each other until they lapse, but an issuer's new limits replace its former ones immediately.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+pub struct Issuer(pub NonZeroU16);
+
+impl PartialEq for RateLimit {
+    fn eq(&self, other: &Self) -> bool {
+        self.identity() == other.identity()
+    }
+}
+
+impl Eq for RateLimit {}
+
+impl PartialOrd for RateLimit {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl Ord for RateLimit {
+    fn cmp(&self, other: &Self) -> Ordering {
+        self.identity().cmp(&other.identity())
+    }
+}
+
+impl Hash for RateLimit {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.identity().hash(state);
+    }
 }
 
 impl RateLimit {
@@ -77,7 +116,19 @@ impl RateLimit {
             delivery: None,
             guard: None,
             algorithm,
+            issuer: None,
         })
+    }
+
+    const fn identity(&self) -> impl Ord + Hash + use<> {
+        let Self { request_count, window, dimension, delivery, guard, algorithm, issuer: _ } =
+            *self;
+        (request_count, window, dimension, delivery, guard, algorithm)
+    }
+
+    /// The upstream that the limit comes from, if it does.
+    pub(crate) const fn issuer(&self) -> Option<Issuer> {
+        self.issuer
     }
 
     /// The same limit with another algorithm. For a bucket, the count is its capacity, which is
@@ -265,6 +316,19 @@ impl Limits {
             return Err(InvalidInput::LimitCount { count: limits.len() });
         }
         Ok(Self(limits.into()))
+    }
+
+    /// The same limits from this issuer, or from none.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn issued_by(&self, issuer: Option<Issuer>) -> Self {
+        Self(self.iter().map(|limit| RateLimit { issuer, ..*limit }).collect())
+    }
+
+    /// The issuer of these limits, if all of them have the same.
+    pub(crate) fn issuer(&self) -> Option<Issuer> {
+        let issuer = self.0.first()?.issuer?;
+        self.iter().all(|limit| limit.issuer == Some(issuer)).then_some(issuer)
     }
 
     /// The limits in order.

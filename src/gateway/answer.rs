@@ -23,6 +23,15 @@ use crate::clock;
 const MAX_PEEKED_BYTES: usize = 64 * 1024;
 const PEEK_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// Why the whole body of an answer was not read.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum ReadError {
+    #[error("breaks off: {0}")]
+    BrokenOff(#[from] hyper::Error),
+    #[error("is too large: {0}")]
+    TooLarge(String),
+}
+
 /// An answer whose body was not passed on yet.
 #[derive(Debug)]
 pub(super) struct Answer {
@@ -66,30 +75,37 @@ impl Answer {
         }
     }
 
-    /// Reads the whole body, and counts it as `memory`.
+    /// Reads the whole body. It counts as `memory` until its last piece is dropped.
     ///
     /// # Errors
     /// Says why it is not complete.
     pub(super) async fn read(
         mut self,
         max_bytes: u64,
-        memory: &mut Reservation,
-    ) -> Result<Bytes, String> {
+        mut memory: Reservation,
+    ) -> Result<Bytes, ReadError> {
+        struct Counted(Vec<u8>, #[expect(dead_code, reason = "it is only dropped")] Reservation);
+
+        impl AsRef<[u8]> for Counted {
+            fn as_ref(&self) -> &[u8] {
+                &self.0
+            }
+        }
+
         let mut body = Vec::from(self.start);
         while let Some(rest) = &mut self.rest {
             let Some(frame) = rest.body.frame().await else { break };
-            let frame = frame.map_err(|error| format!("breaks off: {error}"))?;
-            let Ok(part) = frame.into_data() else { continue };
-            memory.grow(byte_count(&part)).map_err(|error| format!("is too large: {error}"))?;
+            let Ok(part) = frame?.into_data() else { continue };
+            memory.grow(byte_count(&part)).map_err(|full| ReadError::TooLarge(full.to_string()))?;
             body.extend_from_slice(&part);
             if memory.bytes() > max_bytes {
-                return Err(format!("is too large: it has more than {max_bytes} bytes"));
+                return Err(ReadError::TooLarge(format!("it has more than {max_bytes} bytes")));
             }
         }
         if let Some(rest) = self.rest.take() {
             rest.connection.release();
         }
-        Ok(body.into())
+        Ok(Bytes::from_owner(Counted(body, memory)))
     }
 
     /// Returns the body for the client. It breaks off if the upstream is silent for `idle_timeout`.

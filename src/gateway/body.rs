@@ -84,11 +84,24 @@ impl BufferBudget {
             gauge: GATEWAY_BUFFERED_BYTES.gauge(),
         })
     }
+
+    /// How many bytes are left.
+    pub(super) fn room(&self) -> usize {
+        let room = self.max.saturating_sub(self.used.load(Ordering::Relaxed));
+        usize::try_from(room).unwrap_or(usize::MAX)
+    }
 }
 
 impl Reservation {
     pub(super) fn new(budget: &Arc<BufferBudget>) -> Self {
         Self { budget: Arc::clone(budget), bytes: 0 }
+    }
+
+    /// Counts memory that is in use already, even beyond the budget.
+    pub(super) fn own(bytes: usize, budget: &Arc<BufferBudget>) -> Self {
+        let mut reservation = Self::new(budget);
+        drop(reservation.grow(u64::try_from(bytes).unwrap_or_default()));
+        reservation
     }
 
     pub(super) const fn bytes(&self) -> u64 {
@@ -166,11 +179,9 @@ impl RequestBody {
         Ok(Self::Begun { start: data.into(), rest: body, max_bytes, reservation })
     }
 
-    /// A body that the gateway has made from others. They are in memory already, so it counts even
-    /// beyond the budget.
-    pub(super) fn own(data: Vec<u8>, budget: &Arc<BufferBudget>) -> Self {
-        let (data, mut reservation) = (Bytes::from(data), Reservation::new(budget));
-        drop(reservation.grow(byte_count(&data)));
+    /// A body that the gateway has made from others.
+    pub(super) fn own(data: Bytes, budget: &Arc<BufferBudget>) -> Self {
+        let reservation = Reservation::own(data.len(), budget);
         Self::Whole { data, trailers: None, _reservation: reservation }
     }
 
@@ -180,6 +191,11 @@ impl RequestBody {
             Self::Whole { data, .. } => Some(data),
             Self::Begun { .. } | Self::Unsent(_) | Self::Sent => None,
         }
+    }
+
+    /// Whether it was read, and has no trailers, which another body could not carry.
+    pub(super) const fn is_plain(&self) -> bool {
+        matches!(self, Self::Whole { trailers: None, .. })
     }
 
     /// The part that was read before the request waits.

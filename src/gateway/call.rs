@@ -6,6 +6,7 @@ mod response;
 
 use std::fmt;
 use std::sync::Arc;
+use std::time::Duration;
 
 use axum::body::Bytes;
 use axum::extract::Request;
@@ -29,6 +30,8 @@ use super::upstream::ConnectionPart;
 use super::{Gateway, GatewayConfig, GatewayError, Upstream};
 use crate::engine::cost::TokenEstimate;
 use crate::engine::key::ConnectionKey;
+use crate::listener::Arrival;
+use crate::spelling::without_mark;
 use crate::wire::fields::BadField;
 use crate::wire::throttle::ClientRequestId;
 
@@ -49,6 +52,8 @@ pub(super) struct Call {
     pub body: RequestBody,
     pub wanted: Wanted,
     pub turns: Turns,
+    /// How long the caller waits for its answer, if that is known.
+    pub answer_within: Option<Duration>,
     pub request_id: ClientRequestId,
     called_as: CalledAs,
     /// Whether the client may get an early response, which is a stream of events.
@@ -63,7 +68,8 @@ impl fmt::Debug for Call {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { method, uri, request_id, .. } = self;
         let mut call = f.debug_struct("Call");
-        call.field("method", method).field("uri", uri).field("request_id", request_id);
+        // The query may have a key.
+        call.field("method", method).field("path", &uri.path()).field("request_id", request_id);
         call.finish_non_exhaustive()
     }
 }
@@ -80,6 +86,7 @@ impl Call {
     ) -> Result<Self, GatewayError> {
         let (parts, body) = request.into_parts();
         let (method, uri, mut headers) = (parts.method, parts.uri, parts.headers);
+        let is_tls = parts.extensions.get::<Arrival>().is_some_and(|arrival| arrival.is_tls);
         let route = Route::parse(&uri)?;
         record.upstream.clone_from(&route.upstream);
         record.path.clone_from(&route.rest);
@@ -100,10 +107,16 @@ impl Call {
         let part = if needs_reading(&upstream) { body.received() } else { Bytes::new() };
         let reader = read_request(part).await;
         let name = match route.connection {
+            // Another node names the queue that it has found for its caller.
+            Some(_) if upstream.no_caller_queues && !record.is_relayed => {
+                let rule = "names a queue after @, which this upstream does not allow: remove it";
+                return Err(BadField::new("path", rule).into());
+            }
             Some(connection) => connection,
             None => {
                 let model = reader.model(&route.rest, &upstream.model_groups);
-                connection_name(&route.upstream, &upstream, &headers, model.as_deref())?
+                let query = uri.query().unwrap_or_default();
+                connection_name(&route.upstream, &upstream, &headers, query, model.as_deref())?
             }
         };
         let key = ConnectionKey::new(&upstream.platform, &name)
@@ -112,20 +125,18 @@ impl Call {
         let estimate = upstream.tokens.map_or_else(TokenEstimate::default, |accounting| {
             reader.estimate(accounting, upstream.output_estimate, &upstream.rate_limits)
         });
-        let wanted = Wanted::new(key, &upstream.rate_limits, options.niceness, estimate)
-            .map_err(|invalid| BadField::new("rateLimits", invalid))?;
+        let wanted = Wanted::new(key, (&route.upstream, &upstream), options.niceness, estimate);
         let batching = upstream.batching.as_ref();
         let is_mergeable = batching.is_some_and(|batching| batching.merges(&route.rest))
             && method == Method::POST
-            && body.whole().is_some();
-        let keeps_place = wanted.is_limited && !is_mergeable;
-        let identity = body.whole().filter(|_| keeps_place).map(|body| {
+            && body.is_plain();
+        let identity = body.whole().filter(|_| !is_mergeable).map(|body| {
             let places = &gateway.queue.places;
             places.identify(&wanted.connection, &method, &uri, &headers, body.clone())
         });
         let chosen_id = options.request_id.as_ref().map(|id| id.id);
         let turns = gateway.queue.turns(chosen_id, identity, options.max_wait);
-        let called_as = CalledAs::new(route.segment, &uri, &headers);
+        let called_as = CalledAs::new(route.segment, &uri, &headers, is_tls);
         let (url, origin) = server(&upstream, &gateway.config)?;
         clean_request(&mut headers);
         detach(&mut headers);
@@ -141,6 +152,7 @@ impl Call {
         Ok(Self {
             uri: target(&url, &route.rest, uri.query())?,
             request_id: options.request_id.unwrap_or_else(|| turns.id().into()),
+            answer_within: options.answer_within,
             called_as,
             wants_events: upstream.early_events && reader.is_streamed(),
             is_mergeable,
@@ -155,6 +167,12 @@ impl Call {
             body,
             turns,
         })
+    }
+
+    /// The body, without the byte order mark that some programs write before JSON.
+    pub(super) fn json(&self) -> Bytes {
+        let body = self.body.received();
+        body.slice_ref(without_mark(&body))
     }
 
     /// Returns how errors are sent if the request may get an early response.
@@ -175,7 +193,7 @@ async fn read_request(part: Bytes) -> RequestReader {
     let is_large = part.len() > MAX_READ_AT_ONCE;
     let read = move || {
         let mut reader = RequestReader::default();
-        reader.push(&part);
+        reader.push(without_mark(&part));
         reader
     };
     if is_large { tokio::task::spawn_blocking(read).await.unwrap_or_default() } else { read() }

@@ -1,6 +1,6 @@
 //! Which connection a request belongs to: the part of its upstream's limits that it shares.
 
-use axum::http::{HeaderMap, HeaderValue, header};
+use axum::http::{HeaderMap, header};
 
 use super::upstream::{ConnectionPart, Upstream};
 use crate::wire::fields::BadField;
@@ -11,6 +11,20 @@ const ABSENT: &str = "-";
 /// Headers that carry a key, besides `Authorization`.
 const KEY_HEADERS: [&str; 3] = ["x-api-key", "api-key", "x-goog-api-key"];
 
+/// Where some platforms have their keys instead.
+const OTHER_KEY_HEADERS: [&str; 5] = [
+    "private-token",
+    "x-shopify-access-token",
+    "ocp-apim-subscription-key",
+    "x-auth-token",
+    "apikey",
+];
+const KEY_PARAMETERS: [&str; 4] = ["key", "api_key", "apikey", "access_token"];
+
+/// Parts of the names of headers whose values must not be shown.
+const SECRET_NAMES: [&str; 9] =
+    ["key", "token", "secret", "auth", "passw", "cookie", "credential", "session", "signature"];
+
 /// Returns the connection of a request to the upstream `name`. `model` is the language model.
 ///
 /// # Errors
@@ -19,15 +33,23 @@ pub(super) fn connection_name(
     name: &str,
     upstream: &Upstream,
     headers: &HeaderMap,
+    query: &str,
     model: Option<&str>,
 ) -> Result<String, BadField> {
     if upstream.limit_by.is_empty() {
         return Ok(name.to_owned());
     }
+    let hashed = |secret: Option<&[u8]>| Ok(secret.map(|secret| hash_of(upstream, secret)));
     let part = |part: &ConnectionPart| match part {
-        ConnectionPart::Credential => Ok(credential_id(upstream, headers)),
+        ConnectionPart::Credential => {
+            let in_query = KEY_PARAMETERS.iter().find_map(|name| parameter(query, name));
+            hashed(credential(headers).or(in_query.as_deref()))
+        }
         ConnectionPart::Model => Ok(model.map(str::to_owned)),
-        ConnectionPart::Header(name) if is_credential(name) => Ok(credential_id(upstream, headers)),
+        ConnectionPart::CredentialQuery(name) => hashed(parameter(query, name).as_deref()),
+        ConnectionPart::CredentialHeader(name) => hashed(value(headers, name)),
+        ConnectionPart::Header(name) if is_credential(name) => hashed(credential(headers)),
+        ConnectionPart::Header(name) if is_secret(name) => hashed(value(headers, name)),
         ConnectionPart::Header(name) => {
             let value = headers.get(name).map(|value| str::from_utf8(value.as_bytes()));
             value.transpose().map(|value| value.map(str::to_owned)).map_err(|_| {
@@ -42,20 +64,24 @@ pub(super) fn connection_name(
     Ok(parts.collect::<Result<Vec<_>, BadField>>()?.join("/"))
 }
 
-/// All headers that may identify the caller to the upstream.
-pub(super) fn credentials(headers: &HeaderMap) -> impl Iterator<Item = &[u8]> {
-    let names = [header::AUTHORIZATION.as_str(), header::COOKIE.as_str()];
-    let names = names.into_iter().chain(KEY_HEADERS);
-    // The names keep apart the same value in different headers.
-    names.flat_map(|name| {
-        let values = headers.get_all(name).iter().map(HeaderValue::as_bytes);
-        std::iter::once(name.as_bytes()).chain(values)
-    })
-}
-
 fn is_credential(name: &str) -> bool {
     name.eq_ignore_ascii_case("authorization")
         || KEY_HEADERS.iter().any(|key| name.eq_ignore_ascii_case(key))
+}
+
+fn is_secret(name: &str) -> bool {
+    SECRET_NAMES.iter().any(|part| name.contains(part))
+}
+
+fn value<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a [u8]> {
+    Some(headers.get(name)?.as_bytes().trim_ascii()).filter(|value| !value.is_empty())
+}
+
+/// The decoded value of a parameter, so that each spelling of a key has the same queue.
+fn parameter(query: &str, name: &str) -> Option<Vec<u8>> {
+    let mut pairs = url::form_urlencoded::parse(query.as_bytes());
+    let (_, value) = pairs.find(|(other, value)| other == name && !value.is_empty())?;
+    Some(value.into_owned().into_bytes())
 }
 
 /// Returns the credential of a request, without its scheme.
@@ -65,18 +91,16 @@ pub(super) fn credential(headers: &HeaderMap) -> Option<&[u8]> {
         let scheme = value.iter().position(|byte| *byte == b' ').unwrap_or_default();
         value.split_at(scheme).1.trim_ascii()
     });
-    let keys = KEY_HEADERS.iter().filter_map(|name| headers.get(*name));
-    authorization
-        .into_iter()
-        .chain(keys.map(|value| value.as_bytes().trim_ascii()))
-        .find(|credential| !credential.is_empty())
+    let mut names = KEY_HEADERS.iter().chain(&OTHER_KEY_HEADERS);
+    let authorization = authorization.filter(|credential| !credential.is_empty());
+    authorization.or_else(|| names.find_map(|name| value(headers, name)))
 }
 
-/// Returns a hash of the credential that cannot be reversed without the upstream's key.
-fn credential_id(upstream: &Upstream, headers: &HeaderMap) -> Option<String> {
-    let hash = hmac_sha256::HMAC::mac(credential(headers)?, upstream.credential_key.as_bytes());
+/// Returns a hash of a secret that cannot be reversed without the upstream's key.
+fn hash_of(upstream: &Upstream, secret: &[u8]) -> String {
+    let hash = hmac_sha256::HMAC::mac(secret, upstream.credential_key.as_bytes());
     let [a, b, c, d, e, f, g, h, ..] = hash;
-    Some(format!("{:016x}", u64::from_be_bytes([a, b, c, d, e, f, g, h])))
+    format!("{:016x}", u64::from_be_bytes([a, b, c, d, e, f, g, h]))
 }
 
 #[cfg(test)]
@@ -89,7 +113,7 @@ mod tests {
         let headers = headers
             .iter()
             .map(|(name, value)| (header::HeaderName::from_static(name), value.parse().unwrap()));
-        connection_name("u", &upstream, &headers.collect(), Some("gpt")).unwrap()
+        connection_name("u", &upstream, &headers.collect(), "", Some("gpt")).unwrap()
     }
 
     #[test]

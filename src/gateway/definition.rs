@@ -2,7 +2,7 @@
 //!
 //! Promises: a parsed upstream follows all rules. An invalid field is named as in the message.
 
-use std::num::NonZeroU64;
+use std::num::{NonZeroU16, NonZeroU64};
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,7 +17,7 @@ use crate::engine::cost::Dimension;
 use crate::engine::invalid::InvalidInput;
 use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::{CredentialKey, RegisteredUpstream, UpstreamDefinition, UpstreamName};
-use crate::engine::rate::{MAX_LIMITS, Niceness};
+use crate::engine::rate::{Issuer, Limits, MAX_LIMITS, Niceness, RateLimit};
 use crate::wire::fields::{BadField, parse_duration, parse_limit, to_duration, to_limits};
 use crate::wire::v1;
 
@@ -116,10 +116,12 @@ fn parse(
     }
     let upstream = Upstream {
         url,
+        limits: declared_limits(&name, &rate_limits)
+            .map_err(|bad| BadField::new("rate_limits", bad))?,
         rate_limits,
         platform,
         limit_by: parse_limit_by(&message.limit_by)?,
-        model_groups: parse_model_groups(message.model_groups)?,
+        model_groups: parse_model_groups(&message.model_groups)?,
         tokens,
         output_estimate,
         niceness: message.niceness.map_or(NICENESS, Niceness::new),
@@ -129,10 +131,27 @@ fn parse(
         idle_timeout: timeout("idle", message.idle, IDLE)?,
         max_body_bytes,
         early_events: message.early_events,
+        no_caller_queues: message.no_caller_queues,
         batching,
         credential_key,
     };
     Ok((name, upstream))
+}
+
+/// The limits that requests declare. Without any, an operator's limits and pauses still apply.
+pub(super) fn declared_limits(
+    name: &UpstreamName,
+    limits: &[RateLimit],
+) -> Result<Limits, InvalidInput> {
+    let limits = if limits.is_empty() {
+        let unlimited = RateLimit::new(u32::MAX, Duration::from_secs(1))?;
+        unlimited.with_delivery_bound(Duration::ZERO)?.with_guard(Duration::ZERO)?.into()
+    } else {
+        Limits::new(limits.iter().copied())?
+    };
+    let [high, low, ..] = crc32fast::hash(name.as_str().as_bytes()).to_be_bytes();
+    let number = NonZeroU16::new(u16::from_be_bytes([high, low])).unwrap_or(NonZeroU16::MIN);
+    Ok(limits.issued_by(Some(Issuer(number))))
 }
 
 fn parse_tokens(name: &str) -> Result<TokenAccounting, BadField> {
@@ -149,21 +168,13 @@ fn parse_limit_by(parts: &[String]) -> Result<Vec<ConnectionPart>, BadField> {
     let mut parsed = Vec::with_capacity(parts.len());
     for (index, text) in parts.iter().enumerate() {
         let bad = |rule: &str| BadField::new(format!("limit_by[{index}]"), rule);
-        let header = |name: &str| {
-            let is_short = name.len() <= MAX_TEXT_BYTES;
-            HeaderName::from_bytes(name.as_bytes()).ok().filter(|_| is_short)
-        };
-        let part = match (text.as_str(), text.strip_prefix("header:").and_then(header)) {
-            ("credential", _) => ConnectionPart::Credential,
-            ("model", _) => ConnectionPart::Model,
-            (_, Some(name)) => ConnectionPart::Header(name.to_string()),
-            (_, None) => {
-                let start: String = text.chars().take(MAX_TEXT_BYTES).collect();
-                return Err(bad(&format!(
-                    "is {start:?}: must be credential, model or header:NAME"
-                )));
-            }
-        };
+        let part = parse_part(text).ok_or_else(|| {
+            let start: String = text.chars().take(MAX_TEXT_BYTES).collect();
+            bad(&format!(
+                "is {start:?}: must be credential, model or header:NAME, or for a key elsewhere \
+                 credential:header:NAME or credential:query:NAME"
+            ))
+        })?;
         if parsed.contains(&part) {
             return Err(bad(&format!("repeats {part}: list each part once")));
         }
@@ -172,7 +183,29 @@ fn parse_limit_by(parts: &[String]) -> Result<Vec<ConnectionPart>, BadField> {
     Ok(parsed)
 }
 
-fn parse_model_groups(groups: Vec<String>) -> Result<Vec<String>, BadField> {
+fn parse_part(text: &str) -> Option<ConnectionPart> {
+    let is_short = |name: &&str| (1..=MAX_TEXT_BYTES).contains(&name.len());
+    let header = |name: &str| {
+        let name = HeaderName::from_bytes(Some(name).filter(is_short)?.as_bytes());
+        Some(name.ok()?.to_string())
+    };
+    match *text.splitn(3, ':').map(str::trim).collect::<Vec<_>>() {
+        ["credential"] => Some(ConnectionPart::Credential),
+        ["model"] => Some(ConnectionPart::Model),
+        ["header", name] => header(name).map(ConnectionPart::Header),
+        ["credential", "header", name] => header(name).map(ConnectionPart::CredentialHeader),
+        ["credential", "query", name] if is_short(&name) => {
+            Some(ConnectionPart::CredentialQuery(name.to_owned()))
+        }
+        _ => None,
+    }
+}
+
+fn parse_model_groups(groups: &[String]) -> Result<Vec<String>, BadField> {
+    // No model's name begins with a space. One that a former release has stored stays valid.
+    let trimmed =
+        |group: &String| Some(group.trim()).filter(|it| !it.is_empty()).unwrap_or(group).to_owned();
+    let groups: Vec<String> = groups.iter().map(trimmed).collect();
     if groups.len() > MAX_MODEL_GROUPS {
         let rule = format!("has {} prefixes: must have at most {MAX_MODEL_GROUPS}", groups.len());
         return Err(BadField::new("model_groups", rule));
@@ -226,6 +259,7 @@ pub(crate) fn to_upstream(name: &UpstreamName, upstream: &Upstream) -> v1::Upstr
         idle: Some(to_duration(upstream.idle_timeout)),
         max_body_bytes: Some(upstream.max_body_bytes),
         early_events: upstream.early_events,
+        no_caller_queues: upstream.no_caller_queues,
         batching: upstream.batching.as_ref().map(Batching::to_message),
     }
 }

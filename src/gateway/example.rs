@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
+use super::definition::declared_limits;
 use super::upstream::Upstream;
-use crate::engine::ledger::CredentialKey;
+use crate::engine::ledger::{CredentialKey, UpstreamName};
 use crate::engine::rate::Niceness;
 
 /// An upstream without limits, with the default of each field.
@@ -11,6 +12,7 @@ pub(super) fn upstream(url: &str) -> Upstream {
     Upstream {
         url: url.to_owned(),
         rate_limits: Vec::new(),
+        limits: declared_limits(&UpstreamName::new("example").unwrap(), &[]).unwrap(),
         platform: "example".to_owned(),
         limit_by: Vec::new(),
         model_groups: Vec::new(),
@@ -23,6 +25,7 @@ pub(super) fn upstream(url: &str) -> Upstream {
         idle_timeout: Duration::from_secs(300),
         max_body_bytes: 512 << 20,
         early_events: false,
+        no_caller_queues: false,
         batching: None,
         credential_key: CredentialKey::new([7; 32]),
     }

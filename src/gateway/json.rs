@@ -66,6 +66,8 @@ pub(crate) struct JsonUpstream {
     max_body_bytes: Option<u64>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     early_events: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    no_caller_queues: bool,
     #[serde(default, deserialize_with = "batching", skip_serializing_if = "Option::is_none")]
     batching: Option<JsonBatching>,
 }
@@ -132,6 +134,7 @@ impl JsonUpstream {
             idle: to_span("idleSeconds", self.idle_seconds)?,
             max_body_bytes: self.max_body_bytes,
             early_events: self.early_events,
+            no_caller_queues: self.no_caller_queues,
             batching: self
                 .batching
                 .map(|batching| batching.into_message().map_err(|bad| bad.within("batching")))
@@ -191,6 +194,7 @@ impl JsonNamedUpstream {
             idle_seconds: seconds(upstream.idle_timeout, IDLE),
             max_body_bytes: (max_body_bytes != MAX_BODY_BYTES).then_some(max_body_bytes),
             early_events: upstream.early_events,
+            no_caller_queues: upstream.no_caller_queues,
             batching: upstream.batching.as_ref().map(JsonBatching::from),
         };
         Self { name: name.to_string(), upstream: fields }

@@ -9,14 +9,14 @@ use axum::http::{HeaderName, Uri};
 
 /// Where an upstream is, and where its clients find it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Links<'a> {
+pub(super) struct Links {
     /// The upstream's URL, without a slash at the end.
-    pub upstream: &'a Uri,
+    pub upstream: Uri,
     /// The URL of the upstream's route on the gateway, without a slash at the end.
     pub gateway: String,
 }
 
-impl Links<'_> {
+impl Links {
     /// Rewrites the `Location` and `Link` headers of a response.
     pub(super) fn rewrite(&self, headers: &mut HeaderMap) {
         self.rewrite_header(headers, &header::LOCATION, |value| self.through_gateway(value));
@@ -94,7 +94,7 @@ mod tests {
 
     fn rewritten(upstream: &str, name: HeaderName, value: &str) -> String {
         let upstream = upstream.parse().unwrap();
-        let links = Links { upstream: &upstream, gateway: "http://node:7878/proxy/u".to_owned() };
+        let links = Links { upstream, gateway: "http://node:7878/proxy/u".to_owned() };
         let mut headers = HeaderMap::from_iter([(name.clone(), value.parse().unwrap())]);
         links.rewrite(&mut headers);
         headers[name].to_str().unwrap().to_owned()

@@ -71,6 +71,7 @@ pub(crate) use self::error::GatewayError;
 pub(crate) use self::json::{
     JsonNamedUpstream, JsonUpstream, JsonUpstreamSet, JsonUpstreams, json_field,
 };
+pub(crate) use self::options::{ANSWER_WITHIN, seconds as header_seconds};
 use self::places::Places;
 use self::queue::Queue;
 pub(crate) use self::record::OpenRequests;
@@ -118,9 +119,9 @@ impl Gateway {
         let gateway = Arc::new(Self {
             buffers: BufferBudget::new(config.buffer_bytes),
             config,
+            queue: Queue::new(throttler, upstreams.clone(), clock, draining, places, max_waiting),
             upstreams,
             clock,
-            queue: Queue::new(throttler, clock, draining, places, max_waiting),
             batches: Batches::default(),
             pool: Pool::new(clock),
             metrics: Arc::new(GatewayMetrics::new()),

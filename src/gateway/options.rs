@@ -7,6 +7,7 @@ use axum::http::HeaderMap;
 use super::route::parse_niceness;
 use super::upstream::Upstream;
 use crate::engine::rate::Niceness;
+use crate::spelling::duration;
 use crate::wire::fields::BadField;
 use crate::wire::json::value::parse_seconds;
 use crate::wire::throttle::ClientRequestId;
@@ -14,11 +15,15 @@ use crate::wire::throttle::ClientRequestId;
 /// The longest time that a client may choose to wait.
 const MAX_WAIT: Duration = Duration::from_secs(86_400);
 
+/// In how many seconds the caller gives up. The routes of the batching proxy set it.
+pub(crate) const ANSWER_WITHIN: &str = "turnstile-answer-within";
+
 /// The options of one request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Options {
     pub niceness: Niceness,
     pub max_wait: Duration,
+    pub answer_within: Option<Duration>,
     pub request_id: Option<ClientRequestId>,
 }
 
@@ -39,15 +44,13 @@ impl Options {
             .or_else(|| urgency(headers))
             .unwrap_or(upstream.niceness)
             .max(upstream.min_niceness);
-        let max_wait = match text(headers, "Turnstile-Max-Wait")? {
-            Some(seconds) => parse_max_wait(seconds)?,
-            None => upstream.max_wait,
-        };
+        let max_wait = seconds(headers, "Turnstile-Max-Wait")?.unwrap_or(upstream.max_wait);
+        let answer_within = seconds(headers, ANSWER_WITHIN)?;
         let request_id = text(headers, "Turnstile-Request-Id")?;
         let request_id = request_id
             .map(|text| ClientRequestId::parse("Turnstile-Request-Id", text))
             .transpose()?;
-        Ok(Self { niceness, max_wait, request_id })
+        Ok(Self { niceness, max_wait, answer_within, request_id })
     }
 }
 
@@ -56,12 +59,16 @@ fn text<'a>(headers: &'a HeaderMap, name: &str) -> Result<Option<&'a str>, BadFi
     value.transpose().map_err(|_| BadField::new(name, "is not text: must be printable ASCII"))
 }
 
-fn parse_max_wait(text: &str) -> Result<Duration, BadField> {
-    let field = "Turnstile-Max-Wait";
-    let seconds = text
-        .parse()
-        .map_err(|_| BadField::new(field, format!("is {text:?}: must be a number of seconds")))?;
-    parse_seconds(field, seconds, MAX_WAIT)
+/// Parses a header with a duration of at most a day.
+///
+/// # Errors
+/// Names the header.
+pub(crate) fn seconds(headers: &HeaderMap, field: &str) -> Result<Option<Duration>, BadField> {
+    let Some(text) = text(headers, field)? else { return Ok(None) };
+    let seconds = text.parse().ok().or_else(|| Some(duration(text).ok()?.as_secs_f64()));
+    let rule = || format!("is {text:?}: must be a number of seconds, or have a unit, such as 2m");
+    let seconds = seconds.ok_or_else(|| BadField::new(field, rule()))?;
+    parse_seconds(field, seconds, MAX_WAIT).map(Some)
 }
 
 /// Returns the urgency of a `Priority` header (RFC 9218), from 0 to 7. Browsers send this header

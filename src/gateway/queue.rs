@@ -1,29 +1,30 @@
 //! Waits for the turn of a request.
 //!
 //! Promises: a client that leaves, or has waited for too long, keeps its place for a while. When
-//! the server stops, waiting requests end at once.
+//! the server stops, waiting requests end at once. Every request asks the ledger, and waits by the
+//! newest limits of its upstream.
 
-use std::collections::HashMap;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use metrics::Gauge;
-use parking_lot::Mutex;
 use tokio::sync::{Semaphore, SemaphorePermit, watch};
 
 use super::error::GatewayError;
 use super::places::{Identity, KEPT_FOR, Place, Places};
+use super::{Upstream, Upstreams};
 use crate::client::{
-    AcquireError, Connection, InvalidInput, MAX_PAUSE, Permit, PermitRef, ReconcileError, Throttler,
+    AcquireError, Connection, MAX_PAUSE, Permit, PermitRef, ReconcileError, Throttler,
 };
 use crate::clock::{self, Clock};
 use crate::engine::cost::{Cost, TokenEstimate};
 use crate::engine::grant::{Attempt, RequestId};
 use crate::engine::key::ConnectionKey;
-use crate::engine::rate::{Limits, Niceness, RateLimit};
+use crate::engine::rate::Niceness;
 use crate::engine::time::Timestamp;
 use crate::listener::wait_for_drain;
+use crate::spelling::printable;
 use crate::telemetry::GATEWAY_WAITING;
 
 /// How long before the end of its wait a request gives up its turn. At the end its owner would
@@ -33,15 +34,13 @@ const HAND_OVER: Duration = Duration::from_millis(50);
 /// How long the cluster may take to commit a pause, or the return of a slot.
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The most connections without limits that this node knows to be paused.
-const MAX_PAUSES: usize = 10_000;
-
 type Acquiring = Pin<Box<dyn Future<Output = Result<Permit, AcquireError>> + Send>>;
 
 /// The queues of all connections, as the gateway uses them.
 #[derive(Debug)]
 pub(super) struct Queue {
     throttler: Throttler,
+    upstreams: Upstreams,
     clock: Clock,
     draining: watch::Receiver<bool>,
     pub places: Arc<Places>,
@@ -49,9 +48,6 @@ pub(super) struct Queue {
     waiting: Semaphore,
     max_waiting: usize,
     gauge: Gauge,
-    /// The connections without limits that this node has paused, and until when. Their requests
-    /// wait only then.
-    pauses: Mutex<HashMap<ConnectionKey, Timestamp>>,
 }
 
 /// What a request waits for.
@@ -59,28 +55,28 @@ pub(super) struct Queue {
 pub(super) struct Wanted {
     pub connection: Connection,
     tokens: TokenEstimate,
-    /// Whether the upstream has limits. Otherwise requests wait only while it is paused.
+    /// The name of the upstream.
+    upstream: Arc<str>,
+    /// Whether the upstream has limits. Otherwise requests wait only for those of an operator, and
+    /// for pauses.
     pub is_limited: bool,
 }
 
 impl Wanted {
-    /// # Errors
-    /// If there are too many limits.
     pub(super) fn new(
         key: ConnectionKey,
-        limits: &[RateLimit],
+        (name, upstream): (&str, &Upstream),
         niceness: Niceness,
         tokens: TokenEstimate,
-    ) -> Result<Self, InvalidInput> {
-        let is_limited = !limits.is_empty();
-        let limits = if is_limited {
-            Limits::new(limits.iter().copied())?
-        } else {
-            let unlimited = RateLimit::new(u32::MAX, Duration::from_secs(1))?;
-            unlimited.with_delivery_bound(Duration::ZERO)?.with_guard(Duration::ZERO)?.into()
-        };
-        let connection = Connection::from_parts(key, limits).with_niceness(niceness);
-        Ok(Self { connection, tokens, is_limited })
+    ) -> Self {
+        let connection = Connection::from_parts(key, upstream.limits.clone());
+        let is_limited = !upstream.rate_limits.is_empty();
+        Self {
+            connection: connection.with_niceness(niceness),
+            tokens,
+            upstream: name.into(),
+            is_limited,
+        }
     }
 }
 
@@ -90,8 +86,6 @@ pub(super) struct Turns {
     place: Place,
     /// `None` if the request cannot come back, because its body was not read.
     identity: Option<Identity>,
-    /// Whether the upstream has refused the request.
-    pub was_refused: bool,
     /// Whether the request is counted as waiting already.
     is_counted: bool,
     /// The time that the request may still wait.
@@ -112,6 +106,7 @@ impl Queue {
     /// At most `max_waiting` requests wait.
     pub(super) fn new(
         throttler: Throttler,
+        upstreams: Upstreams,
         clock: Clock,
         draining: watch::Receiver<bool>,
         places: Arc<Places>,
@@ -119,8 +114,7 @@ impl Queue {
     ) -> Self {
         let waiting = Semaphore::new(max_waiting.min(Semaphore::MAX_PERMITS));
         let gauge = GATEWAY_WAITING.gauge();
-        let pauses = Mutex::default();
-        Self { throttler, clock, draining, places, waiting, max_waiting, gauge, pauses }
+        Self { throttler, upstreams, clock, draining, places, waiting, max_waiting, gauge }
     }
 
     /// Returns the turns of a new request. If an equal one has left the queue, this one takes its
@@ -137,8 +131,8 @@ impl Queue {
             attempt: Attempt::new(rand::random()),
             began_at: None,
         });
-        let (was_refused, is_counted, waited) = Default::default();
-        Turns { place, identity, was_refused, is_counted, left: max_wait, waited }
+        let (is_counted, waited) = Default::default();
+        Turns { place, identity, is_counted, left: max_wait, waited }
     }
 
     /// Returns the turns of a request that was counted by [`Queue::enter`] at `began_at`, and may
@@ -150,7 +144,7 @@ impl Queue {
         turns
     }
 
-    /// Waits for a slot. Returns `None` if the request needs none.
+    /// Waits for a slot.
     ///
     /// # Errors
     /// When too many requests wait, the request is refused or waits for too long, or the server
@@ -159,13 +153,18 @@ impl Queue {
         &self,
         wanted: &Wanted,
         turns: &mut Turns,
-    ) -> Result<Option<Permit>, GatewayError> {
-        let must_wait =
-            wanted.is_limited || turns.was_refused || self.is_paused(wanted.connection.key());
-        if !must_wait {
-            return Ok(None);
-        }
-        let _waiting = if turns.is_counted { None } else { Some(self.enter()?) };
+    ) -> Result<Permit, GatewayError> {
+        let _waiting = match (!turns.is_counted).then(|| self.enter()).transpose() {
+            Ok(waiting) => waiting,
+            // It usually has no need to wait, so those that wait for other upstreams do not stop it.
+            Err(full) if !wanted.is_limited => {
+                let request = self.throttler.request(&wanted.connection);
+                return Box::pin(request.token_estimate(wanted.tokens).try_acquire())
+                    .await?
+                    .ok_or(full);
+            }
+            Err(full) => return Err(full),
+        };
         let began_at = self.clock.now();
         let acquiring = self.acquire(wanted, turns.place, End::Refuse(turns.left));
         turns.place.began_at.get_or_insert(began_at);
@@ -173,23 +172,13 @@ impl Queue {
         let waited = self.clock.now().saturating_since(began_at);
         turns.waited += waited;
         turns.left = turns.left.saturating_sub(waited);
-        outcome.map(Some)
+        outcome
     }
 
     /// Pauses a connection for the whole cluster.
     pub(super) async fn pause(&self, wanted: &Wanted, pause: Duration) {
         let pause = pause.min(MAX_PAUSE);
         let key = wanted.connection.key();
-        if !wanted.is_limited {
-            let now = self.clock.now();
-            let mut pauses = self.pauses.lock();
-            if pauses.len() == pauses.capacity() {
-                pauses.retain(|_, until| *until > now);
-            }
-            if pauses.len() < MAX_PAUSES {
-                pauses.insert(key.clone(), now + pause);
-            }
-        }
         let pausing = Box::pin(self.throttler.penalize(key, pause));
         self.commit("pause a connection", key, pausing).await;
     }
@@ -225,12 +214,7 @@ impl Queue {
             Ok(Err(error)) => error.to_string(),
             Err(timed_out) => timed_out.to_string(),
         };
-        tracing::warn!(%key, error, "could not {change}");
-    }
-
-    fn is_paused(&self, key: &ConnectionKey) -> bool {
-        let pauses = self.pauses.lock();
-        !pauses.is_empty() && pauses.get(key).is_some_and(|until| *until > self.clock.now())
+        tracing::warn!(key = %printable(&key.to_string()), error, "could not {change}");
     }
 
     async fn wait_in_queue(
@@ -269,21 +253,36 @@ impl Queue {
         place: Place,
         end: End,
     ) -> impl Future<Output = Result<Permit, AcquireError>> + Send + 'static {
-        let throttler = self.throttler.clone();
-        let Wanted { connection, tokens, .. } = wanted.clone();
-        let waited = place.began_at.map(|at| self.clock.now().saturating_since(at));
+        let (throttler, upstreams, clock) =
+            (self.throttler.clone(), self.upstreams.clone(), self.clock);
+        let Wanted { mut connection, tokens, upstream, .. } = wanted.clone();
+        let called_at = clock.now();
+        let mut waited = place.began_at.map(|at| called_at.saturating_since(at));
         async move {
-            let request = throttler
-                .request(&connection)
-                .token_estimate(tokens)
-                .request_id(place.id)
-                .attempt(place.attempt)
-                .waited(waited.unwrap_or_default());
-            let request = match end {
-                End::Refuse(max_wait) => request.max_wait(max_wait),
-                End::Leave(timeout) => request.timeout(timeout),
-            };
-            request.acquire().await
+            loop {
+                let passed = clock.now().saturating_since(called_at);
+                let request = throttler
+                    .request(&connection)
+                    .token_estimate(tokens)
+                    .request_id(place.id)
+                    .attempt(place.attempt)
+                    .waited(waited.map_or(Duration::ZERO, |waited| waited + passed));
+                let request = match end {
+                    End::Refuse(max_wait) => request.max_wait(max_wait.saturating_sub(passed)),
+                    End::Leave(timeout) => {
+                        request.timeout(timeout.saturating_sub(passed).max(HAND_OVER))
+                    }
+                };
+                // Cancel-safe: a request that is dropped leaves the queue, and returns with its age.
+                let limits = tokio::select! {
+                    biased;
+                    limits = upstreams.other_limits(&upstream, connection.limits()) => limits,
+                    acquired = request.acquire() => return acquired,
+                };
+                let (key, niceness) = (connection.key().clone(), connection.niceness());
+                connection = Connection::from_parts(key, limits).with_niceness(niceness);
+                waited.get_or_insert_default();
+            }
         }
     }
 

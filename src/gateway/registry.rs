@@ -15,6 +15,7 @@ use crate::admin::Admin;
 use crate::engine::ledger::{
     MAX_UPSTREAMS, RegisteredUpstream, RegisteredUpstreams, UpstreamDefinition, UpstreamName,
 };
+use crate::engine::rate::Limits;
 
 /// The upstreams that are registered in the cluster. Cheap to clone.
 #[derive(Debug, Clone)]
@@ -63,6 +64,21 @@ impl Upstreams {
         }
     }
 
+    /// Waits until the upstream with this name has other limits than these, and returns them.
+    pub(super) async fn other_limits(&self, name: &str, known: &Limits) -> Limits {
+        let mut registered = self.registered.clone();
+        loop {
+            registered.mark_unchanged();
+            if let Some(upstream) = self.get(name).filter(|it| !it.limits.is_same(known)) {
+                return upstream.limits.clone();
+            }
+            if registered.changed().await.is_err() {
+                // The node has stopped. Its requests end by themselves.
+                std::future::pending::<()>().await;
+            }
+        }
+    }
+
     fn decode(&self, name: &str, registered: RegisteredUpstream) -> Option<Arc<Upstream>> {
         let upstream = decode_upstream(&registered).map(Arc::new);
         if let Err(error) = &upstream {
@@ -72,6 +88,10 @@ impl Upstreams {
             );
         }
         let upstream = upstream.ok();
+        let batching = upstream.as_ref().and_then(|upstream| upstream.batching.as_ref());
+        if let Some(warning) = batching.and_then(|batching| batching.format.warning()) {
+            tracing::warn!(upstream = name, "{warning}");
+        }
         let mut decoded = self.decoded.write();
         // It also has upstreams that were deleted since.
         if decoded.len() > 2 * MAX_UPSTREAMS {

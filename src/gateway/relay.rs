@@ -15,6 +15,7 @@ use tonic::Status;
 use super::Gateway;
 use super::call::Call;
 use super::headers::HOP;
+use super::options::ANSWER_WITHIN;
 use super::route::PREFIX;
 use crate::api::HttpError;
 use crate::listener::wait_for_drain;
@@ -63,6 +64,9 @@ impl Call {
         headers.insert("niceness", self.wanted.connection.niceness().get().into());
         let max_wait = self.turns.left.as_secs_f64().to_string();
         headers.insert("turnstile-max-wait", HeaderValue::try_from(max_wait).ok()?);
+        if let Some(within) = self.answer_within {
+            headers.insert(ANSWER_WITHIN, within.as_secs_f64().to_string().try_into().ok()?);
+        }
         let request_id = self.request_id.to_string();
         headers.insert("turnstile-request-id", HeaderValue::try_from(request_id).ok()?);
         Some(v1::RelayRequest {

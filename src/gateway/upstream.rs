@@ -5,15 +5,17 @@ use std::time::Duration;
 
 use super::batch::Batching;
 use crate::engine::ledger::CredentialKey;
-use crate::engine::rate::{Niceness, RateLimit};
+use crate::engine::rate::{Limits, Niceness, RateLimit};
 
 /// A platform that the gateway forwards requests to.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Upstream {
     /// Scheme, host, port and path prefix, without a slash at the end.
     pub url: String,
-    /// The limits of each connection. If it is empty, requests are forwarded without waiting.
+    /// The limits of each connection. It may be empty.
     pub rate_limits: Vec<RateLimit>,
+    /// What requests declare to the ledger: these limits, or one that is never reached.
+    pub limits: Limits,
     /// The platform in the connection keys. Library callers that use the same name share the limit.
     pub platform: String,
     /// How requests are divided into connections. If it is empty, there is one connection.
@@ -39,6 +41,8 @@ pub(crate) struct Upstream {
     /// Whether a streamed request that waits gets an early response with comments, so that its
     /// client does not give up.
     pub early_events: bool,
+    /// Whether callers may not name a queue in the path, which would have limits of its own.
+    pub no_caller_queues: bool,
     /// How waiting requests are merged. `None` if they are not.
     pub batching: Option<Batching>,
     /// Keys the hashes that stand for credentials in connection keys. It stays the same when the
@@ -53,8 +57,12 @@ pub(crate) enum ConnectionPart {
     Credential,
     /// The language model.
     Model,
-    /// The value of this header.
+    /// The value of this header. It is hashed if the name is that of a secret.
     Header(String),
+    /// The value of this header, as a keyed hash.
+    CredentialHeader(String),
+    /// The value of this parameter of the query, as a keyed hash.
+    CredentialQuery(String),
 }
 
 /// How a platform counts tokens.
@@ -94,6 +102,8 @@ impl fmt::Display for ConnectionPart {
             Self::Credential => f.write_str("credential"),
             Self::Model => f.write_str("model"),
             Self::Header(name) => write!(f, "header:{name}"),
+            Self::CredentialHeader(name) => write!(f, "credential:header:{name}"),
+            Self::CredentialQuery(name) => write!(f, "credential:query:{name}"),
         }
     }
 }

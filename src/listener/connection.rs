@@ -20,9 +20,10 @@ use tokio::net::TcpStream;
 use tokio::sync::watch;
 
 use super::protocol::{Detected, DetectionError, Protocol, detect_protocol};
+use super::same_user::is_same_user;
 use super::{
-    ActiveServices, HttpBounds, QuotaGuard, RemoteAddress, ReservedConnection, Services,
-    wait_for_drain,
+    ActiveServices, Arrival, Entrance, HttpBounds, QuotaGuard, RemoteAddress, ReservedConnection,
+    Services, wait_for_drain,
 };
 use crate::clock;
 use crate::security::TlsServer;
@@ -59,8 +60,10 @@ pub(super) async fn serve(
     guard: QuotaGuard,
     active: Arc<Mutex<ActiveServices>>,
     bounds: HttpBounds,
-    tls: Option<TlsServer>,
+    Entrance { tls, is_loopback, is_for_one_user }: Entrance,
 ) {
+    let is_of_other_user = is_for_one_user && !is_own_user(from, &stream).await;
+    let arrival = Arrival { is_tls: tls.is_some(), is_loopback, is_of_other_user };
     let current = || active.lock().clone();
     let mut detection = pin!(detect(stream, tls, &guard, bounds.first_byte_timeout));
     let detected = loop {
@@ -94,6 +97,7 @@ pub(super) async fn serve(
     // A call, and the acquire that waits in it, ends as soon as the connection is gone.
     let services = service_fn(move |mut request: hyper::Request<Incoming>| {
         request.extensions_mut().insert(RemoteAddress(from));
+        request.extensions_mut().insert(arrival);
         request.extensions_mut().insert(client.clone());
         if let Some(reserved) = &extension {
             request.extensions_mut().insert(reserved.clone());
@@ -130,6 +134,11 @@ pub(super) async fn serve(
         }
     }
     serving.await;
+}
+
+async fn is_own_user(from: SocketAddr, stream: &TcpStream) -> bool {
+    let Ok(to) = stream.local_addr() else { return false };
+    tokio::task::spawn_blocking(move || is_same_user(from, to)).await.unwrap_or(false)
 }
 
 /// Detects the protocol. A reserved connection has less time than `timeout`, above all while its

@@ -6,6 +6,7 @@
 
 mod connection;
 mod protocol;
+mod same_user;
 
 use std::convert::Infallible;
 use std::io;
@@ -27,6 +28,8 @@ use crate::security::TlsServer;
 /// The pause after a connection could not be accepted. This happens when the process is out of file
 /// descriptors, and a connection that ends frees one.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
+
+const TLS_REFRESH_INTERVAL: Duration = Duration::from_secs(60);
 
 /// Resource bounds of an [`HttpServer`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -53,6 +56,24 @@ pub(crate) struct HttpBounds {
 /// The address of the client, an extension of each request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct RemoteAddress(pub SocketAddr);
+
+/// How a request has arrived, an extension of each request.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) struct Arrival {
+    pub is_tls: bool,
+    /// Whether the server listens on a loopback address only.
+    pub is_loopback: bool,
+    /// Whether the server is one user's, and a process of another user has connected.
+    pub is_of_other_user: bool,
+}
+
+/// What a server checks of each connection.
+#[derive(Debug, Clone, Default)]
+struct Entrance {
+    tls: Option<TlsServer>,
+    is_loopback: bool,
+    is_for_one_user: bool,
+}
 
 /// An extension of each request on a reserved connection.
 #[derive(Debug, Clone, Default)]
@@ -87,7 +108,7 @@ pub(crate) struct HttpServer {
     active: Arc<Mutex<ActiveServices>>,
     bounds: HttpBounds,
     quota: ConnectionQuota,
-    tls: Option<TlsServer>,
+    entrance: Entrance,
     connections: JoinSet<()>,
     /// How many connections are open.
     open: watch::Sender<usize>,
@@ -115,12 +136,29 @@ impl HttpServer {
         let active = Arc::new(Mutex::new(ActiveServices { services, draining }));
         let connections = JoinSet::new();
         let open = watch::Sender::new(0);
-        Self { listener, active, bounds, quota, tls: None, connections, open, failures: 0 }
+        let is_loopback = listener.local_addr().is_ok_and(|address| address.ip().is_loopback());
+        let entrance = Entrance { is_loopback, ..Entrance::default() };
+        Self { listener, active, bounds, quota, entrance, connections, open, failures: 0 }
     }
 
     /// Requires TLS.
-    pub(crate) fn with_tls(self, tls: Option<TlsServer>) -> Self {
-        Self { tls, ..self }
+    pub(crate) fn with_tls(mut self, tls: Option<TlsServer>) -> Self {
+        self.entrance.tls = tls;
+        self
+    }
+
+    /// Marks the requests of other users of this machine in their [`Arrival`].
+    #[cfg_attr(
+        not(feature = "cli"),
+        expect(dead_code, reason = "only the binary has such a server")
+    )]
+    pub(crate) fn reserve_for_own_user(&mut self) {
+        self.entrance.is_for_one_user = self.listener.local_addr().is_ok_and(same_user::is_listed);
+        if !self.entrance.is_for_one_user {
+            tracing::warn!(
+                "this system does not list the users of sockets: all users can call this node"
+            );
+        }
     }
 
     /// Serves `services` to new connections. The former `draining` may turn true then: a connection
@@ -139,8 +177,8 @@ impl HttpServer {
                     Ok((stream, from, guard)) => {
                         self.failures = 0;
                         let active = Arc::clone(&self.active);
-                        let (bounds, tls) = (self.bounds, self.tls.clone());
-                        let serving = connection::serve(stream, from, guard, active, bounds, tls);
+                        let (bounds, entrance) = (self.bounds, self.entrance.clone());
+                        let serving = connection::serve(stream, from, guard, active, bounds, entrance);
                         self.connections.spawn(serving);
                         self.open.send_replace(self.connections.len());
                     }
@@ -157,6 +195,8 @@ impl HttpServer {
                         clock::sleep(ACCEPT_PAUSE).await;
                     }
                 },
+                // The metric of its expiry follows a renewed certificate without a new connection.
+                () = refresh(self.entrance.tls.as_ref()) => {}
                 Some(ended) = self.connections.join_next() => {
                     self.open.send_replace(self.connections.len());
                     log_panic(ended);
@@ -298,6 +338,13 @@ async fn accept(
     let usual =
         if guard.is_reserved() { Arc::clone(&quota.usual).try_acquire_owned().ok() } else { None };
     Ok((stream, from, usual.map_or(guard, QuotaGuard::regular)))
+}
+
+/// Cancel-safe. A new connection reads the files, too.
+async fn refresh(tls: Option<&TlsServer>) {
+    let Some(tls) = tls else { return std::future::pending().await };
+    clock::sleep(TLS_REFRESH_INTERVAL).await;
+    tls.refresh().await;
 }
 
 fn log_panic(ended: Result<(), JoinError>) {

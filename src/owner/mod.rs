@@ -197,6 +197,16 @@ impl OwnersHandle {
         }
     }
 
+    /// Returns when all shards follow the policies that this node has applied.
+    pub(crate) async fn follow_policies(&self) {
+        for shard in self.shards.borrow().iter() {
+            // A crashed shard reads them when it starts.
+            drop(shard.cast(Message::PoliciesChanged));
+        }
+        // A shard answers its messages in order.
+        self.report().await;
+    }
+
     /// Queues suspended waiters again if their routers are responsive again.
     pub(crate) fn requeue_suspended(&self) {
         for shard in self.shards.borrow().iter() {

@@ -23,12 +23,14 @@ use crate::consensus::state_machine::LedgerReader;
 use crate::engine;
 use crate::engine::grant::{OwnerGeneration, Sequence, ShardId};
 use crate::engine::key::ConnectionKey;
-use crate::engine::ledger::Policies;
+use crate::engine::ledger::{Level, Policies};
 use crate::engine::limiter::Limiter;
+use crate::engine::rate::Limits;
 use crate::engine::ring::Ring;
 use crate::engine::shard::{Effect, NodeView, ShardConfig, StartedCall};
 use crate::engine::throttle::{LedgerClock, ThrottleConfig};
 use crate::engine::time::{LedgerTime, Timestamp};
+use crate::spelling::printable;
 use crate::telemetry;
 
 /// The capacity that the buffer for start reports keeps between messages.
@@ -69,6 +71,15 @@ pub(super) struct ShardArguments {
     pub numbers: Arc<AtomicU64>,
     /// Whether the shard replaces a crashed one. The waiters of that one may return.
     pub is_respawn: bool,
+}
+
+impl ShardContext {
+    /// A replica of a former release could not decode a demand whose limits have an issuer.
+    fn fit_to_level(&self, limits: &mut Limits) {
+        if limits.issuer().is_some() && self.ledger.level() < Level::of_issuers() {
+            *limits = limits.issued_by(None);
+        }
+    }
 }
 
 impl NodeView for ShardContext {
@@ -196,10 +207,12 @@ impl Actor for Shard {
                     // counts too.
                     acquire.waited += now.saturating_since(sent_at);
                 }
+                shared.fit_to_level(&mut acquire.limits);
                 engine.acquire(now, &key, acquire, &**shared);
             }
             Message::Cancel(key, request, _ticket) => engine.cancel(now, &key, request),
-            Message::Requeue(key, grant, acquire) => {
+            Message::Requeue(key, grant, mut acquire) => {
+                shared.fit_to_level(&mut acquire.limits);
                 engine.requeue(now, &key, &grant, acquire, &**shared)
             }
             Message::GiveBack(key, request, grant) => {
@@ -274,6 +287,7 @@ impl ShardState {
                 Effect::LimitsDiffer { key, limits }
                     if self.limit_warnings.should_log(now, &key) =>
                 {
+                    let key = printable(&key.to_string());
                     tracing::warn!(%key, ?limits, "callers state different limits; each applies \
                                                    until one window after it was last stated");
                 }

@@ -1,9 +1,12 @@
 //! The ring and the upstreams, sent by a replica to a node without a log. If that replica is lost
 //! or has no quorum, the node follows another one.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
+use slab::Slab;
 use thiserror::Error;
 use tokio::sync::mpsc;
 use tonic::Status;
@@ -23,6 +26,29 @@ const RETRY_DELAY: Duration = Duration::from_millis(50);
 
 /// How often a replica checks whether it has become an observer, unless it is notified before.
 const ROLE_CHECK_INTERVAL: Duration = Duration::from_millis(500);
+
+/// The observers that follow this node, once for each of their streams.
+#[derive(Debug, Default)]
+pub(super) struct Followers(Mutex<Slab<NodeId>>);
+
+/// Lists an observer until it is dropped.
+struct Following<'a>(&'a Followers, usize);
+
+impl Followers {
+    pub(super) fn all(&self) -> BTreeSet<NodeId> {
+        self.0.lock().iter().map(|(_, node)| *node).collect()
+    }
+
+    fn add(&self, node: NodeId) -> Following<'_> {
+        Following(self, self.0.lock().insert(node))
+    }
+}
+
+impl Drop for Following<'_> {
+    fn drop(&mut self) {
+        self.0.0.lock().remove(self.1);
+    }
+}
 
 /// Why a replica is no longer followed.
 #[derive(Debug, Error)]
@@ -104,6 +130,7 @@ pub(super) async fn send_changes(
     ledger: &LedgerReader,
     frames: &mpsc::Sender<Result<v1::FollowResponse, Status>>,
 ) {
+    let _following = peers.shared.followers.add(follower);
     let (mut rings, mut upstreams) = (ledger.ring(), ledger.upstreams());
     let (mut sent_epoch, mut sent_upstreams) = (None, Arc::<RegisteredUpstreams>::default());
     // A replica without a quorum must not confirm that its ring is the newest.

@@ -18,6 +18,7 @@
 //! meant for this node, and has a supported protocol version. Must not: decide which node owns a
 //! connection, or which request is served.
 
+mod catch_up;
 mod compatibility;
 mod duplicate_node_id;
 mod exchange;
@@ -55,6 +56,8 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
+pub(crate) use self::catch_up::Audience;
+use self::follow::Followers;
 pub(crate) use self::follow::follow;
 #[cfg(test)]
 pub(crate) use self::formation::FoundingMessage;
@@ -126,6 +129,7 @@ struct Shared {
     /// When this node started, if it already had a cluster then.
     restarted_at: Option<Timestamp>,
     healing: HealingState,
+    followers: Followers,
     /// When this node last had contact with a majority of the voters.
     quorum_seen_at: Mutex<Option<Timestamp>>,
     /// Whether there was no such contact within [`QUORUM_TIMEOUT`].
@@ -190,6 +194,7 @@ impl Peers {
                 newcomer_until: Mutex::new(newcomer_until),
                 restarted_at,
                 healing: HealingState::new(),
+                followers: Followers::default(),
                 quorum_seen_at,
                 is_isolated: watch::Sender::new(false),
                 partition,

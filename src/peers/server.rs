@@ -157,6 +157,13 @@ impl PeerServer {
                     Err(error) => Err(error),
                 }
             }
+            v1::CallKind::CatchUp => {
+                self.peers.verify_member(request.sender.as_ref())?;
+                let invalid = |error| Status::invalid_argument(format!("body: {error}"));
+                let request = v1::CatchUpRequest::decode(&*request.body).map_err(invalid)?;
+                let owners = self.local()?.owners;
+                Ok(self.peers.catch_up(request, &consensus, &owners).await.encode_to_vec())
+            }
             v1::CallKind::Greet | v1::CallKind::Unspecified => {
                 return Err(Status::invalid_argument("kind: is not set: it is required"));
             }

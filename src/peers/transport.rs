@@ -47,6 +47,7 @@ impl Transport for Peers {
                 CallKind::Founding => v1::CallKind::Found,
                 CallKind::TriggerElection => v1::CallKind::TriggerElection,
                 CallKind::AdminQuery => v1::CallKind::AdminQuery,
+                CallKind::CatchUp => v1::CallKind::CatchUp,
             };
             let shares_stream = matches!(call, CallKind::Raft | CallKind::Commit)
                 && body.len() <= exchange::MAX_BODY_BYTES;

@@ -6,9 +6,9 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 
 use hyper_util::rt::TokioIo;
-use rustls::ClientConfig;
 use rustls::pki_types::ServerName;
 use rustls::version::TLS13;
+use rustls::{ClientConfig, InvalidMessage};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
@@ -33,12 +33,12 @@ impl TlsClient {
         let server_name = server_name.map(|name| ServerName::try_from(name.to_owned()));
         let server_name = server_name.transpose().map_err(SecurityError::refused)?;
         let source = files.clone();
-        let config = FromFiles::new(files.paths(), move || {
+        let config = FromFiles::new(files.paths(), move |occasion| {
             let config = ClientConfig::builder_with_provider(crypto_provider())
                 .with_protocol_versions(&[&TLS13])
                 .map_err(SecurityError::refused)?
                 .with_root_certificates(source.roots()?);
-            let mut config = match source.identity()? {
+            let mut config = match source.identity(occasion)? {
                 Some((cert, key)) => {
                     config.with_client_auth_cert(cert, key).map_err(SecurityError::refused)?
                 }
@@ -59,8 +59,17 @@ impl TlsClient {
             None => ServerName::try_from(host.to_owned()).map_err(io::Error::other)?,
         };
         let connector = TlsConnector::from(self.config.current().await);
-        Ok(TokioIo::new(connector.connect(name, stream).await?))
+        Ok(TokioIo::new(connector.connect(name, stream).await.map_err(explain)?))
     }
+}
+
+/// A node without TLS answers a handshake with an error of HTTP.
+fn explain(error: io::Error) -> io::Error {
+    let cause = error.get_ref().and_then(|cause| cause.downcast_ref());
+    if matches!(cause, Some(rustls::Error::InvalidMessage(InvalidMessage::InvalidContentType))) {
+        return io::Error::other("it does not use TLS: remove https:// from its address");
+    }
+    error
 }
 
 impl Service<Uri> for TlsClient {

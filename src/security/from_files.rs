@@ -13,7 +13,15 @@ use crate::clock::machine_now;
 /// How often at most the files are read again, if the value is used.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
-type Make<T> = Box<dyn Fn() -> Result<T, SecurityError> + Send + Sync>;
+/// Why a value is made.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Occasion {
+    Start,
+    /// The files have changed. If they are refused, the former value stays.
+    Change,
+}
+
+type Make<T> = Box<dyn Fn(Occasion) -> Result<T, SecurityError> + Send + Sync>;
 
 /// A value made from files. It is cheap to clone.
 pub(crate) struct FromFiles<T>(Arc<Shared<T>>);
@@ -38,9 +46,9 @@ impl<T: Send + Sync + 'static> FromFiles<T> {
     /// If a file cannot be read, or `make` fails.
     pub(crate) fn new(
         paths: Vec<PathBuf>,
-        make: impl Fn() -> Result<T, SecurityError> + Send + Sync + 'static,
+        make: impl Fn(Occasion) -> Result<T, SecurityError> + Send + Sync + 'static,
     ) -> Result<Self, SecurityError> {
-        let (contents, value) = (read_all(&paths)?, Arc::new(make()?));
+        let (contents, value) = (read_all(&paths)?, Arc::new(make(Occasion::Start)?));
         let state = State { value, contents, checked_at: machine_now() };
         Ok(Self(Arc::new(Shared { paths, make: Box::new(make), state: Mutex::new(state) })))
     }
@@ -65,6 +73,12 @@ impl<T: Send + Sync + 'static> FromFiles<T> {
         Arc::clone(&self.0.state.lock().value)
     }
 
+    /// The value as it was made last.
+    #[cfg(feature = "server")]
+    pub(crate) fn in_use(&self) -> Arc<T> {
+        Arc::clone(&self.0.state.lock().value)
+    }
+
     fn is_check_due(&self) -> bool {
         let (now, mut state) = (machine_now(), self.0.state.lock());
         let is_due = now.saturating_sub(state.checked_at) >= CHECK_INTERVAL;
@@ -83,7 +97,7 @@ impl<T> Shared<T> {
             if contents == self.state.lock().contents {
                 return Ok(None);
             }
-            Ok(Some(((self.make)()?, contents)))
+            Ok(Some(((self.make)(Occasion::Change)?, contents)))
         });
         match made {
             Ok(None) => {}

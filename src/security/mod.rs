@@ -6,7 +6,8 @@
 //! ```
 //!
 //! Promises: only TLS 1.3; a connection uses files that are at most a second old; files that
-//! cannot be used leave the former ones in force. Must not: decide what a client may do.
+//! cannot be used leave the former ones in force; no error has the content of a file.
+//! Must not: decide what a client may do.
 
 mod client;
 mod from_files;
@@ -14,6 +15,8 @@ mod from_files;
 mod peers;
 #[cfg(feature = "node")]
 mod server;
+#[cfg_attr(not(feature = "node"), allow(dead_code, reason = "only a node reports the expiry"))]
+mod validity;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -27,10 +30,12 @@ use thiserror::Error;
 pub(crate) use self::client::TlsClient;
 #[cfg(feature = "server")]
 pub(crate) use self::from_files::FromFiles;
+use self::from_files::Occasion;
 #[cfg(feature = "node")]
 pub use self::peers::PeerTls;
 #[cfg(feature = "node")]
 pub(crate) use self::server::{ClientNames, TlsServer};
+use crate::spelling::{decode, without_secrets};
 
 /// PEM files for TLS. They are read again when they change.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -48,7 +53,7 @@ pub struct TlsFiles {
 #[non_exhaustive]
 pub enum SecurityError {
     /// A file cannot be read.
-    #[error("cannot read {}: {reason}", path.display())]
+    #[error("cannot read {}: {reason}", without_secrets(&path.to_string_lossy()))]
     Unreadable {
         /// The file.
         path: PathBuf,
@@ -56,7 +61,7 @@ pub enum SecurityError {
         reason: std::io::Error,
     },
     /// A file does not have what it should have.
-    #[error("{} {rule}", path.display())]
+    #[error("{} {}", path.display(), without_secrets(rule))]
     Invalid {
         /// The file.
         path: PathBuf,
@@ -86,11 +91,18 @@ impl TlsFiles {
         identity.chain(&self.ca).cloned().collect()
     }
 
-    fn identity(&self) -> Result<Option<Identity>, SecurityError> {
-        let Some((cert, key)) = &self.identity else { return Ok(None) };
-        let key = PrivateKeyDer::from_pem_slice(&read(key)?)
-            .map_err(|error| invalid(key, format!("has no private key in PEM format: {error}")))?;
-        Ok(Some((certificates(cert)?, key)))
+    fn identity(&self, occasion: Occasion) -> Result<Option<Identity>, SecurityError> {
+        let Some((path, key)) = &self.identity else { return Ok(None) };
+        let (key, chain) = (private_key(key)?, certificates(path)?);
+        if let Some(rule) = chain.first().and_then(validity::outside_its_time) {
+            let error = invalid(path, format!("has a certificate that {rule}"));
+            if occasion == Occasion::Change {
+                return Err(error);
+            }
+            // There is no other one, and it may be renewed while the program runs.
+            tracing::warn!(%error, "the other side will refuse this certificate");
+        }
+        Ok(Some((chain, key)))
     }
 
     fn roots(&self) -> Result<RootCertStore, SecurityError> {
@@ -114,14 +126,46 @@ fn invalid(path: &Path, rule: String) -> SecurityError {
     SecurityError::Invalid { path: path.to_owned(), rule }
 }
 
-fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, SecurityError> {
-    let found = CertificateDer::pem_slice_iter(&read(path)?).collect::<Result<Vec<_>, _>>();
-    let found = found
-        .map_err(|error| invalid(path, format!("has no certificate in PEM format: {error}")))?;
-    if found.is_empty() {
-        return Err(invalid(path, "has no certificate in PEM format".to_owned()));
+/// The text of a PEM file, as the library needs it.
+fn read_pem(path: &Path) -> Result<String, SecurityError> {
+    let bytes = read(path)?;
+    // Comments may be in any encoding. Files that were joined may each have had a byte order mark.
+    let text = decode(&bytes).unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into_owned());
+    let lines = text.replace('\u{feff}', "").replace("----------", "-----\n-----");
+    Ok(lines.lines().flat_map(|line| [line.trim(), "\n"]).collect())
+}
+
+/// Why a text has no valid block. The library's errors quote the text, which may be a key.
+fn not_pem(path: &Path, text: &str, what: &str) -> SecurityError {
+    let is_joined = |line: &str| line.contains("-----BEGIN") && line.contains("-----END");
+    let cause = if text.lines().any(is_joined) {
+        ": its lines are joined, so restore the line ends"
+    } else if text.contains("-----BEGIN") && !text.contains("-----END") {
+        ": it is cut off"
+    } else {
+        ""
+    };
+    invalid(path, format!("has no {what} in PEM format{cause}"))
+}
+
+fn private_key(path: &Path) -> Result<PrivateKeyDer<'static>, SecurityError> {
+    let text = read_pem(path)?;
+    if text.contains("BEGIN ENCRYPTED PRIVATE KEY") || text.contains("Proc-Type: 4,ENCRYPTED") {
+        let rule =
+            "has an encrypted key: decrypt it, such as by `openssl pkey -in FILE -out tls.key`";
+        return Err(invalid(path, rule.to_owned()));
     }
-    Ok(found)
+    PrivateKeyDer::from_pem_slice(text.as_bytes()).map_err(|_| not_pem(path, &text, "private key"))
+}
+
+fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, SecurityError> {
+    let text = read_pem(path)?;
+    let found = CertificateDer::pem_slice_iter(text.as_bytes()).collect::<Result<Vec<_>, _>>();
+    // The library skips what it does not recognise, and a CA must not be missing silently.
+    let is_all =
+        |found: &Vec<_>| found.len() == text.matches("-----BEGIN CERTIFICATE-----").count();
+    let found = found.ok().filter(|found| !found.is_empty() && is_all(found));
+    found.ok_or_else(|| not_pem(path, &text, "certificate"))
 }
 
 /// The CAs that the system trusts, so that they are updated with it and operators can add their

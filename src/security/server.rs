@@ -2,6 +2,7 @@
 
 use std::io;
 use std::sync::Arc;
+use std::time::Duration;
 
 use rustls::ServerConfig;
 use rustls::pki_types::CertificateDer;
@@ -12,7 +13,8 @@ use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 
 use super::from_files::FromFiles;
-use super::{SecurityError, TlsFiles, crypto_provider};
+use super::{SecurityError, TlsFiles, crypto_provider, validity};
+use crate::telemetry::CERTIFICATE_EXPIRY;
 
 /// The DNS names in the certificate of a client. Empty if it has none.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -37,7 +39,7 @@ impl TlsServer {
         required_name: Option<&str>,
     ) -> Result<Self, SecurityError> {
         let (source, is_required) = (files.clone(), required_name.is_some());
-        let config = FromFiles::new(files.paths(), move || {
+        let config = FromFiles::new(files.paths(), move |occasion| {
             let config = ServerConfig::builder_with_provider(crypto_provider())
                 .with_protocol_versions(&[&TLS13])
                 .map_err(SecurityError::refused)?;
@@ -51,14 +53,22 @@ impl TlsServer {
             } else {
                 config.with_no_client_auth()
             };
-            let (cert, key) = source.identity()?.ok_or_else(|| {
+            let (cert, key) = source.identity(occasion)?.ok_or_else(|| {
                 SecurityError::refused("a server needs a certificate and its key")
             })?;
+            let expires_at = cert.first().and_then(validity::expires_at);
             let mut config = config.with_single_cert(cert, key).map_err(SecurityError::refused)?;
+            let since_epoch = Duration::from_secs(expires_at.map_or(0, |at| at.as_secs()));
+            CERTIFICATE_EXPIRY.gauge().set(since_epoch);
             config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
             Ok(config)
         })?;
         Ok(Self { config, required_name: required_name.map(str::to_owned) })
+    }
+
+    /// Reads the files again if they have changed.
+    pub(crate) async fn refresh(&self) {
+        self.config.current().await;
     }
 
     /// Runs the handshake of a new connection.

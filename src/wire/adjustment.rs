@@ -31,6 +31,7 @@ pub(crate) fn to_adjustment(routed: &RoutedAdjustment) -> v1::RoutedAdjustment {
         Adjustment::Penalize(pause) => Routed::Penalize(to_duration(*pause)),
         Adjustment::Pause => Routed::Pause(v1::RoutedEnd {}),
         Adjustment::Resume => Routed::Resume(v1::RoutedEnd {}),
+        Adjustment::Reset(()) => Routed::Reset(v1::RoutedEnd {}),
         Adjustment::Release(slot) => Routed::Release(to_permit_token(&routed.key, slot)),
         Adjustment::Reconcile(reconcile) => Routed::Reconcile(v1::RoutedReconcile {
             owner_generation: reconcile.permit.owner_generation.get(),
@@ -59,6 +60,7 @@ pub(crate) fn parse_adjustment(
         Routed::Penalize(pause) => Adjustment::Penalize(parse_duration("penalize", pause)?),
         Routed::Pause(_) => Adjustment::Pause,
         Routed::Resume(_) => Adjustment::Resume,
+        Routed::Reset(_) => Adjustment::Reset(()),
         Routed::Release(slot) => Adjustment::Release(parse_permit_token(slot)?.1),
         Routed::Reconcile(reconcile) => Adjustment::Reconcile(Reconcile {
             permit: PermitId {
@@ -97,6 +99,7 @@ pub(crate) fn to_adjusted(adjusted: &AdjustmentOutcome) -> v1::RoutedAdjusted {
                 refunded: Some(to_cost(*refunded)),
             })
         }
+        AdjustmentOutcome::Reset(()) => Outcome::Reset(v1::RoutedEnd {}),
         AdjustmentOutcome::Duplicate => Outcome::Known(v1::RoutedEnd {}),
         AdjustmentOutcome::Unknown => Outcome::Unknown(v1::RoutedEnd {}),
     };
@@ -123,6 +126,7 @@ pub(super) fn parse_adjusted(message: v1::RoutedAdjusted) -> Result<AdjustmentOu
             charge: parse_charge(released.charged_at_nanos, released.delivery)?,
             refunded: parse_cost("refunded", released.refunded)?,
         },
+        Outcome::Reset(_) => AdjustmentOutcome::Reset(()),
         Outcome::Known(_) => AdjustmentOutcome::Duplicate,
         Outcome::Unknown(_) => AdjustmentOutcome::Unknown,
     })
@@ -159,6 +163,7 @@ mod tests {
             penalty,
             Adjustment::Pause,
             Adjustment::Resume,
+            Adjustment::Reset(()),
             Adjustment::Reconcile(reconcile),
             release,
         ] {
@@ -173,6 +178,7 @@ mod tests {
         for outcome in [
             paused,
             AdjustmentOutcome::Resumed,
+            AdjustmentOutcome::Reset(()),
             reconciled,
             released,
             AdjustmentOutcome::Duplicate,

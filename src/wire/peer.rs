@@ -3,6 +3,8 @@
 //! Every message from a peer is parsed here, once. An invalid message is rejected with the name of
 //! the field and the rule.
 
+use std::num::NonZeroU16;
+
 use super::adjustment::{RoutedAdjustment, parse_adjusted, parse_adjustment};
 use super::blocker::{parse_blocker, to_blocker};
 use super::charge::{parse_cost, to_cost};
@@ -23,7 +25,7 @@ use crate::engine::grant::{
 };
 use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::AdjustmentOutcome;
-use crate::engine::rate::Niceness;
+use crate::engine::rate::{Issuer, Niceness};
 use crate::engine::session::{PatienceLeft, RoutedAcquire, ToOwner};
 use crate::engine::throttle::{Explanation, Refusal};
 use crate::engine::time::{LedgerTime, Timestamp};
@@ -78,6 +80,7 @@ pub(crate) fn to_acquire(acquire: &RoutedAcquire) -> v1::RoutedAcquire {
         niceness: acquire.niceness.get(),
         cost: Some(to_cost(acquire.cost)),
         limits: to_limits(acquire.limits.iter()),
+        issuer: acquire.limits.issuer().map_or(0, |Issuer(number)| number.get().into()),
         began_at_nanos: acquire.began_at.map(Timestamp::as_nanos),
         patience,
     }
@@ -120,6 +123,8 @@ fn parse_acquire(message: v1::RoutedAcquire) -> Result<RoutedAcquire, BadField> 
         }
         Some(RoutedPatience::Never(_)) => PatienceLeft::Never,
     };
+    let limits = parse_limits("limits", &message.limits)?;
+    let issuer = u16::try_from(message.issuer).ok().and_then(NonZeroU16::new).map(Issuer);
     Ok(RoutedAcquire {
         key: parse_key("key", message.key)?,
         epoch: epoch(message.epoch),
@@ -128,7 +133,7 @@ fn parse_acquire(message: v1::RoutedAcquire) -> Result<RoutedAcquire, BadField> 
             .map(|attempt| attempt.with_message_number(message.turn)),
         niceness: Niceness::new(message.niceness),
         cost: parse_cost("cost", message.cost)?,
-        limits: parse_limits("limits", &message.limits)?,
+        limits: if issuer.is_some() { limits.issued_by(issuer) } else { limits },
         began_at: message.began_at_nanos.map(Timestamp::from_nanos),
         patience,
     })

@@ -232,7 +232,7 @@ fn invalid_arguments_are_refused_with_value_and_rule() {
         ("--limit 3", "'3' for '--limit", "it must be COUNT/WINDOW, such as 3/60s"),
         ("--limit 0/1s", "'0/1s'", "must be at least 1"),
         ("--limit -1/1s", "'-1/1s'", "the count is \"-1\""),
-        ("--limit 1/8w", "'1/8w'", "the window is \"8w\""),
+        ("--limit 1/8y", "'1/8y'", "the window is \"8y\""),
         ("--limit 1/8d", "'1/8d'", "must be 1ms to 7 days"),
         ("--limit 1/1s:request", "'1/1s:request'", "unknown suffix \"request\""),
         ("--limit 1/1s --cost 0", "0", "1..=4294967295"),

@@ -104,7 +104,7 @@ fn invalid_and_repeated_peers_are_refused() {
         LISTEN,
         "--peers=node-1,b:0,c:1,C:1,c:1,,dns:workers,srv:,srv:workers,SRV:workers,srv:Workers",
     ]);
-    let wrong = ["node-1", "b:0", "", "dns:workers", "srv:", "SRV:workers"]
+    let wrong = ["node-1", "b:0", "dns:workers", "srv:", "SRV:workers"]
         .map(|entry| format!("--peers has {entry:?}; {each}"));
     let twice = [("c:1", 3), ("srv:workers", 2)]
         .map(|(entry, count)| format!("--peers has {entry:?} {count} times; list each node once"));
@@ -196,28 +196,18 @@ fn nameserver_needs_an_address_and_names_to_resolve() {
 }
 
 #[test]
-fn cold_start_hold_needs_a_number_with_a_unit() {
+fn cold_start_hold_is_a_duration() {
     assert_eq!(
         show_config(&[LISTEN, THREE])["cold_start_hold"],
         json!({ "value": "60s", "source": "default" })
     );
-    for span in ["0s", "1500ms", "2m", "1h"] {
+    for span in ["0s", "1500ms", "2m", "1h", "1d", "1.5s"] {
         let flag = format!("--cold-start-hold={span}");
         assert_eq!(show_config(&[LISTEN, THREE, &flag])["cold_start_hold"]["value"], span);
     }
-    for span in [
-        "",
-        "60",
-        "s",
-        "-1s",
-        "1.5s",
-        "1 s",
-        "1d",
-        "99999999999999999999s",
-        "18446744073709551615h",
-    ] {
-        let rule = "it must be a whole number with a unit (ms, s, m or h), such as \"60s\", in \
-                    quotes if it is in a file";
+    for span in ["", "s", "-1s", "1M", "1h30", "99999999999999999999s", "18446744073709551615h"] {
+        let rule = "it must be a number of seconds or a duration with units (ms, s, m, h or d), \
+                    such as \"60s\" or \"1h30m\"";
         let errors = config_errors(&[LISTEN, THREE, &format!("--cold-start-hold={span}")]);
         assert_eq!(errors, [format!("--cold-start-hold is {span:?}; {rule}")]);
     }
@@ -238,7 +228,7 @@ fn peer_advertise_may_differ_from_peer_listen() {
     let advertised =
         ["--peer-listen=0.0.0.0:1", "--peers=a:7978,b:7978", "--peer-advertise=a:7978"];
     assert_eq!(show_config(&advertised)["expect"]["value"], 2);
-    for wrong in ["node-1", "node-1:0", ":7978", "http://node-1:7978"] {
+    for wrong in ["node-1", "node-1:0", ":7978", "https://node-1:7978"] {
         let rule =
             "it must be a host and a port from 1, such as 203.0.113.7:7978 or node-1.example:7978";
         let errors = config_errors(&[LISTEN, THREE, &format!("--peer-advertise={wrong}")]);

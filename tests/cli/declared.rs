@@ -173,7 +173,7 @@ fn invalid_entries_are_reported_together() {
         r#"
         [limits]
         slack = "5/1s"
-        "slack/a" = ["5/1s", "5 per second"]
+        "slack/a" = ["5/1s", "5 a second"]
         "resource/api" = "5/1s"
         [allocations]
         api = { rate = 10 }
@@ -187,7 +187,7 @@ fn invalid_entries_are_reported_together() {
     );
     run(turnstile(&["config", "check", "--config"]).arg(map.file())).check_refused(&[
         "limits.slack: must be named PLATFORM/CONNECTION",
-        r#"limits."slack/a"[1]: is "5 per second"; it must be COUNT/WINDOW"#,
+        r#"limits."slack/a"[1]: is "5 a second"; it must be COUNT/WINDOW"#,
         r#"allocations.api: is the same connection as limits."resource/api""#,
         "allocations.both: must have either rate or rate_limits",
         r#"allocations.fair.sharing: is "fair": must be one of equal, max-min-fair"#,

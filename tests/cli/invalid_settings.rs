@@ -33,7 +33,7 @@ fn an_unknown_variable_is_refused_with_a_suggestion() {
         &[("TURNSTILE_SHARDZ", "2"), ("TURNSTILE_COLOUR", "red")],
         &[],
     );
-    let colour = "TURNSTILE_COLOUR in the environment is not a setting";
+    let colour = "warning: TURNSTILE_COLOUR in the environment is not a setting, and is ignored";
     let shards =
         "TURNSTILE_SHARDZ in the environment is not a setting; did you mean TURNSTILE_SHARDS?";
     assert_eq!(errors, [colour, shards]);
@@ -41,24 +41,25 @@ fn an_unknown_variable_is_refused_with_a_suggestion() {
 
 #[test]
 fn invalid_values_are_refused_with_source_value_and_rule() {
-    let file = "data = \"\"\nlisten = \"localhost:7878\"\nshards = 0\nmax_keys = \
-                \"5\"\nexpected_node = 17\nlog = [1]\n";
+    let file = "data = \"\"\nlisten = \"node:7878\"\nshards = 0\nmax_keys = \
+                \"5k\"\nexpected_node = 17\nlog = [1]\n";
     let variables =
         [("TURNSTILE_MAX_WAITERS_PER_CONNECTION", "many"), ("TURNSTILE_LOG_FORMAT", "xml")];
-    let flags = ["--max-in-flight", "-1", "--strict-limits=yes"];
+    let flags = ["--max-in-flight", "-1", "--strict-limits=maybe"];
     let filter =
         "off, error, warn, info, debug or trace, or a list such as \"info,openraft=debug\"";
     let expected = [
-        "node.toml: listen is \"localhost:7878\"; it must be an IP address and a port, such as \
+        "node.toml: listen is \"node:7878\"; it must be an IP address and a port, such as \
          127.0.0.1:7878 or [::1]:7878",
-        "node.toml: data is \"\"; it must be the path of a directory",
+        "node.toml: data is \"\"; it must be the path of a directory, such as /var/lib/turnstile \
+         or ~/turnstile, without variables",
         "node.toml: expected_node is 17; it must be a node id of 16 hexadecimal digits, in quotes \
          if it is in a file",
         "node.toml: shards is 0; it must be a whole number from 1 to 65535",
         "TURNSTILE_MAX_WAITERS_PER_CONNECTION is \"many\"; it must be a whole number from 1",
-        "node.toml: max_keys is \"5\"; it must be a whole number from 1",
+        "node.toml: max_keys is \"5k\"; it must be a whole number from 1",
         "--max-in-flight is -1; it must be a whole number from 1",
-        "--strict-limits is \"yes\"; it must be true or false",
+        "--strict-limits is \"maybe\"; it must be true or false",
         &format!("node.toml: log is a list; it must be {filter}"),
         "TURNSTILE_LOG_FORMAT is \"xml\"; it must be text or json",
     ];

@@ -3,6 +3,7 @@
 use std::fs;
 use std::os::unix::fs::{DirBuilderExt as _, PermissionsExt as _};
 use std::os::unix::net::{UnixListener, UnixStream};
+use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
@@ -332,4 +333,23 @@ fn a_user_without_a_home_directory_of_its_own_has_a_node() {
     fs::set_permissions(user.home.path(), fs::Permissions::from_mode(0o777)).unwrap();
     assert_eq!(user.node(), user.node());
     assert_eq!(fs::read_dir(user.home.path()).unwrap().count(), 0);
+}
+
+#[test]
+fn another_user_of_the_machine_cannot_use_the_node_or_read_its_data() {
+    if !geteuid().is_root() {
+        return eprintln!("skipped: only root can run a process of another user");
+    }
+    let user = User::new();
+    let data = user.home.path().join("new/data");
+    let node = user.node_with(&data);
+    let url = format!("http://{}/v1/connections/p/c/pause", node.0["listening"].as_str().unwrap());
+    let pause = |user| {
+        let mut curl = Command::new("curl");
+        curl.args(["--silent", "--include", "--noproxy", "*", "--request", "POST", &url]);
+        run(curl.uid(user).current_dir("/")).stdout
+    };
+    assert!(pause(65_534).contains("OTHER_USER"));
+    assert!(pause(0).starts_with("HTTP/1.1 204"));
+    assert_eq!(fs::metadata(&data).unwrap().permissions().mode() & 0o777, 0o700);
 }

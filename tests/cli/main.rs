@@ -23,6 +23,7 @@ mod local;
 mod node;
 mod precedence;
 mod serving;
+mod spellings;
 mod status;
 mod support;
 mod top;

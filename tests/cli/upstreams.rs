@@ -138,13 +138,13 @@ fn invalid_upstreams_in_the_settings_file_are_reported_together() {
 
         [upstreams.c]
         url = "https://example.com"
-        rate_limits = [{ request_count = 5, window = "1 s" }]
+        rate_limits = [{ request_count = 5, window = "1 y" }]
     "#;
     let file = settings(home.path(), upstreams);
     let output = run(&mut turnstile(&["config", "check", "--config", &file]));
     output.check_refused(&[
         "node.toml: upstreams.a.max_wate: unknown field `max_wate`, expected one of `url`",
         "node.toml: upstreams.b.url: is \"https://10.0.0.1\": 10.0.0.1 is not a public address",
-        "node.toml: upstreams.c.rate_limits[0].window: is \"1 s\"; it must be a number of seconds",
+        "node.toml: upstreams.c.rate_limits[0].window: is \"1 y\"; it must be a number of seconds",
     ]);
 }

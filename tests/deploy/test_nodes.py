@@ -74,7 +74,7 @@ def settings(rendered: list[Resource], tmp_path_factory: pytest.TempPathFactory)
         given["TURNSTILE_MEMORY"] = "true"
         if "TURNSTILE_LISTEN" not in given:
             given["TURNSTILE_INSECURE"] = "true"
-    run(TURNSTILE, "config", "check", variables=given)
+    run(TURNSTILE, "config", "check", "--no-files", variables=given)
     shown = run(TURNSTILE, "config", "show", variables=given)
     return dict(re.findall(r"^(\w+) +(\S+)", shown, re.MULTILINE))
 

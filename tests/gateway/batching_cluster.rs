@@ -111,7 +111,7 @@ async fn many_callers_share_few_calls() {
         for caller in 0..CALLERS {
             let chemical = chemicals[(caller / GROUPS) % chemicals.len()];
             let query = query(&[chemical], &["biolink:treats"], &[]);
-            let query = with(query, "number", caller % GROUPS);
+            let query = with(query, "submitter", format!("team {}", caller % GROUPS));
             let body = query.to_string();
             let stream = start_request(address, "POST", "/kp/query", &[JSON], body.as_bytes());
             open.push((query, stream.await));

@@ -79,15 +79,16 @@ async fn one_bad_request_does_not_fail_the_others() {
     }
     let item = |id| (200, json!([{ "id": id }]).to_string());
     assert_eq!(answers, [item("a"), (400, "no such id".to_owned()), item("b")]);
-    assert_eq!(upstream.seen().len(), 4);
+    assert_eq!(upstream.seen().len(), 5);
 }
 
 #[tokio::test]
 async fn invalid_registrations_and_queries_are_refused() {
     let node = Gateway::start_with_defaults().await;
+    let upstream = Upstream::echo().await;
     let with = |name: &str, value: Value| {
-        let mut registration =
-            json!({ "url": "https://a.example/query", "request_qty": 3, "request_duration": 60 });
+        let url = format!("http://{}/query", upstream.address);
+        let mut registration = json!({ "url": url, "request_qty": 3, "request_duration": 60 });
         registration[name] = value;
         registration
     };
@@ -133,7 +134,8 @@ async fn invalid_registrations_and_queries_are_refused() {
 #[tokio::test]
 async fn an_answer_that_cannot_be_split_is_named() {
     let partial = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n5\r\n{\"mes";
-    let internal = "Location: http://169.254.169.254/latest";
+    let elsewhere = Upstream::echo().await;
+    let internal = &*format!("Location: http://{}/latest", elsewhere.address);
     let replies = [
         (Reply::BreakOff(partial), "breaks off"),
         (Reply::refuse("302 Found", &[internal], ""), "status 302"),
@@ -149,6 +151,7 @@ async fn an_answer_that_cannot_be_split_is_named() {
         let message = given["logs"][0]["message"].as_str().unwrap();
         assert!(result_count(given) == 0 && message.contains(reason), "{message}");
     }
+    assert_eq!(elsewhere.heads(), 0);
 }
 
 #[tokio::test]

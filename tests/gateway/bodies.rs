@@ -23,7 +23,7 @@ async fn case_24_a_client_that_asks_first_may_send_at_once() {
     let upstream = Upstream::echo().await;
     let node = Gateway::start(&upstream, json!({})).await;
     let mut client = TcpStream::connect(node.address).await.unwrap();
-    let head = "PUT /proxy/u/a HTTP/1.1\r\nHost: node\r\nConnection: close\r\n\
+    let head = "PUT /proxy/u/a HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\
                 Content-Length: 2097152\r\nExpect: 100-continue\r\n\r\n";
     client.write_all(head.as_bytes()).await.unwrap();
     let mut interim = [0; "HTTP/1.1 100 Continue\r\n\r\n".len()];
@@ -49,7 +49,7 @@ async fn case_24_a_large_upload_takes_little_memory() {
     register(node.address(), "u", &format!("http://{}", upstream.address), json!({})).await;
     let upload = async |sent: &[u8]| {
         let mut client = TcpStream::connect(node.address()).await.unwrap();
-        let head = "POST /proxy/u/a HTTP/1.1\r\nHost: node\r\nConnection: close\r\n\
+        let head = "POST /proxy/u/a HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\
                     Transfer-Encoding: chunked\r\n\r\n";
         client.write_all(head.as_bytes()).await.unwrap();
         for chunk in sent.chunks(MIB) {
@@ -91,7 +91,7 @@ async fn an_answer_that_comes_before_the_request_has_ended_is_passed_on() {
     let node = Gateway::start_with_defaults().await;
     node.register("u", &url, json!({})).await;
     let mut client = TcpStream::connect(node.address).await.unwrap();
-    let head = "POST /proxy/u/a HTTP/1.1\r\nHost: node\r\nContent-Length: 50000000\r\n\r\n";
+    let head = "POST /proxy/u/a HTTP/1.1\r\nHost: localhost\r\nContent-Length: 50000000\r\n\r\n";
     client.write_all(head.as_bytes()).await.unwrap();
     client.write_all(&[0; 1000]).await.unwrap();
     let mut answer = Vec::new();
@@ -137,7 +137,7 @@ async fn a_large_body_waits_at_its_client_and_is_not_repeated() {
     let mut client = TcpStream::connect(node.address).await.unwrap();
     let large = body(17 * MIB);
     let head = format!(
-        "POST /proxy/u/a HTTP/1.1\r\nHost: node\r\nConnection: close\r\nContent-Length: {}\r\n\r\n",
+        "POST /proxy/u/a HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: {}\r\n\r\n",
         large.len()
     );
     client.write_all(head.as_bytes()).await.unwrap();

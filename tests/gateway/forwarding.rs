@@ -70,7 +70,10 @@ async fn case_20_a_redirect_is_passed_on_and_leads_through_the_gateway() {
             .await;
     let node = Gateway::start(&upstream, json!({})).await;
     let answer = node.get("/proxy/u/v1/x").await;
-    assert_eq!((answer.status, answer.header("location")), (307, Some("http://node/proxy/u/v1/y")));
+    assert_eq!(
+        (answer.status, answer.header("location")),
+        (307, Some("http://localhost/proxy/u/v1/y"))
+    );
     assert_eq!(upstream.seen().len(), 1);
 }
 

@@ -137,7 +137,7 @@ async fn beyond_max_connections_only_health_is_served() {
     ] {
         let mut beyond = soon(TcpStream::connect(server.address)).await.unwrap();
         beyond
-            .write_all(format!("GET {path} HTTP/1.1\r\nHost: none\r\n\r\n").as_bytes())
+            .write_all(format!("GET {path} HTTP/1.1\r\nHost: localhost\r\n\r\n").as_bytes())
             .await
             .unwrap();
         let mut response = String::new();

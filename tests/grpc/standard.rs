@@ -26,7 +26,7 @@ fn health_request(service: &str) -> HealthCheckRequest {
 async fn a_server_is_healthy_as_long_as_its_node_serves() {
     let server = Server::start().await;
     let mut health = HealthClient::new(connect(server.address).await);
-    for service in ["", SERVICE, ADMIN] {
+    for service in ["", SERVICE, ADMIN, ALLOCATION, "turnstile.v1.StateService"] {
         assert_eq!(
             soon(health.check(health_request(service))).await.unwrap().into_inner().status(),
             ServingStatus::Serving

@@ -35,6 +35,27 @@ impl Node {
 }
 
 #[tokio::test]
+async fn proportional_shares_follow_wants_beyond_the_limit() {
+    let node = Node::start();
+    let resource = json!({ "rate": 120, "sharing": "proportional" });
+    assert_eq!(node.send("PUT", "/v1/resources/resource/api", &resource).await.0, 200);
+    let mut uses = [[0.0_f64; 2]; 3];
+    eventually("each has its share", async || {
+        for ((client, wants), uses) in [("a", 1000), ("b", 50), ("c", 10)].iter().zip(&mut uses) {
+            let interest =
+                json!({ "resourceId": "api", "wants": wants, "rate": uses[0], "burst": uses[1] });
+            let (status, share) = node.beat(client, &interest).await;
+            if status != 200 {
+                node.register(client).await;
+            }
+            *uses = ["rate", "burst"].map(|name| share[name].as_f64().unwrap_or_default());
+        }
+        uses.iter().zip([69.7, 40.3, 10.0]).all(|([rate, _], share)| (rate - share).abs() < 0.05)
+    })
+    .await;
+}
+
+#[tokio::test]
 async fn clients_share_a_rate_equally() {
     let node = Node::start();
     node.send("PUT", "/v1/resources/resource/api", &json!({ "rate": 100 })).await;

@@ -236,7 +236,7 @@ async fn unknown_paths_methods_and_parameters_are_refused() {
 async fn an_incomplete_body_times_out_and_queues_nothing() {
     let server = Server::start().await;
     let head = format!(
-        "POST /v1/acquire HTTP/1.1\r\nHost: node\r\n{JSON}\r\nContent-Length: \
+        "POST /v1/acquire HTTP/1.1\r\nHost: localhost\r\n{JSON}\r\nContent-Length: \
          1000\r\n\r\n{{\"platform\":"
     );
     let mut dropped = TcpStream::connect(server.address).await.unwrap();

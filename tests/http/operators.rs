@@ -115,3 +115,31 @@ async fn a_single_node_serves_its_status_and_its_openapi_file() {
     server.post("/v1/acquire", &waiting).await.granted();
     server.stop().await;
 }
+
+#[tokio::test]
+async fn a_reset_ends_the_debt_of_a_wrong_report() {
+    let server = Server::start().await;
+    let limit = json!({
+        "requestCount": 1_000, "windowSeconds": 3600, "dimension": "tokens",
+        "algorithm": "token_bucket",
+    });
+    let call = json!({ "platform": "p", "connection": "c", "rateLimits": [limit], "tokens": 600 });
+    let permit = server.post("/v1/try", &call).await.granted()["permit"].clone();
+    let wrong = json!({ "permit": permit, "tokens": 1_800_000_000 });
+    assert_eq!(server.post("/v1/reconcile", &wrong).await.status, 200);
+    assert_eq!(server.post("/v1/try", &call).await.status, 429);
+
+    let reset = send_request(server.address, "POST", "/v1/connections/p/c/reset", &[], b"").await;
+    assert_eq!(reset.status, 204, "{reset:?}");
+    server.post("/v1/try", &call).await.granted();
+    assert_eq!(server.post("/v1/try", &call).await.status, 429, "the limit still holds");
+    server.stop().await;
+}
+
+#[tokio::test]
+async fn a_body_may_have_a_byte_order_mark() {
+    let server = Server::start().await;
+    let body = format!("\u{feff}{}", hourly("c", 1));
+    send_request(server.address, "POST", "/v1/try", &[JSON], body.as_bytes()).await.granted();
+    server.stop().await;
+}

@@ -209,7 +209,7 @@ async fn a_connection_is_reused_for_several_requests() {
     let body = hourly("roomy", 9).to_string();
     for _ in 0..3 {
         let head = format!(
-            "POST /v1/try HTTP/1.1\r\nHost: node\r\n{JSON}\r\nContent-Length: {}\r\n\r\n{body}",
+            "POST /v1/try HTTP/1.1\r\nHost: localhost\r\n{JSON}\r\nContent-Length: {}\r\n\r\n{body}",
             body.len()
         );
         stream.write_all(head.as_bytes()).await.unwrap();

@@ -80,6 +80,11 @@ impl Connection {
         self.paused_until = LedgerTime::ZERO;
     }
 
+    /// Forgets everything but the pause.
+    pub(crate) fn reset(&mut self) {
+        *self = Self { paused_until: self.paused_until, ..Self::default() };
+    }
+
     pub(crate) fn is_paused_indefinitely(&self) -> bool {
         self.paused_until == LedgerTime::END
     }

@@ -19,6 +19,7 @@
 //! - **Returns** are valid from the incarnation that made the charge, while no other incarnation
 //!   has charged the connection since, and up to what is left of the charge. An entry charges a
 //!   connection at most once.
+//! - **Resets** end all charges and limits of a connection, but not its pause.
 //! - **Holds** block charges from their entry on, for as long as a charge made then would count
 //!   against any limit in force, but no longer than the hold itself. Of two holds, the one that
 //!   ends later applies.
@@ -264,6 +265,10 @@ fn adjust(
         Adjustment::Resume => {
             connection.resume();
             return assert_eq!(*result, AdjustmentOutcome::Resumed);
+        }
+        Adjustment::Reset(()) => {
+            connection.reset();
+            return assert_eq!(*result, AdjustmentOutcome::Reset(()));
         }
         Adjustment::Penalize(pause) => now + *pause,
         Adjustment::Pause => LedgerTime::END,

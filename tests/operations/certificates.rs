@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair};
+use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
 
 /// A CA, with a directory for the files of all that it issues.
 pub(crate) struct Authority {
@@ -15,6 +15,8 @@ impl Authority {
     /// Creates a CA. Its certificate is in the file `NAME.pem`.
     pub(crate) fn new(directory: &Path, name: &'static str) -> Self {
         let mut params = CertificateParams::new([]).unwrap();
+        // OpenSSL takes a certificate with the name of its CA for a self-signed one.
+        params.distinguished_name.push(DnType::CommonName, name);
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         let issuer = CertifiedIssuer::self_signed(params, KeyPair::generate().unwrap()).unwrap();
         std::fs::write(directory.join(format!("{name}.pem")), issuer.pem()).unwrap();

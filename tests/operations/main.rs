@@ -17,5 +17,7 @@ mod health;
 mod logs;
 mod many_clients;
 mod metrics;
+mod secrets;
 mod security;
 mod support;
+mod web_pages;

@@ -45,7 +45,7 @@ fn node_command(descriptors: u32, address: SocketAddr, home: &std::path::Path) -
 /// it.
 fn connect_idle_client(address: SocketAddr) -> Option<TcpStream> {
     let mut stream = TcpStream::connect(address).unwrap();
-    stream.write_all(b"GET /livez HTTP/1.1\r\nHost: none\r\n\r\n").unwrap();
+    stream.write_all(b"GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n").unwrap();
     let mut response = [0; 1024];
     let read = stream.read(&mut response).unwrap();
     let response = String::from_utf8_lossy(&response[..read]);
@@ -119,7 +119,7 @@ impl Port {
 
     /// Returns the connection if the node has answered with 200.
     async fn get(&self, path: &str) -> Option<Box<dyn Stream>> {
-        let request = format!("GET {path} HTTP/1.1\r\nHost: none\r\n\r\n");
+        let request = format!("GET {path} HTTP/1.1\r\nHost: localhost\r\n\r\n");
         let (mut stream, mut start) = (self.send(request.as_bytes()).await.ok()?, [0; 12]);
         stream.read_exact(&mut start).await.ok()?;
         (&start == b"HTTP/1.1 200").then_some(stream)

@@ -52,8 +52,10 @@ fn may_call(needed: Needed, role: &str) -> bool {
 
 async fn call(address: SocketAddr, method: &str, path: &str, token: &str) -> HttpResponse {
     let header = format!("Turnstile-Token: {token}");
-    let headers: &[&str] = if token.is_empty() { &[] } else { &[&header] };
-    send_request(address, method, path, headers, b"").await
+    let is_grpc = path.starts_with("/turnstile.") || path.starts_with("/grpc.");
+    let headers = [(&*header, !token.is_empty()), ("Content-Type: application/grpc", is_grpc)];
+    let headers: Vec<&str> = headers.iter().filter(|(_, is)| *is).map(|(line, _)| *line).collect();
+    send_request(address, method, path, &headers, b"").await
 }
 
 #[tokio::test]
@@ -63,12 +65,19 @@ async fn each_call_is_refused_without_its_role() {
     let tokens = write_access_file(&file);
     let args = ["node", "--memory", "--listen=127.0.0.1:0", "--access-file"];
     let node = ServerProcess::start(turnstile(&args).arg(&file));
-    let further = [("PUT", "/v1/limits/p/c"), ("POST", "/register/x"), ("GET", "/unknown")]
-        .map(|(method, path)| (method, path, Needed::Operator));
+    let further = [
+        ("POST", "/turnstile.v1.AdminService/ResetConnection", Needed::Operator),
+        ("POST", "/turnstile.v1.AdminService/Unknown", Needed::Operator),
+        ("GET", "/unknown", Needed::AnyRole),
+    ];
     let rules = ACCESS_RULES.iter().map(|rule| (rule.method, rule.path, rule.needs));
-    for (method, path, needs) in rules.chain(further) {
+    // A segment of the caller's may be the last one of another route.
+    let segments = ["x", "query", "meta_knowledge_graph", "heartbeat", "penalize"];
+    let cases = rules.chain(further).flat_map(|rule| segments.map(|segment| (rule, segment)));
+    for ((method, path, needs), segment) in cases {
         let method = if method == "*" { "POST" } else { method };
-        let path = path.replace("**", "x").replace('*', "x");
+        let segment = if path.contains(".v1") { "x" } else { segment };
+        let path = path.replace("**", segment).replace('*', segment);
         let is_refused = async |token: &str| {
             let answer = call(node.address(), method, &path, token).await;
             // PERMISSION_DENIED and UNAUTHENTICATED, for paths of gRPC.
@@ -111,6 +120,11 @@ async fn each_call_is_refused_without_its_role() {
     })
     .await;
     assert_eq!(call(node.address(), "POST", "/v1/acquire", &tokens[0]).await.status, 415);
+    std::fs::write(&file, "").unwrap();
+    eventually("the last caller is refused", async || {
+        call(node.address(), "POST", "/v1/acquire", &tokens[0]).await.status == 401
+    })
+    .await;
 }
 
 #[tokio::test]
@@ -163,6 +177,39 @@ async fn a_client_may_use_only_its_platforms() {
     })
     .await;
     assert_eq!(call(node.address(), "GET", "/v1/allocations/w/a", &other).await.status, 200);
+}
+
+#[tokio::test]
+async fn the_id_of_an_allocation_client_belongs_to_its_caller() {
+    let home = tempfile::tempdir().unwrap();
+    let file = home.path().join("access");
+    let [owner, other, operator] =
+        [["client", "owner"], ["client", "other"], ["operator", "ops"]].map(|it| make_token(&it));
+    std::fs::write(&file, [&*owner.1, &other.1, &operator.1].join("\n")).unwrap();
+    let args = ["node", "--memory", "--listen=127.0.0.1:0", "--access-file"];
+    let node = ServerProcess::start(turnstile(&args).arg(&file));
+    let send = async |(token, _): &(String, String), method: &str, path: &str, body: &str| {
+        let headers = [&format!("Turnstile-Token: {token}"), "Content-Type: application/json"];
+        let answer = send_request(node.address(), method, path, &headers, body.as_bytes()).await;
+        assert!(answer.status < 300, "{method} {path}: {answer:?}");
+        answer
+    };
+    let rate = async |caller| send(caller, "GET", "/v1/allocations/w/api", "").await.json();
+    let rate = async |caller| rate(caller).await["rate"].as_f64().unwrap();
+    send(&operator, "PUT", "/v1/resources/resource/api", r#"{"rate": 100}"#).await;
+    send(&owner, "PUT", "/v1/clients/w", "{}").await;
+    eventually("the client has the rate", async || {
+        let interest = r#"{"resources": [{"resourceId": "api"}]}"#;
+        send(&owner, "POST", "/v1/clients/w/heartbeat", interest).await;
+        rate(&owner).await > 99.0
+    })
+    .await;
+
+    send(&other, "PUT", "/v1/clients/w", "{}").await;
+    send(&other, "DELETE", "/v1/clients/w", "").await;
+    assert!(rate(&other).await < 1.0 && rate(&owner).await > 99.0 && rate(&operator).await > 99.0);
+    send(&operator, "DELETE", "/v1/clients/w", "").await;
+    assert!(rate(&owner).await < 1.0);
 }
 
 fn with_tls(command: &mut Command, [cert, key]: &[String; 2], ca: &str) {

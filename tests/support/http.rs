@@ -66,7 +66,7 @@ pub(crate) async fn start_request(
     let mut stream = soon(TcpStream::connect(address)).await.unwrap();
     let headers: String = headers.iter().map(|header| format!("{header}\r\n")).collect();
     let head = format!(
-        "{method} {path} HTTP/1.1\r\nHost: node\r\nConnection: close\r\n\
+        "{method} {path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\
          Content-Length: {}\r\n{headers}\r\n",
         body.len()
     );

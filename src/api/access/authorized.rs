@@ -1,5 +1,6 @@
 //! The caller of a request, for handlers that use connections for it.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use axum::extract::FromRequestParts;
@@ -7,7 +8,7 @@ use axum::http::Extensions;
 use axum::http::request::Parts;
 
 use super::Access;
-use super::callers::Caller;
+use super::callers::{Caller, Role};
 use super::rules::Needed;
 use crate::api::http::HttpError;
 use crate::api::problem::Problem;
@@ -50,6 +51,18 @@ impl AuthorizedCaller {
         } else {
             Err(Problem::forbidden_platform(&caller.name, platform))
         }
+    }
+
+    /// The name of the caller, if it has the role `client`.
+    pub(in crate::api) fn client_name(&self) -> Option<&str> {
+        let (_, caller) = self.0.as_ref()?;
+        (caller.role == Role::Client).then_some(&caller.name)
+    }
+
+    /// The names of all callers with the role `client`, if this one is a known operator.
+    pub(in crate::api) fn governed_clients(&self) -> BTreeSet<String> {
+        let operator = self.0.as_ref().filter(|(_, caller)| caller.role == Role::Operator);
+        operator.map(|(access, _)| access.callers.latest().client_names()).unwrap_or_default()
     }
 
     /// Checks that the caller is an operator, for a call that others may make in part.

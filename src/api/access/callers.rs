@@ -1,5 +1,6 @@
 //! The callers in an access file.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::path::Path;
 use std::sync::Arc;
@@ -8,6 +9,7 @@ use hmac_sha256::Hash;
 use subtle::ConstantTimeEq as _;
 
 use crate::security::SecurityError;
+use crate::spelling;
 
 /// What a caller may do.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -70,7 +72,7 @@ impl Caller {
 
 impl Callers {
     pub(super) fn read(path: &Path) -> Result<Self, SecurityError> {
-        let text = std::fs::read_to_string(path);
+        let text = spelling::read(path);
         let text =
             text.map_err(|reason| SecurityError::Unreadable { path: path.to_owned(), reason })?;
         Self::parse(&text).map_err(|rule| SecurityError::Invalid { path: path.to_owned(), rule })
@@ -78,17 +80,23 @@ impl Callers {
 
     fn parse(text: &str) -> Result<Self, String> {
         let mut callers = Vec::new();
-        for (number, line) in (1..).zip(text.lines().map(str::trim)) {
-            if line.is_empty() || line.starts_with('#') {
+        for (number, line) in (1..).zip(text.lines().map(without_comment)) {
+            if line.is_empty() {
                 continue;
             }
             let caller = parse_line(line).map_err(|rule| format!("line {number}: {rule}"))?;
             callers.push(Arc::new(caller));
         }
-        if callers.is_empty() {
-            return Err("has no caller: add one with `turnstile token`".to_owned());
-        }
         Ok(Self(callers))
+    }
+
+    pub(super) const fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub(super) fn client_names(&self) -> BTreeSet<String> {
+        let clients = self.0.iter().filter(|caller| caller.role == Role::Client);
+        clients.map(|caller| caller.name.clone()).collect()
     }
 
     /// Compares with every caller, so that the time does not depend on the token.
@@ -105,7 +113,7 @@ impl Callers {
     pub(super) fn with_certificate(&self, names: &[String]) -> Option<&Arc<Caller>> {
         self.0.iter().find(|caller| match &caller.credential {
             Credential::TokenHash(_) => false,
-            Credential::Certificate(name) => names.contains(name),
+            Credential::Certificate(name) => names.iter().any(|it| it.eq_ignore_ascii_case(name)),
         })
     }
 
@@ -115,25 +123,41 @@ impl Callers {
     }
 }
 
+/// A name may have a `#`, but not after a space.
+fn without_comment(line: &str) -> &str {
+    let begins = |(at, _): &(usize, &str)| {
+        line.get(..*at).is_some_and(|it| it.is_empty() || it.ends_with([' ', '\t']))
+    };
+    let end = line.match_indices('#').find(begins).map_or(line.len(), |(at, _)| at);
+    // Files that were joined may each have had a byte order mark.
+    line.get(..end).unwrap_or(line).trim_start_matches('\u{feff}').trim()
+}
+
 /// The error does not repeat a credential: it may be a token that was not hashed.
 fn parse_line(line: &str) -> Result<Caller, String> {
-    let mut parts = line.splitn(4, ':');
+    let mut parts = line.splitn(4, ':').map(str::trim);
     let (Some(role), Some(name), Some(credential)) = (parts.next(), parts.next(), parts.next())
     else {
         return Err("must be ROLE:NAME:CREDENTIAL or ROLE:NAME:CREDENTIAL:PLATFORMS".to_owned());
     };
     let platforms = parts.next();
-    let role = match role {
+    let role = match role.to_ascii_lowercase().as_str() {
         "client" => Role::Client,
         "reader" => Role::Reader,
         "operator" => Role::Operator,
-        other => return Err(format!("{other:?} is not a role: client, reader or operator")),
+        // Nothing as long as a token is shown.
+        other if other.len() > 16 => {
+            return Err("it must begin with a role: client, reader or operator".to_owned());
+        }
+        _ => return Err(format!("{role:?} is not a role: client, reader or operator")),
     };
     if name.is_empty() {
         return Err("the name is empty".to_owned());
     }
     let credential = match credential.strip_prefix("cert=") {
-        Some(dns_name) if !dns_name.is_empty() => Credential::Certificate(dns_name.to_owned()),
+        Some(dns_name) if !dns_name.is_empty() => {
+            Credential::Certificate(dns_name.trim().to_owned())
+        }
         Some(_) => return Err(format!("{name} has cert= without a DNS name")),
         None => Credential::TokenHash(parse_hash(credential).ok_or_else(|| {
             format!(
@@ -142,9 +166,11 @@ fn parse_line(line: &str) -> Result<Caller, String> {
             )
         })?),
     };
+    let has_list = platforms.is_some();
     let platforms: Vec<String> =
-        platforms.into_iter().flat_map(|list| list.split(',')).map(str::to_owned).collect();
-    if platforms.iter().any(String::is_empty) {
+        platforms.into_iter().flat_map(spelling::list).map(str::to_owned).collect();
+    // An empty list would allow all platforms.
+    if has_list && platforms.is_empty() {
         return Err(format!("{name} has a platform without a name"));
     }
     if !platforms.is_empty() && role != Role::Client {
@@ -183,7 +209,9 @@ mod tests {
 
     #[test]
     fn a_client_may_use_only_its_platforms() {
-        let callers = Callers::parse("client:a:cert=a:slack,notion-*\nclient:b:cert=b").unwrap();
+        let callers =
+            Callers::parse("client:a:cert=a: slack, notion-*, # of team a\r\nclient:b:cert=b")
+                .unwrap();
         let caller = |name: &str| callers.with_certificate(&[name.to_owned()]).unwrap();
         for (platform, is_allowed) in
             [("slack", true), ("slack-2", false), ("notion-eu", true), ("notion", false)]
@@ -196,7 +224,6 @@ mod tests {
     #[test]
     fn an_invalid_line_is_named_without_its_credential() {
         for (text, rule) in [
-            ("", "has no caller: add one with `turnstile token`"),
             (
                 "\nclient:a",
                 "line 2: must be ROLE:NAME:CREDENTIAL or ROLE:NAME:CREDENTIAL:PLATFORMS",

@@ -26,6 +26,29 @@ impl Problem {
         Self::new(ProblemKind::Forbidden, "FORBIDDEN", message)
     }
 
+    pub(super) fn other_user() -> Self {
+        let message =
+            "this node serves the programs of another user: `turnstile local` finds yours";
+        Self::new(ProblemKind::Forbidden, "OTHER_USER", message.to_owned())
+    }
+
+    pub(super) fn foreign_host(host: &str) -> Self {
+        let message = format!(
+            "this node listens on loopback, but was called as {host:?}, as a web page would: call it \
+             as localhost, or add the name to the setting allow_origins"
+        );
+        Self::new(ProblemKind::Forbidden, "FOREIGN_HOST", message)
+    }
+
+    pub(super) fn foreign_page(origin: Option<&str>) -> Self {
+        let origin = origin.map_or("another site".to_owned(), |origin| format!("{origin:?}"));
+        let message = format!(
+            "the request comes from a web page of {origin}: if the page is yours, add its origin to \
+             the setting allow_origins"
+        );
+        Self::new(ProblemKind::Forbidden, "FOREIGN_ORIGIN", message)
+    }
+
     pub(super) fn forbidden_platform(caller: &str, platform: &str) -> Self {
         let message = format!("{caller:?} may not use the platform {platform:?}");
         Self::new(ProblemKind::Forbidden, "FORBIDDEN", message)

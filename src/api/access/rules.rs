@@ -2,9 +2,10 @@
 
 use std::fmt;
 
-use axum::http::Method;
+use axum::http::{HeaderMap, Uri};
 
 use super::callers::Role;
+use crate::api::http::{ROUTES, is_grpc};
 
 /// What a call needs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -58,99 +59,58 @@ pub struct AccessRule {
     pub needs: Needed,
 }
 
-const fn rule(method: &'static str, path: &'static str, needs: Needed) -> AccessRule {
-    AccessRule { method, path, needs }
+const fn grpc(path: &'static str, needs: Needed) -> AccessRule {
+    AccessRule { method: "*", path, needs }
 }
 
-/// The rules. The first one that fits a call applies. Calls that no rule fits need the role
-/// `operator`.
-pub const ACCESS_RULES: &[AccessRule] = &[
-    rule("GET", "/livez", Needed::Nothing),
-    rule("GET", "/startz", Needed::Nothing),
-    rule("GET", "/readyz", Needed::Nothing),
-    rule("*", "/grpc.health.v1.Health/**", Needed::Nothing),
-    rule("GET", "/openapi.json", Needed::AnyRole),
-    rule("*", "/grpc.reflection.v1.ServerReflection/**", Needed::AnyRole),
-    rule("*", "/grpc.reflection.v1alpha.ServerReflection/**", Needed::AnyRole),
-    rule("*", "/turnstile.v1.ThrottleService/**", Needed::Client),
-    rule("POST", "/v1/acquire", Needed::Client),
-    rule("POST", "/v1/try", Needed::Client),
-    rule("POST", "/v1/release", Needed::Client),
-    rule("POST", "/v1/reconcile", Needed::Client),
-    rule("GET", "/v1/explain", Needed::Client),
-    // Clients hear first that a platform refuses requests.
-    rule("POST", "/v1/connections/*/*/penalize", Needed::Client),
-    rule("*", "/turnstile.v1.AdminService/PenalizeConnection", Needed::Client),
-    rule("*", "/turnstile.v1.AllocationService/RegisterClient", Needed::Client),
-    rule("*", "/turnstile.v1.AllocationService/UnregisterClient", Needed::Client),
-    rule("*", "/turnstile.v1.AllocationService/Heartbeat", Needed::Client),
-    rule("*", "/turnstile.v1.AllocationService/GetAllocation", Needed::Client),
-    rule("*", "/v1/clients/**", Needed::Client),
-    rule("GET", "/v1/allocations/**", Needed::Client),
-    rule("*", "/proxy/**", Needed::Client),
-    rule("POST", "/*/query", Needed::Client),
-    rule("GET", "/*/meta_knowledge_graph", Needed::Client),
-    rule("GET", "/metrics", Needed::Reader),
-    rule("GET", "/v1/**", Needed::Reader),
-    rule("*", "/turnstile.v1.AllocationService/GetResourceLimit", Needed::Reader),
-    rule("*", "/turnstile.v1.AllocationService/ListResources", Needed::Reader),
-    rule("*", "/turnstile.v1.AdminService/GetStatus", Needed::Reader),
-    rule("*", "/turnstile.v1.RecoveryService/GetOutage", Needed::Reader),
-    rule("*", "/turnstile.v1.AdminService/GetOwner", Needed::Reader),
-    rule("*", "/turnstile.v1.AdminService/GetLimits", Needed::Reader),
-    rule("*", "/turnstile.v1.AdminService/ListLimits", Needed::Reader),
-    rule("*", "/turnstile.v1.AdminService/GetConnection", Needed::Reader),
-    rule("*", "/turnstile.v1.AdminService/ListConnections", Needed::Reader),
-    rule("*", "/turnstile.v1.AdminService/GetUpstream", Needed::Reader),
-    rule("*", "/turnstile.v1.AdminService/ListUpstreams", Needed::Reader),
-    rule("*", "/turnstile.v1.StateService/ExportState", Needed::Reader),
+/// The gRPC methods that need another role than `operator`.
+const GRPC_RULES: &[AccessRule] = &[
+    grpc("/grpc.health.v1.Health/**", Needed::Nothing),
+    grpc("/grpc.reflection.v1.ServerReflection/**", Needed::AnyRole),
+    grpc("/grpc.reflection.v1alpha.ServerReflection/**", Needed::AnyRole),
+    grpc("/turnstile.v1.ThrottleService/**", Needed::Client),
+    grpc("/turnstile.v1.AdminService/PenalizeConnection", Needed::Client),
+    grpc("/turnstile.v1.AllocationService/RegisterClient", Needed::Client),
+    grpc("/turnstile.v1.AllocationService/UnregisterClient", Needed::Client),
+    grpc("/turnstile.v1.AllocationService/Heartbeat", Needed::Client),
+    grpc("/turnstile.v1.AllocationService/GetAllocation", Needed::Client),
+    grpc("/turnstile.v1.AllocationService/GetResourceLimit", Needed::Reader),
+    grpc("/turnstile.v1.AllocationService/ListResources", Needed::Reader),
+    grpc("/turnstile.v1.AdminService/GetStatus", Needed::Reader),
+    grpc("/turnstile.v1.RecoveryService/GetOutage", Needed::Reader),
+    grpc("/turnstile.v1.AdminService/GetOwner", Needed::Reader),
+    grpc("/turnstile.v1.AdminService/GetLimits", Needed::Reader),
+    grpc("/turnstile.v1.AdminService/ListLimits", Needed::Reader),
+    grpc("/turnstile.v1.AdminService/GetConnection", Needed::Reader),
+    grpc("/turnstile.v1.AdminService/ListConnections", Needed::Reader),
+    grpc("/turnstile.v1.AdminService/GetUpstream", Needed::Reader),
+    grpc("/turnstile.v1.AdminService/ListUpstreams", Needed::Reader),
+    grpc("/turnstile.v1.StateService/ExportState", Needed::Reader),
 ];
 
-impl AccessRule {
-    fn fits(&self, method: &Method, path: &str) -> bool {
-        if self.method != "*" && self.method != method.as_str() {
-            return false;
+/// The rules of the gRPC methods and of the HTTP routes. The first one that fits a call applies.
+/// gRPC methods that no rule fits need the role `operator`.
+pub const ACCESS_RULES: &[AccessRule] = &{
+    let mut all = [grpc("", Needed::Operator); GRPC_RULES.len() + ROUTES.len()];
+    let (mut free, mut of_grpc, mut of_http) = (all.as_mut_slice(), GRPC_RULES, ROUTES);
+    while let [next, rest @ ..] = free {
+        if let [rule, others @ ..] = of_grpc {
+            (*next, of_grpc) = (*rule, others);
+        } else if let [route, others @ ..] = of_http {
+            (*next, of_http) = (route.rule, others);
         }
-        let (mut pattern, mut segments) = (self.path.split('/'), path.split('/'));
-        loop {
-            match (pattern.next(), segments.next()) {
-                (None, None) | (Some("**"), Some(_)) => return true,
-                (Some(wanted), Some(found)) if wanted == "*" || wanted == found => {}
-                _ => return false,
-            }
-        }
+        free = rest;
     }
-}
+    all
+};
 
-pub(super) fn needed(method: &Method, path: &str) -> Needed {
-    let rule = ACCESS_RULES.iter().find(|rule| rule.fits(method, path));
-    rule.map_or(Needed::Operator, |rule| rule.needs)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_first_rule_that_fits_applies() {
-        for (method, path, needs) in [
-            (Method::GET, "/livez", Needed::Nothing),
-            (Method::POST, "/livez", Needed::Operator),
-            (Method::POST, "/turnstile.v1.ThrottleService/Session", Needed::Client),
-            (Method::POST, "/turnstile.v1.AdminService/GetStatus", Needed::Reader),
-            (Method::POST, "/turnstile.v1.AdminService/SetLimits", Needed::Operator),
-            (Method::GET, "/v1/limits/slack/a", Needed::Reader),
-            (Method::PUT, "/v1/limits/slack/a", Needed::Operator),
-            (Method::GET, "/v1/explain", Needed::Client),
-            (Method::POST, "/proxy/openai/v1/chat/completions", Needed::Client),
-            (Method::POST, "/kp/query", Needed::Client),
-            (Method::POST, "/register/kp", Needed::Operator),
-            (Method::GET, "/unregister/kp", Needed::Operator),
-            (Method::GET, "/v1", Needed::Operator),
-            (Method::GET, "//livez", Needed::Operator),
-            (Method::GET, "/", Needed::Operator),
-        ] {
-            assert_eq!(needed(&method, path), needs, "{method} {path}");
-        }
-    }
+/// What a request needs that no HTTP route serves. If it is no gRPC call, it only gets an error.
+pub(super) fn of_grpc(uri: &Uri, headers: &HeaderMap) -> Needed {
+    let path = uri.path();
+    let fits = |rule: &&AccessRule| match rule.path.strip_suffix("**") {
+        Some(service) => path.starts_with(service),
+        None => rule.path == path,
+    };
+    let otherwise = if is_grpc(uri, headers) { Needed::Operator } else { Needed::AnyRole };
+    GRPC_RULES.iter().find(fits).map_or(otherwise, |rule| rule.needs)
 }

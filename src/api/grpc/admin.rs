@@ -8,6 +8,7 @@ use tonic::{Request, Response, Status};
 use super::status::acquire_problem;
 use crate::admin::{Admin, TopConnections};
 use crate::api::access::AuthorizedCaller;
+use crate::api::connections::{Change, change_connection};
 use crate::api::problem::Problem;
 use crate::api::status::to_status;
 use crate::api::{ApiServices, FaultInjection, within_quorum_timeout};
@@ -32,6 +33,19 @@ impl AdminApi {
     pub(super) fn new(api: &ApiServices) -> Self {
         let ApiServices { throttler, admin, upstreams, gateway, fault_injection, .. } = api.clone();
         Self { throttler, admin, upstreams, gateway, fault_injection }
+    }
+}
+
+impl AdminApi {
+    async fn change(
+        &self,
+        caller: &AuthorizedCaller,
+        key: Option<v1::ConnectionKey>,
+        change: Change,
+    ) -> Result<(), Problem> {
+        let key = fields::parse_key("key", key)?;
+        let changed = change_connection((&self.throttler, &self.admin), caller, &key, change);
+        changed.await?.map_err(|error| acquire_problem("key", &error))
     }
 }
 
@@ -122,10 +136,8 @@ impl AdminService for AdminApi {
         &self,
         request: Request<v1::PauseConnectionRequest>,
     ) -> Result<Response<v1::PauseConnectionResponse>, Status> {
-        let key = fields::parse_key("key", request.into_inner().key).map_err(Problem::from)?;
-        within_quorum_timeout(self.throttler.pause(&key))
-            .await?
-            .map_err(|error| acquire_problem("key", &error))?;
+        let caller = AuthorizedCaller::of(request.extensions())?;
+        self.change(&caller, request.into_inner().key, Change::Pause).await?;
         Ok(Response::new(v1::PauseConnectionResponse {}))
     }
 
@@ -133,11 +145,18 @@ impl AdminService for AdminApi {
         &self,
         request: Request<v1::ResumeConnectionRequest>,
     ) -> Result<Response<v1::ResumeConnectionResponse>, Status> {
-        let key = fields::parse_key("key", request.into_inner().key).map_err(Problem::from)?;
-        within_quorum_timeout(self.throttler.resume(&key))
-            .await?
-            .map_err(|error| acquire_problem("key", &error))?;
+        let caller = AuthorizedCaller::of(request.extensions())?;
+        self.change(&caller, request.into_inner().key, Change::Resume).await?;
         Ok(Response::new(v1::ResumeConnectionResponse {}))
+    }
+
+    async fn reset_connection(
+        &self,
+        request: Request<v1::ResetConnectionRequest>,
+    ) -> Result<Response<v1::ResetConnectionResponse>, Status> {
+        let caller = AuthorizedCaller::of(request.extensions())?;
+        self.change(&caller, request.into_inner().key, Change::Reset).await?;
+        Ok(Response::new(v1::ResetConnectionResponse {}))
     }
 
     async fn penalize_connection(

@@ -13,14 +13,16 @@ impl AllocationService for Allocations {
         &self,
         request: Request<v1::RegisterClientRequest>,
     ) -> Result<Response<v1::RegisterClientResponse>, Status> {
-        Ok(Response::new(self.register(request.into_inner()).await?))
+        let caller = AuthorizedCaller::of(request.extensions())?;
+        Ok(Response::new(self.register(&caller, request.into_inner()).await?))
     }
 
     async fn unregister_client(
         &self,
         request: Request<v1::UnregisterClientRequest>,
     ) -> Result<Response<v1::UnregisterClientResponse>, Status> {
-        Ok(Response::new(self.unregister(request.into_inner()).await?))
+        let caller = AuthorizedCaller::of(request.extensions())?;
+        Ok(Response::new(self.unregister(&caller, request.into_inner()).await?))
     }
 
     async fn heartbeat(

@@ -3,23 +3,25 @@
 //! It reports SERVING while the node serves, and NOT_SERVING afterwards. Watchers get the change,
 //! and their streams end with the server.
 
-use tonic::server::NamedService;
 use tonic_health::ServingStatus;
 use tonic_health::pb::health_server::HealthServer;
 use tonic_health::server::{HealthReporter, HealthService};
 
-use super::admin::AdminApi;
-use super::throttle::ThrottleApi;
 use crate::api::MAX_MESSAGE_BYTES;
-use crate::wire::v1::admin_service_server::AdminServiceServer;
-use crate::wire::v1::throttle_service_server::ThrottleServiceServer;
+use crate::wire::v1::{
+    admin_service_server, allocation_service_server, recovery_service_server, state_service_server,
+    throttle_service_server,
+};
 
 /// The names that a health check can use: the server (the empty name) and its services. All have
 /// the same status.
-const SERVICE_NAMES: [&str; 3] = [
+const SERVICE_NAMES: [&str; 6] = [
     "",
-    <ThrottleServiceServer<ThrottleApi> as NamedService>::NAME,
-    <AdminServiceServer<AdminApi> as NamedService>::NAME,
+    throttle_service_server::SERVICE_NAME,
+    admin_service_server::SERVICE_NAME,
+    allocation_service_server::SERVICE_NAME,
+    state_service_server::SERVICE_NAME,
+    recovery_service_server::SERVICE_NAME,
 ];
 
 /// Sets the status that the health service reports.

@@ -80,10 +80,10 @@ async fn acquire_slot(
     parsed: ParsedAcquire,
     mode: AcquireMode,
 ) -> Result<JsonGrant, HttpError> {
-    let (limits, mut draining) = (parsed.limits.clone(), shared.draining);
+    let (limits, mut draining) = (parsed.limits.clone(), shared.draining.clone());
     let request_id = parsed.id.clone();
     let answer = tokio::select! {
-        answer = run_acquire(shared.throttler, parsed, mode) => answer,
+        answer = run_acquire(shared.throttler.clone(), parsed, mode) => answer,
         () = wait_for_drain(&mut draining) => return Err(Problem::draining().into()),
     };
     match answer.map_err(|error| HttpError::from_acquire_error(&error))? {

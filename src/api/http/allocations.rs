@@ -137,21 +137,23 @@ fn to_json(allocation: v1::Allocation) -> JsonAllocation {
 
 pub(super) async fn register(
     State(shared): State<HttpState>,
+    caller: AuthorizedCaller,
     PathSegments([client_id]): PathSegments<1>,
     JsonBody(ClientBody { token }): JsonBody<ClientBody>,
 ) -> Result<Json<JsonClient>, HttpError> {
     let request = v1::RegisterClientRequest { client_id, token };
     let v1::RegisterClientResponse { token, heartbeat_interval } =
-        shared.allocations.register(request).await.map_err(in_json)?;
+        shared.allocations.register(&caller, request).await.map_err(in_json)?;
     Ok(Json(JsonClient { token, heartbeat_interval_seconds: seconds(heartbeat_interval) }))
 }
 
 pub(super) async fn unregister(
     State(shared): State<HttpState>,
+    caller: AuthorizedCaller,
     PathSegments([client_id]): PathSegments<1>,
 ) -> Result<StatusCode, HttpError> {
     let request = v1::UnregisterClientRequest { client_id, token: String::new() };
-    shared.allocations.unregister(request).await.map_err(in_json)?;
+    shared.allocations.unregister(&caller, request).await.map_err(in_json)?;
     Ok(StatusCode::NO_CONTENT)
 }
 

@@ -10,6 +10,7 @@ use serde::de::DeserializeOwned;
 use super::error::HttpError;
 use crate::api::MAX_MESSAGE_BYTES;
 use crate::clock;
+use crate::spelling::without_mark;
 use crate::wire::fields::BadField;
 use crate::wire::json::value::JsonObject;
 
@@ -50,7 +51,7 @@ impl<S: Sync, T: DeserializeOwned> FromRequest<S> for JsonBody<T> {
 
 /// Deserializes a JSON object, or names the invalid field.
 fn parse<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, BadField> {
-    let mut reader = serde_json::Deserializer::from_slice(bytes);
+    let mut reader = serde_json::Deserializer::from_slice(without_mark(bytes));
     let JsonObject(value) = serde_path_to_error::deserialize(&mut reader).map_err(|error| {
         let (path, rule) = (error.path().to_string(), error.inner().to_string());
         BadField::new(field_of_error(&path, &rule), rule)

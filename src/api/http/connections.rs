@@ -12,9 +12,10 @@ use super::message::parse_key;
 use super::query::{PathSegments, Query};
 use crate::admin::TopConnections;
 use crate::api::access::AuthorizedCaller;
+use crate::api::connections::{Change, change_connection};
 use crate::api::problem::Problem;
-use crate::api::within_quorum_timeout;
 use crate::client::MAX_PAUSE;
+use crate::engine::key::ConnectionKey;
 use crate::wire::admin::{DEFAULT_TOP, MAX_TOP};
 use crate::wire::json::value::{parse_seconds, seconds};
 use crate::wire::json::{JsonConnection, JsonConnections, JsonPolicy};
@@ -52,24 +53,26 @@ pub(super) async fn one(
 
 pub(super) async fn pause(
     State(shared): State<HttpState>,
+    caller: AuthorizedCaller,
     PathSegments([platform, connection]): PathSegments<2>,
 ) -> Result<StatusCode, HttpError> {
-    let key = parse_key(&platform, &connection)?;
-    within_quorum_timeout(shared.throttler.pause(&key))
-        .await?
-        .map_err(|error| HttpError::from_acquire_error(&error))?;
-    Ok(StatusCode::NO_CONTENT)
+    change(&shared, &caller, &parse_key(&platform, &connection)?, Change::Pause).await
 }
 
 pub(super) async fn resume(
     State(shared): State<HttpState>,
+    caller: AuthorizedCaller,
     PathSegments([platform, connection]): PathSegments<2>,
 ) -> Result<StatusCode, HttpError> {
-    let key = parse_key(&platform, &connection)?;
-    within_quorum_timeout(shared.throttler.resume(&key))
-        .await?
-        .map_err(|error| HttpError::from_acquire_error(&error))?;
-    Ok(StatusCode::NO_CONTENT)
+    change(&shared, &caller, &parse_key(&platform, &connection)?, Change::Resume).await
+}
+
+pub(super) async fn reset(
+    State(shared): State<HttpState>,
+    caller: AuthorizedCaller,
+    PathSegments([platform, connection]): PathSegments<2>,
+) -> Result<StatusCode, HttpError> {
+    change(&shared, &caller, &parse_key(&platform, &connection)?, Change::Reset).await
 }
 
 pub(super) async fn penalize(
@@ -80,9 +83,16 @@ pub(super) async fn penalize(
 ) -> Result<StatusCode, HttpError> {
     let (key, pause) =
         (parse_key(&platform, &connection)?, parse_seconds("seconds", body.seconds, MAX_PAUSE)?);
-    caller.check_platform(key.platform())?;
-    within_quorum_timeout(shared.throttler.penalize(&key, pause))
-        .await?
-        .map_err(|error| HttpError::from_acquire_error(&error))?;
+    change(&shared, &caller, &key, Change::Penalize(pause)).await
+}
+
+async fn change(
+    shared: &HttpState,
+    caller: &AuthorizedCaller,
+    key: &ConnectionKey,
+    change: Change,
+) -> Result<StatusCode, HttpError> {
+    let changed = change_connection((&shared.throttler, &shared.admin), caller, key, change);
+    changed.await?.map_err(|error| HttpError::from_acquire_error(&error))?;
     Ok(StatusCode::NO_CONTENT)
 }

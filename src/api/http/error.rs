@@ -104,7 +104,7 @@ impl HttpError {
     }
 
     /// The same error for the SDK of a platform.
-    pub(super) fn for_sdk(self) -> Self {
+    pub(in crate::api) fn for_sdk(self) -> Self {
         Self { is_for_sdk: true, ..self }
     }
 

@@ -2,27 +2,25 @@
 
 use std::sync::Arc;
 
-use axum::Router;
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use axum::routing::any;
 use tokio::sync::watch;
 
-use super::batching_proxy;
+use super::HttpState;
 use super::error::HttpError;
 use crate::api::ApiServices;
 use crate::api::access::AuthorizedCaller;
 use crate::api::problem::Problem;
-use crate::gateway::{BodyError, CallFailure, Gateway, GatewayError, PREFIX};
+use crate::gateway::{BodyError, CallFailure, Gateway, GatewayError};
 
-/// Builds the routes of the gateway. At most `max_waiting` requests wait for their turn.
-pub(super) fn routes<S: Clone + Send + Sync + 'static>(
+/// Starts the gateway. At most `max_waiting` requests wait for their turn.
+pub(super) fn start(
     api: &ApiServices,
     draining: watch::Receiver<bool>,
     max_waiting: usize,
-) -> Router<S> {
-    let gateway = Gateway::new(
+) -> Arc<Gateway> {
+    Gateway::new(
         Arc::clone(&api.gateway),
         api.upstreams.clone(),
         api.admin.relay(),
@@ -30,18 +28,15 @@ pub(super) fn routes<S: Clone + Send + Sync + 'static>(
         draining,
         api.open_requests.clone(),
         max_waiting,
-    );
-    Router::new()
-        .route(&format!("{PREFIX}{{*path}}"), any(forward))
-        .with_state(Arc::clone(&gateway))
-        .merge(batching_proxy::routes(api, gateway))
+    )
 }
 
 /// Forwards a request if its caller may use the platform of the upstream.
 pub(super) async fn forward(
-    State(gateway): State<Arc<Gateway>>,
+    State(shared): State<HttpState>,
     request: Request,
 ) -> Result<Response, HttpError> {
+    let gateway = Arc::clone(&shared.forwarder);
     let caller = AuthorizedCaller::of(request.extensions())?;
     if let Some(upstream) = gateway.upstream_of(request.uri()) {
         caller.check_platform(&upstream.platform).map_err(HttpError::from)?;

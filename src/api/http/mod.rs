@@ -18,15 +18,17 @@ mod message;
 mod operations;
 mod permit;
 mod query;
+mod routes;
 mod upstreams;
 
+use std::ops::Deref;
 use std::sync::Arc;
 
 use axum::Router;
-use axum::extract::{Request, State};
+use axum::extract::Request;
 use axum::http::{HeaderMap, Uri, header};
-use axum::response::{IntoResponse, Response};
-use axum::routing::{get, post, put};
+use axum::response::IntoResponse;
+use axum::routing::{MethodRouter, any};
 use tokio::sync::watch;
 use tonic::codegen::Service as _;
 
@@ -34,117 +36,95 @@ pub(crate) use self::error::HttpError;
 #[cfg(feature = "cli")]
 pub(crate) use self::error::not_now_json;
 pub(super) use self::operations::startup_routes;
-use super::ApiServices;
+pub(super) use self::routes::ROUTES;
+use super::access::Needed;
 use super::allocation::Allocations;
 use super::problem::Problem;
+use super::{ApiServices, Bounds, MetricsRenderer};
 use crate::admin::Admin;
 use crate::client::Throttler;
-use crate::gateway::{GatewayConfig, Upstreams};
+use crate::gateway::{Gateway, GatewayConfig, Upstreams};
+use crate::listener::Services;
 
-const OPENAPI: &str = include_str!("openapi.json");
-
-/// The state that the handlers share.
+/// The state that the handlers share. It is cloned for each request.
 #[derive(Debug, Clone)]
-struct HttpState {
+pub(super) struct HttpState(Arc<Shared>);
+
+#[derive(Debug)]
+pub(super) struct Shared {
     throttler: Throttler,
     admin: Admin,
     allocations: Allocations,
     upstreams: Upstreams,
     gateway: Arc<GatewayConfig>,
+    forwarder: Arc<Gateway>,
+    metrics: Option<MetricsRenderer>,
     draining: watch::Receiver<bool>,
+}
+
+impl Deref for HttpState {
+    type Target = Shared;
+
+    fn deref(&self) -> &Shared {
+        &self.0
+    }
 }
 
 /// Builds all routes. Other requests go to `grpc`.
-pub(super) fn routes(
+pub(super) fn services(
     api: &ApiServices,
     draining: watch::Receiver<bool>,
     grpc: Router,
-    max_waiting: usize,
-) -> Router {
-    let forwarding = gateway::routes(api, draining.clone(), max_waiting);
-    let (throttler, admin) = (api.throttler.clone(), api.admin.clone());
-    let operations = operations::routes(api, draining.clone());
-    let (upstreams, gateway) = (api.upstreams.clone(), Arc::clone(&api.gateway));
-    let allocations = Allocations::new(admin.clone());
-    let shared = HttpState { throttler, admin, allocations, upstreams, gateway, draining };
-    let one_connection = "/v1/connections/{platform}/{connection}";
-    let one_client = "/v1/clients/{client}";
-    Router::new()
-        .route("/v1/acquire", post(acquire::acquire))
-        .route("/v1/try", post(acquire::try_acquire))
-        .route("/v1/release", post(permit::release))
-        .route("/v1/reconcile", post(permit::reconcile))
-        .route("/v1/explain", get(acquire::explain))
-        .route("/v1/limits", get(limits::list))
-        .route(
-            "/v1/limits/{platform}/{connection}",
-            get(limits::get).put(limits::set).delete(limits::delete),
-        )
-        .route("/v1/upstreams", get(upstreams::list))
-        .route(
-            "/v1/upstreams/{name}",
-            get(upstreams::get).put(upstreams::set).delete(upstreams::delete),
-        )
-        .route("/v1/connections", get(connections::busiest))
-        .route(one_connection, get(connections::one))
-        .route(&format!("{one_connection}/pause"), post(connections::pause))
-        .route(&format!("{one_connection}/resume"), post(connections::resume))
-        .route(&format!("{one_connection}/penalize"), post(connections::penalize))
-        .route("/v1/resources", get(allocations::list))
-        .route(
-            "/v1/resources/{platform}/{connection}",
-            get(allocations::get).put(allocations::set).delete(allocations::delete),
-        )
-        .route(one_client, put(allocations::register).delete(allocations::unregister))
-        .route(&format!("{one_client}/heartbeat"), post(allocations::heartbeat))
-        .route("/v1/allocations/{client}/{resource}", get(allocations::allocation))
-        .route("/v1/cluster", get(cluster::status))
-        .with_state(shared)
-        .merge(operations)
-        .merge(forwarding)
-        .route(
-            "/openapi.json",
-            get(async || ([(header::CONTENT_TYPE, "application/json")], OPENAPI)),
-        )
-        .method_not_allowed_fallback(async || HttpError::wrong_method())
-        .fallback(grpc_or_not_found)
-        .with_state(grpc)
+    bounds: Bounds,
+) -> Services {
+    let state = HttpState(Arc::new(Shared {
+        throttler: api.throttler.clone(),
+        admin: api.admin.clone(),
+        allocations: Allocations::new(api.admin.clone()),
+        upstreams: api.upstreams.clone(),
+        gateway: Arc::clone(&api.gateway),
+        // The other connections are for calls that do not wait.
+        forwarder: gateway::start(api, draining.clone(), bounds.max_connections / 4 * 3),
+        metrics: api.metrics.clone(),
+        draining,
+    }));
+    let gate = Arc::new(api.gate.clone());
+    let when_full = routes_when_full(grpc.clone(), bounds.max_connections);
+    let grpc_or_not_found = async move |request: Request| {
+        if is_grpc(request.uri(), request.headers()) {
+            grpc.clone().call(request).await.unwrap_or_else(|never| match never {})
+        } else {
+            HttpError::unknown_path(request.uri().path()).into_response()
+        }
+    };
+    let wrong_method = gate.guard(any(async || HttpError::wrong_method()), Needed::AnyRole, false);
+    let usual = routes::router(&gate, |_| true)
+        .method_not_allowed_fallback(wrong_method)
+        .fallback(gate.guard_grpc(any(grpc_or_not_found)))
+        .with_state(state.clone());
+    // Connections beyond the maximum get health checks and metrics only.
+    let when_full =
+        routes::router(&gate, |rule| rule.needs == Needed::Nothing || rule.path == "/metrics")
+            .fallback(gate.guard_grpc(when_full))
+            .with_state(state);
+    Services { usual, when_full }
 }
 
-/// Builds the routes for connections beyond the maximum: health checks and metrics only. Other
-/// calls are rejected, so that clients go to another node.
-pub(super) fn routes_when_full(
-    api: &ApiServices,
-    draining: watch::Receiver<bool>,
-    grpc: Router,
-    max_connections: usize,
-) -> Router {
+/// Answers gRPC health checks. Other calls are rejected, so that clients go to another node.
+fn routes_when_full(grpc: Router, max_connections: usize) -> MethodRouter<HttpState> {
     let refused = format!(
         "this node has {max_connections} connections, its maximum: call another node, or share \
          connections"
     );
-    let fallback = async move |State(mut grpc): State<Router>, request: Request| {
+    any(async move |request: Request| {
         if request.uri().path().starts_with("/grpc.health.") {
-            return grpc.call(request).await.unwrap_or_else(|never| match never {});
+            return grpc.clone().call(request).await.unwrap_or_else(|never| match never {});
         }
         if is_grpc(request.uri(), request.headers()) {
             return tonic::Status::unavailable(refused).into_http();
         }
         HttpError::from(Problem::unavailable("TOO_MANY_CONNECTIONS", refused)).into_response()
-    };
-    operations::routes(api, draining).fallback(fallback).with_state(grpc)
-}
-
-/// Passes gRPC calls on, and rejects other requests with 404.
-async fn grpc_or_not_found(State(mut grpc): State<Router>, request: Request) -> Response {
-    if is_grpc(request.uri(), request.headers()) {
-        match grpc.call(request).await {
-            Ok(response) => response,
-            Err(never) => match never {},
-        }
-    } else {
-        HttpError::unknown_path(request.uri().path()).into_response()
-    }
+    })
 }
 
 pub(super) fn is_grpc(uri: &Uri, headers: &HeaderMap) -> bool {

@@ -11,37 +11,15 @@ use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use serde_json::json;
-use tokio::sync::watch;
 
 use super::error::HttpError;
-use crate::admin::{Admin, NotReady, Recovery};
+use super::{HttpState, Shared};
+use crate::admin::{NotReady, Recovery};
 use crate::api::problem::Problem;
-use crate::api::{ApiServices, MetricsRenderer};
 use crate::clock;
 
 /// Time to refresh the gauges for a scrape. After that, the scrape gets the previous values.
 const GAUGES_TIMEOUT: Duration = Duration::from_secs(2);
-
-#[derive(Debug, Clone)]
-struct Operations {
-    admin: Admin,
-    renderer: Option<MetricsRenderer>,
-    draining: watch::Receiver<bool>,
-}
-
-/// Builds the health and metrics routes of a started node.
-pub(super) fn routes<S: Clone + Send + Sync + 'static>(
-    api: &ApiServices,
-    draining: watch::Receiver<bool>,
-) -> Router<S> {
-    let (admin, renderer) = (api.admin.clone(), api.metrics.clone());
-    Router::new()
-        .route("/livez", get(ok))
-        .route("/startz", get(ok))
-        .route("/readyz", get(ready))
-        .route("/metrics", get(metrics))
-        .with_state(Operations { admin, renderer, draining })
-}
 
 /// Builds the routes of a node that is starting: `/livez` only. Other requests get 503.
 pub(in crate::api) fn startup_routes(recovery: Recovery) -> Router {
@@ -49,7 +27,7 @@ pub(in crate::api) fn startup_routes(recovery: Recovery) -> Router {
     Router::new().route("/livez", get(ok)).fallback(starting)
 }
 
-async fn ok() -> Response {
+pub(super) async fn ok() -> Response {
     axum::Json(json!({ "status": "ok" })).into_response()
 }
 
@@ -58,7 +36,8 @@ fn starting(recovery: &Recovery) -> Problem {
     Problem::unavailable("STARTING", message.to_owned()).with_outage(recovery.outage())
 }
 
-async fn ready(State(Operations { admin, draining, .. }): State<Operations>) -> Response {
+pub(super) async fn ready(State(shared): State<HttpState>) -> Response {
+    let Shared { admin, draining, .. } = &*shared;
     if *draining.borrow() {
         return HttpError::from(Problem::draining()).into_response();
     }
@@ -70,7 +49,8 @@ async fn ready(State(Operations { admin, draining, .. }): State<Operations>) -> 
     }
 }
 
-async fn metrics(State(Operations { admin, renderer, .. }): State<Operations>) -> Response {
+pub(super) async fn metrics(State(shared): State<HttpState>) -> Response {
+    let Shared { admin, metrics: renderer, .. } = &*shared;
     let Some(renderer) = renderer else {
         return HttpError::from(Problem::not_found(
             "NO_METRICS",

@@ -2,32 +2,14 @@
 
 use std::time::Duration;
 
-use super::{CommandError, NodesArgs, limit};
-use crate::cli::span::span;
+use super::{CommandError, KeyArgs, NodesArgs, parse_limit};
 use crate::client::MAX_PAUSE;
 use crate::engine::grant::RequestId;
 use crate::engine::invalid::InvalidInput;
 use crate::engine::key::ConnectionKey;
 use crate::engine::rate::{Limits, RateLimit};
+use crate::spelling::duration as span;
 use crate::wire::throttle::MAX_WAIT;
-use crate::wire::v1;
-
-/// The flags that identify a connection.
-#[derive(Debug, Clone, clap::Args)]
-pub(crate) struct KeyArgs {
-    /// Platform, such as slack
-    #[arg(long, value_name = "NAME", value_parser = platform)]
-    platform: String,
-    /// Connection at the platform, such as a workspace
-    #[arg(long, value_name = "NAME", value_parser = connection)]
-    connection: String,
-}
-
-impl KeyArgs {
-    pub(crate) fn message(self) -> v1::ConnectionKey {
-        v1::ConnectionKey { platform: self.platform, connection: self.connection }
-    }
-}
 
 /// The flags of a command about one connection.
 #[derive(Debug, clap::Args)]
@@ -39,23 +21,6 @@ pub(crate) struct ConnectionArgs {
     /// Print a JSON object
     #[arg(long)]
     pub(crate) json: bool,
-}
-
-/// The flags that identify the connections of a policy.
-#[derive(Debug, Clone, clap::Args)]
-pub(crate) struct PatternArgs {
-    /// Platform, such as slack
-    #[arg(long, value_name = "NAME", value_parser = platform)]
-    platform: String,
-    /// Connection, or a prefix followed by * for all connections that start with it
-    #[arg(long, value_name = "NAME|PREFIX*", value_parser = connection)]
-    connection: String,
-}
-
-impl PatternArgs {
-    pub(crate) fn message(self) -> v1::LimitPattern {
-        v1::LimitPattern { platform: self.platform, connection: self.connection }
-    }
 }
 
 /// The flag for the limits of a connection.
@@ -70,7 +35,7 @@ pub(crate) struct LimitsArgs {
     #[arg(
         long = "limit",
         value_name = "COUNT/WINDOW",
-        value_parser = limit::parse,
+        value_parser = parse_limit,
         required = true,
         allow_hyphen_values = true,
         verbatim_doc_comment
@@ -92,10 +57,6 @@ impl LimitsArgs {
 
 pub(crate) fn platform(text: &str) -> Result<String, String> {
     ConnectionKey::new(text, "any").map(|_| text.to_owned()).map_err(|invalid| invalid.to_string())
-}
-
-fn connection(text: &str) -> Result<String, String> {
-    ConnectionKey::new("any", text).map(|_| text.to_owned()).map_err(|invalid| invalid.to_string())
 }
 
 pub(crate) fn request_id(text: &str) -> Result<String, String> {

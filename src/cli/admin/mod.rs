@@ -5,7 +5,7 @@
 //! of the node.
 
 mod flags;
-mod limit;
+mod key;
 mod nodes;
 
 use std::io::{self, Write as _};
@@ -18,14 +18,14 @@ use crate::cli::local::LocalError;
 use crate::wire::fields::BadField;
 
 pub(crate) use self::flags::{
-    ConnectionArgs, KeyArgs, LimitsArgs, PatternArgs, max_wait, pause_duration, platform,
-    request_id, timeout,
+    ConnectionArgs, LimitsArgs, max_wait, pause_duration, platform, request_id, timeout,
 };
-pub(crate) use self::limit::parse as parse_limit;
+pub(crate) use self::key::{KeyArgs, PatternArgs};
 pub(crate) use self::nodes::{
     CredentialsArgs, DEFAULT_NODE, NODES_VARIABLE, NodeResult, Nodes, NodesArgs, REPLY_TIMEOUT,
     address, call_all, call_first_available, call_one, can_try_next_node, refusal,
 };
+pub(crate) use crate::spelling::{limit as parse_limit, printable};
 
 /// The error of a command that calls nodes.
 #[derive(Debug, thiserror::Error)]
@@ -104,15 +104,6 @@ fn root_cause(error: &dyn std::error::Error) -> String {
     printable(&innermost.to_string())
 }
 
-/// Escapes control characters of text from the network, so that it cannot control the terminal.
-pub(crate) fn printable(text: &str) -> String {
-    text.chars()
-        .flat_map(|letter| {
-            if letter.is_control() { letter.escape_default().collect() } else { vec![letter] }
-        })
-        .collect()
-}
-
 /// Formats a duration in seconds with three decimals.
 pub(crate) fn seconds(span: Duration) -> String {
     format!("{:.3} s", span.as_secs_f64())
@@ -134,14 +125,4 @@ pub(crate) fn write(answer: &str) -> Result<(), CommandError> {
         .write_all(answer.as_bytes())
         .and_then(|()| stdout.flush())
         .map_err(|source| CommandError::Write { source })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn control_characters_from_the_network_are_escaped() {
-        assert_eq!(printable("a\u{1b}[2Jé\n"), "a\\u{1b}[2Jé\\n");
-    }
 }

@@ -1,7 +1,7 @@
 //! Calls to nodes: to all of them at once, to one, or to one after another until one can serve the
 //! request.
 
-use std::env::VarError;
+use std::ffi::OsString;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -14,6 +14,7 @@ use crate::cli::local::{self, LocalArgs};
 use crate::cli::time::timeout;
 use crate::client::{Credentials, NodeChannel, Target};
 use crate::discovery::host_and_port;
+use crate::spelling::{self, list, path, split_scheme, variable};
 use crate::wire::v1::admin_service_client::AdminServiceClient;
 
 /// The variable with the public addresses of the nodes, separated by commas. It is for client
@@ -42,27 +43,30 @@ pub(crate) struct NodesArgs {
     /// Public address of a node, with https:// if it uses TLS, or "local" for that of `turnstile
     /// local`; repeat it or separate several by commas [env: TURNSTILE_NODES] [default:
     /// 127.0.0.1:7878]
-    #[arg(long = "node", value_name = "HOST:PORT", value_delimiter = ',', value_parser = node)]
-    nodes: Vec<String>,
+    #[arg(long = "node", value_name = "HOST:PORT", value_parser = nodes)]
+    nodes: Vec<Addresses>,
     #[command(flatten)]
     credentials: CredentialsArgs,
 }
+
+/// The value of one flag. As a plain `Vec`, clap would take it for the values of all flags.
+type Addresses = Box<[String]>;
 
 /// The flags that identify a command to nodes that serve only known callers.
 #[derive(Debug, Clone, Default, clap::Args)]
 #[command(next_help_heading = "Options for nodes with TLS and roles")]
 pub(crate) struct CredentialsArgs {
     /// File with the token of this caller [env: TURNSTILE_TOKEN has the token itself]
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_parser = path, value_name = "FILE")]
     token_file: Option<PathBuf>,
     /// CA of the nodes [env: TURNSTILE_TLS_CA] [default: those of the system]
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_parser = path, value_name = "FILE")]
     tls_ca: Option<PathBuf>,
     /// Certificate of this caller [env: TURNSTILE_TLS_CERT]
-    #[arg(long, value_name = "FILE", requires = "tls_key")]
+    #[arg(long, value_parser = path, value_name = "FILE", requires = "tls_key")]
     tls_cert: Option<PathBuf>,
     /// Its private key [env: TURNSTILE_TLS_KEY]
-    #[arg(long, value_name = "FILE", requires = "tls_cert")]
+    #[arg(long, value_parser = path, value_name = "FILE", requires = "tls_cert")]
     tls_key: Option<PathBuf>,
 }
 
@@ -80,9 +84,9 @@ impl NodesArgs {
     /// If a flag or a variable is invalid.
     pub(crate) fn resolve(self) -> Result<Nodes, CommandError> {
         let given = if self.nodes.is_empty() {
-            nodes_variable(std::env::var(NODES_VARIABLE))?
+            nodes_variable(variable(NODES_VARIABLE))?
         } else {
-            self.nodes
+            self.nodes.concat()
         };
         let mut addresses: Vec<String> = Vec::new();
         for address in given {
@@ -124,7 +128,7 @@ impl CredentialsArgs {
         tls.ca = self.tls_ca.or(tls.ca);
         credentials = credentials.with_tls(tls);
         let Some(path) = self.token_file else { return Ok(credentials) };
-        let token = std::fs::read_to_string(&path);
+        let token = spelling::read(&path);
         let token = token.map_err(|error| {
             invalid(format!("--token-file: cannot read {}: {error}", path.display()))
         })?;
@@ -174,22 +178,16 @@ impl Nodes {
     }
 }
 
-fn nodes_variable(value: Result<String, VarError>) -> Result<Vec<String>, CommandError> {
-    let text = match value {
-        Ok(text) => text,
-        Err(VarError::NotPresent) => DEFAULT_NODE.to_owned(),
-        Err(VarError::NotUnicode(text)) => {
-            return Err(CommandError::InvalidVariable {
-                entry: text.to_string_lossy().into_owned(),
-            });
-        }
-    };
-    let entries = text.split(',').map(str::trim);
-    entries
-        .map(|entry| {
-            node(entry).map_err(|_| CommandError::InvalidVariable { entry: entry.to_owned() })
-        })
-        .collect()
+fn nodes_variable(value: Result<Option<String>, OsString>) -> Result<Vec<String>, CommandError> {
+    let invalid = |entry: &str| CommandError::InvalidVariable { entry: entry.to_owned() };
+    let text = value.map_err(|text| invalid(&text.to_string_lossy()))?;
+    let text = text.as_deref().filter(|text| list(text).next().is_some()).unwrap_or(DEFAULT_NODE);
+    list(text).map(|entry| node(entry).map_err(|_| invalid(entry))).collect()
+}
+
+fn nodes(text: &str) -> Result<Addresses, String> {
+    // An empty flag is an error, so that a script with an unset variable does not call the default.
+    list(text).chain(list(text).next().is_none().then_some(text)).map(node).collect()
 }
 
 /// Parses an address, or the name of the local node.
@@ -200,8 +198,9 @@ fn node(text: &str) -> Result<String, String> {
 /// Parses the address of a flag.
 pub(crate) fn address(text: &str) -> Result<String, String> {
     let rule = || format!("it must be a host and a port, such as {DEFAULT_NODE}");
-    let without_scheme = text.strip_prefix("https://").unwrap_or(text);
-    host_and_port(without_scheme).map(|_| text.to_owned()).ok_or_else(rule)
+    let parts = split_scheme(text).filter(|(_, address)| host_and_port(address).is_some());
+    let (is_tls, address) = parts.ok_or_else(rule)?;
+    Ok(format!("{}{address}", if is_tls { "https://" } else { "" }))
 }
 
 /// The reply of one node, or the reason why there is none.
@@ -300,13 +299,13 @@ mod tests {
 
     #[test]
     fn the_variable_lists_addresses_and_has_a_default() {
-        let read = |value: Result<&str, VarError>| {
-            nodes_variable(value.map(str::to_owned)).map_err(|error| error.to_string())
+        let read = |value: Option<&str>| {
+            nodes_variable(Ok(value.map(str::to_owned))).map_err(|error| error.to_string())
         };
-        assert_eq!(read(Err(VarError::NotPresent)), Ok(vec![DEFAULT_NODE.to_owned()]));
-        assert_eq!(read(Ok("a:1, b:2")), Ok(vec!["a:1".to_owned(), "b:2".to_owned()]));
+        assert_eq!(read(None), Ok(vec![DEFAULT_NODE.to_owned()]));
+        assert_eq!(read(Some("http://a:1/, b:2,")), Ok(vec!["a:1".to_owned(), "b:2".to_owned()]));
         assert!(
-            read(Ok("a:1,b"))
+            read(Some("a:1,b"))
                 .unwrap_err()
                 .starts_with("TURNSTILE_NODES has \"b\"; each must be a host and a port")
         );

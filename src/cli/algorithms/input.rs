@@ -3,7 +3,7 @@
 use std::num::NonZeroU32;
 use std::time::Duration;
 
-use crate::cli::span::span;
+use crate::spelling::duration as span;
 
 pub(super) fn capacity(text: &str) -> Result<NonZeroU32, String> {
     text.parse().map_err(|_| format!("it must be a whole number from 1 to {}", u32::MAX))
@@ -21,7 +21,7 @@ pub(super) fn period(text: &str) -> Result<Duration, String> {
 }
 
 pub(super) fn gap(text: &str) -> Result<Duration, String> {
-    span(text)
+    Ok(span(text)?)
 }
 
 #[cfg(test)]

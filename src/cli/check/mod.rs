@@ -26,6 +26,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use super::deprecated;
+use crate::spelling;
 use history::BadLine;
 
 pub(crate) use failover::Failover;
@@ -40,7 +41,7 @@ const INCONCLUSIVE: u8 = 2;
 #[derive(Debug, clap::Args)]
 pub(crate) struct CheckArgs {
     /// The history, one JSON object a line; - reads standard input
-    #[arg(value_name = "HISTORY.jsonl")]
+    #[arg(value_name = "HISTORY.jsonl", value_parser = spelling::path)]
     history: PathBuf,
     /// Print the verdict as one JSON object
     #[arg(long)]
@@ -99,10 +100,10 @@ pub(crate) fn run(args: &CheckArgs) -> Result<ExitCode, CheckError> {
 /// When it cannot be read or is not a history.
 pub(crate) fn judge_file(path: &Path) -> Result<Verdict, CheckError> {
     let text = if path.as_os_str() == "-" {
-        let mut text = String::new();
-        io::stdin().lock().read_to_string(&mut text).map(|_| text)
+        let mut bytes = Vec::new();
+        io::stdin().lock().read_to_end(&mut bytes).and_then(|_| spelling::decode(&bytes))
     } else {
-        std::fs::read_to_string(path)
+        spelling::read(path)
     };
     let text = text.map_err(|source| CheckError::Read { path: path.to_owned(), source })?;
     judge(&text).map_err(|source| CheckError::Parse { path: path.to_owned(), source })

@@ -95,7 +95,7 @@ pub(crate) struct DemoArgs {
     #[arg(long, conflicts_with_all = ["gateway", "workers", "seed", "history"])]
     allocation: bool,
     /// Keep the recorded history in this file, for `turnstile check`
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", value_parser = crate::spelling::path)]
     history: Option<PathBuf>,
     /// Print the result as one JSON object, the last line on standard output; everything else goes
     /// to standard error

@@ -27,6 +27,7 @@ enum FormerCommand {
     RefusePeers(PartitionArgs),
     /// Deprecated: use `turnstile owner --platform NAME --connection NAME`
     #[command(mut_arg("platform", positional(1)), mut_arg("connection", positional(2)))]
+    #[command(mut_arg("both", |both| both.long("both").hide(true)))]
     Owner(ConnectionArgs),
 }
 

@@ -24,12 +24,12 @@ use super::deprecated;
 use super::operate::statuses;
 use super::platform::{CallError, PlatformClient};
 use super::shutdown::Signals;
-use super::span::span;
 use super::time;
 use crate::Connection;
 use crate::client::ConnectError;
 use crate::engine::invalid::InvalidInput;
 use crate::engine::key::ConnectionKey;
+use crate::spelling::duration as span;
 
 use report::JsonReport;
 
@@ -94,7 +94,7 @@ pub(crate) struct LoadArgs {
     #[arg(long, value_name = "HOST:PORT", value_parser = address, conflicts_with = "connections")]
     call: Option<String>,
     /// Record a history for `turnstile check` in this file
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", value_parser = crate::spelling::path)]
     history: Option<PathBuf>,
     /// The seed of all random numbers
     #[arg(long, value_name = "NUMBER", default_value_t = 1)]

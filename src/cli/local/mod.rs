@@ -15,8 +15,9 @@ mod record;
 mod sockets;
 
 use std::ffi::OsString;
-use std::fs::{self, File};
+use std::fs::{self, DirBuilder, File};
 use std::io::{self, BufRead as _, BufReader};
+use std::os::unix::fs::DirBuilderExt as _;
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -27,8 +28,8 @@ pub(super) use self::record::HeldRecord;
 use self::sockets::Sockets;
 use super::node::Ready;
 use super::settings::PREFIX;
-use super::span::span;
 use crate::api::hex_digest;
+use crate::spelling::duration as span;
 
 /// How long a node runs without being used. It is longer than the hold after a start, so that a node
 /// that ends has left nothing to hold back for.
@@ -44,7 +45,7 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
 pub(crate) struct LocalArgs {
     /// Directory of the log, so that daily limits survive a restart; each directory has its own node
     /// [default: none, the log is in memory]
-    #[arg(long, value_name = "DIRECTORY")]
+    #[arg(long, value_name = "DIRECTORY", value_parser = crate::spelling::path)]
     data: Option<PathBuf>,
     /// How long a new node runs without being used; it also stays while a charge counts
     /// [default: 10m]
@@ -142,7 +143,11 @@ fn find(record: Option<&Path>, sockets: &Sockets) -> Result<Option<Ready>, Local
 }
 
 fn create_data_directory(path: &Path) -> Result<PathBuf, LocalError> {
-    let created = fs::create_dir_all(path).and_then(|()| path.canonicalize());
+    let created = DirBuilder::new()
+        .recursive(true)
+        .mode(0o700)
+        .create(path)
+        .and_then(|()| path.canonicalize());
     created.map_err(|source| LocalError::File { path: path.to_owned(), source })
 }
 

@@ -1,14 +1,33 @@
 //! The log of `turnstile node` and `turnstile force-new-cluster`. It goes to standard error,
 //! because standard output is for results.
 
+use std::fmt;
 use std::io::{self, IsTerminal as _};
 
 use tracing_subscriber::Layer as _;
+use tracing_subscriber::field::RecordFields;
 use tracing_subscriber::filter::Targets;
+use tracing_subscriber::fmt::format::{DefaultFields, FormatFields, Writer};
 use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::{SubscriberInitExt as _, TryInitError};
 
 use crate::cli::settings::LogFormat;
+use crate::spelling::{printable, without_secrets};
+
+/// Writes the fields of an event on one line, whatever text of callers they have.
+struct PrintableFields;
+
+impl<'writer> FormatFields<'writer> for PrintableFields {
+    fn format_fields<R: RecordFields>(
+        &self,
+        mut writer: Writer<'writer>,
+        fields: R,
+    ) -> fmt::Result {
+        let mut text = String::new();
+        DefaultFields::new().format_fields(Writer::new(&mut text), fields)?;
+        writer.write_str(&printable(&without_secrets(&text)))
+    }
+}
 
 /// Writes the log to standard error from now on.
 ///
@@ -22,7 +41,10 @@ pub(in crate::cli) fn start(filter: Targets, format: LogFormat) -> Result<(), Tr
     let lines = match format {
         LogFormat::Text => {
             let no_color = std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());
-            lines.with_ansi(io::stderr().is_terminal() && !no_color).boxed()
+            lines
+                .fmt_fields(PrintableFields)
+                .with_ansi(io::stderr().is_terminal() && !no_color)
+                .boxed()
         }
         LogFormat::Json => lines.json().flatten_event(true).boxed(),
     };

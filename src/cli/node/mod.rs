@@ -28,7 +28,7 @@ use serde::{Deserialize, Serialize};
 use tokio::runtime::{Builder, Runtime};
 use tracing_subscriber::util::TryInitError;
 
-use super::settings::{self, DeprecatedSetting, Security, Settings, SettingsArgs, SettingsProblem};
+use super::settings::{self, Security, Settings, SettingsArgs, SettingsProblem};
 use super::shutdown;
 use crate::admin::Recovery;
 use crate::api;
@@ -153,7 +153,7 @@ pub(crate) fn run(args: NodeArgs) -> Result<(), NodeError> {
     settings.node.counts_downtime = shared_socket.is_shared();
     logs::start(settings.log.clone(), settings.log_format)
         .map_err(|source| NodeError::Log { source })?;
-    loaded.deprecated.iter().for_each(DeprecatedSetting::log);
+    loaded.warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
     let recorder = Recorder::install().map_err(|source| NodeError::Metrics { source })?;
     let runtime = runtime(settings.threads).map_err(|source| NodeError::Runtime { source })?;
     let serving = start_and_serve(settings, file, until_input_ends, &shared_socket, &recorder);
@@ -184,12 +184,15 @@ async fn start_and_serve(
     let signals =
         if until_input_ends { signals.and_then(shutdown::Signals::with_stdin) } else { signals };
     let mut signals = signals.map_err(|source| NodeError::Signals { source })?;
-    let Security { tls, access_file } = settings.security;
-    let access = access_file.map(api::Access::from_file).transpose()?;
+    let Security { tls, access_file, origins } = settings.security;
+    let gate = api::Gate { access: access_file.map(api::Access::from_file).transpose()?, origins };
     let (listen, source) = (settings.listen, &settings.listen_source);
     let mut surface = PublicApi::bind(listen, source, descriptors::bounds()?, tls.as_ref()).await?;
+    if shared_socket.is_shared() {
+        surface.reserve_for_own_user();
+    }
     let recovery = Recovery::default();
-    surface.offer_recovery(&recovery, access.as_ref());
+    surface.offer_recovery(&recovery, &gate);
     let starting = async {
         tokio::select! {
             started = Node::start_with(settings.node, recovery) => Some(started),
@@ -218,7 +221,7 @@ async fn start_and_serve(
     let served =
         api::ApiServices::new(node.throttler(), node.admin()).with_metrics(move || recorder.text());
     let served = served
-        .with_access(access)
+        .with_gate(gate)
         .with_fault_injection(settings.fault_injection)
         .with_gateway(settings.gateway);
     let following = async {

@@ -71,8 +71,13 @@ impl PublicApi {
     }
 
     /// Lets operators see and end an outage while the node is starting.
-    pub(super) fn offer_recovery(&self, recovery: &Recovery, access: Option<&api::Access>) {
-        self.starting.offer_recovery(recovery, access);
+    pub(super) fn offer_recovery(&self, recovery: &Recovery, gate: &api::Gate) {
+        self.starting.offer_recovery(recovery, gate);
+    }
+
+    /// Refuses the calls of other users of this machine.
+    pub(super) fn reserve_for_own_user(&mut self) {
+        self.starting.reserve_for_own_user();
     }
 
     /// Runs `start`. Until it ends, the API responds that the node is starting.

@@ -35,7 +35,7 @@ pub(crate) struct SharedSocketArgs {
     #[arg(long, hide = true, group = "shared")]
     shared_record: Option<PathBuf>,
     /// End after this time without a connection, unless a charge still counts
-    #[arg(long, hide = true, value_parser = crate::cli::span::span, requires = "shared")]
+    #[arg(long, hide = true, value_parser = crate::spelling::duration, requires = "shared")]
     idle_timeout: Option<Duration>,
 }
 

@@ -16,6 +16,7 @@ mod owner;
 mod partition;
 mod pause;
 mod report;
+mod reset;
 mod status;
 mod top;
 
@@ -29,6 +30,7 @@ pub(crate) use self::limits::{LimitsCommand, run as limits};
 pub(crate) use self::owner::{owners, run as owner};
 pub(crate) use self::partition::{FaultCommand, PartitionArgs, run as fault};
 pub(crate) use self::pause::{PauseArgs, pause, resume};
+pub(crate) use self::reset::reset;
 pub(crate) use self::status::{StatusArgs, run as status};
 pub(crate) use self::top::{TopCommandArgs, run as top};
 

@@ -17,8 +17,8 @@ use crate::cli::demo::style::{Ink, Palette};
 use crate::cli::deprecated;
 use crate::cli::screen::Screen;
 use crate::cli::shutdown::Signals;
-use crate::cli::span::span;
 use crate::cli::time;
+use crate::spelling::duration as span;
 use crate::wire::json::JsonConnections;
 use crate::wire::v1::GetStatusResponse;
 

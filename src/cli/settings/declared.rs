@@ -124,9 +124,13 @@ pub(super) fn parse_key(own: &str, name: &str) -> Result<ConnectionKey, BadField
 /// Deserializes the entry with the path `own`, or names its invalid field.
 pub(super) fn deserialize<T: DeserializeOwned>(own: &str, value: Value) -> Result<T, BadField> {
     serde_path_to_error::deserialize(value).map_err(|error| {
-        match error.path().to_string().as_str() {
-            "." => BadField::new(own, error.inner()),
-            path => BadField::new(path, error.inner()).within(own),
+        let (path, rule) = (error.path().to_string(), error.inner().to_string());
+        // A list that may be a single value is parsed as a whole, and names its entry itself.
+        let (entry, rule) =
+            rule.split_once(": ").filter(|_| rule.starts_with('[')).unwrap_or(("", &rule));
+        match path.as_str() {
+            "." => BadField::new(own, rule),
+            path => BadField::new(format!("{path}{entry}"), rule).within(own),
         }
     })
 }

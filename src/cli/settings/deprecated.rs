@@ -20,13 +20,6 @@ const FORMER_FLAGS: [&str; FORMER_NAMES.len()] = ["max-connections"];
 #[derive(Debug, Clone)]
 pub(crate) struct DeprecatedSetting(pub(super) SettingSource);
 
-impl DeprecatedSetting {
-    /// Writes the warning to the log, in the format that the operator chose.
-    pub(crate) fn log(&self) {
-        tracing::warn!("{self}");
-    }
-}
-
 impl fmt::Display for DeprecatedSetting {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} is deprecated; rename it to {}", self.0, self.0.current_spelling())

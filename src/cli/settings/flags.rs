@@ -45,7 +45,7 @@ pub(crate) struct SettingsArgs {
     #[arg(long, value_name = "COUNT", allow_hyphen_values = true)]
     expect: Option<String>,
     /// TOML file with settings [env: TURNSTILE_CONFIG]
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", value_parser = crate::spelling::path)]
     pub(super) config: Option<PathBuf>,
 
     /// Keep the log in memory, so that a restart forgets all charges [default: false]
@@ -176,6 +176,10 @@ pub(crate) struct SettingsArgs {
     /// may do everything]
     #[arg(long, value_name = "FILE", help_heading = "Security")]
     access_file: Option<String>,
+    /// Origins of web pages that may call this node, and host names besides localhost under which
+    /// it is called on loopback, separated by commas [default: none]
+    #[arg(long, value_name = "ORIGIN,…", help_heading = "Security")]
+    allow_origins: Option<String>,
     /// Let other machines reach this node without TLS and roles [default: false]
     #[arg(
         long,
@@ -213,7 +217,9 @@ impl SettingsArgs {
     /// Sets `--memory` if no source says where the log is.
     pub(crate) fn default_to_memory(&mut self, environment: &BTreeMap<OsString, OsString>) {
         let variables = [Key::Data.variable(), Key::Memory.variable(), FILE_VARIABLE.to_owned()];
-        let is_set = variables.iter().any(|name| environment.contains_key(OsStr::new(name)));
+        let is_set = variables
+            .iter()
+            .any(|name| environment.get(OsStr::new(name)).is_some_and(|value| !value.is_empty()));
         if !is_set && self.data.is_none() && self.config.is_none() {
             self.memory.get_or_insert_with(|| "true".to_owned());
         }
@@ -221,7 +227,9 @@ impl SettingsArgs {
 
     /// The flags for the CA, the certificate and its key.
     pub(crate) fn tls_files(&self) -> [Option<PathBuf>; 3] {
-        [&self.tls_ca, &self.tls_cert, &self.tls_key].map(|file| file.as_ref().map(PathBuf::from))
+        [&self.tls_ca, &self.tls_cert, &self.tls_key].map(|file| {
+            file.as_ref().map(|text| crate::spelling::path(text).unwrap_or_else(|_| text.into()))
+        })
     }
 
     /// The flags that were given, each as a key of the file with its value.
@@ -261,6 +269,7 @@ impl SettingsArgs {
             Key::TlsCa => &self.tls_ca,
             Key::TlsPeerName => &self.tls_peer_name,
             Key::AccessFile => &self.access_file,
+            Key::AllowOrigins => &self.allow_origins,
             Key::Insecure => &self.insecure,
             Key::Log => &self.log,
             Key::LogFormat => &self.log_format,

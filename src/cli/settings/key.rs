@@ -67,6 +67,8 @@ pub(crate) enum Key {
     TlsPeerName,
     /// The callers and their roles.
     AccessFile,
+    /// The web pages and host names that may call the node.
+    AllowOrigins,
     /// Whether other machines may reach the node without TLS and roles.
     Insecure,
     /// The log filter.
@@ -86,7 +88,7 @@ pub(super) enum ValueKind {
 
 impl Key {
     /// All settings in display order.
-    pub(crate) const ALL: [Self; 31] = [
+    pub(crate) const ALL: [Self; 32] = [
         Self::Listen,
         Self::Data,
         Self::Memory,
@@ -115,6 +117,7 @@ impl Key {
         Self::TlsCa,
         Self::TlsPeerName,
         Self::AccessFile,
+        Self::AllowOrigins,
         Self::Insecure,
         Self::Log,
         Self::LogFormat,
@@ -151,6 +154,7 @@ impl Key {
             Self::TlsCa => "tls_ca",
             Self::TlsPeerName => "tls_peer_name",
             Self::AccessFile => "access_file",
+            Self::AllowOrigins => "allow_origins",
             Self::Insecure => "insecure",
             Self::Log => "log",
             Self::LogFormat => "log_format",
@@ -185,6 +189,7 @@ impl Key {
             | Self::TlsCa
             | Self::TlsPeerName
             | Self::AccessFile
+            | Self::AllowOrigins
             | Self::Log
             | Self::LogFormat => ValueKind::Text,
             Self::Expect

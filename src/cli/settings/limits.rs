@@ -51,7 +51,11 @@ pub(super) fn parse_limits(own: &str, value: Value) -> Result<Limits, BadField> 
     Limits::new(limits).map_err(|invalid| BadField::new(own, invalid))
 }
 
-fn parse_one(own: &str, value: Value) -> Result<RateLimit, BadField> {
+/// Parses a limit of the file, as text or as a table. `own` is its path.
+///
+/// # Errors
+/// Names the invalid field.
+pub(crate) fn parse_one(own: &str, value: Value) -> Result<RateLimit, BadField> {
     let parsed = match value {
         Value::String(text) => parse_limit(&text).map_err(|rule| format!("is {text:?}; {rule}")),
         Value::Object(_) => deserialize::<FileLimit>(own, value)?.parse(),

@@ -43,9 +43,11 @@ use rule::ValueRule;
 use source::Layer;
 
 pub(crate) use declared::Declaration;
-pub(crate) use deprecated::{DeprecatedSetting, FORMER_NAMES, with_former_flags};
+use deprecated::DeprecatedSetting;
+pub(crate) use deprecated::{FORMER_NAMES, with_former_flags};
 pub(crate) use flags::{SOURCES, SettingsArgs, TESTING, sources_and_examples};
 pub(crate) use key::{Key, Origin, PREFIX, SettingSource};
+pub(crate) use limits::parse_one as parse_file_limit;
 pub(crate) use problem::SettingsProblem;
 pub(crate) use security::Security;
 
@@ -94,26 +96,29 @@ pub(crate) struct Loaded {
     /// All settings in the order of [`Key::ALL`].
     pub(crate) reported: Vec<ReportedSetting>,
     pub(crate) settings: Result<Settings, Vec<SettingsProblem>>,
-    /// The settings with former names, about which the command warns.
-    pub(crate) deprecated: Vec<DeprecatedSetting>,
+    /// What the command warns of: settings with former names, and unknown variables.
+    pub(crate) warnings: Vec<String>,
     /// The settings file, if there is one.
     pub(crate) file: Option<PathBuf>,
 }
 
 pub(crate) fn load(flags: &SettingsArgs, environment: &BTreeMap<OsString, OsString>) -> Loaded {
     let mut problems = Vec::new();
-    let mut layers = Vec::new();
+    let (mut layers, mut warnings) = (Vec::new(), Vec::new());
     let path_of_flag = flags.config.clone().map(|path| ("--config", path));
     let path =
         path_of_flag.or_else(|| Some((source::FILE_VARIABLE, source::file_variable(environment)?)));
     let file = path.as_ref().map(|(_, path)| path.clone());
     if let Some((named_by, path)) = path {
-        match std::fs::read_to_string(&path) {
+        match crate::spelling::read(&path) {
             Ok(text) => layers.push(Layer::file(&path, &text, &mut problems)),
             Err(source) => problems.push(SettingsProblem::Unreadable { named_by, path, source }),
         }
     }
-    layers.extend([Layer::environment(environment, &mut problems), Layer::flags(flags.values())]);
+    layers.extend([
+        Layer::environment(environment, &mut problems, &mut warnings),
+        Layer::flags(flags.values()),
+    ]);
     let deprecated =
         layers.iter_mut().flat_map(|layer| layer.rename_former(&mut problems)).collect();
     let merged = layers.into_iter().fold(Figment::from(Layer::defaults()), Figment::merge);
@@ -141,7 +146,8 @@ pub(crate) fn load(flags: &SettingsArgs, environment: &BTreeMap<OsString, OsStri
         }
     }
     let reported = mark_overruled(reported, settings.as_ref().ok(), &data, &memory);
-    Loaded { reported, settings, deprecated: reader.deprecated, file }
+    warnings.extend(reader.deprecated.iter().map(ToString::to_string));
+    Loaded { reported, settings, warnings, file }
 }
 
 /// Marks `--data` or `--memory` if the other one overrides it.

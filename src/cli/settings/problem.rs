@@ -7,6 +7,7 @@ use std::path::PathBuf;
 use super::key::{Key, SettingSource};
 use crate::config::CannotHeal;
 use crate::discovery::{InvalidPeerSource, PeerSource};
+use crate::security::SecurityError;
 use crate::wire::fields::BadField;
 
 /// An error in the settings that the user must correct.
@@ -28,11 +29,14 @@ pub(crate) enum SettingsProblem {
         column: usize,
         reason: String,
     },
-    #[error("{}: {name} is not a setting{}", path.display(), hint(suggestion.map(Key::name)))]
-    UnknownKey { path: PathBuf, name: String, suggestion: Option<Key> },
-    /// A variable with the prefix of the settings that is not a setting.
-    #[error("{name} in the environment is not a setting{}", hint(suggestion.map(Key::variable)))]
-    UnknownVariable { name: String, suggestion: Option<Key> },
+    #[error("{}: {name} is not a setting{}", path.display(), hint(*suggestion))]
+    UnknownKey { path: PathBuf, name: String, suggestion: Option<&'static str> },
+    /// A variable whose name is close to that of a setting.
+    #[error("{name} in the environment is not a setting; did you mean {suggestion}?")]
+    UnknownVariable { name: String, suggestion: String },
+    /// A file that a setting names.
+    #[error(transparent)]
+    File(#[from] SecurityError),
     #[error("{name} is {value}; it must be UTF-8")]
     NotUtf8 { name: String, value: String },
     #[error("{setting} is {value}; it must be {rule}")]

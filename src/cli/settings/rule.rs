@@ -10,9 +10,11 @@ use figment::value::Value;
 use tracing_subscriber::filter::{LevelFilter, Targets};
 
 use super::LogFormat;
+use crate::api::AllowedOrigins;
 use crate::discovery::host_and_port;
 use crate::engine::grant::NodeId;
 use crate::gateway::{normalize_host, parse_url};
+use crate::spelling::{duration, list, path, size, socket_address, split_scheme, switch};
 
 /// What a value must be, as text and as a function.
 pub(super) struct ValueRule<T> {
@@ -22,18 +24,18 @@ pub(super) struct ValueRule<T> {
 
 pub(super) const ADDRESS: ValueRule<SocketAddr> = ValueRule {
     text: "an IP address and a port, such as 127.0.0.1:7878 or [::1]:7878",
-    read: |value| value.as_str()?.parse().ok(),
+    read: |value| socket_address(value.as_str()?),
 };
 
 pub(super) const DIRECTORY: ValueRule<PathBuf> = ValueRule {
-    text: "the path of a directory",
-    read: |value| {
-        value.as_str().filter(|path| !path.is_empty() && !path.contains('\0')).map(PathBuf::from)
-    },
+    text: "the path of a directory, such as /var/lib/turnstile or ~/turnstile, without variables",
+    read: |value| path(value.as_str()?).ok(),
 };
 
-pub(super) const FILE: ValueRule<PathBuf> =
-    ValueRule { text: "the path of a file", read: DIRECTORY.read };
+pub(super) const FILE: ValueRule<PathBuf> = ValueRule {
+    text: "the path of a file, such as /etc/turnstile/x or ~/x, without variables",
+    read: DIRECTORY.read,
+};
 
 pub(super) const DNS_NAME: ValueRule<String> = ValueRule {
     text: "a DNS name, such as turnstile.example.com",
@@ -44,19 +46,23 @@ pub(super) const DNS_NAME: ValueRule<String> = ValueRule {
     },
 };
 
-pub(super) const SWITCH: ValueRule<bool> =
-    ValueRule { text: "true or false", read: Value::to_bool };
+pub(super) const SWITCH: ValueRule<bool> = ValueRule {
+    text: "true or false",
+    read: |value| value.to_bool().or_else(|| switch(&text(value)?)),
+};
 
 /// The port must not be 0, because the peers could not know the chosen port.
 pub(super) const PEER_ADDRESS: ValueRule<SocketAddr> = ValueRule {
     text: "an IP address and a port from 1, such as 10.0.0.1:7978 or [::1]:7978",
-    read: |value| value.as_str()?.parse().ok().filter(|address: &SocketAddr| address.port() != 0),
+    read: |value| (ADDRESS.read)(value).filter(|address| address.port() != 0),
 };
 
 /// The host may be a name that only the peers can resolve.
 pub(super) const ADVERTISED_ADDRESS: ValueRule<String> = ValueRule {
     text: "a host and a port from 1, such as 203.0.113.7:7978 or node-1.example:7978",
-    read: |value| value.as_str().filter(|text| host_and_port(text).is_some()).map(str::to_owned),
+    read: |value| {
+        Some(plain_address(value.as_str()?).to_owned()).filter(|it| host_and_port(it).is_some())
+    },
 };
 
 pub(super) const NAME_SERVER: ValueRule<SocketAddr> = ValueRule {
@@ -69,15 +75,8 @@ pub(super) const PEERS: ValueRule<Vec<String>> = ValueRule {
     text: "at least one address or name, such as [\"10.0.0.1:7978\", \"10.0.0.2:7978\"], or a \
            string with commas",
     read: |value| {
-        let entries: Vec<String> = match value.as_str() {
-            Some(text) => text.split(',').map(|entry| entry.trim().to_owned()).collect(),
-            None => value
-                .as_array()?
-                .iter()
-                .map(|entry| Some(entry.as_str()?.trim().to_owned()))
-                .collect::<Option<_>>()?,
-        };
-        Some(entries).filter(|entries| entries.iter().any(|entry| !entry.is_empty()))
+        let entries = entries(value)?.into_iter().map(|entry| plain_address(entry).to_owned());
+        Some(entries.collect::<Vec<_>>()).filter(|entries| !entries.is_empty())
     },
 };
 
@@ -102,17 +101,16 @@ pub(super) const COUNT: ValueRule<NonZeroUsize> = ValueRule {
 };
 
 pub(super) const SPAN: ValueRule<Duration> = ValueRule {
-    text: "a whole number with a unit (ms, s, m or h), such as \"60s\", in quotes if it is in a \
-           file",
-    read: |value| span(value.as_str()?),
+    text: "a number of seconds or a duration with units (ms, s, m, h or d), such as \"60s\" or \"1h30m\"",
+    read: |value| duration(&text(value)?).ok(),
 };
 
 /// Clients send a heartbeat in a third of this time.
 pub(super) const CLIENT_TIMEOUT: ValueRule<Duration> = ValueRule {
-    text: "a whole number with a unit, from \"1s\" to \"1h\", in quotes if it is in a file",
+    text: "a duration from \"1s\" to \"1h\"",
     read: |value| {
         let range = Duration::from_secs(1)..=Duration::from_secs(3600);
-        span(value.as_str()?).filter(|timeout| range.contains(timeout))
+        (SPAN.read)(value).filter(|timeout| range.contains(timeout))
     },
 };
 
@@ -121,23 +119,25 @@ pub(super) const HOSTS: ValueRule<Vec<String>> = ValueRule {
     text: "host names and IP addresses without ports, such as [\"localhost\", \"10.0.0.5\"], or a \
            string with commas",
     read: |value| {
-        let entries: Vec<&str> = match value.as_str() {
-            Some(text) => text.split(',').filter(|entry| !entry.trim().is_empty()).collect(),
-            None => value.as_array()?.iter().map(Value::as_str).collect::<Option<_>>()?,
-        };
         let host = |entry: &str| {
             let host = normalize_host(entry.trim());
             let is_name_byte = |byte: u8| byte.is_ascii_alphanumeric() || b"-._".contains(&byte);
             let is_name = !host.is_empty() && host.bytes().all(is_name_byte);
             (is_name || host.parse::<IpAddr>().is_ok()).then_some(host)
         };
-        entries.into_iter().map(host).collect()
+        entries(value)?.into_iter().map(host).collect()
     },
 };
 
 pub(super) const SIZE: ValueRule<u64> = ValueRule {
-    text: "a whole number of bytes from 1",
-    read: |value| u64::try_from(whole(value)?).ok().filter(|bytes| *bytes > 0),
+    text: "a whole number of bytes from 1, such as 1048576 or \"512MiB\"",
+    read: |value| size(&text(value)?).filter(|bytes| *bytes > 0),
+};
+
+pub(super) const ORIGINS: ValueRule<AllowedOrigins> = ValueRule {
+    text: "origins or host names, such as [\"https://admin.example.com\", \"turnstile.internal\"], or \
+           a string with commas",
+    read: |value| AllowedOrigins::parse(entries(value)?).ok(),
 };
 
 pub(super) const URL: ValueRule<String> = ValueRule {
@@ -152,28 +152,32 @@ pub(super) const FILTER: ValueRule<Targets> = ValueRule {
 
 pub(super) const FORMAT: ValueRule<LogFormat> = ValueRule {
     text: "text or json",
-    read: |value| match value.as_str()? {
+    read: |value| match value.as_str()?.trim().to_ascii_lowercase().as_str() {
         "text" => Some(LogFormat::Text),
         "json" => Some(LogFormat::Json),
         _ => None,
     },
 };
 
-/// An unsigned number. Sources may store it as a signed one.
+/// An unsigned number, which may be in quotes.
 fn whole(value: &Value) -> Option<u128> {
-    value.to_u128().or_else(|| value.to_i128()?.try_into().ok())
+    text(value)?.trim().replace('_', "").parse().ok()
 }
 
-fn span(text: &str) -> Option<Duration> {
-    let (number, unit) = text.split_at(text.find(|letter: char| !letter.is_ascii_digit())?);
-    let number: u64 = number.parse().ok()?;
-    match unit {
-        "ms" => Some(Duration::from_millis(number)),
-        "s" => Some(Duration::from_secs(number)),
-        "m" => number.checked_mul(60).map(Duration::from_secs),
-        "h" => number.checked_mul(3600).map(Duration::from_secs),
-        _ => None,
-    }
+/// The text of a string or a number.
+fn text(value: &Value) -> Option<String> {
+    value.as_str().map(str::to_owned).or_else(|| value.to_num().map(|_| shown(value)))
+}
+
+/// The entries of a list, or of a string with commas.
+fn entries(value: &Value) -> Option<Vec<&str>> {
+    let texts = value.as_array().unwrap_or(std::slice::from_ref(value)).iter().map(Value::as_str);
+    Some(texts.collect::<Option<Vec<_>>>()?.into_iter().flat_map(list).collect())
+}
+
+/// An address without `http://`. Whether nodes use TLS does not depend on their addresses.
+fn plain_address(text: &str) -> &str {
+    split_scheme(text).filter(|(is_tls, _)| !is_tls).map_or(text, |(_, address)| address)
 }
 
 /// Parses a log filter. It is stricter than [`Targets`], which takes a misspelt level for the name
@@ -194,10 +198,10 @@ fn filter(text: &str) -> Option<Targets> {
 }
 
 fn level(name: &str) -> Option<LevelFilter> {
-    match name {
+    match name.trim().to_ascii_lowercase().as_str() {
         "off" => Some(LevelFilter::OFF),
         "error" => Some(LevelFilter::ERROR),
-        "warn" => Some(LevelFilter::WARN),
+        "warn" | "warning" => Some(LevelFilter::WARN),
         "info" => Some(LevelFilter::INFO),
         "debug" => Some(LevelFilter::DEBUG),
         "trace" => Some(LevelFilter::TRACE),

@@ -6,6 +6,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use super::{Key, Reader, SettingsProblem, rule};
+use crate::api::AllowedOrigins;
 use crate::config::ClusterConfig;
 use crate::security::{PeerTls, TlsFiles};
 
@@ -16,6 +17,7 @@ pub(crate) struct Security {
     pub(crate) tls: Option<TlsFiles>,
     /// The callers and their roles. `None` if all may do everything.
     pub(crate) access_file: Option<PathBuf>,
+    pub(crate) origins: AllowedOrigins,
 }
 
 impl Reader {
@@ -30,6 +32,7 @@ impl Reader {
             [Key::TlsCert, Key::TlsKeyFile, Key::TlsCa, Key::AccessFile]
                 .map(|key| self.read(key, &rule::FILE));
         let peer_name = self.read(Key::TlsPeerName, &rule::DNS_NAME);
+        let origins = self.read(Key::AllowOrigins, &rule::ORIGINS).unwrap_or_default();
         let is_insecure = self.read(Key::Insecure, &rule::SWITCH)?;
         let needs = [
             (Key::TlsCert, cert.is_some(), Key::TlsKeyFile, key.is_some()),
@@ -65,6 +68,6 @@ impl Reader {
             let setting = self.source(key);
             self.problems.push(SettingsProblem::Exposed { setting, address, needed });
         }
-        Some(Security { tls, access_file })
+        Some(Security { tls, access_file, origins })
     }
 }

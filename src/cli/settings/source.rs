@@ -19,6 +19,7 @@ use super::problem::SettingsProblem;
 use crate::cli::admin::{DEFAULT_NODE, NODES_VARIABLE};
 use crate::config::{DEFAULT_COLD_START_HOLD, NodeConfig};
 use crate::gateway::GatewayConfig;
+use crate::spelling::{path, printable, switch, unquoted};
 
 /// The variable with the path of the settings file. Like [`NODES_VARIABLE`], it is not a setting.
 pub(super) const FILE_VARIABLE: &str = "TURNSTILE_CONFIG";
@@ -26,6 +27,10 @@ pub(super) const FILE_VARIABLE: &str = "TURNSTILE_CONFIG";
 const TOKEN_VARIABLE: &str = "TURNSTILE_TOKEN";
 /// The variable with the program that clients in other languages start.
 const BIN_VARIABLE: &str = "TURNSTILE_BIN";
+/// The variables that are no settings.
+const OTHER_VARIABLES: [&str; 4] = [FILE_VARIABLE, NODES_VARIABLE, TOKEN_VARIABLE, BIN_VARIABLE];
+/// The settings for which an empty list is a value.
+const LISTS: [Key; 2] = [Key::GatewayAllowHosts, Key::AllowOrigins];
 /// How similar a name must be to a known one to be suggested, from 0 to 1.
 const MIN_SIMILARITY: f64 = 0.75;
 const ENVIRONMENT: &str = "environment";
@@ -108,7 +113,10 @@ impl Layer {
                         }
                         _ => problems.push(SettingsProblem::UnknownKey {
                             path: path.to_owned(),
-                            suggestion: suggestion(&name, Key::name),
+                            suggestion: suggestion(
+                                &name,
+                                Key::ALL.map(Key::name).into_iter().chain(TABLES),
+                            ),
                             name,
                         }),
                     }
@@ -130,17 +138,18 @@ impl Layer {
     pub(super) fn environment(
         environment: &BTreeMap<OsString, OsString>,
         problems: &mut Vec<SettingsProblem>,
+        warnings: &mut Vec<String>,
     ) -> Self {
         let mut values = Dict::new();
         for (name, value) in environment {
             let name = name.to_string_lossy();
-            let is_other =
-                [FILE_VARIABLE, NODES_VARIABLE, TOKEN_VARIABLE, BIN_VARIABLE].contains(&&*name);
-            if !name.starts_with(PREFIX) || is_other {
+            if !name.starts_with(PREFIX) || OTHER_VARIABLES.contains(&&*name) {
                 continue;
             }
             let known = names().find(|(known, _)| variable(known) == name);
-            match (known, value.to_str()) {
+            match (known, value.to_str().map(unquoted)) {
+                // Templates leave unused variables empty. An empty list overrides that of the file.
+                (known, Some("")) if known.is_none_or(|(_, key)| !LISTS.contains(&key)) => {}
                 (Some((known, key)), Some(text)) => {
                     drop(values.insert(known.to_owned(), value_of(key, text)))
                 }
@@ -149,10 +158,19 @@ impl Layer {
                     value: format!("{value:?}"),
                 }),
                 (None, text) if is_service_link(&name, text.unwrap_or_default()) => {}
-                (None, _) => problems.push(SettingsProblem::UnknownVariable {
-                    suggestion: suggestion(&name, Key::variable),
-                    name: name.into_owned(),
-                }),
+                (None, _) => {
+                    let known = Key::ALL.into_iter().map(Key::variable);
+                    let name = printable(&name);
+                    match suggestion(&name, known.chain(OTHER_VARIABLES.map(str::to_owned))) {
+                        Some(suggestion) => {
+                            problems.push(SettingsProblem::UnknownVariable { name, suggestion });
+                        }
+                        // Other products have variables with this prefix.
+                        None => warnings.push(format!(
+                            "{name} in the environment is not a setting, and is ignored"
+                        )),
+                    }
+                }
             }
         }
         Self { origin: Origin::Environment, values }
@@ -196,7 +214,11 @@ fn dates_to_text(value: &mut toml::Value) {
 
 /// The path of the settings file, if the environment sets it.
 pub(super) fn file_variable(environment: &BTreeMap<OsString, OsString>) -> Option<PathBuf> {
-    environment.get(&OsString::from(FILE_VARIABLE)).map(PathBuf::from)
+    let value = environment.get(&OsString::from(FILE_VARIABLE))?;
+    match value.to_str().map(unquoted) {
+        Some("") => None,
+        text => Some(text.and_then(|text| path(text).ok()).unwrap_or_else(|| value.into())),
+    }
 }
 
 /// All current and former keys of the file, each with its setting.
@@ -214,7 +236,7 @@ fn value_of(key: Key, text: &str) -> Value {
     let typed = match key.kind() {
         ValueKind::Text => None,
         ValueKind::Number => text.parse::<i64>().map(Value::from).ok(),
-        ValueKind::Switch => text.parse::<bool>().map(Value::from).ok(),
+        ValueKind::Switch => switch(text).map(Value::from),
     };
     typed.unwrap_or_else(|| Value::from(text))
 }
@@ -228,17 +250,16 @@ fn is_service_link(name: &str, value: &str) -> bool {
         || (name.ends_with("_PORT") && value.contains("://"))
 }
 
-fn suggestion<N: AsRef<str>>(name: &str, spelling: impl Fn(Key) -> N) -> Option<Key> {
-    let name = name.to_ascii_lowercase().replace('-', "_");
-    let similarity = |key: Key| {
-        let known = spelling(key).as_ref().to_ascii_lowercase();
-        // Without the common prefix, which would make all variables similar.
-        let bare = |text: &str| text.strip_prefix("turnstile_").unwrap_or(text).to_owned();
-        strsim::normalized_damerau_levenshtein(&bare(&name), &bare(&known))
+/// The known name that `name` is probably meant to be.
+fn suggestion<N: AsRef<str>>(name: &str, known: impl Iterator<Item = N>) -> Option<N> {
+    // Without the common prefix, which would make all variables similar.
+    let bare = |text: &str| {
+        let text = text.to_ascii_lowercase().replace('-', "_");
+        text.strip_prefix("turnstile_").unwrap_or(&text).to_owned()
     };
-    let likely = Key::ALL
-        .into_iter()
-        .map(|key| (key, similarity(key)))
-        .filter(|(_, similarity)| *similarity >= MIN_SIMILARITY);
-    likely.max_by(|left, right| left.1.total_cmp(&right.1)).map(|(key, _)| key)
+    let similarity =
+        |known: &N| strsim::normalized_damerau_levenshtein(&bare(name), &bare(known.as_ref()));
+    let likely = known.map(|known| (similarity(&known), known));
+    let likely = likely.filter(|(similarity, _)| *similarity >= MIN_SIMILARITY);
+    likely.max_by(|left, right| left.0.total_cmp(&right.0)).map(|(_, known)| known)
 }

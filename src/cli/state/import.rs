@@ -24,7 +24,7 @@ Examples:
   gunzip < state.jsonl.gz | turnstile import -")]
 pub(crate) struct ImportArgs {
     /// The output of `turnstile export`, or - for standard input
-    #[arg(value_name = "FILE")]
+    #[arg(value_name = "FILE", value_parser = crate::spelling::path)]
     file: PathBuf,
     /// Print a JSON object instead of text
     #[arg(long)]

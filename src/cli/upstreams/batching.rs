@@ -5,8 +5,8 @@ use std::time::Duration;
 use serde::Deserialize;
 
 use super::fields::optional_span;
-use crate::cli::span::span;
 use crate::gateway::Format;
+use crate::spelling::duration as span;
 use crate::wire::fields::to_duration;
 use crate::wire::v1;
 
@@ -23,6 +23,9 @@ pub(crate) struct BatchingFields {
     /// Largest number of merged requests [default: 100]
     #[arg(id = "batching-max-size", long = "batching-max-size", value_name = "NUMBER")]
     max_size: Option<u32>,
+    /// Largest number of ids in a merged request [default: 1000]
+    #[arg(id = "batching-max-ids", long = "batching-max-ids", value_name = "NUMBER")]
+    max_ids: Option<u32>,
     /// How long the first request waits for others while the upstream is idle [default: 10ms]
     #[arg(
         id = "batching-delay",
@@ -38,6 +41,17 @@ pub(crate) struct BatchingFields {
     /// For trapi: answer failed calls with an HTTP error, not with an answer without results
     #[arg(id = "batching-strict-errors", long = "batching-strict-errors")]
     strict_errors: bool,
+    /// For trapi: whether the provider also answers for subclasses or synonyms of an id; then only
+    /// equal queries share a call [default: as soon as an answer shows it]
+    #[arg(
+        id = "batching-expands-ids",
+        long = "batching-expands-ids",
+        value_name = "true|false",
+        num_args = 0..=1,
+        default_missing_value = "true",
+        hide_possible_values = true
+    )]
+    expands_ids: Option<bool>,
     /// For json-array: JSON pointer to the ids in a request [default: /ids]
     #[arg(id = "batching-ids", long = "batching-ids", value_name = "POINTER")]
     ids: Option<String>,
@@ -61,6 +75,8 @@ impl BatchingFields {
             format: self.format.unwrap_or_default(),
             path: self.path.unwrap_or_default(),
             max_size: self.max_size,
+            max_ids: self.max_ids,
+            expands_ids: self.expands_ids,
             delay: self.delay.map(to_duration),
             max_calls: self.max_calls,
             strict_errors: self.strict_errors,

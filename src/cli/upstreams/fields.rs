@@ -5,15 +5,17 @@
 use std::time::Duration;
 
 use serde::{Deserialize, Deserializer, de};
+use serde_json::Value;
 
 use super::batching::BatchingFields;
 use crate::cli::admin::parse_limit;
 use crate::cli::by_name;
-use crate::cli::span::span;
+use crate::cli::settings::parse_file_limit;
 use crate::engine::algorithm::Algorithm;
 use crate::engine::cost::Dimension;
 use crate::engine::rate::RateLimit;
 use crate::gateway::TokenAccounting;
+use crate::spelling::{duration as span, list, size};
 use crate::wire::fields::{to_duration, to_limits};
 use crate::wire::v1;
 
@@ -34,12 +36,14 @@ pub(crate) struct UpstreamFields {
     )]
     #[serde(deserialize_with = "rate_limits")]
     rate_limits: Vec<RateLimit>,
-    /// Parts of a request that identify its connection: credential, model or header:NAME, separated
-    /// by commas [default: one connection for all]
-    #[arg(long, value_name = "PART,…", value_delimiter = ',')]
+    /// Parts of a request that identify its connection: credential, model, header:NAME,
+    /// credential:header:NAME or credential:query:NAME, separated by commas [default: one connection for all]
+    #[arg(long, value_name = "PART,…")]
+    #[serde(deserialize_with = "one_or_more")]
     limit_by: Vec<String>,
     /// Beginnings of model names, separated by commas; models with the same beginning share a limit
-    #[arg(long, value_name = "PREFIX,…", value_delimiter = ',')]
+    #[arg(long, value_name = "PREFIX,…")]
+    #[serde(deserialize_with = "one_or_more")]
     model_groups: Vec<String>,
     /// How the platform counts tokens; required if a limit counts them
     #[arg(long, value_name = "HOW", value_parser = TokenAccounting::ALL.map(TokenAccounting::name))]
@@ -69,11 +73,15 @@ pub(crate) struct UpstreamFields {
     #[serde(deserialize_with = "optional_span", alias = "idle_seconds")]
     idle: Option<Duration>,
     /// Largest request body [default: 536870912]
-    #[arg(long, value_name = "BYTES")]
+    #[arg(long, value_name = "BYTES", value_parser = bytes)]
+    #[serde(deserialize_with = "optional_bytes")]
     max_body_bytes: Option<u64>,
     /// Send streaming clients a sign of life while they wait, so that they do not give up
     #[arg(long)]
     early_events: bool,
+    /// Refuse requests that name a queue of their own with @NAME, which would have its own limits
+    #[arg(long)]
+    no_caller_queues: bool,
     #[command(flatten)]
     batching: BatchingFields,
 }
@@ -115,14 +123,59 @@ impl FileLimit {
     }
 }
 
+/// Reads one limit or a list of them, each as text or as a table.
 fn rate_limits<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<RateLimit>, D::Error> {
-    let limits = Vec::<FileLimit>::deserialize(deserializer)?;
-    limits.iter().map(|limit| limit.parse().map_err(de::Error::custom)).collect()
+    let limits = match Value::deserialize(deserializer)? {
+        Value::Array(limits) => limits,
+        one @ (Value::Null
+        | Value::Bool(_)
+        | Value::Number(_)
+        | Value::String(_)
+        | Value::Object(_)) => vec![one],
+    };
+    let parse = |(index, limit)| {
+        let parsed = parse_file_limit(&format!("[{index}]"), limit);
+        parsed.map_err(de::Error::custom)
+    };
+    limits.into_iter().enumerate().map(parse).collect()
+}
+
+/// Reads a list, which may be one text with commas.
+fn one_or_more<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::Error> {
+    match Value::deserialize(deserializer)? {
+        Value::String(text) => Ok(vec![text]),
+        other @ (Value::Null
+        | Value::Bool(_)
+        | Value::Number(_)
+        | Value::Array(_)
+        | Value::Object(_)) => Vec::deserialize(other).map_err(de::Error::custom),
+    }
+}
+
+fn entries(lists: &[String]) -> Vec<String> {
+    lists.iter().flat_map(|text| list(text)).map(str::to_owned).collect()
+}
+
+fn bytes(text: &str) -> Result<u64, &'static str> {
+    size(text).ok_or("it must be a number of bytes, such as 1048576 or 512MiB")
+}
+
+/// Reads a value that may be text or a number.
+fn parsed<'de, T, D: Deserializer<'de>>(
+    deserializer: D,
+    parse: fn(&str) -> Result<T, &'static str>,
+) -> Result<T, D::Error> {
+    let value = Value::deserialize(deserializer)?;
+    let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+    parse(&text).map_err(|rule| de::Error::custom(format!("is {value}; {rule}")))
+}
+
+fn optional_bytes<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u64>, D::Error> {
+    parsed(deserializer, bytes).map(Some)
 }
 
 fn required_span<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Duration, D::Error> {
-    let text = String::deserialize(deserializer)?;
-    span(&text).map_err(|rule| de::Error::custom(format!("is {text:?}; {rule}")))
+    parsed(deserializer, span)
 }
 
 pub(super) fn optional_span<'de, D: Deserializer<'de>>(
@@ -152,6 +205,7 @@ impl UpstreamFields {
             idle: self.idle.or(others.idle),
             max_body_bytes: self.max_body_bytes.or(others.max_body_bytes),
             early_events: self.early_events || others.early_events,
+            no_caller_queues: self.no_caller_queues || others.no_caller_queues,
             batching: self.batching.or(others.batching),
         }
     }
@@ -173,8 +227,8 @@ impl UpstreamFields {
             url: self.url.unwrap_or_default(),
             rate_limits: to_limits(&self.rate_limits),
             platform: self.platform,
-            limit_by: self.limit_by,
-            model_groups: self.model_groups,
+            limit_by: entries(&self.limit_by),
+            model_groups: entries(&self.model_groups),
             tokens: self.tokens,
             output_estimate: self.output_estimate,
             niceness: self.niceness,
@@ -184,6 +238,7 @@ impl UpstreamFields {
             idle: self.idle.map(to_duration),
             max_body_bytes: self.max_body_bytes,
             early_events: self.early_events,
+            no_caller_queues: self.no_caller_queues,
             batching: self.batching.into_message(),
         }
     }

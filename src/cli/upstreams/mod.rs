@@ -121,6 +121,13 @@ async fn set(SetArgs { name, preset, fields, nodes, json }: SetArgs) -> Result<(
         AdminServiceClient::new(channel).set_upstream(request).await
     });
     let v1::SetUpstreamResponse { has_replaced } = set.await?;
+    if let Some(warning) = upstream.batching.as_ref().and_then(|batching| batching.format.warning())
+    {
+        eprintln!(
+            "turnstile: warning: {}",
+            warning.replace("expands_ids", "--batching-expands-ids")
+        );
+    }
     admin::write(&if json {
         json_line(&JsonUpstreamSet { has_replaced })?
     } else {
@@ -204,6 +211,7 @@ fn details(name: &UpstreamName, upstream: &Upstream) -> String {
         ("silence", format!("at most {}", seconds(upstream.idle_timeout))),
         ("request body", format!("at most {} bytes", upstream.max_body_bytes)),
         ("batching", batching(upstream)),
+        ("caller queues", if upstream.no_caller_queues { "refused" } else { "" }.to_owned()),
         ("early events", if upstream.early_events { "yes" } else { "no" }.to_owned()),
     ];
     let line = |(label, value): (&str, String)| format!("{label:14}{}\n", printable(&value));

@@ -264,7 +264,9 @@ impl Resource {
         let total = capacity(limits, count, settings.leasable.min(part));
         // Each client must be able to save up one call.
         live.truncate(usize::try_from(total.burst / MILLION).unwrap_or(usize::MAX));
-        let wants: Vec<u64> = live.iter().map(|known| known.wants.min(total.rate)).collect();
+        // A client that states no number counts as one that wants the whole rate.
+        let stated = |wants| if wants == u64::MAX { total.rate } else { wants };
+        let wants: Vec<u64> = live.iter().map(|known| stated(known.wants)).collect();
         let shares = settings.sharing.divide(total.rate, &wants);
         let served = u64::try_from(live.len()).unwrap_or(u64::MAX);
         let spare = total.burst.saturating_sub(served * MILLION);

@@ -146,6 +146,12 @@ impl Account {
                 self.limiter.resume();
                 AdjustmentOutcome::Resumed
             }
+            Adjustment::Reset(()) => {
+                self.limiter.reset();
+                // No earlier charge can be returned or reconciled.
+                (self.charger, self.permits) = (None, None);
+                AdjustmentOutcome::Reset(())
+            }
             Adjustment::Release(release) => self.release(release, stamp),
             Adjustment::Reconcile(reconcile) => self.reconcile(reconcile, stamp),
         }

@@ -208,6 +208,15 @@ pub enum Adjustment {
     Reconcile(Reconcile),
     /// Gives back a slot whose call was not started. The connection may have a new owner by now.
     Release(Release),
+    /// Forgets all charges of the connection. Its pauses and leases stay.
+    #[cfg_attr(
+        feature = "serde",
+        serde(
+            serialize_with = "Since::<11>::variant",
+            deserialize_with = "Since::<11>::deserialize"
+        )
+    )]
+    Reset(()),
 }
 
 /// Gives the slot of a permit back.

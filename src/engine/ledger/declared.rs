@@ -159,7 +159,7 @@ impl Ledger {
             Adjustment::Penalize(span) => Some(self.now + *span),
             Adjustment::Pause => Some(LedgerTime::END),
             Adjustment::Resume => None,
-            Adjustment::Reconcile(_) | Adjustment::Release(_) => return,
+            Adjustment::Reconcile(_) | Adjustment::Release(_) | Adjustment::Reset(()) => return,
         };
         let Some(pause) = self.declared.pause(key) else { return };
         let pauses = &mut Arc::make_mut(&mut self.declared).pauses;

@@ -71,6 +71,18 @@ impl Level {
         Format::new(FIRST_FORMAT.get().saturating_add(later))
     }
 
+    /// The level from which a connection can be reset.
+    #[must_use]
+    pub fn of_resets() -> Self {
+        Self::of(Format::new(11))
+    }
+
+    /// The level from which limits may have an [`Issuer`](crate::engine::rate::Issuer).
+    #[must_use]
+    pub fn of_issuers() -> Self {
+        Self::of(Format::new(11))
+    }
+
     /// The level with this number, but at least [`Level::FIRST`].
     #[must_use]
     pub fn new(number: u32) -> Self {

@@ -186,4 +186,13 @@ pub enum AdjustmentOutcome {
     /// limit, or the permit has ended otherwise: by a release instead of a reconcile, or the
     /// reverse.
     Unknown,
+    /// No charge of the connection counts any more.
+    #[cfg_attr(
+        feature = "serde",
+        serde(
+            serialize_with = "Since::<11>::variant",
+            deserialize_with = "Since::<11>::deserialize"
+        )
+    )]
+    Reset(()),
 }

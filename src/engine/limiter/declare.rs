@@ -1,8 +1,14 @@
 //! Which limits apply: requests declare them, operators replace them.
 
 use super::{LimitEntry, LimitState, Limiter};
-use crate::engine::rate::{Limits, MAX_LIMITS, RateLimit};
+use crate::engine::rate::{Issuer, Limits, MAX_LIMITS, RateLimit};
 use crate::engine::time::{LedgerTime, LedgerTimeLine};
+
+impl LimitEntry {
+    fn is_outdated(&self, issuer: Issuer, limits: &Limits) -> bool {
+        self.limit.issuer() == Some(issuer) && !limits.contains(&self.limit)
+    }
+}
 
 impl Limiter {
     /// Declares `limits` at `now`. A limit expires if it is not declared again within its own
@@ -29,6 +35,9 @@ impl Limiter {
         limits: &Limits,
         now: LedgerTime,
     ) -> Result<(), LedgerTime> {
+        if let Some(issuer) = limits.issuer() {
+            self.retire(issuer, limits, now);
+        }
         // The usual case: the limits have not changed.
         if self.has_exactly(limits) && self.replaced.is_empty() {
             return Ok(());
@@ -44,7 +53,11 @@ impl Limiter {
         let added = limits
             .iter()
             .filter(|limit| self.entries.iter().all(|entry| entry.limit != **limit))
-            .map(|limit| LimitEntry { is_provisional: true, ..self.entry_of(limit, now) });
+            .map(|limit| LimitEntry {
+                // It takes over the charges of the limits that it has retired.
+                is_provisional: limit.issuer().is_none(),
+                ..self.entry_of(limit, now)
+            });
         let mut entries = Vec::with_capacity(count);
         entries.extend(added);
         entries.extend(std::mem::take(&mut self.entries).into_iter().filter(applies));
@@ -53,6 +66,37 @@ impl Limiter {
         self.keep_replaced(Box::default(), limits, now);
         self.reserve_in_new_limits(now);
         Ok(())
+    }
+
+    /// Whether `limits` replace other limits of their issuer.
+    #[must_use]
+    pub fn has_outdated(&self, limits: &Limits) -> bool {
+        let is_outdated = |issuer| self.entries.iter().any(|it| it.is_outdated(issuer, limits));
+        limits.issuer().is_some_and(is_outdated)
+    }
+
+    /// Marks `limits` as those of their issuer, and ends its other ones. These keep their charges.
+    fn retire(&mut self, issuer: Issuer, limits: &Limits, now: LedgerTime) {
+        for entry in &mut self.entries {
+            if let Some(limit) = limits.iter().find(|limit| **limit == entry.limit) {
+                entry.limit = *limit;
+            }
+        }
+        if self.has_outdated(limits) {
+            let all = std::mem::take(&mut self.entries).into_iter();
+            let (retired, kept): (Vec<_>, Vec<_>) =
+                all.partition(|it| it.is_outdated(issuer, limits));
+            self.entries = kept.into();
+            // The newest come first, because only so many are kept.
+            let replaced = retired.into_iter().chain(std::mem::take(&mut self.replaced));
+            self.replaced =
+                replaced.filter(|it| it.state.empty_at() > now).take(MAX_LIMITS).collect();
+        }
+    }
+
+    /// Forgets all charges. Pauses and leases stay.
+    pub fn reset(&mut self) {
+        (self.entries, self.replaced) = Default::default();
     }
 
     /// Replaces all limits by `limits` at `now`. Earlier charges count against the new limits, and

@@ -27,7 +27,13 @@ impl<T> Throttle<T> {
             return Err(Refusal::CostOverLimit { cost: acquire.cost, limit });
         }
         let differs = !self.limiter.has_exactly(&limits);
-        if differs && config.strict_limits && !has_policy {
+        let replaces = differs && self.limiter.has_outdated(&limits);
+        if replaces {
+            // The spares and the ledger's last answer were based on the former limits.
+            self.return_spares();
+            self.not_before = LedgerTime::ZERO;
+        }
+        if differs && config.strict_limits && !has_policy && !replaces {
             let in_force: Vec<RateLimit> = self.limiter.in_force(now.ledger).collect();
             if !in_force.is_empty() && !in_force.iter().eq(&acquire.limits) {
                 return Err(Refusal::LimitsDiffer { in_force });

@@ -21,6 +21,13 @@ impl<T> Throttle<T> {
                 self.resumed_at = self.resumed_at.max(stamp);
                 self.has_room_since(stamp);
             }
+            AdjustmentOutcome::Reset(()) => {
+                self.limiter.reset();
+                // Their charges are gone, so they would be granted beyond the limit.
+                self.spares.clear();
+                self.resumed_at = self.resumed_at.max(stamp);
+                self.has_room_since(stamp);
+            }
             AdjustmentOutcome::Released { charge, refunded, .. } => {
                 self.limiter.refund(stamp, charge, refunded);
                 self.has_room_since(stamp);

@@ -6,31 +6,52 @@ use std::time::Duration;
 use axum::body::Bytes;
 use thiserror::Error;
 
+use super::habits::Habits;
+use super::parts::Parts;
 use super::queue::Group;
+
+/// What decides with which others a request can be merged.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Shape {
+    /// Requests of one group differ only in what they look up. `None` if the answer to this one may
+    /// depend on all of its ids together, so that it shares a call only with equal requests.
+    pub group: Option<Group>,
+    /// How many ids it has.
+    pub ids: usize,
+}
 
 /// Merges requests into one, and splits its answer.
 ///
-/// Promises: each caller gets what it would have got alone. All functions are pure, and may take a
-/// while for large bodies.
+/// Promises: each caller gets what it would have got alone, or no part. All functions are pure, and
+/// may take a while for large bodies.
 pub(crate) trait Batcher: Debug + Send + Sync {
-    /// Returns the group of a request. Requests of one group differ only in what they look up.
+    /// Checks a request, so that it cannot fail a call for others.
     ///
     /// # Errors
     /// If the request does not have the format.
-    fn group(&self, request: &[u8]) -> Result<Group, BadBody>;
+    fn shape(&self, request: &[u8]) -> Result<Shape, BadBody>;
 
-    /// Merges several requests of one group.
+    /// Merges one or more requests of one group.
     ///
     /// # Errors
     /// If a request does not have the format.
-    fn merge(&self, requests: &[Bytes]) -> Result<Vec<u8>, BadBody>;
+    fn merge(&self, requests: &[Bytes]) -> Result<Bytes, BadBody>;
 
-    /// Splits the answer to merged requests. Returns a body for each, in their order. A single
-    /// request gets the whole answer.
+    /// Gives the whole answer to requests that are all equal.
     ///
     /// # Errors
     /// If the answer does not have the format.
-    fn split(&self, requests: &[Bytes], answer: &[u8]) -> Result<Vec<Vec<u8>>, BadBody>;
+    fn share(&self, parts: &mut Parts, habits: &mut Habits) -> Result<(), BadBody>;
+
+    /// Splits the answer to requests that differ. A request gets no part if it might have got
+    /// another answer alone.
+    ///
+    /// # Errors
+    /// If the answer does not have the format, and would not have it for a single request either.
+    fn split(&self, parts: &mut Parts, habits: &mut Habits) -> Result<(), BadBody>;
+
+    /// Whether habits are those of one group. Otherwise they are the upstream's.
+    fn has_habits_by_group(&self) -> bool;
 
     /// Returns the regular answer to a request after its call has failed because of `cause`. `None`
     /// if the format has none.

@@ -1,33 +1,30 @@
 //! One call for a batch of requests: merged, sent, and its answer split.
+//!
+//! A request without a certain answer goes back to its position, in a smaller group. So it is alone
+//! at the latest after as many calls as the batch had requests.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use axum::body::Bytes;
-use axum::http::{HeaderValue, StatusCode, header};
+use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use tokio::sync::oneshot;
 
 use super::batcher::{BadBody, Batcher, CallFailure};
+use super::exchange::{Reply, exchange};
 use super::object::Digest;
+use super::parts::{Parts, Pieces, Request};
 use super::queue::{Group, Position};
 use super::{Answer, Member, MergedRequest, Part, QueueKey};
 use crate::clock;
 use crate::gateway::body::{RequestBody, Reservation};
-use crate::gateway::call::{Call, Sent, Slot};
+use crate::gateway::call::Slot;
 use crate::gateway::client::PooledConnection;
-use crate::gateway::connection::credentials;
-use crate::gateway::retry::{self, RefusedCall};
-use crate::gateway::{Gateway, GatewayError, Upstream};
-use crate::wire::fields::BadField;
+use crate::gateway::headers::clean_response;
+use crate::gateway::{Gateway, Upstream};
 
 /// The longest bodies that are merged or split on a thread that serves, in bytes together.
 const MAX_AT_ONCE: usize = 64 * 1024;
-
-/// The longest answer of an upstream, in bytes.
-const MAX_ANSWER_BYTES: u64 = 256 << 20;
-
-/// The longest pause after refusals that name no time, unless the limit has a longer window.
-const MAX_PAUSE: Duration = Duration::from_secs(60);
 
 const JSON: HeaderValue = HeaderValue::from_static("application/json");
 
@@ -39,47 +36,22 @@ pub(super) struct Batch {
 
 /// What follows from a call.
 enum Outcome {
-    /// Each caller gets its part.
-    Split(Vec<Vec<u8>>),
-    /// All callers get this.
-    PassOn(StatusCode, Option<HeaderValue>, Bytes),
+    /// Callers get their parts, with this head. Those without one are sent again.
+    Split(StatusCode, HeaderMap, Vec<Option<Pieces>>, Arc<Reservation>),
+    /// One of the requests may be at fault, and the others must not suffer.
+    Halve(Option<CallFailure>),
     Failed(CallFailure),
-    /// The requests go back to their positions.
-    Again {
-        are_separate: bool,
-    },
+    /// The upstream has refused the call because of its rate.
+    Again,
 }
 
-/// Returns the group of a request. Those with other credentials are in other groups.
-///
-/// # Errors
-/// If its body cannot be merged.
-pub(super) fn group(
-    call: &Call,
-) -> impl Future<Output = Result<Group, GatewayError>> + Send + use<> {
-    let coding = call.headers.get(header::CONTENT_ENCODING).cloned();
-    let (body, upstream) = (call.body.received(), Arc::clone(&call.upstream));
-    let mut parts = vec![call.uri.to_string().into_bytes()];
-    parts.extend(credentials(&call.headers).map(<[u8]>::to_vec));
-    async move {
-        if let Some(coding) = coding {
-            let rule = format!("is {coding:?}: requests that are merged must not be compressed");
-            return Err(BadField::new("Content-Encoding", rule).into());
-        }
-        let content = compute(body.len(), move || batcher(&upstream)?.group(&body)).await;
-        let content = content.map_err(|BadBody(rule)| BadField::new("body", rule))?;
-        let parts = parts.iter().map(Vec::as_slice);
-        Ok(Digest::of([content.as_bytes().as_slice()].into_iter().chain(parts)))
-    }
-}
-
-fn batcher(upstream: &Upstream) -> Result<&dyn Batcher, BadBody> {
+pub(super) fn batcher(upstream: &Upstream) -> Result<&dyn Batcher, BadBody> {
     let batcher = upstream.batching.as_ref().and_then(|batching| batching.format.batcher());
     batcher.ok_or_else(|| BadBody("cannot be merged".to_owned()))
 }
 
 /// Runs `work` here if its input is short, and otherwise on a thread that may block.
-async fn compute<T: Send + 'static>(
+pub(super) async fn compute<T: Send + 'static>(
     input_bytes: usize,
     work: impl FnOnce() -> Result<T, BadBody> + Send + 'static,
 ) -> Result<T, BadBody> {
@@ -112,44 +84,62 @@ pub(super) async fn run(
         () = all_have_left(&mut callers) => return,
     };
     let waited = |request: &MergedRequest| began_at.saturating_since(request.arrived_at);
-    let answered = requests.iter().zip(callers);
+    let members = requests.into_iter().zip(callers);
+    let members = members.map(|(request, caller)| Member { request, caller });
+    let mut members: Vec<_> = positions.into_iter().zip(members).collect();
+    let count = members.len();
     match outcome {
-        Outcome::Split(parts) => {
-            for ((request, caller), body) in answered.zip(parts) {
-                let (status, content_type, waited) = (StatusCode::OK, Some(JSON), waited(request));
-                let part = Part { status, content_type, body: body.into(), waited };
-                drop(caller.send(Ok(part)));
+        Outcome::Split(status, headers, parts, memory) => {
+            let all = std::mem::take(&mut members);
+            for ((position, member), body) in all.into_iter().zip(parts) {
+                let Some(body) = body else {
+                    members.push((position, member));
+                    continue;
+                };
+                let (headers, memory) = (headers.clone(), Some(Arc::clone(&memory)));
+                let part = Part { status, headers, body, memory, waited: waited(&member.request) };
+                drop(member.caller.send(Ok(part)));
             }
         }
-        Outcome::PassOn(status, content_type, body) => {
-            for (request, caller) in answered {
-                let (content_type, body) = (content_type.clone(), body.clone());
-                let waited = waited(request);
-                drop(caller.send(Ok(Part { status, content_type, body, waited })));
+        Outcome::Halve(cause) => {
+            for (_, Member { request, .. }) in &members {
+                let failure = cause.as_ref().map(|cause| failed(request, cause, waited(request)));
+                *request.last_failure.lock() = failure;
             }
         }
         Outcome::Failed(cause) => {
-            for (request, caller) in answered {
-                drop(caller.send(failed(request, &cause, waited(request))));
+            for (_, Member { request, caller }) in members {
+                drop(caller.send(failed(&request, &cause, waited(&request))));
+            }
+            return;
+        }
+        Outcome::Again => return put_back(&gateway, &key, members, |_, _| group),
+    }
+    // Without progress, by halves. The groups are new ones, which no later request joins.
+    let first_half = if members.len() < count { count } else { count / 2 };
+    let numbers = members.iter().map(|(position, _)| position.number.to_le_bytes());
+    let firsts: Vec<[u8; 8]> = numbers.step_by(first_half.max(1)).take(2).collect();
+    put_back(&gateway, &key, members, |index, request| {
+        let is_apart = gateway.batches.habits.get(&request.groups).apart_because.is_some();
+        let first = firsts.get(usize::from(index >= first_half)).filter(|_| !is_apart);
+        first.map_or(request.groups.equal, |first| Digest::of([group.as_bytes(), &first[..]]))
+    });
+}
+
+/// Returns requests to their positions, each in the group that `group_of` returns for its index.
+fn put_back(
+    gateway: &Gateway,
+    key: &QueueKey,
+    members: Vec<(Position, Member)>,
+    group_of: impl Fn(usize, &MergedRequest) -> Group,
+) {
+    gateway.batches.with(key, |queue| {
+        for (index, (position, member)) in members.into_iter().enumerate() {
+            if !member.caller.is_closed() {
+                queue.requests.insert(position, group_of(index, &member.request), member);
             }
         }
-        Outcome::Again { are_separate } => {
-            let callers: Vec<_> = answered.map(|(_, caller)| caller).collect();
-            gateway.batches.with(&key, |queue| {
-                for ((position, request), caller) in
-                    positions.into_iter().zip(requests).zip(callers)
-                {
-                    let own = || {
-                        Digest::of([group.as_bytes().as_slice(), &position.number.to_le_bytes()])
-                    };
-                    let group = if are_separate { own() } else { group };
-                    if !caller.is_closed() {
-                        queue.requests.insert(position, group, Member { request, caller });
-                    }
-                }
-            });
-        }
-    }
+    });
 }
 
 /// Answers a batch that cannot be sent.
@@ -164,9 +154,10 @@ pub(super) fn answer_all(gateway: &Gateway, batch: Batch, cause: &CallFailure) {
 fn failed(request: &MergedRequest, cause: &CallFailure, waited: Duration) -> Answer {
     let call = &request.call;
     let batcher = batcher(&call.upstream).ok();
-    let body = batcher.and_then(|batcher| batcher.failure(&call.body.received(), cause));
-    let body = body.ok_or_else(|| cause.clone())?.into();
-    Ok(Part { status: StatusCode::OK, content_type: Some(JSON), body, waited })
+    let body = batcher.and_then(|batcher| batcher.failure(&call.json(), cause));
+    let body = [body.ok_or_else(|| cause.clone())?.into()].into();
+    let headers = HeaderMap::from_iter([(header::CONTENT_TYPE, JSON)]);
+    Ok(Part { status: StatusCode::OK, headers, body, memory: None, waited })
 }
 
 async fn all_have_left(callers: &mut [oneshot::Sender<Answer>]) {
@@ -182,123 +173,99 @@ async fn call(
     connection: PooledConnection,
     slot: Slot,
 ) -> Outcome {
-    let bodies: Vec<Bytes> = requests.iter().map(|request| request.call.body.received()).collect();
-    let length = bodies.iter().map(Bytes::len).sum();
-    let count = bodies.len();
-    let Some(MergedRequest { call, .. }) = requests.first_mut() else {
-        return Outcome::Split(Vec::new());
-    };
-    let upstream = Arc::clone(&call.upstream);
-    let mut own_body = None;
-    if count > 1 {
-        let (upstream, bodies) = (Arc::clone(&upstream), bodies.clone());
-        let merged = compute(length, move || batcher(&upstream)?.merge(&bodies)).await;
-        let merged = merged.map(|merged| RequestBody::own(merged, &gateway.buffers));
-        match merged {
-            Ok(merged) => own_body = Some(std::mem::replace(&mut call.body, merged)),
-            Err(bad) => return Outcome::Failed(CallFailure::BadAnswer(bad)),
-        }
-    }
-    gateway.metrics.batch_size.record(to_f64(count));
+    let are_equal = are_equal(requests);
+    let distinct = requests.iter().take(if are_equal { 1 } else { usize::MAX });
+    let bodies: Vec<Bytes> = distinct.map(|request| request.call.json()).collect();
+    gateway.metrics.batch_size.record(to_f64(requests.len()));
+    let Some(MergedRequest { call, .. }) = requests.first_mut() else { return Outcome::Again };
+    let (upstream, length) = (Arc::clone(&call.upstream), bodies.iter().map(Bytes::len).sum());
     let within = upstream.first_byte_timeout;
-    let sent = clock::timeout(within, exchange(gateway, key, call, connection, slot)).await;
-    if let Some(own_body) = own_body {
-        call.body = own_body;
-    }
-    let (status, content_type, answer) = match sent {
-        Ok(Ok(Reply::Answer(status, content_type, answer))) => (status, content_type, answer),
-        Ok(Ok(Reply::Again)) => return Outcome::Again { are_separate: false },
-        Ok(Err(cause)) => return Outcome::Failed(cause),
-        Err(_) => return Outcome::Failed(CallFailure::TimedOut { within }),
+    let own_body = match compute(length, move || batcher(&upstream)?.merge(&bodies)).await {
+        Ok(merged) => std::mem::replace(&mut call.body, RequestBody::own(merged, &gateway.buffers)),
+        Err(bad) => return Outcome::Failed(CallFailure::BadAnswer(bad)),
     };
-    if !status.is_success() {
-        let is_about_content = matches!(status.as_u16(), 400 | 404 | 413 | 414 | 422);
-        if count > 1 && is_about_content {
-            // One of the requests may be at fault. The others must not suffer.
-            return Outcome::Again { are_separate: true };
+    let sent = clock::timeout(within, exchange(gateway, key, call, connection, slot)).await;
+    call.body = own_body;
+    match sent {
+        Ok(Ok(Reply::Answer(status, headers, body))) => {
+            divide(gateway, key, requests, (status, headers, body)).await
         }
-        let is_passed_on = batcher(&upstream).is_ok_and(Batcher::passes_errors_on);
-        return if is_passed_on {
-            Outcome::PassOn(status, content_type, answer)
-        } else {
-            Outcome::Failed(CallFailure::Status { status: status.as_u16() })
-        };
-    }
-    let length = answer.len();
-    match compute(length, move || batcher(&upstream)?.split(&bodies, &answer)).await {
-        Ok(parts) => Outcome::Split(parts),
-        Err(bad) => Outcome::Failed(CallFailure::BadAnswer(bad)),
+        Ok(Ok(Reply::TooLarge(cause))) if !are_equal => Outcome::Halve(Some(cause)),
+        Ok(Ok(Reply::Again)) => Outcome::Again,
+        Ok(Ok(Reply::TooLarge(cause)) | Err(cause)) => Outcome::Failed(cause),
+        Err(_) => Outcome::Failed(CallFailure::TimedOut { within }),
     }
 }
 
-enum Reply {
-    Answer(StatusCode, Option<HeaderValue>, Bytes),
-    /// The requests have to be sent again.
-    Again,
+fn are_equal(requests: &[MergedRequest]) -> bool {
+    let mut groups = requests.iter().map(|request| request.groups.equal);
+    groups.next().is_none_or(|first| groups.all(|other| other == first))
 }
 
-/// Sends the call and reads the whole answer.
-async fn exchange(
+/// Decides what each request gets of an answer.
+fn divide(
     gateway: &Arc<Gateway>,
     key: &QueueKey,
-    call: &mut Call,
-    connection: PooledConnection,
-    slot: Slot,
-) -> Result<Reply, CallFailure> {
-    let sent = Box::pin(call.send(connection, slot)).await;
-    let Some(Sent { mut answer, began_after, .. }) = sent.map_err(|error| to_failure(&error))?
-    else {
-        return Ok(Reply::Again);
+    requests: &[MergedRequest],
+    (status, mut headers, body): (StatusCode, HeaderMap, Bytes),
+) -> impl Future<Output = Outcome> + Send + use<> {
+    let (gateway, name, are_equal) =
+        (Arc::clone(gateway), key.upstream.clone(), are_equal(requests));
+    let first = requests.first().map(|first| (Arc::clone(&first.call.upstream), first.groups));
+    let request = |MergedRequest { call, .. }: &MergedRequest| Request {
+        body: call.json(),
+        is_relayed: call.is_relayed,
     };
-    gateway.metrics.response_began(began_after);
-    let status = answer.head.status;
-    if retry::is_refusal(status, &answer.head.headers) {
-        answer.peek().await;
-        let refused = RefusedCall { method: &call.method, headers: &call.headers, unannounced: 0 };
-        let consequence = retry::consequence(status, &answer.head.headers, &answer.start, refused);
-        if let Some(pause) = consequence.pause {
-            let pause =
-                if consequence.is_announced { pause } else { next_pause(gateway, key, call) };
-            gateway.queue.pause(&call.wanted, pause).await;
+    let requests: Vec<Request> = requests.iter().map(request).collect();
+    async move {
+        let Some((upstream, groups)) = first else { return Outcome::Again };
+        let failure = CallFailure::Status { status: status.as_u16() };
+        if !are_equal && may_be_about_content(status) {
+            return Outcome::Halve(Some(failure));
         }
-        if consequence.is_repeated {
-            return Ok(Reply::Again);
+        if !are_equal && status.is_success() && is_partial(status, &headers) {
+            return Outcome::Halve(None);
         }
-    } else {
-        gateway.batches.with(key, |queue| queue.refusals = 0);
+        if !status.is_success() && !batcher(&upstream).is_ok_and(Batcher::passes_errors_on) {
+            return Outcome::Failed(failure);
+        }
+        let is_whole = are_equal || !status.is_success();
+        let length = body.len() + requests.iter().map(|it| it.body.len()).sum::<usize>();
+        let mut parts = Parts::new(body, requests, gateway.buffers.room());
+        let mut habits = gateway.batches.habits.get(&groups);
+        let split = compute(length, move || {
+            let batcher = batcher(&upstream)?;
+            let split = if is_whole { Batcher::share } else { Batcher::split };
+            split(batcher, &mut parts, &mut habits).map(|()| (parts.finish(), habits))
+        });
+        let ((parts, bytes), habits) = match split.await {
+            Ok(split) => split,
+            Err(bad) => return Outcome::Failed(CallFailure::BadAnswer(bad)),
+        };
+        gateway.batches.habits.learn(&name, &groups, habits);
+        if is_whole {
+            clean_response(&mut headers);
+        } else {
+            // The others describe the whole answer.
+            headers.clear();
+        }
+        if status.is_success() {
+            headers.entry(header::CONTENT_TYPE).or_insert(JSON);
+        }
+        Outcome::Split(status, headers, parts, Arc::new(Reservation::own(bytes, &gateway.buffers)))
     }
-    let headers = &answer.head.headers;
-    if let Some(coding) =
-        headers.get(header::CONTENT_ENCODING).filter(|coding| *coding != "identity")
-    {
-        let rule = format!("is compressed by {coding:?}, although the request has excluded that");
-        return Err(CallFailure::BadAnswer(BadBody(rule)));
-    }
-    let content_type = headers.get(header::CONTENT_TYPE).cloned();
-    let mut memory = Reservation::new(&gateway.buffers);
-    let body = answer.read(MAX_ANSWER_BYTES, &mut memory).await;
-    let body = body.map_err(|reason| CallFailure::BadAnswer(BadBody(reason)))?;
-    Ok(Reply::Answer(status, content_type, body))
 }
 
-/// How long the connection pauses after a refusal that names no time: one interval of its limit,
-/// then twice as long each time.
-fn next_pause(gateway: &Gateway, key: &QueueKey, call: &Call) -> Duration {
-    let refusals = gateway.batches.with(key, |queue| {
-        queue.refusals = queue.refusals.saturating_add(1);
-        queue.refusals
-    });
-    let interval = call.upstream.rate_limits.first().map_or(Duration::ZERO, |limit| limit.window());
-    let interval = interval.max(Duration::from_secs(1));
-    let doubled = interval.saturating_mul(1 << refusals.unwrap_or(1).saturating_sub(1).min(16));
-    doubled.min(MAX_PAUSE.max(interval))
+/// Whether one id, or the number of ids, may have caused an error.
+fn may_be_about_content(status: StatusCode) -> bool {
+    matches!(status.as_u16(), 400 | 403 | 404 | 409 | 410 | 413 | 414 | 422)
 }
 
-fn to_failure(error: &GatewayError) -> CallFailure {
-    if let GatewayError::FirstByteTimeout { within } = error {
-        return CallFailure::TimedOut { within: *within };
-    }
-    CallFailure::Unreachable { reason: error.to_string() }
+/// Whether the head of a successful answer says that it has further pages, or that some ids failed.
+fn is_partial(status: StatusCode, headers: &HeaderMap) -> bool {
+    let mut links = headers.get_all(header::LINK).iter().filter_map(|value| value.to_str().ok());
+    matches!(status, StatusCode::PARTIAL_CONTENT | StatusCode::MULTI_STATUS)
+        || links.any(|links| links.contains("next"))
 }
 
 #[expect(clippy::cast_precision_loss, reason = "a batch has at most 10,000 requests")]

@@ -10,6 +10,7 @@ use crate::wire::v1;
 
 /// The most requests that can be merged.
 const LARGEST_BATCH: u32 = 10_000;
+const MOST_IDS: u32 = 1_000_000;
 const MOST_CALLS: u32 = 1_000;
 const LONGEST_DELAY: Duration = Duration::from_secs(10);
 /// The maximum length of a path or a pointer in bytes.
@@ -17,6 +18,7 @@ const MAX_TEXT_BYTES: usize = 512;
 
 /// The defaults.
 const MAX_SIZE: u32 = 100;
+const MAX_IDS: u32 = 1_000;
 const DELAY: Duration = Duration::from_millis(10);
 const MAX_CALLS: u32 = 1;
 const IDS: &str = "/ids";
@@ -30,6 +32,8 @@ pub(crate) struct Batching {
     pub path: String,
     /// The most requests that are merged into one.
     pub max_size: u32,
+    /// The most ids of a merged request. A request with more is sent alone.
+    pub max_ids: u32,
     /// How long the first request waits for others while the upstream is idle.
     pub delay: Duration,
     /// How many calls this node makes at the same time.
@@ -59,6 +63,18 @@ impl Format {
         }
     }
 
+    /// What an operator has to know about a definition. `None` if merging is safe.
+    pub(crate) const fn warning(&self) -> Option<&'static str> {
+        match self {
+            Self::Trapi(Trapi { expands_ids: None, .. }) => Some(
+                "if this provider also answers for subclasses or synonyms of an id, merged callers \
+                 can lose results until an answer shows it: set expands_ids to true if it does, and \
+                 to false if it does not",
+            ),
+            Self::None | Self::Trapi(_) | Self::JsonArray(_) => None,
+        }
+    }
+
     /// Merges and splits. `None` if requests are not merged.
     pub(super) fn batcher(&self) -> Option<&dyn Batcher> {
         match self {
@@ -81,7 +97,10 @@ impl Batching {
         let format = match message.format.as_str() {
             "" => return Err(BadField::missing("format")),
             "none" => Format::None,
-            "trapi" => Format::Trapi(Trapi { strict_errors: message.strict_errors }),
+            "trapi" => Format::Trapi(Trapi {
+                strict_errors: message.strict_errors,
+                expands_ids: message.expands_ids,
+            }),
             "json-array" => Format::JsonArray(JsonArray {
                 ids: pointer("ids", message.ids.as_deref().unwrap_or(IDS))?,
                 items: pointer("items", message.items.as_deref().unwrap_or_default())?,
@@ -106,28 +125,33 @@ impl Batching {
         }
         let max_size = number("max_size", message.max_size, MAX_SIZE, LARGEST_BATCH)?;
         let max_calls = number("max_calls", message.max_calls, MAX_CALLS, MOST_CALLS)?;
-        Ok(Self { format, path, max_size, delay, max_calls })
+        let max_ids = number("max_ids", message.max_ids, MAX_IDS, MOST_IDS)?;
+        Ok(Self { format, path, max_size, max_ids, delay, max_calls })
     }
 
     /// Converts the definition. All fields are set that its format has.
     pub(in crate::gateway) fn to_message(&self) -> v1::Batching {
-        let (mut strict_errors, mut ids, mut items, mut id) = Default::default();
+        let (mut trapi, mut ids, mut items, mut id) = Default::default();
         match &self.format {
             Format::None => {}
-            Format::Trapi(trapi) => strict_errors = trapi.strict_errors,
+            Format::Trapi(own) => trapi = *own,
             Format::JsonArray(array) => {
                 ids = Some(array.ids.to_string());
                 items = Some(array.items.to_string());
                 id = Some(array.id.to_string());
             }
         }
+        let Trapi { strict_errors, expands_ids } = trapi;
         v1::Batching {
             format: self.format.name().to_owned(),
             path: self.path.clone(),
             max_size: Some(self.max_size),
             delay: Some(to_duration(self.delay)),
             max_calls: Some(self.max_calls),
+            // Not the default, so that a definition has the same bytes as in a former release.
+            max_ids: Some(self.max_ids).filter(|max| *max != MAX_IDS),
             strict_errors,
+            expands_ids,
             ids,
             items,
             id,

@@ -10,7 +10,7 @@ use tokio::task::JoinSet;
 use super::batcher::CallFailure;
 use super::calls::{Batch, answer_all, run};
 use super::queue::Position;
-use super::{Batching, QueueKey};
+use super::{Batching, Member, QueueKey};
 use crate::clock;
 use crate::engine::time::Timestamp;
 use crate::gateway::call::{Slot, reserve};
@@ -46,7 +46,7 @@ struct Dispatcher {
 impl Drop for Dispatcher {
     fn drop(&mut self) {
         if !self.has_ended {
-            let removed = self.gateway.batches.0.lock().remove(&self.key);
+            let removed = self.gateway.batches.queues.lock().remove(&self.key);
             drop(removed);
         }
     }
@@ -86,7 +86,7 @@ fn to_size(number: u32) -> usize {
 
 impl Dispatcher {
     fn next(&mut self, is_idle: bool) -> Next {
-        let mut queues = self.gateway.batches.0.lock();
+        let mut queues = self.gateway.batches.queues.lock();
         let first = queues.get(&self.key).and_then(|queue| queue.requests.first());
         if let Some((position, member)) = first {
             let (call, arrived_at) = (&member.request.call, member.request.arrived_at);
@@ -135,13 +135,18 @@ async fn take(
         reserved = reserving => reserved,
         _ = changes.wait_for(|position| *position != Some(first.position)) => return None,
     };
-    let max_size = to_size(first.batching.max_size);
+    let (max_size, max_ids) = (to_size(first.batching.max_size), to_size(first.batching.max_ids));
     let take = || {
         let taken = gateway.batches.with(key, |queue| {
             // The upstream may have been replaced, and another request be first since.
             let (_, member) = queue.requests.first()?;
             let has_origin = member.request.call.origin == first.origin;
-            has_origin.then(|| queue.requests.take_batch(max_size))?
+            let (mut size, mut ids) = (0, 0);
+            let fits = |member: &Member| {
+                (size, ids) = (size + 1, ids + member.request.ids());
+                size <= max_size && ids <= max_ids
+            };
+            has_origin.then(|| queue.requests.take_batch(fits))?
         });
         taken.flatten()
     };
@@ -159,7 +164,8 @@ async fn take(
         Err(error) => {
             let removed = gateway.batches.with(key, |queue| queue.requests.remove(first.position));
             if let Some(member) = removed.flatten() {
-                drop(member.caller.send(Err(error)));
+                let failure = member.request.last_failure.lock().take();
+                drop(member.caller.send(failure.unwrap_or(Err(error))));
             }
             None
         }

@@ -9,7 +9,9 @@ use serde::de::IgnoredAny;
 use serde_json::Value;
 
 use super::batcher::{BadBody, Batcher, CallFailure};
+use super::habits::Habits;
 use super::json_array::{JsonArray, Pointer};
+use super::parts::Parts;
 use super::trapi::Trapi;
 
 const CORPUS: [&str; 4] = [
@@ -62,21 +64,19 @@ fn any_body() -> impl Strategy<Value = Vec<u8>> {
 
 fn check(batcher: &dyn Batcher, first: &[u8], second: &[u8], answer: &[u8]) -> Result<(), BadBody> {
     drop(batcher.failure(first, &CallFailure::Status { status: 500 }));
-    let groups = [first, second].map(|request| batcher.group(request));
-    let [first_group, second_group] = groups;
-    let requests = if first_group? == second_group? { vec![first, second] } else { vec![first; 2] };
-    let requests: Vec<Bytes> = requests.into_iter().map(Bytes::copy_from_slice).collect();
+    let (group, other) = (batcher.shape(first)?.group, batcher.shape(second)?.group);
+    let requests = if group.is_some() && group == other { [first, second] } else { [first; 2] };
+    let requests = requests.map(Bytes::copy_from_slice);
     let merged = batcher.merge(&requests)?;
-    assert_eq!(batcher.group(&merged), batcher.group(first), "a merged request changes its group");
-    for requests in [&requests[..1], &requests] {
-        let parts = batcher.split(requests, answer)?;
-        assert_eq!(parts.len(), requests.len());
-        if requests.len() > 1 {
-            for part in parts {
-                // A `Value` has no room for some numbers.
-                serde_json::from_slice::<IgnoredAny>(&part).expect("each part is valid JSON");
-            }
-        }
+    if group.is_some() {
+        assert_eq!(batcher.shape(&merged)?.group, group, "a merged request changes its group");
+    }
+    batcher.share(&mut Parts::of(&requests[..1], answer), &mut Habits::default())?;
+    let mut parts = Parts::of(&requests, answer);
+    batcher.split(&mut parts, &mut Habits::default())?;
+    for part in parts.bodies().into_iter().flatten() {
+        // A `Value` has no room for some numbers.
+        serde_json::from_slice::<IgnoredAny>(&part).expect("each part is valid JSON");
     }
     Ok(())
 }
@@ -88,7 +88,7 @@ proptest! {
     ) {
         let pointer = |text| Pointer::parse(text).unwrap();
         let (ids, items, id) = (pointer("/ids"), pointer("/items"), pointer("/id"));
-        let (trapi, json_array) = (Trapi { strict_errors: false }, JsonArray { ids, items, id });
+        let (trapi, json_array) = (Trapi::default(), JsonArray { ids, items, id });
         for batcher in [&trapi as &dyn Batcher, &json_array] {
             drop(check(batcher, &first, &second, &answer));
             drop(check(batcher, &first, &first, &answer));
@@ -100,10 +100,11 @@ proptest! {
 fn the_corpus_is_understood() {
     let query = Bytes::from_static(CORPUS[0].as_bytes());
     for answer in &CORPUS[1..3] {
-        let parts = Trapi { strict_errors: false }
-            .split(&[query.clone(), query.clone()], answer.as_bytes());
-        for part in parts.unwrap() {
-            let part: Value = serde_json::from_slice(&part).unwrap();
+        let mut parts = Parts::of(&[query.clone(), query.clone()], answer);
+        let trapi = Trapi { expands_ids: Some(false), ..Trapi::default() };
+        trapi.split(&mut parts, &mut Habits::default()).unwrap();
+        for part in parts.bodies() {
+            let part: Value = serde_json::from_slice(&part.unwrap()).unwrap();
             assert_eq!(part["message"]["results"].as_array().map(Vec::len), Some(1));
         }
     }

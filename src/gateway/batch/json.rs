@@ -24,6 +24,12 @@ pub(crate) struct JsonBatching {
     max_size: Option<u32>,
     #[serde(
         default,
+        deserialize_with = "optional_positive",
+        skip_serializing_if = "Option::is_none"
+    )]
+    max_ids: Option<u32>,
+    #[serde(
+        default,
         deserialize_with = "optional_seconds",
         skip_serializing_if = "Option::is_none"
     )]
@@ -36,6 +42,8 @@ pub(crate) struct JsonBatching {
     max_calls: Option<u32>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     strict_errors: bool,
+    #[serde(default, deserialize_with = "optional", skip_serializing_if = "Option::is_none")]
+    expands_ids: Option<bool>,
     #[serde(default, deserialize_with = "optional", skip_serializing_if = "Option::is_none")]
     ids: Option<String>,
     #[serde(default, deserialize_with = "optional", skip_serializing_if = "Option::is_none")]
@@ -54,6 +62,8 @@ impl JsonBatching {
             format: self.format,
             path: self.path,
             max_size: self.max_size,
+            max_ids: self.max_ids,
+            expands_ids: self.expands_ids,
             delay: delay.transpose()?.map(to_duration),
             max_calls: self.max_calls,
             strict_errors: self.strict_errors,
@@ -71,6 +81,8 @@ impl From<&Batching> for JsonBatching {
             format: message.format,
             path: message.path,
             max_size: message.max_size,
+            max_ids: message.max_ids,
+            expands_ids: message.expands_ids,
             delay_seconds: message.delay.map(in_seconds),
             max_calls: message.max_calls,
             strict_errors: message.strict_errors,

@@ -12,17 +12,24 @@
 //! the cluster has only the first request of each node.
 //!
 //! Promises: the first request chooses the group; other groups keep their positions. Each caller
-//! gets its own answer, or an error. A request is not sent when its caller has left.
+//! gets what it would have got alone: if an answer leaves doubt, its request is sent again with
+//! fewer others. A request is not sent when its caller has left.
 
 mod batcher;
 mod calls;
 mod definition;
 mod dispatcher;
 #[cfg(test)]
+mod equivalence;
+mod exchange;
+#[cfg(test)]
 mod fuzz;
+mod grouping;
+mod habits;
 mod json;
 mod json_array;
 mod object;
+mod parts;
 mod queue;
 mod trapi;
 
@@ -30,18 +37,19 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::body::Bytes;
-use axum::http::{HeaderValue, StatusCode};
+use axum::http::{HeaderMap, StatusCode};
 use parking_lot::Mutex;
 use tokio::sync::{oneshot, watch};
 
 pub(crate) use self::batcher::CallFailure;
-use self::calls::group;
 pub(crate) use self::definition::Batching;
 #[cfg(feature = "cli")]
 pub(crate) use self::definition::Format;
+use self::grouping::{Groups, KnownHabits};
 pub(crate) use self::json::JsonBatching;
+use self::parts::Pieces;
 use self::queue::{GroupQueue, Position};
+use super::body::Reservation;
 use super::call::Call;
 use super::{Gateway, GatewayError};
 use crate::clock;
@@ -50,7 +58,10 @@ use crate::engine::time::Timestamp;
 
 /// The requests of one node that can be merged.
 #[derive(Debug, Default)]
-pub(super) struct Batches(Mutex<HashMap<QueueKey, BatchQueue>>);
+pub(super) struct Batches {
+    queues: Mutex<HashMap<QueueKey, BatchQueue>>,
+    habits: KnownHabits,
+}
 
 /// Identifies the queue of one connection of an upstream.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
@@ -80,6 +91,16 @@ struct Member {
 struct MergedRequest {
     call: Box<Call>,
     arrived_at: Timestamp,
+    groups: Groups,
+    /// What the caller gets if its time ends while the cause of a failed call is searched for.
+    last_failure: Arc<Mutex<Option<Answer>>>,
+}
+
+impl MergedRequest {
+    /// How many ids it adds to a call.
+    const fn ids(&self) -> usize {
+        self.groups.ids
+    }
 }
 
 type Answer = Result<Part, GatewayError>;
@@ -88,8 +109,10 @@ type Answer = Result<Part, GatewayError>;
 #[derive(Debug, Clone)]
 pub(super) struct Part {
     pub status: StatusCode,
-    pub content_type: Option<HeaderValue>,
-    pub body: Bytes,
+    pub headers: HeaderMap,
+    pub body: Pieces,
+    /// Counts what was copied for the parts of the same answer.
+    pub memory: Option<Arc<Reservation>>,
     /// How long the request has waited for its call.
     pub waited: Duration,
 }
@@ -101,6 +124,7 @@ pub(super) struct Place {
     key: QueueKey,
     position: Position,
     answer: oneshot::Receiver<Answer>,
+    last_failure: Arc<Mutex<Option<Answer>>>,
 }
 
 impl Batches {
@@ -113,13 +137,16 @@ impl Batches {
         call: Box<Call>,
         arrived_at: Timestamp,
     ) -> Result<Place, GatewayError> {
-        let group = group(&call).await?;
+        let groups = Groups::of(&call).await?;
         let gateway = Arc::clone(&call.gateway);
+        let group = groups.first(gateway.batches.habits.get(&groups));
         let connection = call.wanted.connection.clone();
         let key = QueueKey { upstream, connection: connection.key().clone() };
         let (caller, answer) = oneshot::channel();
-        let request = MergedRequest { call, arrived_at };
-        let mut queues = gateway.batches.0.lock();
+        let last_failure = Arc::default();
+        let request =
+            MergedRequest { call, arrived_at, groups, last_failure: Arc::clone(&last_failure) };
+        let mut queues = gateway.batches.queues.lock();
         let is_new = !queues.contains_key(&key);
         let queue = queues.entry(key.clone()).or_default();
         let position = queue.requests.arrive(connection.niceness(), arrived_at);
@@ -130,11 +157,11 @@ impl Batches {
             let dispatching = dispatcher::dispatch(Arc::clone(&gateway), key.clone());
             gateway.runtime.spawn(dispatching);
         }
-        Ok(Place { gateway, key, position, answer })
+        Ok(Place { gateway, key, position, answer, last_failure })
     }
 
     fn with<T>(&self, key: &QueueKey, change: impl FnOnce(&mut BatchQueue) -> T) -> Option<T> {
-        let mut queues = self.0.lock();
+        let mut queues = self.queues.lock();
         let queue = queues.get_mut(key)?;
         let changed = change(queue);
         queue.announce_first();
@@ -151,13 +178,20 @@ impl BatchQueue {
 }
 
 impl Place {
-    /// Waits for the answer. Without a call within `max_wait`, the request leaves the queue.
+    /// Waits for the answer. Without a call within `max_wait`, the request leaves the queue. After
+    /// `patience`, a request whose call has failed is not tried again.
     ///
     /// # Errors
     /// If there is no answer.
-    pub(super) async fn answer(mut self, max_wait: Duration) -> Answer {
-        if let Ok(answer) = clock::timeout(max_wait, &mut self.answer).await {
-            return answer.unwrap_or(Err(GatewayError::Stopping));
+    pub(super) async fn answer(mut self, max_wait: Duration, patience: Duration) -> Answer {
+        let patience = patience.min(max_wait);
+        for span in [patience, max_wait - patience] {
+            if let Ok(answer) = clock::timeout(span, &mut self.answer).await {
+                return answer.unwrap_or(Err(GatewayError::Stopping));
+            }
+            if let Some(failure) = self.last_failure.lock().take() {
+                return failure;
+            }
         }
         if self.leave() {
             return Err(GatewayError::WaitedTooLong { waited: max_wait });

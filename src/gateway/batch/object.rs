@@ -77,6 +77,13 @@ pub(super) fn parse_member<'a, T: Deserialize<'a>>(
     object.get(name).map_or(Ok(None), |&member| parse(member))
 }
 
+/// Whether a value is null, false, zero or empty.
+pub(super) fn is_nothing(value: &RawValue) -> bool {
+    let text = value.get().bytes().filter(|byte| !byte.is_ascii_whitespace());
+    let start: Vec<u8> = text.take(6).collect();
+    matches!(&*start, b"null" | b"false" | b"0" | b"\"\"" | b"[]" | b"{}")
+}
+
 /// The SHA-256 digest of a JSON value. Equal values have equal digests, in whatever order their
 /// objects have their members.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]

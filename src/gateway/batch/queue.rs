@@ -63,15 +63,19 @@ impl<T> GroupQueue<T> {
         Some((*position, self.groups.get(group)?.get(position)?))
     }
 
-    /// Removes the first request and others of its group, in their order and at most `max`. Other
-    /// groups keep their positions.
-    pub(super) fn take_batch(&mut self, max: usize) -> Option<(Group, Vec<(Position, T)>)> {
+    /// Removes the first request and others of its group, in their order and for as long as they
+    /// fit. The first one is taken in any case. Other groups keep their positions.
+    pub(super) fn take_batch(
+        &mut self,
+        mut fits: impl FnMut(&T) -> bool,
+    ) -> Option<(Group, Vec<(Position, T)>)> {
         let group = *self.order.first_key_value()?.1;
         let requests = self.groups.get_mut(&group)?;
-        let mut batch = Vec::with_capacity(requests.len().min(max));
-        while batch.len() < max
-            && let Some((position, request)) = requests.pop_first()
+        let mut batch = Vec::new();
+        while let Some(next) = requests.first_entry()
+            && (fits(next.get()) || batch.is_empty())
         {
+            let (position, request) = next.remove_entry();
             self.order.remove(&position);
             batch.push((position, request));
         }
@@ -98,7 +102,10 @@ mod tests {
     }
 
     fn batches(queue: &mut GroupQueue<usize>, max: usize) -> Vec<Vec<usize>> {
-        let batches = std::iter::from_fn(|| queue.take_batch(max));
+        let batches = std::iter::from_fn(|| {
+            let mut room = 0..max;
+            queue.take_batch(|_| room.next().is_some())
+        });
         batches.map(|(_, batch)| batch.into_iter().map(|(_, number)| number).collect()).collect()
     }
 
@@ -125,7 +132,7 @@ mod tests {
         assert_eq!(queue.remove(positions[0]), Some(0));
         assert_eq!(queue.remove(positions[0]), None);
         assert_eq!(queue.first(), Some((positions[1], &1)));
-        let (group, batch) = queue.take_batch(9).unwrap();
+        let (group, batch) = queue.take_batch(|_| true).unwrap();
         for (position, number) in batch {
             queue.insert(position, group, number);
         }

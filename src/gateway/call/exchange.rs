@@ -79,7 +79,6 @@ impl Call {
                 return Ok(answer);
             }
             unannounced += usize::from(!consequence.is_announced);
-            self.turns.was_refused = true;
             self.turns.begin_again();
             refusal = Some(answer);
         }
@@ -152,7 +151,7 @@ pub(in crate::gateway) async fn reserve(
 ) -> Result<(PooledConnection, Slot), GatewayError> {
     let mut opened = None;
     loop {
-        let slot = Slot(gateway.queue.wait(wanted, turns).await?);
+        let slot = Slot(Some(gateway.queue.wait(wanted, turns).await?));
         let mut connecting = Box::pin(async {
             match opened.take() {
                 Some(connection) => Ok(connection),

@@ -1,16 +1,22 @@
 //! A request that is answered together with others.
 
+use std::convert::Infallible;
 use std::sync::Arc;
+use std::time::Duration;
 
-use axum::body::Body;
-use axum::http::header::{self, HeaderMap};
+use axum::body::{Body, Bytes};
+use axum::http::header;
 use axum::response::Response;
+use futures_util::stream;
 
 use super::Call;
 use super::response::{add_own_headers, response};
 use crate::gateway::GatewayError;
-use crate::gateway::batch::Batches;
+use crate::gateway::batch::{Batches, Part};
 use crate::gateway::record::{Outcome, Record};
+
+/// How long before its caller gives up a request gets the failure of its last call.
+const ANSWER_MARGIN: Duration = Duration::from_millis(300);
 
 impl Call {
     /// Returns the part of an answer that belongs to this request. Dropping the future removes the
@@ -24,21 +30,25 @@ impl Call {
     ) -> Result<Response, GatewayError> {
         let gateway = Arc::clone(&self.gateway);
         let (request_id, max_wait) = (self.request_id.clone(), self.turns.left);
+        let patience = self.answer_within.unwrap_or(max_wait).saturating_sub(ANSWER_MARGIN);
+        // The node that has received the request knows how its caller reaches the gateway.
+        let links = (!self.is_relayed).then(|| self.links());
         let _waiting = gateway.queue.enter()?;
         let arrived_at = gateway.clock.now();
-        if !self.is_relayed
-            && let Some(response) = Box::pin(self.relay(&record.upstream)).await
+        if let Some(links) = &links
+            && let Some(mut response) = Box::pin(self.relay(&record.upstream)).await
         {
             let is_refused = response.headers().contains_key("turnstile-error");
             record.outcome = if is_refused { Outcome::Refused } else { Outcome::Answered };
             record.status = Some(response.status());
+            links.rewrite(response.headers_mut());
             return Ok(response);
         }
         let answer = async {
             let place = Batches::join(record.upstream.clone(), self, arrived_at).await?;
             // Its owner may have died while it waited there.
             let waited = gateway.clock.now().saturating_since(arrived_at);
-            place.answer(max_wait.saturating_sub(waited)).await
+            place.answer(max_wait.saturating_sub(waited), patience.saturating_sub(waited)).await
         };
         let part = match answer.await {
             Ok(part) => part,
@@ -48,15 +58,16 @@ impl Call {
                 return Err(error);
             }
         };
-        let mut headers = HeaderMap::new();
-        if let Some(content_type) = part.content_type {
-            headers.insert(header::CONTENT_TYPE, content_type);
-        }
-        add_own_headers(&mut headers, &request_id, part.waited);
-        record.outcome = Outcome::Answered;
-        record.status = Some(part.status);
-        record.waited = part.waited;
-        record.count(&part.body);
-        Ok(response(part.status, headers, Body::from(part.body)))
+        let Part { status, mut headers, body, memory, waited } = part;
+        links.inspect(|links| links.rewrite(&mut headers));
+        add_own_headers(&mut headers, &request_id, waited);
+        headers.insert(header::CONTENT_LENGTH, body.iter().map(Bytes::len).sum::<usize>().into());
+        (record.outcome, record.status, record.waited) = (Outcome::Answered, Some(status), waited);
+        body.iter().for_each(|piece| record.count(piece));
+        let pieces = (0..).map_while(move |number| {
+            let _counted = &memory;
+            body.get(number).cloned().map(Ok::<_, Infallible>)
+        });
+        Ok(response(status, headers, Body::from_stream(stream::iter(pieces))))
     }
 }

@@ -23,18 +23,21 @@ const WAITED: HeaderName = HeaderName::from_static("turnstile-waited");
 pub(super) struct CalledAs {
     /// `None` if the request names no host.
     host: Option<String>,
-    /// Whether a proxy has received the request with TLS.
+    /// Whether this node or a proxy has received the request with TLS.
     is_tls: bool,
     /// The first segment of the path after [`PREFIX`].
     segment: String,
 }
 
 impl CalledAs {
-    pub(super) fn new(segment: String, uri: &Uri, headers: &HeaderMap) -> Self {
+    pub(super) fn new(segment: String, uri: &Uri, headers: &HeaderMap, is_tls: bool) -> Self {
         let text = |name| headers.get(name).and_then(|value| value.to_str().ok());
         // HTTP/2 has the host in the URI.
         let host = text(header::HOST).or_else(|| Some(uri.authority()?.as_str()));
-        let is_tls = text(HeaderName::from_static("x-forwarded-proto")) == Some("https");
+        // Each proxy may add its scheme. The first one is the client's.
+        let schemes = text(HeaderName::from_static("x-forwarded-proto"));
+        let first = schemes.and_then(|schemes| schemes.split(',').next());
+        let is_tls = is_tls || first.is_some_and(|it| it.trim().eq_ignore_ascii_case("https"));
         Self { host: host.map(str::to_owned), is_tls, segment }
     }
 
@@ -48,14 +51,18 @@ impl CalledAs {
 }
 
 impl Call {
+    pub(super) fn links(&self) -> Links {
+        let gateway = self.called_as.url(self.gateway.config.url.as_deref());
+        Links { upstream: self.url.clone(), gateway }
+    }
+
     pub(super) fn respond(self, mut answer: Answer, mut record: Box<Record>) -> Response {
         let status = answer.head.status;
         record.status = Some(status);
         let mut headers = std::mem::take(&mut answer.head.headers);
         clean_response(&mut headers);
         if headers.contains_key(header::LOCATION) || headers.contains_key(header::LINK) {
-            let gateway = self.called_as.url(self.gateway.config.url.as_deref());
-            Links { upstream: &self.url, gateway }.rewrite(&mut headers);
+            self.links().rewrite(&mut headers);
         }
         add_own_headers(&mut headers, &self.request_id, self.turns.waited);
         let body = answer.into_body(self.upstream.idle_timeout, record);
@@ -91,7 +98,7 @@ mod tests {
                 (HeaderName::from_static(name), HeaderValue::from_static(value))
             });
             let uri = uri.parse().unwrap();
-            CalledAs::new("u~7".to_owned(), &uri, &headers.collect()).url(base)
+            CalledAs::new("u~7".to_owned(), &uri, &headers.collect(), false).url(base)
         };
         assert_eq!(url("/a", &[("host", "n:78")], None), "http://n:78/proxy/u~7");
         assert_eq!(url("http://n:78/a", &[], None), "http://n:78/proxy/u~7");

@@ -178,14 +178,21 @@ mod tests {
         assert_eq!(addresses, ["192.0.1.1:443".parse().unwrap()]);
         let turned = name_server::address_records(&["192.0.1.1", "127.0.0.1"]);
         names.set_records("api.example", turned);
-        assert!(connector.connect(&upstream).await.err().unwrap().is_refusal());
+        assert!(connector.addresses(&upstream).await.unwrap_err().is_refusal());
     }
 
+    /// The tests of [`is_public`] have the other ranges, because it cannot connect.
     #[tokio::test]
     async fn other_targets_than_the_internet_with_tls_are_refused() {
-        for url in ["https://[::ffff:169.254.169.254]", "https://127.0.0.1", "http://1.1.1.1"] {
+        let server = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let port = server.local_addr().unwrap().port();
+        for host in ["https://[::ffff:127.0.0.1]", "https://127.0.0.1", "http://127.0.0.1"] {
+            let (url, is_plain) = (&format!("{host}:{port}"), host.starts_with("http:"));
             let refused = Connector::default().connect(&origin(url)).await.err().unwrap();
             assert!(refused.is_refusal(), "{refused}");
+            assert_eq!(matches!(refused, ConnectError::Unencrypted { .. }), is_plain);
         }
+        server.set_nonblocking(true).unwrap();
+        assert_eq!(server.accept().unwrap_err().kind(), io::ErrorKind::WouldBlock);
     }
 }

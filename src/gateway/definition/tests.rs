@@ -33,6 +33,8 @@ fn fields_that_are_not_set_have_defaults() {
         idle_timeout: Duration::from_secs(300),
         max_body_bytes: 536_870_912,
         early_events: false,
+        no_caller_queues: false,
+        limits: upstream.limits.clone(),
         batching: None,
         credential_key: upstream.credential_key,
     };
@@ -63,6 +65,7 @@ fn the_longest_upstream_survives_the_ledger() {
         idle: Some(to_duration(DAY)),
         max_body_bytes: Some(u64::MAX),
         early_events: true,
+        no_caller_queues: true,
         batching: None,
     };
     let path = || format!("/{}", text(511));
@@ -77,6 +80,8 @@ fn the_longest_upstream_survives_the_ledger() {
             delay: Some(to_duration(Duration::from_secs(10))),
             max_calls: Some(1_000),
             strict_errors: false,
+            max_ids: Some(1_000_000),
+            expands_ids: None,
             ids: Some(path()),
             items: Some(path()),
             id: Some(path()),

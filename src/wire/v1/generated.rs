@@ -1581,6 +1581,16 @@ pub struct ResumeConnectionRequest {
 /// Response of AdminService.ResumeConnection: the connection is not paused.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ResumeConnectionResponse {}
+/// Request of AdminService.ResetConnection.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ResetConnectionRequest {
+    /// The connection. Required.
+    #[prost(message, optional, tag = "1")]
+    pub key: ::core::option::Option<ConnectionKey>,
+}
+/// Response of AdminService.ResetConnection: no charge of the connection counts.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ResetConnectionResponse {}
 /// Request of AdminService.PenalizeConnection.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct PenalizeConnectionRequest {
@@ -1695,15 +1705,17 @@ pub struct Upstream {
     /// Scheme (http or https), host, port and path, at most 2,048 bytes. Required.
     #[prost(string, tag = "2")]
     pub url: ::prost::alloc::string::String,
-    /// Limits of each connection, at most 8. Without limits, requests do not wait.
+    /// Limits of each connection, at most 8. Without limits, requests wait only for an operator's
+    /// limits and for pauses.
     #[prost(message, repeated, tag = "3")]
     pub rate_limits: ::prost::alloc::vec::Vec<RateLimit>,
     /// Platform in the connection keys. Callers of other APIs that use it share the limits. Default:
     /// the name.
     #[prost(string, optional, tag = "4")]
     pub platform: ::core::option::Option<::prost::alloc::string::String>,
-    /// Parts of a request that identify its connection, at most 4: `credential`, `model` or
-    /// `header:NAME`. Default: one connection for all requests, named like the upstream.
+    /// Parts of a request that identify its connection, at most 4: `credential`, `model`,
+    /// `header:NAME`, `credential:header:NAME` or `credential:query:NAME`. Credentials are hashed.
+    /// Default: one connection for all requests, named like the upstream.
     #[prost(string, repeated, tag = "5")]
     pub limit_by: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
     /// Prefixes of model names, at most 64. Models that begin with the same prefix share a connection.
@@ -1741,6 +1753,9 @@ pub struct Upstream {
     /// How waiting requests are merged. Default: they are not.
     #[prost(message, optional, tag = "16")]
     pub batching: ::core::option::Option<Batching>,
+    /// True if callers may not name a queue of their own with `@NAME` in the path.
+    #[prost(bool, tag = "17")]
+    pub no_caller_queues: bool,
 }
 /// How waiting requests for an upstream are merged into one.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -1774,6 +1789,14 @@ pub struct Batching {
     /// For `json-array`: JSON pointer to the id in an item. Default: `/id`.
     #[prost(string, optional, tag = "9")]
     pub id: ::core::option::Option<::prost::alloc::string::String>,
+    /// Largest number of ids in a merged request, 1 to 1,000,000. A request with more is sent alone.
+    /// Default: 1,000.
+    #[prost(uint32, optional, tag = "10")]
+    pub max_ids: ::core::option::Option<u32>,
+    /// For `trapi`: true if the provider also answers for subclasses or synonyms of an id. Then only
+    /// equal queries share a call. Default: as soon as an answer shows it.
+    #[prost(bool, optional, tag = "11")]
+    pub expands_ids: ::core::option::Option<bool>,
 }
 /// Request of AdminService.SetUpstream.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -2332,6 +2355,32 @@ pub mod admin_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
+        /// Forgets all charges of a connection, for example after a wrong report of tokens. Its pauses and
+        /// its limits stay. FAILED_PRECONDITION until all nodes run a release that can do this.
+        pub async fn reset_connection(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ResetConnectionRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ResetConnectionResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = crate::wire::protobuf::ProtobufCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/turnstile.v1.AdminService/ResetConnection",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("turnstile.v1.AdminService", "ResetConnection"));
+            self.inner.unary(req, path, codec).await
+        }
         /// Stops all grants for a connection for some time, such as the platform's own Retry-After. Never
         /// shortens a longer pause.
         pub async fn penalize_connection(
@@ -2635,6 +2684,15 @@ pub mod admin_service_server {
             request: tonic::Request<super::ResumeConnectionRequest>,
         ) -> std::result::Result<
             tonic::Response<super::ResumeConnectionResponse>,
+            tonic::Status,
+        >;
+        /// Forgets all charges of a connection, for example after a wrong report of tokens. Its pauses and
+        /// its limits stay. FAILED_PRECONDITION until all nodes run a release that can do this.
+        async fn reset_connection(
+            &self,
+            request: tonic::Request<super::ResetConnectionRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ResetConnectionResponse>,
             tonic::Status,
         >;
         /// Stops all grants for a connection for some time, such as the platform's own Retry-After. Never
@@ -3183,6 +3241,51 @@ pub mod admin_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = ResumeConnectionSvc(inner);
+                        let codec = crate::wire::protobuf::ProtobufCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/turnstile.v1.AdminService/ResetConnection" => {
+                    #[allow(non_camel_case_types)]
+                    struct ResetConnectionSvc<T: AdminService>(pub Arc<T>);
+                    impl<
+                        T: AdminService,
+                    > tonic::server::UnaryService<super::ResetConnectionRequest>
+                    for ResetConnectionSvc<T> {
+                        type Response = super::ResetConnectionResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ResetConnectionRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as AdminService>::reset_connection(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ResetConnectionSvc(inner);
                         let codec = crate::wire::protobuf::ProtobufCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(
@@ -5704,6 +5807,26 @@ pub struct RingMember {
     #[prost(uint32, tag = "2")]
     pub shards: u32,
 }
+/// Asks a node to answer as soon as it knows an operator's change, or after a second.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CatchUpRequest {
+    /// Index of the log entry that the node must have applied.
+    #[prost(uint64, tag = "1")]
+    pub applied_index: u64,
+    /// True if the observers that follow the node must know its upstreams, too.
+    #[prost(bool, tag = "2")]
+    pub includes_observers: bool,
+    /// Index of the log entry whose change of the upstreams the node must know.
+    #[prost(uint64, tag = "3")]
+    pub upstreams_index: u64,
+}
+/// The answer to a CatchUpRequest.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CatchUpResponse {
+    /// Index of the newest entry of the node's log.
+    #[prost(uint64, tag = "1")]
+    pub last_log_index: u64,
+}
 /// Request of PeerService.Call.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct CallRequest {
@@ -5837,6 +5960,10 @@ pub struct RoutedAcquire {
     /// Limits of the connection, as declared by the caller.
     #[prost(message, repeated, tag = "7")]
     pub limits: ::prost::alloc::vec::Vec<RateLimit>,
+    /// Stands for the upstream that the limits come from, 1 to 65,535. They replace its former ones.
+    /// 0 if they are a caller's.
+    #[prost(uint32, tag = "13")]
+    pub issuer: u32,
     /// Time at which the request began to wait, by the clock of `RouteRequest.stamp_nanos`. Set only
     /// if it has already waited at an earlier owner.
     #[prost(fixed64, optional, tag = "8")]
@@ -5872,7 +5999,7 @@ pub struct RoutedAdjustment {
     #[prost(fixed64, tag = "2")]
     pub epoch: u64,
     /// The change.
-    #[prost(oneof = "routed_adjustment::Adjustment", tags = "3, 4, 5, 6, 7")]
+    #[prost(oneof = "routed_adjustment::Adjustment", tags = "3, 4, 5, 6, 7, 8")]
     pub adjustment: ::core::option::Option<routed_adjustment::Adjustment>,
 }
 /// Nested message and enum types in `RoutedAdjustment`.
@@ -5895,6 +6022,9 @@ pub mod routed_adjustment {
         /// Returns an unused slot.
         #[prost(message, tag = "7")]
         Release(super::PermitToken),
+        /// Forgets all charges of the connection.
+        #[prost(message, tag = "8")]
+        Reset(super::RoutedEnd),
     }
 }
 /// The estimated and the actual cost of one grant.
@@ -6064,7 +6194,7 @@ pub struct RoutedAhead {
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RoutedAdjusted {
     /// The result.
-    #[prost(oneof = "routed_adjusted::Outcome", tags = "1, 2, 3, 4, 5, 6")]
+    #[prost(oneof = "routed_adjusted::Outcome", tags = "1, 2, 3, 4, 5, 6, 7")]
     pub outcome: ::core::option::Option<routed_adjusted::Outcome>,
 }
 /// Nested message and enum types in `RoutedAdjusted`.
@@ -6090,6 +6220,9 @@ pub mod routed_adjusted {
         /// The slot is free again.
         #[prost(message, tag = "6")]
         Released(super::RoutedReleased),
+        /// No charge counts any more.
+        #[prost(message, tag = "7")]
+        Reset(super::RoutedEnd),
     }
 }
 /// A slot that was returned.
@@ -6312,6 +6445,8 @@ pub enum CallKind {
     AdminQuery = 5,
     /// A GreetRequest, answered with a GreetResponse.
     Greet = 6,
+    /// A CatchUpRequest, answered with a CatchUpResponse.
+    CatchUp = 7,
 }
 impl CallKind {
     /// String value of the enum field names used in the ProtoBuf definition.
@@ -6327,6 +6462,7 @@ impl CallKind {
             Self::TriggerElection => "CALL_KIND_TRIGGER_ELECTION",
             Self::AdminQuery => "CALL_KIND_ADMIN_QUERY",
             Self::Greet => "CALL_KIND_GREET",
+            Self::CatchUp => "CALL_KIND_CATCH_UP",
         }
     }
     /// Creates an enum from field names used in the ProtoBuf definition.
@@ -6339,6 +6475,7 @@ impl CallKind {
             "CALL_KIND_TRIGGER_ELECTION" => Some(Self::TriggerElection),
             "CALL_KIND_ADMIN_QUERY" => Some(Self::AdminQuery),
             "CALL_KIND_GREET" => Some(Self::Greet),
+            "CALL_KIND_CATCH_UP" => Some(Self::CatchUp),
             _ => None,
         }
     }

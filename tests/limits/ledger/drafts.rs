@@ -66,6 +66,7 @@ pub(super) enum DraftAction {
     Penalize(u64),
     Pause,
     Resume,
+    Reset,
     /// Returns a slot of the charge `of`, counted back from the last one.
     Release {
         of: usize,
@@ -155,8 +156,12 @@ pub(super) fn action() -> impl Strategy<Value = (DraftAction, usize)> {
     let release = (0..3_usize, 0..3_u64, cost(3))
         .prop_map(|(of, permit, cost)| DraftAction::Release { of, permit, cost });
     let penalty = (1..20_u64).prop_map(DraftAction::Penalize);
-    let pauses =
-        prop_oneof![3 => penalty, 1 => Just(DraftAction::Pause), 3 => Just(DraftAction::Resume)];
+    let pauses = prop_oneof![
+        3 => penalty,
+        1 => Just(DraftAction::Pause),
+        3 => Just(DraftAction::Resume),
+        1 => Just(DraftAction::Reset),
+    ];
     (prop_oneof![15 => slots, 2 => pauses, 4 => reconcile, 3 => release], 0..6_usize)
 }
 

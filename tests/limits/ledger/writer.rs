@@ -95,6 +95,7 @@ impl Writer {
         let action = match action {
             DraftAction::Penalize(millis) => Action::Adjust(Adjustment::Penalize(ms(millis))),
             DraftAction::Pause => Action::Adjust(Adjustment::Pause),
+            DraftAction::Reset => Action::Adjust(Adjustment::Reset(())),
             DraftAction::Resume => Action::Adjust(Adjustment::Resume),
             DraftAction::Release { of, permit, cost } => {
                 let (charge, permit) = self.permit(&key, of, permit);

@@ -11,29 +11,26 @@
 mod registration;
 mod span;
 
-use std::sync::Arc;
 use std::time::Duration;
 
+use axum::Json;
 use axum::extract::{FromRequestParts, Path, Request, State};
 use axum::http::request::Parts;
-use axum::http::{HeaderMap, HeaderValue, StatusCode, Uri};
+use axum::http::{HeaderValue, StatusCode, Uri};
 use axum::response::Response;
-use axum::routing::{get, post};
-use axum::{Json, Router};
 use serde_json::{Value, json};
 
 use self::registration::{Registration, field_name};
+use super::HttpState;
 use super::body::JsonBody;
 use super::error::HttpError;
 use super::gateway::forward;
-use crate::admin::{Admin, AdminError};
-use crate::api::ApiServices;
+use crate::admin::AdminError;
 use crate::api::problem::Problem;
 use crate::clock;
 use crate::engine::ledger::UpstreamName;
-use crate::gateway::{Gateway, GatewayConfig, PREFIX, Upstreams, encode_upstream};
+use crate::gateway::{ANSWER_WITHIN, PREFIX, encode_upstream, header_seconds};
 use crate::wire::fields::BadField;
-use crate::wire::json::value::parse_seconds;
 
 /// How long a caller waits for its answer, unless it says otherwise.
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -53,17 +50,9 @@ const RESERVED: [&str; 9] = [
     "v1",
 ];
 
-#[derive(Debug, Clone)]
-struct BatchingProxy {
-    gateway: Arc<Gateway>,
-    upstreams: Upstreams,
-    admin: Admin,
-    config: Arc<GatewayConfig>,
-}
-
 /// The name in the path.
 #[derive(Debug)]
-struct Name(String);
+pub(super) struct Name(String);
 
 impl<S: Send + Sync> FromRequestParts<S> for Name {
     type Rejection = HttpError;
@@ -75,23 +64,8 @@ impl<S: Send + Sync> FromRequestParts<S> for Name {
     }
 }
 
-/// Builds the routes. Requests are forwarded by `gateway`.
-pub(super) fn routes<S: Clone + Send + Sync + 'static>(
-    api: &ApiServices,
-    gateway: Arc<Gateway>,
-) -> Router<S> {
-    let (upstreams, admin) = (api.upstreams.clone(), api.admin.clone());
-    let proxy = BatchingProxy { gateway, upstreams, admin, config: Arc::clone(&api.gateway) };
-    Router::new()
-        .route("/register/{name}", post(register))
-        .route("/unregister/{name}", get(unregister).delete(unregister))
-        .route("/{name}/query", post(query))
-        .route("/{name}/meta_knowledge_graph", get(meta_knowledge_graph))
-        .with_state(proxy)
-}
-
-async fn register(
-    State(proxy): State<BatchingProxy>,
+pub(super) async fn register(
+    State(proxy): State<HttpState>,
     Name(name): Name,
     body: Result<JsonBody<Registration>, HttpError>,
 ) -> Result<Json<Value>, HttpError> {
@@ -103,7 +77,7 @@ async fn register(
     }
     let interval = registration.request_duration.0.as_secs_f64();
     let upstream = registration.into_upstream(name).map_err(unprocessable)?;
-    let (name, upstream) = encode_upstream(upstream, &proxy.config)
+    let (name, upstream) = encode_upstream(upstream, &proxy.gateway)
         .map_err(|bad| unprocessable(BadField { field: field_name(bad.field), ..bad }))?;
     match proxy.admin.register_upstream(name, upstream).await {
         Ok(()) => Ok(Json(json!({ "status": "created", "request_duration_seconds": interval }))),
@@ -115,8 +89,8 @@ async fn register(
     }
 }
 
-async fn unregister(
-    State(proxy): State<BatchingProxy>,
+pub(super) async fn unregister(
+    State(proxy): State<HttpState>,
     Name(name): Name,
 ) -> Result<Json<Value>, HttpError> {
     let name = UpstreamName::new(&name).map_err(|_| unknown(&name))?;
@@ -128,8 +102,8 @@ async fn unregister(
     }
 }
 
-async fn query(
-    State(proxy): State<BatchingProxy>,
+pub(super) async fn query(
+    State(proxy): State<HttpState>,
     Name(name): Name,
     request: Request,
 ) -> Result<Response, HttpError> {
@@ -138,8 +112,8 @@ async fn query(
     proxy.forward(&name, &batching.path, request).await
 }
 
-async fn meta_knowledge_graph(
-    State(proxy): State<BatchingProxy>,
+pub(super) async fn meta_knowledge_graph(
+    State(proxy): State<HttpState>,
     Name(name): Name,
     request: Request,
 ) -> Result<Response, HttpError> {
@@ -153,7 +127,7 @@ fn unknown(name: &str) -> HttpError {
     Problem::not_found("UNKNOWN_UPSTREAM", &message).into()
 }
 
-impl BatchingProxy {
+impl HttpState {
     /// Forwards a request to a path of the upstream. It ends when the caller's time is over, or the
     /// upstream is unregistered.
     async fn forward(
@@ -162,7 +136,7 @@ impl BatchingProxy {
         path: &str,
         mut request: Request,
     ) -> Result<Response, HttpError> {
-        let within = timeout(request.headers())?;
+        let within = header_seconds(request.headers(), TIMEOUT_HEADER)?.unwrap_or(TIMEOUT);
         let query = request.uri().query().map(|query| format!("?{query}")).unwrap_or_default();
         let mut parts = request.uri().clone().into_parts();
         let target = format!("{PREFIX}{name}{path}{query}").parse();
@@ -172,7 +146,10 @@ impl BatchingProxy {
         // The time is over here first, so that the status is the same in every phase.
         let max_wait = HeaderValue::from(MAX_TIMEOUT.as_secs());
         request.headers_mut().insert("Turnstile-Max-Wait", max_wait);
-        let forwarding = Box::pin(forward(State(Arc::clone(&self.gateway)), request));
+        let seconds = HeaderValue::try_from(within.as_secs_f64().to_string());
+        let seconds = seconds.map_err(|error| BadField::new(TIMEOUT_HEADER, error))?;
+        request.headers_mut().insert(ANSWER_WITHIN, seconds);
+        let forwarding = Box::pin(forward(State(self.clone()), request));
         // Cancel-safe: a request that is dropped leaves its queue.
         tokio::select! {
             biased;
@@ -190,12 +167,4 @@ impl BatchingProxy {
             }
         }
     }
-}
-
-fn timeout(headers: &HeaderMap) -> Result<Duration, BadField> {
-    let Some(value) = headers.get(TIMEOUT_HEADER) else { return Ok(TIMEOUT) };
-    let seconds = value.to_str().ok().and_then(|text| text.parse().ok());
-    let rule = || format!("is {value:?}: must be a number of seconds");
-    let seconds = seconds.ok_or_else(|| BadField::new(TIMEOUT_HEADER, rule()))?;
-    parse_seconds(TIMEOUT_HEADER, seconds, MAX_TIMEOUT)
 }

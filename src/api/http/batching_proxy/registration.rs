@@ -26,19 +26,21 @@ const MIN_WINDOW: Duration = Duration::from_millis(1);
 /// An upstream as clients register it. `null` stands for the default of each optional field.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct Registration {
+pub(in crate::api::http) struct Registration {
     /// The address to which queries go.
     url: String,
     /// How many calls the upstream allows per duration. 0 stands for no limit.
     request_qty: WholeNumber,
-    pub request_duration: Span,
+    pub(super) request_duration: Span,
     /// How many calls may follow each other at once. By default, they have equal distances.
     burst: Option<WholeNumber>,
     max_batch_size: Option<WholeNumber>,
+    max_batch_ids: Option<WholeNumber>,
     batch_delay: Option<Span>,
     timeout: Option<Span>,
     batcher: Option<String>,
     strict_errors: Option<bool>,
+    expands_ids: Option<bool>,
 }
 
 /// The name that a field of the upstream's definition has here.
@@ -46,6 +48,7 @@ pub(super) fn field_name(field: String) -> String {
     match field.as_str() {
         "batching.format" => "batcher",
         "batching.max_size" => "max_batch_size",
+        "batching.max_ids" => "max_batch_ids",
         "batching.delay" => "batch_delay",
         "batching.path" => "url",
         "first_byte" => "timeout",
@@ -71,6 +74,8 @@ impl Registration {
             format: self.batcher.unwrap_or_else(|| "trapi".to_owned()),
             path: last.to_owned(),
             max_size: self.max_batch_size.map(|WholeNumber(size)| size),
+            max_ids: self.max_batch_ids.map(|WholeNumber(ids)| ids),
+            expands_ids: self.expands_ids,
             delay: self.batch_delay.map(|Span(delay)| to_duration(delay)),
             strict_errors: self.strict_errors.unwrap_or_default(),
             ..v1::Batching::default()

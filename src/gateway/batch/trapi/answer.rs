@@ -1,8 +1,7 @@
 //! Answers: which results belong to which query.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
-use axum::body::Bytes;
 use foldhash::fast::RandomState;
 use serde::de::{IgnoredAny, MapAccess};
 use serde::{Deserialize, Deserializer, Serialize};
@@ -10,15 +9,24 @@ use serde_json::Deserializer as Json;
 use serde_json::value::RawValue;
 
 use super::super::batcher::BadBody;
+use super::super::habits::Habits;
 use super::super::object::{FromMembers, Object, Text, parse, parse_member, read};
-use super::LogEntry;
+use super::super::parts::{Parts, Writer};
+use super::Trapi;
 use super::bindings::Bindings;
 use super::knowledge::{Entries, Graphs, KnowledgeGraph, Part, SelectedGraph, Selection};
 use super::query::Query;
 use super::table::Table;
 
-/// How many results that were left out are logged one by one.
-const MAX_LOGGED: usize = 10;
+/// Providers cut their results off at round numbers: a multiple of this one.
+const ROUND_COUNT: usize = 50;
+
+/// The newest version whose answers can be split.
+const NEWEST_VERSION: (u32, u32) = (1, 5);
+
+const EXPANDS_IDS: &str = "it answers for subclasses or synonyms of an id";
+const HAS_NEWER_VERSION: &str = "it speaks a version of TRAPI after 1.5";
+const HAS_UNBOUND_PARTS: &str = "its knowledge graph has parts that no result binds";
 
 /// An answer. The fields that are not listed stay as they came.
 #[derive(Debug, Default)]
@@ -95,19 +103,14 @@ impl<'q> Index<'q> {
     }
 
     /// The queries that a result answers: those which have, for each pinned node, an id that it is
-    /// bound to.
-    ///
-    /// # Errors
-    /// If a pinned node is not bound.
-    fn queries(&self, bindings: &Bindings<'_>) -> Result<Vec<usize>, BadBody> {
+    /// bound to. There are none if it combines the ids of two queries. `None` if it binds a pinned
+    /// node to no id of any query.
+    fn queries(&self, bindings: &Bindings<'_>) -> Option<Vec<usize>> {
         let mut answered: Option<Vec<usize>> = None;
         for (name, by_id) in self.pinned.iter().zip(&self.queries) {
-            let mut ids = bindings.ids_of(name).peekable();
-            if ids.peek().is_none() {
-                return Err(BadBody(format!("does not bind the node {name:?}")));
-            }
             let mut matching: Vec<usize> =
-                ids.filter_map(|id| by_id.get(id)).flatten().copied().collect();
+                bindings.ids_of(name).filter_map(|id| by_id.get(id)).flatten().copied().collect();
+            matching.first()?;
             matching.sort_unstable();
             matching.dedup();
             if let Some(former) = &answered {
@@ -115,15 +118,19 @@ impl<'q> Index<'q> {
             }
             answered = Some(matching);
         }
-        Ok(answered.unwrap_or_else(|| (0..self.count).collect()))
+        answered
+    }
+
+    fn has(&self, id: &str) -> bool {
+        self.queries.iter().any(|by_id| by_id.contains_key(id))
     }
 }
 
-/// Returns the answer to a single query: all of it, but `results` is never missing.
+/// Gives equal queries the whole answer, in which `results` is never missing.
 ///
 /// # Errors
 /// If the body is no answer.
-pub(super) fn whole(body: &[u8]) -> Result<Vec<u8>, BadBody> {
+pub(super) fn share(trapi: &Trapi, parts: &mut Parts, habits: &mut Habits) -> Result<(), BadBody> {
     #[derive(Serialize)]
     struct Message<'a> {
         #[serde(flatten)]
@@ -136,71 +143,77 @@ pub(super) fn whole(body: &[u8]) -> Result<Vec<u8>, BadBody> {
         #[serde(flatten)]
         others: Object<'a>,
     }
-    let mut others: Object<'_> = serde_json::from_slice(body)?;
+    let body = parts.answer();
+    let mut others: Object<'_> = serde_json::from_slice(&body)?;
     let message = others.remove("message").map(parse).transpose()?;
-    let no_message = || BadBody("has no message: a TRAPI answer needs one".to_owned());
     let mut message: Object<'_> = message.ok_or_else(no_message)?;
-    if parse_member::<&RawValue>(&message, "results")?.is_some() {
-        return Ok(body.to_vec());
+    let results = parse_member::<Vec<&RawValue>>(&message, "results");
+    let no_array = |_| BadBody("has no array at message.results: a TRAPI answer needs one".into());
+    if let Some(results) = results.map_err(no_array)? {
+        let expands =
+            |result: &&RawValue| parse(result).is_ok_and(|it| Bindings::expands_an_id(&it));
+        let is_open = trapi.expands_ids.is_none() && habits.apart_because.is_none();
+        if is_open && results.iter().any(expands) {
+            habits.apart_because = Some(EXPANDS_IDS);
+        }
+        parts.add_whole();
+        return Ok(());
     }
     message.remove("results");
-    Ok(serde_json::to_vec(&Repaired { message: Message { others: message, results: [] }, others })?)
+    let repaired = Repaired { message: Message { others: message, results: [] }, others };
+    (0..parts.requests().len()).try_for_each(|number| parts.add(number, |to| to.json(&repaired)))
 }
 
-/// Splits the answer to a merged query.
+fn no_message() -> BadBody {
+    BadBody("has no message: a TRAPI answer needs one".to_owned())
+}
+
+/// Splits the answer to a merged query. No query gets a part if a result fits none, or if results
+/// may be missing.
 ///
 /// # Errors
 /// If the body is no answer.
-pub(super) fn split(requests: &[Bytes], body: &[u8]) -> Result<Vec<Vec<u8>>, BadBody> {
+pub(super) fn split(trapi: &Trapi, parts: &mut Parts, habits: &mut Habits) -> Result<(), BadBody> {
+    let (requests, body) = (parts.requests(), parts.answer());
     let queries = requests.iter().map(|body| Query::parse(body)).collect::<Result<Vec<_>, _>>()?;
-    let index = Index::new(&queries);
-    let Answer { message, logs, others } = read(&mut Json::from_slice(body))?;
-    let no_message = || BadBody("has no message: a TRAPI answer needs one".to_owned());
-    let message = message.ok_or_else(no_message)?;
-    let Message { results, knowledge_graph, auxiliary_graphs, others: in_message } = message;
-    let graphs = knowledge_graph.map(|knowledge| Graphs::new(knowledge, auxiliary_graphs));
-    let mut parts: Vec<Vec<usize>> = vec![Vec::new(); queries.len()];
-    let (mut assigned, mut left_out) = (Vec::with_capacity(results.len()), Vec::new());
-    for (number, &result) in results.iter().enumerate() {
-        match assign(&index, graphs.as_ref(), result) {
-            Ok((bound, queries)) => {
-                for query in queries {
-                    if let Some(part) = parts.get_mut(query) {
-                        part.push(assigned.len());
-                    }
-                }
-                assigned.push((bound, result));
-            }
-            Err(BadBody(reason)) => left_out.push(format!("result {number} {reason}")),
-        }
+    let answer: Answer<'_> = read(&mut Json::from_slice(&body))?;
+    if answer.is_of_newer_version() {
+        habits.apart_because = Some(HAS_NEWER_VERSION);
+        return Ok(());
     }
-    let logs = logs.map(parse).transpose().ok().flatten().unwrap_or_default();
-    let splitter =
-        Splitter { graphs, assigned, in_message, others, logs, left_out: log(&left_out) };
-    let parts = requests.iter().zip(&parts);
-    parts.map(|(request, part)| splitter.part(request, part)).collect()
+    let is_truncated = answer.mentions_truncation();
+    let Answer { message, logs, others } = answer;
+    let Message { results, knowledge_graph, auxiliary_graphs, others: in_message } =
+        message.ok_or_else(no_message)?;
+    let is_round = !results.is_empty() && results.len().is_multiple_of(ROUND_COUNT);
+    let may_be_cut = is_truncated || (is_round && results.len() >= habits.most_items);
+    habits.most_items = habits.most_items.max(results.len());
+    let graphs = knowledge_graph.map(|knowledge| Graphs::new(knowledge, auxiliary_graphs));
+    let (assigned, unbound) = Default::default();
+    let mut splitter = Splitter { graphs, assigned, unbound, in_message, others, logs };
+    let own = splitter.assign(trapi, &Index::new(&queries), &results, habits);
+    let Some(own) = own.filter(|_| !may_be_cut) else { return Ok(()) };
+    for (number, ((request, query), results)) in requests.iter().zip(&queries).zip(own).enumerate()
+    {
+        parts.add(number, |to| splitter.write_part(to, request, query, &results))?;
+    }
+    Ok(())
 }
 
-/// Returns what a result binds, and the queries that it answers.
-fn assign(
-    index: &Index<'_>,
-    graphs: Option<&Graphs<'_>>,
-    result: &RawValue,
-) -> Result<(Vec<Part>, Vec<usize>), BadBody> {
-    let bindings: Bindings<'_> = parse(result)?;
-    let queries = index.queries(&bindings)?;
-    let bound = graphs.map(|graphs| graphs.parts(&bindings)).transpose();
-    let bound = bound
-        .map_err(|id| BadBody(format!("binds {id:?}, which the knowledge graph does not have")))?;
-    Ok((bound.unwrap_or_default(), queries))
-}
+impl Answer<'_> {
+    fn is_of_newer_version(&self) -> bool {
+        let version = parse_member::<Text<'_>>(&self.others, "schema_version").ok().flatten();
+        version.is_some_and(|version| {
+            let mut numbers = version.0.split(['.', '-']).map(|number| number.parse().unwrap_or(0));
+            (numbers.next().unwrap_or(0), numbers.next().unwrap_or(0)) > NEWEST_VERSION
+        })
+    }
 
-fn log(left_out: &[String]) -> Vec<LogEntry> {
-    let entry = |message| LogEntry::new("WARNING", "RESULT_LEFT_OUT", message);
-    let logged = left_out.iter().take(MAX_LOGGED).map(|reason| entry(reason.clone()));
-    let more = left_out.len().saturating_sub(MAX_LOGGED);
-    let rest = (more > 0).then(|| entry(format!("{more} more results were left out")));
-    logged.chain(rest).collect()
+    /// TRAPI has no field for this, so providers say it in words.
+    fn mentions_truncation(&self) -> bool {
+        let said = ["status", "description"].into_iter().filter_map(|name| self.others.get(name));
+        said.chain(&self.logs).any(|text| text.get().to_ascii_lowercase().contains("truncat"))
+    }
 }
 
 /// An answer, with its results assigned to the queries.
@@ -208,21 +221,61 @@ struct Splitter<'a> {
     graphs: Option<Graphs<'a>>,
     /// What each result binds.
     assigned: Vec<(Vec<Part>, &'a RawValue)>,
+    /// The ids of the queries that the knowledge graph has, although no result binds them.
+    unbound: HashSet<String>,
     /// The other fields of the message.
     in_message: Object<'a>,
     others: Object<'a>,
-    logs: Vec<&'a RawValue>,
-    left_out: Vec<LogEntry>,
+    logs: Option<&'a RawValue>,
 }
 
-impl Splitter<'_> {
-    /// Returns the answer to one query, which has the results with these numbers.
-    fn part(&self, request: &[u8], results: &[usize]) -> Result<Vec<u8>, BadBody> {
+impl<'a> Splitter<'a> {
+    /// Returns the numbers of the results of each query. `None` if something fits no query.
+    fn assign(
+        &mut self,
+        trapi: &Trapi,
+        index: &Index<'_>,
+        results: &[&'a RawValue],
+        habits: &mut Habits,
+    ) -> Option<Vec<Vec<usize>>> {
+        let mut own: Vec<Vec<usize>> = vec![Vec::new(); index.count];
+        for (number, &result) in results.iter().enumerate() {
+            let bindings: Bindings<'_> = parse(result).ok()?;
+            if trapi.expands_ids.is_none() && bindings.expands_an_id() {
+                habits.apart_because = Some(EXPANDS_IDS);
+                return None;
+            }
+            for query in index.queries(&bindings)? {
+                own.get_mut(query)?.push(number);
+            }
+            let bound = self.graphs.as_ref().map(|graphs| graphs.parts(&bindings));
+            self.assigned.push((bound.transpose().ok()?.unwrap_or_default(), result));
+        }
+        if let Some(graphs) = &self.graphs {
+            let mut all = Selection::new(graphs);
+            self.assigned.iter().for_each(|(bound, _)| all.add(bound));
+            let unbound = all.other_nodes().filter(|ids| ids.iter().all(|id| index.has(id)));
+            if unbound.is_none() {
+                habits.apart_because = Some(HAS_UNBOUND_PARTS);
+            }
+            self.unbound = unbound?.into_iter().map(str::to_owned).collect();
+        }
+        Some(own)
+    }
+
+    /// Writes the answer to one query, which has the results with these numbers.
+    fn write_part(
+        &self,
+        to: &mut Writer<'_>,
+        request: &[u8],
+        query: &Query<'_>,
+        results: &[usize],
+    ) -> Result<(), BadBody> {
         #[derive(Serialize)]
         struct Answer<'p, 'a> {
             message: Message<'p, 'a>,
-            #[serde(skip_serializing_if = "Vec::is_empty")]
-            logs: Vec<Log<'p>>,
+            #[serde(skip_serializing_if = "Option::is_none")]
+            logs: Option<&'p RawValue>,
             #[serde(flatten)]
             others: &'p Object<'a>,
         }
@@ -237,18 +290,15 @@ impl Splitter<'_> {
             #[serde(flatten)]
             others: &'p Object<'a>,
         }
-        #[derive(Serialize)]
-        #[serde(untagged)]
-        enum Log<'p> {
-            Upstream(&'p RawValue),
-            Own(&'p LogEntry),
-        }
         let request: Object<'_> = serde_json::from_slice(request)?;
         let message: Option<Object<'_>> = parse_member(&request, "message")?;
         let results = results.iter().filter_map(|number| self.assigned.get(*number));
         let graphs = self.graphs.as_ref().map(|graphs| {
             let mut selection = Selection::new(graphs);
             results.clone().for_each(|(bound, _)| selection.add(bound));
+            let ids = query.pinned().flat_map(|(_, ids)| ids).map(|id| &*id.0);
+            let unbound = ids.filter(|id| self.unbound.contains(*id));
+            selection.add(&unbound.filter_map(|id| graphs.node(id)).collect::<Vec<_>>());
             selection.finish()
         });
         let (knowledge_graph, auxiliary_graphs) = graphs.unzip();
@@ -259,8 +309,6 @@ impl Splitter<'_> {
             results: results.map(|(_, result)| *result).collect(),
             others: &self.in_message,
         };
-        let upstream = self.logs.iter().map(|&log| Log::Upstream(log));
-        let logs = upstream.chain(self.left_out.iter().map(Log::Own)).collect();
-        Ok(serde_json::to_vec(&Answer { message, logs, others: &self.others })?)
+        to.json(&Answer { message, logs: self.logs, others: &self.others })
     }
 }

@@ -77,6 +77,12 @@ impl Bindings<'_> {
         self.node_bindings.all().map(|binding| &*binding.id.0)
     }
 
+    /// Whether a node stands for another id of the query, as its subclass or synonym.
+    pub(super) fn expands_an_id(&self) -> bool {
+        let mut bindings = self.node_bindings.all();
+        bindings.any(|binding| binding.query_id.as_ref().is_some_and(|id| *id != binding.id))
+    }
+
     /// The ids of all bound edges.
     pub(super) fn edges(&self) -> impl Iterator<Item = &str> {
         let analyses = self.analyses.iter().flatten();

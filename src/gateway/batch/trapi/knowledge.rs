@@ -104,7 +104,7 @@ impl<'a> Graphs<'a> {
         Ok(parts)
     }
 
-    fn node(&self, id: &str) -> Option<Part> {
+    pub(super) fn node(&self, id: &str) -> Option<Part> {
         self.knowledge.nodes.find(id).map(Part::Node)
     }
 
@@ -232,6 +232,15 @@ impl<'g, 'a> Selection<'g, 'a> {
             entries.0.extend(table.get(number));
         }
         is_new && !matches!(part, Part::Node(_))
+    }
+
+    /// The nodes that are not selected. `None` if an edge or an auxiliary graph is not.
+    pub(super) fn other_nodes(&self) -> Option<Vec<&'g str>> {
+        let is_all = |seen: &[bool]| !seen.contains(&false);
+        let others = self.are_nodes_seen.iter().enumerate().filter(|(_, is_seen)| !**is_seen);
+        let others = others.filter_map(|(number, _)| self.graphs.knowledge.nodes.get(number));
+        (is_all(&self.are_edges_seen) && is_all(&self.are_auxiliary_seen))
+            .then(|| others.map(|(id, _)| id).collect())
     }
 
     /// Returns the knowledge graph and the auxiliary graphs.

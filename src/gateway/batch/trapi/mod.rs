@@ -5,6 +5,7 @@
 
 mod answer;
 mod bindings;
+mod independence;
 mod knowledge;
 mod query;
 mod table;
@@ -14,18 +15,23 @@ use std::time::SystemTime;
 use axum::body::Bytes;
 use serde::Serialize;
 
-use self::answer::{split, whole};
+use self::answer::{share, split};
 use self::query::{Query, merge};
-use super::batcher::{BadBody, Batcher, CallFailure};
+use super::batcher::{BadBody, Batcher, CallFailure, Shape};
+use super::habits::Habits;
 use super::object::Object;
-use super::queue::Group;
+use super::parts::Parts;
 
 /// Merges TRAPI queries.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Trapi {
     /// Whether a failed call is an HTTP error. Otherwise, it is an answer without results that says
     /// why, as clients of TRAPI expect.
     pub strict_errors: bool,
+    /// Whether the provider also answers for subclasses or synonyms of an id. It binds such a node
+    /// to one id of the query only, so the callers of related ids would lose results. `None` if its
+    /// answers have to show it.
+    pub expands_ids: Option<bool>,
 }
 
 /// An entry of the field `logs`.
@@ -55,19 +61,27 @@ fn timestamp(time: SystemTime) -> String {
 }
 
 impl Batcher for Trapi {
-    fn group(&self, request: &[u8]) -> Result<Group, BadBody> {
-        Query::parse(request)?.group()
+    fn shape(&self, request: &[u8]) -> Result<Shape, BadBody> {
+        let query = Query::parse(request)?;
+        let (group, ids) = (query.group()?, query.pinned().map(|(_, ids)| ids.len()).sum());
+        let is_mergeable = ids > 0 && query.is_independent() && self.expands_ids != Some(true);
+        Ok(Shape { group: is_mergeable.then_some(group), ids })
     }
 
-    fn merge(&self, requests: &[Bytes]) -> Result<Vec<u8>, BadBody> {
+    fn merge(&self, requests: &[Bytes]) -> Result<Bytes, BadBody> {
         merge(requests)
     }
 
-    fn split(&self, requests: &[Bytes], answer: &[u8]) -> Result<Vec<Vec<u8>>, BadBody> {
-        match requests {
-            [_] => Ok(vec![whole(answer)?]),
-            _ => split(requests, answer),
-        }
+    fn share(&self, parts: &mut Parts, habits: &mut Habits) -> Result<(), BadBody> {
+        share(self, parts, habits)
+    }
+
+    fn split(&self, parts: &mut Parts, habits: &mut Habits) -> Result<(), BadBody> {
+        split(self, parts, habits)
+    }
+
+    fn has_habits_by_group(&self) -> bool {
+        false
     }
 
     fn failure(&self, request: &[u8], cause: &CallFailure) -> Option<Vec<u8>> {
@@ -99,4 +113,4 @@ impl Batcher for Trapi {
 }
 
 #[cfg(test)]
-mod tests;
+pub(super) mod tests;

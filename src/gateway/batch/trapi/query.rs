@@ -7,6 +7,7 @@ use serde::Serialize;
 
 use super::super::batcher::BadBody;
 use super::super::object::{Digest, Object, Text, parse, parse_member};
+use super::independence;
 
 /// A query. The fields that are not listed stay as they came.
 #[derive(Debug, Serialize)]
@@ -71,6 +72,15 @@ impl<'a> Query<'a> {
         Ok(Digest::of([&nodes].into_iter().chain(&others).map(|part| part.as_bytes().as_slice())))
     }
 
+    /// Whether the results of each id are known not to depend on the other ids.
+    pub(super) fn is_independent(&self) -> bool {
+        let Message { query_graph, others } = &self.message;
+        independence::of_query(&self.others)
+            && independence::of_message(others)
+            && independence::of_graph(&query_graph.others)
+            && query_graph.nodes.values().all(|node| independence::of_node(&node.others))
+    }
+
     /// The pinned nodes and their ids, in the order of their names.
     pub(super) fn pinned(&self) -> impl Iterator<Item = (&str, &[Text<'a>])> {
         let nodes = self.message.query_graph.nodes.iter();
@@ -96,26 +106,28 @@ fn digest(members: &Object<'_>) -> Result<Digest, BadBody> {
     Ok(Digest::of_members(&digests.collect::<Result<BTreeMap<_, Digest>, BadBody>>()?))
 }
 
-/// Merges queries of one group: each node gets the ids of all, in their order.
+/// Merges queries of one group: each node gets the ids of all, once each and in their order.
 ///
 /// # Errors
 /// If a body is no query.
-pub(super) fn merge(requests: &[Bytes]) -> Result<Vec<u8>, BadBody> {
+pub(super) fn merge(requests: &[Bytes]) -> Result<Bytes, BadBody> {
     let queries = requests.iter().map(|body| Query::parse(body)).collect::<Result<Vec<_>, _>>()?;
     let mut queries = queries.into_iter();
     let mut merged = queries.next().ok_or_else(|| BadBody("is missing".to_owned()))?;
     let nodes = &mut merged.message.query_graph.nodes;
-    let mut known: BTreeMap<Text<'_>, HashSet<Text<'_>>> = nodes
-        .iter()
-        .map(|(name, node)| (name.clone(), node.ids.iter().cloned().collect()))
-        .collect();
-    for query in queries {
-        for (name, node) in query.message.query_graph.nodes {
-            let (Some(merged), Some(known)) = (nodes.get_mut(&name), known.get_mut(&name)) else {
-                continue;
-            };
-            merged.ids.extend(node.ids.into_iter().filter(|id| known.insert(id.clone())));
+    for (name, node) in queries.flat_map(|query| query.message.query_graph.nodes) {
+        if let Some(merged) = nodes.get_mut(&name) {
+            merged.ids.extend(node.ids);
         }
     }
-    Ok(serde_json::to_vec(&merged)?)
+    let mut has_duplicates = false;
+    for node in nodes.values_mut() {
+        let (count, mut known) = (node.ids.len(), HashSet::new());
+        node.ids.retain(|id| known.insert(id.clone()));
+        has_duplicates |= node.ids.len() < count;
+    }
+    match requests {
+        [only] if !has_duplicates => Ok(only.clone()),
+        _ => Ok(serde_json::to_vec(&merged)?.into()),
+    }
 }

@@ -2,18 +2,14 @@
 
 use std::time::Duration;
 
-use proptest::prelude::*;
 use serde_json::{Value, json};
 
 use super::*;
 
-#[path = "../../../../tests/support/knowledge_provider.rs"]
-mod provider;
-
 #[path = "../../../../tests/support/knowledge_query.rs"]
-mod query;
+pub(crate) mod query;
 
-const TRAPI: Trapi = Trapi { strict_errors: false };
+const TRAPI: Trapi = Trapi { strict_errors: false, expands_ids: Some(false) };
 const TREATS: &[&str] = &["biolink:treats"];
 
 fn body(value: &Value) -> Bytes {
@@ -24,51 +20,15 @@ fn value(body: &[u8]) -> Value {
     serde_json::from_slice(body).unwrap()
 }
 
-/// Returns what each query gets if all of them are merged.
-fn answers(queries: &[Value]) -> Vec<Value> {
-    let bodies: Vec<Bytes> = queries.iter().map(body).collect();
-    let merged = value(&TRAPI.merge(&bodies).unwrap());
-    let answer = body(&provider::answer(&merged));
-    TRAPI.split(&bodies, &answer).unwrap().iter().map(|part| value(part)).collect()
-}
-
-fn queries() -> impl Strategy<Value = Vec<Value>> {
-    let chemicals = prop::collection::vec(6801..6807, 1..4);
-    let diseases = prop::collection::vec(5147..5152, 1..4);
-    let (are_pinned, predicate) =
-        (any::<[bool; 2]>(), prop::sample::select(vec!["treats", "affects"]));
-    let ids = prop::collection::vec((chemicals, diseases), 1..8);
-    (are_pinned, predicate, ids).prop_map(|(are_pinned, predicate, ids)| {
-        let texts = |prefix: &str, numbers: &[i32], is_pinned| {
-            let ids = numbers.iter().map(|number| format!("{prefix}{number}"));
-            ids.filter(|_| is_pinned).collect::<Vec<_>>()
-        };
-        let query = |(chemicals, diseases): (Vec<i32>, Vec<i32>)| {
-            let chemicals = texts("CHEBI:", &chemicals, are_pinned[0]);
-            let diseases = texts("MONDO:000", &diseases, are_pinned[1]);
-            let [chemicals, diseases] = [&chemicals, &diseases]
-                .map(|ids| ids.iter().map(String::as_str).collect::<Vec<_>>());
-            query::query(&chemicals, &[&format!("biolink:{predicate}")], &diseases)
-        };
-        ids.into_iter().map(query).collect()
-    })
-}
-
-proptest! {
-    #[test]
-    fn each_query_gets_what_it_would_have_got_alone(queries in queries()) {
-        let groups: Vec<Group> =
-            queries.iter().map(|query| TRAPI.group(&body(query)).unwrap()).collect();
-        prop_assert!(groups.iter().all(|group| *group == groups[0]));
-        for (query, answer) in queries.iter().zip(answers(&queries)) {
-            prop_assert_eq!(answer, provider::answer(query));
-        }
-    }
+fn split(queries: &[Bytes], answer: &Value) -> Result<Vec<Option<Value>>, BadBody> {
+    let mut parts = Parts::of(queries, body(answer));
+    TRAPI.split(&mut parts, &mut Habits::default())?;
+    Ok(parts.bodies().into_iter().map(|body| Some(value(&body?))).collect())
 }
 
 #[test]
 fn only_the_ids_may_differ() {
-    let group = |query: &Value| TRAPI.group(&body(query)).unwrap();
+    let group = |query: &Value| TRAPI.shape(&body(query)).unwrap().group;
     let first = query::query(&["CHEBI:6801"], &["biolink:treats", "biolink:affects"], &[]);
     let other = query::query(&["CHEBI:6802"], &["biolink:treats", "biolink:affects"], &[]);
     assert_eq!(group(&first), group(&other));
@@ -81,14 +41,22 @@ fn only_the_ids_may_differ() {
     };
     for different in [
         reversed,
-        unpinned,
         with("", "workflow", json!([{ "id": "lookup" }])),
         with("", "log_level", json!("DEBUG")),
-        with("/message", "unknown", json!(1)),
-        with("/message/query_graph/nodes/n0", "is_set", json!(true)),
         with("/message/query_graph/nodes/n1", "ids", json!(["MONDO:0005148"])),
     ] {
+        assert!(group(&different).is_some(), "{different}");
         assert_ne!(group(&first), group(&different), "{different}");
+    }
+    for dependent in [
+        unpinned,
+        with("", "workflow", json!([{ "id": "lookup" }, { "id": "filter_results_top_n" }])),
+        with("/message", "unknown", json!(1)),
+        with("/message/query_graph/nodes/n0", "is_set", json!(true)),
+        with("/message/query_graph/nodes/n0", "set_interpretation", json!("ALL")),
+        with("/message/query_graph/edges/e01", "knowledge_type", json!("inferred")),
+    ] {
+        assert_eq!(group(&dependent), None, "{dependent}");
     }
 }
 
@@ -101,7 +69,6 @@ fn unknown_fields_are_passed_on_unchanged() {
         ))
     };
     let merged = TRAPI.merge(&[query("a"), query("b"), query("a")]).unwrap();
-    let merged = String::from_utf8(merged).unwrap();
     let expected =
         r#"{"message":{"query_graph":{"nodes":{"n0":{"ids":["a","b"],"x":1.50}}}},"y":1e2}"#;
     assert_eq!(merged, expected);
@@ -116,26 +83,40 @@ fn a_result_belongs_to_the_query_with_its_id() {
         json!({ "node_bindings": { "n0": [binding] } })
     };
     let synonym = bound("synonym", json!({ "query_id": "a" }));
-    let results = [
-        synonym.clone(),
-        bound("c", json!({})),
-        json!({ "node_bindings": { "n1": [{ "id": "a" }] } }),
-        bound("unknown", json!({ "query_id": "b" })),
-    ];
-    let nodes = json!({ "synonym": {}, "c": {}, "a": {} });
-    let answer = json!({ "logs": [{ "message": "own" }], "message": {
-        "knowledge_graph": { "nodes": nodes, "edges": {} }, "results": results,
-    } });
-    let parts = TRAPI.split(&queries, &body(&answer)).unwrap();
-    let [first, second] = [value(&parts[0]), value(&parts[1])];
+    let answer = |results: Value| {
+        json!({ "logs": [{ "message": "own" }], "message": {
+            "knowledge_graph": { "nodes": { "synonym": {} }, "edges": {} }, "results": results,
+        } })
+    };
+    let parts = split(&queries, &answer(json!([synonym]))).unwrap();
+    let [Some(first), Some(second)] = &parts[..] else { panic!("{parts:?}") };
     assert_eq!(first["message"]["results"], json!([synonym]));
     assert_eq!(first["message"]["knowledge_graph"]["nodes"], json!({ "synonym": {} }));
     assert_eq!(second["message"]["results"], json!([]));
-    let logs = second["logs"].as_array().unwrap();
-    let message = |number: usize| logs[number]["message"].as_str().unwrap();
-    assert_eq!(message(0), "own");
-    assert_eq!(message(1), "result 2 does not bind the node \"n0\"");
-    assert!(message(2).contains("binds \"unknown\", which the knowledge graph does not have"));
+    assert_eq!(second["logs"], json!([{ "message": "own" }]));
+    for stray in [
+        bound("synonym", json!({})),
+        json!({ "node_bindings": { "n1": [{ "id": "a" }] } }),
+        bound("not in the graph", json!({ "query_id": "b" })),
+    ] {
+        let parts = split(&queries, &answer(json!([synonym, stray]))).unwrap();
+        assert_eq!(parts, [None, None], "{stray}");
+    }
+}
+
+#[test]
+fn a_query_names_each_id_once() {
+    let merged = TRAPI.merge(&[body(&query::query(&["a", "b", "a"], &[], &[]))]).unwrap();
+    assert_eq!(value(&merged), query::query(&["a", "b"], &[], &[]));
+}
+
+#[test]
+fn results_that_are_no_array_are_no_answer() {
+    let queries = [body(&query::query(&["a"], &[], &[])), body(&query::query(&["b"], &[], &[]))];
+    let answer = json!({ "message": { "results": {} } });
+    assert!(split(&queries, &answer).is_err());
+    let refused = TRAPI.share(&mut Parts::of(&queries[..1], body(&answer)), &mut Habits::default());
+    assert!(refused.unwrap_err().0.contains("has no array at message.results"));
 }
 
 #[test]
@@ -148,7 +129,7 @@ fn a_failure_is_an_answer_with_a_reason() {
     assert_eq!(answer["logs"][0]["code"], "UPSTREAM_TIMEOUT");
     let time = std::time::UNIX_EPOCH + Duration::from_secs(1_798_761_599);
     assert_eq!(timestamp(time), "2026-12-31T23:59:59Z");
-    assert!(Trapi { strict_errors: true }.failure(&request, &cause).is_none());
+    assert!(Trapi { strict_errors: true, ..TRAPI }.failure(&request, &cause).is_none());
 }
 
 #[test]
@@ -161,9 +142,9 @@ fn bodies_without_a_query_are_refused() {
         (r#"{"message":{"query_graph":null}}"#, "has no message.query_graph"),
         (r#"{"message":{"query_graph":{"nodes":null}}}"#, "has no message.query_graph.nodes"),
     ] {
-        let refused = TRAPI.group(request.as_bytes()).unwrap_err().to_string();
+        let refused = TRAPI.shape(request.as_bytes()).unwrap_err().to_string();
         assert!(refused.starts_with(reason), "{request}: {refused}");
     }
     let deep = format!(r#"{{"message":{{"query_graph":{{"nodes":{{}},"x":{}"#, "[".repeat(100_000));
-    assert!(TRAPI.group(deep.as_bytes()).is_err());
+    assert!(TRAPI.shape(deep.as_bytes()).is_err());
 }

@@ -9,7 +9,7 @@ use libfuzzer_sys::{Corpus, fuzz_target};
 use turnstile_fuzz::Server;
 
 /// All methods, except the one that ends the node.
-const METHODS: [&str; 34] = [
+const METHODS: [&str; 35] = [
     "ThrottleService/Acquire",
     "ThrottleService/TryAcquire",
     "ThrottleService/Release",
@@ -44,6 +44,7 @@ const METHODS: [&str; 34] = [
     "AllocationService/GetResourceLimit",
     "AllocationService/ListResources",
     "AllocationService/DeleteResourceLimit",
+    "AdminService/ResetConnection",
 ];
 
 static SERVER: LazyLock<Server> = LazyLock::new(|| Server::start(|services| services));

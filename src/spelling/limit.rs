@@ -1,7 +1,6 @@
-//! Parses limits of the command line, such as `3/60s`, `100/500ms` or
-//! `90000/1m:tokens:token_bucket`.
+//! Limits such as `3/60s`, `100/min` or `90000/1m:tokens:token_bucket`.
 
-use crate::cli::span::span;
+use super::duration;
 use crate::engine::algorithm::Algorithm;
 use crate::engine::cost::Dimension;
 use crate::engine::rate::RateLimit;
@@ -10,16 +9,23 @@ use crate::engine::rate::RateLimit;
 ///
 /// # Errors
 /// The invalid part, and the rule that it violates.
-pub(crate) fn parse(text: &str) -> Result<RateLimit, String> {
+pub(crate) fn limit(text: &str) -> Result<RateLimit, String> {
     let (rate, suffixes) =
         text.split_once(':').map_or((text, None), |(rate, suffixes)| (rate, Some(suffixes)));
-    let (count, window) = rate.split_once('/').ok_or(
+    let (count, window) = rate.split_once('/').or_else(|| rate.split_once(" per ")).ok_or(
         "it must be COUNT/WINDOW, such as 3/60s, 100/500ms or 90000/1m:tokens:token_bucket",
     )?;
-    let count = count.parse().map_err(|_| {
-        format!("the count is {count:?}: it must be a whole number from 1 to {}", u32::MAX)
+    let (count, window) = (count.trim(), window.trim());
+    let count = count.replace('_', "").parse().map_err(|_| {
+        format!(
+            "the count is {count:?}: it must be a whole number from 1 to {}, such as 10000",
+            u32::MAX
+        )
     })?;
-    let window = span(window).map_err(|rule| format!("the window is {window:?}: {rule}"))?;
+    // `100/s` is 100 per one second.
+    let one = if window.starts_with(char::is_alphabetic) { "1" } else { "" };
+    let window = duration(&format!("{one}{window}"))
+        .map_err(|rule| format!("the window is {window:?}: {rule}"))?;
     let limit = RateLimit::new(count, window).map_err(|invalid| invalid.to_string())?;
     let (dimension, algorithm) = parse_suffixes(suffixes)?;
     Ok(limit.counting(dimension.unwrap_or_default()).with_algorithm(algorithm.unwrap_or_default()))
@@ -30,6 +36,7 @@ fn parse_suffixes(
 ) -> Result<(Option<Dimension>, Option<Algorithm>), String> {
     let (mut dimension, mut algorithm) = (None, None);
     for suffix in suffixes.into_iter().flat_map(|suffixes| suffixes.split(':')) {
+        let suffix = &*suffix.trim().to_ascii_lowercase().replace('-', "_");
         let duplicate =
             || format!("extra suffix {suffix:?}: a limit has one dimension and one algorithm");
         if let Some(named) = Dimension::from_name(suffix) {
@@ -60,7 +67,7 @@ fn unknown_suffix(suffix: &str) -> String {
 mod tests {
     use std::time::Duration;
 
-    use super::*;
+    use super::{Algorithm, Dimension, RateLimit, limit as parse};
 
     fn limit(count: u32, millis: u64) -> RateLimit {
         RateLimit::new(count, Duration::from_millis(millis)).unwrap()
@@ -73,6 +80,10 @@ mod tests {
             ("3/60", limit(3, 60_000)),
             ("100/500ms", limit(100, 500)),
             ("1/0.25", limit(1, 250)),
+            ("100/s", limit(100, 1_000)),
+            (" 1_000 / Min ", limit(1_000, 60_000)),
+            ("5 per 1h30m", limit(5, 5_400_000)),
+            ("9/m: Input-Tokens", limit(9, 60_000).counting(Dimension::InputTokens)),
             ("4294967295/168h", limit(u32::MAX, 604_800_000)),
             ("9/1m:units:sliding_window", limit(9, 60_000)),
             ("9/1m:tokens", limit(9, 60_000).counting(Dimension::Tokens)),
@@ -100,6 +111,8 @@ mod tests {
             ("3:tokens", "it must be COUNT/WINDOW"),
             ("/60s", "the count is \"\": it must be a whole number from 1 to 4294967295"),
             ("-1/60s", "the count is \"-1\": it must be a whole number"),
+            ("1,000/h", "the count is \"1,000\""),
+            ("1/month", "the window is \"month\": it must be"),
             ("1.5/60s", "the count is \"1.5\""),
             ("4294967296/60s", "the count is \"4294967296\""),
             ("0/60s", "request count is 0: must be at least 1"),

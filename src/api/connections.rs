@@ -1,0 +1,52 @@
+//! Changes of one connection, for gRPC and HTTP.
+
+use std::time::Duration;
+
+use super::access::AuthorizedCaller;
+use super::problem::Problem;
+use super::within_quorum_timeout;
+use crate::admin::Admin;
+use crate::client::{AcquireError, Throttler};
+use crate::engine::key::ConnectionKey;
+use crate::engine::ledger::Level;
+use crate::peers::Audience;
+
+/// A change of a connection.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Change {
+    Penalize(Duration),
+    Pause,
+    Resume,
+    Reset,
+}
+
+/// Commits a change. If an operator makes it, all nodes show it when this returns.
+///
+/// # Errors
+/// The outer error: the caller may not use the connection, or the cluster cannot commit the change.
+/// The inner one: that of the throttler.
+pub(super) async fn change_connection(
+    (throttler, admin): (&Throttler, &Admin),
+    caller: &AuthorizedCaller,
+    key: &ConnectionKey,
+    change: Change,
+) -> Result<Result<(), AcquireError>, Problem> {
+    caller.check_platform(key.platform())?;
+    if change == Change::Reset {
+        let allowed = admin.parts().submitter.level().require(Level::of_resets());
+        allowed.map_err(|needed| Problem::from_admin_error(&needed.into()))?;
+    }
+    let changed = within_quorum_timeout(async {
+        match change {
+            Change::Penalize(pause) => throttler.penalize(key, pause).await,
+            Change::Pause => throttler.pause(key).await,
+            Change::Resume => throttler.resume(key).await,
+            Change::Reset => throttler.reset(key).await,
+        }
+    });
+    let changed = changed.await?;
+    if changed.is_ok() && caller.check_operator().is_ok() {
+        admin.until_known(Audience::Replicas).await;
+    }
+    Ok(changed)
+}

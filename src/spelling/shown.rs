@@ -1,0 +1,83 @@
+//! Text of users and callers, as logs and terminals get it.
+
+/// What stands for a secret.
+const HIDDEN: &str = "[a secret]";
+
+/// A token of `turnstile token` is this, followed by [`TOKEN_DIGITS`] hexadecimal digits.
+const TOKEN_PREFIX: &str = "turnstile-";
+const TOKEN_DIGITS: usize = 32;
+
+/// Escapes the characters by which text could control a terminal, begin another line of a log, or
+/// reorder the line.
+pub(crate) fn printable(text: &str) -> String {
+    let mut shown = String::with_capacity(text.len());
+    for letter in text.chars() {
+        if letter.is_control()
+            || matches!(letter, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
+        {
+            shown.extend(letter.escape_default());
+        } else {
+            shown.push(letter);
+        }
+    }
+    shown
+}
+
+/// Hides PEM blocks and tokens, for a message that quotes a value. People give the content of a file
+/// where its path belongs.
+pub(crate) fn without_secrets(mut text: &str) -> String {
+    let mut shown = String::new();
+    while let Some((before, after)) = around_block(text) {
+        shown.push_str(&without_tokens(before));
+        shown.push_str(HIDDEN);
+        text = after;
+    }
+    shown + &without_tokens(text)
+}
+
+fn without_tokens(mut text: &str) -> String {
+    let mut shown = String::new();
+    while let Some((before, after)) = around_token(text) {
+        shown.extend([before, HIDDEN]);
+        text = after;
+    }
+    shown + text
+}
+
+/// Whether a text has a PEM block, or is a token.
+pub(super) fn is_secret(text: &str) -> bool {
+    around_block(text).is_some() || around_token(text) == Some(("", ""))
+}
+
+/// The text before and after the first PEM block. One without an end takes all the rest.
+fn around_block(text: &str) -> Option<(&str, &str)> {
+    let (before, block) = text.split_once("-----BEGIN")?;
+    let end = block.split_once("-----END").and_then(|(_, end)| end.split_once("-----"));
+    Some((before, end.map_or("", |(_, after)| after)))
+}
+
+fn around_token(text: &str) -> Option<(&str, &str)> {
+    text.match_indices(TOKEN_PREFIX).find_map(|(at, _)| {
+        let (before, token) = text.split_at(at);
+        let (digits, after) = token.get(TOKEN_PREFIX.len()..)?.split_at_checked(TOKEN_DIGITS)?;
+        digits.bytes().all(|digit| digit.is_ascii_hexdigit()).then_some((before, after))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn control_characters_are_escaped() {
+        assert_eq!(printable("a\u{1b}[2Jé\n\u{202e}"), "a\\u{1b}[2Jé\\n\\u{202e}");
+    }
+
+    #[test]
+    fn keys_and_tokens_are_hidden() {
+        let token = format!("turnstile-{:032x}", 7);
+        let text = format!("{token}, -----BEGIN KEY----- abc -----END KEY-----: turnstile-0");
+        assert_eq!(without_secrets(&text), "[a secret], [a secret]: turnstile-0");
+        assert_eq!(without_secrets("is -----BEGIN KEY----- abc"), "is [a secret]");
+    }
+}

@@ -1,0 +1,119 @@
+//! Files and values as people save and type them: each gives the result of the clean one.
+
+use std::fs;
+
+use serde_json::{Value, json};
+
+use crate::support::{RunningNode, run, turnstile};
+
+const LISTEN: &str = "--listen=127.0.0.1:0";
+
+#[test]
+fn a_limit_and_a_connection_have_several_spellings() {
+    let node = RunningNode::in_memory();
+    for (limit, seconds) in [("100/s", 1), ("100/min", 60), ("100/1h30m", 5_400), ("100/60S", 60)] {
+        node.succeed(&format!("limits set slack/acme --limit {limit}"));
+        for key in ["slack/acme", "--platform=slack/acme", "--connection=slack/acme"] {
+            let set = &node.json(&["limits", "get", "--json", key])["rateLimits"][0];
+            let read = (set["requestCount"].as_u64(), set["windowSeconds"].as_f64());
+            assert_eq!(read, (Some(100), Some(seconds.into())), "{limit} {key}");
+        }
+    }
+    for (args, cause) in [
+        (["slack/acme", "--limit=100/1M"], "minutes or months: write m or d"),
+        (["slack/acme", "--limit=1,000/h"], "such as 10000"),
+        (["slack", "--limit=1/h"], "such as slack/acme"),
+    ] {
+        node.run(&[&["limits", "set"], &args[..]].concat()).check_refused(&[cause]);
+    }
+}
+
+#[test]
+fn the_address_of_a_node_may_be_a_url() {
+    let node = RunningNode::in_memory();
+    for nodes in [format!("http://{}/", node.address), format!("\"{}, \"", node.address)] {
+        let output = run(turnstile(&["status"]).env("TURNSTILE_NODES", &nodes));
+        assert_eq!(output.code, Some(0), "{nodes}: {}", output.stderr);
+    }
+}
+
+#[test]
+fn a_settings_file_is_read_as_editors_save_it() {
+    let home = tempfile::tempdir().unwrap();
+    let text = "\u{feff}data = \"~/ledger\"\r\ncold_start_hold = \"1d\"\r\n\
+        client_timeout = \"1.5s\"\r\n\
+        [limits]\r\n\"p/c\" = \"500/min\"\r\n\
+        [upstreams.a]\r\nurl = \"https://a.example\"\r\nrate_limits = [\"500/60s\"]\r\n\
+        [upstreams.b]\r\nurl = \"https://b.example\"\r\n\
+        rate_limits = [{ request_count = 500, window_seconds = 60 }]\r\n";
+    let wide: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    for bytes in [text.as_bytes(), &wide] {
+        fs::write(home.path().join("node.toml"), bytes).unwrap();
+        let mut command = turnstile(&["node", LISTEN, "--config=node.toml"]);
+        let node = RunningNode::start(command.current_dir(&home).env("HOME", home.path()));
+        for [kind, name] in [["limits", "p/c"], ["upstreams", "a"], ["upstreams", "b"]] {
+            let limit = &node.json(&[kind, "get", "--json", name])["rateLimits"][0];
+            assert_eq!(
+                [&limit["requestCount"], &limit["windowSeconds"]],
+                [&json!(500), &json!(60.0)]
+            );
+        }
+        assert!(home.path().join("ledger/identity").exists() && !home.path().join("~").exists());
+    }
+}
+
+#[test]
+fn variables_may_be_empty_or_belong_to_another_product() {
+    let check = |variables: &[(&str, &str)]| {
+        let mut command = turnstile(&["config", "check"]);
+        run(command.env("TURNSTILE_MEMORY", "1").envs(variables.iter().copied()))
+    };
+    let empty = ["TURNSTILE_DATA", "TURNSTILE_CONFIG", "TURNSTILE_PEERS"].map(|name| (name, ""));
+    let output = check(&empty);
+    assert_eq!((&*output.stdout, &*output.stderr), ("ok\n", ""));
+    let output = check(&[("TURNSTILE_SECRET_KEY", "0x4AAA"), ("TURNSTILE_SITE_KEY", "0x4BBB")]);
+    assert_eq!((&*output.stdout, output.stderr.matches("is ignored").count()), ("ok\n", 2));
+    assert!(!output.stderr.contains("0x4"), "{}", output.stderr);
+    check(&[("TURNSTILE_LISTN", "127.0.0.1:1")]).check_refused(&["did you mean TURNSTILE_LISTEN?"]);
+}
+
+#[test]
+fn the_entries_of_a_list_have_no_spaces() {
+    let node = RunningNode::in_memory();
+    let lists = ["--model-groups", "a, b", "--limit-by", "credential, model"];
+    node.run(&[&["upstreams", "set", "u", "--url=https://a.example"], &lists[..]].concat());
+    let upstream = node.json(&["upstreams", "get", "--json", "u"]);
+    let lists: [&Value; 2] = [&upstream["modelGroups"], &upstream["limitBy"]];
+    assert_eq!(lists, [&json!(["a", "b"]), &json!(["credential", "model"])]);
+}
+
+#[test]
+fn an_export_and_a_token_may_have_a_byte_order_mark() {
+    let home = tempfile::tempdir().unwrap();
+    let made = run(&mut turnstile(&["token", "operator", "me"])).stdout;
+    let [token, line] = [1, 3].map(|number| made.lines().nth(number).unwrap().trim());
+    let save = |name: &str, text: &str| {
+        let path = home.path().join(name);
+        fs::write(&path, format!("\u{feff}{text}\r\n")).unwrap();
+        path.display().to_string()
+    };
+    let access = save("access", &format!("{line}  # until March"));
+    let node =
+        RunningNode::start(&mut turnstile(&["node", "--memory", LISTEN, "--access-file", &access]));
+    let token = format!("--token-file={}", save("token", token));
+    node.succeed(&format!("limits set p/c --limit 1/h {token}"));
+    let export = save("export.json", &node.succeed(&format!("export {token}")));
+    node.succeed(&format!("limits delete p/c {token}"));
+    node.succeed(&format!("import {export} {token}"));
+    node.succeed(&format!("limits get p/c {token}"));
+}
+
+#[test]
+fn a_check_does_not_pass_a_file_that_it_cannot_read() {
+    let home = tempfile::tempdir().unwrap();
+    let missing = home.path().join("missing").display().to_string();
+    let args = ["config", "check", "--memory", "--access-file", &missing];
+    run(&mut turnstile(&args)).check_refused(&["cannot read", &missing]);
+    assert_eq!(run(turnstile(&args).arg("--no-files")).stdout, "ok\n");
+    run(&mut turnstile(&["check", &missing])).check_refused(&[&missing]);
+}
