@@ -47,3 +47,9 @@ groups:
         for: 10m
         annotations:
           summary: Urgent requests wait for more than a minute.
+      - alert: TurnstileCertificateExpires
+        # A node without TLS reports 0.
+        expr: (turnstile_certificate_expiry_timestamp_seconds > 0) - time() < 7 * 86400
+        for: 10m
+        annotations:
+          summary: The certificate of a node expires within a week.

@@ -115,3 +115,18 @@ tests:
           - exp_labels: {}
             exp_annotations:
               summary: Urgent requests wait for more than a minute.
+  - interval: 1m
+    input_series:
+      # One week and 20 minutes after the start.
+      - series: 'turnstile_certificate_expiry_timestamp_seconds{instance="a"}'
+        values: 606000+0x60
+      - series: 'turnstile_certificate_expiry_timestamp_seconds{instance="plain"}'
+        values: 0+0x60
+    alert_rule_test:
+      - {eval_time: 19m, alertname: TurnstileCertificateExpires, exp_alerts: []}
+      - eval_time: 40m
+        alertname: TurnstileCertificateExpires
+        exp_alerts:
+          - exp_labels: {instance: a}
+            exp_annotations:
+              summary: The certificate of a node expires within a week.
