@@ -98,3 +98,34 @@ def test_invalid_credentials_are_refused_before_a_call(tmp_path: Path) -> None:
     with pytest.raises(InvalidInput, match=r"credentials: can't be used: .*No such file"):
         Turnstile(["https://127.0.0.1:1"], missing)
     Turnstile(["127.0.0.1:1"], missing).close()
+
+
+def test_a_bundle_and_variables_are_read_however_they_were_saved(
+    node: NodeProcess, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    ca = (tmp_path / "cert").read_text()
+    monkeypatch.setenv("HOME", str(tmp_path))
+    monkeypatch.setenv("TURNSTILE_TLS_CA", "~/saved")
+    monkeypatch.setenv("TURNSTILE_TOKEN", f'"{os.environ["TURNSTILE_TOKEN"]}"')
+    monkeypatch.setenv("TURNSTILE_NODES", f"https://{node.address}/")
+    for encoding in ("utf-8-sig", "utf-16"):
+        (tmp_path / "saved").write_text(f"# Zürich\n{ca}", encoding, newline="\r\n")
+        with Turnstile() as turnstile:
+            assert turnstile.throttle(CONNECTION, lambda: "called", timeout=20) == "called"
+    (tmp_path / "saved").write_text("")
+    with pytest.raises(InvalidInput, match="can't be used"):
+        Turnstile()
+    monkeypatch.setenv("TURNSTILE_NODES", "")
+    Turnstile().close()
+
+
+@pytest.mark.usefixtures("node")
+def test_a_key_that_cannot_be_used_is_named_without_its_content(tmp_path: Path) -> None:
+    key, encrypted = tmp_path / "key", tmp_path / "encrypted"
+    encrypt = ["openssl", "pkey", "-aes256", "-passout", "pass:test"]
+    subprocess.run([*encrypt, "-in", key, "-out", encrypted], check=True)
+    for given, cause in ((str(encrypted), "decrypt it"), (key.read_text(), "not the content")):
+        credentials = Credentials(tls_cert=tmp_path / "cert", tls_key=given)
+        with pytest.raises(InvalidInput, match=cause) as refused:
+            Turnstile(["https://127.0.0.1:1"], credentials)
+        assert "BEGIN" not in str(refused.value)

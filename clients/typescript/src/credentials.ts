@@ -1,7 +1,7 @@
-import { readFileSync } from "node:fs";
 import type { SecureContextOptions } from "node:tls";
 
 import { parseOptions } from "./request.js";
+import { readPem, variable } from "./spelling.js";
 
 /**
  * What a client shows to nodes that serve only known callers, and how it recognises them. The files
@@ -69,22 +69,19 @@ export class Identity {
     const options: SecureContextOptions = { minVersion: "TLSv1.3" };
     for (const [option, name] of Object.entries(FILES)) {
       const file = this.#credentials[name];
-      if (file !== undefined) options[option as keyof typeof FILES] = readFileSync(file);
+      if (file === undefined) continue;
+      options[option as keyof typeof FILES] = readPem(`credentials.${name}`, file);
     }
     return options;
   }
 }
 
 function fromEnvironment(): Credentials {
-  const value = (name: string) => {
-    const text = process.env[`TURNSTILE_${name}`]?.trim() ?? "";
-    return text === "" ? undefined : text;
-  };
   return {
-    token: value("TOKEN"),
-    tlsCa: value("TLS_CA"),
-    tlsCert: value("TLS_CERT"),
-    tlsKey: value("TLS_KEY"),
+    token: variable("TURNSTILE_TOKEN"),
+    tlsCa: variable("TURNSTILE_TLS_CA"),
+    tlsCert: variable("TURNSTILE_TLS_CERT"),
+    tlsKey: variable("TURNSTILE_TLS_KEY"),
   };
 }
 

@@ -4,6 +4,7 @@ import type { Permit } from "./permit.js";
 import { parseFunction } from "./request.js";
 import { parseAddresses } from "./session/node_list.js";
 import { SharedTurnstile } from "./shared_turnstile.js";
+import { variable } from "./spelling.js";
 import type { Throttler, TryThrottleOptions } from "./throttler.js";
 import type { Turnstile } from "./turnstile.js";
 
@@ -22,7 +23,7 @@ let installed: Throttler | undefined;
  */
 export function defaultTurnstile(): Turnstile {
   if (client === undefined) {
-    const named = process.env["TURNSTILE_NODES"];
+    const named = variable("TURNSTILE_NODES");
     client = new SharedTurnstile({
       nodes: parseAddresses("TURNSTILE_NODES", (named ?? DEFAULT_NODES).split(",")),
       prefersEmbedded: named === undefined,

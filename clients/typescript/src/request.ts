@@ -15,6 +15,7 @@ import type {
   Usage,
 } from "./connection.js";
 import { nanosOf } from "./duration.js";
+import { warnOfNearMisses } from "./near_misses.js";
 
 const MAX_U32 = 0xffff_ffff;
 const MAX_TEXT_BYTES = 256;
@@ -114,6 +115,7 @@ export function parseOptions(options: unknown, known: readonly string[]): Record
 function parse(connection: unknown, options: unknown, known: readonly string[]): ParsedRequest {
   const fields = object("connection", connection);
   const extra = parseOptions(options, known);
+  if ((extra["niceness"] ?? fields["niceness"]) === undefined) warnOfNearMisses(fields);
   return {
     platform: name("platform", fields["platform"]),
     connection: name("connection", fields["connection"]),

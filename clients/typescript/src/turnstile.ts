@@ -11,6 +11,7 @@ import { noNode } from "./session/node_calls.js";
 import { parseAddresses } from "./session/node_list.js";
 import type { AcquireListener } from "./session/pending_acquire.js";
 import { OwnerSessions } from "./session/owner_sessions.js";
+import { expandHome, variable } from "./spelling.js";
 import { findBinary } from "./started/binary.js";
 import { addEmbedded, removeEmbedded } from "./started/embedded_nodes.js";
 import { LOCAL, OwnNode } from "./started/started_nodes.js";
@@ -87,7 +88,9 @@ export class Turnstile extends Throttler {
    */
   static local({ data }: { readonly data?: string | undefined } = {}): Turnstile {
     findBinary();
-    return new Turnstile({ nodes: [data === undefined ? LOCAL : `${LOCAL}:${resolve(data)}`] });
+    return new Turnstile({
+      nodes: [data === undefined ? LOCAL : `${LOCAL}:${resolve(expandHome(data))}`],
+    });
   }
 
   /**
@@ -112,7 +115,7 @@ export class Turnstile extends Throttler {
       env: process.env,
       logs: true,
     };
-    const listen = String(flags["listen"] ?? process.env["TURNSTILE_LISTEN"]).trim();
+    const listen = String(flags["listen"] ?? variable("TURNSTILE_LISTEN")).trim();
     const node = await OwnNode.start(options, listen);
     const turnstile = new Turnstile({ nodes: [node.name] });
     turnstile.#ownNode = node;
@@ -207,7 +210,7 @@ export class Turnstile extends Throttler {
 function defaults(settings: NodeSettings): NodeSettings {
   const isSet = (name: string) =>
     name in settings ||
-    process.env[`TURNSTILE_${kebabCase(name).replaceAll("-", "_").toUpperCase()}`] !== undefined;
+    variable(`TURNSTILE_${kebabCase(name).replaceAll("-", "_").toUpperCase()}`) !== undefined;
   return {
     ...(isSet("data") ? {} : { memory: true }),
     ...(isSet("listen") ? {} : { listen: "127.0.0.1:0" }),

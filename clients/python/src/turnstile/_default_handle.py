@@ -6,6 +6,7 @@ import os
 
 from ._owner_sessions import OwnerSessions
 from ._process import SessionHandle, _Target
+from ._spelling import variable
 from .connection import Connection
 
 _embedded: list[tuple[int, SessionHandle]] = []
@@ -38,7 +39,7 @@ class DefaultHandle(SessionHandle):
 
     def __init__(self) -> None:
         super().__init__(None)
-        self._has_named_nodes = "TURNSTILE_NODES" in os.environ
+        self._has_named_nodes = variable("TURNSTILE_NODES") is not None
 
     @property
     def nodes(self) -> tuple[str, ...]:

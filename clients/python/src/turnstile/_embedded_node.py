@@ -12,6 +12,7 @@ from collections.abc import Mapping
 from typing import IO
 
 from ._readiness import CHECK_SECONDS, WARNING_SECONDS, why_not_ready
+from ._spelling import variable
 from ._started_nodes import OwnNode, settings_as_flags
 from .credentials import Credentials
 from .errors import Unavailable
@@ -30,7 +31,7 @@ class EmbeddedNode(OwnNode):
 
     def __init__(self, settings: Mapping[str, object]) -> None:
         """Raises ``FileNotFoundError`` if there is no program."""
-        self._listen = str(settings.get("listen", os.environ.get("TURNSTILE_LISTEN"))).strip()
+        self._listen = str(settings.get("listen", variable("TURNSTILE_LISTEN"))).strip()
         self._host, _, port = self._listen.rpartition(":")
         self._chooses_port = port == "0"
         self._port = 0

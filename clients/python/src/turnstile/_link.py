@@ -52,7 +52,8 @@ def split_address(node: str) -> tuple[str, int]:
 
 
 def _without_scheme(node: str) -> str:
-    return node.removeprefix("https://").removeprefix("http://")
+    address = node.removeprefix("https://").removeprefix("http://")
+    return address if address == node else address.removesuffix("/")
 
 
 def connect_timeout(node: str) -> float:

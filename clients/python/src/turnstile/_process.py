@@ -12,6 +12,7 @@ from . import _check
 from ._link import split_address
 from ._owner_sessions import OwnerSessions
 from ._penalty import penalize
+from ._spelling import variable
 from ._started_nodes import OwnNode, address_for_others, find_binary, is_started_here
 from .connection import Connection
 from .credentials import Credentials, check_credentials
@@ -135,7 +136,7 @@ def check_nodes(nodes: Sequence[str] | None) -> tuple[str, ...]:
     is no program for a node that this package starts.
     """
     if nodes is None:
-        addresses, field_name = os.environ.get("TURNSTILE_NODES", DEFAULT_NODE), "TURNSTILE_NODES"
+        addresses, field_name = variable("TURNSTILE_NODES") or DEFAULT_NODE, "TURNSTILE_NODES"
         nodes = [node.strip() for node in addresses.split(",") if node.strip()]
     else:
         field_name = "nodes"

@@ -14,6 +14,7 @@ from ._interrupt import blocks_exit
 from ._pending import PendingAcquire
 from ._process import SessionHandle
 from ._slot import SessionSlot
+from ._spelling import path, variable
 from ._started_nodes import LOCAL
 from .aio import AsyncTurnstile
 from .connection import Connection, ConnectionLike
@@ -54,7 +55,7 @@ class Turnstile(BlockingThrottling):
 
         Raises ``FileNotFoundError`` if the ``turnstile`` program is missing.
         """
-        return cls([LOCAL if data is None else f"{LOCAL}:{os.path.abspath(data)}"])
+        return cls([LOCAL if data is None else f"{LOCAL}:{os.path.abspath(path(data))}"])
 
     @classmethod
     def embedded(cls, peers: str | Sequence[str] | None = None, **settings: object) -> Turnstile:
@@ -78,7 +79,7 @@ class Turnstile(BlockingThrottling):
             settings["peers"] = peers
 
         def is_set(name: str) -> bool:
-            return name in settings or f"TURNSTILE_{name.upper()}" in os.environ
+            return name in settings or variable(f"TURNSTILE_{name.upper()}") is not None
 
         if not is_set("data"):
             settings["memory"] = True

@@ -7,6 +7,7 @@ import ssl
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
+from . import _spelling
 from .errors import InvalidInput
 
 
@@ -36,8 +37,7 @@ class Credentials:
         and ``TURNSTILE_TLS_KEY``, which clients use by default.
         """
         names = ("TOKEN", "TLS_CA", "TLS_CERT", "TLS_KEY")
-        values = (os.environ.get(f"TURNSTILE_{name}", "").strip() for name in names)
-        return cls(*(value or None for value in values))
+        return cls(*(_spelling.variable(f"TURNSTILE_{name}") for name in names))
 
 
 def check_credentials(credentials: Credentials | None, nodes: Sequence[str]) -> Credentials:
@@ -70,8 +70,16 @@ def tls_context(credentials: Credentials) -> ssl.SSLContext:
 
     Raises ``OSError`` if a file can't be used.
     """
-    context = ssl.create_default_context(cafile=credentials.tls_ca)
+    ca = _spelling.read_pem(_spelling.path(credentials.tls_ca)) if credentials.tls_ca else None
+    # An empty text would stand for the CAs of the system.
+    context = ssl.create_default_context(cadata=None if ca is None else f"{ca}\n")
     context.minimum_version = ssl.TLSVersion.TLSv1_3
     if credentials.tls_cert is not None:
-        context.load_cert_chain(credentials.tls_cert, credentials.tls_key)
+        key = None if credentials.tls_key is None else _spelling.path(credentials.tls_key)
+        context.load_cert_chain(_spelling.path(credentials.tls_cert), key, _no_password)
     return context
+
+
+def _no_password() -> str:
+    """OpenSSL would ask for it on the terminal, at each connection."""
+    raise OSError("the key is encrypted: decrypt it, such as by openssl pkey")

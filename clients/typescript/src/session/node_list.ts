@@ -139,7 +139,7 @@ export class NodeList {
  * @throws RangeError if there is no address, or a malformed one. The message names `field`.
  */
 export function parseAddresses(field: string, list: readonly string[]): string[] {
-  const addresses = list.map((address) => address.trim()).filter((address) => address !== "");
+  const addresses = list.map(usualForm).filter((address) => address !== "");
   if (addresses.length === 0) {
     throw new RangeError(`${field} is empty: it must have at least one HOST:PORT`);
   }
@@ -152,4 +152,10 @@ export function parseAddresses(field: string, list: readonly string[]): string[]
     }
   }
   return addresses;
+}
+
+/** An address may be copied from a browser. */
+function usualForm(address: string): string {
+  const asUrl = (_: string, scheme: string, rest: string) => scheme.toLowerCase() + rest;
+  return address.trim().replace(/^(https?:\/\/)(.*?)\/?$/i, asUrl);
 }

@@ -1,6 +1,7 @@
 import { accessSync, constants } from "node:fs";
 import { delimiter, join } from "node:path";
 
+import { variable } from "../spelling.js";
 import packaged from "./packaged_binary.cjs";
 
 /**
@@ -10,7 +11,7 @@ import packaged from "./packaged_binary.cjs";
  *
  * @throws Error if there is none.
  */
-export function findBinary(name = process.env["TURNSTILE_BIN"]): string {
+export function findBinary(name = variable("TURNSTILE_BIN")): string {
   if (name === undefined) {
     const binary = packaged.packagedBinary();
     if (binary !== undefined) return binary;
