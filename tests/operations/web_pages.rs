@@ -66,7 +66,9 @@ async fn visit(node: SocketAddr) -> [bool; 3] {
     let url = format!("http://page.test:{}/", listener.local_addr().unwrap().port());
     let profile = tempfile::tempdir().unwrap();
     let mut command = Command::new("chromium");
-    command.args(["--headless", "--no-sandbox", "--disable-gpu", "--no-proxy-server"]);
+    command.args(["--headless", "--disable-gpu", "--no-proxy-server", "--no-first-run"]);
+    // Chromium does not start as root with its sandbox.
+    command.args(rustix::process::geteuid().is_root().then_some("--no-sandbox"));
     // No other name has an address, so the browser reaches only the servers of this test.
     command
         .arg("--host-resolver-rules=MAP page.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1");

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 
 import { Identity } from "../src/credentials.js";
-import { close, defaultTurnstile, type Connection } from "../src/index.js";
+import { close, defaultTurnstile } from "../src/index.js";
 import { parseRequest } from "../src/request.js";
 import { parseAddresses } from "../src/session/node_list.js";
 import { folder, setVariables } from "./support/processes.js";
@@ -16,7 +16,7 @@ test("a property that resembles niceness is warned of once, and others are allow
   const warn = t.mock.method(process, "emitWarning", () => undefined);
   const rateLimit = { requestCount: 1, windowSeconds: 1 };
   const parse = (more: object) =>
-    parseRequest({ platform: "p", connection: "c", rateLimit, ...more } as Connection);
+    parseRequest({ platform: "p", connection: "c", rateLimit, ...more });
   parse({ owner: "a", business: 1, licenses: 2 });
   parse({ niceness: 3, priority: "high" });
   assert.equal(warn.mock.callCount(), 0);
