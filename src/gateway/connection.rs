@@ -19,11 +19,22 @@ const OTHER_KEY_HEADERS: [&str; 5] = [
     "x-auth-token",
     "apikey",
 ];
-const KEY_PARAMETERS: [&str; 4] = ["key", "api_key", "apikey", "access_token"];
+const KEY_PARAMETERS: [&str; 5] = ["key", "api_key", "apikey", "apiKey", "access_token"];
 
 /// Parts of the names of headers whose values must not be shown.
-const SECRET_NAMES: [&str; 9] =
-    ["key", "token", "secret", "auth", "passw", "cookie", "credential", "session", "signature"];
+const SECRET_NAMES: [&str; 11] = [
+    "key",
+    "token",
+    "secret",
+    "auth",
+    "passw",
+    "cookie",
+    "credential",
+    "session",
+    "signature",
+    "jwt",
+    "bearer",
+];
 
 /// Returns the connection of a request to the upstream `name`. `model` is the language model.
 ///

@@ -7,6 +7,12 @@ const HIDDEN: &str = "[a secret]";
 const TOKEN_PREFIX: &str = "turnstile-";
 const TOKEN_DIGITS: usize = 32;
 
+/// How a PEM file begins in base64, as a Secret of Kubernetes has it, and how the keys within do.
+const ENCODED_STARTS: [&str; 5] = ["LS0tLS1CRUdJTi", "MII", "MIG", "MHcC", "MC4C"];
+
+/// The shortest key in base64.
+const MIN_ENCODED: usize = 64;
+
 /// Escapes the characters by which text could control a terminal, begin another line of a log, or
 /// reorder the line.
 pub(crate) fn printable(text: &str) -> String {
@@ -51,9 +57,23 @@ pub(super) fn is_secret(text: &str) -> bool {
 
 /// The text before and after the first PEM block. One without an end takes all the rest.
 fn around_block(text: &str) -> Option<(&str, &str)> {
-    let (before, block) = text.split_once("-----BEGIN")?;
-    let end = block.split_once("-----END").and_then(|(_, end)| end.split_once("-----"));
-    Some((before, end.map_or("", |(_, after)| after)))
+    let plain = text.split_once("-----BEGIN").map(|(before, block)| {
+        let end = block.split_once("-----END").and_then(|(_, end)| end.split_once("-----"));
+        (before, end.map_or("", |(_, after)| after))
+    });
+    plain.into_iter().chain(around_encoded(text)).min_by_key(|(before, _)| before.len())
+}
+
+/// The same for a key in base64, whose lines may have been joined by spaces, or escaped.
+fn around_encoded(text: &str) -> Option<(&str, &str)> {
+    let is_digit = |letter: char| letter.is_ascii_alphanumeric() || "+/=".contains(letter);
+    let starts = ENCODED_STARTS.iter().flat_map(|start| text.match_indices(start));
+    let keys = starts.map(|(at, _)| text.split_at(at)).filter(|(before, key)| {
+        !before.ends_with(is_digit)
+            && key.get(..MIN_ENCODED).is_some_and(|it| it.chars().all(is_digit))
+    });
+    let (before, key) = keys.min_by_key(|(before, _)| before.len())?;
+    Some((before, key.trim_start_matches(|it| is_digit(it) || " \r\n\\".contains(it))))
 }
 
 fn around_token(text: &str) -> Option<(&str, &str)> {

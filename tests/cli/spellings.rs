@@ -19,6 +19,7 @@ fn a_limit_and_a_connection_have_several_spellings() {
             assert_eq!(read, (Some(100), Some(seconds.into())), "{limit} {key}");
         }
     }
+    assert!(node.run(&["pause", "slack/*"]).stderr.contains("* is no pattern here"));
     for (args, cause) in [
         (["slack/acme", "--limit=100/1M"], "minutes or months: write m or d"),
         (["slack/acme", "--limit=1,000/h"], "such as 10000"),

@@ -59,6 +59,13 @@ fn no_error_has_the_content_of_a_key() {
         command.env("TURNSTILE_NODES", "https://127.0.0.1:1").env("TURNSTILE_TLS_CERT", &cert);
         check(command.env("TURNSTILE_TLS_KEY", &key), "path of a file");
     }
+    let encoded = Command::new("base64").args(["-w0", &cert]).output().unwrap().stdout;
+    let body: Vec<&str> = key.lines().filter(|line| !line.starts_with('-')).collect();
+    for key in [String::from_utf8(encoded).unwrap(), body.join("\n")] {
+        let mut command = turnstile(&["config", "show", "--memory", "--tls-cert", &cert]);
+        let printed = printed(command.env("TURNSTILE_TLS_KEY", &key).output().unwrap());
+        assert!(printed.contains("path of a file") && !printed.contains(&key[70..90]), "{printed}");
+    }
     let token = format!("turnstile-{:032x}", 7);
     let mut command = turnstile(&["status", "--node=127.0.0.1:1", "--token-file", &token]);
     assert!(!printed(command.output().unwrap()).contains(&token));

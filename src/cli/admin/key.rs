@@ -39,6 +39,16 @@ impl KeyArgs {
     pub(crate) fn message(self) -> v1::ConnectionKey {
         crate::wire::fields::to_key(&self.0)
     }
+
+    /// Warns if the name looks like a pattern, which only `limits` has. It is a valid name, too.
+    pub(crate) fn warn_of_pattern(&self) {
+        if self.0.connection().ends_with('*') {
+            eprintln!(
+                "turnstile: warning: * is no pattern here, so this is one connection with a * in \
+                 its name: `turnstile connections` lists the others"
+            );
+        }
+    }
 }
 
 impl PatternArgs {

@@ -36,6 +36,7 @@ pub(crate) struct PauseArgs {
 /// [`CommandError`] if no node can serve the request.
 pub(crate) async fn pause(args: PauseArgs) -> Result<(), CommandError> {
     let PauseArgs { connection: ConnectionArgs { key, nodes, json }, span } = args;
+    key.warn_of_pattern();
     let (key, nodes) = (key.message(), nodes.resolve()?);
     match span {
         Some(span) => {
@@ -65,6 +66,7 @@ pub(crate) async fn pause(args: PauseArgs) -> Result<(), CommandError> {
 /// [`CommandError`] if no node can serve the request.
 pub(crate) async fn resume(args: ConnectionArgs) -> Result<(), CommandError> {
     let ConnectionArgs { key, nodes, json } = args;
+    key.warn_of_pattern();
     let (key, nodes) = (key.message(), nodes.resolve()?);
     let resumed = call_first_available(
         &nodes,

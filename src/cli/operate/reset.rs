@@ -12,6 +12,7 @@ use crate::wire::v1::admin_service_client::AdminServiceClient;
 /// [`CommandError`] if no node can serve the request.
 pub(crate) async fn reset(args: ConnectionArgs) -> Result<(), CommandError> {
     let ConnectionArgs { key, nodes, json } = args;
+    key.warn_of_pattern();
     let (key, nodes) = (key.message(), nodes.resolve()?);
     let request = v1::ResetConnectionRequest { key: Some(key.clone()) };
     let reset = call_first_available(&nodes, request, async |channel, request| {

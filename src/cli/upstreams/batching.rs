@@ -6,7 +6,7 @@ use serde::Deserialize;
 
 use super::fields::optional_span;
 use crate::gateway::Format;
-use crate::spelling::duration as span;
+use crate::spelling::{duration as span, switch};
 use crate::wire::fields::to_duration;
 use crate::wire::v1;
 
@@ -49,7 +49,7 @@ pub(crate) struct BatchingFields {
         value_name = "true|false",
         num_args = 0..=1,
         default_missing_value = "true",
-        hide_possible_values = true
+        value_parser = |text: &str| switch(text).ok_or("it must be true or false")
     )]
     expands_ids: Option<bool>,
     /// For json-array: JSON pointer to the ids in a request [default: /ids]

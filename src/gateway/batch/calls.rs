@@ -242,7 +242,9 @@ fn divide(
             Ok(split) => split,
             Err(bad) => return Outcome::Failed(CallFailure::BadAnswer(bad)),
         };
-        gateway.batches.habits.learn(&name, &groups, habits);
+        if status.is_success() {
+            gateway.batches.habits.learn(&name, &groups, habits);
+        }
         if is_whole {
             clean_response(&mut headers);
         } else {
@@ -258,7 +260,7 @@ fn divide(
 
 /// Whether one id, or the number of ids, may have caused an error.
 fn may_be_about_content(status: StatusCode) -> bool {
-    matches!(status.as_u16(), 400 | 403 | 404 | 409 | 410 | 413 | 414 | 422)
+    matches!(status.as_u16(), 400 | 403 | 404 | 409 | 410 | 413 | 414 | 422 | 500)
 }
 
 /// Whether the head of a successful answer says that it has further pages, or that some ids failed.

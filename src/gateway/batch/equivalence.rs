@@ -86,6 +86,10 @@ enum Envelope {
     Cursor,
     UnknownIds,
     ErrorItems,
+    /// One unknown id fails the request.
+    AllOrError,
+    /// A request without a known id gets another kind of answer.
+    NotFound,
 }
 
 impl Platform {
@@ -107,7 +111,11 @@ impl Platform {
         };
         let mut items: Vec<Value> = known.iter().map(item).collect();
         match self.envelope {
-            Envelope::Nothing => json!({ "items": items, "ok": true }),
+            Envelope::AllOrError if !unknown.is_empty() => json!({ "items": [], "ok": false }),
+            Envelope::NotFound if items.is_empty() => json!({ "message": "not found" }),
+            Envelope::Nothing | Envelope::AllOrError | Envelope::NotFound => {
+                json!({ "items": items, "ok": true })
+            }
             Envelope::Total => json!({ "items": items, "meta": { "total_count": total } }),
             Envelope::Cursor => {
                 json!({ "items": items, "next": known.last().filter(|_| known.len() < total) })
@@ -129,6 +137,8 @@ fn platforms() -> impl Strategy<Value = Platform> {
         Envelope::Cursor,
         Envelope::UnknownIds,
         Envelope::ErrorItems,
+        Envelope::AllOrError,
+        Envelope::NotFound,
     ]);
     let cap = || option::of(1..12_usize);
     (cap(), cap(), select(&[2, 5, 100]), any::<bool>(), orders, envelopes).prop_map(
@@ -167,6 +177,8 @@ enum Provider {
     /// Has edges that only a later version refers to.
     Newer,
     Truncating,
+    /// Fails a whole query because of one id, and says so only in the body.
+    Failing,
 }
 
 const PARENT: &str = "CHEBI:6806";
@@ -207,7 +219,15 @@ impl Provider {
                 results.truncate(2);
                 answer["logs"] = json!([{ "level": "WARNING", "message": "Results truncated" }]);
             }
-            Self::Plain | Self::Synonyms | Self::Subclasses | Self::Sets | Self::Truncating => {}
+            Self::Failing if ids.contains(&json!(PARENT)) => {
+                answer = json!({ "status": "QueryNotTraversable", "message": { "results": [] } });
+            }
+            Self::Failing
+            | Self::Plain
+            | Self::Synonyms
+            | Self::Subclasses
+            | Self::Sets
+            | Self::Truncating => {}
         }
         answer
     }
@@ -234,8 +254,8 @@ fn queries() -> impl Strategy<Value = Vec<Value>> {
 }
 
 fn providers() -> impl Strategy<Value = Provider> {
-    use Provider::{Newer, Plain, Sets, Subclasses, Synonyms, Truncating};
-    select(&[Plain, Synonyms, Subclasses, Sets, Newer, Truncating])
+    use Provider::{Failing, Newer, Plain, Sets, Subclasses, Synonyms, Truncating};
+    select(&[Plain, Synonyms, Subclasses, Sets, Newer, Truncating, Failing])
 }
 
 proptest! {

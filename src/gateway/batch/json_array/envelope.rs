@@ -18,6 +18,12 @@ const CONTINUATIONS: [&str; 9] = [
     "pagetoken",
 ];
 
+/// Parts of the names of fields, and of their texts, that report an error.
+const ERRORS: [&str; 4] = ["error", "fail", "invalid", "warning"];
+
+/// The names of fields that are false after an error.
+const SUCCESSES: [&str; 3] = ["ok", "success", "successful"];
+
 /// Parts of the names of fields that count items.
 const COUNTS: [&str; 4] = ["total", "count", "found", "returned"];
 
@@ -41,18 +47,23 @@ pub(super) struct EnvelopeReader<'a> {
 }
 
 impl EnvelopeReader<'_> {
-    /// `None` if the envelope announces more items, or may concern some callers only.
+    /// `None` if the envelope announces more items or an error, or may concern some callers only.
     pub(super) fn read(&self, answer: &RawValue) -> Option<Envelope> {
         let mut envelope = Envelope::default();
         self.visit(answer, &mut Vec::new(), &mut envelope).map(|()| envelope)
     }
 
     fn visit(&self, value: &RawValue, path: &mut Vec<String>, found: &mut Envelope) -> Option<()> {
+        let is_success = |name: &String| SUCCESSES.iter().any(|it| it.eq_ignore_ascii_case(name));
+        if value.get() == "false" && path.last().is_some_and(is_success) {
+            return None;
+        }
         if path == self.items_at || is_nothing(value) {
             return Some(());
         }
         let leads_to_items = self.items_at.starts_with(path);
-        if (!leads_to_items && is_named(path, &CONTINUATIONS)) || path.len() > MAX_DEPTH {
+        let is_doubtful = is_named(path, &CONTINUATIONS) || is_named(path, &ERRORS);
+        if (!leads_to_items && is_doubtful) || path.len() > MAX_DEPTH {
             return None;
         }
         match value.get().as_bytes().first()? {
@@ -64,7 +75,11 @@ impl EnvelopeReader<'_> {
             }),
             // Errors, unknown ids and included objects belong to some callers.
             b'[' => None,
-            b'"' => (!(self.is_id)(&parse::<Text<'_>>(value).ok()?.0)).then_some(()),
+            b'"' => {
+                let Text(text) = parse(value).ok()?;
+                let is_error = ERRORS.iter().any(|word| text.to_lowercase().contains(word));
+                (!is_error && !(self.is_id)(&text)).then_some(())
+            }
             b'1'..=b'9' if is_named(path, &COUNTS) => (value.get().parse() == Ok(self.item_count))
                 .then(|| found.counts.push(path.clone())),
             _ => Some(()),

@@ -19,8 +19,11 @@ use self::pointer::Replaced;
 use self::wanted::Wanted;
 use super::batcher::{BadBody, Batcher, CallFailure, Shape};
 use super::habits::Habits;
-use super::object::{Digest, Text, parse};
+use super::object::{Digest, Text, is_nothing, parse};
 use super::parts::{Parts, Writer};
+
+/// A longer answer is not searched to see whether it has no items.
+const MAX_EMPTY_BYTES: usize = 4096;
 
 /// Merges requests that ask for the items with some ids.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -127,7 +130,14 @@ impl Batcher for JsonArray {
         Ok(serde_json::to_vec(&merged)?.into())
     }
 
-    fn share(&self, parts: &mut Parts, _: &mut Habits) -> Result<(), BadBody> {
+    fn share(&self, parts: &mut Parts, habits: &mut Habits) -> Result<(), BadBody> {
+        let answer = parts.answer();
+        let reader = EnvelopeReader { items_at: &self.items.0, item_count: 0, is_id: &|_| false };
+        let is_empty = |answer: &RawValue| {
+            self.items.find(answer).is_ok_and(is_nothing) && reader.read(answer).is_some()
+        };
+        habits.answers_without_items |=
+            answer.len() <= MAX_EMPTY_BYTES && whole(&answer).is_ok_and(is_empty);
         parts.add_whole();
         Ok(())
     }

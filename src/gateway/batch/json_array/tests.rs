@@ -51,6 +51,8 @@ fn nobody_gets_a_part_of_an_answer_that_may_be_wrong_for_them() {
         format!(r#"{{{items},"paging":{{"next_cursor":"x"}}}}"#),
         format!(r#"{{{items},"hasMore":true}}"#),
         format!(r#"{{{items},"total":9}}"#),
+        format!(r#"{{{items},"ok":false}}"#),
+        format!(r#"{{{items},"status":"Failed"}}"#),
         format!(r#"{{{items},"errors":[{{"id":2}}]}}"#),
         format!(r#"{{{items},"warnings":{{"2":"archived"}}}}"#),
     ] {

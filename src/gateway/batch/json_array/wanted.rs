@@ -36,7 +36,7 @@ impl Wanted<'_> {
             most_items: found.len(),
             ids_read: found.iter().max().map_or(1, |deepest| deepest + 1),
             has_several_items: counts.iter().any(|count| *count > 1),
-            apart_because: None,
+            ..Habits::default()
         });
         let has_missing = counts.contains(&0);
         // The platform may have taken two spellings of an id for one.
@@ -62,7 +62,9 @@ impl Wanted<'_> {
         let follows_request = found.is_sorted();
         let is_answered = |own: &Vec<usize>| {
             let is_in_order = own.iter().filter(|position| has_items(**position)).is_sorted();
-            own.iter().all(is_complete) && (is_in_order || !follows_request)
+            let is_regular =
+                habits.answers_without_items || own.iter().any(|position| has_items(*position));
+            is_regular && own.iter().all(is_complete) && (is_in_order || !follows_request)
         };
         self.requests.iter().map(is_answered).collect()
     }

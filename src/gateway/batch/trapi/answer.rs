@@ -10,7 +10,7 @@ use serde_json::value::RawValue;
 
 use super::super::batcher::BadBody;
 use super::super::habits::Habits;
-use super::super::object::{FromMembers, Object, Text, parse, parse_member, read};
+use super::super::object::{FromMembers, Object, Text, is_nothing, parse, parse_member, read};
 use super::super::parts::{Parts, Writer};
 use super::Trapi;
 use super::bindings::Bindings;
@@ -181,12 +181,12 @@ pub(super) fn split(trapi: &Trapi, parts: &mut Parts, habits: &mut Habits) -> Re
         habits.apart_because = Some(HAS_NEWER_VERSION);
         return Ok(());
     }
-    let is_truncated = answer.mentions_truncation();
+    let is_partial = answer.mentions_truncation() || answer.reports_an_error();
     let Answer { message, logs, others } = answer;
     let Message { results, knowledge_graph, auxiliary_graphs, others: in_message } =
         message.ok_or_else(no_message)?;
     let is_round = !results.is_empty() && results.len().is_multiple_of(ROUND_COUNT);
-    let may_be_cut = is_truncated || (is_round && results.len() >= habits.most_items);
+    let may_be_cut = is_partial || (is_round && results.len() >= habits.most_items);
     habits.most_items = habits.most_items.max(results.len());
     let graphs = knowledge_graph.map(|knowledge| Graphs::new(knowledge, auxiliary_graphs));
     let (assigned, unbound) = Default::default();
@@ -207,6 +207,18 @@ impl Answer<'_> {
             let mut numbers = version.0.split(['.', '-']).map(|number| number.parse().unwrap_or(0));
             (numbers.next().unwrap_or(0), numbers.next().unwrap_or(0)) > NEWEST_VERSION
         })
+    }
+
+    /// One id may have caused it, although the status of HTTP is 200.
+    fn reports_an_error(&self) -> bool {
+        let is_any_of = |value: &RawValue, words: &[&str]| {
+            words.iter().any(|word| value.get().trim_matches('"').eq_ignore_ascii_case(word))
+        };
+        let status = self.others.get("status").filter(|status| !is_nothing(status));
+        let logs = self.logs.and_then(|logs| parse::<Vec<Object<'_>>>(logs).ok());
+        let mut levels = logs.iter().flatten().filter_map(|entry| entry.get("level"));
+        status.is_some_and(|status| !is_any_of(status, &["success", "ok", "200", "complete"]))
+            || levels.any(|level| is_any_of(level, &["error"]))
     }
 
     /// TRAPI has no field for this, so providers say it in words.
