@@ -15,7 +15,7 @@ use turnstile::{Connection, RateLimit, Throttler};
 
 use crate::name_server::{NameServer, address_records};
 use crate::support::{
-    ServerProcess, eventually, free_addresses, get, send_request, send_signal, soon,
+    ServerProcess, eventually_within, free_addresses, get, send_request, send_signal, soon,
     start_platform, turnstile,
 };
 
@@ -23,6 +23,9 @@ const WINDOW: Duration = Duration::from_secs(1);
 const LIMIT: u32 = 50;
 const CALLERS: usize = 10;
 const PODS: &str = "pods.example";
+
+/// An empty cluster grants nothing for the TTL of its name plus 11 s.
+const AFTER_PROBATION: Duration = Duration::from_secs(45);
 
 /// Numbered calls that the workers make. One that a worker has not begun when it ends is made by
 /// another.
@@ -56,7 +59,7 @@ impl Deployment {
         let ports: Vec<u16> = free_addresses(2).iter().map(|address| address.port()).collect();
         Self {
             home: home.to_owned(),
-            names: NameServer::start(),
+            names: NameServer::with_ttl(1),
             peer_port: ports[0],
             public_port: ports[1],
             platform: start_platform("acme", LIMIT, WINDOW),
@@ -128,7 +131,7 @@ impl Deployment {
     async fn continue_after(&self, what: &str, began: Instant) {
         let done = || self.jobs.lock().done.iter().filter(|(_, at)| *at >= began).count();
         let target = done() + usize::try_from(LIMIT).unwrap();
-        eventually(what, async || done() >= target).await;
+        eventually_within(AFTER_PROBATION, what, async || done() >= target).await;
         let jobs = self.jobs.lock();
         let times = jobs.done.iter().map(|(_, at)| *at).filter(|at| *at >= began);
         let times: Vec<Instant> = std::iter::once(began).chain(times).collect();
