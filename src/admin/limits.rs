@@ -14,6 +14,9 @@ use crate::stop_reason::StopReason;
 
 use super::{CLUSTER_TIMEOUT, RETRY_DELAY};
 
+/// A cluster that was just founded raises its level within a few times [`RETRY_DELAY`].
+const WAITS_FOR_LEVEL: u8 = 40;
+
 impl Admin {
     /// Sets the limits of all connections that match `pattern`, from now on and instead of those
     /// that callers configure. Waiting requests keep their positions, and earlier grants still
@@ -82,14 +85,28 @@ impl Admin {
         }
     }
 
+    /// Checks that the cluster has a level, or is about to have it.
+    ///
+    /// # Errors
+    /// When a former release may still run.
+    #[cfg(feature = "server")]
+    pub(crate) async fn require_level(&self, needed: super::Level) -> Result<(), AdminError> {
+        for _ in 0..WAITS_FOR_LEVEL {
+            if self.parts().submitter.level() >= needed {
+                break;
+            }
+            clock::sleep(RETRY_DELAY).await;
+        }
+        Ok(self.parts().submitter.level().require(needed)?)
+    }
+
     /// Commits a command. Returns its answer and whether it was submitted more than once.
     pub(super) async fn commit(
         &self,
         command: &Command,
     ) -> Result<(CommandOutcome, bool), AdminError> {
         let committed = async {
-            // A cluster that was just founded raises its level within a few of these waits.
-            let (mut is_retry, mut waits) = (false, 20_u8);
+            let (mut is_retry, mut waits) = (false, WAITS_FOR_LEVEL);
             loop {
                 match self.parts().submitter.submit(command).await {
                     Ok(answer) => return Ok((answer, is_retry)),

@@ -33,8 +33,8 @@ pub(super) async fn change_connection(
 ) -> Result<Result<(), AcquireError>, Problem> {
     caller.check_platform(key.platform())?;
     if change == Change::Reset {
-        let allowed = admin.parts().submitter.level().require(Level::of_resets());
-        allowed.map_err(|needed| Problem::from_admin_error(&needed.into()))?;
+        let allowed = admin.require_level(Level::of_resets()).await;
+        allowed.map_err(|error| Problem::from_admin_error(&error))?;
     }
     let changed = within_quorum_timeout(async {
         match change {
