@@ -196,6 +196,11 @@ fleet: toolchain ## Kill the majority of a fleet 20 times in three ways, and rep
 	@TURNSTILE_TEST_RUNS="$(RUNS)" cargo test -q $(CARGO_FLAGS) --test cluster -- --ignored --nocapture --test-threads 1 \
 		every_fleet_heals no_fleet_stays_down
 
+.PHONY: margins
+margins: toolchain ## Measure what guards and headroom cost, for five minutes
+	@cargo test -q $(CARGO_FLAGS) --test sim -- --nocapture --test-threads 1 backlog::
+	@cargo test -q $(CARGO_FLAGS) --test node -- --ignored --nocapture margins::
+
 .PHONY: model
 model: toolchain ## Explore every order of events in a small cluster, and show how each rule left out breaks it
 	@cargo test -q $(CARGO_FLAGS) --test model -- --include-ignored --nocapture --test-threads 1

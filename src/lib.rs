@@ -137,7 +137,9 @@ pub use deprecated::*;
 pub use engine::algorithm::Algorithm;
 pub use engine::cost::Dimension;
 pub use engine::grant::RequestId;
+pub use engine::headroom::Headroom;
 pub use engine::rate::{Niceness, RateLimit};
+pub use engine::ticket::Ticket;
 #[cfg(feature = "node")]
 pub use node::{Node, StartError};
 #[cfg(fuzzing)]

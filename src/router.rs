@@ -167,7 +167,7 @@ impl Router {
         let waited = self.clock.now().saturating_since(began_at);
         match request.patience {
             Patience::Deadline(_) => RouteError::Refused(Refusal::Deadline { waited }),
-            Patience::Endless | Patience::MaxWait(_) | Patience::Never => {
+            Patience::Endless | Patience::MaxWait(_) | Patience::Defer(_) | Patience::Never => {
                 RouteError::OwnerUnreachable { waited }
             }
         }

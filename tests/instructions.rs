@@ -87,6 +87,7 @@ fn resume(times: u64) {
     let config = ThrottleConfig { max_waiters: 10_000, strict_limits: false };
     let (mut sequence, mut effects, limits) = (Sequence::default(), Vec::new(), limits());
     let acquire = |number: u64| Acquire {
+        ticket: None,
         request: RequestId::new(number.into()),
         retryable: true,
         attempt: None,
@@ -150,7 +151,13 @@ fn limits() -> Limits {
 fn propose(number: u64) -> LedgerCommand {
     let key = ConnectionKey::new("slack", &format!("team-{}", number % KEYS)).unwrap();
     let (limits, least, most) = (limits(), Cost::ONE, Cost::ONE);
-    let demand = Some(Demand { limits, delivery: Duration::from_millis(50), least, most });
+    let demand = Some(Demand {
+        limits,
+        delivery: Duration::from_millis(50),
+        least,
+        most,
+        class: Default::default(),
+    });
     let action = Action::Slots { returns: Vec::new(), starts: Vec::new(), demand };
     let proposals = vec![Proposal { epoch: Epoch(JOINED_AT), key, action }];
     let number = BatchNumber(NonZeroU64::new(number).unwrap());

@@ -52,6 +52,7 @@ impl Rig {
     fn enqueue(&mut self) {
         self.next_request += 1;
         let acquire = Acquire {
+            ticket: None,
             // Spreads the ids as random ones would be.
             request: RequestId::new(
                 self.next_request.wrapping_mul(0x9E37_79B9_7F4A_7C15_F39C_C060_5CED_C835),

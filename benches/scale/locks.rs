@@ -73,7 +73,13 @@ impl Replica {
     fn charge(&mut self, keys: Range<u32>) {
         let limits = Limits::from(RateLimit::new(100, WINDOW).unwrap());
         let delivery = Duration::from_millis(50);
-        let demand = Some(Demand { limits, delivery, least: Cost::ONE, most: Cost::ONE });
+        let demand = Some(Demand {
+            limits,
+            delivery,
+            least: Cost::ONE,
+            most: Cost::ONE,
+            class: Default::default(),
+        });
         let action = Action::Slots { returns: Vec::new(), starts: Vec::new(), demand };
         let epoch = self.ledger.ring().epoch();
         for first in keys.step_by(PER_ENTRY as usize) {

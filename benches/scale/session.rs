@@ -122,6 +122,7 @@ impl Session {
         match answer.message {
             Some(Answer::Granted(_)) => {
                 self.send(Message::Done(v1::Done {
+                    duration: None,
                     request_id: answer.request_id,
                     started_age: None,
                 }))

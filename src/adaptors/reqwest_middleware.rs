@@ -47,7 +47,7 @@ where
             return next.run(request, extensions).await;
         };
         let permit = self.throttler.acquire(&connection).await.map_err(Error::middleware)?;
-        let response = permit.run(next.run(request, extensions)).await?;
+        let response = permit.run(next.run(request, extensions), Result::is_ok).await?;
         let refusals = [StatusCode::TOO_MANY_REQUESTS, StatusCode::SERVICE_UNAVAILABLE];
         if refusals.contains(&response.status())
             && let Some(pause) = retry_after(response.headers())

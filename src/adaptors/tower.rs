@@ -90,7 +90,7 @@ where
             };
             let call = ready.call(request);
             let called = match permit {
-                Some(permit) => permit.run(call).await,
+                Some(permit) => permit.run(call, Result::is_ok).await,
                 None => call.await,
             };
             called.map_err(ThrottledError::Service)

@@ -7,6 +7,7 @@ use crate::client::{AcquireError, Connection, Permit, Throttler};
 use crate::engine::acquire_request::AcquireRequest;
 use crate::engine::invalid::InvalidInput;
 use crate::engine::throttle::{Blocker, Patience};
+use crate::engine::ticket::Ticket;
 use crate::wire::fields::to_duration;
 use crate::wire::throttle::{ClientRequestId, ParsedAcquire};
 use crate::wire::v1;
@@ -20,6 +21,8 @@ pub(super) enum AcquireOutcome {
         /// Time until a retry can succeed; a lower bound.
         retry_after: Duration,
         blocked_by: Blocker,
+        /// Set if the request was deferred.
+        ticket: Option<Box<Ticket>>,
     },
 }
 
@@ -35,7 +38,8 @@ pub(super) enum AcquireMode {
 /// Acquires a slot. Dropping the future leaves the queue.
 ///
 /// # Errors
-/// Any [`AcquireError`] except [`AcquireError::NotNow`], which is an outcome here.
+/// Any [`AcquireError`] except [`AcquireError::NotNow`] and [`AcquireError::Deferred`], which are
+/// outcomes here.
 pub(super) fn run_acquire(
     throttler: Throttler,
     parsed: ParsedAcquire,
@@ -51,7 +55,10 @@ pub(super) fn run_acquire(
         match permit {
             Ok(permit) => Ok(AcquireOutcome::Granted(Box::new(permit))),
             Err(AcquireError::NotNow { retry_after, blocked_by }) => {
-                Ok(AcquireOutcome::Throttled { retry_after, blocked_by })
+                Ok(AcquireOutcome::Throttled { retry_after, blocked_by, ticket: None })
+            }
+            Err(AcquireError::Deferred { retry_after, blocked_by, ticket }) => {
+                Ok(AcquireOutcome::Throttled { retry_after, blocked_by, ticket: Some(ticket) })
             }
             Err(error) => Err(error),
         }
@@ -79,6 +86,12 @@ fn prepare(
     }
     if let Some(max_wait) = parsed.wait_bounds.max_wait {
         request = request.max_wait(max_wait);
+    }
+    if let Some(defer_after) = parsed.wait_bounds.defer_after {
+        request = request.defer_after(defer_after);
+    }
+    if let Some(ticket) = &parsed.ticket {
+        request = request.ticket(ticket);
     }
     request.prepare(match mode {
         AcquireMode::Wait => request.patience()?,
@@ -121,6 +134,6 @@ mod tests {
         }
         // In bytes. There may be 100,000 of them.
         let size = output_size(run_acquire);
-        assert!(size <= 416, "{size}");
+        assert!(size <= 424, "{size}");
     }
 }

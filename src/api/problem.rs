@@ -79,6 +79,8 @@ pub(super) enum AcquireField {
     Tokens(Dimension),
     Limits,
     Timeout,
+    DeferAfter,
+    Ticket,
     Pause,
 }
 
@@ -121,6 +123,9 @@ impl Problem {
             }
             AcquireError::NotNow { retry_after, .. } => {
                 Self::new(ProblemKind::NotNow, "NOT_NOW", message).with_retry_after(*retry_after)
+            }
+            AcquireError::Deferred { retry_after, .. } => {
+                Self::new(ProblemKind::NotNow, "DEFERRED", message).with_retry_after(*retry_after)
             }
             AcquireError::DeadlineExceeded { .. } => {
                 Self::new(ProblemKind::DeadlineExceeded, "DEADLINE_EXCEEDED", message)
@@ -314,7 +319,12 @@ fn invalid_field(invalid: &InvalidInput) -> AcquireField {
         | InvalidInput::WindowOutOfRange { .. }
         | InvalidInput::UnknownAlgorithm { .. }
         | InvalidInput::MarginOutOfRange { .. }
+        | InvalidInput::ReserveTooLarge { .. }
         | InvalidInput::LimitCount { .. } => AcquireField::Limits,
+        InvalidInput::DamagedTicket { .. }
+        | InvalidInput::ForeignTicket
+        | InvalidInput::OverdueTicket => AcquireField::Ticket,
+        InvalidInput::DeferralWithMaxWait => AcquireField::DeferAfter,
         InvalidInput::PauseOutOfRange { .. } => AcquireField::Pause,
         // Only calls within a process cause these errors.
         InvalidInput::EmptyRequestId

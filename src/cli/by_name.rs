@@ -6,9 +6,8 @@ use serde::{Deserialize as _, Deserializer, Serializer};
 use crate::engine::algorithm::Algorithm;
 
 /// Whether the field can be omitted.
-#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes references")]
-pub(crate) fn is_default(algorithm: &Algorithm) -> bool {
-    *algorithm == Algorithm::default()
+pub(crate) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
 }
 
 #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes references")]

@@ -19,13 +19,13 @@ use crate::engine::acquire_request::AcquireRequest;
 use crate::engine::cost::Cost;
 #[cfg(feature = "server")]
 use crate::engine::grant::NodeId;
-use crate::engine::grant::RequestId;
 #[cfg(feature = "node")]
 use crate::engine::grant::StartReport;
+use crate::engine::grant::{CallReport, RequestId};
 use crate::engine::key::ConnectionKey;
 #[cfg(feature = "node")]
 use crate::engine::ledger::Adjustment;
-use crate::engine::throttle::Explanation;
+use crate::engine::throttle::Explained;
 #[cfg(feature = "node")]
 use crate::owner::{GrantedSlot, Ticket};
 #[cfg(feature = "node")]
@@ -123,7 +123,7 @@ impl Backend {
         &self,
         key: &ConnectionKey,
         request: RequestId,
-    ) -> Result<Option<Explanation>, AcquireError> {
+    ) -> Result<Option<Explained>, AcquireError> {
         match self {
             #[cfg(feature = "node")]
             Self::Embedded(router) => Ok(router.explain(key, request).await?),
@@ -152,14 +152,23 @@ impl Slot {
         }
     }
 
-    /// Reports the start of the call. `age` is the maximum age of the grant at that moment. Only
-    /// the first report counts.
-    pub(super) fn report_start(&mut self, age: Duration) {
+    /// Reports the start of the call. Only the first report counts.
+    pub(super) fn report_start(&mut self, report: CallReport) {
         match self {
             #[cfg(feature = "node")]
-            Self::Embedded { slot, .. } => slot.report_start(age),
+            Self::Embedded { slot, .. } => slot.report_start(report),
             #[cfg(feature = "client")]
-            Self::Remote(slot) => slot.report_start(age),
+            Self::Remote(slot) => slot.report_start(report),
+        }
+    }
+
+    /// The runtime of the node or the session that has granted it.
+    pub(super) fn runtime(&self) -> &Handle {
+        match self {
+            #[cfg(feature = "node")]
+            Self::Embedded { router, .. } => router.runtime(),
+            #[cfg(feature = "client")]
+            Self::Remote(slot) => slot.runtime(),
         }
     }
 
@@ -236,6 +245,7 @@ impl Permit {
             proposed_at: grant.proposed_at,
             waited,
             others_wait: grant.start_report == StartReport::AtStart,
+            report_within: grant.report_within,
         };
         let clock = router.clock();
         Self::new(summary, Slot::Embedded { slot, router, _ticket: ticket }, clock)

@@ -49,8 +49,7 @@ impl BlockingThrottler {
         connection: &Connection,
         call: impl FnOnce() -> R,
     ) -> Result<R, AcquireError> {
-        let _permit = self.acquire(connection)?;
-        Ok(call())
+        Ok(self.acquire(connection)?.run_blocking(call))
     }
 
     /// Runs `call` once if there is a slot now. Otherwise returns `None`: at once, or within a
@@ -64,7 +63,7 @@ impl BlockingThrottler {
         call: impl FnOnce() -> R,
     ) -> Result<Option<R>, AcquireError> {
         match self.block_on(self.throttler.request(connection).try_acquire())? {
-            Ok(Some(_permit)) => Ok(Some(call())),
+            Ok(Some(permit)) => Ok(Some(permit.run_blocking(call))),
             Ok(None) | Err(AcquireError::Unavailable { .. } | AcquireError::Unreachable { .. }) => {
                 Ok(None)
             }

@@ -10,6 +10,7 @@ use crate::engine::rate::RateLimit;
 use crate::engine::throttle::Blocker;
 #[cfg(feature = "node")]
 use crate::engine::throttle::Refusal;
+use crate::engine::ticket::Ticket;
 #[cfg(feature = "node")]
 use crate::router::RouteError;
 use crate::stop_reason::StopReason;
@@ -22,8 +23,8 @@ pub enum AcquireError {
     /// The request is invalid and must be changed.
     #[error(transparent)]
     Invalid(#[from] InvalidInput),
-    /// The request costs more than a limit ever allows.
-    #[error("cost of {cost} is over the limit of {limit}")]
+    /// The request costs more than a limit ever allows it.
+    #[error("cost of {cost} is over the limit of {limit}{}", reserve_advice(*cost, limit))]
     CostOverLimit {
         /// The cost in the unit that the limit counts: requests or tokens.
         cost: u64,
@@ -38,6 +39,16 @@ pub enum AcquireError {
         retry_after: Duration,
         /// The limit or pause that holds the request.
         blocked_by: Blocker,
+    },
+    /// The wait is longer than the caller's `defer_after`. The request keeps its place.
+    #[error("deferred: {blocked_by}; send the request again with its ticket in {retry_after:?}")]
+    Deferred {
+        /// The time until its slot is expected.
+        retry_after: Duration,
+        /// The limit or pause that holds the request.
+        blocked_by: Blocker,
+        /// The place, for [`Request::ticket`](crate::Request::ticket).
+        ticket: Box<Ticket>,
     },
     /// The deadline passed while the request was waiting.
     #[error("deadline passed after {waited:?} in the queue")]
@@ -121,6 +132,7 @@ impl AcquireError {
             Self::Invalid(_)
             | Self::CostOverLimit { .. }
             | Self::NotNow { .. }
+            | Self::Deferred { .. }
             | Self::DeadlineExceeded { .. }
             | Self::BoundReached { .. }
             | Self::LimitsDiffer { .. }
@@ -181,6 +193,20 @@ impl fmt::Display for Bound {
     }
 }
 
+/// What to do about a cost that fits only with the reserve.
+fn reserve_advice(cost: u64, limit: &RateLimit) -> String {
+    let (count, headroom) = (limit.request_count().get(), limit.headroom());
+    if cost > u64::from(count) {
+        return String::new();
+    }
+    format!(
+        ", which leaves {} to this request: lower the cost or the reserve, or use a niceness of at \
+         most {}",
+        count.saturating_sub(headroom.reserve),
+        headroom.up_to_niceness.get()
+    )
+}
+
 fn list(limits: &[RateLimit]) -> String {
     let each = limits.iter().map(RateLimit::to_string);
     each.collect::<Vec<_>>().join(" and ")
@@ -208,6 +234,10 @@ impl From<Refusal> for AcquireError {
     fn from(refusal: Refusal) -> Self {
         match refusal {
             Refusal::NotNow { retry_after, blocked_by } => Self::NotNow { retry_after, blocked_by },
+            Refusal::Deferred { retry_after, blocked_by, ticket } => {
+                Self::Deferred { retry_after, blocked_by, ticket }
+            }
+            Refusal::TicketOverdue => InvalidInput::OverdueTicket.into(),
             Refusal::Deadline { waited } => Self::DeadlineExceeded { waited },
             Refusal::CostOverLimit { cost, limit } => {
                 Self::CostOverLimit { cost: cost.along(limit.dimension()), limit }

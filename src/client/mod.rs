@@ -4,6 +4,7 @@
 mod allocation;
 mod backend;
 mod blocking;
+mod call;
 #[cfg(feature = "client")]
 mod connect;
 mod connection;
@@ -54,6 +55,7 @@ use crate::engine::grant::RequestId;
 pub use crate::engine::grant::{ArrivalNumber, GrantNumber, OwnerGeneration};
 pub use crate::engine::invalid::InvalidInput;
 pub use crate::engine::key::ConnectionKey;
+use crate::engine::throttle::Explained;
 pub use crate::engine::throttle::{Blocker, Explanation, LimitOrigin};
 #[cfg(feature = "node")]
 use crate::owner::ShardReport;
@@ -189,14 +191,14 @@ impl Throttler {
         connection: &Connection,
         request: RequestId,
     ) -> Result<Option<Explanation>, AcquireError> {
-        self.explain_key(connection.key(), request).await
+        Ok(self.explain_key(connection.key(), request).await?.map(|all| all.explanation))
     }
 
     pub(crate) async fn explain_key(
         &self,
         key: &ConnectionKey,
         request: RequestId,
-    ) -> Result<Option<Explanation>, AcquireError> {
+    ) -> Result<Option<Explained>, AcquireError> {
         self.backend.explain(key, request).await
     }
 

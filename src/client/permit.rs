@@ -1,9 +1,8 @@
 //! The permit that a caller holds while it makes a call.
 
-use std::future::poll_fn;
-use std::pin::pin;
-use std::task::Poll;
 use std::time::Duration;
+
+use tokio::runtime::Handle;
 
 #[cfg(feature = "server")]
 use super::PermitRef;
@@ -12,7 +11,7 @@ use crate::clock::Clock;
 use crate::engine::cost::Cost;
 #[cfg(feature = "server")]
 use crate::engine::grant::NodeId;
-use crate::engine::grant::{ArrivalNumber, GrantNumber, OwnerGeneration, RequestId};
+use crate::engine::grant::{ArrivalNumber, CallReport, GrantNumber, OwnerGeneration, RequestId};
 use crate::engine::time::Timestamp;
 
 /// The right to make one request now.
@@ -52,6 +51,8 @@ pub(super) struct GrantSummary {
     /// Whether other requests are waiting. They can start earlier if this call's start is reported
     /// at once.
     pub(super) others_wait: bool,
+    /// How long that report may wait for the call to return. Zero if its duration has no use.
+    pub(super) report_within: Duration,
 }
 
 impl GrantSummary {
@@ -112,26 +113,22 @@ impl Permit {
     /// [`Permit::start_within`]. [`Throttler::throttle`](crate::Throttler::throttle) calls it for
     /// you.
     pub fn start(&mut self) {
-        self.start_at_age(self.age());
+        self.report(CallReport::started_at(self.age()));
     }
 
-    /// Runs the request. Its start is reported after the first poll, when it has usually been
-    /// written to the socket.
-    pub(crate) async fn run<F: Future>(mut self, request: F) -> F::Output {
-        let mut request = pin!(request);
-        if let Poll::Ready(output) =
-            poll_fn(|context| Poll::Ready(request.as_mut().poll(context))).await
-        {
-            return output;
-        }
-        self.start();
-        request.await
+    /// Reports the start of the request. Only the first report counts.
+    pub(crate) fn report(&mut self, report: CallReport) {
+        self.slot.report_start(report);
     }
 
-    /// Reports that the request starts when the grant is at most `age` old. Only the first report
-    /// counts.
-    pub(crate) fn start_at_age(&mut self, age: Duration) {
-        self.slot.report_start(age);
+    /// How long the report may wait for the request to return. Zero if its duration has no use.
+    pub(crate) const fn report_within(&self) -> Duration {
+        self.grant.report_within
+    }
+
+    /// Whether this thread belongs to the runtime of the throttler.
+    pub(super) fn is_in_its_runtime(&self) -> bool {
+        Handle::try_current().is_ok_and(|current| current.id() == self.slot.runtime().id())
     }
 
     pub(super) const fn slot(&self) -> &Slot {
@@ -150,7 +147,8 @@ impl Permit {
         self.grant.owner_generation
     }
 
-    /// The request's number in its owner's order of arrival.
+    /// The request's number in its owner's order of arrival. 0 if it has its place by the ticket of
+    /// another owner.
     #[must_use]
     pub const fn arrival(&self) -> ArrivalNumber {
         self.grant.arrival
@@ -215,7 +213,7 @@ impl Permit {
     /// Returns how soon the call must start. `None` if the limits accept any delay.
     pub(crate) fn start_within_at_most(&mut self, longest: Duration) -> Option<Duration> {
         let within = self.start_within()?.min(longest);
-        self.start_at_age(self.age() + within);
+        self.report(CallReport::started_at(self.age() + within));
         Some(within)
     }
 

@@ -10,6 +10,7 @@ use crate::engine::grant::{Attempt, RequestId};
 use crate::engine::invalid::InvalidInput;
 use crate::engine::rate::Niceness;
 use crate::engine::throttle::Patience;
+use crate::engine::ticket::Ticket;
 use crate::engine::time::Timestamp;
 
 /// What [`Request::try_throttle`] does if the connection's owner is unreachable.
@@ -50,6 +51,8 @@ pub struct Request<'a> {
     timeout: Option<Duration>,
     deadline: Option<std::time::Instant>,
     max_wait: Option<Duration>,
+    defer_after: Option<Duration>,
+    ticket: Option<&'a Ticket>,
     id: Option<RequestId>,
     waited: Duration,
     attempt: Option<Attempt>,
@@ -67,6 +70,8 @@ impl<'a> Request<'a> {
             timeout: None,
             deadline: None,
             max_wait: None,
+            defer_after: None,
+            ticket: None,
             id: None,
             waited: Duration::ZERO,
             attempt: None,
@@ -130,6 +135,21 @@ impl<'a> Request<'a> {
     /// soon as its wait is known to be longer. With zero, it gets a slot only if there is one now.
     pub const fn max_wait(mut self, max_wait: Duration) -> Self {
         self.max_wait = Some(max_wait);
+        self
+    }
+
+    /// The longest wait here. If the wait is longer, the request ends with
+    /// [`AcquireError::Deferred`], which has a ticket for its place. Not together with
+    /// [`Request::max_wait`].
+    pub const fn defer_after(mut self, defer_after: Duration) -> Self {
+        self.defer_after = Some(defer_after);
+        self
+    }
+
+    /// Gives the request the place of one that was deferred. The ticket is valid at any node, for
+    /// any number of requests of its connection, until an hour after it was due.
+    pub const fn ticket(mut self, ticket: &'a Ticket) -> Self {
+        self.ticket = Some(ticket);
         self
     }
 
@@ -198,7 +218,7 @@ impl<'a> Request<'a> {
         F: Future,
     {
         let permit = self.acquire().await?;
-        Ok(permit.run(call()).await)
+        Ok(permit.run(call(), |_| true).await)
     }
 
     /// Runs `call` once if there is a slot now. Otherwise returns `None` at once. If the
@@ -214,7 +234,7 @@ impl<'a> Request<'a> {
     {
         let on_unreachable = self.on_unreachable;
         match self.try_acquire().await {
-            Ok(Some(permit)) => Ok(Some(permit.run(call()).await)),
+            Ok(Some(permit)) => Ok(Some(permit.run(call(), |_| true).await)),
             Ok(None) => Ok(None),
             Err(error) if on_unreachable == OnUnreachable::Open && error.is_unreachable() => {
                 Ok(Some(call().await))
@@ -229,7 +249,10 @@ impl<'a> Request<'a> {
         if self.units == 0 {
             return Err(InvalidInput::ZeroCost);
         }
+        self.ticket.map_or(Ok(()), |ticket| ticket.check_for(self.connection.key()))?;
         let limits = self.connection.limits().clone();
+        // A try does not wait, so a place is of no use to it.
+        let ticket = self.ticket.filter(|_| patience != Patience::Never);
         Ok(AcquireRequest {
             key: self.connection.key().clone(),
             id: self.id.unwrap_or_else(RequestId::random),
@@ -238,15 +261,20 @@ impl<'a> Request<'a> {
             cost: self.tokens.cost(self.units.into()),
             limits,
             patience,
+            ticket: ticket.copied().map(Box::new),
             waited: self.waited,
             attempt: self.attempt.or_else(|| Attempt::new(rand::random())),
         })
     }
 
-    /// Combines deadline, timeout and longest wait: the earliest one applies.
+    /// Combines deadline, timeout, and longest wait or deferral: the earliest one applies.
     pub(crate) fn patience(&self) -> Result<Patience, InvalidInput> {
-        if (self.deadline, self.timeout, self.max_wait) == (None, None, None) {
+        let longest_wait = self.max_wait.or(self.defer_after);
+        if (self.deadline, self.timeout, longest_wait) == (None, None, None) {
             return Ok(Patience::Endless);
+        }
+        if self.max_wait.is_some() && self.defer_after.is_some() {
+            return Err(InvalidInput::DeferralWithMaxWait);
         }
         let clock = self.throttler.backend().clock();
         let now = clock.now();
@@ -259,12 +287,12 @@ impl<'a> Request<'a> {
         }
         let deadline: Option<Timestamp> =
             [until, self.timeout.map(|span| now + span)].into_iter().flatten().min();
-        let max_wait = self.max_wait.map(|span| now + span);
-        Ok(match (deadline, max_wait) {
+        let until = if self.defer_after.is_some() { Patience::Defer } else { Patience::MaxWait };
+        Ok(match (deadline, longest_wait.map(|span| now + span)) {
             (None, None) => Patience::Endless,
-            (Some(deadline), Some(max_wait)) if max_wait < deadline => Patience::MaxWait(max_wait),
+            (Some(deadline), Some(end)) if end < deadline => until(end),
             (Some(deadline), _) => Patience::Deadline(deadline),
-            (None, Some(max_wait)) => Patience::MaxWait(max_wait),
+            (None, Some(end)) => until(end),
         })
     }
 }

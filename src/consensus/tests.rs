@@ -41,7 +41,13 @@ impl Running {
     /// Charges one slot of each connection in `names`.
     async fn charge(&self, number: u64, names: std::ops::Range<u64>) {
         let limits = Limits::new([RateLimit::new(1, Duration::from_secs(3600)).unwrap()]).unwrap();
-        let demand = Demand { limits, delivery: Duration::ZERO, least: Cost::ONE, most: Cost::ONE };
+        let demand = Demand {
+            limits,
+            delivery: Duration::ZERO,
+            least: Cost::ONE,
+            most: Cost::ONE,
+            class: Default::default(),
+        };
         let proposals = names.map(|name| Proposal {
             epoch: self.epoch,
             key: ConnectionKey::new("test", &format!("connection {name}")).unwrap(),
@@ -166,7 +172,13 @@ async fn a_hold_delays_grants_for_a_connection() {
     let (now, _) = running.consensus.ledger().newest_stamp();
     let name = ConnectionKey::new("test", "held back").unwrap();
     let limits = Limits::new([RateLimit::new(1, Duration::from_secs(1)).unwrap()]).unwrap();
-    let demand = Demand { limits, delivery: Duration::ZERO, least: Cost::ONE, most: Cost::ONE };
+    let demand = Demand {
+        limits,
+        delivery: Duration::ZERO,
+        least: Cost::ONE,
+        most: Cost::ONE,
+        class: Default::default(),
+    };
     let action = Action::Slots { returns: Vec::new(), starts: Vec::new(), demand: Some(demand) };
     let proposals = vec![Proposal { epoch: running.epoch, key: name, action }];
     let batch =

@@ -7,6 +7,7 @@ use crate::engine::grant::{Attempt, RequestId};
 use crate::engine::key::ConnectionKey;
 use crate::engine::queue::Patience;
 use crate::engine::rate::{Limits, Niceness};
+use crate::engine::ticket::Ticket;
 
 /// A request for a slot.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -25,6 +26,8 @@ pub struct AcquireRequest {
     pub limits: Limits,
     /// How long the caller is willing to wait.
     pub patience: Patience,
+    /// The ticket by which it has its place. Boxed, because few requests have one.
+    pub ticket: Option<Box<Ticket>>,
     /// How long the request has already waited at other nodes.
     pub waited: Duration,
     /// The caller's attempt with this `id`. It stays the same when the request is sent again.

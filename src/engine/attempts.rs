@@ -16,6 +16,10 @@ pub const TRY_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long after the end of its patience an acquire still waits for the owner's own refusal.
 const ANSWER_GRACE: Duration = Duration::from_millis(50);
 
+/// The same for an acquire that can be deferred. It outlasts a failover, because only an owner can
+/// issue the ticket.
+pub const DEFERRAL_TIMEOUT: Duration = Duration::from_secs(5);
+
 /// The attempts for one acquire.
 #[derive(Debug, Clone)]
 pub struct Attempts {
@@ -48,6 +52,7 @@ impl Attempts {
     pub fn end_of(request: &AcquireRequest, now: Timestamp) -> Option<Timestamp> {
         match request.patience {
             Patience::Never => Some(now + TRY_TIMEOUT),
+            Patience::Defer(at) => Some(at + DEFERRAL_TIMEOUT),
             Patience::Endless | Patience::Deadline(_) | Patience::MaxWait(_) => {
                 request.patience.ends_at().map(|at| at + ANSWER_GRACE)
             }
@@ -97,6 +102,7 @@ mod tests {
             cost: Cost::ONE,
             limits: Limits::new([RateLimit::new(1, Duration::from_secs(1)).unwrap()]).unwrap(),
             patience,
+            ticket: None,
             waited: Duration::from_millis(waited_millis),
             attempt: Attempt::new(7),
         }
@@ -121,6 +127,7 @@ mod tests {
             (Patience::Endless, None),
             (Patience::Deadline(at(500)), Some(at(550))),
             (Patience::MaxWait(at(700)), Some(at(750))),
+            (Patience::Defer(at(700)), Some(at(5_700))),
             (Patience::Never, Some(at(1_010))),
         ] {
             assert_eq!(Attempts::end_of(&request(0, patience), at(10)), expected);

@@ -175,6 +175,9 @@ pub struct Epoch(pub LogIndex);
 pub struct ArrivalNumber(u64);
 
 impl ArrivalNumber {
+    /// In the place of a number, for a request that has its place by a ticket of a former owner.
+    pub const NONE: Self = Self(0);
+
     /// A number drawn by an owner on another node.
     #[must_use]
     pub const fn from_wire(number: u64) -> Self {
@@ -318,6 +321,29 @@ pub struct Grant {
     pub released_at: Timestamp,
     /// When the owner needs to know that the call has started.
     pub start_report: StartReport,
+    /// How long that report may wait for the call to return. Zero if its duration has no use.
+    pub report_within: Duration,
+}
+
+/// What a caller reports about the call of a grant.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct CallReport {
+    /// The highest possible age of the grant at the start, counted from the proposal of its charge.
+    pub age: Duration,
+    /// The longest that the call may have taken until it returned. `None` if the caller does not see
+    /// the call.
+    pub duration: Option<Duration>,
+}
+
+impl CallReport {
+    /// The duration of a call that is still running or has failed. No guard is longer.
+    pub const UNFINISHED: Duration = Duration::from_secs(60);
+
+    /// The report of a caller that knows only the start.
+    #[must_use]
+    pub const fn started_at(age: Duration) -> Self {
+        Self { age, duration: None }
+    }
 }
 
 /// When an owner needs a report that the call of a grant has started. Until the report, the slot

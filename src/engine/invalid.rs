@@ -99,4 +99,33 @@ pub enum InvalidInput {
         "a blocking call would stall other tasks on this async runtime thread: use the async method"
     )]
     InsideRuntime,
+    /// The reserve of a limit leaves nothing to requests that are not urgent.
+    #[error(
+        "reserve is {reserve}: must be less than the request count of {count}{}",
+        if reserve < count { ", and less than 2147483648" } else { "" }
+    )]
+    ReserveTooLarge {
+        /// The given reserve.
+        reserve: u32,
+        /// The request count of the limit.
+        count: u32,
+    },
+    /// A text is not a ticket, or was changed.
+    #[error(
+        "ticket has {bytes} bytes and is damaged: must be the whole text of a deferral; send the \
+         request without it, as a new one"
+    )]
+    DamagedTicket {
+        /// The length of the text in bytes.
+        bytes: usize,
+    },
+    /// A ticket was issued for another connection.
+    #[error("ticket is for another connection: send the request without it, as a new one")]
+    ForeignTicket,
+    /// A ticket was due too long ago.
+    #[error("ticket is more than an hour overdue: send the request without it, as a new one")]
+    OverdueTicket,
+    /// A request may both be deferred and be refused for a long wait.
+    #[error("the request has a longest wait and a time after which to defer it: set only one")]
+    DeferralWithMaxWait,
 }

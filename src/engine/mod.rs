@@ -6,7 +6,7 @@
 //!
 //! There are two layers. The vocabulary defines types: [`key`], [`pattern`], [`time`], [`cost`],
 //! [`rate`], [`algorithm`], [`grant`], [`acquire_request`], [`remote_clock`],
-//! [`format`](mod@format) and [`invalid`]. The state machines use them:
+//! [`headroom`], [`ticket`], [`format`](mod@format) and [`invalid`]. The state machines use them:
 //!
 //! - [`limiter`] counts the charges of one connection.
 //! - [`queue`] orders its waiting requests.
@@ -36,6 +36,7 @@ pub mod format;
 pub mod founding;
 pub mod grant;
 mod growth;
+pub mod headroom;
 pub mod healing;
 pub mod invalid;
 pub mod key;
@@ -54,4 +55,5 @@ pub mod ring;
 pub mod session;
 pub mod shard;
 pub mod throttle;
+pub mod ticket;
 pub mod time;

@@ -12,6 +12,7 @@ use crate::engine::cost::{Cost, Dimension};
 use crate::engine::fault::Fault;
 #[cfg(feature = "serde")]
 use crate::engine::format::Since;
+use crate::engine::headroom::{Headroom, MAX_RESERVE, PackedHeadroom};
 use crate::engine::invalid::InvalidInput;
 use crate::engine::time::Nanos;
 
@@ -63,6 +64,8 @@ pub struct RateLimit {
     /// Not a part of the limit's identity: an equal limit of a caller shares its charges.
     #[cfg_attr(feature = "serde", serde(with = "Since::<11>"))]
     issuer: Option<Issuer>,
+    #[cfg_attr(feature = "serde", serde(with = "Since::<11>"))]
+    headroom: PackedHeadroom,
 }
 
 /// Stands for the upstream whose definition a limit comes from. The limits of callers apply beside
@@ -117,13 +120,22 @@ impl RateLimit {
             guard: None,
             algorithm,
             issuer: None,
+            headroom: PackedHeadroom::default(),
         })
     }
 
     const fn identity(&self) -> impl Ord + Hash + use<> {
-        let Self { request_count, window, dimension, delivery, guard, algorithm, issuer: _ } =
-            *self;
-        (request_count, window, dimension, delivery, guard, algorithm)
+        let Self {
+            request_count,
+            window,
+            dimension,
+            delivery,
+            guard,
+            algorithm,
+            headroom,
+            issuer: _,
+        } = *self;
+        (request_count, window, dimension, delivery, guard, algorithm, headroom)
     }
 
     /// The upstream that the limit comes from, if it does.
@@ -170,6 +182,31 @@ impl RateLimit {
         Ok(Self { guard: Some(guard.into()), ..self })
     }
 
+    /// The same limit with room that is kept for urgent requests.
+    ///
+    /// # Errors
+    /// [`InvalidInput::ReserveTooLarge`] if the reserve leaves nothing to other requests.
+    pub const fn with_headroom(self, headroom: Headroom) -> Result<Self, InvalidInput> {
+        let (reserve, count) = (headroom.reserve, self.request_count.get());
+        if reserve >= count || reserve > MAX_RESERVE {
+            return Err(InvalidInput::ReserveTooLarge { reserve, count });
+        }
+        // A niceness alone has no effect, and must not make two limits differ.
+        let headroom = if headroom.is_some() { headroom } else { Headroom::NONE };
+        Ok(Self { headroom: PackedHeadroom::of(headroom), ..self })
+    }
+
+    /// The room that is kept for urgent requests.
+    #[must_use]
+    pub const fn headroom(&self) -> Headroom {
+        self.headroom.get()
+    }
+
+    /// The units that clients may lease in all. Their calls have no niceness, so none are urgent.
+    pub(super) const fn leasable_count(&self) -> u32 {
+        self.request_count.get().saturating_sub(self.headroom().reserve)
+    }
+
     /// The maximum units in one window. For a bucket, its capacity.
     #[must_use]
     pub const fn request_count(&self) -> NonZeroU32 {
@@ -180,6 +217,13 @@ impl RateLimit {
     #[must_use]
     pub fn is_exceeded_by(&self, cost: Cost) -> bool {
         cost.along(self.dimension) > u64::from(self.request_count.get())
+    }
+
+    /// As [`RateLimit::is_exceeded_by`], for a request that may have to leave the reserve free.
+    #[must_use]
+    pub fn is_exceeded_for(&self, cost: Cost, niceness: Niceness) -> bool {
+        let needed = cost.along(self.dimension).saturating_add(self.headroom().kept_from(niceness));
+        needed > u64::from(self.request_count.get())
     }
 
     /// The length of the rolling window. For a bucket, the time in which it is refilled.
@@ -224,13 +268,14 @@ impl RateLimit {
     }
 
     /// For how long slots may be charged ahead: half of the window, at most 5 s. Zero if a delivery
-    /// bound is configured: such slots count from later than it allows.
+    /// bound is configured: such slots count from later than it allows. Also zero with headroom,
+    /// because the niceness of later requests is not known.
     ///
     /// A bucket does not refill before its last charge counts, so it allows only a sixty-fourth of
     /// the window.
     #[must_use]
     pub fn charge_ahead_time(&self) -> Duration {
-        if self.delivery.is_some() {
+        if self.delivery.is_some() || self.headroom().is_some() {
             return Duration::ZERO;
         }
         let parts = if self.algorithm.is_bucket() { 64 } else { 2 };
@@ -254,10 +299,25 @@ impl RateLimit {
     /// clocks that run at different rates.
     #[must_use]
     pub fn guard(&self) -> Duration {
-        self.configured_guard().unwrap_or_else(|| {
-            (self.window() / 200).clamp(Duration::from_millis(10), Duration::from_millis(100))
-                + self.window() / 2000
-        })
+        self.configured_guard().unwrap_or_else(|| self.default_guard())
+    }
+
+    pub(super) fn default_guard(&self) -> Duration {
+        (self.window() / 200).clamp(Duration::from_millis(10), Duration::from_millis(100))
+            + self.drift()
+    }
+
+    /// By how much clocks that run at different rates may differ after one window.
+    pub(super) fn drift(&self) -> Duration {
+        self.window() / 2000
+    }
+
+    /// The guard for a call whose duration is reported. The lesser of the two counts, so it can be
+    /// generous: by default a sixth of the window, at most 1 s, and at least [`RateLimit::guard`].
+    #[must_use]
+    pub fn longest_guard(&self) -> Duration {
+        let generous = || (self.window() / 6).min(Duration::from_secs(1)).max(self.default_guard());
+        self.configured_guard().unwrap_or_else(generous)
     }
 
     /// The time in which a bucket is refilled. For a sliding window, its length.
@@ -270,7 +330,7 @@ impl RateLimit {
         if !self.algorithm.is_bucket() || Fault::MarginIgnored.is_planted() {
             return self.window();
         }
-        self.window() + (self.window() / 2000).min(self.guard())
+        self.window() + self.drift().min(self.guard())
     }
 
     /// How long a charge counts at most, from the latest start of its call: the period plus the
@@ -284,11 +344,14 @@ impl RateLimit {
     }
 }
 
-/// Written like `5 per 60s`, followed by the algorithm if it is a bucket.
+/// Written like `5 per 60s`, followed by the algorithm if it is a bucket, and by its headroom.
 impl fmt::Display for RateLimit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}{} per {:?}", self.request_count, self.dimension, self.window())?;
-        if self.algorithm.is_bucket() { write!(f, " by {}", self.algorithm) } else { Ok(()) }
+        if self.algorithm.is_bucket() {
+            write!(f, " by {}", self.algorithm)?;
+        }
+        if self.headroom().is_some() { write!(f, " with {}", self.headroom()) } else { Ok(()) }
     }
 }
 
@@ -323,6 +386,20 @@ impl Limits {
     #[must_use]
     pub fn issued_by(&self, issuer: Option<Issuer>) -> Self {
         Self(self.iter().map(|limit| RateLimit { issuer, ..*limit }).collect())
+    }
+
+    /// Whether any of them has headroom.
+    #[cfg(feature = "node")]
+    pub(crate) fn have_headroom(&self) -> bool {
+        self.iter().any(|limit| limit.headroom().is_some())
+    }
+
+    /// The same limits without their headroom.
+    #[cfg(feature = "node")]
+    pub(crate) fn without_headroom(&self) -> Self {
+        let plain =
+            self.iter().map(|limit| RateLimit { headroom: PackedHeadroom::default(), ..*limit });
+        Self::new(plain).unwrap_or_else(|_| self.clone())
     }
 
     /// The issuer of these limits, if all of them have the same.

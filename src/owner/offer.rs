@@ -12,12 +12,12 @@ use super::starts::StartReports;
 use crate::engine;
 #[cfg(feature = "server")]
 use crate::engine::grant::NodeId;
-use crate::engine::grant::{Epoch, Grant, RequestId, StartReport};
+use crate::engine::grant::{CallReport, Epoch, Grant, RequestId, StartReport};
 use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::AdjustmentOutcome;
 use crate::engine::session::Presence;
 use crate::engine::shard::StartedCall;
-use crate::engine::throttle::{Explanation, Refusal};
+use crate::engine::throttle::{Explained, Refusal};
 use crate::engine::time::Timestamp;
 
 /// An owner's reply to an acquire, an adjustment or an explain request. Large parts are boxed,
@@ -37,7 +37,7 @@ pub(crate) enum OwnerReply {
     /// The adjustment was committed, with this result.
     Adjusted(Box<AdjustmentOutcome>),
     /// The position and the estimated wait of a request. `None` if it does not wait here.
-    Explained(Option<Box<Explanation>>),
+    Explained(Option<Box<Explained>>),
 }
 
 /// Sends one reply to the caller. Dropping it unused reports that there will be no reply.
@@ -124,9 +124,8 @@ pub(crate) trait RemoteOwner: Debug + Send + Sync {
     fn node(&self) -> NodeId;
     /// Returns the slot of an acquire, with which no call was started.
     fn give_back(&self, number: u64);
-    /// Reports that the owner can forget an acquire. `started_age` is the age of the grant when its
-    /// call started, if known.
-    fn done(&self, number: u64, started_age: Option<Duration>);
+    /// Reports that the owner can forget an acquire. With what is known about its call.
+    fn done(&self, number: u64, report: Option<CallReport>);
 }
 
 /// The owner of a slot on this node.
@@ -233,18 +232,18 @@ impl GrantedSlot {
         }
     }
 
-    /// Reports the start of the call. `age` is the maximum age of the grant at that moment. Only
-    /// the first report counts.
-    pub(crate) fn report_start(&mut self, age: Duration) {
+    /// Reports the start of the call. Only the first report counts.
+    pub(crate) fn report_start(&mut self, report: CallReport) {
         match self.origin.take() {
             Some(Origin::Local(owner)) => {
                 let Grant { charge, grant_number, start_report, .. } = self.grant;
                 if start_report != StartReport::Unneeded {
-                    let call = StartedCall { key: self.key.clone(), charge, grant_number, age };
+                    let (key, CallReport { age, duration }) = (self.key.clone(), report);
+                    let call = StartedCall { key, charge, grant_number, age, duration };
                     owner.starts.add(call, start_report == StartReport::AtStart, &owner.actor);
                 }
             }
-            Some(Origin::Remote(owner, number)) => owner.done(number, Some(age)),
+            Some(Origin::Remote(owner, number)) => owner.done(number, Some(report)),
             None => {}
         }
     }

@@ -23,9 +23,9 @@ use crate::consensus::state_machine::LedgerReader;
 use crate::engine;
 use crate::engine::grant::{OwnerGeneration, Sequence, ShardId};
 use crate::engine::key::ConnectionKey;
-use crate::engine::ledger::{Level, Policies};
+use crate::engine::ledger::{Action, Demand, Level, Policies, Proposal};
 use crate::engine::limiter::Limiter;
-use crate::engine::rate::Limits;
+use crate::engine::rate::{Limits, Niceness};
 use crate::engine::ring::Ring;
 use crate::engine::shard::{Effect, NodeView, ShardConfig, StartedCall};
 use crate::engine::throttle::{LedgerClock, ThrottleConfig};
@@ -78,6 +78,22 @@ impl ShardContext {
     fn fit_to_level(&self, limits: &mut Limits) {
         if limits.issuer().is_some() && self.ledger.level() < Level::of_issuers() {
             *limits = limits.issued_by(None);
+        }
+    }
+
+    /// Nor could it decode headroom, or when a call has returned. Until the level is raised, only
+    /// the owner keeps to them.
+    fn fit_proposal_to_level(&self, proposal: &mut Proposal) {
+        let Action::Slots { starts, demand, .. } = &mut proposal.action else { return };
+        let has_headroom = |it: &Demand| it.class > Niceness::URGENT || it.limits.have_headroom();
+        let is_new = starts.iter().any(|start| start.returned.is_some())
+            || demand.as_ref().is_some_and(has_headroom);
+        if is_new && self.ledger.level() < Level::of_headroom() {
+            starts.iter_mut().for_each(|start| start.returned = None);
+            if let Some(demand) = demand {
+                (demand.limits, demand.class) =
+                    (demand.limits.without_headroom(), Niceness::URGENT);
+            }
         }
     }
 }
@@ -267,7 +283,8 @@ impl ShardState {
         let shard = self.engine.id().index;
         for effect in self.engine.take_effects() {
             match effect {
-                Effect::Propose(proposal) => {
+                Effect::Propose(mut proposal) => {
+                    self.shared.fit_proposal_to_level(&mut proposal);
                     self.shared.proposer.propose(proposal, now, &self.inbox)
                 }
                 Effect::Grant { key, reply, request, grant } => {

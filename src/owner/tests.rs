@@ -122,6 +122,7 @@ fn limits(count: u32, window: Duration) -> Limits {
 
 fn request(id: u128, limits: Limits) -> AcquireRequest {
     AcquireRequest {
+        ticket: None,
         key: ConnectionKey::new("test", "owner").unwrap(),
         id: RequestId::new(id),
         retryable: false,
@@ -140,6 +141,7 @@ fn send(shard: &ActorRef<Message>, request: &AcquireRequest) -> oneshot::Receive
     let AcquireRequest { key, id, retryable, niceness, cost, limits, patience, .. } =
         request.clone();
     let acquire = Acquire {
+        ticket: None,
         request: id,
         retryable,
         attempt: None,

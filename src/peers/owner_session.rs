@@ -171,7 +171,7 @@ impl<'a> OwnerSession<'a> {
             Some(Task::Leave(acquire, waiter)) => leave(acquire, waiter),
             Some(Task::Requeue(acquire, slot)) => self.requeue(number, acquire, *slot),
             Some(Task::GiveBack(_, mut slot)) => slot.give_back(),
-            Some(Task::Used(_, mut slot, Some(age))) => slot.report_start(age),
+            Some(Task::Used(_, mut slot, Some(report))) => slot.report_start(report),
             Some(Task::Used(_, slot, None)) => drop(slot),
         }
         Ok(())

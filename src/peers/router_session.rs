@@ -7,14 +7,13 @@
 
 use std::collections::VecDeque;
 use std::sync::Arc;
-use std::time::Duration;
 
 use parking_lot::Mutex;
 use tokio::sync::{Notify, oneshot};
 
 use crate::clock::{self, Clock};
 use crate::engine::cost::Cost;
-use crate::engine::grant::{Epoch, NodeId, RequestId};
+use crate::engine::grant::{CallReport, Epoch, NodeId, RequestId};
 use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::Adjustment;
 use crate::engine::rate::Niceness;
@@ -22,7 +21,7 @@ use crate::engine::session::{RoutedAcquire, RouterEnd};
 use crate::owner::{Offer, OwnerReply, RemoteOwner, Ticket};
 use crate::wire::adjustment::{RoutedAdjustment, to_adjustment};
 use crate::wire::explanation::to_explain_request;
-use crate::wire::fields::to_duration;
+use crate::wire::fields::to_call_report;
 use crate::wire::peer::{self, RoutedAnswer, RoutedRefusal};
 use crate::wire::v1;
 use crate::wire::v1::router_message::Message as RouterPayload;
@@ -264,8 +263,9 @@ impl RemoteOwner for RouterSession {
         self.push(&mut self.state.lock(), number, RouterPayload::GiveBack(v1::RoutedEnd {}));
     }
 
-    fn done(&self, number: u64, started_age: Option<Duration>) {
-        let done = v1::RoutedDone { started_age: started_age.map(to_duration) };
+    fn done(&self, number: u64, report: Option<CallReport>) {
+        let (started_age, duration) = to_call_report(report);
+        let done = v1::RoutedDone { started_age, duration };
         self.push(&mut self.state.lock(), number, RouterPayload::Done(done));
     }
 }

@@ -6,7 +6,7 @@ use crate::clock;
 use crate::engine::attempts::TRY_TIMEOUT;
 use crate::engine::grant::RequestId;
 use crate::engine::key::ConnectionKey;
-use crate::engine::throttle::Explanation;
+use crate::engine::throttle::Explained;
 use crate::owner::{Message, OwnerReply, ReplySender};
 use crate::stop_reason::StopReason;
 
@@ -19,7 +19,7 @@ impl Router {
         &self,
         key: &ConnectionKey,
         request: RequestId,
-    ) -> Result<Option<Explanation>, RouteError> {
+    ) -> Result<Option<Explained>, RouteError> {
         let _ticket = self.admit()?;
         let explanation = tokio::select! {
             answer = clock::timeout(TRY_TIMEOUT, self.explain_at_owner(key, request)) => answer,
@@ -35,7 +35,7 @@ impl Router {
         &self,
         key: &ConnectionKey,
         request: RequestId,
-    ) -> Result<Option<Explanation>, RouteError> {
+    ) -> Result<Option<Explained>, RouteError> {
         let mut route = self.route();
         loop {
             let answer = match self.await_owner(&mut route, key).await {

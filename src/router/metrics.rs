@@ -54,7 +54,7 @@ impl RouterMetrics {
 
     const fn refusal_counter(&self, refusal: &Refusal) -> &Counter {
         match refusal {
-            Refusal::NotNow { .. } => &self.throttled,
+            Refusal::NotNow { .. } | Refusal::Deferred { .. } => &self.throttled,
             Refusal::Deadline { .. } => &self.deadline,
             Refusal::Moved => &self.unavailable,
             Refusal::CostOverLimit { .. }
@@ -62,6 +62,7 @@ impl RouterMetrics {
             | Refusal::TooManyLimits { .. }
             | Refusal::LimitsDiffer { .. }
             | Refusal::RequestIdReused
+            | Refusal::TicketOverdue
             | Refusal::Superseded
             | Refusal::AlreadyGranted => &self.refused,
         }

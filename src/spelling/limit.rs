@@ -1,11 +1,13 @@
-//! Limits such as `3/60s`, `100/min` or `90000/1m:tokens:token_bucket`.
+//! Limits such as `3/60s`, `100/min`, `90000/1m:tokens:token_bucket` or `5000/h:reserve=100:pace`.
 
 use super::duration;
 use crate::engine::algorithm::Algorithm;
 use crate::engine::cost::Dimension;
-use crate::engine::rate::RateLimit;
+use crate::engine::headroom::Headroom;
+use crate::engine::rate::{Niceness, RateLimit};
 
-/// Parses `COUNT/WINDOW`, followed by a dimension and an algorithm in any order. Both are optional.
+/// Parses `COUNT/WINDOW`, followed by a dimension, an algorithm and headroom in any order. All are
+/// optional.
 ///
 /// # Errors
 /// The invalid part, and the rule that it violates.
@@ -27,31 +29,60 @@ pub(crate) fn limit(text: &str) -> Result<RateLimit, String> {
     let window = duration(&format!("{one}{window}"))
         .map_err(|rule| format!("the window is {window:?}: {rule}"))?;
     let limit = RateLimit::new(count, window).map_err(|invalid| invalid.to_string())?;
-    let (dimension, algorithm) = parse_suffixes(suffixes)?;
-    Ok(limit.counting(dimension.unwrap_or_default()).with_algorithm(algorithm.unwrap_or_default()))
+    let mut found = Suffixes::default();
+    for suffix in suffixes.into_iter().flat_map(|suffixes| suffixes.split(':')) {
+        found.add(&suffix.trim().to_ascii_lowercase().replace('-', "_"))?;
+    }
+    let headroom = Headroom {
+        reserve: found.reserve.unwrap_or_default(),
+        up_to_niceness: Niceness::new(found.up_to_niceness.unwrap_or_default()),
+        pace: found.pace.is_some(),
+    };
+    let limit = limit.counting(found.dimension.unwrap_or_default());
+    let limit = limit.with_algorithm(found.algorithm.unwrap_or_default());
+    limit.with_headroom(headroom).map_err(|invalid| invalid.to_string())
 }
 
-fn parse_suffixes(
-    suffixes: Option<&str>,
-) -> Result<(Option<Dimension>, Option<Algorithm>), String> {
-    let (mut dimension, mut algorithm) = (None, None);
-    for suffix in suffixes.into_iter().flat_map(|suffixes| suffixes.split(':')) {
-        let suffix = &*suffix.trim().to_ascii_lowercase().replace('-', "_");
-        let duplicate =
-            || format!("extra suffix {suffix:?}: a limit has one dimension and one algorithm");
-        if let Some(named) = Dimension::from_name(suffix) {
-            if dimension.replace(named).is_some() {
-                return Err(duplicate());
+/// What follows the window. Each may be given once.
+#[derive(Default)]
+struct Suffixes {
+    dimension: Option<Dimension>,
+    algorithm: Option<Algorithm>,
+    reserve: Option<u32>,
+    up_to_niceness: Option<u32>,
+    pace: Option<()>,
+}
+
+impl Suffixes {
+    fn add(&mut self, suffix: &str) -> Result<(), String> {
+        let number = |text: &str| {
+            // A minus sign has become an underscore, which may only stand between digits.
+            let digits = Some(text.trim()).filter(|text| !text.starts_with('_'));
+            let number = digits.and_then(|digits| digits.replace('_', "").parse().ok());
+            number.ok_or_else(|| {
+                format!("the suffix is {suffix:?}: its value must be a whole number, such as 100")
+            })
+        };
+        let is_repeated = match suffix.split_once('=').map(|(name, value)| (name.trim(), value)) {
+            Some(("reserve", value)) => self.reserve.replace(number(value)?).is_some(),
+            Some(("up_to_niceness" | "uptoniceness", value)) => {
+                self.up_to_niceness.replace(number(value)?).is_some()
             }
-        } else if let Ok(named) = suffix.parse::<Algorithm>() {
-            if algorithm.replace(named).is_some() {
-                return Err(duplicate());
-            }
-        } else {
-            return Err(unknown_suffix(suffix));
+            None if suffix == "pace" => self.pace.replace(()).is_some(),
+            Some(_) | None => match (Dimension::from_name(suffix), suffix.parse::<Algorithm>()) {
+                (Some(named), _) => self.dimension.replace(named).is_some(),
+                (None, Ok(named)) => self.algorithm.replace(named).is_some(),
+                (None, Err(_)) => return Err(unknown_suffix(suffix)),
+            },
+        };
+        if is_repeated {
+            return Err(format!(
+                "extra suffix {suffix:?}: a limit has one dimension and one algorithm, and each \
+                 part of its headroom once"
+            ));
         }
+        Ok(())
     }
-    Ok((dimension, algorithm))
 }
 
 fn unknown_suffix(suffix: &str) -> String {
@@ -59,7 +90,7 @@ fn unknown_suffix(suffix: &str) -> String {
     let algorithms = Algorithm::ALL.map(Algorithm::name).join(", ");
     format!(
         "unknown suffix {suffix:?}: it must be a dimension ({dimensions}) or an algorithm \
-         ({algorithms})"
+         ({algorithms}), or reserve=COUNT, up_to_niceness=NUMBER or pace"
     )
 }
 
@@ -67,7 +98,7 @@ fn unknown_suffix(suffix: &str) -> String {
 mod tests {
     use std::time::Duration;
 
-    use super::{Algorithm, Dimension, RateLimit, limit as parse};
+    use super::{Algorithm, Dimension, Headroom, Niceness, RateLimit, limit as parse};
 
     fn limit(count: u32, millis: u64) -> RateLimit {
         RateLimit::new(count, Duration::from_millis(millis)).unwrap()
@@ -104,6 +135,19 @@ mod tests {
     }
 
     #[test]
+    fn suffixes_set_the_headroom() {
+        let for_two = Headroom::reserving(1_000).up_to_niceness(Niceness::new(2));
+        for (text, headroom) in [
+            ("5000/h:reserve=100", Headroom::reserving(100)),
+            ("5000/h:pace", Headroom::NONE.paced()),
+            ("5000/h: Pace : up-to-niceness = 2 :reserve=1_000", for_two.paced()),
+            ("5000/h:reserve=1000:upToNiceness=2", for_two),
+        ] {
+            assert_eq!(parse(text), Ok(limit(5_000, 3_600_000).with_headroom(headroom).unwrap()));
+        }
+    }
+
+    #[test]
     fn invalid_limits_are_rejected_with_the_rule() {
         for (text, expected) in [
             ("", "it must be COUNT/WINDOW, such as 3/60s"),
@@ -122,6 +166,10 @@ mod tests {
             ("3/60s/2", "the window is \"60s/2\""),
             ("3/0s", "window is 0ns: must be 1ms to 7 days"),
             ("3/169h", "window is 608400s: must be 1ms to 7 days"),
+            ("3/60s:reserve=3", "reserve is 3: must be less than the request count of 3"),
+            ("3/60s:reserve=2%", "the suffix is \"reserve=2%\": its value must be a whole number"),
+            ("3/60s:reserve=-1", "the suffix is"),
+            ("3/60s:pace:pace", "extra suffix \"pace\""),
             ("3/60s:", "unknown suffix \"\""),
             (
                 "3/60s:token",

@@ -10,7 +10,7 @@ use super::v1;
 use crate::engine::grant::RequestId;
 use crate::engine::key::ConnectionKey;
 use crate::engine::rate::Niceness;
-use crate::engine::throttle::Explanation;
+use crate::engine::throttle::{Explained, Explanation};
 
 pub(crate) fn to_explain_request(key: &ConnectionKey, request: RequestId) -> v1::RoutedQuestion {
     v1::RoutedQuestion { key: Some(to_key(key)), request_id: request_id_bytes(request) }
@@ -27,10 +27,11 @@ pub(crate) fn parse_explain_request(
 }
 
 /// `None`, a request that does not wait here, becomes a message with position 0.
-pub(crate) fn to_explanation(explanation: Option<&Explanation>) -> v1::RoutedExplanation {
-    let Some(Explanation { position, ahead, estimated_wait, waited }) = explanation else {
+pub(crate) fn to_explanation(explained: Option<&Explained>) -> v1::RoutedExplanation {
+    let Some(Explained { explanation, deferred_ahead }) = explained else {
         return v1::RoutedExplanation::default();
     };
+    let Explanation { position, ahead, estimated_wait, waited } = explanation;
     let count = |count: usize| u64::try_from(count).unwrap_or(u64::MAX);
     let ahead = ahead.iter().map(|(niceness, waiters)| v1::RoutedAhead {
         niceness: niceness.get(),
@@ -41,6 +42,7 @@ pub(crate) fn to_explanation(explanation: Option<&Explanation>) -> v1::RoutedExp
         ahead: ahead.collect(),
         estimated_wait: estimated_wait.map(to_duration),
         waited: Some(to_duration(*waited)),
+        deferred_ahead: count(*deferred_ahead),
     }
 }
 
@@ -50,13 +52,13 @@ pub(crate) fn to_explanation(explanation: Option<&Explanation>) -> v1::RoutedExp
 /// Names the first invalid field.
 pub(super) fn parse_explanation(
     message: v1::RoutedExplanation,
-) -> Result<Option<Explanation>, BadField> {
+) -> Result<Option<Explained>, BadField> {
     if message.position == 0 {
         return Ok(None);
     }
     let count = |count: u64| usize::try_from(count).unwrap_or(usize::MAX);
     let waited = message.waited.ok_or_else(|| BadField::missing("waited"))?;
-    Ok(Some(Explanation {
+    let explanation = Explanation {
         position: count(message.position),
         ahead: message
             .ahead
@@ -68,7 +70,8 @@ pub(super) fn parse_explanation(
             .map(|wait| parse_duration("estimated_wait", wait))
             .transpose()?,
         waited: parse_duration("waited", waited)?,
-    }))
+    };
+    Ok(Some(Explained { explanation, deferred_ahead: count(message.deferred_ahead) }))
 }
 
 #[cfg(test)]
@@ -83,7 +86,9 @@ mod tests {
         let (estimated_wait, waited) = (Some(Duration::from_secs(3)), Duration::from_millis(5));
         let explained = Explanation { position: 4, ahead, estimated_wait, waited };
         let unknown_wait = Explanation { estimated_wait: None, ..explained.clone() };
-        for expected in [Some(explained), Some(unknown_wait), None] {
+        for explanation in [Some(explained), Some(unknown_wait), None] {
+            let expected =
+                explanation.map(|explanation| Explained { explanation, deferred_ahead: 9 });
             assert_eq!(parse_explanation(to_explanation(expected.as_ref())), Ok(expected));
         }
     }

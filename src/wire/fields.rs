@@ -10,10 +10,12 @@ use thiserror::Error;
 use super::v1;
 use crate::engine::algorithm::Algorithm;
 use crate::engine::cost::Dimension;
-use crate::engine::grant::{Epoch, LogIndex, RequestId};
+use crate::engine::grant::{CallReport, Epoch, LogIndex, RequestId};
+use crate::engine::headroom::Headroom;
 use crate::engine::invalid::InvalidInput;
 use crate::engine::key::ConnectionKey;
-use crate::engine::rate::{Limits, RateLimit};
+use crate::engine::rate::{Limits, Niceness, RateLimit};
+use crate::engine::ticket::Ticket;
 
 /// An invalid field of a message.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
@@ -148,7 +150,59 @@ pub(crate) fn parse_limit(message: &v1::RateLimit) -> Result<RateLimit, BadField
             .with_guard(parse_duration(field, guard)?)
             .map_err(|invalid| BadField::new(field, invalid))?;
     }
+    if let Some(v1::Headroom { reserve, up_to_niceness, pace }) = message.headroom {
+        let headroom = Headroom { reserve, up_to_niceness: Niceness::new(up_to_niceness), pace };
+        limit = limit
+            .with_headroom(headroom)
+            .map_err(|invalid| BadField::new("headroom.reserve", invalid))?;
+    }
     Ok(limit)
+}
+
+/// Parses a ticket. An empty text is none.
+///
+/// # Errors
+/// If it is damaged.
+pub(crate) fn parse_ticket(field: &str, text: &str) -> Result<Option<Box<Ticket>>, BadField> {
+    let ticket = (!text.is_empty()).then(|| text.parse().map(Box::new));
+    ticket.transpose().map_err(|invalid: InvalidInput| BadField::new(field, invalid))
+}
+
+/// Converts a ticket. None is an empty text.
+pub(crate) fn to_ticket(ticket: Option<&Ticket>) -> String {
+    ticket.map(Ticket::to_string).unwrap_or_default()
+}
+
+/// Parses a duration that may be left out.
+///
+/// # Errors
+/// If it is negative or not normalized.
+pub(crate) fn parse_optional_duration(
+    field: &str,
+    message: Option<prost_types::Duration>,
+) -> Result<Option<Duration>, BadField> {
+    message.map(|message| parse_duration(field, message)).transpose()
+}
+
+/// Parses the report of a call from the fields `started_age` and `duration`.
+///
+/// # Errors
+/// Names the first invalid field.
+pub(crate) fn parse_call_report(
+    started_age: Option<prost_types::Duration>,
+    duration: Option<prost_types::Duration>,
+) -> Result<Option<CallReport>, BadField> {
+    let age = parse_optional_duration("started_age", started_age)?;
+    let duration = parse_optional_duration("duration", duration)?;
+    Ok(age.map(|age| CallReport { age, duration }))
+}
+
+/// Converts the report of a call to the fields `started_age` and `duration`.
+pub(crate) fn to_call_report(
+    report: Option<CallReport>,
+) -> (Option<prost_types::Duration>, Option<prost_types::Duration>) {
+    let duration = report.and_then(|report| report.duration);
+    (report.map(|report| to_duration(report.age)), duration.map(to_duration))
 }
 
 fn parse_algorithm(number: i32) -> Result<Algorithm, BadField> {
@@ -216,6 +270,13 @@ pub(crate) fn to_limit(limit: &RateLimit) -> v1::RateLimit {
         .into(),
         delivery_bound: limit.configured_delivery_bound().map(to_duration),
         guard: limit.configured_guard().map(to_duration),
+        headroom: Some(limit.headroom()).filter(|headroom| headroom.is_some()).map(
+            |Headroom { reserve, up_to_niceness, pace }| v1::Headroom {
+                reserve,
+                up_to_niceness: up_to_niceness.get(),
+                pace,
+            },
+        ),
         algorithm: match limit.algorithm() {
             Algorithm::SlidingWindow => v1::Algorithm::SlidingWindow,
             Algorithm::TokenBucket => v1::Algorithm::TokenBucket,

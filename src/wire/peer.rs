@@ -10,8 +10,9 @@ use super::blocker::{parse_blocker, to_blocker};
 use super::charge::{parse_cost, to_cost};
 use super::explanation::{parse_explain_request, parse_explanation};
 use super::fields::{
-    BadField, epoch, parse_duration, parse_key, parse_limits, parse_request_id,
-    parse_required_duration, request_id_bytes, to_duration, to_key, to_limit, to_limits,
+    BadField, epoch, parse_call_report, parse_duration, parse_key, parse_limits,
+    parse_optional_duration, parse_request_id, parse_required_duration, parse_ticket,
+    request_id_bytes, to_duration, to_key, to_limit, to_limits, to_ticket,
 };
 use super::v1;
 use super::v1::owner_message::Message;
@@ -27,7 +28,7 @@ use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::AdjustmentOutcome;
 use crate::engine::rate::{Issuer, Niceness};
 use crate::engine::session::{PatienceLeft, RoutedAcquire, ToOwner};
-use crate::engine::throttle::{Explanation, Refusal};
+use crate::engine::throttle::{Explained, Refusal};
 use crate::engine::time::{LedgerTime, Timestamp};
 
 /// A request of a router that needs no slot.
@@ -61,14 +62,17 @@ pub(crate) enum RoutedAnswer {
     /// The outcome of an adjustment.
     Adjusted(AdjustmentOutcome),
     /// The position of a request in the queue; `None` if it does not wait there.
-    Explained(Option<Explanation>),
+    Explained(Option<Explained>),
 }
 
 pub(crate) fn to_acquire(acquire: &RoutedAcquire) -> v1::RoutedAcquire {
     let patience = match acquire.patience {
         PatienceLeft::Endless => None,
         PatienceLeft::Deadline(left) => Some(RoutedPatience::DeadlineIn(to_duration(left))),
-        PatienceLeft::MaxWait(left) => Some(RoutedPatience::MaxWait(to_duration(left))),
+        // An owner of a former release refuses the request instead of deferring it.
+        PatienceLeft::MaxWait(left) | PatienceLeft::Defer(left) => {
+            Some(RoutedPatience::MaxWait(to_duration(left)))
+        }
         PatienceLeft::Never => Some(RoutedPatience::Never(v1::RoutedEnd {})),
     };
     v1::RoutedAcquire {
@@ -83,6 +87,8 @@ pub(crate) fn to_acquire(acquire: &RoutedAcquire) -> v1::RoutedAcquire {
         issuer: acquire.limits.issuer().map_or(0, |Issuer(number)| number.get().into()),
         began_at_nanos: acquire.began_at.map(Timestamp::as_nanos),
         patience,
+        defers: matches!(acquire.patience, PatienceLeft::Defer(_)),
+        ticket: to_ticket(acquire.ticket.as_deref()),
     }
 }
 
@@ -106,8 +112,7 @@ pub(crate) fn parse_router_message(
         RouterMessage::TooLate(_) => ToOwner::TooLate,
         RouterMessage::GiveBack(_) => ToOwner::GiveBack,
         RouterMessage::Done(done) => {
-            let age = done.started_age.map(|age| parse_duration("started_age", age));
-            ToOwner::Done(age.transpose()?)
+            ToOwner::Done(parse_call_report(done.started_age, done.duration)?)
         }
     })
 }
@@ -117,6 +122,9 @@ fn parse_acquire(message: v1::RoutedAcquire) -> Result<RoutedAcquire, BadField> 
         None => PatienceLeft::Endless,
         Some(RoutedPatience::DeadlineIn(left)) => {
             PatienceLeft::Deadline(parse_duration("deadline_in", left)?)
+        }
+        Some(RoutedPatience::MaxWait(left)) if message.defers => {
+            PatienceLeft::Defer(parse_duration("max_wait", left)?)
         }
         Some(RoutedPatience::MaxWait(left)) => {
             PatienceLeft::MaxWait(parse_duration("max_wait", left)?)
@@ -136,6 +144,7 @@ fn parse_acquire(message: v1::RoutedAcquire) -> Result<RoutedAcquire, BadField> 
         limits: if issuer.is_some() { limits.issued_by(issuer) } else { limits },
         began_at: message.began_at_nanos.map(Timestamp::from_nanos),
         patience,
+        ticket: parse_ticket("ticket", &message.ticket)?,
     })
 }
 
@@ -153,6 +162,7 @@ pub(crate) fn to_grant(grant: &Grant, stamp_nanos: u64, now: Timestamp) -> Messa
         age: Some(to_duration(now.saturating_since(grant.proposed_at))),
         waited: Some(to_duration(grant.released_at.saturating_since(grant.arrived_at))),
         others_wait: grant.start_report == StartReport::AtStart,
+        report_within: (!grant.report_within.is_zero()).then(|| to_duration(grant.report_within)),
     })
 }
 
@@ -167,7 +177,16 @@ pub(crate) fn to_refusal(refusal: &RoutedRefusal) -> Message {
             Refusal::NotNow { retry_after, blocked_by } => Reason::NotNow(v1::RoutedNotNow {
                 retry_after: Some(to_duration(*retry_after)),
                 blocked_by: Some(to_blocker(blocked_by)),
+                ticket: String::new(),
             }),
+            Refusal::Deferred { retry_after, blocked_by, ticket } => {
+                Reason::NotNow(v1::RoutedNotNow {
+                    retry_after: Some(to_duration(*retry_after)),
+                    blocked_by: Some(to_blocker(blocked_by)),
+                    ticket: ticket.to_string(),
+                })
+            }
+            Refusal::TicketOverdue => Reason::TicketOverdue(end),
             Refusal::Deadline { waited } => Reason::Deadline(to_duration(*waited)),
             Refusal::CostOverLimit { limit, .. } => Reason::CostOverLimit(to_limit(limit)),
             Refusal::QueueFull { max_waiters } => Reason::QueueFull(count(*max_waiters)),
@@ -237,16 +256,23 @@ fn parse_grant(
         arrived_at: echoed.saturating_sub(required("waited", granted.waited)?),
         released_at: echoed,
         start_report: if granted.others_wait { StartReport::AtStart } else { StartReport::AtEnd },
+        report_within: parse_optional_duration("report_within", granted.report_within)?
+            .unwrap_or_default(),
     })
 }
 
 fn parse_refusal(reason: Reason, cost: Cost) -> Result<RoutedRefusal, BadField> {
     let count = |bound: u64| usize::try_from(bound).unwrap_or(usize::MAX);
     let refusal = match reason {
-        Reason::NotNow(v1::RoutedNotNow { retry_after, blocked_by: found }) => Refusal::NotNow {
-            retry_after: parse_required_duration("not_now", retry_after)?,
-            blocked_by: parse_blocker("blocked_by", found)?,
-        },
+        Reason::NotNow(message) => {
+            let retry_after = parse_required_duration("not_now", message.retry_after)?;
+            let blocked_by = parse_blocker("blocked_by", message.blocked_by)?;
+            match parse_ticket("ticket", &message.ticket)? {
+                Some(ticket) => Refusal::Deferred { retry_after, blocked_by, ticket },
+                None => Refusal::NotNow { retry_after, blocked_by },
+            }
+        }
+        Reason::TicketOverdue(_) => Refusal::TicketOverdue,
         Reason::Deadline(waited) => {
             Refusal::Deadline { waited: parse_duration("deadline", waited)? }
         }

@@ -8,7 +8,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::fields::{
-    BadField, parse_duration, parse_key, parse_limits, parse_required_duration, to_duration,
+    BadField, parse_duration, parse_key, parse_limits, parse_required_duration, parse_ticket,
+    to_duration,
 };
 use super::v1;
 use crate::engine::cost::{Cost, Dimension, TokenEstimate};
@@ -16,7 +17,8 @@ use crate::engine::grant::{Attempt, RequestId};
 use crate::engine::invalid::InvalidInput;
 use crate::engine::key::ConnectionKey;
 use crate::engine::rate::{Limits, Niceness};
-use crate::engine::throttle::Explanation;
+use crate::engine::throttle::{Explained, Explanation};
+use crate::engine::ticket::Ticket;
 
 /// Maximum of `timeout`, `max_wait` and `waited`.
 pub(crate) const MAX_WAIT: Duration = Duration::from_secs(30 * 24 * 3600);
@@ -35,6 +37,8 @@ pub(crate) struct WaitBounds {
     pub timeout: Option<Duration>,
     /// The request is throttled when its wait is known to be longer than this.
     pub max_wait: Option<Duration>,
+    /// The request is deferred when its wait is longer than this.
+    pub defer_after: Option<Duration>,
 }
 
 /// A client's request id: the id within the cluster, and the text that the client has sent.
@@ -85,6 +89,7 @@ pub(crate) struct ParsedAcquire {
     pub units: u32,
     pub tokens: TokenEstimate,
     pub wait_bounds: WaitBounds,
+    pub ticket: Option<Box<Ticket>>,
     /// Time that the request has already waited at another server.
     pub waited: Duration,
     /// Identifies the call among those with the same request id.
@@ -124,13 +129,21 @@ pub(crate) fn parse_try_acquire(
     message: Option<v1::Acquire>,
 ) -> Result<ParsedAcquire, BadField> {
     let parsed = parse_acquire(field, message)?;
-    let WaitBounds { timeout, max_wait } = parsed.wait_bounds;
+    let WaitBounds { timeout, max_wait, defer_after } = parsed.wait_bounds;
     let waited = (!parsed.waited.is_zero()).then_some(parsed.waited);
-    for (name, duration) in [("waited", waited), ("timeout", timeout), ("max_wait", max_wait)] {
+    for (name, duration) in [
+        ("waited", waited),
+        ("timeout", timeout),
+        ("max_wait", max_wait),
+        ("defer_after", defer_after),
+    ] {
         if let Some(duration) = duration {
             return Err(BadField::new(name, format!("is {duration:?}: a try must not set it"))
                 .within(field));
         }
+    }
+    if parsed.ticket.is_some() {
+        return Err(BadField::new("ticket", "is set: a try must not set it").within(field));
     }
     Ok(parsed)
 }
@@ -153,15 +166,29 @@ fn parse_acquire_fields(message: v1::Acquire) -> Result<ParsedAcquire, BadField>
     let max_wait = message.max_wait.map(|span| parse_wait("max_wait", span)).transpose()?;
     let waited =
         message.waited.map(|span| parse_wait("waited", span)).transpose()?.unwrap_or_default();
+    let defer_after =
+        message.defer_after.map(|span| parse_wait("defer_after", span)).transpose()?;
+    let ticket = parse_ticket("ticket", &message.ticket)?;
     let (niceness, wait_bounds) =
-        (Niceness::new(message.niceness), WaitBounds { timeout, max_wait });
+        (Niceness::new(message.niceness), WaitBounds { timeout, max_wait, defer_after });
     let tokens = TokenEstimate {
         tokens: message.tokens,
         input: message.input_tokens,
         output: message.output_tokens,
     };
     let attempt = Attempt::new(message.attempt);
-    Ok(ParsedAcquire { id, key, limits, niceness, units, tokens, wait_bounds, waited, attempt })
+    Ok(ParsedAcquire {
+        id,
+        key,
+        limits,
+        niceness,
+        units,
+        tokens,
+        wait_bounds,
+        ticket,
+        waited,
+        attempt,
+    })
 }
 
 /// Parses the usage of a request. Tokens that are not set keep their values from `estimate`.
@@ -209,13 +236,14 @@ pub(crate) fn parse_token_count(message: Option<v1::TokenCount>) -> Cost {
     Cost { units: 0, tokens, input_tokens, output_tokens }
 }
 
-pub(crate) fn to_explain_response(explanation: &Explanation) -> v1::ExplainResponse {
-    let Explanation { position, ahead, estimated_wait, waited } = explanation;
+pub(crate) fn to_explain_response(explained: &Explained) -> v1::ExplainResponse {
+    let Explanation { position, ahead, estimated_wait, waited } = &explained.explanation;
     v1::ExplainResponse {
         position: count(*position),
         ahead: to_waiting_counts(ahead),
         estimated_wait: estimated_wait.map(to_duration),
         waited: Some(to_duration(*waited)),
+        deferred_ahead: count(explained.deferred_ahead),
     }
 }
 
@@ -223,16 +251,18 @@ pub(crate) fn to_explain_response(explanation: &Explanation) -> v1::ExplainRespo
 ///
 /// # Errors
 /// Names the first invalid field.
-pub(crate) fn parse_explain_response(
-    message: v1::ExplainResponse,
-) -> Result<Explanation, BadField> {
-    let v1::ExplainResponse { position, ahead, estimated_wait, waited } = message;
+pub(crate) fn parse_explain_response(message: v1::ExplainResponse) -> Result<Explained, BadField> {
+    let v1::ExplainResponse { position, ahead, estimated_wait, waited, deferred_ahead } = message;
     let estimated_wait = estimated_wait.map(|wait| parse_duration("estimated_wait", wait));
-    Ok(Explanation {
+    let explanation = Explanation {
         position: usize::try_from(position).unwrap_or(usize::MAX),
         ahead: parse_waiting_counts(&ahead),
         estimated_wait: estimated_wait.transpose()?,
         waited: parse_required_duration("waited", waited)?,
+    };
+    Ok(Explained {
+        explanation,
+        deferred_ahead: usize::try_from(deferred_ahead).unwrap_or(usize::MAX),
     })
 }
 

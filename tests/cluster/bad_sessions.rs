@@ -20,7 +20,7 @@ use crate::support::{connection, soon, wait_for_waiters};
 
 const HOUR: Duration = Duration::from_secs(3600);
 const END: v1::RoutedEnd = v1::RoutedEnd {};
-const DONE: v1::RoutedDone = v1::RoutedDone { started_age: None };
+const DONE: v1::RoutedDone = v1::RoutedDone { started_age: None, duration: None };
 
 /// The name of a connection that this node owns.
 fn owned_by(node: &Node, prefix: &str) -> String {

@@ -44,6 +44,7 @@ mod snapshots;
 mod start_errors;
 mod stopped_router;
 mod support;
+mod tickets;
 mod tokens;
 mod tools;
 mod worker;

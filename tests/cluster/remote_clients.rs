@@ -11,7 +11,7 @@ use crate::support::{
 };
 
 /// Starts three nodes, and a client that begins with the first.
-async fn three_nodes(home: &Path) -> (Vec<ServerProcess>, Throttler) {
+pub(crate) async fn three_nodes(home: &Path) -> (Vec<ServerProcess>, Throttler) {
     let peers = free_addresses(3);
     let starts = (0..3).map(|index| {
         let mut command = cluster_node(&home.join(index.to_string()), "127.0.0.1:0", &peers, index);

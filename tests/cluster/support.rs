@@ -35,7 +35,7 @@ pub(crate) use shared::grpc::{connect, key};
 pub(crate) use shared::http::{get, send_request};
 pub(crate) use shared::noise::{PREFACE, noise};
 pub(crate) use shared::platform::start_platform;
-pub(crate) use shared::polling::eventually;
+pub(crate) use shared::polling::{eventually, eventually_within};
 pub(crate) use shared::ports::free_addresses;
 pub(crate) use shared::process::{KillOnDrop, turnstile};
 pub(crate) use shared::server_process::ServerProcess;

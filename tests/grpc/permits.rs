@@ -102,7 +102,12 @@ async fn a_session_reconciles_its_permits() {
     session.send(Message::Acquire(with_id(1, token_acquire("model", 80)))).await;
     assert!(matches!(session.receive().await, (_, Reply::Granted(_))));
     let reconcile = |number, usage| {
-        Message::Reconcile(v1::Reconcile { request_id: id(number), usage, started_age: None })
+        Message::Reconcile(v1::Reconcile {
+            request_id: id(number),
+            usage,
+            started_age: None,
+            duration: None,
+        })
     };
     session.send(reconcile(1, None)).await;
     let (request_id, reply) = session.receive().await;

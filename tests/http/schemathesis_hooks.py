@@ -14,8 +14,9 @@ def before_call(context, case, kwargs):
     if case.operation.path != "/v1/acquire" or not isinstance(case.body, dict):
         return
     # Invalid values stay unchanged.
-    if is_valid_seconds(case.body.get("maxWaitSeconds", 0)):
-        case.body["maxWaitSeconds"] = min(case.body.get("maxWaitSeconds", 1), LONGEST_SECONDS)
+    wait = "deferAfterSeconds" if "deferAfterSeconds" in case.body else "maxWaitSeconds"
+    if is_valid_seconds(case.body.get(wait, 0)):
+        case.body[wait] = min(case.body.get(wait, 1), LONGEST_SECONDS)
     # A long timeout, so that the request ends with 429 and not with 504.
     timeout = case.body.get("timeoutSeconds")
     if is_valid_seconds(timeout) and timeout > 0:

@@ -147,6 +147,7 @@ impl Oracle {
 
 fn waiter(entry: Entry, limits: &Limits) -> Waiter<u32> {
     Waiter {
+        since: None,
         request: RequestId::new(entry.request),
         retryable: false,
         attempt: None,

@@ -67,12 +67,18 @@ impl Connection {
             .map(|stamp| SlotReturn { charge: charge(stamp), cost: Cost::ONE })
             .into_iter()
             .collect();
-        let demand =
-            Demand { limits: self.limits.clone(), delivery, least: Cost::ONE, most: Cost::ONE };
+        let demand = Demand {
+            limits: self.limits.clone(),
+            delivery,
+            least: Cost::ONE,
+            most: Cost::ONE,
+            class: Default::default(),
+        };
         let starts = started
             .map(|StartReport { stamp, age }| ChargeStart {
                 charge: charge(stamp),
                 age: duration(age),
+                returned: None,
             })
             .into_iter()
             .collect();

@@ -17,6 +17,7 @@ mod data_directory;
 mod errors;
 mod explain;
 mod full_disk;
+mod margins;
 mod memory;
 mod requests;
 mod shutdown;

@@ -13,6 +13,7 @@ use turnstile::engine::grant::{Attempt, Epoch, RequestId};
 use turnstile::engine::rate::Niceness;
 use turnstile::engine::session::PatienceLeft;
 use turnstile::engine::throttle::{Patience, Refusal};
+use turnstile::engine::ticket::Ticket;
 use turnstile::engine::time::Timestamp;
 
 use crate::clock::{MILLISECOND, Moment, SECOND};
@@ -66,6 +67,8 @@ pub struct Call {
     pub location: CallLocation,
     /// When it began, by simulated time.
     pub began: Moment,
+    /// When its job was first deferred, if it has a ticket.
+    pub deferred_at: Option<Moment>,
     /// An owner on its node sees by this that the caller is still there.
     pub caller: Rc<()>,
     pub outcomes: Vec<CallOutcome>,
@@ -116,6 +119,9 @@ impl World {
             0 | 1 => PatienceLeft::Deadline(millis(&mut self.random, 200..5_000)),
             2 => PatienceLeft::MaxWait(millis(&mut self.random, 0..3_000)),
             3 | 4 => PatienceLeft::Never,
+            5..12 if self.scenario.has_jobs => {
+                PatienceLeft::Defer(millis(&mut self.random, 0..1_500))
+            }
             _ => PatienceLeft::Endless,
         };
         let retryable = self.random.random_ratio(1, 10);
@@ -127,6 +133,7 @@ impl World {
             cost: Cost::of(units),
             limits,
             patience: Patience::Endless,
+            ticket: None,
             waited: Duration::ZERO,
             attempt: None,
         };
@@ -138,6 +145,7 @@ impl World {
             request,
             location: CallLocation::NotStarted,
             began: 0,
+            deferred_at: None,
             caller: Rc::default(),
             outcomes: Vec::new(),
             is_orphaned: false,
@@ -157,6 +165,25 @@ impl World {
             let after = self.random.random_range(0..2 * SECOND);
             self.schedule(at + after + MILLISECOND, Event::CancelCall(number));
         }
+    }
+
+    /// Runs the job of a deferred call again, early or late. One job in ten never comes back.
+    pub fn schedule_return(&mut self, deferred: usize, ticket: Box<Ticket>, after: Duration) {
+        if self.random.random_ratio(1, 10) {
+            return;
+        }
+        let mut call = Call {
+            location: CallLocation::NotStarted,
+            caller: Rc::default(),
+            outcomes: Vec::new(),
+            ..self.calls[deferred].clone()
+        };
+        call.deferred_at.get_or_insert(self.now);
+        call.request.id = RequestId::new(self.random.random());
+        (call.request.ticket, call.request.retryable) = (Some(ticket), false);
+        let due = u64::try_from(after.as_nanos()).unwrap();
+        let at = (due + self.random.random_range(0..SECOND)).saturating_sub(SECOND / 2);
+        self.add_call(call, at);
     }
 
     fn add_call(&mut self, mut call: Call, at: Moment) -> usize {

@@ -35,6 +35,11 @@ pub struct Coverage {
     pub granted_spares: u64,
     /// Calls of clients that share a limit.
     pub shared_calls: u64,
+    /// Calls that left a reserve free or kept a pace.
+    pub bound_by_headroom: u64,
+    /// Calls that had their place by a ticket: of the same owner, and of a former one.
+    pub by_own_ticket: u64,
+    pub by_former_ticket: u64,
     /// Faults of each kind: see `faults`.
     pub faults: [u64; 14],
 }
@@ -58,6 +63,9 @@ impl Coverage {
             &mut self.policies_changed,
             &mut self.granted_spares,
             &mut self.shared_calls,
+            &mut self.bound_by_headroom,
+            &mut self.by_own_ticket,
+            &mut self.by_former_ticket,
         ];
         events.into_iter().chain(&mut self.faults)
     }

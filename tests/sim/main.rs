@@ -12,7 +12,8 @@
 //! `recorder` records what happens, and `invariants` checks it. The same seed always gives the same
 //! run: `make sim SEED=…` replays one.
 //!
-//! `healing` is a separate simulation: fleets of pods that lose their majority.
+//! `healing` is a separate simulation: fleets of pods that lose their majority. `backlog` is
+//! another: one connection with headroom or tickets, over hours.
 
 #![allow(
     clippy::expect_used,
@@ -25,6 +26,7 @@
     reason = "a test panics on an unexpected result"
 )]
 
+mod backlog;
 mod call;
 mod churn;
 mod clock;

@@ -48,7 +48,11 @@ impl World {
         }
         let halved = |limit: &RateLimit| {
             let count = NonZeroU32::new(limit.request_count().get() / 2).unwrap_or(NonZeroU32::MIN);
-            RateLimit::new(count.get(), limit.window()).unwrap().with_algorithm(limit.algorithm())
+            let mut halved = RateLimit::new(count.get(), limit.window()).unwrap();
+            if let Some(guard) = limit.configured_guard() {
+                halved = halved.with_guard(guard).unwrap();
+            }
+            halved.with_algorithm(limit.algorithm())
         };
         let limits = Limits::new(connection.limits.iter().flatten().map(halved)).unwrap();
         Command::SetLimits { pattern, limits }

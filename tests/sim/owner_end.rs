@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use turnstile::engine::grant::Grant;
+use turnstile::engine::grant::{CallReport, Grant};
 use turnstile::engine::session::{OwnerEnd, Released, Task};
 use turnstile::engine::shard::StartedCall;
 
@@ -52,11 +52,11 @@ impl World {
             Some(Task::Leave(open, waiter)) => self.leave(owner, &open, waiter),
             Some(Task::Requeue(open, slot)) => self.requeue(id, owner, number, open, slot),
             Some(Task::GiveBack(open, slot)) => self.give_back(owner, &open, &slot),
-            Some(Task::Used(open, (shard, grant), age)) => {
+            Some(Task::Used(open, (shard, grant), report)) => {
                 let (key, charge) = (open.acquire.key, grant.charge);
-                if let Some(age) = age {
+                if let Some(CallReport { age, duration }) = report {
                     let grant_number = grant.grant_number;
-                    let call = StartedCall { key, charge, grant_number, age };
+                    let call = StartedCall { key, charge, grant_number, age, duration };
                     self.on_started(owner, shard, call);
                 }
             }

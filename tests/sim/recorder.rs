@@ -5,9 +5,12 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use turnstile::engine::cost::Cost;
-use turnstile::engine::grant::{Charge, Epoch, Grant, Incarnation, NodeId, RequestId};
+use turnstile::engine::grant::{
+    ArrivalNumber, Charge, Epoch, Grant, Incarnation, NodeId, RequestId,
+};
 use turnstile::engine::key::ConnectionKey;
 use turnstile::engine::ledger::{Action, BatchNumber, Command, CommandOutcome, Proposal, Verdict};
+use turnstile::engine::rate::RateLimit;
 use turnstile::engine::time::LedgerTime;
 
 use crate::call::Call;
@@ -305,6 +308,13 @@ impl Recorder {
         grant: &Grant,
         reaches_at: Moment,
     ) {
+        let binds = |limit: &RateLimit| limit.headroom().binds(grant.niceness);
+        self.coverage.bound_by_headroom += u64::from(call.request.limits.iter().any(binds));
+        match (&call.request.ticket, grant.arrival) {
+            (None, _) => {}
+            (Some(_), ArrivalNumber::NONE) => self.coverage.by_former_ticket += 1,
+            (Some(_), _) => self.coverage.by_own_ticket += 1,
+        }
         let started = RecordedStart { request: call.request.id, grant: *grant, reaches_at };
         self.connections[connection].starts.push(started);
     }

@@ -6,14 +6,14 @@ use std::time::Duration;
 
 use rand::RngExt as _;
 use turnstile::engine::attempts::{Attempts, Message};
-use turnstile::engine::grant::{Epoch, Grant};
+use turnstile::engine::grant::{CallReport, Epoch, Grant};
 use turnstile::engine::membership::Role;
 use turnstile::engine::session::{PatienceLeft, RoutedAcquire, ToOwner};
 use turnstile::engine::shard::StartedCall;
 use turnstile::engine::throttle::{Acquire, Refusal};
 
 use crate::call::{Call, CallLocation, CallOutcome};
-use crate::clock::MILLISECOND;
+use crate::clock::{MILLISECOND, Moment};
 use crate::session::{Reply, ReplyTarget, ToRouter};
 use crate::world::{Event, World};
 
@@ -39,6 +39,7 @@ impl World {
                     PatienceLeft::Endless => "waits".to_owned(),
                     PatienceLeft::Deadline(time) => format!("waits for {time:?}"),
                     PatienceLeft::MaxWait(time) => format!("waits at most {time:?}"),
+                    PatienceLeft::Defer(time) => format!("is deferred after {time:?}"),
                     PatienceLeft::Never => "does not wait".to_owned(),
                 };
                 format!("call {call} at node {node}, {units} units, niceness {niceness}, {waits}")
@@ -168,13 +169,14 @@ impl World {
                     self.mark_unrouted(n, call);
                 }
             }
-        } else if self.try_start(call, &grant) {
-            if let Some(age) = self.reported_age(n, &grant) {
+        } else if let Some(latency) = self.try_start(call, &grant) {
+            if let Some(CallReport { age, duration }) = self.report(n, &grant, latency) {
                 let call = StartedCall {
                     key,
                     charge: grant.charge,
                     grant_number: grant.grant_number,
                     age,
+                    duration,
                 };
                 let late = self.random.random_range(0..500 * MILLISECOND)
                     * u64::from(self.random.random_ratio(1, 5));
@@ -208,11 +210,11 @@ impl World {
                     let end = &mut self.sessions.get_mut(&id).unwrap().at_router;
                     end.reopen(number, Some(limits), call);
                     self.send_to_owner(id, Some((number, ToOwner::TooLate)));
-                } else if self.try_start(call, &grant) {
+                } else if let Some(latency) = self.try_start(call, &grant) {
                     self.recorder.coverage.routed_by_observers +=
                         u64::from(self.nodes[n].role() == Role::Observer);
-                    let age = self.reported_age(n, &grant);
-                    self.send_to_owner(id, Some((number, ToOwner::Done(age))));
+                    let report = self.report(n, &grant, latency);
+                    self.send_to_owner(id, Some((number, ToOwner::Done(report))));
                     self.finish_call(call, CallOutcome::Started);
                 } else {
                     self.send_to_owner(id, Some((number, ToOwner::GiveBack)));
@@ -232,14 +234,21 @@ impl World {
         if refusal == Refusal::Moved {
             self.mark_unrouted(n, call);
         } else {
+            if let Refusal::Deferred { retry_after, ticket, .. } = &refusal {
+                self.schedule_return(call, ticket.clone(), *retry_after);
+            }
             self.finish_call(call, CallOutcome::Refused(refusal));
         }
     }
 
-    /// The age of a grant at the start of its call. One report in ten is lost.
-    fn reported_age(&mut self, n: usize, grant: &Grant) -> Option<Duration> {
+    /// The report of a call that reaches the platform after `latency`. One in ten is lost. Most jobs
+    /// add the duration, which is the latency or more.
+    fn report(&mut self, n: usize, grant: &Grant, latency: Moment) -> Option<CallReport> {
         let age = self.local(n).saturating_since(grant.proposed_at);
-        (!self.random.random_ratio(1, 10)).then_some(age)
+        let is_timed = self.scenario.has_jobs && self.random.random_ratio(4, 5);
+        let duration = is_timed.then(|| latency + self.random.random_range(0..=latency));
+        let report = CallReport { age, duration: duration.map(Duration::from_nanos) };
+        (!self.random.random_ratio(1, 10)).then_some(report)
     }
 
     /// Reports the start of a call to its owner.
@@ -251,10 +260,10 @@ impl World {
     }
 
     /// Starts a call, which then travels to the platform. One call in thirty is no longer needed
-    /// and does not start.
-    fn try_start(&mut self, number: usize, grant: &Grant) -> bool {
+    /// and does not start. Returns how long the way takes.
+    fn try_start(&mut self, number: usize, grant: &Grant) -> Option<Moment> {
         if self.random.random_ratio(1, 30) {
-            return false;
+            return None;
         }
         let call = &self.calls[number];
         // The guard covers the way to the platform. A part of it is kept for clock drift.
@@ -267,6 +276,6 @@ impl World {
             .unwrap_or_default();
         let latency = self.random.random_range(0..=u64::try_from(guard.as_nanos()).unwrap());
         self.recorder.record_start(call.connection, call, grant, self.now + latency);
-        true
+        Some(latency)
     }
 }

@@ -5,9 +5,10 @@ use std::time::Duration;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use turnstile::engine::algorithm::Algorithm;
+use turnstile::engine::headroom::Headroom;
 use turnstile::engine::key::ConnectionKey;
 use turnstile::engine::leadership::ElectionTimeouts;
-use turnstile::engine::rate::{Limits, RateLimit};
+use turnstile::engine::rate::{Limits, Niceness, RateLimit};
 
 use crate::clock::{MILLISECOND, Moment, SECOND};
 use crate::configuration::QuorumRule;
@@ -47,6 +48,8 @@ pub struct Scenario {
     pub shards: u16,
     pub severity: Severity,
     pub connections: Vec<Connection>,
+    /// Whether calls come from job systems: with headroom, tickets and reports of their duration.
+    pub has_jobs: bool,
     /// The shortest and the longest latency between two nodes.
     pub latency: (Moment, Moment),
     /// The shortest and the longest disk write.
@@ -72,7 +75,7 @@ impl Scenario {
         let mut random = StdRng::seed_from_u64(seed);
         let severity = if seed.is_multiple_of(4) { Severity::Lossy } else { Severity::Rough };
         let is_slow = random.random_ratio(1, 5);
-        let scenario = Self {
+        let mut scenario = Self {
             size,
             founders: if random.random_ratio(1, 5) { 1 } else { 3 },
             rule,
@@ -81,6 +84,7 @@ impl Scenario {
             connections: (0..random.random_range(2..=6))
                 .map(|index| connection(&mut random, index))
                 .collect(),
+            has_jobs: seed % 5 == 2,
             latency: if is_slow {
                 (5 * MILLISECOND, 60 * MILLISECOND)
             } else {
@@ -97,6 +101,9 @@ impl Scenario {
             fault_period: 20 * SECOND,
             fault_interval: random.random_range(SECOND / 2..=4 * SECOND),
         };
+        if scenario.has_jobs {
+            scenario.connections.iter_mut().for_each(|it| add_headroom_and_guard(&mut random, it));
+        }
         let varied = StdRng::seed_from_u64(seed.rotate_left(32) ^ size.variant);
         (scenario, if size.variant == 0 { random } else { varied })
     }
@@ -132,4 +139,21 @@ fn connection(random: &mut StdRng, index: usize) -> Connection {
         // The load is between half and twice the limit.
         call_interval: every * random.random_range(50..=200) / 100,
     }
+}
+
+fn add_headroom_and_guard(random: &mut StdRng, connection: &mut Connection) {
+    let mut vary = |limit: &RateLimit| {
+        let reserve = random.random_range(0..limit.request_count().get().div_ceil(2));
+        let headroom =
+            Headroom::reserving(reserve).up_to_niceness(Niceness::new(random.random_range(0..3)));
+        let headroom = if random.random_ratio(1, 3) { headroom.paced() } else { headroom };
+        let limit = limit.with_headroom(headroom).unwrap();
+        if random.random_ratio(1, 2) {
+            limit.with_guard(limit.window() / 4).unwrap()
+        } else {
+            limit
+        }
+    };
+    let varied = connection.limits.iter().map(|limits| Limits::new(limits.iter().map(&mut vary)));
+    connection.limits = varied.map(Result::unwrap).collect();
 }

@@ -33,9 +33,7 @@ use futures_util::{FutureExt as _, Stream, StreamExt as _};
 use tokio::task::coop;
 use tonic::{Status, Streaming};
 
-use self::messages::{
-    end_permit, failed, field_of, granted, parse_started_age, response_to, throttled,
-};
+use self::messages::{end_permit, failed, field_of, granted, parse_report, response_to, throttled};
 use self::shared_limits::SharedLimits;
 use super::decode_errors::correct_status;
 use super::status::acquire_problem;
@@ -198,9 +196,9 @@ impl Session {
             Message::Started(_) => Ok(None),
             Message::Cancel(_) => self.cancel(id),
             Message::Done(done) => {
-                let age = parse_started_age("done", done.started_age);
-                age.and_then(|age| {
-                    self.end_held(id, |permit| end_permit(permit, age)).map(|()| None)
+                let report = parse_report("done", done.started_age, done.duration);
+                report.and_then(|report| {
+                    self.end_held(id, |permit| end_permit(permit, report)).map(|()| None)
                 })
             }
             Message::GiveBack(_) => {
@@ -291,8 +289,8 @@ impl Session {
                 open.insert(OpenRequest::Held { permit, attempt });
                 return Some(response_to(request_id, reply));
             }
-            Ok(AcquireOutcome::Throttled { retry_after, blocked_by }) => {
-                throttled(retry_after, &blocked_by)
+            Ok(AcquireOutcome::Throttled { retry_after, blocked_by, ticket }) => {
+                throttled(retry_after, &blocked_by, ticket.as_deref())
             }
             Err(error) => failed(acquire_problem(field_of(mode), &error)),
         };

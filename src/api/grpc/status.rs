@@ -72,6 +72,8 @@ pub(super) fn acquire_problem(field: &str, error: &AcquireError) -> Problem {
             AcquireField::Tokens(Dimension::Tokens | Dimension::Units) => "tokens",
             AcquireField::Limits => "limits",
             AcquireField::Timeout => "timeout",
+            AcquireField::DeferAfter => "defer_after",
+            AcquireField::Ticket => "ticket",
             AcquireField::Pause => "pause",
         };
         format!("{field}.{name}")

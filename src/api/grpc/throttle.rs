@@ -76,19 +76,25 @@ impl ThrottleApi {
             () = wait_for_drain(&mut draining) => return Err(Problem::draining().into()),
         };
         match answer.map_err(|error| acquire_problem(ACQUIRE, &error))? {
-            AcquireOutcome::Throttled { retry_after, blocked_by } => Ok(v1::AcquireResponse {
-                outcome: v1::Outcome::Throttled.into(),
-                grant: None,
-                retry_after: Some(fields::to_duration(retry_after)),
-                blocked_by: Some(to_blocker(&blocked_by)),
-            }),
+            AcquireOutcome::Throttled { retry_after, blocked_by, ticket } => {
+                Ok(v1::AcquireResponse {
+                    outcome: ticket
+                        .as_ref()
+                        .map_or(v1::Outcome::Throttled, |_| v1::Outcome::Deferred)
+                        .into(),
+                    ticket: fields::to_ticket(ticket.as_deref()),
+                    grant: None,
+                    retry_after: Some(fields::to_duration(retry_after)),
+                    blocked_by: Some(to_blocker(&blocked_by)),
+                })
+            }
             AcquireOutcome::Granted(mut permit) => {
                 let start_within = permit.start_within_at_most(allowance);
                 let (outcome, grant) = (
                     v1::Outcome::Granted.into(),
                     Some(to_grant(&permit, request_id.as_ref(), start_within)),
                 );
-                Ok(v1::AcquireResponse { outcome, grant, retry_after: None, blocked_by: None })
+                Ok(v1::AcquireResponse { outcome, grant, ..v1::AcquireResponse::default() })
             }
         }
     }
@@ -126,7 +132,7 @@ impl ThrottleService for ThrottleApi {
         let parsed = wire::parse_try_acquire(ACQUIRE, request.into_inner().acquire);
         let parsed = parsed.map_err(Problem::from)?;
         let answer = self.unary(&caller, parsed, AcquireMode::Try).await?;
-        let v1::AcquireResponse { outcome, grant, retry_after, blocked_by } = answer;
+        let v1::AcquireResponse { outcome, grant, retry_after, blocked_by, ticket: _ } = answer;
         Ok(Response::new(v1::TryAcquireResponse { outcome, grant, retry_after, blocked_by }))
     }
 

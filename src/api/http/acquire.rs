@@ -91,8 +91,8 @@ async fn acquire_slot(
             let start_within = permit.start_within_at_most(limits.start_allowance());
             Ok(JsonGrant::from(&to_grant(&permit, request_id.as_ref(), start_within)))
         }
-        AcquireOutcome::Throttled { retry_after, blocked_by } => {
-            Err(HttpError::not_now(retry_after, blocked_by).with_limits(limits))
+        AcquireOutcome::Throttled { retry_after, blocked_by, ticket } => {
+            Err(HttpError::not_now(retry_after, blocked_by, ticket).with_limits(limits))
         }
     }
 }

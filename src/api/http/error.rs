@@ -13,6 +13,7 @@ use crate::client::AcquireError;
 use crate::engine::cost::Dimension;
 use crate::engine::rate::Limits;
 use crate::engine::throttle::{Blocker, LimitOrigin};
+use crate::engine::ticket::Ticket;
 use crate::wire::fields::BadField;
 use crate::wire::json::JsonLimit;
 
@@ -22,7 +23,9 @@ pub(crate) struct HttpError {
     status: StatusCode,
     problem: Problem,
     /// What blocks the request. Set if no slot is free.
-    blocked_by: Option<Blocker>,
+    blocked_by: Option<Box<Blocker>>,
+    /// Set if the request was deferred.
+    ticket: Option<Box<Ticket>>,
     /// The limits that the request declares, for the headers. Set if no slot is free.
     limits: Option<Limits>,
     /// Whether the response is for the SDK of a platform, which knows other errors than these.
@@ -54,6 +57,8 @@ struct ProblemBody<'a> {
     retry_after_seconds: Option<f64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     blocked_by: Option<JsonBlocker>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    ticket: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     error: Option<SdkError<'a>>,
 }
@@ -93,7 +98,15 @@ impl From<&Blocker> for JsonBlocker {
 
 impl HttpError {
     pub(super) const fn new(status: StatusCode, problem: Problem) -> Self {
-        Self { status, problem, blocked_by: None, limits: None, is_for_sdk: false, is_final: false }
+        Self {
+            status,
+            problem,
+            blocked_by: None,
+            ticket: None,
+            limits: None,
+            is_for_sdk: false,
+            is_final: false,
+        }
     }
 
     /// The same error with status 422 if a field is invalid, for clients that expect this status.
@@ -119,13 +132,17 @@ impl HttpError {
         SdkError { message, r#type: "turnstile", code: reason }
     }
 
-    /// No slot is free now, or within the longest wait.
-    pub(super) fn not_now(retry_after: Duration, blocked_by: Blocker) -> Self {
-        let problem =
-            Problem::from_acquire_error(&AcquireError::NotNow { retry_after, blocked_by }, |_| {
-                String::new()
-            });
-        Self { blocked_by: Some(blocked_by), ..problem.into() }
+    /// No slot is free now, or within the longest wait. With a ticket, the request was deferred.
+    pub(super) fn not_now(
+        retry_after: Duration,
+        blocked_by: Blocker,
+        ticket: Option<Box<Ticket>>,
+    ) -> Self {
+        let error = match ticket.clone() {
+            Some(ticket) => AcquireError::Deferred { retry_after, blocked_by, ticket },
+            None => AcquireError::NotNow { retry_after, blocked_by },
+        };
+        Self { blocked_by: Some(Box::new(blocked_by)), ticket, ..Self::from_acquire_error(&error) }
     }
 
     /// Adds the `RateLimit` headers for the limits that the request declares.
@@ -190,7 +207,8 @@ impl HttpError {
             bound: bound.map(|(bound, _)| bound),
             max: bound.map(|(_, max)| max),
             retry_after_seconds: retry_after.map(|span| span.as_secs_f64()),
-            blocked_by: self.blocked_by.as_ref().map(JsonBlocker::from),
+            blocked_by: self.blocked_by.as_deref().map(JsonBlocker::from),
+            ticket: self.ticket.as_deref().map(Ticket::to_string),
             error: self.is_for_sdk.then(|| self.sdk_error()),
         }
     }
@@ -289,14 +307,20 @@ const fn field_name(field: AcquireField) -> &'static str {
         AcquireField::Tokens(Dimension::Tokens | Dimension::Units) => "tokens",
         AcquireField::Limits => "rateLimit",
         AcquireField::Timeout => "timeoutSeconds",
+        AcquireField::DeferAfter => "deferAfterSeconds",
+        AcquireField::Ticket => "ticket",
         AcquireField::Pause => "seconds",
     }
 }
 
 /// Returns the problem document that says that no slot is free: the body of `POST /v1/try`.
 #[cfg(feature = "cli")]
-pub(crate) fn not_now_json(retry_after: Duration, blocked_by: Blocker) -> String {
-    HttpError::not_now(retry_after, blocked_by).json()
+pub(crate) fn not_now_json(
+    retry_after: Duration,
+    blocked_by: Blocker,
+    ticket: Option<Box<Ticket>>,
+) -> String {
+    HttpError::not_now(retry_after, blocked_by, ticket).json()
 }
 
 #[cfg(test)]
@@ -312,7 +336,7 @@ mod tests {
                 .expect("a limit")
                 .counting(Dimension::Tokens),
         ]);
-        let response = HttpError::not_now(Duration::from_millis(1001), Blocker::Queue)
+        let response = HttpError::not_now(Duration::from_millis(1001), Blocker::Queue, None)
             .with_limits(limits.expect("limits"))
             .into_response();
         let header = |name: &str| {

@@ -14,7 +14,7 @@ use crate::engine::cost::TokenEstimate;
 use crate::engine::invalid::InvalidInput;
 use crate::engine::key::ConnectionKey;
 use crate::engine::rate::{Limits, Niceness};
-use crate::wire::fields::BadField;
+use crate::wire::fields::{BadField, parse_ticket};
 use crate::wire::json::JsonLimit;
 use crate::wire::json::value::{
     JsonObject, WholeNumber, optional, optional_positive, optional_seconds, parse_seconds,
@@ -58,6 +58,10 @@ pub(super) struct AcquireBody {
     timeout_seconds: Option<f64>,
     #[serde(default, deserialize_with = "optional_seconds")]
     max_wait_seconds: Option<f64>,
+    #[serde(default, deserialize_with = "optional_seconds")]
+    defer_after_seconds: Option<f64>,
+    #[serde(default, deserialize_with = "optional")]
+    ticket: Option<String>,
 }
 
 impl AcquireBody {
@@ -81,16 +85,21 @@ impl AcquireBody {
         let wait = |name, seconds: Option<f64>| {
             seconds.map(|seconds| parse_seconds(name, seconds, MAX_WAIT)).transpose()
         };
-        let (timeout, max_wait) = (
+        let (timeout, max_wait, defer_after) = (
             wait("timeoutSeconds", self.timeout_seconds)?,
             wait("maxWaitSeconds", self.max_wait_seconds)?,
+            wait("deferAfterSeconds", self.defer_after_seconds)?,
         );
+        let ticket = parse_ticket("ticket", &self.ticket.unwrap_or_default())?;
         let count = |number: Option<WholeNumber>| number.map(|WholeNumber(count)| count);
         let (tokens, input, output) =
             (count(self.tokens), count(self.input_tokens), count(self.output_tokens));
         let tokens = TokenEstimate { tokens, input, output };
-        let (niceness, wait_bounds, waited) =
-            (Niceness::new(self.niceness.0), WaitBounds { timeout, max_wait }, Duration::ZERO);
+        let (niceness, wait_bounds, waited) = (
+            Niceness::new(self.niceness.0),
+            WaitBounds { timeout, max_wait, defer_after },
+            Duration::ZERO,
+        );
         Ok(ParsedAcquire {
             id,
             key,
@@ -99,6 +108,7 @@ impl AcquireBody {
             units,
             tokens,
             wait_bounds,
+            ticket,
             waited,
             attempt: None,
         })
@@ -113,6 +123,7 @@ impl AcquireBody {
         for (name, span) in [
             ("timeoutSeconds", parsed.wait_bounds.timeout),
             ("maxWaitSeconds", parsed.wait_bounds.max_wait),
+            ("deferAfterSeconds", parsed.wait_bounds.defer_after),
         ] {
             if let Some(span) = span {
                 return Err(BadField::new(
@@ -120,6 +131,9 @@ impl AcquireBody {
                     format!("is {}: a try must not set it", span.as_secs_f64()),
                 ));
             }
+        }
+        if parsed.ticket.is_some() {
+            return Err(BadField::new("ticket", "is set: a try must not set it"));
         }
         Ok(parsed)
     }

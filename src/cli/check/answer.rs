@@ -121,10 +121,11 @@ pub(super) fn repeated(history: &History, connection: &ConnectionHistory) -> Vec
 /// Order numbers that an owner gave to more than one arrival or grant.
 fn reused_numbers(connection: &ConnectionHistory) -> Option<Finding> {
     let mut uses: HashMap<_, u64> = HashMap::new();
-    for (owner_generation, stay) in
-        connection.grants().into_iter().filter_map(|(grant, _)| grant.order)
-    {
-        for number in [stay.arrival, stay.grant_number] {
+    for (grant, attempt) in connection.grants() {
+        let Some((owner_generation, stay)) = grant.order else { continue };
+        // Requests with one ticket share its number.
+        let arrival = Some(stay.arrival).filter(|_| !attempt.has_ticket);
+        for number in arrival.into_iter().chain([stay.grant_number]) {
             *uses.entry((owner_generation, number)).or_default() += 1;
         }
     }

@@ -7,7 +7,7 @@ use std::collections::HashMap;
 use std::num::NonZeroU32;
 use std::time::Duration;
 
-use super::history::{self, BadLine, Enqueue, Fault, Granted, Line, Machine};
+use super::history::{self, BadLine, Enqueue, Fault, Granted, Headroom, Line, Machine};
 use crate::cli::connections::Limit;
 use crate::cli::order::{OwnerGeneration, Sequence, Stay};
 use crate::cli::platform::PlatformAnswer;
@@ -70,6 +70,9 @@ pub(super) struct Attempt {
     pub(super) request: String,
     pub(super) client: String,
     pub(super) limits: Vec<Limit>,
+    /// That of each limit.
+    pub(super) headrooms: Vec<Headroom>,
+    pub(super) has_ticket: bool,
     pub(super) niceness: u32,
     pub(super) cost: u64,
     pub(super) timeout: Option<Duration>,
@@ -89,6 +92,8 @@ pub(super) enum End {
     Granted(Grant),
     /// Its caller gave up.
     Cancelled(Duration),
+    /// It got a ticket.
+    Deferred(Duration),
     /// Its timeout passed, or it failed.
     Failed(Duration),
 }
@@ -127,15 +132,18 @@ impl Attempt {
     pub(super) const fn grant(&self) -> Option<&Grant> {
         match &self.end {
             Some(End::Granted(grant)) => Some(grant),
-            Some(End::Cancelled(_) | End::Failed(_)) | None => None,
+            Some(End::Cancelled(_) | End::Deferred(_) | End::Failed(_)) | None => None,
         }
     }
 
     pub(super) const fn ended_at(&self) -> Option<Duration> {
         match &self.end {
-            Some(End::Granted(Grant { at, .. }) | End::Cancelled(at) | End::Failed(at)) => {
-                Some(*at)
-            }
+            Some(
+                End::Granted(Grant { at, .. })
+                | End::Cancelled(at)
+                | End::Deferred(at)
+                | End::Failed(at),
+            ) => Some(*at),
             None => None,
         }
     }
@@ -186,6 +194,7 @@ pub(super) fn assemble(mut lines: Vec<(usize, Line)>) -> Result<History, BadLine
             | Line::Done(_)
             | Line::Cancel(_)
             | Line::Deadline(_)
+            | Line::Defer(_)
             | Line::Error(_) => {
                 let Some((request, attempt)) = line.attempt() else { continue };
                 let known = attempts.get(&(request.to_owned(), attempt));
@@ -202,7 +211,7 @@ pub(super) fn assemble(mut lines: Vec<(usize, Line)>) -> Result<History, BadLine
 }
 
 fn enqueued(enqueue: Enqueue, at: Duration) -> Result<Attempt, String> {
-    let Enqueue { request, client, limits, niceness, cost, timeout_seconds, .. } = enqueue;
+    let Enqueue { request, client, limits, niceness, cost, timeout_seconds, ticket, .. } = enqueue;
     let limit = |limit: &history::Limit| {
         let window = span("window_seconds", Some(limit.window_seconds))?;
         let requests = NonZeroU32::new(limit.requests).filter(|_| !window.is_zero());
@@ -214,6 +223,8 @@ fn enqueued(enqueue: Enqueue, at: Duration) -> Result<Attempt, String> {
         request,
         client,
         limits: limits.iter().map(limit).collect::<Result<_, _>>()?,
+        headrooms: limits.iter().map(|limit| limit.headroom).collect(),
+        has_ticket: ticket,
         niceness,
         cost: cost.into(),
         timeout: timeout_seconds
@@ -243,6 +254,7 @@ fn continue_attempt(attempt: &mut Attempt, line: &Line) -> Result<(), String> {
         }
         Line::Grant(granted) => End::Granted(grant(granted, attempt.niceness)?),
         Line::Cancel(_) => End::Cancelled(at),
+        Line::Defer(_) => End::Deferred(at),
         Line::Deadline(_) | Line::Error(_) => End::Failed(at),
         Line::Enqueue(_) | Line::Fault(_) | Line::Machine(_) | Line::End { .. } => return Ok(()),
     };

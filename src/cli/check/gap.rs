@@ -3,7 +3,8 @@
 
 use std::time::Duration;
 
-use super::attempts::{Attempt, ConnectionHistory, Grant, History, refill_time};
+use super::attempts::{Attempt, ConnectionHistory, End, Grant, History, refill_time};
+use super::history::Headroom;
 use super::verdict::Finding;
 use crate::cli::connections::Limit;
 
@@ -33,7 +34,8 @@ pub(super) fn longest(
             fault.at() <= gap.until && gap.until <= fault.until() + DISTURBED_FOR + window
         })
     };
-    let too_long = gaps.iter().filter(|gap| gap.length > LONGEST_GAP && !is_excused(gap)).max();
+    let longest = LONGEST_GAP + kept_for_holders(connection);
+    let too_long = gaps.iter().filter(|gap| gap.length > longest && !is_excused(gap)).max();
     let finding = too_long.map(|gap| {
         let what = format!(
             "{}: no grant for {:?} although a request waited and there was room",
@@ -42,6 +44,14 @@ pub(super) fn longest(
         Finding::new(gap.until, what)
     });
     (gaps.iter().max().copied(), finding)
+}
+
+/// How long room may be kept for the holder of a ticket that does not come back.
+fn kept_for_holders(connection: &ConnectionHistory) -> Duration {
+    let is_deferred = |attempt: &Attempt| matches!(attempt.end, Some(End::Deferred(_)));
+    let (shortest, _) = connection.windows();
+    let hold = (shortest / 20).min(Duration::from_secs(5));
+    if connection.attempts.iter().any(is_deferred) { hold } else { Duration::ZERO }
 }
 
 /// The gap before each grant, and the one after the last: until the oldest request gave up.
@@ -70,16 +80,23 @@ fn gaps(connection: &ConnectionHistory) -> Vec<Gap> {
     gaps
 }
 
-/// Since when all limits of a request have room for it after these grants and their margins.
+/// Since when all limits of a request have room for it after these grants and their margins, and
+/// it has its turn by their pace.
 pub(super) fn room_since(before: &[(&Grant, &Attempt)], waiter: &Attempt) -> Duration {
-    let room = |limit: &Limit| {
+    let turn = |(limit, headroom): (&Limit, &Headroom)| {
+        let is_paced = |attempt: &Attempt| headroom.pace && headroom.binds(attempt.niceness);
+        let last = is_paced(waiter).then(|| before.iter().rfind(|(_, attempt)| is_paced(attempt)));
+        last.flatten().map(|(grant, attempt)| grant.at + refill_time(limit, attempt.cost))
+    };
+    let room = |(limit, headroom): (&Limit, &Headroom)| {
+        let needed = waiter.cost + headroom.kept_from(waiter.niceness);
         if limit.algorithm.is_bucket() {
             let empty_at = before.iter().fold(Duration::ZERO, |empty_at, (grant, attempt)| {
                 empty_at.max(grant.at + grant.margin()) + slowest_refill(limit, attempt.cost)
             });
-            return (empty_at + refill_time(limit, waiter.cost)).saturating_sub(limit.window);
+            return (empty_at + refill_time(limit, needed)).saturating_sub(limit.window);
         }
-        let mut units = waiter.cost;
+        let mut units = needed;
         for (grant, attempt) in before.iter().rev() {
             units += attempt.cost;
             if units > u64::from(limit.requests.get()) {
@@ -88,7 +105,8 @@ pub(super) fn room_since(before: &[(&Grant, &Attempt)], waiter: &Attempt) -> Dur
         }
         Duration::ZERO
     };
-    waiter.limits.iter().map(room).max().unwrap_or_default()
+    let limits = || waiter.limits.iter().zip(&waiter.headrooms);
+    limits().map(room).chain(limits().filter_map(turn)).max().unwrap_or_default()
 }
 
 /// How long a bucket takes at most to regain so many units: the rates of clocks may differ.

@@ -16,6 +16,9 @@
 //! `error` (with a `message`). `queued` is optional: by then the request certainly waits at its
 //! owner.
 //!
+//! A limit may have `"headroom":{"reserve":1,"up_to_niceness":0,"pace":true}`. An attempt that is
+//! deferred ends with `defer`, and the next attempt of its request has `"ticket":true`.
+//!
 //! All times are of one monotonic clock; the lines may have any order. A retry is another `enqueue`
 //! with the same `request` and a new `attempt`, which its other lines repeat. Unknown fields are
 //! refused, because a misspelt field would disable a check.
@@ -38,6 +41,7 @@ pub(crate) enum Line {
     Done(Done),
     Cancel(AttemptEvent),
     Deadline(AttemptEvent),
+    Defer(AttemptEvent),
     Error(Failed),
     Fault(Fault),
     Machine(Machine),
@@ -57,6 +61,7 @@ impl Line {
             | Self::Done(Done { at_nanos, .. })
             | Self::Cancel(AttemptEvent { at_nanos, .. })
             | Self::Deadline(AttemptEvent { at_nanos, .. })
+            | Self::Defer(AttemptEvent { at_nanos, .. })
             | Self::Error(Failed { at_nanos, .. })
             | Self::Fault(Fault { at_nanos, .. })
             | Self::Machine(Machine { at_nanos, .. })
@@ -73,6 +78,7 @@ impl Line {
             | Self::Done(Done { request, attempt, .. })
             | Self::Cancel(AttemptEvent { request, attempt, .. })
             | Self::Deadline(AttemptEvent { request, attempt, .. })
+            | Self::Defer(AttemptEvent { request, attempt, .. })
             | Self::Error(Failed { request, attempt, .. }) => Some((request, *attempt)),
             Self::Fault(_) | Self::Machine(_) | Self::End { .. } => None,
         }
@@ -100,6 +106,9 @@ pub(crate) struct Enqueue {
     pub(crate) cost: u32,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) timeout_seconds: Option<f64>,
+    /// Whether it has the ticket of an earlier attempt.
+    #[serde(default, skip_serializing_if = "by_name::is_default")]
+    pub(crate) ticket: bool,
 }
 
 /// So many units in any rolling window, or as the algorithm counts.
@@ -110,6 +119,29 @@ pub(crate) struct Limit {
     pub(crate) window_seconds: f64,
     #[serde(default, with = "by_name", skip_serializing_if = "by_name::is_default")]
     pub(crate) algorithm: Algorithm,
+    #[serde(default, skip_serializing_if = "by_name::is_default")]
+    pub(crate) headroom: Headroom,
+}
+
+/// What a limit keeps for requests up to a niceness.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct Headroom {
+    pub(crate) reserve: u32,
+    pub(crate) up_to_niceness: u32,
+    pub(crate) pace: bool,
+}
+
+impl Headroom {
+    /// Whether a request of this niceness is not urgent.
+    pub(super) const fn binds(self, niceness: u32) -> bool {
+        niceness > self.up_to_niceness
+    }
+
+    /// What a request of this niceness must leave free.
+    pub(super) fn kept_from(self, niceness: u32) -> u64 {
+        if self.binds(niceness) { self.reserve.into() } else { 0 }
+    }
 }
 
 /// An event of one attempt that needs no more fields.

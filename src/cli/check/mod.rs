@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! run.jsonl ─► history ─► attempts ─► limit, turn, answer, gap ─► verdict
+//!                                  ├► headroom, tickets ────────┤
 //!                                  └► slots, usage, failover ───┘
 //! ```
 //!
@@ -12,11 +13,13 @@ mod answer;
 mod attempts;
 mod failover;
 mod gap;
+mod headroom;
 pub(crate) mod history;
 mod limit;
 mod slots;
 #[cfg(test)]
 mod tests;
+mod tickets;
 mod turn;
 mod usage;
 mod verdict;

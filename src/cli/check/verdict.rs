@@ -11,7 +11,7 @@ use super::failover::Failover;
 use super::gap::{self, Gap};
 use super::history::Machine;
 use super::usage::{SteadyUsage, Usage};
-use super::{answer, limit, turn};
+use super::{answer, headroom, limit, tickets, turn};
 use crate::cli::demo::style::{Ink, Palette};
 use crate::cli::platform::PlatformAnswer;
 
@@ -197,11 +197,18 @@ pub(super) fn judge(history: &History) -> Verdict {
         timed("limit", all(&limit::early_starts))
             .and(all(&limit::refused_calls))
             .counted(&format!("of {granted} calls were over a limit{late}")),
-        timed("priority", all(&|connection| turn::passed_over(history, connection)))
-            .and(priority.into_iter().flatten())
-            .counted("times a more urgent request was passed over"),
+        timed(
+            "priority",
+            all(&|connection| {
+                [turn::passed_over(history, connection), headroom::taken_reserves(connection)]
+                    .concat()
+            }),
+        )
+        .and(priority.into_iter().flatten())
+        .counted("times a more urgent request was passed over"),
         timed("order", Vec::new())
             .and(fifo.into_iter().flatten())
+            .and(all(&tickets::lost_places))
             .counted("times the later of two equal requests left first"),
         timed("answer", Vec::new())
             .and(all(&answer::forgotten))

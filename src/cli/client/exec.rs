@@ -30,7 +30,7 @@ pub(crate) struct ExecArgs {
     #[command(flatten)]
     wait: WaitArgs,
     /// Run the command only if there is a slot now; otherwise return exit code 75
-    #[arg(long = "try", conflicts_with_all = ["timeout", "max_wait"])]
+    #[arg(long = "try", conflicts_with_all = ["timeout", "max_wait", "defer_after", "ticket"])]
     only_now: bool,
     /// Print the grant as a JSON object to standard error
     #[arg(long)]
@@ -87,9 +87,9 @@ pub(crate) async fn run(args: ExecArgs) -> Result<ExitCode, ExecError> {
     }
     let grant = match outcome {
         SlotOutcome::Granted(grant) => grant,
-        SlotOutcome::NotNow { retry_after, blocked_by } => {
+        SlotOutcome::NotNow { retry_after, blocked_by, ticket } => {
             if !args.json {
-                eprintln!("turnstile: {}", not_now(retry_after, &blocked_by));
+                eprintln!("turnstile: {}", not_now(retry_after, &blocked_by, ticket.as_deref()));
             }
             return Ok(ExitCode::from(TEMPORARY_FAILURE));
         }

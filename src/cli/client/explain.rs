@@ -3,7 +3,7 @@
 use crate::cli::admin::{
     self, CommandError, KeyArgs, NodesArgs, call_first_available, request_id, seconds,
 };
-use crate::engine::throttle::Explanation;
+use crate::engine::throttle::{Explained, Explanation};
 use crate::wire::json::JsonExplanation;
 use crate::wire::throttle::parse_explain_response;
 use crate::wire::v1;
@@ -45,10 +45,13 @@ pub(crate) async fn run(args: ExplainArgs) -> Result<(), CommandError> {
     })
 }
 
-fn page(Explanation { position, ahead, estimated_wait, waited }: &Explanation) -> String {
+fn page(Explained { explanation, deferred_ahead }: &Explained) -> String {
+    let Explanation { position, ahead, estimated_wait, waited } = explanation;
+    let deferred = (*deferred_ahead > 0).then(|| format!("{deferred_ahead} deferred"));
     let ahead: Vec<String> = ahead
         .iter()
         .map(|(niceness, count)| format!("{count} of niceness {}", niceness.get()))
+        .chain(deferred)
         .collect();
     let ahead = if ahead.is_empty() { "none".to_owned() } else { ahead.join(", ") };
     let estimated = match estimated_wait {

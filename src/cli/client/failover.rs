@@ -17,8 +17,9 @@ use crate::cli::time::{Stopwatch, timeout};
 use crate::client::NodeChannel;
 use crate::engine::grant::RequestId;
 use crate::engine::throttle::Blocker;
+use crate::engine::ticket::Ticket;
 use crate::wire::blocker::parse_blocker;
-use crate::wire::fields::{BadField, parse_required_duration, to_duration};
+use crate::wire::fields::{BadField, parse_required_duration, parse_ticket, to_duration};
 use crate::wire::v1;
 use crate::wire::v1::throttle_service_client::ThrottleServiceClient;
 
@@ -57,6 +58,8 @@ pub(super) struct SlotRequest {
     pub(super) timeout: Option<Duration>,
     /// The longest wait that the user accepts.
     pub(super) max_wait: Option<Duration>,
+    /// The wait after which the request is deferred.
+    pub(super) defer_after: Option<Duration>,
 }
 
 #[derive(Debug)]
@@ -68,6 +71,8 @@ pub(super) enum SlotOutcome {
         retry_after: Duration,
         /// The limit or pause that holds the request.
         blocked_by: Blocker,
+        /// Set if the request was deferred.
+        ticket: Option<Box<Ticket>>,
     },
 }
 
@@ -95,7 +100,7 @@ impl SlotRequest {
             ThrottleServiceClient::new(channel).try_acquire(request).await
         });
         let v1::TryAcquireResponse { grant, retry_after, blocked_by, .. } = reply.await?;
-        parse_outcome(grant, retry_after, blocked_by)
+        parse_outcome(grant, retry_after, blocked_by, "")
     }
 
     /// Waits for a slot. Dropping the future leaves the queue.
@@ -172,6 +177,7 @@ impl SlotRequest {
             request_id: self.id.text(),
             timeout: timeout_left.map(to_duration),
             max_wait: self.max_wait.map(left).map(to_duration),
+            defer_after: self.defer_after.map(left).map(to_duration),
             waited: (!waited.is_zero()).then(|| to_duration(waited)),
             ..self.acquire.clone()
         };
@@ -185,8 +191,8 @@ impl SlotRequest {
             Some(left) => timeout(left + REPLY_GRACE, reply).await.map_err(|_| late())?,
         };
         match reply {
-            Ok(v1::AcquireResponse { grant, retry_after, blocked_by, .. }) => {
-                parse_outcome(grant, retry_after, blocked_by).map_err(NodeFailure::Final)
+            Ok(v1::AcquireResponse { grant, retry_after, blocked_by, ticket, .. }) => {
+                parse_outcome(grant, retry_after, blocked_by, &ticket).map_err(NodeFailure::Final)
             }
             Err(status) if can_try_next_node(&status) => {
                 Err(NodeFailure::Disconnected(named(status_message(&status))))
@@ -211,6 +217,7 @@ fn parse_outcome(
     grant: Option<v1::Grant>,
     retry_after: Option<prost_types::Duration>,
     blocked_by: Option<v1::Blocker>,
+    ticket: &str,
 ) -> Result<SlotOutcome, CommandError> {
     Ok(match grant {
         // Any message decodes as an empty grant if its fields are unknown.
@@ -221,6 +228,7 @@ fn parse_outcome(
         None => SlotOutcome::NotNow {
             retry_after: parse_required_duration("retry_after", retry_after)?,
             blocked_by: parse_blocker("blocked_by", blocked_by)?,
+            ticket: parse_ticket("ticket", ticket)?,
         },
     })
 }

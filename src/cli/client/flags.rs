@@ -6,7 +6,8 @@ use super::failover::{SlotRequest, SlotRequestId};
 use crate::cli::admin::{
     CommandError, KeyArgs, LimitsArgs, NodesArgs, max_wait, request_id, timeout,
 };
-use crate::wire::fields::to_limits;
+use crate::engine::ticket::Ticket;
+use crate::wire::fields::{to_limits, to_ticket};
 use crate::wire::v1;
 
 /// The flags that describe the request.
@@ -53,6 +54,18 @@ pub(super) struct WaitArgs {
     /// Longest accepted wait; fails at once if the wait is known to be longer [default: none]
     #[arg(long, value_name = "SECONDS", value_parser = max_wait, allow_hyphen_values = true)]
     max_wait: Option<Duration>,
+    /// Longest wait here; a longer one ends with a ticket for the request's place [default: none]
+    #[arg(
+        long,
+        value_name = "SECONDS",
+        value_parser = max_wait,
+        allow_hyphen_values = true,
+        conflicts_with = "max_wait"
+    )]
+    defer_after: Option<Duration>,
+    /// Ticket of a deferred request, whose place this request takes
+    #[arg(long, value_name = "TICKET")]
+    ticket: Option<Ticket>,
 }
 
 impl SlotArgs {
@@ -69,6 +82,7 @@ impl SlotArgs {
             tokens: self.tokens,
             input_tokens: self.input_tokens,
             output_tokens: self.output_tokens,
+            ticket: to_ticket(wait.ticket.as_ref()),
             attempt: rand::random(),
             ..v1::Acquire::default()
         };
@@ -79,6 +93,7 @@ impl SlotArgs {
             id,
             timeout: wait.timeout,
             max_wait: wait.max_wait,
+            defer_after: wait.defer_after,
         })
     }
 }

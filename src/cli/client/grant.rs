@@ -6,6 +6,7 @@ use super::failover::SlotOutcome;
 use crate::api::not_now_json;
 use crate::cli::admin::{self, CommandError, seconds};
 use crate::engine::throttle::Blocker;
+use crate::engine::ticket::Ticket;
 use crate::wire::json::JsonGrant;
 
 /// The outcome as one line of JSON: what `POST /v1/acquire` responds.
@@ -15,8 +16,8 @@ use crate::wire::json::JsonGrant;
 pub(super) fn json_line(outcome: &SlotOutcome) -> Result<String, CommandError> {
     match outcome {
         SlotOutcome::Granted(grant) => admin::json_line(&JsonGrant::from(&**grant)),
-        SlotOutcome::NotNow { retry_after, blocked_by } => {
-            Ok(not_now_json(*retry_after, *blocked_by) + "\n")
+        SlotOutcome::NotNow { retry_after, blocked_by, ticket } => {
+            Ok(not_now_json(*retry_after, *blocked_by, ticket.clone()) + "\n")
         }
     }
 }
@@ -35,10 +36,20 @@ pub(super) fn page(outcome: &SlotOutcome) -> String {
                  request {request_id}\npermit  {permit}\n"
             )
         }
-        SlotOutcome::NotNow { retry_after, blocked_by } => not_now(*retry_after, blocked_by) + "\n",
+        SlotOutcome::NotNow { retry_after, blocked_by, ticket } => {
+            not_now(*retry_after, blocked_by, ticket.as_deref()) + "\n"
+        }
     }
 }
 
-pub(super) fn not_now(retry_after: Duration, blocked_by: &Blocker) -> String {
-    format!("no slot now: {blocked_by}; try again in {}", seconds(retry_after))
+pub(super) fn not_now(
+    retry_after: Duration,
+    blocked_by: &Blocker,
+    ticket: Option<&Ticket>,
+) -> String {
+    let wait = seconds(retry_after);
+    match ticket {
+        Some(ticket) => format!("deferred: {blocked_by}; come back in {wait}\nticket  {ticket}"),
+        None => format!("no slot now: {blocked_by}; try again in {wait}"),
+    }
 }

@@ -14,7 +14,7 @@ use serde::Serialize;
 use super::history_file::HistoryFile;
 use super::machine::MachineDelays;
 use crate::cli::check::history::{
-    AttemptEvent, Done, Enqueue, Failed, Fault, Granted, Limit, Line,
+    AttemptEvent, Done, Enqueue, Failed, Fault, Granted, Headroom, Limit, Line,
 };
 use crate::cli::platform::PlatformAnswer;
 use crate::cli::time::Stopwatch;
@@ -142,6 +142,11 @@ impl Recorder {
                 requests: limit.request_count().get(),
                 window_seconds: limit.window().as_secs_f64(),
                 algorithm: limit.algorithm(),
+                headroom: Headroom {
+                    reserve: limit.headroom().reserve,
+                    up_to_niceness: limit.headroom().up_to_niceness.get(),
+                    pace: limit.headroom().pace,
+                },
             };
             Line::Enqueue(Enqueue {
                 at_nanos: nanos(request.enqueued),
@@ -154,6 +159,7 @@ impl Recorder {
                 niceness: request.class.niceness,
                 cost: 1,
                 timeout_seconds: None,
+                ticket: false,
             })
         });
     }

@@ -13,7 +13,8 @@ use crate::cli::by_name;
 use crate::cli::settings::parse_file_limit;
 use crate::engine::algorithm::Algorithm;
 use crate::engine::cost::Dimension;
-use crate::engine::rate::RateLimit;
+use crate::engine::headroom::Headroom;
+use crate::engine::rate::{Niceness, RateLimit};
 use crate::gateway::TokenAccounting;
 use crate::spelling::{duration as span, list, size};
 use crate::wire::fields::{to_duration, to_limits};
@@ -100,6 +101,18 @@ pub(crate) struct FileLimit {
     delivery_bound: Option<Duration>,
     #[serde(default, deserialize_with = "optional_span")]
     guard: Option<Duration>,
+    #[serde(default)]
+    headroom: FileHeadroom,
+}
+
+/// The headroom of a limit of the settings file.
+#[derive(Default, Clone, Copy, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+struct FileHeadroom {
+    reserve: u32,
+    #[serde(alias = "upToNiceness")]
+    up_to_niceness: u32,
+    pace: bool,
 }
 
 impl FileLimit {
@@ -119,7 +132,9 @@ impl FileLimit {
         if let Some(guard) = self.guard {
             limit = limit.with_guard(guard).map_err(text)?;
         }
-        Ok(limit.with_algorithm(self.algorithm))
+        let FileHeadroom { reserve, up_to_niceness, pace } = self.headroom;
+        let headroom = Headroom { reserve, up_to_niceness: Niceness::new(up_to_niceness), pace };
+        limit.with_algorithm(self.algorithm).with_headroom(headroom).map_err(text)
     }
 }
 

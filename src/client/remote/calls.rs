@@ -16,7 +16,7 @@ use crate::clock;
 use crate::engine::cost::Cost;
 use crate::engine::grant::{NodeId, RequestId};
 use crate::engine::key::ConnectionKey;
-use crate::engine::throttle::Explanation;
+use crate::engine::throttle::Explained;
 use crate::wire::fields::{to_duration, to_key};
 use crate::wire::throttle::{parse_explain_response, parse_token_count, to_usage};
 use crate::wire::v1;
@@ -94,7 +94,7 @@ impl NodeCalls {
         &self,
         key: &ConnectionKey,
         request: RequestId,
-    ) -> Result<Option<Explanation>, AcquireError> {
+    ) -> Result<Option<Explained>, AcquireError> {
         let message =
             v1::ExplainRequest { key: Some(to_key(key)), request_id: request.to_string() };
         let explained = self.call(TRY_TIMEOUT, message, |channel, message| async move {

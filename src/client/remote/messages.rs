@@ -13,9 +13,13 @@ use crate::engine::grant::{
     ArrivalNumber, Attempt, GrantNumber, NodeId, OwnerGeneration, RequestId,
 };
 use crate::engine::throttle::{Blocker, Patience};
+use crate::engine::ticket::Ticket;
 use crate::engine::time::Timestamp;
 use crate::wire::blocker::parse_blocker;
-use crate::wire::fields::{BadField, parse_required_duration, to_duration, to_key, to_limits};
+use crate::wire::fields::{
+    BadField, parse_optional_duration, parse_required_duration, parse_ticket, to_duration, to_key,
+    to_limits, to_ticket,
+};
 use crate::wire::throttle::{MAX_WAIT, to_usage};
 use crate::wire::v1;
 use crate::wire::v1::session_response::Message;
@@ -39,6 +43,8 @@ pub(super) enum Answer {
     NotNow {
         retry_after: Duration,
         blocked_by: Blocker,
+        /// Set if the request was deferred.
+        ticket: Option<Box<Ticket>>,
     },
     Failed(Status),
     /// The request was cancelled, or its slot returned.
@@ -53,9 +59,10 @@ impl Answer {
     pub(super) fn parse(message: Option<Message>) -> Result<Self, BadField> {
         Ok(match message.ok_or_else(|| BadField::missing("message"))? {
             Message::Granted(granted) => Self::Granted(Box::new(granted)),
-            Message::Throttled(v1::Throttled { retry_after, blocked_by }) => Self::NotNow {
+            Message::Throttled(v1::Throttled { retry_after, blocked_by, ticket }) => Self::NotNow {
                 retry_after: parse_required_duration("throttled.retry_after", retry_after)?,
                 blocked_by: parse_blocker("throttled.blocked_by", blocked_by)?,
+                ticket: parse_ticket("throttled.ticket", &ticket)?,
             },
             Message::Failed(v1::Failed { code, message, status_details }) => Self::Failed(
                 Status::with_details(Code::from_i32(code), message, status_details.into()),
@@ -87,7 +94,8 @@ impl ReceivedGrant {
         session: u64,
         now: Timestamp,
     ) -> Result<Self, BadField> {
-        let v1::Granted { grant, stamp_nanos, age, report_start, owner_node } = granted;
+        let v1::Granted { grant, stamp_nanos, age, report_start, owner_node, report_within } =
+            granted;
         let grant = grant.ok_or_else(|| BadField::missing("granted.grant"))?;
         let margin = grant.margin.ok_or_else(|| BadField::missing("granted.grant.margin"))?;
         let stamp = stamp_nanos.ok_or_else(|| BadField::missing("granted.stamp_nanos"))?;
@@ -110,6 +118,8 @@ impl ReceivedGrant {
             proposed_at: Timestamp::from_nanos(stamp).saturating_sub(age),
             waited: now.saturating_since(waiting.queued_at),
             others_wait: report_start,
+            report_within: parse_optional_duration("granted.report_within", report_within)?
+                .unwrap_or_default(),
         };
         let owner = (owner_node != 0).then(|| NodeId::new(owner_node));
         Ok(Self { grant: summary, session, token: grant.permit, owner })
@@ -118,11 +128,11 @@ impl ReceivedGrant {
 
 /// The message for a waiting request. `with_age` tells the node how long it has waited.
 pub(super) fn to_acquire(waiting: &WaitingAcquire, with_age: bool, now: Timestamp) -> v1::Acquire {
-    let AcquireRequest { key, id, niceness, cost, limits, patience, attempt, .. } =
+    let AcquireRequest { key, id, niceness, cost, limits, patience, attempt, ticket, .. } =
         &waiting.request;
     let left = |at: Timestamp| at.saturating_since(now);
     let (timeout, max_wait) = match *patience {
-        Patience::Endless => (None, None),
+        Patience::Endless | Patience::Defer(_) => (None, None),
         // This process ends the wait, too, so a timeout may be left out. It must not be zero.
         Patience::Deadline(at) => {
             (Some(left(at).max(Duration::from_nanos(1))).filter(|left| *left <= MAX_WAIT), None)
@@ -130,6 +140,7 @@ pub(super) fn to_acquire(waiting: &WaitingAcquire, with_age: bool, now: Timestam
         Patience::MaxWait(at) => (None, Some(left(at).min(MAX_WAIT))),
         Patience::Never => (None, Some(Duration::ZERO)),
     };
+    let defer_after = if let Patience::Defer(at) = *patience { Some(left(at)) } else { None };
     let waited = now.saturating_since(waiting.queued_at).min(MAX_WAIT);
     let tokens = to_usage(*cost);
     v1::Acquire {
@@ -145,5 +156,7 @@ pub(super) fn to_acquire(waiting: &WaitingAcquire, with_age: bool, now: Timestam
         max_wait: max_wait.map(to_duration),
         waited: (with_age && !waited.is_zero()).then(|| to_duration(waited)),
         attempt: attempt.map_or(0, Attempt::get),
+        defer_after: defer_after.map(|left| to_duration(left.min(MAX_WAIT))),
+        ticket: to_ticket(ticket.as_deref()),
     }
 }

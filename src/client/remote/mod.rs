@@ -47,7 +47,8 @@ use super::backend::Slot;
 use super::{AcquireError, Permit};
 use crate::clock::{self, Clock};
 use crate::engine::acquire_request::AcquireRequest;
-use crate::engine::grant::RequestId;
+use crate::engine::attempts::DEFERRAL_TIMEOUT;
+use crate::engine::grant::{CallReport, RequestId};
 use crate::engine::throttle::Patience;
 use crate::engine::time::Timestamp;
 
@@ -64,12 +65,10 @@ enum Command {
     Acquire(Box<WaitingAcquire>),
     /// Remove the request with this number from the queue.
     Cancel(u64),
-    /// A call has started. Its grant was at most `age` old. It is ignored if the session has
-    /// changed.
-    Started { session: u64, id: RequestId, age: Duration },
-    /// A call has ended. `started_age` is the age of the grant at its start, if that was not
-    /// reported before.
-    Done { session: u64, id: RequestId, started_age: Option<Duration> },
+    /// A call has started. It is ignored if the session has changed.
+    Started { session: u64, id: RequestId, report: CallReport },
+    /// A call has ended. With the report of its start, if that was not sent before.
+    Done { session: u64, id: RequestId, report: Option<CallReport> },
     /// Return the slot of a call that was not made. If the session has changed, another node takes
     /// the token.
     GiveBack { session: u64, id: RequestId, token: Vec<u8> },
@@ -179,6 +178,9 @@ impl Remote {
         // Timers are boxed, because they are large, and many requests have none.
         match (patience, patience.ends_at()) {
             (Patience::Never, _) => Box::pin(self.clock.sleep_until(now + TRY_TIMEOUT)).await,
+            (Patience::Defer(at), _) => {
+                Box::pin(self.clock.sleep_until(at + DEFERRAL_TIMEOUT + ANSWER_GRACE)).await;
+            }
             (_, Some(at)) => {
                 Box::pin(self.clock.sleep_until(at)).await;
                 if self.calls.is_connected() {
@@ -193,7 +195,7 @@ impl Remote {
         let waited = self.clock.now().saturating_since(queued_at);
         match patience {
             Patience::Deadline(_) => AcquireError::DeadlineExceeded { waited },
-            Patience::Endless | Patience::MaxWait(_) | Patience::Never => {
+            Patience::Endless | Patience::MaxWait(_) | Patience::Defer(_) | Patience::Never => {
                 self.calls.no_answer(waited)
             }
         }

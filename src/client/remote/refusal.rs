@@ -7,7 +7,7 @@ use std::time::Duration;
 use tonic::{Code, Status};
 use tonic_types::{ErrorInfo, StatusExt as _};
 
-use crate::client::{AcquireError, Bound};
+use crate::client::{AcquireError, Bound, InvalidInput};
 use crate::engine::cost::Cost;
 use crate::wire::limit_details::limits_of;
 
@@ -39,6 +39,8 @@ pub(super) fn to_acquire_error(status: &Status, waited: Duration, cost: Cost) ->
         ("REQUEST_ID_REUSED", _) => return AcquireError::RequestIdReused,
         // A permit of this throttler has the id.
         ("ALREADY_GRANTED" | "REQUEST_ID_IN_USE", _) => return AcquireError::AlreadyGranted,
+        // The other faults of a ticket are found before it is sent.
+        ("BAD_INPUT", _) if is_about_ticket(status) => return InvalidInput::OverdueTicket.into(),
         ("SUPERSEDED", _) => return AcquireError::Superseded,
         (OWNER_UNAVAILABLE, _) => return AcquireError::Unavailable { waited },
         _ => {}
@@ -59,6 +61,11 @@ pub(super) fn invalid_answer(bad: impl Display) -> AcquireError {
 /// The error for a server that does not speak the protocol of this client.
 pub(super) fn other_protocol(message: String) -> AcquireError {
     AcquireError::Refused { reason: "OTHER_PROTOCOL".to_owned(), message }
+}
+
+fn is_about_ticket(status: &Status) -> bool {
+    let violations = status.get_details_bad_request().map(|bad| bad.field_violations);
+    violations.iter().flatten().any(|violation| violation.field.ends_with(".ticket"))
 }
 
 fn error_info(status: &Status) -> ErrorInfo {

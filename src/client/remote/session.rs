@@ -362,7 +362,10 @@ impl SessionClient {
                     }
                 }
             }
-            Answer::NotNow { retry_after, blocked_by } => {
+            Answer::NotNow { retry_after, blocked_by, ticket: Some(ticket) } => {
+                waiting.fail(AcquireError::Deferred { retry_after, blocked_by, ticket });
+            }
+            Answer::NotNow { retry_after, blocked_by, ticket: None } => {
                 waiting.fail(AcquireError::NotNow { retry_after, blocked_by });
             }
             Answer::Failed(status)

@@ -2,16 +2,16 @@
 
 use std::fmt;
 use std::sync::Arc;
-use std::time::Duration;
 
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
+use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 
 use super::{Command, ReceivedGrant, Remote};
 use crate::client::{AcquireError, ReconcileError, Reconciled};
 use crate::engine::cost::Cost;
-use crate::engine::grant::RequestId;
+use crate::engine::grant::{CallReport, RequestId};
 
 /// A granted slot. It stays used unless it is given back. Dropping it ends its request.
 pub(in crate::client) struct RemoteSlot {
@@ -31,9 +31,8 @@ pub(in crate::client) struct RemoteSlot {
 enum StartReport {
     /// The call has not started.
     None,
-    /// No other request waits for this report, so it is sent at the end of the call. The grant was
-    /// at most this old.
-    AtEnd(Duration),
+    /// It is sent at the end of the call, which has come, or which no other request waits for.
+    AtEnd(CallReport),
     Sent,
 }
 
@@ -60,17 +59,17 @@ impl RemoteSlot {
         }
     }
 
-    /// Reports that the call started when the grant was at most `age` old. Only the first report
-    /// counts.
-    pub(in crate::client) fn report_start(&mut self, age: Duration) {
+    /// Reports the start of the call. Only the first report counts.
+    pub(in crate::client) fn report_start(&mut self, report: CallReport) {
         if self.start != StartReport::None || self.has_ended {
             return;
         }
-        if self.others_wait {
+        let has_returned = report.duration.is_some_and(|it| it < CallReport::UNFINISHED);
+        if self.others_wait && !has_returned {
             self.start = StartReport::Sent;
-            self.send(Command::Started { session: self.session, id: self.id, age });
+            self.send(Command::Started { session: self.session, id: self.id, report });
         } else {
-            self.start = StartReport::AtEnd(age);
+            self.start = StartReport::AtEnd(report);
         }
     }
 
@@ -78,11 +77,11 @@ impl RemoteSlot {
     pub(in crate::client) fn end(&mut self) {
         if !self.has_ended {
             self.has_ended = true;
-            let started_age = match self.start {
-                StartReport::AtEnd(age) => Some(age),
+            let report = match self.start {
+                StartReport::AtEnd(report) => Some(report),
                 StartReport::None | StartReport::Sent => None,
             };
-            self.send(Command::Done { session: self.session, id: self.id, started_age });
+            self.send(Command::Done { session: self.session, id: self.id, report });
         }
     }
 
@@ -102,6 +101,10 @@ impl RemoteSlot {
             answer.await.unwrap_or(Err(AcquireError::Disconnected.into()))
         }
         .boxed()
+    }
+
+    pub(in crate::client) fn runtime(&self) -> &Handle {
+        self.remote.runtime()
     }
 
     #[cfg(feature = "server")]

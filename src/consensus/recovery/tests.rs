@@ -43,6 +43,7 @@ fn batch(owner: Incarnation, number: u64, epoch: Epoch, name: u64) -> Command {
         delivery: Duration::ZERO,
         least: Cost::ONE,
         most: Cost::ONE,
+        class: Default::default(),
     };
     let action = Action::Slots { returns: Vec::new(), starts: Vec::new(), demand: Some(demand) };
     let number = BatchNumber(NonZeroU64::new(number).unwrap());

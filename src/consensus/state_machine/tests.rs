@@ -41,7 +41,13 @@ fn log() -> Vec<Entry<TypeConfig>> {
         let window = Duration::from_millis(50 + index % 3 * 1000);
         let limits = Limits::new([RateLimit::new(10, window).unwrap()]).unwrap();
         let delivery = Duration::from_millis(index % 5);
-        let demand = Demand { limits, delivery, least: Cost::ONE, most: Cost::of(1 + index % 4) };
+        let demand = Demand {
+            limits,
+            delivery,
+            least: Cost::ONE,
+            most: Cost::of(1 + index % 4),
+            class: Default::default(),
+        };
         let earlier = Charge {
             stamp: stamp(index.saturating_sub(61)),
             delivery: Duration::from_millis((index + 4) % 5),

@@ -20,9 +20,8 @@ const LEAST_SAVED: u64 = MILLION + MILLION / 10;
 /// at most that part.
 #[must_use]
 pub fn capacity(limits: &[RateLimit], clients: usize, leasable: u64) -> Share {
-    let units = |limit: &RateLimit| {
-        u64::from(limit.request_count().get()).saturating_mul(leasable.min(MILLION))
-    };
+    let units =
+        |limit: &RateLimit| u64::from(limit.leasable_count()).saturating_mul(leasable.min(MILLION));
     let full_rate = |limit: &RateLimit| rate(units(limit), limit.period());
     let usual_burst = |limit: &RateLimit| {
         if limit.algorithm().is_bucket() {

@@ -72,7 +72,7 @@ impl Account {
         if self.charger.is_some_and(|charger| charger.latest == stamp) {
             return Verdict::NotBefore { stamp, at: stamp + Duration::from_nanos(1) };
         }
-        match self.limiter.check(stamp, demand.least) {
+        match self.limiter.check_for(stamp, demand.least, demand.class) {
             Availability::Ready => {}
             Availability::NotBefore(at) => return Verdict::NotBefore { stamp, at },
             Availability::Never => {
@@ -84,7 +84,7 @@ impl Account {
         {
             return Verdict::NotBefore { stamp, at };
         }
-        let cost = demand.most.min(self.limiter.available(stamp));
+        let cost = demand.most.min(self.limiter.available_for(stamp, demand.class));
         let charge = Charge { stamp, delivery: demand.delivery };
         self.limiter.charge(charge, cost);
         if let Some(until) = self.limiter.reconcilable_until(charge) {

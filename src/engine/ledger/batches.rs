@@ -49,9 +49,9 @@ impl Ledger {
         let verdict = match &proposal.action {
             Action::Slots { returns, starts, demand } => {
                 returns.iter().for_each(|returned| account.give_back(owner, returned, stamp));
-                starts
-                    .iter()
-                    .for_each(|start| account.limiter.record_start(start.charge, start.age));
+                starts.iter().for_each(|start| {
+                    account.limiter.record_calls(start.charge, start.age, start.returned)
+                });
                 let policy = demand
                     .as_ref()
                     .and_then(|_| self.policies.effective_limits(&proposal.key))

@@ -16,8 +16,9 @@ use crate::engine::grant::{
     Charge, Epoch, GrantNumber, Incarnation, OwnerGeneration, RequestId, ShardCount,
 };
 use crate::engine::key::ConnectionKey;
+use crate::engine::limiter::Returned;
 use crate::engine::pattern::LimitPattern;
-use crate::engine::rate::Limits;
+use crate::engine::rate::{Limits, Niceness};
 use crate::engine::time::LedgerTime;
 
 /// One entry of the log: commands that a leader collected under one stamp.
@@ -277,6 +278,9 @@ pub struct ChargeStart {
     /// The age of the grant whose call started last, counted from the proposal of the charge. The
     /// charge was stamped after its proposal, so all calls had started by `charge.stamp + age`.
     pub age: Duration,
+    /// When the calls had returned, if any of them has reported its duration.
+    #[cfg_attr(feature = "serde", serde(with = "Since::<11>"))]
+    pub returned: Option<Returned>,
 }
 
 /// The slots that an owner wants for its waiting requests.
@@ -291,4 +295,7 @@ pub struct Demand {
     pub least: Cost,
     /// The total cost of the requests. Charging more would be useless.
     pub most: Cost,
+    /// The lowest niceness that must leave the same reserves as these requests.
+    #[cfg_attr(feature = "serde", serde(with = "Since::<11>"))]
+    pub class: Niceness,
 }

@@ -83,6 +83,12 @@ impl Level {
         Self::of(Format::new(11))
     }
 
+    /// The level from which limits may have headroom, and calls count by their duration.
+    #[must_use]
+    pub fn of_headroom() -> Self {
+        Self::of(Format::new(11))
+    }
+
     /// The level with this number, but at least [`Level::FIRST`].
     #[must_use]
     pub fn new(number: u32) -> Self {

@@ -143,6 +143,18 @@ impl<L: TimeLine> LimitState<L> {
         }
     }
 
+    /// Counts a charge of a window from `from` on, whether that is earlier or later than before.
+    pub(super) fn move_charge(
+        &mut self,
+        charged_at: Moment<L>,
+        latest: Moment<L>,
+        from: Moment<L>,
+    ) {
+        if let Self::Window(window) = self {
+            window.move_charge(charged_at, latest, from);
+        }
+    }
+
     /// Refunds up to `amount` of the charge that was made at `charged_at` to count from `latest`
     /// on. Returns the refunded units.
     pub fn refund(

@@ -4,11 +4,13 @@
 //! changed limit keeps the charges of the limits before it. The order in which requests are served
 //! is decided by the [`queue`](crate::engine::queue), not here.
 
+mod arrival;
 mod availability;
 mod bucket;
 mod declare;
 mod fill_level;
 mod gcra;
+mod headroom;
 mod history;
 mod leaky_bucket;
 mod limit_state;
@@ -24,6 +26,7 @@ mod unconfirmed_charges;
 
 use std::time::Duration;
 
+pub use self::arrival::Returned;
 pub use self::availability::Availability;
 pub use self::bucket::Bucket;
 pub use self::limit_state::LimitState;
@@ -34,7 +37,7 @@ pub use self::sliding_window::{MAX_RUNS, SlidingWindow};
 pub use self::transfer::{Counted, LimitCharges, MAX_COUNTED};
 use crate::engine::cost::Cost;
 use crate::engine::grant::Charge;
-use crate::engine::rate::{Limits, RateLimit};
+use crate::engine::rate::{Limits, Niceness, RateLimit};
 use crate::engine::time::{LedgerTime, LedgerTimeLine};
 
 /// The upper bound of [`Limiter::delivery_bound`], however slow deliveries are.
@@ -122,41 +125,21 @@ impl Limiter {
         self.limits().eq(limits.iter().copied())
     }
 
-    /// A limit that `cost` alone exceeds, if there is one. Such a request can't be granted while
-    /// the limit applies. Provisional limits are ignored.
+    /// A limit that `cost` alone exceeds, even for an urgent request.
     #[must_use]
     pub fn exceeded_by(&self, cost: Cost) -> Option<RateLimit> {
-        self.entries
-            .iter()
-            .filter(|entry| !entry.is_provisional)
-            .map(|entry| entry.limit)
-            .find(|limit| limit.is_exceeded_by(cost))
+        self.exceeded_for(cost, Niceness::URGENT)
     }
 
-    /// The limit that blocks a request of `cost` for the longest time. `None` if no limit blocks
-    /// it.
+    /// The limit that blocks an urgent request of `cost` for the longest time, if any does.
     #[must_use]
     pub fn blocking_limit(&self, now: LedgerTime, cost: Cost) -> Option<RateLimit> {
-        let leased_until = self.leased_until();
-        let available_at = |entry: &LimitEntry| match entry.check(now, cost, leased_until) {
-            Availability::Ready => None,
-            Availability::NotBefore(at) => Some((at, entry.limit)),
-            Availability::Never => Some((LedgerTime::END, entry.limit)),
-        };
-        self.entries.iter().filter_map(available_at).max().map(|(_, limit)| limit)
+        self.blocking_limit_for(now, cost, Niceness::URGENT)
     }
 
-    /// The most that may be charged at `now`, by dimension. Zero while paused.
+    /// The most that may be charged at `now`, by dimension, reserves included. Zero while paused.
     pub fn available(&mut self, now: LedgerTime) -> Cost {
-        if self.paused_until > now {
-            return Cost::ZERO;
-        }
-        self.end_reservation(now);
-        self.entries.iter_mut().fold(Cost::MAX, |available, entry| {
-            let (dimension, unreserved) = (entry.limit.dimension(), entry.unreserved());
-            let left = available.along(dimension).min(unreserved).min(entry.state.available(now));
-            available.with(dimension, left)
-        })
+        self.available_for(now, Niceness::URGENT)
     }
 
     /// When the last lease ends.
@@ -164,35 +147,17 @@ impl Limiter {
         self.reservation.as_ref().map_or(LedgerTime::ZERO, |reservation| reservation.until)
     }
 
-    /// Whether `cost` may be charged at `now`, or else when.
+    /// Whether an urgent request of `cost` may be charged at `now`, or else when.
     #[must_use]
     pub fn check(&self, now: LedgerTime, cost: Cost) -> Availability<LedgerTime> {
-        let (mut available_at, leased_until) = (self.paused_until, self.leased_until());
-        for entry in &self.entries {
-            match entry.check(now, cost, leased_until) {
-                Availability::Ready => {}
-                Availability::NotBefore(at) => available_at = available_at.max(at),
-                Availability::Never => return Availability::Never,
-            }
-        }
-        if available_at > now { Availability::NotBefore(available_at) } else { Availability::Ready }
+        self.check_for(now, cost, Niceness::URGENT)
     }
 
-    /// A lower bound for the time at which a request of `cost` can be charged when requests of
-    /// `ahead` are served before it. `None` if it can never be charged.
+    /// A lower bound for the time at which an urgent request of `cost` can be charged when requests
+    /// of `ahead` are served before it. `None` if it can never be charged.
     #[must_use]
     pub fn earliest(&self, now: LedgerTime, ahead: Cost, cost: Cost) -> Option<LedgerTime> {
-        let start = now.max(self.paused_until);
-        self.entries.iter().try_fold(start, |latest, entry| {
-            if entry.reserved > 0 && entry.amount(cost) > entry.unreserved() {
-                let has_room = !entry.limit.is_exceeded_by(cost);
-                return has_room.then(|| latest.max(self.leased_until()));
-            }
-            entry
-                .state
-                .earliest(start, entry.amount(ahead), entry.amount(cost))
-                .map(|at| latest.max(at))
-        })
+        self.earliest_for(now.max(self.paused_until), &|_| ahead, cost, Niceness::URGENT)
     }
 
     /// Charges `cost` to every limit. The caller has checked [`Limiter::available`].
@@ -201,14 +166,6 @@ impl Limiter {
             let amount = entry.charged_amount(cost);
             entry.state.charge(charge.stamp, charge.counted_from(), amount);
         }
-    }
-
-    /// Records that the calls of a charge started at most `age` after its stamp. The charge then
-    /// counts from there, and not from the latest allowed start.
-    pub fn record_start(&mut self, charge: Charge, age: Duration) {
-        let latest = charge.counted_from();
-        let from = latest.min(charge.stamp + age);
-        self.all_mut().for_each(|entry| entry.state.record_start(charge.stamp, latest, from));
     }
 
     /// Refunds up to `cost` of a charge at `now`. Returns the refunded part.

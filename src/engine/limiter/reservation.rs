@@ -206,7 +206,7 @@ impl Limiter {
     #[must_use]
     pub fn can_lease(&self, now: LedgerTime, total: Share) -> bool {
         self.entries.iter().all(|entry| {
-            let count = u64::from(entry.limit.request_count().get());
+            let count = u64::from(entry.limit.leasable_count());
             let charged =
                 if entry.limit.algorithm().is_bucket() { 0 } else { entry.state.used(now) };
             total.units_of(&entry.limit).saturating_add(charged) <= count

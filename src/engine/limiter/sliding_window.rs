@@ -217,6 +217,24 @@ impl<L: TimeLine> SlidingWindow<L> {
         }
     }
 
+    /// As [`SlidingWindow::record_start`], but `from` may also be later than `latest`, or earlier
+    /// than `charged_at`.
+    pub(super) fn move_charge(
+        &mut self,
+        charged_at: Moment<L>,
+        latest: Moment<L>,
+        from: Moment<L>,
+    ) {
+        if let Some(run) = self.find(charged_at, latest).and_then(|index| self.runs.remove(index)) {
+            self.insert(Run { from, ..run });
+        }
+    }
+
+    /// The index of a charge that [`SlidingWindow::move_charge`] has moved out of its usual range.
+    fn find_moved(&self, charged_at: Moment<L>) -> Option<usize> {
+        self.runs.iter().rposition(|run| run.charged_at == charged_at && run.refundable > 0)
+    }
+
     /// The times from which units count, and how many, in order.
     pub(super) fn runs(&self) -> impl Iterator<Item = (Moment<L>, u64)> + '_ {
         let history = self.history.iter().flat_map(|history| history.iter());
@@ -242,7 +260,8 @@ impl<L: TimeLine> SlidingWindow<L> {
     ) -> u32 {
         self.prune(now);
         let (mut left, expires_at) = (u64::from(amount), charged_at + self.span());
-        if let Some(index) = self.find(charged_at, latest) {
+        let moved = || (amount > 0).then(|| self.find_moved(charged_at)).flatten();
+        if let Some(index) = self.find(charged_at, latest).or_else(moved) {
             self.refund_run(index, &mut left);
         } else if let Some(history) = self.history.as_mut().filter(|_| expires_at > now) {
             let before = left;

@@ -134,6 +134,7 @@ fn slow_deliveries_raise_the_delivery_bound_unless_it_is_zero() {
     assert_eq!(limiter_with(&limits(&[(1, 1)])).delivery_bound(slow), Duration::ZERO);
 }
 
+mod arrival;
 mod buckets;
 mod changes;
 mod every_algorithm;

@@ -2,9 +2,8 @@
 
 use std::collections::VecDeque;
 
-use super::SlabIndex;
+use super::{Place, SlabIndex};
 use crate::engine::cost::Cost;
-use crate::engine::grant::ArrivalNumber;
 
 /// A lane is compacted when it has this many more tombstones than waiters.
 const MAX_EXTRA_TOMBSTONES: usize = 16;
@@ -12,11 +11,11 @@ const MAX_EXTRA_TOMBSTONES: usize = 16;
 /// An entry without a waiter is a tombstone: its waiter was removed from the middle.
 #[derive(Debug, Clone, Copy)]
 struct LaneEntry {
-    arrival: ArrivalNumber,
+    place: Place,
     waiter: Option<SlabIndex>,
 }
 
-/// Entries sorted by arrival number. The first entry is never a tombstone.
+/// Entries sorted by place. The first entry is never a tombstone.
 #[derive(Debug)]
 pub(super) struct Lane {
     entries: VecDeque<LaneEntry>,
@@ -45,26 +44,26 @@ impl Lane {
         self.entries.iter().filter_map(|entry| entry.waiter)
     }
 
-    /// All waiters that arrived before this number, in order.
-    pub(super) fn before(&self, arrival: ArrivalNumber) -> impl Iterator<Item = SlabIndex> + '_ {
-        self.entries
-            .iter()
-            .take_while(move |entry| entry.arrival < arrival)
-            .filter_map(|entry| entry.waiter)
+    /// All waiters before this place, in order. `None` if that is all of them.
+    pub(super) fn before(&self, place: Place) -> Option<impl Iterator<Item = SlabIndex> + '_> {
+        self.entries.back().filter(|last| last.place >= place)?;
+        let before = self.entries.iter().take_while(move |entry| entry.place < place);
+        Some(before.filter_map(|entry| entry.waiter))
     }
 
-    /// Inserts a waiter at the position given by its arrival number.
-    pub(super) fn insert(&mut self, arrival: ArrivalNumber, waiter: SlabIndex, cost: Cost) {
+    /// Inserts a waiter at its place, behind others that have the same.
+    pub(super) fn insert(&mut self, place: Place, waiter: SlabIndex, cost: Cost) {
         self.len += 1;
         self.load = self.load + cost;
-        let entry = LaneEntry { arrival, waiter: Some(waiter) };
-        if self.entries.back().is_none_or(|last| last.arrival < arrival) {
+        let entry = LaneEntry { place, waiter: Some(waiter) };
+        if self.entries.back().is_none_or(|last| last.place < place) {
             self.entries.push_back(entry);
             return;
         }
         // The waiter returns to its old position, for example because its grant arrived too late.
-        let position = self.entries.partition_point(|other| other.arrival < arrival);
-        match self.entries.get_mut(position).filter(|other| other.arrival == arrival) {
+        let position = self.entries.partition_point(|other| other.place <= place);
+        let last_before = position.checked_sub(1).and_then(|before| self.entries.get_mut(before));
+        match last_before.filter(|other| other.place == place && other.waiter.is_none()) {
             // The tombstone that the waiter left behind.
             Some(tombstone) => *tombstone = entry,
             None => self.entries.insert(position, entry),
@@ -78,13 +77,11 @@ impl Lane {
         }
     }
 
-    /// Removes the waiter with this arrival number and cost. Returns whether it was in this lane.
-    pub(super) fn remove(&mut self, arrival: ArrivalNumber, cost: Cost) -> bool {
-        let position = self.entries.binary_search_by_key(&arrival, |entry| entry.arrival);
-        let waiter = position
-            .ok()
-            .and_then(|position| self.entries.get_mut(position))
-            .and_then(|entry| entry.waiter.take());
+    /// Removes a waiter that has this place and cost. Returns whether it was in this lane.
+    pub(super) fn remove(&mut self, place: Place, index: SlabIndex, cost: Cost) -> bool {
+        let first = self.entries.partition_point(|entry| entry.place < place);
+        let mut same = self.entries.range_mut(first..).take_while(|entry| entry.place == place);
+        let waiter = same.find_map(|entry| entry.waiter.take_if(|other| *other == index));
         if waiter.is_some() {
             self.after_removal(cost);
         }

@@ -13,6 +13,7 @@
 //! A suspended waiter (see `suspended`) stays in the slab and the hash table, but not in the order.
 
 mod lane;
+mod place;
 mod suspended;
 mod waiter;
 
@@ -24,6 +25,7 @@ use hashbrown::HashTable;
 use slab::Slab;
 
 use self::lane::Lane;
+pub use self::place::Place;
 pub use self::waiter::{Patience, Waiter};
 use crate::engine::cost::Cost;
 use crate::engine::fault::Fault;
@@ -117,13 +119,13 @@ impl<T> Queue<T> {
         Some(reply)
     }
 
-    /// Adds a waiter at the position given by its arrival number. Neither this number nor the
-    /// request id may be in the queue already.
+    /// Adds a waiter at its place. Its request id must not be in the queue already.
     ///
     /// # Panics
     /// If there are more than `u32::MAX` waiters.
     pub fn insert(&mut self, waiter: Waiter<T>) {
-        let Waiter { request, niceness, cost, arrival, patience, .. } = waiter;
+        let Waiter { request, niceness, cost, patience, .. } = waiter;
+        let place = waiter.place();
         debug_assert!(self.find(request).is_none(), "a request id waits at most once");
         #[expect(clippy::expect_used, reason = "their memory alone would be 400 GB")]
         let index =
@@ -133,16 +135,16 @@ impl<T> Queue<T> {
             waiters.get(other as usize).map_or(0, |other| hash_builder.hash_one(other.request))
         };
         self.by_request.insert_unique(hash_builder.hash_one(request), index, rehash);
-        self.lanes.entry(niceness).or_default().insert(arrival, index, cost);
+        self.lanes.entry(niceness).or_default().insert(place, index, cost);
         self.track_patience(request, patience);
     }
 
     /// Removes a waiter, suspended or not.
     pub fn remove(&mut self, request: RequestId) -> Option<Waiter<T>> {
         let index = self.find(request)?;
-        let &Waiter { niceness, arrival, cost, .. } = self.waiter(index)?;
-        if !self.lanes.get_mut(&niceness).is_some_and(|lane| lane.remove(arrival, cost)) {
-            self.remove_suspended(niceness, arrival, cost);
+        let (niceness, place, cost) = self.entry_of(index)?;
+        if !self.lanes.get_mut(&niceness).is_some_and(|lane| lane.remove(place, index, cost)) {
+            self.remove_suspended(niceness, place, index, cost);
         }
         self.take(index)
     }
@@ -178,6 +180,11 @@ impl<T> Queue<T> {
 
     fn waiter(&self, index: SlabIndex) -> Option<&Waiter<T>> {
         self.waiters.get(index as usize)
+    }
+
+    /// What a lane knows of a waiter.
+    fn entry_of(&self, index: SlabIndex) -> Option<(Niceness, Place, Cost)> {
+        self.waiter(index).map(|waiter| (waiter.niceness, waiter.place(), waiter.cost))
     }
 
     /// Removes a waiter that has already left its lane from everything else.
@@ -234,12 +241,20 @@ impl<T> Queue<T> {
         &'a self,
         waiter: &Waiter<T>,
     ) -> impl Iterator<Item = (Niceness, usize, Cost)> + 'a {
-        let (own, arrival) = (waiter.niceness, waiter.arrival);
+        self.before(waiter.niceness, waiter.place())
+    }
+
+    /// As [`Queue::ahead_of`], for a request with this niceness and place.
+    pub fn before(
+        &self,
+        own: Niceness,
+        place: Place,
+    ) -> impl Iterator<Item = (Niceness, usize, Cost)> + '_ {
         let ahead = self.lanes.range(..=own).map(move |(&niceness, lane)| {
-            if niceness < own {
+            let Some(before) = lane.before(place).filter(|_| niceness == own) else {
                 return (niceness, lane.len(), lane.load());
-            }
-            let before = lane.before(arrival).filter_map(|index| self.waiter(index));
+            };
+            let before = before.filter_map(|index| self.waiter(index));
             let (count, load) =
                 before.fold((0, Cost::ZERO), |(count, load), other| (count + 1, load + other.cost));
             (niceness, count, load)
@@ -282,7 +297,7 @@ impl<T> Queue<T> {
     pub fn drain_where(&mut self, leaves: impl Fn(&Waiter<T>) -> bool) -> Vec<Waiter<T>> {
         let waiters = self.iter().chain(self.suspended()).filter(|waiter| leaves(waiter));
         let mut leaving: Vec<_> =
-            waiters.map(|waiter| (waiter.niceness, waiter.arrival, waiter.request)).collect();
+            waiters.map(|waiter| (waiter.niceness, waiter.place(), waiter.request)).collect();
         if !self.suspended.is_empty() {
             leaving.sort_unstable();
         }
@@ -290,7 +305,8 @@ impl<T> Queue<T> {
     }
 
     /// Renumbers all waiters by their time of arrival. A new owner calls this when the waiters of
-    /// its predecessor have come back. Suspended waiters return to the order.
+    /// its predecessor have come back. Suspended waiters return to the order. Holders of tickets
+    /// keep their places, because others who are away have the places around them.
     pub fn renumber(&mut self, sequence: &mut Sequence) {
         let order = self.sorted_by(|waiter| waiter.arrived_at);
         self.lanes.clear();
@@ -298,9 +314,12 @@ impl<T> Queue<T> {
         // The waiters stay in the slab, so that the other indexes need no change.
         for index in order {
             if let Some(waiter) = self.waiters.get_mut(index as usize) {
-                let arrival = sequence.next_arrival();
-                (waiter.arrival, waiter.requeued_at) = (arrival, arrival);
-                self.lanes.entry(waiter.niceness).or_default().insert(arrival, index, waiter.cost);
+                waiter.requeued_at = sequence.next_arrival();
+                if waiter.since.is_none() {
+                    waiter.arrival = waiter.requeued_at;
+                }
+                let lane = self.lanes.entry(waiter.niceness).or_default();
+                lane.insert(waiter.place(), index, waiter.cost);
             }
         }
     }
@@ -312,13 +331,13 @@ impl<T> Queue<T> {
         order.filter_map(move |index| waiters.try_remove(index as usize))
     }
 
-    /// All waiters, suspended or not, sorted by `key` and then by arrival number.
+    /// All waiters, suspended or not, sorted by `key` and then by place.
     fn sorted_by<K: Ord>(
         &self,
         key: fn(&Waiter<T>) -> K,
     ) -> impl Iterator<Item = SlabIndex> + use<T, K> {
         let all = self.lanes.values().chain(self.suspended.values()).flat_map(Lane::iter);
-        let with_key = |index| self.waiter(index).map(|of| (key(of), of.arrival, index));
+        let with_key = |index| self.waiter(index).map(|of| (key(of), of.place(), index));
         let mut order: Vec<_> = all.filter_map(with_key).collect();
         order.sort_unstable();
         order.into_iter().map(|(.., index)| index)

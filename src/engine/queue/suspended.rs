@@ -5,9 +5,9 @@
 //! length of the queue. A waiter is suspended only when it is at the front, and returns to its old
 //! position.
 
-use super::{Lane, Queue, Waiter};
+use super::{Lane, Place, Queue, SlabIndex, Waiter};
 use crate::engine::cost::Cost;
-use crate::engine::grant::{ArrivalNumber, RequestId, Sequence};
+use crate::engine::grant::{RequestId, Sequence};
 use crate::engine::rate::Niceness;
 
 impl<T> Queue<T> {
@@ -28,11 +28,10 @@ impl<T> Queue<T> {
             .lanes
             .iter_mut()
             .find_map(|(niceness, lane)| lane.first().map(|index| (*niceness, lane, index)))
-            && let Some(&Waiter { arrival, cost, .. }) =
-                self.waiters.get(index as usize).filter(|first| is_absent(first))
+            && let Some(first) = self.waiters.get(index as usize).filter(|first| is_absent(first))
         {
-            lane.pop_first(cost);
-            self.suspended.entry(niceness).or_default().insert(arrival, index, cost);
+            lane.pop_first(first.cost);
+            self.suspended.entry(niceness).or_default().insert(first.place(), index, first.cost);
         }
     }
 
@@ -49,12 +48,12 @@ impl<T> Queue<T> {
     /// Returns a waiter to its old position if it is suspended.
     pub fn recall_one(&mut self, sequence: &mut Sequence, request: RequestId) {
         if let Some(index) = self.find(request)
-            && let Some(&Waiter { niceness, arrival, cost, .. }) = self.waiter(index)
-            && self.remove_suspended(niceness, arrival, cost)
+            && let Some((niceness, place, cost)) = self.entry_of(index)
+            && self.remove_suspended(niceness, place, index, cost)
             && let Some(waiter) = self.waiters.get_mut(index as usize)
         {
             waiter.requeued_at = sequence.next_arrival();
-            self.lanes.entry(niceness).or_default().insert(arrival, index, cost);
+            self.lanes.entry(niceness).or_default().insert(place, index, cost);
         }
     }
 
@@ -62,11 +61,12 @@ impl<T> Queue<T> {
     pub(super) fn remove_suspended(
         &mut self,
         niceness: Niceness,
-        arrival: ArrivalNumber,
+        place: Place,
+        index: SlabIndex,
         cost: Cost,
     ) -> bool {
         let Some(lane) = self.suspended.get_mut(&niceness) else { return false };
-        let was_suspended = lane.remove(arrival, cost);
+        let was_suspended = lane.remove(place, index, cost);
         if lane.len() == 0 {
             self.suspended.remove(&niceness);
         }

@@ -8,6 +8,7 @@ use crate::engine::rate::{Limits, RateLimit};
 fn waiter(request: u128, niceness: u32, sequence: &mut Sequence) -> Waiter<u128> {
     let arrival = sequence.next_arrival();
     Waiter {
+        since: None,
         request: RequestId::new(request),
         retryable: false,
         attempt: None,

@@ -1,9 +1,17 @@
 //! A waiting request, and how long it waits.
 
+use std::num::NonZeroU64;
+use std::time::Duration;
+
+use super::Place;
 use crate::engine::cost::Cost;
 use crate::engine::grant::{ArrivalNumber, Attempt, RequestId};
 use crate::engine::rate::{Limits, Niceness};
-use crate::engine::time::Timestamp;
+use crate::engine::time::{LedgerTime, Timestamp};
+
+/// How much longer than it asked a request waits before it is deferred. Its slot was estimated to
+/// come in time, and a charge takes a moment.
+const DEFERRAL_GRACE: Duration = Duration::from_millis(250);
 
 /// A waiting request.
 #[derive(Debug, Clone)]
@@ -28,10 +36,26 @@ pub struct Waiter<T> {
     /// The number since which it has waited without a break. Grants released between `arrival` and
     /// this number did not overtake it, because it was away.
     pub requeued_at: ArrivalNumber,
+    /// If it has its place by a ticket: the ledger time of its first arrival, in nanoseconds.
+    pub since: Option<NonZeroU64>,
     /// How long the request waits.
     pub patience: Patience,
     /// What the owner needs to answer the request.
     pub reply: T,
+}
+
+impl<T> Waiter<T> {
+    /// When it first arrived, if it has its place by a ticket.
+    #[must_use]
+    pub fn ticket_since(&self) -> Option<LedgerTime> {
+        self.since.map(|nanos| LedgerTime::from_nanos(nanos.get()))
+    }
+
+    /// Its place among the requests of its niceness.
+    #[must_use]
+    pub fn place(&self) -> Place {
+        Place::of(self.arrival, self.ticket_since().unwrap_or_default())
+    }
 }
 
 /// How long a request waits.
@@ -43,6 +67,8 @@ pub enum Patience {
     Deadline(Timestamp),
     /// Until this time. It is refused at once if the wait is known to be longer.
     MaxWait(Timestamp),
+    /// Until about this time. If the wait is longer, it is deferred with a ticket.
+    Defer(Timestamp),
     /// Not at all: it is granted or refused at once.
     Never,
 }
@@ -50,10 +76,11 @@ pub enum Patience {
 impl Patience {
     /// The time at which the wait ends without a grant, if there is one.
     #[must_use]
-    pub const fn ends_at(self) -> Option<Timestamp> {
+    pub fn ends_at(self) -> Option<Timestamp> {
         match self {
             Self::Endless | Self::Never => None,
             Self::Deadline(at) | Self::MaxWait(at) => Some(at),
+            Self::Defer(at) => Some(at + DEFERRAL_GRACE),
         }
     }
 }

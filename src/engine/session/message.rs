@@ -4,10 +4,11 @@ use std::time::Duration;
 
 use crate::engine::acquire_request::AcquireRequest;
 use crate::engine::cost::Cost;
-use crate::engine::grant::{Attempt, Epoch, RequestId};
+use crate::engine::grant::{Attempt, CallReport, Epoch, RequestId};
 use crate::engine::key::ConnectionKey;
 use crate::engine::queue::Patience;
 use crate::engine::rate::{Limits, Niceness};
+use crate::engine::ticket::Ticket;
 use crate::engine::time::Timestamp;
 
 /// The remaining time that an acquire waits, counted from its sending by the router.
@@ -19,6 +20,8 @@ pub enum PatienceLeft {
     Deadline(Duration),
     /// The acquire is refused when its wait is known to be longer than this.
     MaxWait(Duration),
+    /// The acquire is deferred when its wait is longer than this.
+    Defer(Duration),
     /// The acquire does not wait: it is a try.
     Never,
 }
@@ -31,6 +34,7 @@ impl PatienceLeft {
             Patience::Endless => Self::Endless,
             Patience::Deadline(at) => Self::Deadline(at.saturating_since(now)),
             Patience::MaxWait(at) => Self::MaxWait(at.saturating_since(now)),
+            Patience::Defer(at) => Self::Defer(at.saturating_since(now)),
             Patience::Never => Self::Never,
         }
     }
@@ -42,6 +46,7 @@ impl PatienceLeft {
             Self::Endless => Patience::Endless,
             Self::Deadline(left) => Patience::Deadline(now + left),
             Self::MaxWait(left) => Patience::MaxWait(now + left),
+            Self::Defer(left) => Patience::Defer(now + left),
             Self::Never => Patience::Never,
         }
     }
@@ -69,6 +74,8 @@ pub struct RoutedAcquire {
     pub began_at: Option<Timestamp>,
     /// How much longer the caller waits.
     pub patience: PatienceLeft,
+    /// The ticket by which it has its place.
+    pub ticket: Option<Box<Ticket>>,
 }
 
 impl RoutedAcquire {
@@ -91,6 +98,7 @@ impl RoutedAcquire {
             limits: request.limits.clone(),
             began_at,
             patience: PatienceLeft::of(request.patience, now),
+            ticket: request.ticket.clone(),
         }
     }
 }
@@ -108,6 +116,6 @@ pub enum ToOwner<C> {
     TooLate,
     /// No call was started with the slot.
     GiveBack,
-    /// The call has started when its grant had this age, unless that is not known.
-    Done(Option<Duration>),
+    /// The call has started, and this is known about it.
+    Done(Option<CallReport>),
 }

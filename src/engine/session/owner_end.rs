@@ -17,7 +17,7 @@ use std::time::Duration;
 use super::message::{RoutedAcquire, ToOwner};
 use super::presence::Presence;
 use crate::engine::fault::Fault;
-use crate::engine::grant::Epoch;
+use crate::engine::grant::{CallReport, Epoch};
 use crate::engine::queue::Patience;
 use crate::engine::remote_clock::RemoteClock;
 use crate::engine::throttle::Acquire;
@@ -41,10 +41,22 @@ impl<T> OpenAcquire<T> {
     /// The acquire for a shard's queue. `waited` is the time that it has waited before.
     pub fn to_acquire<R>(&self, waited: Duration, reply: R) -> Acquire<R> {
         let RoutedAcquire { id, attempt, niceness, cost, ref limits, .. } = self.acquire;
-        let (limits, patience) = (limits.clone(), self.patience);
+        let (limits, patience, ticket) =
+            (limits.clone(), self.patience, self.acquire.ticket.clone());
         // The router retries if the session is lost.
         let retryable = true;
-        Acquire { request: id, retryable, attempt, niceness, cost, limits, waited, patience, reply }
+        Acquire {
+            request: id,
+            retryable,
+            attempt,
+            niceness,
+            cost,
+            limits,
+            waited,
+            patience,
+            ticket,
+            reply,
+        }
     }
 }
 
@@ -76,8 +88,8 @@ pub enum Task<C, T, W, S> {
     Requeue(OpenAcquire<T>, S),
     /// Take back a slot that was not used.
     GiveBack(OpenAcquire<T>, S),
-    /// The slot is used. Its call started when the grant had this age, unless that is not known.
-    Used(OpenAcquire<T>, S, Option<Duration>),
+    /// The slot is used. With what is known about its call.
+    Used(OpenAcquire<T>, S, Option<CallReport>),
 }
 
 /// A parked acquire that no longer waits for its ring.
@@ -157,8 +169,8 @@ impl<T, W, S> OwnerEnd<T, W, S> {
             (ToOwner::TooLate, Some(Request::Granted(acquire, slot))) => {
                 return Some(Task::Requeue(acquire, slot));
             }
-            (ToOwner::Done(age), Some(Request::Granted(acquire, slot))) => {
-                return Some(Task::Used(acquire, slot, age));
+            (ToOwner::Done(report), Some(Request::Granted(acquire, slot))) => {
+                return Some(Task::Used(acquire, slot, report));
             }
             (_, Some(request)) => request,
         };

@@ -99,6 +99,8 @@ pub struct StartedCall {
     pub grant_number: GrantNumber,
     /// The highest possible age of the grant at the start, counted from the proposal of its charge.
     pub age: Duration,
+    /// The longest that the call may have taken, if its caller has seen it.
+    pub duration: Option<Duration>,
 }
 
 /// The ledger's verdict on a proposal.

@@ -78,6 +78,7 @@ impl<T: ReplyChannel> Shard<T> {
     /// Removes a connection from memory.
     pub(super) fn unload(&mut self, key: &ConnectionKey) {
         let Some(connection) = self.connections.remove(key) else { return };
+        self.deferred -= connection.throttle.deferred();
         self.track_suspended(key, false);
         if connection.is_waiting {
             self.waiting.remove(key);

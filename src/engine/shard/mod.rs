@@ -41,7 +41,7 @@ use crate::engine::key_map::KeyMap;
 use crate::engine::ledger::{Policies, Proposal, Verdict};
 use crate::engine::ring::Ring;
 use crate::engine::throttle::{
-    Acquire, Effect as ThrottleEffect, Explanation, FailoverGrace, LatestStart, LedgerClock, Now,
+    Acquire, Effect as ThrottleEffect, Explained, FailoverGrace, LatestStart, LedgerClock, Now,
     Refusal, SlowestDelivery, Throttle, ThrottleConfig,
 };
 use crate::engine::time::Timestamp;
@@ -62,6 +62,10 @@ const MAX_RETURN_DELAY: Duration = Duration::from_secs(10);
 
 /// The most connections that are updated at once. The others follow after the events that wait.
 const MAX_AT_ONCE: usize = 500;
+
+/// The most deferred requests that a shard knows, over all connections: about 40 MB. Further ones
+/// get their tickets, but estimates do not count them.
+const MAX_DEFERRED: usize = 250_000;
 
 /// The initial state of a shard.
 #[derive(Debug, Clone)]
@@ -98,6 +102,8 @@ pub struct Shard<T> {
     remembered: KeyMap<Remembered>,
     /// How many requests wait, over all connections.
     waiters: usize,
+    /// How many deferred requests the connections know.
+    deferred: usize,
     wakes: BTreeSet<(Timestamp, ConnectionKey)>,
     /// Connections with requests that wait for room or a new ring, and no proposal in flight.
     waiting: BTreeSet<ConnectionKey>,
@@ -137,6 +143,7 @@ impl<T: ReplyChannel> Shard<T> {
             connections: KeyMap::new(),
             remembered: KeyMap::new(),
             waiters: 0,
+            deferred: 0,
             wakes: BTreeSet::new(),
             waiting: BTreeSet::new(),
             policies: view.policies(),
@@ -222,8 +229,8 @@ impl<T: ReplyChannel> Shard<T> {
         local: Timestamp,
         key: &ConnectionKey,
         request: RequestId,
-    ) -> Option<Explanation> {
-        self.connections.get(key)?.throttle.explain(self.ledger_clock.now(local), request)
+    ) -> Option<Explained> {
+        self.connections.get(key)?.throttle.explain_all(self.ledger_clock.now(local), request)
     }
 
     /// Handles the ledger's verdicts on proposals of this shard. Pass all results of one batch at
@@ -293,6 +300,7 @@ impl<T: ReplyChannel> Shard<T> {
     ) {
         let Some(connection) = self.connections.get_mut(key) else { return };
         let others = self.waiters - connection.throttle.queue().len();
+        let deferred_elsewhere = self.deferred - connection.throttle.deferred();
         if connection.epoch != self.ring.epoch() && connection.follow_ring(key, self.id, &self.ring)
         {
             self.moves.found += 1;
@@ -303,6 +311,7 @@ impl<T: ReplyChannel> Shard<T> {
         action(&mut connection.throttle, &mut self.sequence, &mut self.throttle_effects);
         if connection.is_leaving {
             self.waiters = others + connection.throttle.queue().len();
+            self.deferred = deferred_elsewhere + connection.throttle.deferred();
             self.report_moved();
             self.hand_over(key);
             return;
@@ -322,6 +331,9 @@ impl<T: ReplyChannel> Shard<T> {
         };
         let action = is_current.then(poll).flatten();
         self.waiters = others + connection.throttle.queue().len();
+        let deferred = deferred_elsewhere + connection.throttle.deferred();
+        connection.throttle.forget_deferred(deferred.saturating_sub(MAX_DEFERRED));
+        self.deferred = deferred_elsewhere + connection.throttle.deferred();
         let has_suspended = connection.throttle.queue().has_suspended();
         self.track_suspended(key, has_suspended);
         let epoch = self.ring.epoch();
@@ -342,7 +354,12 @@ impl<T: ReplyChannel> Shard<T> {
             ThrottleEffect::Release { reply, request, grant } => {
                 Effect::Grant { key: key.clone(), reply, request, grant }
             }
-            ThrottleEffect::Refuse { reply, refusal } => Effect::Refuse { reply, refusal },
+            ThrottleEffect::Refuse { reply, mut refusal } => {
+                if let Refusal::Deferred { ticket, .. } = &mut refusal {
+                    ticket.bind(key);
+                }
+                Effect::Refuse { reply, refusal }
+            }
         }));
     }
 }

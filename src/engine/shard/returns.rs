@@ -1,7 +1,7 @@
 //! What callers report about their slots: that calls have started, or will not start.
 
 use super::{Acquire, NodeView, ReplyChannel, Shard, StartedCall};
-use crate::engine::grant::{Grant, RequestId};
+use crate::engine::grant::{CallReport, Grant, RequestId};
 use crate::engine::key::ConnectionKey;
 use crate::engine::throttle::Now;
 use crate::engine::time::Timestamp;
@@ -63,12 +63,13 @@ impl<T: ReplyChannel> Shard<T> {
             let Some(connection) = self.connections.get_mut(key) else { continue };
             let throttle = &mut connection.throttle;
             let (guard, mut has_changed) = (throttle.limiter().guard(), false);
-            for &StartedCall { charge, grant_number, age, .. } in calls {
+            for &StartedCall { charge, grant_number, age, duration, .. } in calls {
                 if !throttle.awaits_start(charge) {
                     continue;
                 }
                 let age = self.latest_start.observe(local, age, charge.delivery, guard);
-                has_changed |= throttle.started(charge, grant_number, age);
+                has_changed |=
+                    throttle.reported(charge, grant_number, CallReport { age, duration });
             }
             // With a proposal in flight, the connection is updated when its verdict arrives.
             if has_changed && !throttle.has_proposal_in_flight() && !throttle.queue().is_empty() {

@@ -96,6 +96,7 @@ fn acquire(cost: Cost) -> Acquire<Waiting> {
 
 fn acquire_for<T>(reply: T, cost: Cost) -> Acquire<T> {
     Acquire {
+        ticket: None,
         request: RequestId::new(1),
         retryable: false,
         attempt: None,

@@ -1,9 +1,10 @@
 //! Which requests may wait. All others are refused on arrival.
 
 use super::{Acquire, Effect, Now, Patience, Refusal, Throttle, ThrottleConfig};
-use crate::engine::cost::Cost;
+use crate::engine::grant::Sequence;
 use crate::engine::limiter::Limiter;
-use crate::engine::rate::{Niceness, RateLimit};
+use crate::engine::queue::{Place, Waiter};
+use crate::engine::rate::RateLimit;
 use crate::engine::time::{LedgerTime, Timestamp};
 
 impl<T> Throttle<T> {
@@ -14,17 +15,24 @@ impl<T> Throttle<T> {
         now: Now,
         acquire: &Acquire<T>,
         config: ThrottleConfig,
+        sequence: &Sequence,
         effects: &mut Vec<Effect<T>>,
     ) -> Result<(), Refusal> {
         if self.queue.len() >= config.max_waiters {
             return Err(Refusal::QueueFull { max_waiters: config.max_waiters });
         }
+        self.forget_late_holders(now);
+        let place = match &acquire.ticket {
+            Some(ticket) => self.redeem(now, ticket, sequence)?,
+            None => Place::LAST,
+        };
         // Limits set by an operator replace those that callers state.
         let has_policy = self.policy.is_some();
         let limits = self.effective_limits(&acquire.limits).clone();
         // A request that exceeds its own limit must not impose this limit on others.
-        if let Some(&limit) = limits.iter().find(|limit| limit.is_exceeded_by(acquire.cost)) {
-            return Err(Refusal::CostOverLimit { cost: acquire.cost, limit });
+        let (cost, niceness) = (acquire.cost, acquire.niceness);
+        if let Some(&limit) = limits.iter().find(|limit| limit.is_exceeded_for(cost, niceness)) {
+            return Err(Refusal::CostOverLimit { cost, limit });
         }
         let differs = !self.limiter.has_exactly(&limits);
         let replaces = differs && self.limiter.has_outdated(&limits);
@@ -46,15 +54,17 @@ impl<T> Throttle<T> {
             retry_after: until.saturating_since(now.ledger),
         };
         self.declare_provisionally(&limits, now.ledger).map_err(too_many)?;
-        if let Some(limit) = self.limiter.exceeded_by(acquire.cost) {
-            return Err(Refusal::CostOverLimit { cost: acquire.cost, limit });
+        if let Some(limit) = self.limiter.exceeded_for(cost, niceness) {
+            return Err(Refusal::CostOverLimit { cost, limit });
         }
         match acquire.patience {
-            Patience::Endless | Patience::Deadline(_) => {}
+            Patience::Endless | Patience::Deadline(_) | Patience::Defer(_) => {}
             // The limits of a request that does not wait apply to others only if it gets a slot.
             // During a failover grace, such a request waits until the grace ends.
-            Patience::Never => return self.check_slot_by(now, self.grace_ends_at(now), acquire),
-            Patience::MaxWait(at) => self.check_slot_by(now, at, acquire)?,
+            Patience::Never => {
+                return self.check_slot_by(now, self.grace_ends_at(now), place, acquire);
+            }
+            Patience::MaxWait(at) => self.check_slot_by(now, at, place, acquire)?,
         }
         self.declare_limits(&limits, now.ledger).map_err(too_many)?;
         if is_new {
@@ -68,36 +78,19 @@ impl<T> Throttle<T> {
         &self,
         now: Now,
         latest: Timestamp,
+        place: Place,
         acquire: &Acquire<T>,
     ) -> Result<(), Refusal> {
-        let earliest = self.earliest(now, acquire.niceness, acquire.cost);
+        let earliest = self.earliest(now, (acquire.niceness, place), acquire.cost);
         if earliest <= latest {
             return Ok(());
         }
-        Err(self.not_now(now, earliest, &acquire.limits, acquire.cost))
-    }
-
-    /// The earliest time at which a new request of this niceness and cost may get a slot.
-    pub(super) fn earliest(&self, now: Now, niceness: Niceness, cost: Cost) -> Timestamp {
-        let ahead = self.queue.load_before(niceness);
-        let ready_in =
-            |limiter: &Limiter| limiter.earliest(now.ledger, ahead, cost).unwrap_or(now.ledger);
-        let mut ready = ready_in(&self.limiter);
-        if ready > now.ledger && !self.spares.is_empty() {
-            // The mirror counts spare slots as used, but they are granted or returned first.
-            ready = ready_in(&self.limiter_without_spares(now));
-        }
-        now.local_time_of(ready.max(self.not_before)).max(self.grace_ends_at(now))
-    }
-
-    /// When the failover grace ends, or now if there is none.
-    fn grace_ends_at(&self, now: Now) -> Timestamp {
-        self.failover_grace.map_or(now.local, |grace| grace.ends_at().max(now.local))
+        Err(self.not_now(now, earliest, acquire.niceness, &acquire.limits, acquire.cost))
     }
 
     /// Refuses all oversized waiters if one of them is first and blocks the queue.
     pub(super) fn refuse_oversized_head(&mut self, effects: &mut Vec<Effect<T>>) {
-        if self.queue.first().is_some_and(|first| self.limiter.exceeded_by(first.cost).is_some()) {
+        if self.queue.first().is_some_and(|first| exceeded(&self.limiter, first).is_some()) {
             self.refuse_oversized(effects);
         }
     }
@@ -105,12 +98,16 @@ impl<T> Throttle<T> {
     /// Refuses all waiters that cost more than a limit allows in a whole window.
     pub(super) fn refuse_oversized(&mut self, effects: &mut Vec<Effect<T>>) {
         let limiter = &self.limiter;
-        let leaving = self.queue.drain_where(|waiter| limiter.exceeded_by(waiter.cost).is_some());
+        let leaving = self.queue.drain_where(|waiter| exceeded(limiter, waiter).is_some());
         for waiter in leaving {
-            if let Some(limit) = self.limiter.exceeded_by(waiter.cost) {
+            if let Some(limit) = exceeded(&self.limiter, &waiter) {
                 let refusal = Refusal::CostOverLimit { cost: waiter.cost, limit };
                 effects.push(Effect::Refuse { reply: waiter.reply, refusal });
             }
         }
     }
+}
+
+fn exceeded<T>(limiter: &Limiter, waiter: &Waiter<T>) -> Option<RateLimit> {
+    limiter.exceeded_for(waiter.cost, waiter.niceness)
 }

@@ -8,7 +8,7 @@ use crate::engine::cost::Cost;
 use crate::engine::grant::{Charge, Grant, Sequence, StartReport};
 use crate::engine::ledger::SlotReturn;
 use crate::engine::queue::Waiter;
-use crate::engine::rate::Limits;
+use crate::engine::rate::{Limits, Niceness};
 use crate::engine::time::Timestamp;
 
 /// Slots that the ledger has charged and that no request holds yet.
@@ -19,6 +19,8 @@ pub(super) struct ChargedSlots {
     pub cost: Cost,
     /// The limits under which they were charged.
     pub limits: Limits,
+    /// The least urgent class that may get them. See `Limiter::class_of`.
+    pub class: Niceness,
     /// Until when later requests may get them. `None` if they are for requests that wait already.
     pub spare_until: Option<Timestamp>,
 }
@@ -73,8 +75,10 @@ impl<T> Throttle<T> {
         let time_left = slots.charge.delivery.saturating_sub(age.unwrap_or_default());
         self.suspend_absent(time_left, is_present);
         let has_policy = self.policy.is_some();
+        let limiter = &self.limiter;
         let fits = |first: &Waiter<T>| {
             first.cost.fits_in(slots.cost)
+                && limiter.class_of(first.niceness) <= slots.class
                 && (has_policy || slots.limits.contains_all(&first.limits))
         };
         self.queue.pop_first_if(fits)
@@ -92,6 +96,9 @@ impl<T> Throttle<T> {
         let period = self.limiter.charge_ahead_time();
         if !period.is_zero() {
             self.recent_use.add(now.local, period, waiter.cost, &waiter.limits);
+        }
+        if slots.class > Niceness::URGENT {
+            self.pace.count(&self.limiter, now.ledger, waiter.cost, waiter.niceness);
         }
         if waiter.retryable {
             // The limiter may expire within less than a window if a bucket has drained.
@@ -113,6 +120,7 @@ impl<T> Throttle<T> {
             arrived_at,
             released_at: now.local,
             start_report: StartReport::Unneeded,
+            report_within: Duration::ZERO,
         };
         Effect::Release { reply, request, grant }
     }
@@ -128,12 +136,15 @@ impl<T> Throttle<T> {
             return;
         }
         self.start_tracker.track(charge, *first, released.len());
-        let others_wait = !self.queue.is_empty()
-            && !self.queue.load().fits_in(self.limiter.available(now.ledger));
+        let next = self.queue.first().map(|first| first.niceness).unwrap_or_default();
+        let others_wait = self.holders.is_some()
+            || (!self.queue.is_empty()
+                && !self.queue.load().fits_in(self.limiter.available_for(now.ledger, next)));
+        let report_within = self.limiter.report_within();
         let start_report = if others_wait { StartReport::AtStart } else { StartReport::AtEnd };
         for effect in released {
             if let Effect::Release { grant, .. } = effect {
-                grant.start_report = start_report;
+                (grant.start_report, grant.report_within) = (start_report, report_within);
             }
         }
     }

@@ -5,11 +5,12 @@ use std::time::Duration;
 
 use super::{Now, Refusal, Throttle};
 use crate::engine::cost::Cost;
+use crate::engine::queue::Place;
 use crate::engine::rate::{Limits, Niceness, RateLimit};
 use crate::engine::time::{LedgerTime, Timestamp};
 
 /// When to retry while a connection is paused without an end. It may be resumed at any time.
-const RETRY_WHILE_PAUSED: Duration = Duration::from_secs(5);
+pub(super) const RETRY_WHILE_PAUSED: Duration = Duration::from_secs(5);
 
 /// Where a limit comes from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -67,27 +68,39 @@ impl<T> Throttle<T> {
         &self,
         now: Now,
         earliest: Timestamp,
+        niceness: Niceness,
         limits: &Limits,
         cost: Cost,
     ) -> Refusal {
-        let retry_after = earliest.saturating_since(now.local);
-        match self.limiter.paused_until(now.ledger) {
-            Some(LedgerTime::END) => {
-                Refusal::NotNow { retry_after: RETRY_WHILE_PAUSED, blocked_by: Blocker::Pause }
-            }
-            Some(_) => Refusal::NotNow { retry_after, blocked_by: Blocker::Pause },
-            None => {
-                let origin = |limit: &RateLimit| match &self.policy {
-                    Some(_) => LimitOrigin::Operator,
-                    None if limits.contains(limit) => LimitOrigin::Request,
-                    None => LimitOrigin::OtherCaller,
-                };
-                let binding = self.limiter.blocking_limit(now.ledger, cost);
-                let blocked_by =
-                    binding.map(|limit| Blocker::Limit { limit, origin: origin(&limit) });
-                Refusal::NotNow { retry_after, blocked_by: blocked_by.unwrap_or(Blocker::Queue) }
-            }
+        let retry_after = match self.limiter.paused_until(now.ledger) {
+            Some(LedgerTime::END) => RETRY_WHILE_PAUSED,
+            Some(_) | None => earliest.saturating_since(now.local),
+        };
+        Refusal::NotNow { retry_after, blocked_by: self.blocker(now, niceness, limits, cost) }
+    }
+
+    /// What blocks a request that states `limits`.
+    pub(super) fn blocker(
+        &self,
+        now: Now,
+        niceness: Niceness,
+        limits: &Limits,
+        cost: Cost,
+    ) -> Blocker {
+        if self.limiter.paused_until(now.ledger).is_some() {
+            return Blocker::Pause;
         }
+        let origin = |limit: &RateLimit| match &self.policy {
+            Some(_) => LimitOrigin::Operator,
+            None if limits.contains(limit) => LimitOrigin::Request,
+            None => LimitOrigin::OtherCaller,
+        };
+        let pacing = || {
+            let turn = self.pace.turn(&self.limiter, now.ledger, &|_| Cost::ZERO, niceness);
+            turn.filter(|(at, _)| *at > now.ledger).map(|(_, limit)| limit)
+        };
+        let binding = self.limiter.blocking_limit_for(now.ledger, cost, niceness).or_else(pacing);
+        binding.map_or(Blocker::Queue, |limit| Blocker::Limit { limit, origin: origin(&limit) })
     }
 
     /// Like [`Throttle::not_now`], with the earliest slot for a new request of this niceness.
@@ -98,6 +111,6 @@ impl<T> Throttle<T> {
         limits: &Limits,
         cost: Cost,
     ) -> Refusal {
-        self.not_now(now, self.earliest(now, niceness, cost), limits, cost)
+        self.not_now(now, self.earliest(now, (niceness, Place::LAST), cost), niceness, limits, cost)
     }
 }

@@ -2,12 +2,14 @@
 
 use std::time::Duration;
 
+use super::deferral::take_place;
 use crate::engine::acquire_request::AcquireRequest;
 use crate::engine::cost::Cost;
-use crate::engine::grant::{ArrivalNumber, Attempt, Grant, RequestId};
+use crate::engine::grant::{ArrivalNumber, Attempt, Grant, RequestId, Sequence};
 use crate::engine::queue::Waiter;
 use crate::engine::rate::{Limits, Niceness, RateLimit};
 use crate::engine::throttle::Blocker;
+use crate::engine::ticket::Ticket;
 use crate::engine::time::{LedgerTime, Timestamp};
 
 pub use crate::engine::queue::Patience;
@@ -49,6 +51,8 @@ pub struct Acquire<T> {
     pub waited: Duration,
     /// How long the request waits.
     pub patience: Patience,
+    /// The ticket by which it has its place. Boxed, because few requests have one.
+    pub ticket: Option<Box<Ticket>>,
     /// What the owner needs to answer the request.
     pub reply: T,
 }
@@ -62,8 +66,19 @@ impl<T> Acquire<T> {
         reply: T,
     ) -> Self {
         let AcquireRequest { id, retryable, niceness, cost, patience, ref limits, .. } = *request;
-        let limits = limits.clone();
-        Self { request: id, retryable, niceness, cost, limits, attempt, waited, patience, reply }
+        let (limits, ticket) = (limits.clone(), request.ticket.clone());
+        Self {
+            request: id,
+            retryable,
+            niceness,
+            cost,
+            limits,
+            attempt,
+            waited,
+            patience,
+            ticket,
+            reply,
+        }
     }
 
     pub(super) fn into_waiter(
@@ -71,6 +86,7 @@ impl<T> Acquire<T> {
         arrived_at: Timestamp,
         arrival: ArrivalNumber,
         requeued_at: ArrivalNumber,
+        sequence: &Sequence,
     ) -> Waiter<T> {
         let Self {
             request,
@@ -80,10 +96,11 @@ impl<T> Acquire<T> {
             cost,
             limits,
             patience,
+            ticket,
             reply,
             waited: _,
         } = self;
-        Waiter {
+        let mut waiter = Waiter {
             request,
             retryable,
             attempt,
@@ -93,9 +110,14 @@ impl<T> Acquire<T> {
             arrived_at,
             arrival,
             requeued_at,
+            since: None,
             patience,
             reply,
+        };
+        if let Some(ticket) = ticket {
+            take_place(&mut waiter, &ticket, sequence);
         }
+        waiter
     }
 }
 
@@ -131,12 +153,23 @@ pub enum Refusal {
         /// What blocks the request.
         blocked_by: Blocker,
     },
+    /// The wait is longer than the request may wait here. It keeps its place.
+    Deferred {
+        /// The time until its slot is expected.
+        retry_after: Duration,
+        /// What blocks the request.
+        blocked_by: Blocker,
+        /// The place.
+        ticket: Box<Ticket>,
+    },
+    /// The ticket of the request was due too long ago.
+    TicketOverdue,
     /// The deadline has passed.
     Deadline {
         /// How long the request waited.
         waited: Duration,
     },
-    /// The request costs more than a limit allows in a whole window.
+    /// The request costs more than a limit allows it in a whole window.
     CostOverLimit {
         /// The cost of the request.
         cost: Cost,

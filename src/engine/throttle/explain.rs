@@ -2,8 +2,7 @@
 
 use std::time::Duration;
 
-use super::{Now, Throttle};
-use crate::engine::cost::Cost;
+use super::{Now, Patience, Throttle};
 use crate::engine::grant::RequestId;
 use crate::engine::rate::Niceness;
 use crate::engine::time::LedgerTime;
@@ -23,22 +22,36 @@ pub struct Explanation {
     pub waited: Duration,
 }
 
+/// An [`Explanation`], and what only nodes and their clients in other languages show of it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Explained {
+    /// The position and the estimated wait.
+    pub explanation: Explanation,
+    /// How many deferred requests have places before it. They are skipped while they are away.
+    pub deferred_ahead: usize,
+}
+
 impl<T> Throttle<T> {
+    /// As [`Throttle::explain`], with the deferred requests.
+    #[must_use]
+    pub fn explain_all(&self, now: Now, request: RequestId) -> Option<Explained> {
+        let rank = self.queue.get(request).map(|waiter| (waiter.niceness, waiter.place()))?;
+        let deferred = self.holders.iter().flat_map(|holders| holders.before(rank));
+        let deferred_ahead = deferred.map(|(_, count, _)| count).sum();
+        Some(Explained { explanation: self.explain(now, request)?, deferred_ahead })
+    }
+
     /// Returns the position and the estimated wait of a request, or `None` if it does not wait
     /// here.
     #[must_use]
     pub fn explain(&self, now: Now, request: RequestId) -> Option<Explanation> {
         let waiter = self.queue.get(request)?;
-        let mut load = Cost::ZERO;
-        let ahead: Vec<(Niceness, usize)> = self
-            .queue
-            .ahead_of(waiter)
-            .map(|(niceness, count, cost)| {
-                load = load + cost;
-                (niceness, count)
-            })
-            .collect();
-        let earliest = self.limiter.earliest(now.ledger.max(self.not_before), load, waiter.cost);
+        let ahead: Vec<(Niceness, usize)> =
+            self.queue.ahead_of(waiter).map(|(niceness, count, _)| (niceness, count)).collect();
+        let start = self.limiter.paused_until(now.ledger).unwrap_or(now.ledger);
+        let can_be_deferred = matches!(waiter.patience, Patience::Defer(_));
+        let rank = (waiter.niceness, waiter.place());
+        let earliest = self.forecast(now, start, rank, waiter.cost, can_be_deferred);
         Some(Explanation {
             position: 1 + ahead.iter().map(|(_, count)| count).sum::<usize>(),
             ahead,

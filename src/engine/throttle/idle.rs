@@ -3,8 +3,10 @@
 use std::time::Duration;
 
 use super::{Now, RecentGrants, Throttle};
+use crate::engine::cost::Cost;
 use crate::engine::limiter::{Availability, RETRY_IF_IMPOSSIBLE};
-use crate::engine::time::Timestamp;
+use crate::engine::queue::Waiter;
+use crate::engine::time::{LedgerTime, Timestamp};
 
 /// A connection leaves memory when nothing was acquired for this long, unless something of it is
 /// known only here.
@@ -18,15 +20,7 @@ impl<T> Throttle<T> {
         let slots = match (self.queue.first(), &self.in_flight, self.failover_grace) {
             (_, Some(_), _) => None,
             (_, None, Some(grace)) => Some(grace.ends_at()),
-            (Some(first), None, None) => {
-                let ready = match self.limiter.check(now.ledger, first.cost) {
-                    Availability::Ready => now.ledger,
-                    Availability::NotBefore(at) => at,
-                    // Another limit may apply by then.
-                    Availability::Never => now.ledger + RETRY_IF_IMPOSSIBLE,
-                };
-                Some(now.local_time_of(ready.max(self.not_before)))
-            }
+            (Some(first), None, None) => Some(now.local_time_of(self.ready_at(now, first))),
             (None, None, None) => {
                 // A time that has passed must not be returned: an idle connection would wake
                 // forever.
@@ -36,6 +30,23 @@ impl<T> Throttle<T> {
         let can_return = self.in_flight.is_none() && self.failover_grace.is_none();
         let spares = self.spares_end_at().filter(|_| can_return);
         [slots, spares, self.queue.next_expiry()].into_iter().flatten().min()
+    }
+
+    /// When the first waiter may get its slot.
+    fn ready_at(&self, now: Now, first: &Waiter<T>) -> LedgerTime {
+        let room_at = |cost| match self.limiter.check_for(now.ledger, cost, first.niceness) {
+            Availability::Ready => now.ledger,
+            Availability::NotBefore(at) => at,
+            // Another limit may apply by then.
+            Availability::Never => now.ledger + RETRY_IF_IMPOSSIBLE,
+        };
+        let mut ready = room_at(first.cost + self.held_before(now, first));
+        if let Some((first_end, _)) = self.holds_end() {
+            ready = ready.min(first_end.max(room_at(first.cost)));
+        }
+        let turn = self.pace.turn(&self.limiter, now.ledger, &|_| Cost::ZERO, first.niceness);
+        let turn = turn.map(|(turn, _)| turn).unwrap_or_default();
+        ready.max(turn).max(self.not_before_for(first.niceness))
     }
 
     /// Whether the connection can leave memory without losing anything but its recent grants.
@@ -66,7 +77,10 @@ impl<T> Throttle<T> {
             empty_at
         };
         let freed_at = self.freed_at.map(|at| now.local_time_of(at + UNUSED_FOR));
-        unused_at.max(freed_at.unwrap_or_default())
+        let holds_end = self.holds_end().map(|(_, last)| last).unwrap_or_default();
+        let only_here = self.pace.ends_at().max(holds_end);
+        let only_here = (only_here > now.ledger).then(|| now.local_time_of(only_here));
+        unused_at.max(freed_at.max(only_here).unwrap_or_default())
     }
 
     /// The recent grants, which outlive the connection in memory.

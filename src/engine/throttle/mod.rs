@@ -16,15 +16,20 @@
 //!
 //! `admission` checks new requests, `proposal` demands slots, `assignment` hands them out, `spares`
 //! charges some ahead, `returns` takes slots back, and `suspension` skips silent callers.
+//! `forecast` estimates waits, `deferral` issues tickets, and `pace` spreads requests out.
 
 mod admission;
 mod assignment;
 mod blocker;
 mod changes;
+mod deferral;
 mod effect;
 mod estimate;
 mod explain;
+mod forecast;
+mod holders;
 mod idle;
+mod pace;
 mod proposal;
 mod recent_grants;
 mod returns;
@@ -37,10 +42,12 @@ use std::time::Duration;
 pub use self::blocker::{Blocker, LimitOrigin};
 pub use self::effect::{Acquire, Effect, Now, Patience, Refusal, ThrottleConfig};
 pub use self::estimate::{FailoverGrace, LatestStart, LedgerClock, SlowestDelivery};
-pub use self::explain::Explanation;
+pub use self::explain::{Explained, Explanation};
 pub use self::recent_grants::{MAX_RECENT_GRANTS, RecentGrants};
 
 use self::assignment::ChargedSlots;
+use self::holders::Holders;
+use self::pace::Pace;
 use self::proposal::{Demanded, InFlight};
 use self::spares::RecentUse;
 use self::starts::StartTracker;
@@ -49,7 +56,7 @@ use crate::engine::grant::{Charge, RequestId, Sequence};
 use crate::engine::ledger::{Action, ChargeStart, SlotReturn, Verdict};
 use crate::engine::limiter::Limiter;
 use crate::engine::queue::Queue;
-use crate::engine::rate::Limits;
+use crate::engine::rate::{Limits, Niceness};
 use crate::engine::time::{LedgerTime, Timestamp};
 
 /// One connection: its waiters, a mirror of its limiter, and at most one proposal in flight.
@@ -72,6 +79,11 @@ pub struct Throttle<T> {
     unreported_starts: Vec<ChargeStart>,
     /// The ledger has no room before this time, even if the mirror has.
     not_before: LedgerTime,
+    /// The class of the demand that the ledger has answered with `not_before`.
+    refused_class: Niceness,
+    pace: Pace,
+    /// `None` while no request is deferred.
+    holders: Option<Box<Holders>>,
     /// When the ledger last got room other than by the passing of time.
     freed_at: Option<LedgerTime>,
     /// The stamp at which the ledger last ended a pause.
@@ -100,6 +112,9 @@ impl<T> Throttle<T> {
             start_tracker: StartTracker::default(),
             unreported_starts: Vec::new(),
             not_before: LedgerTime::ZERO,
+            refused_class: Niceness::URGENT,
+            pace: Pace::default(),
+            holders: None,
             freed_at: None,
             resumed_at: LedgerTime::ZERO,
             failover_grace: None,
@@ -169,7 +184,7 @@ impl<T> Throttle<T> {
             old_position => old_position,
         };
         let admitted = old_position.and_then(|old_position| {
-            self.admit(now, &acquire, config, effects).map(|()| old_position)
+            self.admit(now, &acquire, config, sequence, effects).map(|()| old_position)
         });
         match admitted {
             Err(refusal) => effects.push(Effect::Refuse { reply: acquire.reply, refusal }),
@@ -182,7 +197,12 @@ impl<T> Throttle<T> {
                 let requeued_at = sequence.next_arrival();
                 let (arrival, arrived_at) =
                     old_position.unwrap_or((requeued_at, now.local.saturating_sub(waited)));
-                self.queue.insert(acquire.into_waiter(arrived_at, arrival, requeued_at));
+                let waiter = acquire.into_waiter(arrived_at, arrival, requeued_at, sequence);
+                if let Err((reply, refusal)) =
+                    self.queue_or_defer(now, waiter, config.max_waiters, sequence)
+                {
+                    effects.push(Effect::Refuse { reply, refusal });
+                }
             }
         }
     }
@@ -207,7 +227,8 @@ impl<T> Throttle<T> {
         effects: &mut Vec<Effect<T>>,
         is_present: impl Fn(&T, Duration) -> bool,
     ) -> Option<Action> {
-        self.expire(now, effects);
+        self.forget_late_holders(now);
+        self.expire(now, sequence, effects);
         self.recent_grants.prune(now.ledger);
         if self.failover_grace.is_some_and(|grace| grace.ends_at() <= now.local) {
             self.failover_grace = None;
@@ -241,6 +262,7 @@ impl<T> Throttle<T> {
                 charge,
                 cost: demand.most,
                 limits: demand.limits.clone(),
+                class: demand.class,
                 spare_until,
             };
             self.assign(now, slots, sequence, effects, &is_present);
@@ -248,6 +270,7 @@ impl<T> Throttle<T> {
         let demanded = demand.as_ref().map(|demand| Demanded {
             limits: demand.limits.clone(),
             delivery: demand.delivery,
+            class: demand.class,
             spare_until,
         });
         let starts = std::mem::take(&mut self.unreported_starts);
@@ -273,7 +296,7 @@ impl<T> Throttle<T> {
         let Some(in_flight) = self.in_flight.take() else { return };
         match (verdict, in_flight.demanded) {
             (Verdict::Charged { stamp, cost }, Some(demanded)) => {
-                let Demanded { limits, delivery, spare_until } = demanded;
+                let Demanded { limits, delivery, class, spare_until } = demanded;
                 let charge = Charge { stamp: *stamp, delivery };
                 // The ledger has accepted these limits, and the mirror follows the same rules.
                 if self.declare_limits(&limits, *stamp).is_ok() {
@@ -284,6 +307,7 @@ impl<T> Throttle<T> {
                     charge,
                     cost: *cost,
                     limits,
+                    class,
                     spare_until,
                 };
                 if !Fault::ReleaseBeforeCommit.is_planted() {
@@ -293,7 +317,10 @@ impl<T> Throttle<T> {
             // The end of a declared pause can overtake a verdict that the pause has caused.
             (Verdict::NotBefore { stamp, .. }, _)
                 if *stamp <= self.resumed_at && self.resumed_at > LedgerTime::ZERO => {}
-            (Verdict::NotBefore { at, .. }, _) => self.not_before = *at,
+            (Verdict::NotBefore { at, .. }, demanded) => {
+                self.not_before = *at;
+                self.refused_class = demanded.map(|demanded| demanded.class).unwrap_or_default();
+            }
             // The ledger has applied nothing, so returns and starts are proposed again.
             (Verdict::Moved { .. }, _) => {
                 self.rejected_returns = in_flight.returns;
@@ -325,12 +352,13 @@ impl<T> Throttle<T> {
         self.in_flight.is_some()
     }
 
-    fn expire(&mut self, now: Now, effects: &mut Vec<Effect<T>>) {
+    fn expire(&mut self, now: Now, sequence: &Sequence, effects: &mut Vec<Effect<T>>) {
         while let Some(waiter) = self.queue.pop_expired(now.local) {
             let refusal = match waiter.patience {
                 Patience::MaxWait(_) => {
                     self.not_now_for(now, waiter.niceness, &waiter.limits, waiter.cost)
                 }
+                Patience::Defer(_) => self.defer(now, &waiter, self.due_of(now, &waiter), sequence),
                 Patience::Deadline(_) | Patience::Endless | Patience::Never => {
                     Refusal::Deadline { waited: now.local.saturating_since(waiter.arrived_at) }
                 }

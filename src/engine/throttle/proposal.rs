@@ -6,7 +6,7 @@ use super::{Effect, Now, Patience, Throttle};
 use crate::engine::cost::Cost;
 use crate::engine::grant::RequestId;
 use crate::engine::ledger::{ChargeStart, Demand, SlotReturn};
-use crate::engine::rate::Limits;
+use crate::engine::rate::{Limits, Niceness};
 use crate::engine::time::Timestamp;
 
 /// The most waiters that one proposal demands slots for.
@@ -33,6 +33,7 @@ pub(super) struct InFlight {
 pub(super) struct Demanded {
     pub limits: Limits,
     pub delivery: Duration,
+    pub class: Niceness,
     /// Until when requests that arrive later may get them, if there are spares among them.
     pub spare_until: Option<Timestamp>,
 }
@@ -48,6 +49,9 @@ impl<T> Throttle<T> {
         effects: &mut Vec<Effect<T>>,
         is_present: &impl Fn(&T, Duration) -> bool,
     ) -> (Option<Demand>, Option<Timestamp>) {
+        if let Some(first) = self.queue.first() {
+            self.not_before = self.not_before_for(first.niceness);
+        }
         // Absent waiters further behind are found when the slots are assigned.
         if self.not_before <= now.ledger && Cost::ONE.fits_in(self.limiter.available(now.ledger)) {
             self.suspend_absent(self.delivery_bound(slowest), is_present);
@@ -88,13 +92,21 @@ impl<T> Throttle<T> {
             return None;
         }
         let (mut limits, least) = (self.effective_limits(&first.limits).clone(), first.cost);
+        let niceness = first.niceness;
         if let Err(until) = self.declare_provisionally(&limits, now.ledger) {
             self.not_before = until;
             return None;
         }
-        let mut room = self.limiter.available(now.ledger);
+        let class = self.limiter.class_of(niceness);
+        let mut room = self.limiter.available_for(now.ledger, class);
         let (mut most, mut served) = (Cost::ZERO, 0);
+        let (mut due, mut held) = (self.due_holders(now).into_iter().peekable(), Cost::ZERO);
         for waiter in self.queue.iter().take(MAX_WAITERS_PER_PROPOSAL) {
+            while let Some((_, cost)) =
+                due.next_if(|(of, _)| *of < (waiter.niceness, waiter.place()))
+            {
+                held = held + cost;
+            }
             if self.policy.is_none() && !limits.contains_all(&waiter.limits) {
                 // Callers state different limits. All of these limits apply to the whole demand.
                 let Ok(union) = limits.union(&waiter.limits) else {
@@ -103,14 +115,19 @@ impl<T> Throttle<T> {
                 if self.limiter.declare_provisionally(&union, now.ledger).is_err() {
                     break;
                 }
-                room = self.limiter.available(now.ledger);
-                if !(most + waiter.cost).fits_in(room) {
+                room = self.limiter.available_for(now.ledger, class);
+                if !(most + waiter.cost).fits_in(room)
+                    || self.limiter.class_of(waiter.niceness) != class
+                {
                     break;
                 }
                 limits = union;
             }
             let sum = most + waiter.cost;
-            if !sum.fits_in(room) {
+            // The ledger checks one class for the whole demand.
+            let is_of_class =
+                waiter.niceness == niceness || self.limiter.class_of(waiter.niceness) == class;
+            if !(sum + held).fits_in(room) || !is_of_class || self.is_paced(now, class, most) {
                 break;
             }
             (most, served) = (sum, served + 1);
@@ -119,7 +136,17 @@ impl<T> Throttle<T> {
             return None;
         }
         let delivery = self.delivery_bound(slowest);
-        Some((Demand { limits, delivery, least, most }, served))
+        Some((Demand { limits, delivery, least, most, class }, served))
+    }
+
+    /// Whether a request of this class must wait for its turn, behind `ahead` of the same class.
+    fn is_paced(&self, now: Now, class: Niceness, ahead: Cost) -> bool {
+        let ahead = |up_to| if up_to >= class { ahead } else { Cost::ZERO };
+        class > Niceness::URGENT
+            && self
+                .pace
+                .turn(&self.limiter, now.ledger, &ahead, class)
+                .is_some_and(|(turn, _)| turn > now.ledger)
     }
 
     /// The delivery bound for slots that are demanded now.

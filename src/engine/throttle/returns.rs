@@ -42,10 +42,12 @@ impl<T> Throttle<T> {
             effects.push(Effect::Refuse { reply: acquire.reply, refusal });
             return;
         }
+        let requeued_at = sequence.next_arrival();
         self.queue.insert(acquire.into_waiter(
             grant.arrived_at,
             grant.arrival,
-            sequence.next_arrival(),
+            requeued_at,
+            sequence,
         ));
     }
 

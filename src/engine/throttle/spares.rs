@@ -17,7 +17,7 @@ use crate::engine::cost::{Cost, Dimension};
 use crate::engine::grant::Sequence;
 use crate::engine::ledger::{Demand, SlotReturn};
 use crate::engine::limiter::{Availability, Limiter, MAX_DELIVERY};
-use crate::engine::rate::Limits;
+use crate::engine::rate::{Limits, Niceness};
 use crate::engine::time::Timestamp;
 
 /// Fewer slots are not charged ahead. Returning the unused ones would cost more than it saves.
@@ -110,7 +110,8 @@ impl<T> Throttle<T> {
         }
         let is_first_blocked = self.queue.first().is_some_and(|first| {
             self.not_before > now.ledger
-                || self.limiter.check(now.ledger, first.cost) != Availability::Ready
+                || self.limiter.check_for(now.ledger, first.cost, first.niceness)
+                    != Availability::Ready
         });
         if is_first_blocked || !self.spare_cost().fits_in(self.limiter.max_spares()) {
             self.return_spares();
@@ -155,7 +156,13 @@ impl<T> Throttle<T> {
             Some(demand) => (demand.delivery, demand.most) = (delivery, demand.most + missing),
             None => {
                 let limits = self.policy.as_ref().or(self.recent_use.limits.as_ref())?.clone();
-                *demand = Some(Demand { limits, delivery, least: Cost::ONE, most: missing });
+                *demand = Some(Demand {
+                    limits,
+                    delivery,
+                    least: Cost::ONE,
+                    most: missing,
+                    class: Niceness::URGENT,
+                });
             }
         }
         Some(now.local + time + for_delivery / 2)

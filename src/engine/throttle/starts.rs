@@ -13,15 +13,17 @@
 //!
 //! Promises: a charge never counts from a time before the start of one of its calls. A charge with
 //! a missing report counts from the latest allowed start. Duplicate reports have no effect.
+//! A report may also have the duration of its call: see `limiter::arrival`.
 
 use std::collections::VecDeque;
 use std::time::Duration;
 
 use super::Throttle;
 use crate::engine::fault::Fault;
-use crate::engine::grant::{Charge, Grant, GrantNumber};
+use crate::engine::grant::{CallReport, Charge, Grant, GrantNumber};
 use crate::engine::growth::reserve_one;
 use crate::engine::ledger::ChargeStart;
+use crate::engine::limiter::Returned;
 use crate::engine::time::LedgerTime;
 
 /// The most charges with missing reports. Beyond this, the oldest are dropped, and count from the
@@ -43,6 +45,10 @@ struct PendingCharge {
     awaited: Vec<u64>,
     /// The highest reported age of a grant at the start of its call.
     latest: Option<Duration>,
+    /// The highest age of a grant when its call had returned, of those that report it.
+    returned_by: Option<Duration>,
+    /// Whether a call was reported without its duration.
+    lacks_duration: bool,
 }
 
 /// Charges with missing reports, sorted by stamp.
@@ -65,6 +71,8 @@ impl StartTracker {
             first: first.get(),
             awaited: words.collect(),
             latest: None,
+            returned_by: None,
+            lacks_duration: false,
         });
         if self.0.len() > MAX_PENDING {
             self.0.pop_front();
@@ -80,13 +88,13 @@ impl StartTracker {
         self.0.get(index).is_some_and(|pending| pending.charge == charge).then_some(index)
     }
 
-    /// Records the age of a grant when its call started, or `None` if its slot was returned. When
+    /// Records the report of a call, or `None` if its slot was returned. When
     /// the last slot of a charge is reported, returns the charge's last start.
     fn slot_ended(
         &mut self,
         charge: Charge,
         grant_number: GrantNumber,
-        age: Option<Duration>,
+        report: Option<CallReport>,
     ) -> Option<ChargeStart> {
         let index = self.position(charge)?;
         let pending = self.0.get_mut(index)?;
@@ -96,16 +104,23 @@ impl StartTracker {
             return None;
         }
         *word &= !bit;
-        pending.latest = pending.latest.max(age);
+        if let Some(CallReport { age, duration }) = report {
+            pending.latest = pending.latest.max(Some(age));
+            pending.returned_by =
+                pending.returned_by.max(duration.map(|it| age.saturating_add(it)));
+            pending.lacks_duration |= duration.is_none();
+        }
         if pending.awaited.iter().any(|word| *word != 0) {
             return None;
         }
-        let latest = self.0.remove(index)?.latest;
+        let PendingCharge { latest, returned_by, lacks_duration, .. } = self.0.remove(index)?;
         if self.0.is_empty() {
             // Free the memory: most connections have no call in flight most of the time.
             self.0 = VecDeque::new();
         }
-        latest.filter(|age| *age < charge.delivery).map(|age| ChargeStart { charge, age })
+        let returned = returned_by.map(|by| Returned { by, is_complete: !lacks_duration });
+        let age = latest.filter(|age| *age < charge.delivery || returned.is_some())?;
+        Some(ChargeStart { charge, age, returned })
     }
 }
 
@@ -118,9 +133,14 @@ impl<T> Throttle<T> {
     /// Records that the call of a grant started when the grant was at most `age` old. Returns
     /// whether there may be room earlier than before. If so, call [`Throttle::poll`] next.
     pub fn started(&mut self, charge: Charge, grant_number: GrantNumber, age: Duration) -> bool {
-        let age =
-            if Fault::StartReportedTooEarly.is_planted() { Duration::ZERO } else { age + ROUNDING };
-        self.slot_ended(charge, grant_number, Some(age))
+        self.reported(charge, grant_number, CallReport::started_at(age))
+    }
+
+    /// As [`Throttle::started`], for a report that may have the duration of the call.
+    pub fn reported(&mut self, charge: Charge, number: GrantNumber, report: CallReport) -> bool {
+        let is_faulty = Fault::StartReportedTooEarly.is_planted();
+        let age = if is_faulty { Duration::ZERO } else { report.age.saturating_add(ROUNDING) };
+        self.slot_ended(charge, number, Some(CallReport { age, ..report }))
     }
 
     /// Records that the slot of a grant was returned.
@@ -132,12 +152,12 @@ impl<T> Throttle<T> {
         &mut self,
         charge: Charge,
         grant_number: GrantNumber,
-        age: Option<Duration>,
+        report: Option<CallReport>,
     ) -> bool {
-        let Some(start) = self.start_tracker.slot_ended(charge, grant_number, age) else {
+        let Some(start) = self.start_tracker.slot_ended(charge, grant_number, report) else {
             return false;
         };
-        self.limiter.record_start(start.charge, start.age);
+        self.limiter.record_calls(start.charge, start.age, start.returned);
         if self.unreported_starts.is_empty() {
             self.unreported_starts.reserve_exact(1);
         }

@@ -101,7 +101,7 @@ impl Call {
         let within = self.upstream.first_byte_timeout;
         let sending = Box::pin(clock::timeout(within, connection.send(request)));
         let sent = match permit {
-            Some(permit) => permit.run(sending).await,
+            Some(permit) => permit.run_connected(sending).await,
             None => sending.await,
         };
         let sent = sent.map_err(|_| GatewayError::FirstByteTimeout { within });

@@ -35,6 +35,7 @@ async fn work(
         // Use few ids, so that some retries meet an earlier attempt of the same request.
         let retryable = random.random_ratio(1, 2);
         let request = AcquireRequest {
+            ticket: None,
             key: key(random.random_range(0..CONNECTIONS)),
             id: RequestId::new(if retryable {
                 random.random_range(0..200)

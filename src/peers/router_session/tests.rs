@@ -1,5 +1,7 @@
 //! Tests of what counts as in flight.
 
+use std::time::Duration;
+
 use super::*;
 use crate::engine::ledger::AdjustmentOutcome;
 use crate::engine::rate::{Limits, RateLimit};
@@ -14,6 +16,7 @@ fn session() -> RouterSession {
 fn acquire() -> RoutedAcquire {
     let limit = RateLimit::new(10, Duration::from_secs(1)).unwrap();
     RoutedAcquire {
+        ticket: None,
         key: ConnectionKey::new("test", "session").unwrap(),
         epoch: Epoch::default(),
         id: RequestId::new(1),

@@ -8,7 +8,7 @@ use crate::engine::grant::NodeId;
 use crate::engine::limiter::Share;
 use crate::engine::rate::Niceness;
 use crate::engine::shard::{ConnectionReport, PauseStatus};
-use crate::engine::throttle::Explanation;
+use crate::engine::throttle::Explained;
 use crate::wire::allocation::to_rate;
 
 /// The busiest connections.
@@ -77,6 +77,7 @@ pub(crate) struct JsonExplanation {
     /// `None` while the connection is paused until it is resumed, or if the request never fits.
     estimated_wait_seconds: Option<f64>,
     waited_seconds: f64,
+    deferred_ahead: usize,
 }
 
 impl JsonConnections {
@@ -126,13 +127,14 @@ impl From<&(NodeId, ConnectionReport)> for JsonConnection {
     }
 }
 
-impl From<&Explanation> for JsonExplanation {
-    fn from(explanation: &Explanation) -> Self {
+impl From<&Explained> for JsonExplanation {
+    fn from(Explained { explanation, deferred_ahead }: &Explained) -> Self {
         Self {
             position: explanation.position,
             ahead: waiting_counts(&explanation.ahead),
             estimated_wait_seconds: explanation.estimated_wait.map(|span| span.as_secs_f64()),
             waited_seconds: explanation.waited.as_secs_f64(),
+            deferred_ahead: *deferred_ahead,
         }
     }
 }

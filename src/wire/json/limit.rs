@@ -4,11 +4,14 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::value::{optional, optional_seconds, parse_seconds, positive, seconds};
+use super::value::{
+    optional, optional_object, optional_seconds, parse_seconds, positive, seconds, whole,
+};
 use crate::engine::algorithm::Algorithm;
 use crate::engine::cost::Dimension;
+use crate::engine::headroom::Headroom;
 use crate::engine::pattern::LimitPattern;
-use crate::engine::rate::{Limits, RateLimit};
+use crate::engine::rate::{Limits, Niceness, RateLimit};
 use crate::wire::fields::BadField;
 use crate::wire::throttle::MAX_WAIT;
 
@@ -36,6 +39,23 @@ pub(crate) struct JsonLimit {
         skip_serializing_if = "Option::is_none"
     )]
     guard_seconds: Option<f64>,
+    #[serde(
+        default,
+        deserialize_with = "optional_object",
+        skip_serializing_if = "Option::is_none"
+    )]
+    headroom: Option<JsonHeadroom>,
+}
+
+/// The room that a limit keeps for urgent requests.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase", deny_unknown_fields)]
+struct JsonHeadroom {
+    #[serde(deserialize_with = "whole")]
+    reserve: u32,
+    #[serde(deserialize_with = "whole")]
+    up_to_niceness: u32,
+    pace: bool,
 }
 
 /// The limits of the connections that a pattern matches.
@@ -107,7 +127,9 @@ impl JsonLimit {
             let guard = parse_seconds(field, seconds, MAX_WAIT)?;
             limit = limit.with_guard(guard).map_err(|invalid| BadField::new(field, invalid))?;
         }
-        Ok(limit)
+        let JsonHeadroom { reserve, up_to_niceness, pace } = self.headroom.unwrap_or_default();
+        let headroom = Headroom { reserve, up_to_niceness: Niceness::new(up_to_niceness), pace };
+        limit.with_headroom(headroom).map_err(|invalid| BadField::new("headroom.reserve", invalid))
     }
 }
 
@@ -123,6 +145,13 @@ impl From<&RateLimit> for JsonLimit {
                 .configured_delivery_bound()
                 .map(|span| span.as_secs_f64()),
             guard_seconds: limit.configured_guard().map(|span| span.as_secs_f64()),
+            headroom: Some(limit.headroom()).filter(|headroom| headroom.is_some()).map(
+                |Headroom { reserve, up_to_niceness, pace }| JsonHeadroom {
+                    reserve,
+                    up_to_niceness: up_to_niceness.get(),
+                    pace,
+                },
+            ),
         }
     }
 }

@@ -28,11 +28,30 @@ pub struct RateLimit {
     pub delivery_bound: ::core::option::Option<::prost_types::Duration>,
     /// Time reserved for the way from the worker to the platform, 0 s to 60 s. Default: 0.5 % of the
     /// window, at least 10 ms and at most 100 ms, plus 1/2000 of the window for clock drift.
+    ///
+    /// If a caller reports the duration of its call, a sliding window of units counts that instead: at
+    /// least the default above, and at most this guard, or else a sixth of the window up to 1 s.
     #[prost(message, optional, tag = "5")]
     pub guard: ::core::option::Option<::prost_types::Duration>,
     /// Algorithm by which the limit counts. Default: sliding window.
     #[prost(enumeration = "Algorithm", tag = "6")]
     pub algorithm: i32,
+    /// Room that is kept for urgent requests. Default: none.
+    #[prost(message, optional, tag = "7")]
+    pub headroom: ::core::option::Option<Headroom>,
+}
+/// Room that a limit keeps for urgent requests: those with a niceness of at most `up_to_niceness`.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Headroom {
+    /// Units or tokens that must stay free after any other request; less than `request_count`.
+    #[prost(uint32, tag = "1")]
+    pub reserve: u32,
+    /// Highest niceness that counts as urgent.
+    #[prost(uint32, tag = "2")]
+    pub up_to_niceness: u32,
+    /// True if other requests are spread evenly: no faster than `request_count` per `window`.
+    #[prost(bool, tag = "3")]
+    pub pace: bool,
 }
 /// A request for one slot.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -92,6 +111,16 @@ pub struct Acquire {
     /// if its request id already has a slot.
     #[prost(fixed64, tag = "12")]
     pub attempt: u64,
+    /// Longest time for which the caller waits here, 0 s to 30 days. If the wait is longer, the request
+    /// is DEFERRED, and gets a ticket for its place. Not allowed with `max_wait`, or for a try.
+    #[prost(message, optional, tag = "13")]
+    pub defer_after: ::core::option::Option<::prost_types::Duration>,
+    /// Ticket of an earlier request for this connection, whose place this request takes. It may be used
+    /// for several requests. The request fails with INVALID_ARGUMENT for the field `ticket` if the
+    /// ticket is damaged, is for another connection, or is more than an hour overdue. Not allowed for a
+    /// try.
+    #[prost(string, tag = "14")]
+    pub ticket: ::prost::alloc::string::String,
 }
 /// The part of a limit that is reserved for the way of one grant to the platform.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -162,7 +191,8 @@ pub struct AcquireRequest {
 /// Response of ThrottleService.Acquire.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct AcquireResponse {
-    /// GRANTED, or THROTTLED if the wait is longer than `max_wait`.
+    /// GRANTED, THROTTLED if the wait is longer than `max_wait`, or DEFERRED if it is longer than
+    /// `defer_after`. DEFERRED has the fields of THROTTLED.
     #[prost(enumeration = "Outcome", tag = "1")]
     pub outcome: i32,
     /// The slot. Set if GRANTED.
@@ -175,6 +205,9 @@ pub struct AcquireResponse {
     /// What blocks the request. Set if THROTTLED.
     #[prost(message, optional, tag = "4")]
     pub blocked_by: ::core::option::Option<Blocker>,
+    /// Text to send as `Acquire.ticket` after `retry_after`, at most 128 bytes. Set if DEFERRED.
+    #[prost(string, tag = "5")]
+    pub ticket: ::prost::alloc::string::String,
 }
 /// Request of ThrottleService.TryAcquire.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -283,6 +316,10 @@ pub struct ExplainResponse {
     /// Time that the request has waited so far.
     #[prost(message, optional, tag = "4")]
     pub waited: ::core::option::Option<::prost_types::Duration>,
+    /// Number of deferred requests ahead. They are not in `position` and `ahead`, because they are
+    /// skipped while they are away. The estimate counts them if this request can be deferred.
+    #[prost(uint64, tag = "5")]
+    pub deferred_ahead: u64,
 }
 /// The number of waiting requests of one niceness.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -352,6 +389,9 @@ pub struct StartedCall {
     /// Upper bound of the grant's age when the request started, computed as for `Granted`. Required.
     #[prost(message, optional, tag = "2")]
     pub age: ::core::option::Option<::prost_types::Duration>,
+    /// Set to 60 s if the client has waited for `Granted.report_within`, and the call is still running.
+    #[prost(message, optional, tag = "3")]
+    pub duration: ::core::option::Option<::prost_types::Duration>,
 }
 /// Removes a request from the queue. A grant that is already on its way is returned, so the client
 /// must not start it. Answered by `ended`.
@@ -370,6 +410,10 @@ pub struct Done {
     /// Upper bound of the grant's age when the request started. Not needed after `started`.
     #[prost(message, optional, tag = "2")]
     pub started_age: ::core::option::Option<::prost_types::Duration>,
+    /// With `started_age`: upper bound of the time from the start of the call until it returned. 60 s if
+    /// it has failed, because it may still be on its way. Not set if the client does not see the call.
+    #[prost(message, optional, tag = "3")]
+    pub duration: ::core::option::Option<::prost_types::Duration>,
 }
 /// Returns the slot of a granted request that was not started and will not be. Answered by `ended`.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -392,6 +436,9 @@ pub struct Reconcile {
     /// Upper bound of the grant's age when the request started. Not needed after `started`.
     #[prost(message, optional, tag = "3")]
     pub started_age: ::core::option::Option<::prost_types::Duration>,
+    /// As in `Done`.
+    #[prost(message, optional, tag = "4")]
+    pub duration: ::core::option::Option<::prost_types::Duration>,
 }
 /// A message from the server in a session, about one request.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -452,9 +499,13 @@ pub struct Granted {
     /// hexadecimal digits.
     #[prost(fixed64, tag = "5")]
     pub owner_node: u64,
+    /// With `report_start`, a client that sees its call return may wait this long after the start for
+    /// it, and then sends `done` with a duration instead of `started`. Not set if a duration has no use.
+    #[prost(message, optional, tag = "6")]
+    pub report_within: ::core::option::Option<::prost_types::Duration>,
 }
 /// The answer to an acquire that got no slot.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Throttled {
     /// Time until a retry can succeed; a lower bound. While the connection is paused until it is
     /// resumed, a polling interval.
@@ -463,6 +514,9 @@ pub struct Throttled {
     /// What blocks the request.
     #[prost(message, optional, tag = "2")]
     pub blocked_by: ::core::option::Option<Blocker>,
+    /// Set if the request was deferred: text to send as `Acquire.ticket` after `retry_after`.
+    #[prost(string, tag = "3")]
+    pub ticket: ::prost::alloc::string::String,
 }
 /// The error with which a unary call would have failed.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -614,6 +668,8 @@ pub enum Outcome {
     Granted = 1,
     /// No slot is free now, or within `max_wait`.
     Throttled = 2,
+    /// The wait is longer than `defer_after`. The request keeps its place by a ticket.
+    Deferred = 3,
 }
 impl Outcome {
     /// String value of the enum field names used in the ProtoBuf definition.
@@ -625,6 +681,7 @@ impl Outcome {
             Self::Unspecified => "OUTCOME_UNSPECIFIED",
             Self::Granted => "OUTCOME_GRANTED",
             Self::Throttled => "OUTCOME_THROTTLED",
+            Self::Deferred => "OUTCOME_DEFERRED",
         }
     }
     /// Creates an enum from field names used in the ProtoBuf definition.
@@ -633,6 +690,7 @@ impl Outcome {
             "OUTCOME_UNSPECIFIED" => Some(Self::Unspecified),
             "OUTCOME_GRANTED" => Some(Self::Granted),
             "OUTCOME_THROTTLED" => Some(Self::Throttled),
+            "OUTCOME_DEFERRED" => Some(Self::Deferred),
             _ => None,
         }
     }
@@ -5968,6 +6026,12 @@ pub struct RoutedAcquire {
     /// if it has already waited at an earlier owner.
     #[prost(fixed64, optional, tag = "8")]
     pub began_at_nanos: ::core::option::Option<u64>,
+    /// True if the request is deferred instead of refused after `max_wait`.
+    #[prost(bool, tag = "14")]
+    pub defers: bool,
+    /// Ticket by which the request has its place. Empty if it has none.
+    #[prost(string, tag = "15")]
+    pub ticket: ::prost::alloc::string::String,
     /// The longest wait. Not set if the request waits until it is granted.
     #[prost(oneof = "routed_acquire::Patience", tags = "9, 10, 11")]
     pub patience: ::core::option::Option<routed_acquire::Patience>,
@@ -6075,6 +6139,9 @@ pub struct RoutedDone {
     /// charge. Not set if it is unknown.
     #[prost(message, optional, tag = "1")]
     pub started_age: ::core::option::Option<::prost_types::Duration>,
+    /// With `started_age`: upper bound of the time until the call returned. Not set if it is unknown.
+    #[prost(message, optional, tag = "2")]
+    pub duration: ::core::option::Option<::prost_types::Duration>,
 }
 /// A batch of messages from an owner to a router.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -6152,6 +6219,9 @@ pub struct RoutedGrant {
     /// True if other requests waited for room when the slot was granted.
     #[prost(bool, tag = "11")]
     pub others_wait: bool,
+    /// How long the report of the start may wait for the call to return. Not set if that has no use.
+    #[prost(message, optional, tag = "12")]
+    pub report_within: ::core::option::Option<::prost_types::Duration>,
 }
 /// A question about a waiting request.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -6179,6 +6249,9 @@ pub struct RoutedExplanation {
     /// Time that the request has waited so far.
     #[prost(message, optional, tag = "4")]
     pub waited: ::core::option::Option<::prost_types::Duration>,
+    /// Number of deferred requests ahead.
+    #[prost(uint64, tag = "5")]
+    pub deferred_ahead: u64,
 }
 /// The number of requests ahead with one niceness.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -6263,7 +6336,7 @@ pub struct RoutedRefusal {
     /// The reason.
     #[prost(
         oneof = "routed_refusal::Reason",
-        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12"
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13"
     )]
     pub reason: ::core::option::Option<routed_refusal::Reason>,
 }
@@ -6309,10 +6382,13 @@ pub mod routed_refusal {
         /// Too many operations of this session are open. The value is the maximum.
         #[prost(uint64, tag = "12")]
         TooManyInFlight(u64),
+        /// The ticket of the request is overdue.
+        #[prost(message, tag = "13")]
+        TicketOverdue(super::RoutedEnd),
     }
 }
 /// The earliest time of a retry, and what blocks the request.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RoutedNotNow {
     /// Time until a retry can succeed; a lower bound. While the connection is paused until it is
     /// resumed, a polling interval.
@@ -6321,6 +6397,9 @@ pub struct RoutedNotNow {
     /// What blocks the request.
     #[prost(message, optional, tag = "2")]
     pub blocked_by: ::core::option::Option<Blocker>,
+    /// Set if the request was deferred: the ticket for its place.
+    #[prost(string, tag = "3")]
+    pub ticket: ::prost::alloc::string::String,
 }
 /// A list of limits of one connection.
 #[derive(Clone, PartialEq, ::prost::Message)]

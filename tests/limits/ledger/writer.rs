@@ -117,7 +117,11 @@ impl Writer {
                     .filter_map(|returned| self.returned(&key, returned))
                     .collect();
                 let start = |(back, age)| {
-                    self.charge(&key, back).map(|charge| ChargeStart { charge, age: ms(age) })
+                    self.charge(&key, back).map(|charge| ChargeStart {
+                        charge,
+                        age: ms(age),
+                        returned: None,
+                    })
                 };
                 Action::Slots {
                     returns,

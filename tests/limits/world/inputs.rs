@@ -84,6 +84,7 @@ impl World {
         patience: Patience,
     ) -> Acquire<usize> {
         Acquire {
+            ticket: None,
             request: RequestId::new(
                 u128::try_from(self.acquires.len()).expect("usize is narrower"),
             ),

@@ -75,7 +75,13 @@ impl Fleet {
         let proposals = CONNECTIONS.iter().enumerate().map(|(index, (name, count, seconds))| {
             let limits = limits(if index == 0 { 2 * count } else { *count }, *seconds);
             let (least, most) = (Cost::ONE, Cost::of(self.random.random_range(1..=6)));
-            let demand = Some(Demand { limits, delivery: Duration::ZERO, least, most });
+            let demand = Some(Demand {
+                limits,
+                delivery: Duration::ZERO,
+                least,
+                most,
+                class: Default::default(),
+            });
             let action = Action::Slots { returns: Vec::new(), starts: Vec::new(), demand };
             Proposal { epoch, key: ConnectionKey::new("platform", name).unwrap(), action }
         });

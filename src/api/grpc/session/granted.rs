@@ -1,6 +1,6 @@
 //! What a client reports about its granted requests.
 
-use super::messages::{end_permit, failed, not_open, parse_started_age, parse_started_call};
+use super::messages::{end_permit, failed, not_open, parse_report, parse_started_call};
 use super::{Completion, OpenRequest, Session};
 use crate::api::problem::Problem;
 use crate::api::within_quorum_timeout;
@@ -47,17 +47,17 @@ impl Session {
     /// Records that granted requests have started. Ignores requests that are not open. Returns a
     /// response only for an invalid report.
     pub(super) fn record_starts(&mut self, started: &v1::Started) -> Option<v1::SessionResponse> {
-        for v1::StartedCall { request_id, age } in &started.calls {
-            match parse_started_call(request_id, *age) {
-                Ok((id, age)) => {
+        for call in &started.calls {
+            match parse_started_call(call) {
+                Ok((id, report)) => {
                     if let Some(OpenRequest::Held { permit, .. }) = self.requests.get_mut(&id) {
-                        permit.start_at_age(age);
+                        permit.report(report);
                     }
                 }
                 Err(bad) => {
                     let reply = failed(Problem::from(bad));
                     return Some(v1::SessionResponse {
-                        request_id: request_id.clone(),
+                        request_id: call.request_id.clone(),
                         message: Some(reply),
                     });
                 }
@@ -74,16 +74,16 @@ impl Session {
         message: v1::Reconcile,
     ) -> Result<Option<Reply>, Problem> {
         let id = request_id.id;
-        let v1::Reconcile { usage, started_age: age, .. } = message;
+        let v1::Reconcile { usage, started_age, duration, .. } = message;
         let Some(OpenRequest::Held { permit, .. }) = self.requests.get(&id) else {
             return self.end_held(id, drop).map(|()| None);
         };
         let actual = wire::parse_usage("reconcile.usage", usage, permit.cost())?;
-        let age = parse_started_age("reconcile", age)?;
+        let report = parse_report("reconcile", started_age, duration)?;
         let (reconciliation, request_id) = (permit.reconciliation(actual), request_id.clone());
         let reconcile = async move { within_quorum_timeout(reconciliation).await };
         self.operations
             .push(Box::pin(async move { (request_id, Completion::Reconcile(reconcile.await)) }));
-        self.end_held(id, |permit| end_permit(permit, age)).map(|()| None)
+        self.end_held(id, |permit| end_permit(permit, report)).map(|()| None)
     }
 }

@@ -8,7 +8,8 @@ use crate::api::acquire::AcquireMode;
 use crate::api::grpc::to_grant;
 use crate::api::problem::Problem;
 use crate::client::{Blocker, Permit};
-use crate::engine::grant::{NodeId, RequestId};
+use crate::engine::grant::{CallReport, NodeId, RequestId};
+use crate::engine::ticket::Ticket;
 use crate::wire::blocker::to_blocker;
 use crate::wire::fields::{self, BadField};
 use crate::wire::throttle::{self as wire, ClientRequestId};
@@ -31,14 +32,21 @@ pub(super) fn granted(
         age: Some(fields::to_duration(age)),
         report_start: permit.others_wait(),
         owner_node: permit.remote_owner().map_or(0, NodeId::get),
+        report_within: Some(permit.report_within())
+            .filter(|within| !within.is_zero())
+            .map(fields::to_duration),
     }
 }
 
 /// The response to an acquire that would have to wait too long.
-pub(super) fn throttled(retry_after: Duration, blocked_by: &Blocker) -> Reply {
+pub(super) fn throttled(
+    retry_after: Duration,
+    blocked_by: &Blocker,
+    ticket: Option<&Ticket>,
+) -> Reply {
     let (retry_after, blocked_by) =
         (Some(fields::to_duration(retry_after)), Some(to_blocker(blocked_by)));
-    Reply::Throttled(v1::Throttled { retry_after, blocked_by })
+    Reply::Throttled(v1::Throttled { retry_after, blocked_by, ticket: fields::to_ticket(ticket) })
 }
 
 /// The name of the message that starts an acquire.
@@ -51,28 +59,28 @@ pub(super) const fn field_of(mode: AcquireMode) -> &'static str {
 
 /// Parses the report that a call has started.
 pub(super) fn parse_started_call(
-    request_id: &str,
-    age: Option<prost_types::Duration>,
-) -> Result<(RequestId, Duration), BadField> {
-    let id = wire::parse_request_id("started.calls.request_id", request_id)?;
-    let age = age.ok_or_else(|| BadField::missing("started.calls.age"))?;
-    Ok((id, fields::parse_duration("started.calls.age", age)?))
+    call: &v1::StartedCall,
+) -> Result<(RequestId, CallReport), BadField> {
+    let id = wire::parse_request_id("started.calls.request_id", &call.request_id)?;
+    let age = fields::parse_required_duration("started.calls.age", call.age)?;
+    let duration = fields::parse_optional_duration("started.calls.duration", call.duration)?;
+    Ok((id, CallReport { age, duration }))
 }
 
-/// Parses the optional age of a grant at the start of its request. `message` is the name of the
+/// Parses the optional report about the call of a request that ends. `message` is the name of the
 /// message that contains it.
-pub(super) fn parse_started_age(
+pub(super) fn parse_report(
     message: &str,
-    age: Option<prost_types::Duration>,
-) -> Result<Option<Duration>, Problem> {
-    let age = age.map(|age| fields::parse_duration("started_age", age)).transpose();
-    age.map_err(|bad| bad.within(message).into())
+    started_age: Option<prost_types::Duration>,
+    duration: Option<prost_types::Duration>,
+) -> Result<Option<CallReport>, Problem> {
+    fields::parse_call_report(started_age, duration).map_err(|bad| bad.within(message).into())
 }
 
-/// Ends a request that started when its grant was `age` old, or, if that is unknown, before now.
-pub(super) fn end_permit(mut permit: Permit, age: Option<Duration>) {
-    if let Some(age) = age {
-        permit.start_at_age(age);
+/// Ends a request. Without a report, it has started before now.
+pub(super) fn end_permit(mut permit: Permit, report: Option<CallReport>) {
+    if let Some(report) = report {
+        permit.report(report);
     }
 }
 

@@ -5,7 +5,7 @@ use crate::client::AcquireError;
 use crate::client::remote::Command;
 use crate::client::remote::waiting::WaitingAcquire;
 use crate::engine::grant::RequestId;
-use crate::wire::fields::to_duration;
+use crate::wire::fields::to_call_report;
 use crate::wire::v1;
 use crate::wire::v1::session_request::Message;
 
@@ -35,18 +35,19 @@ impl SessionClient {
                     self.cancel(waiting.request.id);
                 }
             }
-            Command::Started { session, id, age } => {
+            Command::Started { session, id, report } => {
                 if session == self.session {
-                    let call =
-                        v1::StartedCall { request_id: id.to_string(), age: Some(to_duration(age)) };
+                    let (age, duration) = to_call_report(Some(report));
+                    let call = v1::StartedCall { request_id: id.to_string(), age, duration };
                     self.send(Some(Message::Started(v1::Started { calls: vec![call] })));
                 }
             }
             // The permits of earlier sessions ended with them.
-            Command::Done { session, id, started_age } => {
+            Command::Done { session, id, report } => {
                 if session == self.session {
-                    let (request_id, started_age) = (id.to_string(), started_age.map(to_duration));
-                    self.send(Some(Message::Done(v1::Done { request_id, started_age })));
+                    let (request_id, (started_age, duration)) =
+                        (id.to_string(), to_call_report(report));
+                    self.send(Some(Message::Done(v1::Done { request_id, started_age, duration })));
                 }
             }
             Command::GiveBack { session, id, token } => {

@@ -318,7 +318,13 @@ impl World {
 
     fn demand(&mut self) {
         let (limits, delivery) = (Limits::from(self.margins), self.margins.delivery_bound());
-        let demand = Demand { limits, delivery, least: Cost::ONE, most: Cost::of(7) };
+        let demand = Demand {
+            limits,
+            delivery,
+            least: Cost::ONE,
+            most: Cost::of(7),
+            class: Default::default(),
+        };
         let slots = Action::Slots { returns: Vec::new(), starts: Vec::new(), demand: Some(demand) };
         let verdict = self.propose(slots);
         if let Verdict::Charged { cost, .. } = verdict {

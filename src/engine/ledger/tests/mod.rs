@@ -8,6 +8,7 @@ mod holding;
 mod importing;
 mod members;
 mod reconciling;
+mod reserve;
 mod returns;
 mod sizes;
 mod steps;
@@ -45,8 +46,13 @@ fn per(count: u32, millis: u64) -> Limits {
 
 fn demand(units: u64, limits: &Limits) -> Action {
     let cost = Cost::of(units);
-    let demand =
-        Demand { limits: limits.clone(), delivery: Duration::ZERO, least: cost, most: cost };
+    let demand = Demand {
+        limits: limits.clone(),
+        delivery: Duration::ZERO,
+        least: cost,
+        most: cost,
+        class: Default::default(),
+    };
     Action::Slots { returns: Vec::new(), starts: Vec::new(), demand: Some(demand) }
 }
 
@@ -158,7 +164,13 @@ fn a_demand_beyond_the_limit_is_refused_until_there_is_room() {
 fn a_demand_is_charged_as_far_as_there_is_room() {
     let mut log = Log::new();
     let limits = per(5, 1000);
-    let demand = Demand { limits, delivery: Duration::ZERO, least: Cost::of(2), most: Cost::of(9) };
+    let demand = Demand {
+        limits,
+        delivery: Duration::ZERO,
+        least: Cost::of(2),
+        most: Cost::of(9),
+        class: Default::default(),
+    };
     let action = Action::Slots { returns: Vec::new(), starts: Vec::new(), demand: Some(demand) };
     assert_eq!(log.propose(1, run(NODE, 1), "a", action), charged(at(1), 5));
 }

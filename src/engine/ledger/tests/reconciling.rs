@@ -16,8 +16,13 @@ fn tokens(algorithm: Algorithm) -> Limits {
 
 fn estimates(tokens: u64, limits: &Limits) -> Action {
     let cost = Cost::ONE.with_tokens(tokens);
-    let demand =
-        Demand { limits: limits.clone(), delivery: Duration::ZERO, least: cost, most: cost };
+    let demand = Demand {
+        limits: limits.clone(),
+        delivery: Duration::ZERO,
+        least: cost,
+        most: cost,
+        class: Default::default(),
+    };
     Action::Slots { returns: Vec::new(), starts: Vec::new(), demand: Some(demand) }
 }
 
@@ -164,8 +169,13 @@ fn permits_of_one_charge_are_reconciled_separately() {
     let (mut log, limits) = (Log::new(), tokens(Algorithm::SlidingWindow));
     let owner = run(NODE, 1);
     let three = Cost::of(3).with_tokens(60);
-    let demand =
-        Demand { limits: limits.clone(), delivery: Duration::ZERO, least: three, most: three };
+    let demand = Demand {
+        limits: limits.clone(),
+        delivery: Duration::ZERO,
+        least: three,
+        most: three,
+        class: Default::default(),
+    };
     log.propose(
         10,
         owner,
@@ -195,7 +205,7 @@ fn an_exact_reconcile_leaves_the_rest_of_the_charge_refundable() {
     let (mut log, limits) = (Log::new(), tokens(Algorithm::SlidingWindow));
     let (owner, two, delivery) =
         (run(NODE, 1), Cost::of(2).with_tokens(20), Duration::from_millis(3));
-    let demand = Demand { limits, delivery, least: two, most: two };
+    let demand = Demand { limits, delivery, least: two, most: two, class: Default::default() };
     log.propose(
         10,
         owner,

@@ -91,7 +91,13 @@ fn a_successor_cannot_return_slots_of_its_predecessor() {
         Action::Slots {
             returns: Vec::new(),
             starts: Vec::new(),
-            demand: Some(Demand { limits: per(9, 1000), delivery, least, most: least }),
+            demand: Some(Demand {
+                limits: per(9, 1000),
+                delivery,
+                least,
+                most: least,
+                class: Default::default(),
+            }),
         }
     };
     log.propose(100, run(NODE, 1), "a", delayed(5, 20));

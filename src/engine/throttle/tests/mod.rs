@@ -2,6 +2,7 @@
 //! polled after each input, as its owner does.
 
 mod expired;
+mod headroom;
 mod limits;
 mod order;
 mod patience;
@@ -11,6 +12,7 @@ mod requests;
 mod spares;
 mod starts;
 mod suspension;
+mod tickets;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -86,6 +88,7 @@ fn wait(request: u128) -> Acquire<u32> {
 
 fn at_niceness(request: u128, niceness: u32) -> Acquire<u32> {
     Acquire {
+        ticket: None,
         request: RequestId::new(request),
         retryable: true,
         attempt: None,

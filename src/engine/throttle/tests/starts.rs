@@ -54,7 +54,7 @@ fn a_charge_counts_from_the_last_start_of_its_calls() {
         (10_076, In::Wake, &[]),
         (10_077, In::Started(1, 7), &[demands(1)]),
     ]);
-    assert_eq!(owner.reported, [ChargeStart { charge, age: reported(16) }]);
+    assert_eq!(owner.reported, [ChargeStart { charge, age: reported(16), returned: None }]);
     owner.expect(&[(10_078, charged(1), &[Release(3)])]);
 }
 
@@ -91,7 +91,7 @@ fn a_duplicate_report_does_not_count_for_another_call() {
 #[test]
 fn starts_are_reported_again_if_the_ring_has_changed() {
     let mut owner = both_granted();
-    let start = ChargeStart { charge: owner.grants[&1].charge, age: reported(2) };
+    let start = ChargeStart { charge: owner.grants[&1].charge, age: reported(2), returned: None };
     owner.expect(&[
         (5, In::Started(1, 1), &[]),
         (6, In::Started(2, 2), &[]),

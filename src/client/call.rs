@@ -1,0 +1,98 @@
+//! Runs the call of a permit, and reports its start and its duration.
+//!
+//! A call that has returned has reached the platform, so its duration counts instead of a longer
+//! guard. One report has both. It waits for the end of the call only as long as the owner allows.
+
+use std::future::poll_fn;
+use std::pin::{Pin, pin};
+use std::task::Poll;
+use std::time::Duration;
+
+use super::Permit;
+use crate::clock;
+use crate::engine::grant::CallReport;
+
+/// A call that has started. If it is dropped before its end, it may still be on its way.
+struct Running<'a> {
+    permit: &'a mut Permit,
+    /// The age of the grant at the start.
+    age: Duration,
+    duration: Duration,
+}
+
+impl<'a> Running<'a> {
+    fn new(permit: &'a mut Permit) -> Self {
+        Self { age: permit.age(), duration: CallReport::UNFINISHED, permit }
+    }
+
+    fn end(mut self, has_arrived: bool) {
+        if has_arrived {
+            self.duration = self.permit.age().saturating_sub(self.age);
+        }
+    }
+}
+
+impl Drop for Running<'_> {
+    fn drop(&mut self) {
+        self.permit.report(CallReport { age: self.age, duration: Some(self.duration) });
+    }
+}
+
+impl Permit {
+    /// Runs the call. Its start is the end of the first poll, when it has usually been written to
+    /// the socket. `has_arrived` tells from its output whether the platform has answered.
+    pub(crate) async fn run<F: Future>(
+        mut self,
+        call: F,
+        has_arrived: impl FnOnce(&F::Output) -> bool,
+    ) -> F::Output {
+        let mut call = pin!(call);
+        // No output is kept over an await, because it need not be `Send`.
+        if let Poll::Ready(output) = poll_once(call.as_mut()).await {
+            if !self.report_within().is_zero() {
+                Running::new(&mut self).end(has_arrived(&output));
+            }
+            return output;
+        }
+        let within = self.report_within();
+        // Another executor may have no timer.
+        if within.is_zero() || !self.is_in_its_runtime() {
+            self.start();
+            return call.await;
+        }
+        let running = Running::new(&mut self);
+        // Boxed, because timers are large, and most calls need none.
+        if let Ok(output) = Box::pin(clock::timeout(within, call.as_mut())).await {
+            running.end(has_arrived(&output));
+            return output;
+        }
+        drop(running);
+        call.await
+    }
+
+    /// Runs a call on a connection that is open already, and reports only its start.
+    #[cfg(feature = "server")]
+    pub(crate) async fn run_connected<F: Future>(mut self, call: F) -> F::Output {
+        let mut call = pin!(call);
+        if let Poll::Ready(output) = poll_once(call.as_mut()).await {
+            return output;
+        }
+        self.start();
+        call.await
+    }
+
+    /// Runs a call that blocks, and reports it at its end.
+    pub(super) fn run_blocking<R>(mut self, call: impl FnOnce() -> R) -> R {
+        if self.report_within().is_zero() {
+            return call();
+        }
+        let running = Running::new(&mut self);
+        let output = call();
+        running.end(true);
+        output
+    }
+}
+
+async fn poll_once<F: Future>(mut call: Pin<&mut F>) -> Poll<F::Output> {
+    poll_fn(|context| Poll::Ready(call.as_mut().poll(context))).await
+}

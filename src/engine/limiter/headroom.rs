@@ -1,0 +1,137 @@
+//! The limits as a request of some niceness meets them: less the reserves that it must leave.
+
+use super::{Availability, LimitEntry, Limiter};
+use crate::engine::cost::Cost;
+use crate::engine::rate::{Niceness, RateLimit};
+use crate::engine::time::LedgerTime;
+
+impl LimitEntry {
+    /// The room that a request needs in this limit. One that takes nothing from it needs none.
+    fn needed_by(&self, cost: Cost, niceness: Niceness) -> Cost {
+        let (amount, kept) = (self.amount(cost), self.limit.headroom().kept_from(niceness));
+        if kept == 0 || amount == 0 {
+            return cost;
+        }
+        cost.with(self.limit.dimension(), amount.saturating_add(kept))
+    }
+
+    /// See [`Limiter::earliest_for`].
+    fn earliest_for(
+        &self,
+        (start, leased_until): (LedgerTime, LedgerTime),
+        ahead: &impl Fn(Niceness) -> Cost,
+        cost: Cost,
+        niceness: Niceness,
+    ) -> Option<LedgerTime> {
+        let needed = self.needed_by(cost, niceness);
+        if self.limit.is_exceeded_by(needed) {
+            return None;
+        }
+        if self.reserved > 0 && self.amount(needed) > self.unreserved() {
+            return Some(leased_until);
+        }
+        let (amount, all_ahead) = (self.amount(cost), self.amount(ahead(niceness)));
+        let kept = self.amount(needed) - amount;
+        // A window leaves its reserve unused in each span that those who are not urgent fill.
+        let spans = if kept == 0 || self.limit.algorithm().is_bucket() {
+            1
+        } else {
+            let urgent = self.amount(ahead(self.limit.headroom().up_to_niceness));
+            let others = all_ahead.saturating_sub(urgent).saturating_add(amount);
+            others.div_ceil(self.unreserved() - kept)
+        };
+        self.state.earliest(start, all_ahead.saturating_add(kept.saturating_mul(spans)), amount)
+    }
+}
+
+impl Limiter {
+    /// The lowest niceness that meets the same headroom as this one: 0 if it meets none. Slots that
+    /// were charged for a class may go to any request of that class or a lower one.
+    #[must_use]
+    pub fn class_of(&self, niceness: Niceness) -> Niceness {
+        let headrooms = self.entries.iter().map(|entry| entry.limit.headroom());
+        let binding = headrooms.filter(|headroom| headroom.binds(niceness));
+        binding.map(|of| Niceness::new(of.up_to_niceness.get() + 1)).max().unwrap_or_default()
+    }
+
+    /// A limit that never has room for this request, if there is one. Provisional limits are
+    /// ignored.
+    #[must_use]
+    pub fn exceeded_for(&self, cost: Cost, niceness: Niceness) -> Option<RateLimit> {
+        let declared = self.entries.iter().filter(|entry| !entry.is_provisional);
+        declared.map(|entry| entry.limit).find(|limit| limit.is_exceeded_for(cost, niceness))
+    }
+
+    /// The limit that blocks this request for the longest time, if any does.
+    #[must_use]
+    pub fn blocking_limit_for(
+        &self,
+        now: LedgerTime,
+        cost: Cost,
+        niceness: Niceness,
+    ) -> Option<RateLimit> {
+        let leased_until = self.leased_until();
+        let available_at = |entry: &LimitEntry| match entry.check(
+            now,
+            entry.needed_by(cost, niceness),
+            leased_until,
+        ) {
+            Availability::Ready => None,
+            Availability::NotBefore(at) => Some((at, entry.limit)),
+            Availability::Never => Some((LedgerTime::END, entry.limit)),
+        };
+        self.entries.iter().filter_map(available_at).max().map(|(_, limit)| limit)
+    }
+
+    /// The most that may be charged for requests of this niceness at `now`, by dimension. Zero while
+    /// paused.
+    pub fn available_for(&mut self, now: LedgerTime, niceness: Niceness) -> Cost {
+        if self.paused_until > now {
+            return Cost::ZERO;
+        }
+        self.end_reservation(now);
+        self.entries.iter_mut().fold(Cost::MAX, |available, entry| {
+            let (dimension, unreserved) = (entry.limit.dimension(), entry.unreserved());
+            let free = unreserved.min(entry.state.available(now));
+            let left = free.saturating_sub(entry.limit.headroom().kept_from(niceness));
+            available.with(dimension, available.along(dimension).min(left))
+        })
+    }
+
+    /// Whether this request may be charged at `now`, or else when.
+    #[must_use]
+    pub fn check_for(
+        &self,
+        now: LedgerTime,
+        cost: Cost,
+        niceness: Niceness,
+    ) -> Availability<LedgerTime> {
+        let (mut available_at, leased_until) = (self.paused_until, self.leased_until());
+        for entry in &self.entries {
+            match entry.check(now, entry.needed_by(cost, niceness), leased_until) {
+                Availability::Ready => {}
+                Availability::NotBefore(at) => available_at = available_at.max(at),
+                Availability::Never => return Availability::Never,
+            }
+        }
+        if available_at > now { Availability::NotBefore(available_at) } else { Availability::Ready }
+    }
+
+    /// A lower bound for the time from `start` on at which this request can be charged, whatever the
+    /// pause. `None` if it never can.
+    ///
+    /// `ahead` returns the cost of the requests up to a niceness that are served before it.
+    #[must_use]
+    pub fn earliest_for(
+        &self,
+        start: LedgerTime,
+        ahead: &impl Fn(Niceness) -> Cost,
+        cost: Cost,
+        niceness: Niceness,
+    ) -> Option<LedgerTime> {
+        self.entries.iter().try_fold(start, |latest, entry| {
+            let at = entry.earliest_for((start, self.leased_until()), ahead, cost, niceness);
+            at.map(|at| latest.max(at))
+        })
+    }
+}

@@ -1,0 +1,29 @@
+//! The place of a request among those of its niceness.
+
+use crate::engine::grant::ArrivalNumber;
+use crate::engine::time::LedgerTime;
+
+/// The first place that is an owner's own arrival number. Ledger time needs 292 years to reach it.
+const FIRST_NUMBERED: u64 = 1 << 63;
+
+/// Lower places are served first. Requests with the same ticket share a place.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Place(u64);
+
+impl Place {
+    /// Behind all others.
+    pub const LAST: Self = Self(u64::MAX);
+
+    /// The place of a request with this number, which first arrived at `since`.
+    ///
+    /// Holders of the tickets of former owners have no number. They arrived before this owner had
+    /// the connection, so they come first, in the order of their arrival.
+    #[must_use]
+    pub fn of(arrival: ArrivalNumber, since: LedgerTime) -> Self {
+        if arrival == ArrivalNumber::NONE {
+            Self(since.as_nanos().min(FIRST_NUMBERED - 1))
+        } else {
+            Self(FIRST_NUMBERED | arrival.get())
+        }
+    }
+}

@@ -1,0 +1,163 @@
+//! Tickets: the place of a deferred request, as a text that its caller keeps.
+//!
+//! A ticket holds all that any owner needs to give the place back, so it needs no entry of the log.
+//! Its checksum finds damage. It is no signature, because a caller that forges a ticket could as
+//! well ask with niceness 0.
+
+use std::fmt;
+use std::str::FromStr;
+use std::time::Duration;
+
+use crate::engine::grant::{ArrivalNumber, OwnerGeneration};
+use crate::engine::invalid::InvalidInput;
+use crate::engine::key::ConnectionKey;
+use crate::engine::rate::Niceness;
+use crate::engine::time::LedgerTime;
+
+/// How long after it was due a ticket is still accepted.
+pub const MAX_OVERDUE: Duration = Duration::from_secs(3600);
+
+/// The beginning of each ticket. Its digit is the version of the layout.
+const PREFIX: &str = "t1";
+
+/// The numbers of a ticket's text, and the hexadecimal digits of each.
+const WORDS: usize = 6;
+const DIGITS: usize = 16;
+
+/// The place of a deferred request in the queue of its connection.
+///
+/// `Display` writes it as text, and `FromStr` reads that. Give it to
+/// [`Request::ticket`](crate::Request::ticket) when the job runs again.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Ticket {
+    /// A hash of the connection's key.
+    pub(in crate::engine) connection: u32,
+    pub(in crate::engine) niceness: Niceness,
+    /// The owner that `arrival` is a number of.
+    pub(in crate::engine) owner_generation: OwnerGeneration,
+    pub(in crate::engine) arrival: ArrivalNumber,
+    /// When the request first arrived. Other owners order tickets by this.
+    pub(in crate::engine) since: LedgerTime,
+    /// When its holder is expected back.
+    pub(in crate::engine) due: LedgerTime,
+}
+
+impl Ticket {
+    /// Marks the ticket as one of this connection.
+    pub(in crate::engine) fn bind(&mut self, key: &ConnectionKey) {
+        self.connection = hash_of(key);
+    }
+
+    /// Checks that the ticket was issued for this connection.
+    pub(crate) fn check_for(&self, key: &ConnectionKey) -> Result<(), InvalidInput> {
+        if self.connection == hash_of(key) { Ok(()) } else { Err(InvalidInput::ForeignTicket) }
+    }
+
+    fn words(&self) -> [u64; WORDS] {
+        let mut words = [
+            (u64::from(self.connection) << 32) | u64::from(self.niceness.get()),
+            self.owner_generation.get(),
+            self.arrival.get(),
+            self.since.as_nanos(),
+            self.due.as_nanos(),
+            0,
+        ];
+        let checksum = fnv(words.iter().flat_map(|word| word.to_be_bytes()));
+        let [.., last] = &mut words;
+        *last = checksum;
+        words
+    }
+
+    fn from_text(text: &str) -> Option<Self> {
+        let digits = text.strip_prefix(PREFIX).filter(|digits| digits.len() == WORDS * DIGITS)?;
+        let mut words = [0; WORDS];
+        for (index, word) in words.iter_mut().enumerate() {
+            *word = u64::from_str_radix(digits.get(index * DIGITS..)?.get(..DIGITS)?, 16).ok()?;
+        }
+        let [head, owner_generation, arrival, since, due, _] = words;
+        let ticket = Self {
+            connection: u32::try_from(head >> 32).ok()?,
+            niceness: Niceness::new(u32::try_from(head & u64::from(u32::MAX)).ok()?),
+            owner_generation: OwnerGeneration::new(owner_generation),
+            arrival: ArrivalNumber::from_wire(arrival),
+            since: LedgerTime::from_nanos(since),
+            due: LedgerTime::from_nanos(due),
+        };
+        (ticket.words() == words).then_some(ticket)
+    }
+}
+
+impl fmt::Display for Ticket {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(PREFIX)?;
+        self.words().iter().try_for_each(|word| write!(f, "{word:0DIGITS$x}"))
+    }
+}
+
+impl FromStr for Ticket {
+    type Err = InvalidInput;
+
+    /// Spaces and line ends around the text are ignored.
+    fn from_str(text: &str) -> Result<Self, InvalidInput> {
+        Self::from_text(text.trim()).ok_or(InvalidInput::DamagedTicket { bytes: text.len() })
+    }
+}
+
+fn hash_of(key: &ConnectionKey) -> u32 {
+    let hash = fnv(key.platform().bytes().chain([0]).chain(key.connection().bytes()));
+    u32::try_from((hash ^ (hash >> 32)) & u64::from(u32::MAX)).unwrap_or_default()
+}
+
+/// FNV-1a. Tickets outlive releases, so the hash must never change.
+fn fnv(bytes: impl Iterator<Item = u8>) -> u64 {
+    bytes.fold(0xcbf2_9ce4_8422_2325, |hash, byte| {
+        (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn key(connection: &str) -> ConnectionKey {
+        ConnectionKey::new("slack", connection).unwrap()
+    }
+
+    fn ticket() -> Ticket {
+        let mut ticket = Ticket {
+            connection: 0,
+            niceness: Niceness::new(5),
+            owner_generation: OwnerGeneration::new(u64::MAX),
+            arrival: ArrivalNumber::from_wire(7),
+            since: LedgerTime::from_nanos(8),
+            due: LedgerTime::from_nanos(9),
+        };
+        ticket.bind(&key("acme"));
+        ticket
+    }
+
+    #[test]
+    fn a_ticket_survives_its_text_and_belongs_to_one_connection() {
+        let text = ticket().to_string();
+        assert!(text.len() <= 128, "{text}");
+        for spelled in [text.clone(), format!(" {text}\r\n")] {
+            assert_eq!(spelled.parse(), Ok(ticket()));
+        }
+        assert_eq!(ticket().check_for(&key("acme")), Ok(()));
+        assert_eq!(ticket().check_for(&key("acmf")), Err(InvalidInput::ForeignTicket));
+    }
+
+    #[test]
+    fn every_changed_or_missing_character_is_found() {
+        let text = ticket().to_string();
+        for at in 0..text.len() {
+            let (before, after) = (&text[..at], &text[at + 1..]);
+            let other = if &text[at..=at] == "3" { '4' } else { '3' };
+            let changed = [format!("{before}{other}{after}"), format!("{before}é{after}")];
+            for damaged in changed.into_iter().chain([format!("{before}{after}")]) {
+                let expected = InvalidInput::DamagedTicket { bytes: damaged.len() };
+                assert_eq!(damaged.parse::<Ticket>(), Err(expected));
+            }
+        }
+    }
+}

@@ -1,0 +1,25 @@
+//! Tickets: a request that comes back with one has a place before all that arrived after it was
+//! deferred. With `order`, it is then also granted before them.
+
+use turnstile::engine::grant::Grant;
+
+use crate::call::Call;
+use crate::world::World;
+
+pub fn check(world: &World) -> Option<String> {
+    let grant_of = |call: &Call| -> Option<Grant> {
+        let starts = &world.recorder.connections[call.connection].starts;
+        starts.iter().find(|start| start.request == call.request.id).map(|start| start.grant)
+    };
+    // Calls that share their id may have the place of the first of them.
+    let newcomers =
+        || world.calls.iter().filter(|call| call.deferred_at.is_none() && !call.request.retryable);
+    world.calls.iter().find_map(|holder| {
+        let (since, own) = (holder.deferred_at?, grant_of(holder)?);
+        let later = newcomers().filter(|it| it.connection == holder.connection && it.began > since);
+        let before = later.filter_map(grant_of).find(|other| {
+            other.owner_generation == own.owner_generation && other.arrival < own.arrival
+        })?;
+        Some(format!("{own:?} had a ticket, but its place was behind {before:?}"))
+    })
+}

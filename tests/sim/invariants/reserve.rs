@@ -1,0 +1,31 @@
+//! Headroom: when a request that is not urgent is charged, the reserve of its window stays free.
+
+use crate::recorder::ConnectionHistory;
+use crate::world::World;
+
+pub fn check(world: &World) -> Option<String> {
+    // An operator's limits replace those with the headroom.
+    if world.recorder.coverage.policies_changed > 0 {
+        return None;
+    }
+    world.recorder.connections.iter().find_map(taken)
+}
+
+fn taken(history: &ConnectionHistory) -> Option<String> {
+    let [limits] = history.connection.limits.as_slice() else { return None };
+    let windows = limits.iter().filter(|limit| !limit.algorithm().is_bucket());
+    windows.into_iter().find_map(|limit| {
+        let bound = history.grants.iter().filter(|it| limit.headroom().binds(it.grant.niceness));
+        bound.into_iter().find_map(|granted| {
+            let stamp = granted.grant.charge.stamp;
+            let counting = history.charges.iter().filter(|charged| {
+                charged.charge.stamp <= stamp && stamp < charged.charge.stamp + limit.window()
+            });
+            let used: u64 = counting.map(|charged| (charged.cost - charged.returned).units).sum();
+            let most = limit.request_count().get() - limit.headroom().reserve;
+            (used > u64::from(most)).then(|| {
+                format!("{}: {used} of {limit} were used by {granted:?}", history.connection.key)
+            })
+        })
+    })
+}
