@@ -30,7 +30,7 @@ use support::server_process::ServerProcess;
 use turnstile::api::{ACCESS_RULES, AccessRule, Needed};
 
 /// Each page with its largest size in bytes.
-const PAGES: [(&str, usize); 26] = [
+const PAGES: [(&str, usize); 29] = [
     ("README.md", 10_240),
     ("ARCHITECTURE.md", 25_000),
     ("CHANGELOG.md", 8_192),
@@ -47,6 +47,9 @@ const PAGES: [(&str, usize); 26] = [
     ("docs/operations/kubernetes.md", 12_288),
     ("docs/operations/recovery.md", 8_192),
     ("docs/operations/state.md", 10_240),
+    ("docs/headroom.md", 6_144),
+    ("docs/tickets.md", 6_144),
+    ("docs/guard.md", 6_144),
     ("docs/local-node.md", 8_192),
     ("docs/default-client.md", 4_096),
     ("docs/values.md", 6_144),
