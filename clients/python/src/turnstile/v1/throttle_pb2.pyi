@@ -39,6 +39,7 @@ class Outcome(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     OUTCOME_UNSPECIFIED: _ClassVar[Outcome]
     OUTCOME_GRANTED: _ClassVar[Outcome]
     OUTCOME_THROTTLED: _ClassVar[Outcome]
+    OUTCOME_DEFERRED: _ClassVar[Outcome]
 DIMENSION_UNSPECIFIED: Dimension
 DIMENSION_UNITS: Dimension
 DIMENSION_TOKENS: Dimension
@@ -57,6 +58,7 @@ LIMIT_ORIGIN_OPERATOR: LimitOrigin
 OUTCOME_UNSPECIFIED: Outcome
 OUTCOME_GRANTED: Outcome
 OUTCOME_THROTTLED: Outcome
+OUTCOME_DEFERRED: Outcome
 
 class ConnectionKey(_message.Message):
     __slots__ = ("platform", "connection")
@@ -67,23 +69,35 @@ class ConnectionKey(_message.Message):
     def __init__(self, platform: _Optional[str] = ..., connection: _Optional[str] = ...) -> None: ...
 
 class RateLimit(_message.Message):
-    __slots__ = ("request_count", "window", "dimension", "delivery_bound", "guard", "algorithm")
+    __slots__ = ("request_count", "window", "dimension", "delivery_bound", "guard", "algorithm", "headroom")
     REQUEST_COUNT_FIELD_NUMBER: _ClassVar[int]
     WINDOW_FIELD_NUMBER: _ClassVar[int]
     DIMENSION_FIELD_NUMBER: _ClassVar[int]
     DELIVERY_BOUND_FIELD_NUMBER: _ClassVar[int]
     GUARD_FIELD_NUMBER: _ClassVar[int]
     ALGORITHM_FIELD_NUMBER: _ClassVar[int]
+    HEADROOM_FIELD_NUMBER: _ClassVar[int]
     request_count: int
     window: _duration_pb2.Duration
     dimension: Dimension
     delivery_bound: _duration_pb2.Duration
     guard: _duration_pb2.Duration
     algorithm: Algorithm
-    def __init__(self, request_count: _Optional[int] = ..., window: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., dimension: _Optional[_Union[Dimension, str]] = ..., delivery_bound: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., guard: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., algorithm: _Optional[_Union[Algorithm, str]] = ...) -> None: ...
+    headroom: Headroom
+    def __init__(self, request_count: _Optional[int] = ..., window: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., dimension: _Optional[_Union[Dimension, str]] = ..., delivery_bound: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., guard: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., algorithm: _Optional[_Union[Algorithm, str]] = ..., headroom: _Optional[_Union[Headroom, _Mapping]] = ...) -> None: ...
+
+class Headroom(_message.Message):
+    __slots__ = ("reserve", "up_to_niceness", "pace")
+    RESERVE_FIELD_NUMBER: _ClassVar[int]
+    UP_TO_NICENESS_FIELD_NUMBER: _ClassVar[int]
+    PACE_FIELD_NUMBER: _ClassVar[int]
+    reserve: int
+    up_to_niceness: int
+    pace: bool
+    def __init__(self, reserve: _Optional[int] = ..., up_to_niceness: _Optional[int] = ..., pace: bool = ...) -> None: ...
 
 class Acquire(_message.Message):
-    __slots__ = ("request_id", "key", "limits", "niceness", "cost", "tokens", "input_tokens", "output_tokens", "timeout", "max_wait", "waited", "attempt")
+    __slots__ = ("request_id", "key", "limits", "niceness", "cost", "tokens", "input_tokens", "output_tokens", "timeout", "max_wait", "waited", "attempt", "defer_after", "ticket")
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
     KEY_FIELD_NUMBER: _ClassVar[int]
     LIMITS_FIELD_NUMBER: _ClassVar[int]
@@ -96,6 +110,8 @@ class Acquire(_message.Message):
     MAX_WAIT_FIELD_NUMBER: _ClassVar[int]
     WAITED_FIELD_NUMBER: _ClassVar[int]
     ATTEMPT_FIELD_NUMBER: _ClassVar[int]
+    DEFER_AFTER_FIELD_NUMBER: _ClassVar[int]
+    TICKET_FIELD_NUMBER: _ClassVar[int]
     request_id: str
     key: ConnectionKey
     limits: _containers.RepeatedCompositeFieldContainer[RateLimit]
@@ -108,7 +124,9 @@ class Acquire(_message.Message):
     max_wait: _duration_pb2.Duration
     waited: _duration_pb2.Duration
     attempt: int
-    def __init__(self, request_id: _Optional[str] = ..., key: _Optional[_Union[ConnectionKey, _Mapping]] = ..., limits: _Optional[_Iterable[_Union[RateLimit, _Mapping]]] = ..., niceness: _Optional[int] = ..., cost: _Optional[int] = ..., tokens: _Optional[int] = ..., input_tokens: _Optional[int] = ..., output_tokens: _Optional[int] = ..., timeout: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., max_wait: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., waited: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., attempt: _Optional[int] = ...) -> None: ...
+    defer_after: _duration_pb2.Duration
+    ticket: str
+    def __init__(self, request_id: _Optional[str] = ..., key: _Optional[_Union[ConnectionKey, _Mapping]] = ..., limits: _Optional[_Iterable[_Union[RateLimit, _Mapping]]] = ..., niceness: _Optional[int] = ..., cost: _Optional[int] = ..., tokens: _Optional[int] = ..., input_tokens: _Optional[int] = ..., output_tokens: _Optional[int] = ..., timeout: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., max_wait: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., waited: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., attempt: _Optional[int] = ..., defer_after: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., ticket: _Optional[str] = ...) -> None: ...
 
 class Margin(_message.Message):
     __slots__ = ("delivery", "guard")
@@ -157,16 +175,18 @@ class AcquireRequest(_message.Message):
     def __init__(self, acquire: _Optional[_Union[Acquire, _Mapping]] = ...) -> None: ...
 
 class AcquireResponse(_message.Message):
-    __slots__ = ("outcome", "grant", "retry_after", "blocked_by")
+    __slots__ = ("outcome", "grant", "retry_after", "blocked_by", "ticket")
     OUTCOME_FIELD_NUMBER: _ClassVar[int]
     GRANT_FIELD_NUMBER: _ClassVar[int]
     RETRY_AFTER_FIELD_NUMBER: _ClassVar[int]
     BLOCKED_BY_FIELD_NUMBER: _ClassVar[int]
+    TICKET_FIELD_NUMBER: _ClassVar[int]
     outcome: Outcome
     grant: Grant
     retry_after: _duration_pb2.Duration
     blocked_by: Blocker
-    def __init__(self, outcome: _Optional[_Union[Outcome, str]] = ..., grant: _Optional[_Union[Grant, _Mapping]] = ..., retry_after: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., blocked_by: _Optional[_Union[Blocker, _Mapping]] = ...) -> None: ...
+    ticket: str
+    def __init__(self, outcome: _Optional[_Union[Outcome, str]] = ..., grant: _Optional[_Union[Grant, _Mapping]] = ..., retry_after: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., blocked_by: _Optional[_Union[Blocker, _Mapping]] = ..., ticket: _Optional[str] = ...) -> None: ...
 
 class TryAcquireRequest(_message.Message):
     __slots__ = ("acquire",)
@@ -241,16 +261,18 @@ class ExplainRequest(_message.Message):
     def __init__(self, key: _Optional[_Union[ConnectionKey, _Mapping]] = ..., request_id: _Optional[str] = ...) -> None: ...
 
 class ExplainResponse(_message.Message):
-    __slots__ = ("position", "ahead", "estimated_wait", "waited")
+    __slots__ = ("position", "ahead", "estimated_wait", "waited", "deferred_ahead")
     POSITION_FIELD_NUMBER: _ClassVar[int]
     AHEAD_FIELD_NUMBER: _ClassVar[int]
     ESTIMATED_WAIT_FIELD_NUMBER: _ClassVar[int]
     WAITED_FIELD_NUMBER: _ClassVar[int]
+    DEFERRED_AHEAD_FIELD_NUMBER: _ClassVar[int]
     position: int
     ahead: _containers.RepeatedCompositeFieldContainer[WaitingCount]
     estimated_wait: _duration_pb2.Duration
     waited: _duration_pb2.Duration
-    def __init__(self, position: _Optional[int] = ..., ahead: _Optional[_Iterable[_Union[WaitingCount, _Mapping]]] = ..., estimated_wait: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., waited: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ...) -> None: ...
+    deferred_ahead: int
+    def __init__(self, position: _Optional[int] = ..., ahead: _Optional[_Iterable[_Union[WaitingCount, _Mapping]]] = ..., estimated_wait: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., waited: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., deferred_ahead: _Optional[int] = ...) -> None: ...
 
 class WaitingCount(_message.Message):
     __slots__ = ("niceness", "count")
@@ -287,12 +309,14 @@ class Started(_message.Message):
     def __init__(self, calls: _Optional[_Iterable[_Union[StartedCall, _Mapping]]] = ...) -> None: ...
 
 class StartedCall(_message.Message):
-    __slots__ = ("request_id", "age")
+    __slots__ = ("request_id", "age", "duration")
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
     AGE_FIELD_NUMBER: _ClassVar[int]
+    DURATION_FIELD_NUMBER: _ClassVar[int]
     request_id: str
     age: _duration_pb2.Duration
-    def __init__(self, request_id: _Optional[str] = ..., age: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ...) -> None: ...
+    duration: _duration_pb2.Duration
+    def __init__(self, request_id: _Optional[str] = ..., age: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., duration: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ...) -> None: ...
 
 class Cancel(_message.Message):
     __slots__ = ("request_id",)
@@ -301,12 +325,14 @@ class Cancel(_message.Message):
     def __init__(self, request_id: _Optional[str] = ...) -> None: ...
 
 class Done(_message.Message):
-    __slots__ = ("request_id", "started_age")
+    __slots__ = ("request_id", "started_age", "duration")
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
     STARTED_AGE_FIELD_NUMBER: _ClassVar[int]
+    DURATION_FIELD_NUMBER: _ClassVar[int]
     request_id: str
     started_age: _duration_pb2.Duration
-    def __init__(self, request_id: _Optional[str] = ..., started_age: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ...) -> None: ...
+    duration: _duration_pb2.Duration
+    def __init__(self, request_id: _Optional[str] = ..., started_age: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., duration: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ...) -> None: ...
 
 class GiveBack(_message.Message):
     __slots__ = ("request_id",)
@@ -315,14 +341,16 @@ class GiveBack(_message.Message):
     def __init__(self, request_id: _Optional[str] = ...) -> None: ...
 
 class Reconcile(_message.Message):
-    __slots__ = ("request_id", "usage", "started_age")
+    __slots__ = ("request_id", "usage", "started_age", "duration")
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
     USAGE_FIELD_NUMBER: _ClassVar[int]
     STARTED_AGE_FIELD_NUMBER: _ClassVar[int]
+    DURATION_FIELD_NUMBER: _ClassVar[int]
     request_id: str
     usage: Usage
     started_age: _duration_pb2.Duration
-    def __init__(self, request_id: _Optional[str] = ..., usage: _Optional[_Union[Usage, _Mapping]] = ..., started_age: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ...) -> None: ...
+    duration: _duration_pb2.Duration
+    def __init__(self, request_id: _Optional[str] = ..., usage: _Optional[_Union[Usage, _Mapping]] = ..., started_age: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., duration: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ...) -> None: ...
 
 class SessionResponse(_message.Message):
     __slots__ = ("request_id", "granted", "throttled", "failed", "ended", "reconciled")
@@ -341,26 +369,30 @@ class SessionResponse(_message.Message):
     def __init__(self, request_id: _Optional[str] = ..., granted: _Optional[_Union[Granted, _Mapping]] = ..., throttled: _Optional[_Union[Throttled, _Mapping]] = ..., failed: _Optional[_Union[Failed, _Mapping]] = ..., ended: _Optional[_Union[Ended, _Mapping]] = ..., reconciled: _Optional[_Union[ReconcileResponse, _Mapping]] = ...) -> None: ...
 
 class Granted(_message.Message):
-    __slots__ = ("grant", "stamp_nanos", "age", "report_start", "owner_node")
+    __slots__ = ("grant", "stamp_nanos", "age", "report_start", "owner_node", "report_within")
     GRANT_FIELD_NUMBER: _ClassVar[int]
     STAMP_NANOS_FIELD_NUMBER: _ClassVar[int]
     AGE_FIELD_NUMBER: _ClassVar[int]
     REPORT_START_FIELD_NUMBER: _ClassVar[int]
     OWNER_NODE_FIELD_NUMBER: _ClassVar[int]
+    REPORT_WITHIN_FIELD_NUMBER: _ClassVar[int]
     grant: Grant
     stamp_nanos: int
     age: _duration_pb2.Duration
     report_start: bool
     owner_node: int
-    def __init__(self, grant: _Optional[_Union[Grant, _Mapping]] = ..., stamp_nanos: _Optional[int] = ..., age: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., report_start: bool = ..., owner_node: _Optional[int] = ...) -> None: ...
+    report_within: _duration_pb2.Duration
+    def __init__(self, grant: _Optional[_Union[Grant, _Mapping]] = ..., stamp_nanos: _Optional[int] = ..., age: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., report_start: bool = ..., owner_node: _Optional[int] = ..., report_within: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ...) -> None: ...
 
 class Throttled(_message.Message):
-    __slots__ = ("retry_after", "blocked_by")
+    __slots__ = ("retry_after", "blocked_by", "ticket")
     RETRY_AFTER_FIELD_NUMBER: _ClassVar[int]
     BLOCKED_BY_FIELD_NUMBER: _ClassVar[int]
+    TICKET_FIELD_NUMBER: _ClassVar[int]
     retry_after: _duration_pb2.Duration
     blocked_by: Blocker
-    def __init__(self, retry_after: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., blocked_by: _Optional[_Union[Blocker, _Mapping]] = ...) -> None: ...
+    ticket: str
+    def __init__(self, retry_after: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., blocked_by: _Optional[_Union[Blocker, _Mapping]] = ..., ticket: _Optional[str] = ...) -> None: ...
 
 class Failed(_message.Message):
     __slots__ = ("code", "message", "status_details")
