@@ -110,19 +110,28 @@ test-clients: test-clients-python test-clients-typescript test-sdks test-package
 test-clients-binary:
 	@[ -x "$(CLIENT_TESTS_BIN)" ] || { echo "make: $(CLIENT_TESTS_BIN) is missing: cargo build --locked --features cli" >&2; exit 1; }
 
+# Temporal's dev server comes from conda-forge. Tests that find no program at TEMPORAL_CLI say that
+# they were skipped.
+TEMPORAL := target/temporal/bin/temporal
+TEMPORAL_CLI = $(abspath $(TEMPORAL))
+$(TEMPORAL):
+	@{ command -v micromamba >/dev/null && \
+		micromamba create -qy -p $(abspath target/temporal) --override-channels -c conda-forge temporalio-cli=1.7.0; \
+	} || echo "make: Temporal's dev server can't be installed with micromamba; tests that need it will be skipped" >&2
+
 .PHONY: test-clients-python
-test-clients-python: test-clients-binary clients/python/.venv/installed ## Format, lints, types and tests of the Python client (TURNSTILE_TEST_LONG=1)
+test-clients-python: test-clients-binary clients/python/.venv/installed $(TEMPORAL) ## Format, lints, types and tests of the Python client (TURNSTILE_TEST_LONG=1)
 	cd clients/python && .venv/bin/ruff format --check && .venv/bin/ruff check && .venv/bin/mypy
-	cd clients/python && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" .venv/bin/pytest
+	cd clients/python && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" TEMPORAL_CLI="$(TEMPORAL_CLI)" .venv/bin/pytest
 
 # The packages work without their install scripts.
 NPM_CI := npm ci --no-audit --no-fund --ignore-scripts
 
 .PHONY: test-clients-typescript
-test-clients-typescript: test-clients-binary ## Install, lint, build and test the TypeScript client (needs Node 20 or later)
+test-clients-typescript: test-clients-binary $(TEMPORAL) ## Install, lint, build and test the TypeScript client (needs Node 20 or later)
 	@node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)' || { echo "make: Node 20 or later is needed, with npm; here is: $$(node --version || echo none)" >&2; exit 1; }
 	cd clients/typescript && $(NPM_CI) && npm run build && $(NPM_CI) --prefix examples && npm run lint
-	cd clients/typescript && export TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" && npm test && npm test --prefix examples
+	cd clients/typescript && export TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" TEMPORAL_CLI="$(TEMPORAL_CLI)" && npm test && npm test --prefix examples
 
 # The clients of platforms, which know nothing of Turnstile. npm shows errors only: a dependency of
 # Octokit asks for Node 22, although Octokit supports Node 20.

@@ -1,4 +1,5 @@
 import type { AcquireOptions, Connection, OnUnreachable, TryOptions } from "./connection.js";
+import { currentJob } from "./job.js";
 import type { Permit } from "./permit.js";
 import {
   parseFunction,
@@ -75,7 +76,7 @@ export abstract class Throttler implements AsyncDisposable {
     options: AcquireOptions = {},
   ): Promise<Awaited<T>> {
     parseFunction(fn);
-    return await this.enter(parseRequest(connection, options), (permit) => run(permit, fn));
+    return await this.enterInJob(connection, options, (permit) => run(permit, fn));
   }
 
   /**
@@ -91,7 +92,9 @@ export abstract class Throttler implements AsyncDisposable {
   ): Promise<Awaited<T> | null> {
     parseFunction(fn);
     const { request, onUnreachable } = parseTryThrottle(connection, options);
-    const tried = await this.tryEnter(request, (permit) => run(permit, fn));
+    const tried = await this.tryEnterInJob(request, connection, options, (permit) =>
+      run(permit, fn),
+    );
     if (!("noSlot" in tried)) return tried.started;
     return tried.noSlot === "unreachable" && onUnreachable === "open" ? await fn(null) : null;
   }
@@ -124,7 +127,7 @@ export abstract class Throttler implements AsyncDisposable {
    * @throws TypeError, RangeError or ThrottleError as `throttle` does.
    */
   async acquire(connection: Connection, options: AcquireOptions = {}): Promise<Permit> {
-    return await this.enter(parseRequest(connection, options), (permit) => permit);
+    return await this.enterInJob(connection, options, (permit) => permit);
   }
 
   /**
@@ -134,13 +137,36 @@ export abstract class Throttler implements AsyncDisposable {
    * @throws TypeError, RangeError or ThrottleError as `throttle` does.
    */
   async tryAcquire(connection: Connection, options: TryOptions = {}): Promise<Permit | null> {
-    const tried = await this.tryEnter(parseTry(connection, options), (permit) => permit);
+    const request = parseTry(connection, options);
+    const tried = await this.tryEnterInJob(request, connection, options, (permit) => permit);
     return "noSlot" in tried ? null : tried.started;
   }
 
   /** Closes the client, as `close` does. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.close();
+  }
+
+  private enterInJob<T>(
+    connection: Connection,
+    options: AcquireOptions,
+    start: (permit: Permit) => T,
+  ): Promise<Awaited<T>> {
+    const job = currentJob();
+    if (job === undefined) return this.enter(parseRequest(connection, options), start);
+    return job.wait(connection, options, start, (request, bound) => this.enter(request, bound));
+  }
+
+  private tryEnterInJob<T>(
+    request: ParsedRequest,
+    connection: Connection,
+    options: TryOptions,
+    start: (permit: Permit) => T,
+  ): Promise<{ started: Awaited<T> } | { noSlot: NoSlot }> {
+    const job = currentJob();
+    if (job === undefined) return this.tryEnter(request, start);
+    const niceness = job.nicenessOf(connection, options) ?? request.niceness;
+    return job.detach(start, (bound) => this.tryEnter({ ...request, niceness }, bound));
   }
 }
 
