@@ -9,7 +9,15 @@
 from .aio import AsyncTurnstile
 from .allocation import Allocation, AllocationClient
 from .client import Turnstile
-from .connection import Algorithm, Connection, ConnectionLike, Dimension, RateLimit, RateLimitLike
+from .connection import (
+    Algorithm,
+    Connection,
+    ConnectionLike,
+    Dimension,
+    Headroom,
+    RateLimit,
+    RateLimitLike,
+)
 from .credentials import Credentials
 from .decorator import default_client, throttle
 from .errors import (
@@ -18,6 +26,7 @@ from .errors import (
     Closed,
     CostOverLimit,
     DeadlineExceeded,
+    Deferred,
     InvalidInput,
     LimitsDiffer,
     NotNow,
@@ -48,7 +57,9 @@ __all__ = [
     "CostOverLimit",
     "Credentials",
     "DeadlineExceeded",
+    "Deferred",
     "Dimension",
+    "Headroom",
     "InvalidInput",
     "LimitsDiffer",
     "NotNow",

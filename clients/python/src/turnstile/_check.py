@@ -18,10 +18,12 @@ NANOS = 1_000_000_000
 MAX_U32 = 2**32 - 1
 
 MAX_WAIT_SECONDS = 30 * 24 * 3600
-"""The maximum ``timeout`` and ``max_wait``: 30 days."""
+"""The maximum ``timeout``, ``max_wait`` and ``defer_after``: 30 days."""
 
 SHORTEST_SECONDS = 1e-9
 """The shortest time that is more than 0: one nanosecond."""
+
+_MAX_TICKET_BYTES = 128
 
 _MAX_SHOWN_CHARS = 32
 """The number of characters of an oversize string that its error repeats."""
@@ -73,18 +75,32 @@ def optional_seconds(field: str, value: object, minimum: float, maximum: float) 
     return None if value is None else seconds(field, value, minimum, maximum)
 
 
-def text(field: str, value: object) -> str:
-    """Checks a string of 1 to 256 bytes of UTF-8."""
+def boolean(field: str, value: object) -> bool:
+    """Checks a ``bool``."""
+    if not isinstance(value, bool):
+        raise WrongType(field, f"is {value!r}: must be True or False")
+    return value
+
+
+def text(field: str, value: object, max_bytes: int = 256) -> str:
+    """Checks a string of 1 to ``max_bytes`` bytes of UTF-8."""
     if not isinstance(value, str):
         raise WrongType(field, f"is {value!r}: must be a str")
     try:
         size = len(value.encode())
     except UnicodeEncodeError as error:
         raise InvalidInput(field, f"is {value!r}: must be valid Unicode") from error
-    if not 1 <= size <= 256:
+    if not 1 <= size <= max_bytes:
         shown = value if len(value) <= _MAX_SHOWN_CHARS else value[:_MAX_SHOWN_CHARS] + "…"
-        raise InvalidInput(field, f"is {shown!r} with {size} bytes of UTF-8: must have 1 to 256")
+        raise InvalidInput(
+            field, f"is {shown!r} with {size} bytes of UTF-8: must have 1 to {max_bytes}"
+        )
     return value
+
+
+def ticket(field: str, value: object) -> str:
+    """Checks the form of a ticket. Only a node can check its content."""
+    return text(field, value, _MAX_TICKET_BYTES)
 
 
 def name(field: str, value: object) -> str:

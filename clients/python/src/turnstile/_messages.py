@@ -56,6 +56,10 @@ def to_limit(limit: RateLimit) -> v1.RateLimit:
         message.delivery_bound.CopyFrom(to_duration(to_nanos(limit.delivery_bound_seconds)))
     if limit.guard_seconds is not None:
         message.guard.CopyFrom(to_duration(to_nanos(limit.guard_seconds)))
+    if limit.headroom is not None:
+        message.headroom.reserve = limit.headroom.reserve
+        message.headroom.up_to_niceness = limit.headroom.up_to_niceness
+        message.headroom.pace = limit.headroom.pace
     return message
 
 
@@ -147,6 +151,17 @@ def describe_blocker(blocked_by: v1.Blocker) -> str:
     counted = "" if dimension in ("units", "unspecified") else f" {dimension}"
     size = f"{limit.request_count}{counted} per {to_seconds(limit.window):g} s"
     return f"the limit of {size}{_ORIGINS.get(blocked_by.origin, '')} has no room"
+
+
+def to_not_now(throttled: v1.Throttled) -> errors.NotNow:
+    """Converts the answer to a request that got no slot."""
+    retry_after, blocked_by = (
+        to_seconds(throttled.retry_after),
+        describe_blocker(throttled.blocked_by),
+    )
+    if throttled.ticket:
+        return errors.Deferred(retry_after, blocked_by, throttled.ticket)
+    return errors.NotNow(retry_after, blocked_by)
 
 
 def is_out_of_service(code: int, status_details: bytes) -> bool:

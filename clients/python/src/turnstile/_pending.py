@@ -13,11 +13,16 @@ from ._check import to_nanos
 from ._link import ANSWER_TIMEOUT_SECONDS
 from ._messages import Grant, to_acquire, to_duration
 from .connection import Connection
-from .errors import DeadlineExceeded, TurnstileError, Unavailable
+from .errors import DeadlineExceeded, InvalidInput, TurnstileError, Unavailable
 from .v1 import throttle_pb2 as v1
 
 _TIMEOUT_GRACE_SECONDS = 0.5
 """How much later than the timeout the answer of a connected node may arrive."""
+
+_DEFER_GRACE_SECONDS = 5.0
+"""How long after ``defer_after`` a request still waits for a node, because only a node can give it
+a ticket.
+"""
 
 _RELEASE_TIMEOUT_SECONDS = 10.0
 
@@ -54,6 +59,7 @@ class PendingAcquire:
     """The tightest delivery bound of the limits; 0 means no bound."""
     timeout_seconds: float | None
     max_wait_seconds: float | None
+    defer_after_seconds: float | None = None
     began_at: int = field(default_factory=time.monotonic_ns)
     """In nanoseconds of the monotonic clock."""
     attempt: int = field(default_factory=lambda: secrets.randbits(64) | 1)
@@ -82,6 +88,8 @@ class PendingAcquire:
         input_tokens: int | None = None,
         output_tokens: int | None = None,
         request_id: object = None,
+        defer_after: float | None = None,
+        ticket: str | None = None,
     ) -> PendingAcquire:
         """Checks the arguments of a caller.
 
@@ -97,6 +105,12 @@ class PendingAcquire:
             message.input_tokens = _check.integer("input_tokens", input_tokens, 0)
         if output_tokens is not None:
             message.output_tokens = _check.integer("output_tokens", output_tokens, 0)
+        if ticket is not None:
+            message.ticket = _check.ticket("ticket", ticket)
+        if defer_after is not None:
+            defer_after = _check.seconds("defer_after", defer_after, 0, _check.MAX_WAIT_SECONDS)
+            if max_wait is not None:
+                raise InvalidInput("defer_after", "is set together with max_wait: set one of them")
         bounds = [to_nanos(limit.delivery_bound) for limit in connection.rate_limits]
         return cls(
             connection=connection,
@@ -111,6 +125,7 @@ class PendingAcquire:
             max_wait_seconds=_check.optional_seconds(
                 "max_wait", max_wait, 0, _check.MAX_WAIT_SECONDS
             ),
+            defer_after_seconds=defer_after,
         )
 
     def waited_nanos(self) -> int:
@@ -133,6 +148,8 @@ class PendingAcquire:
         if self.max_wait_seconds is not None and not is_connected:
             # Only a node knows how long the wait would be, so a node gets the time to answer.
             waits.append(max(self.max_wait_seconds, ANSWER_TIMEOUT_SECONDS))
+        if self.defer_after_seconds is not None and not is_connected:
+            waits.append(self.defer_after_seconds + _DEFER_GRACE_SECONDS)
         return began + min(waits) if waits else None
 
     def expired_error(self, reason: str) -> TurnstileError:
@@ -170,10 +187,12 @@ class PendingAcquire:
             message.waited.CopyFrom(to_duration(waited))
         if self.timeout_seconds is not None:
             message.timeout.CopyFrom(to_duration(max(to_nanos(self.timeout_seconds) - waited, 1)))
+        spent = waited if with_age else 0
         if self.max_wait_seconds is not None:
-            message.max_wait.CopyFrom(
-                to_duration(max(to_nanos(self.max_wait_seconds) - (waited if with_age else 0), 0))
-            )
+            message.max_wait.CopyFrom(to_duration(max(to_nanos(self.max_wait_seconds) - spent, 0)))
+        if self.defer_after_seconds is not None:
+            rest = max(to_nanos(self.defer_after_seconds) - spent, 0)
+            message.defer_after.CopyFrom(to_duration(rest))
         return message
 
 

@@ -23,16 +23,15 @@ from ._messages import (
     ALREADY_EXISTS,
     NOT_FOUND,
     Grant,
-    describe_blocker,
     is_out_of_service,
     to_duration,
     to_error,
-    to_seconds,
+    to_not_now,
     to_session_failure,
 )
 from ._pending import NO_ANSWER, HeldSlot, PendingAcquire, PendingRequest, UnaryCall
 from ._start_reports import StartReports
-from .errors import NotNow, RequestIdReused, Superseded, TurnstileError, Unavailable
+from .errors import RequestIdReused, Superseded, TurnstileError, Unavailable
 from .v1 import throttle_pb2 as v1
 
 _MAX_STAMP_INTERVAL_SECONDS = 0.25
@@ -453,13 +452,7 @@ class SessionProtocol:
                 self._handle_grant(pending, Grant.of(response.granted))
             case "throttled":
                 self._remove(pending)
-                throttled = response.throttled
-                fail(
-                    pending.future,
-                    NotNow(
-                        to_seconds(throttled.retry_after), describe_blocker(throttled.blocked_by)
-                    ),
-                )
+                fail(pending.future, to_not_now(response.throttled))
             case "failed":
                 self._handle_failure(pending, response.failed)
             case _:

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, fields
+from itertools import zip_longest
 from typing import Literal, TypeAlias, cast
 
 from . import _check
@@ -33,6 +34,43 @@ _MAX_MARGIN_SECONDS = 60
 
 
 @dataclass(frozen=True, slots=True)
+class Headroom:
+    """The room that a limit keeps for urgent requests. Urgent requests may use the whole limit.
+
+    Raises :class:`~turnstile.InvalidInput`, which names the field, for a wrong value, and its
+    subclass :class:`~turnstile.WrongType` for a wrong type.
+    """
+
+    reserve: int = 0
+    """Units or tokens that must stay free after a request that is not urgent; less than the count
+    of the limit.
+    """
+    up_to_niceness: int = 0
+    """The highest niceness that counts as urgent."""
+    pace: bool = False
+    """Whether requests that are not urgent are spread evenly over the window."""
+
+    def __post_init__(self) -> None:
+        for name in ("reserve", "up_to_niceness"):
+            object.__setattr__(self, name, _check.integer(name, getattr(self, name), 0))
+        _check.boolean("pace", self.pace)
+
+    @classmethod
+    def of(cls, value: Headroom | Mapping[str, object], field: str = "headroom") -> Headroom:
+        """Converts a mapping such as ``{"reserve": 5, "upToNiceness": 0, "pace": True}``. ``field``
+        is its name in errors.
+        """
+        if isinstance(value, Headroom):
+            return value
+        mapping = _check.mapping(field, value, "Headroom", ("reserve", "upToNiceness", "pace"))
+        return cls(
+            _check.integer(f"{field}.reserve", mapping.get("reserve", 0), 0),
+            _check.integer(f"{field}.upToNiceness", mapping.get("upToNiceness", 0), 0),
+            _check.boolean(f"{field}.pace", mapping.get("pace", False)),
+        )
+
+
+@dataclass(frozen=True, slots=True)
 class RateLimit:
     """A limit of a connection: ``request_count`` units or tokens per window.
 
@@ -58,6 +96,8 @@ class RateLimit:
     """The time reserved for the way to the platform, 0 to 60. Default: 0.5 % of the window, at
     least 0.01 and at most 0.1, plus 1/2000 of the window for clock drift.
     """
+    headroom: Headroom | None = None
+    """The room that is kept for urgent requests. Default: none."""
 
     def __post_init__(self) -> None:
         self._check(
@@ -80,6 +120,15 @@ class RateLimit:
         }
         for name, value in checked.items():
             object.__setattr__(self, name, value)
+        if self.headroom is not None:
+            headroom = Headroom.of(self.headroom, path + "headroom")
+            if headroom.reserve >= self.request_count:
+                raise InvalidInput(
+                    path + "headroom.reserve",
+                    f"is {headroom.reserve}: must be less than {self.request_count}, "
+                    "the count of the limit",
+                )
+            object.__setattr__(self, "headroom", headroom)
 
     @classmethod
     def of(cls, value: RateLimitLike, field: str = "rateLimit") -> RateLimit:
@@ -89,7 +138,9 @@ class RateLimit:
         if isinstance(value, RateLimit):
             return value
         names = ("requestCount", "windowSeconds", "deliveryBoundSeconds", "guardSeconds")
-        mapping = _check.mapping(field, value, "RateLimit", (*names, "dimension", "algorithm"))
+        mapping = _check.mapping(
+            field, value, "RateLimit", (*names, "dimension", "algorithm", "headroom")
+        )
         limit = object.__new__(cls)
         for attribute, content in (
             ("request_count", _check.required(field, mapping, "requestCount")),
@@ -98,6 +149,7 @@ class RateLimit:
             ("algorithm", mapping.get("algorithm", "sliding_window")),
             ("delivery_bound_seconds", mapping.get("deliveryBoundSeconds")),
             ("guard_seconds", mapping.get("guardSeconds")),
+            ("headroom", mapping.get("headroom")),
         ):
             object.__setattr__(limit, attribute, content)
         # Errors use the names of the mapping.
@@ -111,6 +163,15 @@ class RateLimit:
             return self.delivery_bound_seconds
         return min(max(self.window_seconds / 20, 0.1), 5)
 
+
+def _restore_limit(limit: RateLimit, state: list[object]) -> None:
+    """Unpickles a limit. One from a former release, such as in a queued task, has no headroom."""
+    for field, value in zip_longest(fields(limit), state):
+        object.__setattr__(limit, field.name, value)
+
+
+# Before Python 3.11.4, `dataclass` replaces a method of this name in the class.
+RateLimit.__setstate__ = _restore_limit  # type: ignore[attr-defined]
 
 RateLimitLike: TypeAlias = "RateLimit | Mapping[str, object]"
 """A limit, or a mapping that :meth:`RateLimit.of` accepts."""

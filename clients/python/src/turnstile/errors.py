@@ -44,6 +44,24 @@ class NotNow(TurnstileError):
         return f"no slot now{cause}; retry after {self.retry_after:.3f} s"
 
 
+class Deferred(NotNow):
+    """The wait is longer than ``defer_after``. Nothing was charged, and the request keeps its place
+    in the queue: send it again with :attr:`ticket` after :attr:`retry_after`.
+    """
+
+    def __init__(self, retry_after: float, blocked_by: str, ticket: str) -> None:
+        super().__init__(retry_after, blocked_by)
+        self.args = (retry_after, blocked_by, ticket)
+        self.ticket = ticket
+        """The place of the request, as opaque text of at most 128 bytes. Any node accepts it for
+        the same connection, until an hour after the request is due.
+        """
+
+    def __str__(self) -> str:
+        cause = f": {self.blocked_by}" if self.blocked_by else ""
+        return f"deferred{cause}; retry with the ticket after {self.retry_after:.3f} s"
+
+
 class DeadlineExceeded(TurnstileError, TimeoutError):
     """The request got no slot within its timeout. Nothing was charged."""
 

@@ -70,6 +70,8 @@ class BlockingThrottling(ABC):
         input_tokens: int | None = None,
         output_tokens: int | None = None,
         request_id: RequestId | None = None,
+        defer_after: float | None = None,
+        ticket: str | None = None,
     ) -> Permit:
         """Waits for a slot: ``with client.acquire(connection) as permit:``.
 
@@ -86,6 +88,12 @@ class BlockingThrottling(ABC):
         :param input_tokens: estimated number of input tokens, for limits that count them.
         :param output_tokens: maximum number of output tokens, for limits that count them.
         :param request_id: id of the request. A retry with the same id is the same request.
+        :param defer_after: longest time to wait here, in seconds, 0 to 30 days; not together with
+            ``max_wait``. If the wait is longer, the request fails with
+            :class:`~turnstile.Deferred`, which has a ticket for its place in the queue.
+        :param ticket: ticket of a deferred request for this connection, whose place this request
+            takes. If it is damaged, for another connection or more than an hour overdue, the
+            request fails with :class:`~turnstile.InvalidInput` for the field ``ticket``.
         """
         pending = PendingAcquire.of(
             Connection.of(connection),
@@ -97,6 +105,8 @@ class BlockingThrottling(ABC):
             input_tokens=input_tokens,
             output_tokens=output_tokens,
             request_id=request_id,
+            defer_after=defer_after,
+            ticket=ticket,
         )
         return Permit(self._acquire(pending))
 
@@ -142,6 +152,8 @@ class BlockingThrottling(ABC):
         cost: int = 1,
         tokens: int | None = None,
         request_id: RequestId | None = None,
+        defer_after: float | None = None,
+        ticket: str | None = None,
     ) -> T:
         """Waits for a slot, calls ``fn`` once and returns its result. If ``fn`` raises, the slot
         stays used.
@@ -155,6 +167,8 @@ class BlockingThrottling(ABC):
             cost=cost,
             tokens=tokens,
             request_id=request_id,
+            defer_after=defer_after,
+            ticket=ticket,
         ) as permit:
             permit.start()
             return fn()
@@ -213,6 +227,8 @@ class AsyncThrottling(ABC):
         input_tokens: int | None = None,
         output_tokens: int | None = None,
         request_id: RequestId | None = None,
+        defer_after: float | None = None,
+        ticket: str | None = None,
     ) -> Acquiring:
         """Waits for a slot: ``async with client.acquire(connection) as permit:``, or ``permit =
         await client.acquire(connection)``.
@@ -228,6 +244,8 @@ class AsyncThrottling(ABC):
             input_tokens=input_tokens,
             output_tokens=output_tokens,
             request_id=request_id,
+            defer_after=defer_after,
+            ticket=ticket,
         )
 
         async def acquire() -> AsyncPermit:
@@ -273,6 +291,8 @@ class AsyncThrottling(ABC):
         cost: int = 1,
         tokens: int | None = None,
         request_id: RequestId | None = None,
+        defer_after: float | None = None,
+        ticket: str | None = None,
     ) -> T:
         """Waits for a slot, awaits ``fn()`` once and returns its result. If it raises, the slot
         stays used.
@@ -286,6 +306,8 @@ class AsyncThrottling(ABC):
             cost=cost,
             tokens=tokens,
             request_id=request_id,
+            defer_after=defer_after,
+            ticket=ticket,
         ) as permit:
             permit.start()
             return await _await_result(fn())
