@@ -12,6 +12,7 @@ from typing import Any, Literal, TypeVar
 
 from . import _check
 from ._deprecated import FormerRequestId
+from ._job import current_job, niceness_for
 from ._pending import PendingAcquire
 from .connection import Connection, ConnectionLike
 from .errors import NotNow, Unavailable
@@ -95,7 +96,8 @@ class BlockingThrottling(ABC):
             takes. If it is damaged, for another connection or more than an hour overdue, the
             request fails with :class:`~turnstile.InvalidInput` for the field ``ticket``.
         """
-        pending = PendingAcquire.of(
+        create = partial(
+            PendingAcquire.of,
             Connection.of(connection),
             timeout=timeout,
             max_wait=max_wait,
@@ -108,7 +110,9 @@ class BlockingThrottling(ABC):
             defer_after=defer_after,
             ticket=ticket,
         )
-        return Permit(self._acquire(pending))
+        job = current_job()
+        slot = self._acquire(create()) if job is None else job.acquire(create, self._acquire)
+        return Permit(slot)
 
     def try_acquire(
         self,
@@ -126,10 +130,11 @@ class BlockingThrottling(ABC):
         Raises :class:`~turnstile.Unavailable` if no node answers within 1 s, or at once if no node
         is reachable.
         """
+        connection = Connection.of(connection)
         pending = PendingAcquire.of(
-            Connection.of(connection),
+            connection,
             is_try=True,
-            niceness=niceness,
+            niceness=niceness_for(connection, niceness),
             cost=cost,
             tokens=tokens,
             input_tokens=input_tokens,
@@ -249,6 +254,9 @@ class AsyncThrottling(ABC):
         )
 
         async def acquire() -> AsyncPermit:
+            job = current_job()
+            if job is not None:
+                return AsyncPermit(await job.acquire_async(create, self._acquire))
             return AsyncPermit(await self._acquire(create()))
 
         return Acquiring(acquire())
@@ -265,10 +273,11 @@ class AsyncThrottling(ABC):
         request_id: RequestId | None = None,
     ) -> AsyncPermit | None:
         """Same as :meth:`BlockingThrottling.try_acquire`."""
+        connection = Connection.of(connection)
         pending = PendingAcquire.of(
-            Connection.of(connection),
+            connection,
             is_try=True,
-            niceness=niceness,
+            niceness=niceness_for(connection, niceness),
             cost=cost,
             tokens=tokens,
             input_tokens=input_tokens,
