@@ -25,6 +25,24 @@ export interface RateLimit {
    * Default: 0.5 % of the window, at least 0.01 and at most 0.1, plus 1/2000 of the window.
    */
   guardSeconds?: number | undefined;
+  /** Room that is kept for urgent requests. Default: none. */
+  headroom?: Headroom | undefined;
+}
+
+/** Room that a limit keeps for urgent requests: those with a niceness of at most `upToNiceness`. */
+export interface Headroom {
+  /**
+   * Units or tokens that must stay free after any other request; less than `requestCount`.
+   * Default: 0.
+   */
+  reserve?: number | undefined;
+  /** Highest niceness that counts as urgent. Default: 0. */
+  upToNiceness?: number | undefined;
+  /**
+   * Whether other requests are spread evenly: no faster than `requestCount` per `windowSeconds`.
+   * Default: `false`.
+   */
+  pace?: boolean | undefined;
 }
 
 interface ConnectionBase {
@@ -104,6 +122,18 @@ export interface AcquireOptions extends TryOptions {
    * `NotNowError` as soon as its wait is known to be longer. Default: any wait.
    */
   maxWaitSeconds?: number | undefined;
+  /**
+   * Longest time to wait in this process, in seconds, 0 to 2,592,000 (30 days). If the wait is
+   * longer, the request rejects with `DeferredError`, whose `ticket` keeps its place. Not allowed
+   * together with `maxWaitSeconds`. Default: the request is never deferred.
+   */
+  deferAfterSeconds?: number | undefined;
+  /**
+   * The `ticket` of a `DeferredError` for the same connection. The request takes the place of the
+   * deferred one. A ticket that is damaged, is for another connection or is more than an hour
+   * overdue rejects with `InvalidRequestError`, whose `field` is `"ticket"`.
+   */
+  ticket?: string | undefined;
 }
 
 /** The tokens that a call has used, each 0 to 4,294,967,295. At least one field must be set. */

@@ -68,6 +68,23 @@ export class InvalidRequestError extends ThrottleError {}
 /** The wait is longer than `maxWaitSeconds`. Retry after `retryAfterSeconds`. */
 export class NotNowError extends ThrottleError {}
 
+/**
+ * The wait is longer than `deferAfterSeconds`. Send the request again after `retryAfterSeconds`,
+ * with `ticket`, and it has its former place in the queue.
+ */
+export class DeferredError extends NotNowError {
+  /** Text that stands for the request's place. Any process can use it, at any node. */
+  readonly ticket: string;
+  /** Estimated seconds until the request's turn. */
+  declare readonly retryAfterSeconds: number;
+
+  constructor(message: string, details: { ticket: string; retryAfterSeconds: number }) {
+    const { ticket, retryAfterSeconds } = details;
+    super(message, { code: "RESOURCE_EXHAUSTED", reason: "DEFERRED", retryAfterSeconds });
+    this.ticket = ticket;
+  }
+}
+
 /** `timeoutSeconds` passed before a slot was free. Nothing was charged. */
 export class DeadlineExceededError extends ThrottleError {}
 

@@ -9,18 +9,21 @@ import type {
   Algorithm,
   Connection,
   Dimension,
+  Headroom,
   OnUnreachable,
   RateLimit,
   TryOptions,
   Usage,
 } from "./connection.js";
 import { nanosOf } from "./duration.js";
+import { InvalidRequestError } from "./errors.js";
 import { warnOfNearMisses } from "./near_misses.js";
 
 const MAX_U32 = 0xffff_ffff;
 const MAX_TEXT_BYTES = 256;
 /** Number of characters of an oversize text that its error repeats. */
 const MAX_SHOWN_CHARS = 32;
+const MAX_TICKET_BYTES = 128;
 const MAX_LIMITS = 8;
 const MAX_MARGIN_SECONDS = 60;
 const MAX_WAIT_SECONDS = 30 * 24 * 3600;
@@ -46,7 +49,9 @@ const LIMIT_FIELDS: readonly (keyof RateLimit)[] = [
   "algorithm",
   "deliveryBoundSeconds",
   "guardSeconds",
+  "headroom",
 ];
+const HEADROOM_FIELDS: readonly (keyof Headroom)[] = ["reserve", "upToNiceness", "pace"];
 const TRY_OPTIONS: readonly (keyof TryOptions)[] = [
   "signal",
   "niceness",
@@ -60,6 +65,8 @@ const ACQUIRE_OPTIONS: readonly (keyof AcquireOptions)[] = [
   ...TRY_OPTIONS,
   "timeoutSeconds",
   "maxWaitSeconds",
+  "deferAfterSeconds",
+  "ticket",
 ];
 
 /** A valid limit. */
@@ -70,6 +77,14 @@ export interface ParsedLimit {
   readonly algorithm: Algorithm;
   readonly deliveryBoundNanos: bigint | undefined;
   readonly guardNanos: bigint | undefined;
+  readonly headroom: ParsedHeadroom | undefined;
+}
+
+/** Valid headroom: its reserve is less than the count of its limit. */
+export interface ParsedHeadroom {
+  readonly reserve: number;
+  readonly upToNiceness: number;
+  readonly pace: boolean;
 }
 
 /** The cost of a request. Token counts that the caller leaves out are `undefined`. */
@@ -89,6 +104,8 @@ export interface ParsedRequest {
   readonly cost: ParsedCost;
   readonly timeoutNanos: bigint | undefined;
   readonly maxWaitNanos: bigint | undefined;
+  readonly deferAfterNanos: bigint | undefined;
+  readonly ticket: string | undefined;
   readonly requestId: string;
   /** Whether the caller has set the id. Otherwise it is random. */
   readonly hasCallerId: boolean;
@@ -116,6 +133,11 @@ function parse(connection: unknown, options: unknown, known: readonly string[]):
   const fields = object("connection", connection);
   const extra = parseOptions(options, known);
   if ((extra["niceness"] ?? fields["niceness"]) === undefined) warnOfNearMisses(fields);
+  if (extra["deferAfterSeconds"] !== undefined && extra["maxWaitSeconds"] !== undefined) {
+    throw new TypeError(
+      "deferAfterSeconds and maxWaitSeconds are both set: a request has only one of them",
+    );
+  }
   return {
     platform: name("platform", fields["platform"]),
     connection: name("connection", fields["connection"]),
@@ -131,10 +153,17 @@ function parse(connection: unknown, options: unknown, known: readonly string[]):
     maxWaitNanos: optional(extra["maxWaitSeconds"], (value) =>
       duration("maxWaitSeconds", value, 0, MAX_WAIT_SECONDS),
     ),
+    deferAfterNanos: optional(extra["deferAfterSeconds"], parseDeferAfter),
+    ticket: optional(extra["ticket"], ticket),
     requestId: optional(extra["requestId"], (value) => text("requestId", value)) ?? randomUUID(),
     hasCallerId: extra["requestId"] !== undefined,
     signal: optional(extra["signal"], signal),
   };
+}
+
+/** Parses the option `deferAfterSeconds`, and returns it in nanoseconds. */
+export function parseDeferAfter(value: unknown): bigint {
+  return duration("deferAfterSeconds", value, 0, MAX_WAIT_SECONDS);
 }
 
 /** Parses the arguments of `tryThrottle`. */
@@ -220,8 +249,9 @@ function limit(field: string, value: unknown): ParsedLimit {
   const path = (part: keyof RateLimit) => `${field}.${part}`;
   const margin = (part: "deliveryBoundSeconds" | "guardSeconds") =>
     optional(fields[part], (value) => duration(path(part), value, 0, MAX_MARGIN_SECONDS));
+  const count = integer(path("requestCount"), fields["requestCount"], 1);
   return {
-    count: integer(path("requestCount"), fields["requestCount"], 1),
+    count,
     windowNanos: duration(
       path("windowSeconds"),
       fields["windowSeconds"],
@@ -232,7 +262,39 @@ function limit(field: string, value: unknown): ParsedLimit {
     algorithm: oneOf(path("algorithm"), fields["algorithm"] ?? "sliding_window", ALGORITHMS),
     deliveryBoundNanos: margin("deliveryBoundSeconds"),
     guardNanos: margin("guardSeconds"),
+    headroom: optional(fields["headroom"], (value) => headroom(path("headroom"), value, count)),
   };
+}
+
+function headroom(field: string, value: unknown, count: number): ParsedHeadroom {
+  const fields = object(field, value);
+  refuseUnknown(field, fields, HEADROOM_FIELDS);
+  const reserve = integer(`${field}.reserve`, fields["reserve"] ?? 0, 0);
+  if (reserve >= count) {
+    throw new RangeError(
+      `${field}.reserve is ${reserve}: it must be less than requestCount, which is ${count}`,
+    );
+  }
+  const upToNiceness = integer(`${field}.upToNiceness`, fields["upToNiceness"] ?? 0, 0);
+  const pace = fields["pace"] ?? false;
+  if (typeof pace !== "boolean")
+    throw new TypeError(`${field}.pace is ${show(pace)}: it must be true or false`);
+  return { reserve, upToNiceness, pace };
+}
+
+/** Only a node can read a ticket. A damaged one gets the same error here as it would there. */
+function ticket(value: unknown): string {
+  if (typeof value !== "string")
+    throw new TypeError(`ticket is ${show(value)}: it must be a string`);
+  const bytes = Buffer.byteLength(value);
+  if (bytes >= 1 && bytes <= MAX_TICKET_BYTES) return value;
+  const rule = `must be the unchanged ticket of a DeferredError, with 1 to ${MAX_TICKET_BYTES} bytes`;
+  throw new InvalidRequestError(`ticket has ${bytes} bytes: it ${rule}`, {
+    code: "INVALID_ARGUMENT",
+    reason: "BAD_INPUT",
+    field: "ticket",
+    rule,
+  });
 }
 
 function name(field: string, value: unknown): string {

@@ -3,13 +3,13 @@ import { resolve } from "node:path";
 import { onAbort } from "./abort.js";
 import { Identity, type Credentials } from "./credentials.js";
 import { secondsOf } from "./duration.js";
-import { throttleError, UnavailableError, type ThrottleError } from "./errors.js";
+import { DeferredError, throttleError, UnavailableError, type ThrottleError } from "./errors.js";
 import type { Permit } from "./permit.js";
 import { pauseConnection } from "./pause.js";
 import { parseOptions, type ConnectionKey, type ParsedRequest } from "./request.js";
 import { noNode } from "./session/node_calls.js";
 import { parseAddresses } from "./session/node_list.js";
-import type { AcquireListener } from "./session/pending_acquire.js";
+import type { AcquireListener, Refusal } from "./session/pending_acquire.js";
 import { OwnerSessions } from "./session/owner_sessions.js";
 import { expandHome, variable } from "./spelling.js";
 import { findBinary } from "./started/binary.js";
@@ -47,17 +47,17 @@ const TRY_TIMERS = 4;
 /** How long after `maxWaitSeconds` a node's answer may arrive. */
 const MAX_WAIT_GRACE_NANOS = 1_000_000_000n;
 
+/** How long after `deferAfterSeconds` it may arrive. A node waits 5 s for an owner. */
+const DEFER_GRACE_NANOS = 6_000_000_000n;
+
 /** The longest delay that `setTimeout` accepts. */
 const MAX_TIMER_MS = 0x7fff_ffff;
 
 /**
- * The result of a wait: the result of the started call, or the time until a slot may be free and
- * what blocks the request, or `"unreachable"` if no node answered.
+ * The result of a wait: the result of the started call, the refusal of a node, or `"unreachable"`
+ * if no node answered.
  */
-type WaitResult<T> =
-  | { readonly started: T }
-  | { readonly retryAfterNanos: bigint; readonly blockedBy: string }
-  | "unreachable";
+type WaitResult<T> = { readonly started: T } | Refusal | "unreachable";
 
 /** A client of a cluster. */
 export class Turnstile extends Throttler {
@@ -139,7 +139,7 @@ export class Turnstile extends Throttler {
   ): Promise<Awaited<T>> {
     const result = await this.#wait("wait", request, start);
     if (result === "unreachable") throw noNode("no node answered");
-    if ("retryAfterNanos" in result) throw notNow(result.retryAfterNanos, result.blockedBy);
+    if ("retryAfterNanos" in result) throw notNow(request, result);
     return await result.started;
   }
 
@@ -169,7 +169,7 @@ export class Turnstile extends Throttler {
       const cancel = () => {
         session.cancel(pending);
       };
-      const { signal, timeoutNanos, maxWaitNanos } = request;
+      const { signal, timeoutNanos, maxWaitNanos, deferAfterNanos } = request;
       if (signal !== undefined) {
         const onSignal = () => {
           cancel();
@@ -193,14 +193,16 @@ export class Turnstile extends Throttler {
         };
         wait.addCleanup(startTimer(timeoutNanos, onTimeout));
       }
-      if (maxWaitNanos !== undefined) {
+      const patience = maxWaitNanos ?? deferAfterNanos;
+      if (patience !== undefined) {
         // The node refuses the request itself. This timer is for the case that no node answers.
+        const grace = maxWaitNanos === undefined ? DEFER_GRACE_NANOS : MAX_WAIT_GRACE_NANOS;
         const onTimeout = () => {
-          const cause = causeSuffix(session.lastError);
+          const within = patienceOption(request) + causeSuffix(session.lastError);
           cancel();
-          wait.failed(session.fault() ?? noNode(`no node answered within maxWaitSeconds${cause}`));
+          wait.failed(session.fault() ?? noNode(`no node answered within ${within}`));
         };
-        wait.addCleanup(startTimer(maxWaitNanos + MAX_WAIT_GRACE_NANOS, onTimeout));
+        wait.addCleanup(startTimer(patience + grace, onTimeout));
       }
     });
   }
@@ -250,9 +252,9 @@ class Wait<T> implements AcquireListener {
     this.#resolve({ started: this.#start(permit) });
   }
 
-  throttled(retryAfterNanos: bigint, blockedBy: string): void {
+  throttled(refusal: Refusal): void {
     this.#cleanUp();
-    this.#resolve({ retryAfterNanos, blockedBy });
+    this.#resolve(refusal);
   }
 
   unreachable(): void {
@@ -295,11 +297,21 @@ function startTimer(nanos: bigint, callback: () => void, parts = 1): () => void 
   };
 }
 
-function notNow(retryAfterNanos: bigint, blockedBy: string): ThrottleError {
+function notNow(request: ParsedRequest, refusal: Refusal): ThrottleError {
+  const { retryAfterNanos, blockedBy, ticket } = refusal;
   const retryAfterSeconds = secondsOf(retryAfterNanos);
-  const message = `no slot within maxWaitSeconds: retry after ${retryAfterSeconds} s`;
+  const retry = ticket === "" ? "retry" : "retry with the ticket";
+  const message =
+    `no slot within ${patienceOption(request)}: ${retry} after ${retryAfterSeconds} s` +
+    (blockedBy === "" ? "" : ` (${blockedBy})`);
+  if (ticket !== "") return new DeferredError(message, { ticket, retryAfterSeconds });
   const details = { code: "RESOURCE_EXHAUSTED", reason: "NOT_NOW", retryAfterSeconds } as const;
-  return throttleError(blockedBy === "" ? message : `${message} (${blockedBy})`, details);
+  return throttleError(message, details);
+}
+
+/** The name of the option after which a node refuses a request. */
+function patienceOption({ deferAfterNanos }: ParsedRequest): string {
+  return deferAfterNanos === undefined ? "maxWaitSeconds" : "deferAfterSeconds";
 }
 
 function deadlineExceeded(timeoutNanos: bigint, lastError: string | undefined): ThrottleError {

@@ -35,7 +35,18 @@ test("niceness is optional and 0 by default", () => {
   assert.equal(parseRequest(rest, { niceness: 7 }).niceness, 7);
 });
 
+const withHeadroom = (headroom: unknown) => ({ ...good, rateLimit: { ...rateLimit, headroom } });
+
 const invalidArguments: [string, unknown, unknown, typeof TypeError | typeof RangeError][] = [
+  ["rateLimit.headroom", withHeadroom(1), {}, TypeError],
+  ["rateLimit.headroom.reserved", withHeadroom({ reserved: 1 }), {}, TypeError],
+  ["rateLimit.headroom.reserve", withHeadroom({ reserve: 3 }), {}, RangeError],
+  ["rateLimit.headroom.reserve", withHeadroom({ reserve: 0.02 }), {}, RangeError],
+  ["rateLimit.headroom.upToNiceness", withHeadroom({ upToNiceness: -1 }), {}, RangeError],
+  ["rateLimit.headroom.pace", withHeadroom({ pace: "true" }), {}, TypeError],
+  ["deferAfterSeconds", good, { deferAfterSeconds: -1 }, RangeError],
+  ["deferAfterSeconds", good, { deferAfterSeconds: 1, maxWaitSeconds: 1 }, TypeError],
+  ["ticket", good, { ticket: 1 }, TypeError],
   ["connection", undefined, {}, TypeError],
   ["platform", { ...good, platform: undefined }, {}, TypeError],
   ["platform", { ...good, platform: "" }, {}, RangeError],

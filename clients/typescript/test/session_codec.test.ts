@@ -104,6 +104,21 @@ test("an acquire is encoded with all arguments", () => {
   assert.equal(fromDuration(detailed.guard), SECOND / 2n);
 });
 
+test("an acquire is encoded with headroom, its ticket and the rest of its time to defer", () => {
+  const headroom = { reserve: 300, upToNiceness: 7, pace: true };
+  const rateLimit = { requestCount: 1000, windowSeconds: 1, headroom };
+  const connection = { platform: "slack", connection: "acme", rateLimit };
+  const written = encodeAcquire(parseRequest(connection, { deferAfterSeconds: 5, ticket: "t-1" }));
+  assert.deepEqual(written.limits[0]?.headroom, {
+    $typeName: "turnstile.v1.Headroom",
+    ...headroom,
+  });
+  assert.equal(written.ticket, "t-1");
+  assert.equal(written.deferAfter && fromDuration(written.deferAfter), 2n * SECOND);
+  const overdue = encodeAcquire(parseRequest(connection, { deferAfterSeconds: 1 }));
+  assert.equal(overdue.deferAfter && fromDuration(overdue.deferAfter), 0n);
+});
+
 test("a try is encoded without the fields of waiting requests", () => {
   const rateLimit = { requestCount: 1, windowSeconds: 1 };
   const request = parseRequest({ platform: "slack", connection: "acme", niceness: 0, rateLimit });

@@ -2,15 +2,21 @@ import type { ThrottleError } from "../errors.js";
 import { deliveryBoundOf, type ParsedRequest } from "../request.js";
 import type { SessionPermit } from "./session_permit.js";
 
+/** The answer of a node that has no slot for a request. */
+export interface Refusal {
+  /** Time until a slot may be free, or until the turn of a deferred request. */
+  readonly retryAfterNanos: bigint;
+  /** Description of what blocks the request. It may be empty. */
+  readonly blockedBy: string;
+  /** Ticket for the place of a deferred request. It is empty for any other request. */
+  readonly ticket: string;
+}
+
 /** Receives the one answer to an acquire. It gets none if the acquire is cancelled. */
 export interface AcquireListener {
   /** A slot was granted. The call must start synchronously, because its age was just checked. */
   granted(permit: SessionPermit): void;
-  /**
-   * No slot is free before `retryAfterNanos` have passed. `blockedBy` describes what blocks the
-   * request, or is empty.
-   */
-  throttled(retryAfterNanos: bigint, blockedBy: string): void;
+  throttled(refusal: Refusal): void;
   failed(error: ThrottleError): void;
 }
 

@@ -243,12 +243,13 @@ export class SessionClient implements LinkListener {
     if (message.case === "granted") return this.#onGranted(pending, message.value);
     switch (message.case) {
       case "throttled": {
-        const { retryAfter, blockedBy } = message.value;
+        const { retryAfter, blockedBy, ticket } = message.value;
         this.#onAnswer(pending);
-        pending.listener.throttled(
-          retryAfter === undefined ? 0n : fromDuration(retryAfter),
-          blockedBy === undefined ? "" : describeBlocker(blockedBy),
-        );
+        pending.listener.throttled({
+          retryAfterNanos: retryAfter === undefined ? 0n : fromDuration(retryAfter),
+          blockedBy: blockedBy === undefined ? "" : describeBlocker(blockedBy),
+          ticket,
+        });
         break;
       }
       case "failed":

@@ -15,6 +15,7 @@ import {
   ConnectionKeySchema,
   Dimension as WireDimension,
   DoneSchema,
+  HeadroomSchema,
   RateLimitSchema,
   SessionRequestSchema,
   StartedCallSchema,
@@ -48,6 +49,7 @@ const REQUEST = fieldNumbers(SessionRequestSchema);
 const ACQUIRE = fieldNumbers(AcquireSchema);
 const KEY = fieldNumbers(ConnectionKeySchema);
 const LIMIT = fieldNumbers(RateLimitSchema);
+const HEADROOM = fieldNumbers(HeadroomSchema);
 const DONE = fieldNumbers(DoneSchema);
 const STARTED = fieldNumbers(StartedSchema);
 const STARTED_CALL = fieldNumbers(StartedCallSchema);
@@ -90,6 +92,12 @@ export function writeAcquire(writer: BinaryWriter, pending: PendingAcquire, now:
     const left = request.maxWaitNanos - waited;
     writeDuration(writer, ACQUIRE.maxWait, left > 0n ? left : 0n);
   }
+  if (request.deferAfterNanos !== undefined) {
+    const left = request.deferAfterNanos - waited;
+    writeDuration(writer, ACQUIRE.deferAfter, left > 0n ? left : 0n);
+  }
+  if (request.ticket !== undefined)
+    writer.tag(ACQUIRE.ticket, LengthDelimited).string(request.ticket);
   const isReturning = mode === "wait" && pending.keepsPlace && waited > 0n;
   if (isReturning) writeDuration(writer, ACQUIRE.waited, waited);
   writer.join();
@@ -130,6 +138,13 @@ function writeLimit(writer: BinaryWriter, limit: ParsedLimit): void {
     writeDuration(writer, LIMIT.deliveryBound, limit.deliveryBoundNanos);
   }
   if (limit.guardNanos !== undefined) writeDuration(writer, LIMIT.guard, limit.guardNanos);
+  if (limit.headroom !== undefined) {
+    const { reserve, upToNiceness, pace } = limit.headroom;
+    writer.tag(LIMIT.headroom, LengthDelimited).fork();
+    writer.tag(HEADROOM.reserve, Varint).uint32(reserve);
+    writer.tag(HEADROOM.upToNiceness, Varint).uint32(upToNiceness);
+    writer.tag(HEADROOM.pace, Varint).bool(pace).join();
+  }
   writer.join();
 }
 

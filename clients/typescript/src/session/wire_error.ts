@@ -29,6 +29,8 @@ const FIELD_NAMES: Readonly<Record<string, string>> = {
   guard: "guardSeconds",
   timeout: "timeoutSeconds",
   max_wait: "maxWaitSeconds",
+  defer_after: "deferAfterSeconds",
+  up_to_niceness: "upToNiceness",
   request_id: "requestId",
   input_tokens: "inputTokens",
   output_tokens: "outputTokens",

@@ -14,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file turnstile/v1/throttle.proto.
  */
 export const file_turnstile_v1_throttle: GenFile = /*@__PURE__*/
-  fileDesc("Cht0dXJuc3RpbGUvdjEvdGhyb3R0bGUucHJvdG8SDHR1cm5zdGlsZS52MSI1Cg1Db25uZWN0aW9uS2V5EhAKCHBsYXRmb3JtGAEgASgJEhIKCmNvbm5lY3Rpb24YAiABKAkiggIKCVJhdGVMaW1pdBIVCg1yZXF1ZXN0X2NvdW50GAEgASgNEikKBndpbmRvdxgCIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIqCglkaW1lbnNpb24YAyABKA4yFy50dXJuc3RpbGUudjEuRGltZW5zaW9uEjEKDmRlbGl2ZXJ5X2JvdW5kGAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEigKBWd1YXJkGAUgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEioKCWFsZ29yaXRobRgGIAEoDjIXLnR1cm5zdGlsZS52MS5BbGdvcml0aG0irQMKB0FjcXVpcmUSEgoKcmVxdWVzdF9pZBgBIAEoCRIoCgNrZXkYAiABKAsyGy50dXJuc3RpbGUudjEuQ29ubmVjdGlvbktleRInCgZsaW1pdHMYAyADKAsyFy50dXJuc3RpbGUudjEuUmF0ZUxpbWl0EhAKCG5pY2VuZXNzGAQgASgNEhEKBGNvc3QYBSABKA1IAIgBARITCgZ0b2tlbnMYBiABKA1IAYgBARIZCgxpbnB1dF90b2tlbnMYCiABKA1IAogBARIaCg1vdXRwdXRfdG9rZW5zGAsgASgNSAOIAQESKgoHdGltZW91dBgHIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIrCghtYXhfd2FpdBgIIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIpCgZ3YWl0ZWQYCSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDwoHYXR0ZW1wdBgMIAEoBkIHCgVfY29zdEIJCgdfdG9rZW5zQg8KDV9pbnB1dF90b2tlbnNCEAoOX291dHB1dF90b2tlbnMiXwoGTWFyZ2luEisKCGRlbGl2ZXJ5GAEgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEigKBWd1YXJkGAIgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIoMCCgVHcmFudBISCgpyZXF1ZXN0X2lkGAEgASgJEg8KB2Fycml2YWwYAiABKAQSFAoMZ3JhbnRfbnVtYmVyGAMgASgEEikKBndhaXRlZBgEIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIvCgxzdGFydF93aXRoaW4YBSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SJAoGbWFyZ2luGAYgASgLMhQudHVybnN0aWxlLnYxLk1hcmdpbhIYChBvd25lcl9nZW5lcmF0aW9uGAcgASgGEhMKC3JlcXVldWVkX2F0GAggASgEEg4KBnBlcm1pdBgJIAEoDCJvCgdCbG9ja2VyEiYKBWxpbWl0GAEgASgLMhcudHVybnN0aWxlLnYxLlJhdGVMaW1pdBIpCgZvcmlnaW4YAiABKA4yGS50dXJuc3RpbGUudjEuTGltaXRPcmlnaW4SEQoJaXNfcGF1c2VkGAMgASgIIjgKDkFjcXVpcmVSZXF1ZXN0EiYKB2FjcXVpcmUYASABKAsyFS50dXJuc3RpbGUudjEuQWNxdWlyZSK4AQoPQWNxdWlyZVJlc3BvbnNlEiYKB291dGNvbWUYASABKA4yFS50dXJuc3RpbGUudjEuT3V0Y29tZRIiCgVncmFudBgCIAEoCzITLnR1cm5zdGlsZS52MS5HcmFudBIuCgtyZXRyeV9hZnRlchgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIpCgpibG9ja2VkX2J5GAQgASgLMhUudHVybnN0aWxlLnYxLkJsb2NrZXIiOwoRVHJ5QWNxdWlyZVJlcXVlc3QSJgoHYWNxdWlyZRgBIAEoCzIVLnR1cm5zdGlsZS52MS5BY3F1aXJlIrsBChJUcnlBY3F1aXJlUmVzcG9uc2USJgoHb3V0Y29tZRgBIAEoDjIVLnR1cm5zdGlsZS52MS5PdXRjb21lEiIKBWdyYW50GAIgASgLMhMudHVybnN0aWxlLnYxLkdyYW50Ei4KC3JldHJ5X2FmdGVyGAMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEikKCmJsb2NrZWRfYnkYBCABKAsyFS50dXJuc3RpbGUudjEuQmxvY2tlciIgCg5SZWxlYXNlUmVxdWVzdBIOCgZwZXJtaXQYASABKAwiEQoPUmVsZWFzZVJlc3BvbnNlIkYKEFJlY29uY2lsZVJlcXVlc3QSDgoGcGVybWl0GAEgASgMEiIKBXVzYWdlGAIgASgLMhMudHVybnN0aWxlLnYxLlVzYWdlIoEBCgVVc2FnZRITCgZ0b2tlbnMYASABKA1IAIgBARIZCgxpbnB1dF90b2tlbnMYAiABKA1IAYgBARIaCg1vdXRwdXRfdG9rZW5zGAMgASgNSAKIAQFCCQoHX3Rva2Vuc0IPCg1faW5wdXRfdG9rZW5zQhAKDl9vdXRwdXRfdG9rZW5zIkkKClRva2VuQ291bnQSDgoGdG9rZW5zGAEgASgEEhQKDGlucHV0X3Rva2VucxgCIAEoBBIVCg1vdXRwdXRfdG9rZW5zGAMgASgEImoKEVJlY29uY2lsZVJlc3BvbnNlEioKCHJlZnVuZGVkGAEgASgLMhgudHVybnN0aWxlLnYxLlRva2VuQ291bnQSKQoHb3ZlcmFnZRgCIAEoCzIYLnR1cm5zdGlsZS52MS5Ub2tlbkNvdW50Ik4KDkV4cGxhaW5SZXF1ZXN0EigKA2tleRgBIAEoCzIbLnR1cm5zdGlsZS52MS5Db25uZWN0aW9uS2V5EhIKCnJlcXVlc3RfaWQYAiABKAkirAEKD0V4cGxhaW5SZXNwb25zZRIQCghwb3NpdGlvbhgBIAEoBBIpCgVhaGVhZBgCIAMoCzIaLnR1cm5zdGlsZS52MS5XYWl0aW5nQ291bnQSMQoOZXN0aW1hdGVkX3dhaXQYAyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKQoGd2FpdGVkGAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIi8KDFdhaXRpbmdDb3VudBIQCghuaWNlbmVzcxgBIAEoDRINCgVjb3VudBgCIAEoBCLuAgoOU2Vzc2lvblJlcXVlc3QSGAoLc3RhbXBfbmFub3MYASABKARIAYgBARIoCgdhY3F1aXJlGAIgASgLMhUudHVybnN0aWxlLnYxLkFjcXVpcmVIABIsCgt0cnlfYWNxdWlyZRgDIAEoCzIVLnR1cm5zdGlsZS52MS5BY3F1aXJlSAASJgoGY2FuY2VsGAQgASgLMhQudHVybnN0aWxlLnYxLkNhbmNlbEgAEiIKBGRvbmUYBSABKAsyEi50dXJuc3RpbGUudjEuRG9uZUgAEisKCWdpdmVfYmFjaxgGIAEoCzIWLnR1cm5zdGlsZS52MS5HaXZlQmFja0gAEiwKCXJlY29uY2lsZRgHIAEoCzIXLnR1cm5zdGlsZS52MS5SZWNvbmNpbGVIABIoCgdzdGFydGVkGAggASgLMhUudHVybnN0aWxlLnYxLlN0YXJ0ZWRIAEIJCgdtZXNzYWdlQg4KDF9zdGFtcF9uYW5vcyIzCgdTdGFydGVkEigKBWNhbGxzGAEgAygLMhkudHVybnN0aWxlLnYxLlN0YXJ0ZWRDYWxsIkkKC1N0YXJ0ZWRDYWxsEhIKCnJlcXVlc3RfaWQYASABKAkSJgoDYWdlGAIgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIhwKBkNhbmNlbBISCgpyZXF1ZXN0X2lkGAEgASgJIkoKBERvbmUSEgoKcmVxdWVzdF9pZBgBIAEoCRIuCgtzdGFydGVkX2FnZRgCIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiIeCghHaXZlQmFjaxISCgpyZXF1ZXN0X2lkGAEgASgJInMKCVJlY29uY2lsZRISCgpyZXF1ZXN0X2lkGAEgASgJEiIKBXVzYWdlGAIgASgLMhMudHVybnN0aWxlLnYxLlVzYWdlEi4KC3N0YXJ0ZWRfYWdlGAMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIo0CCg9TZXNzaW9uUmVzcG9uc2USEgoKcmVxdWVzdF9pZBgBIAEoCRIoCgdncmFudGVkGAIgASgLMhUudHVybnN0aWxlLnYxLkdyYW50ZWRIABIsCgl0aHJvdHRsZWQYAyABKAsyFy50dXJuc3RpbGUudjEuVGhyb3R0bGVkSAASJgoGZmFpbGVkGAQgASgLMhQudHVybnN0aWxlLnYxLkZhaWxlZEgAEiQKBWVuZGVkGAUgASgLMhMudHVybnN0aWxlLnYxLkVuZGVkSAASNQoKcmVjb25jaWxlZBgGIAEoCzIfLnR1cm5zdGlsZS52MS5SZWNvbmNpbGVSZXNwb25zZUgAQgkKB21lc3NhZ2UiqQEKB0dyYW50ZWQSIgoFZ3JhbnQYASABKAsyEy50dXJuc3RpbGUudjEuR3JhbnQSGAoLc3RhbXBfbmFub3MYAiABKARIAIgBARImCgNhZ2UYAyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SFAoMcmVwb3J0X3N0YXJ0GAQgASgIEhIKCm93bmVyX25vZGUYBSABKAZCDgoMX3N0YW1wX25hbm9zImYKCVRocm90dGxlZBIuCgtyZXRyeV9hZnRlchgBIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIpCgpibG9ja2VkX2J5GAIgASgLMhUudHVybnN0aWxlLnYxLkJsb2NrZXIiPwoGRmFpbGVkEgwKBGNvZGUYASABKAUSDwoHbWVzc2FnZRgCIAEoCRIWCg5zdGF0dXNfZGV0YWlscxgDIAEoDCIHCgVFbmRlZCqKAQoJRGltZW5zaW9uEhkKFURJTUVOU0lPTl9VTlNQRUNJRklFRBAAEhMKD0RJTUVOU0lPTl9VTklUUxABEhQKEERJTUVOU0lPTl9UT0tFTlMQAhIaChZESU1FTlNJT05fSU5QVVRfVE9LRU5TEAMSGwoXRElNRU5TSU9OX09VVFBVVF9UT0tFTlMQBCq3AQoJQWxnb3JpdGhtEhkKFUFMR09SSVRITV9VTlNQRUNJRklFRBAAEhwKGEFMR09SSVRITV9TTElESU5HX1dJTkRPVxABEhoKFkFMR09SSVRITV9UT0tFTl9CVUNLRVQQAhIaChZBTEdPUklUSE1fTEVBS1lfQlVDS0VUEAMSGgoWQUxHT1JJVEhNX0dDUkFfVklSVFVBTBAEEh0KGUFMR09SSVRITV9HQ1JBX0NPTlRJTlVPVVMQBSp/CgtMaW1pdE9yaWdpbhIcChhMSU1JVF9PUklHSU5fVU5TUEVDSUZJRUQQABIYChRMSU1JVF9PUklHSU5fUkVRVUVTVBABEh0KGUxJTUlUX09SSUdJTl9PVEhFUl9DQUxMRVIQAhIZChVMSU1JVF9PUklHSU5fT1BFUkFUT1IQAypOCgdPdXRjb21lEhcKE09VVENPTUVfVU5TUEVDSUZJRUQQABITCg9PVVRDT01FX0dSQU5URUQQARIVChFPVVRDT01FX1RIUk9UVExFRBACMtQDCg9UaHJvdHRsZVNlcnZpY2USRgoHQWNxdWlyZRIcLnR1cm5zdGlsZS52MS5BY3F1aXJlUmVxdWVzdBodLnR1cm5zdGlsZS52MS5BY3F1aXJlUmVzcG9uc2USTwoKVHJ5QWNxdWlyZRIfLnR1cm5zdGlsZS52MS5UcnlBY3F1aXJlUmVxdWVzdBogLnR1cm5zdGlsZS52MS5UcnlBY3F1aXJlUmVzcG9uc2USRgoHUmVsZWFzZRIcLnR1cm5zdGlsZS52MS5SZWxlYXNlUmVxdWVzdBodLnR1cm5zdGlsZS52MS5SZWxlYXNlUmVzcG9uc2USTAoJUmVjb25jaWxlEh4udHVybnN0aWxlLnYxLlJlY29uY2lsZVJlcXVlc3QaHy50dXJuc3RpbGUudjEuUmVjb25jaWxlUmVzcG9uc2USRgoHRXhwbGFpbhIcLnR1cm5zdGlsZS52MS5FeHBsYWluUmVxdWVzdBodLnR1cm5zdGlsZS52MS5FeHBsYWluUmVzcG9uc2USSgoHU2Vzc2lvbhIcLnR1cm5zdGlsZS52MS5TZXNzaW9uUmVxdWVzdBodLnR1cm5zdGlsZS52MS5TZXNzaW9uUmVzcG9uc2UoATABYgZwcm90bzM", [file_google_protobuf_duration]);
+  fileDesc("Cht0dXJuc3RpbGUvdjEvdGhyb3R0bGUucHJvdG8SDHR1cm5zdGlsZS52MSI1Cg1Db25uZWN0aW9uS2V5EhAKCHBsYXRmb3JtGAEgASgJEhIKCmNvbm5lY3Rpb24YAiABKAkirAIKCVJhdGVMaW1pdBIVCg1yZXF1ZXN0X2NvdW50GAEgASgNEikKBndpbmRvdxgCIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIqCglkaW1lbnNpb24YAyABKA4yFy50dXJuc3RpbGUudjEuRGltZW5zaW9uEjEKDmRlbGl2ZXJ5X2JvdW5kGAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEigKBWd1YXJkGAUgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEioKCWFsZ29yaXRobRgGIAEoDjIXLnR1cm5zdGlsZS52MS5BbGdvcml0aG0SKAoIaGVhZHJvb20YByABKAsyFi50dXJuc3RpbGUudjEuSGVhZHJvb20iQQoISGVhZHJvb20SDwoHcmVzZXJ2ZRgBIAEoDRIWCg51cF90b19uaWNlbmVzcxgCIAEoDRIMCgRwYWNlGAMgASgIIu0DCgdBY3F1aXJlEhIKCnJlcXVlc3RfaWQYASABKAkSKAoDa2V5GAIgASgLMhsudHVybnN0aWxlLnYxLkNvbm5lY3Rpb25LZXkSJwoGbGltaXRzGAMgAygLMhcudHVybnN0aWxlLnYxLlJhdGVMaW1pdBIQCghuaWNlbmVzcxgEIAEoDRIRCgRjb3N0GAUgASgNSACIAQESEwoGdG9rZW5zGAYgASgNSAGIAQESGQoMaW5wdXRfdG9rZW5zGAogASgNSAKIAQESGgoNb3V0cHV0X3Rva2VucxgLIAEoDUgDiAEBEioKB3RpbWVvdXQYByABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKwoIbWF4X3dhaXQYCCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKQoGd2FpdGVkGAkgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEg8KB2F0dGVtcHQYDCABKAYSLgoLZGVmZXJfYWZ0ZXIYDSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDgoGdGlja2V0GA4gASgJQgcKBV9jb3N0QgkKB190b2tlbnNCDwoNX2lucHV0X3Rva2Vuc0IQCg5fb3V0cHV0X3Rva2VucyJfCgZNYXJnaW4SKwoIZGVsaXZlcnkYASABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKAoFZ3VhcmQYAiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24igwIKBUdyYW50EhIKCnJlcXVlc3RfaWQYASABKAkSDwoHYXJyaXZhbBgCIAEoBBIUCgxncmFudF9udW1iZXIYAyABKAQSKQoGd2FpdGVkGAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi8KDHN0YXJ0X3dpdGhpbhgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIkCgZtYXJnaW4YBiABKAsyFC50dXJuc3RpbGUudjEuTWFyZ2luEhgKEG93bmVyX2dlbmVyYXRpb24YByABKAYSEwoLcmVxdWV1ZWRfYXQYCCABKAQSDgoGcGVybWl0GAkgASgMIm8KB0Jsb2NrZXISJgoFbGltaXQYASABKAsyFy50dXJuc3RpbGUudjEuUmF0ZUxpbWl0EikKBm9yaWdpbhgCIAEoDjIZLnR1cm5zdGlsZS52MS5MaW1pdE9yaWdpbhIRCglpc19wYXVzZWQYAyABKAgiOAoOQWNxdWlyZVJlcXVlc3QSJgoHYWNxdWlyZRgBIAEoCzIVLnR1cm5zdGlsZS52MS5BY3F1aXJlIsgBCg9BY3F1aXJlUmVzcG9uc2USJgoHb3V0Y29tZRgBIAEoDjIVLnR1cm5zdGlsZS52MS5PdXRjb21lEiIKBWdyYW50GAIgASgLMhMudHVybnN0aWxlLnYxLkdyYW50Ei4KC3JldHJ5X2FmdGVyGAMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEikKCmJsb2NrZWRfYnkYBCABKAsyFS50dXJuc3RpbGUudjEuQmxvY2tlchIOCgZ0aWNrZXQYBSABKAkiOwoRVHJ5QWNxdWlyZVJlcXVlc3QSJgoHYWNxdWlyZRgBIAEoCzIVLnR1cm5zdGlsZS52MS5BY3F1aXJlIrsBChJUcnlBY3F1aXJlUmVzcG9uc2USJgoHb3V0Y29tZRgBIAEoDjIVLnR1cm5zdGlsZS52MS5PdXRjb21lEiIKBWdyYW50GAIgASgLMhMudHVybnN0aWxlLnYxLkdyYW50Ei4KC3JldHJ5X2FmdGVyGAMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEikKCmJsb2NrZWRfYnkYBCABKAsyFS50dXJuc3RpbGUudjEuQmxvY2tlciIgCg5SZWxlYXNlUmVxdWVzdBIOCgZwZXJtaXQYASABKAwiEQoPUmVsZWFzZVJlc3BvbnNlIkYKEFJlY29uY2lsZVJlcXVlc3QSDgoGcGVybWl0GAEgASgMEiIKBXVzYWdlGAIgASgLMhMudHVybnN0aWxlLnYxLlVzYWdlIoEBCgVVc2FnZRITCgZ0b2tlbnMYASABKA1IAIgBARIZCgxpbnB1dF90b2tlbnMYAiABKA1IAYgBARIaCg1vdXRwdXRfdG9rZW5zGAMgASgNSAKIAQFCCQoHX3Rva2Vuc0IPCg1faW5wdXRfdG9rZW5zQhAKDl9vdXRwdXRfdG9rZW5zIkkKClRva2VuQ291bnQSDgoGdG9rZW5zGAEgASgEEhQKDGlucHV0X3Rva2VucxgCIAEoBBIVCg1vdXRwdXRfdG9rZW5zGAMgASgEImoKEVJlY29uY2lsZVJlc3BvbnNlEioKCHJlZnVuZGVkGAEgASgLMhgudHVybnN0aWxlLnYxLlRva2VuQ291bnQSKQoHb3ZlcmFnZRgCIAEoCzIYLnR1cm5zdGlsZS52MS5Ub2tlbkNvdW50Ik4KDkV4cGxhaW5SZXF1ZXN0EigKA2tleRgBIAEoCzIbLnR1cm5zdGlsZS52MS5Db25uZWN0aW9uS2V5EhIKCnJlcXVlc3RfaWQYAiABKAkixAEKD0V4cGxhaW5SZXNwb25zZRIQCghwb3NpdGlvbhgBIAEoBBIpCgVhaGVhZBgCIAMoCzIaLnR1cm5zdGlsZS52MS5XYWl0aW5nQ291bnQSMQoOZXN0aW1hdGVkX3dhaXQYAyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKQoGd2FpdGVkGAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhYKDmRlZmVycmVkX2FoZWFkGAUgASgEIi8KDFdhaXRpbmdDb3VudBIQCghuaWNlbmVzcxgBIAEoDRINCgVjb3VudBgCIAEoBCLuAgoOU2Vzc2lvblJlcXVlc3QSGAoLc3RhbXBfbmFub3MYASABKARIAYgBARIoCgdhY3F1aXJlGAIgASgLMhUudHVybnN0aWxlLnYxLkFjcXVpcmVIABIsCgt0cnlfYWNxdWlyZRgDIAEoCzIVLnR1cm5zdGlsZS52MS5BY3F1aXJlSAASJgoGY2FuY2VsGAQgASgLMhQudHVybnN0aWxlLnYxLkNhbmNlbEgAEiIKBGRvbmUYBSABKAsyEi50dXJuc3RpbGUudjEuRG9uZUgAEisKCWdpdmVfYmFjaxgGIAEoCzIWLnR1cm5zdGlsZS52MS5HaXZlQmFja0gAEiwKCXJlY29uY2lsZRgHIAEoCzIXLnR1cm5zdGlsZS52MS5SZWNvbmNpbGVIABIoCgdzdGFydGVkGAggASgLMhUudHVybnN0aWxlLnYxLlN0YXJ0ZWRIAEIJCgdtZXNzYWdlQg4KDF9zdGFtcF9uYW5vcyIzCgdTdGFydGVkEigKBWNhbGxzGAEgAygLMhkudHVybnN0aWxlLnYxLlN0YXJ0ZWRDYWxsInYKC1N0YXJ0ZWRDYWxsEhIKCnJlcXVlc3RfaWQYASABKAkSJgoDYWdlGAIgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEisKCGR1cmF0aW9uGAMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIhwKBkNhbmNlbBISCgpyZXF1ZXN0X2lkGAEgASgJIncKBERvbmUSEgoKcmVxdWVzdF9pZBgBIAEoCRIuCgtzdGFydGVkX2FnZRgCIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIrCghkdXJhdGlvbhgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiIeCghHaXZlQmFjaxISCgpyZXF1ZXN0X2lkGAEgASgJIqABCglSZWNvbmNpbGUSEgoKcmVxdWVzdF9pZBgBIAEoCRIiCgV1c2FnZRgCIAEoCzITLnR1cm5zdGlsZS52MS5Vc2FnZRIuCgtzdGFydGVkX2FnZRgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIrCghkdXJhdGlvbhgEIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiKNAgoPU2Vzc2lvblJlc3BvbnNlEhIKCnJlcXVlc3RfaWQYASABKAkSKAoHZ3JhbnRlZBgCIAEoCzIVLnR1cm5zdGlsZS52MS5HcmFudGVkSAASLAoJdGhyb3R0bGVkGAMgASgLMhcudHVybnN0aWxlLnYxLlRocm90dGxlZEgAEiYKBmZhaWxlZBgEIAEoCzIULnR1cm5zdGlsZS52MS5GYWlsZWRIABIkCgVlbmRlZBgFIAEoCzITLnR1cm5zdGlsZS52MS5FbmRlZEgAEjUKCnJlY29uY2lsZWQYBiABKAsyHy50dXJuc3RpbGUudjEuUmVjb25jaWxlUmVzcG9uc2VIAEIJCgdtZXNzYWdlItsBCgdHcmFudGVkEiIKBWdyYW50GAEgASgLMhMudHVybnN0aWxlLnYxLkdyYW50EhgKC3N0YW1wX25hbm9zGAIgASgESACIAQESJgoDYWdlGAMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhQKDHJlcG9ydF9zdGFydBgEIAEoCBISCgpvd25lcl9ub2RlGAUgASgGEjAKDXJlcG9ydF93aXRoaW4YBiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb25CDgoMX3N0YW1wX25hbm9zInYKCVRocm90dGxlZBIuCgtyZXRyeV9hZnRlchgBIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIpCgpibG9ja2VkX2J5GAIgASgLMhUudHVybnN0aWxlLnYxLkJsb2NrZXISDgoGdGlja2V0GAMgASgJIj8KBkZhaWxlZBIMCgRjb2RlGAEgASgFEg8KB21lc3NhZ2UYAiABKAkSFgoOc3RhdHVzX2RldGFpbHMYAyABKAwiBwoFRW5kZWQqigEKCURpbWVuc2lvbhIZChVESU1FTlNJT05fVU5TUEVDSUZJRUQQABITCg9ESU1FTlNJT05fVU5JVFMQARIUChBESU1FTlNJT05fVE9LRU5TEAISGgoWRElNRU5TSU9OX0lOUFVUX1RPS0VOUxADEhsKF0RJTUVOU0lPTl9PVVRQVVRfVE9LRU5TEAQqtwEKCUFsZ29yaXRobRIZChVBTEdPUklUSE1fVU5TUEVDSUZJRUQQABIcChhBTEdPUklUSE1fU0xJRElOR19XSU5ET1cQARIaChZBTEdPUklUSE1fVE9LRU5fQlVDS0VUEAISGgoWQUxHT1JJVEhNX0xFQUtZX0JVQ0tFVBADEhoKFkFMR09SSVRITV9HQ1JBX1ZJUlRVQUwQBBIdChlBTEdPUklUSE1fR0NSQV9DT05USU5VT1VTEAUqfwoLTGltaXRPcmlnaW4SHAoYTElNSVRfT1JJR0lOX1VOU1BFQ0lGSUVEEAASGAoUTElNSVRfT1JJR0lOX1JFUVVFU1QQARIdChlMSU1JVF9PUklHSU5fT1RIRVJfQ0FMTEVSEAISGQoVTElNSVRfT1JJR0lOX09QRVJBVE9SEAMqZAoHT3V0Y29tZRIXChNPVVRDT01FX1VOU1BFQ0lGSUVEEAASEwoPT1VUQ09NRV9HUkFOVEVEEAESFQoRT1VUQ09NRV9USFJPVFRMRUQQAhIUChBPVVRDT01FX0RFRkVSUkVEEAMy1AMKD1Rocm90dGxlU2VydmljZRJGCgdBY3F1aXJlEhwudHVybnN0aWxlLnYxLkFjcXVpcmVSZXF1ZXN0Gh0udHVybnN0aWxlLnYxLkFjcXVpcmVSZXNwb25zZRJPCgpUcnlBY3F1aXJlEh8udHVybnN0aWxlLnYxLlRyeUFjcXVpcmVSZXF1ZXN0GiAudHVybnN0aWxlLnYxLlRyeUFjcXVpcmVSZXNwb25zZRJGCgdSZWxlYXNlEhwudHVybnN0aWxlLnYxLlJlbGVhc2VSZXF1ZXN0Gh0udHVybnN0aWxlLnYxLlJlbGVhc2VSZXNwb25zZRJMCglSZWNvbmNpbGUSHi50dXJuc3RpbGUudjEuUmVjb25jaWxlUmVxdWVzdBofLnR1cm5zdGlsZS52MS5SZWNvbmNpbGVSZXNwb25zZRJGCgdFeHBsYWluEhwudHVybnN0aWxlLnYxLkV4cGxhaW5SZXF1ZXN0Gh0udHVybnN0aWxlLnYxLkV4cGxhaW5SZXNwb25zZRJKCgdTZXNzaW9uEhwudHVybnN0aWxlLnYxLlNlc3Npb25SZXF1ZXN0Gh0udHVybnN0aWxlLnYxLlNlc3Npb25SZXNwb25zZSgBMAFiBnByb3RvMw", [file_google_protobuf_duration]);
 
 /**
  * The identity of a connection: the platform account that has the limits. Names are UTF-8 without
@@ -84,6 +84,9 @@ export type RateLimit = Message<"turnstile.v1.RateLimit"> & {
    * Time reserved for the way from the worker to the platform, 0 s to 60 s. Default: 0.5 % of the
    * window, at least 10 ms and at most 100 ms, plus 1/2000 of the window for clock drift.
    *
+   * If a caller reports the duration of its call, a sliding window of units counts that instead: at
+   * least the default above, and at most this guard, or else a sixth of the window up to 1 s.
+   *
    * @generated from field: google.protobuf.Duration guard = 5;
    */
   guard?: Duration | undefined;
@@ -94,6 +97,13 @@ export type RateLimit = Message<"turnstile.v1.RateLimit"> & {
    * @generated from field: turnstile.v1.Algorithm algorithm = 6;
    */
   algorithm: Algorithm;
+
+  /**
+   * Room that is kept for urgent requests. Default: none.
+   *
+   * @generated from field: turnstile.v1.Headroom headroom = 7;
+   */
+  headroom?: Headroom | undefined;
 };
 
 /**
@@ -102,6 +112,41 @@ export type RateLimit = Message<"turnstile.v1.RateLimit"> & {
  */
 export const RateLimitSchema: GenMessage<RateLimit> = /*@__PURE__*/
   messageDesc(file_turnstile_v1_throttle, 1);
+
+/**
+ * Room that a limit keeps for urgent requests: those with a niceness of at most `up_to_niceness`.
+ *
+ * @generated from message turnstile.v1.Headroom
+ */
+export type Headroom = Message<"turnstile.v1.Headroom"> & {
+  /**
+   * Units or tokens that must stay free after any other request; less than `request_count`.
+   *
+   * @generated from field: uint32 reserve = 1;
+   */
+  reserve: number;
+
+  /**
+   * Highest niceness that counts as urgent.
+   *
+   * @generated from field: uint32 up_to_niceness = 2;
+   */
+  upToNiceness: number;
+
+  /**
+   * True if other requests are spread evenly: no faster than `request_count` per `window`.
+   *
+   * @generated from field: bool pace = 3;
+   */
+  pace: boolean;
+};
+
+/**
+ * Describes the message turnstile.v1.Headroom.
+ * Use `create(HeadroomSchema)` to create a new message.
+ */
+export const HeadroomSchema: GenMessage<Headroom> = /*@__PURE__*/
+  messageDesc(file_turnstile_v1_throttle, 2);
 
 /**
  * A request for one slot.
@@ -211,6 +256,24 @@ export type Acquire = Message<"turnstile.v1.Acquire"> & {
    * @generated from field: fixed64 attempt = 12;
    */
   attempt: bigint;
+
+  /**
+   * Longest time for which the caller waits here, 0 s to 30 days. If the wait is longer, the request
+   * is DEFERRED, and gets a ticket for its place. Not allowed with `max_wait`, or for a try.
+   *
+   * @generated from field: google.protobuf.Duration defer_after = 13;
+   */
+  deferAfter?: Duration | undefined;
+
+  /**
+   * Ticket of an earlier request for this connection, whose place this request takes. It may be used
+   * for several requests. The request fails with INVALID_ARGUMENT for the field `ticket` if the
+   * ticket is damaged, is for another connection, or is more than an hour overdue. Not allowed for a
+   * try.
+   *
+   * @generated from field: string ticket = 14;
+   */
+  ticket: string;
 };
 
 /**
@@ -218,7 +281,7 @@ export type Acquire = Message<"turnstile.v1.Acquire"> & {
  * Use `create(AcquireSchema)` to create a new message.
  */
 export const AcquireSchema: GenMessage<Acquire> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 2);
+  messageDesc(file_turnstile_v1_throttle, 3);
 
 /**
  * The part of a limit that is reserved for the way of one grant to the platform.
@@ -246,7 +309,7 @@ export type Margin = Message<"turnstile.v1.Margin"> & {
  * Use `create(MarginSchema)` to create a new message.
  */
 export const MarginSchema: GenMessage<Margin> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 3);
+  messageDesc(file_turnstile_v1_throttle, 4);
 
 /**
  * A slot that was granted to a request.
@@ -327,7 +390,7 @@ export type Grant = Message<"turnstile.v1.Grant"> & {
  * Use `create(GrantSchema)` to create a new message.
  */
 export const GrantSchema: GenMessage<Grant> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 4);
+  messageDesc(file_turnstile_v1_throttle, 5);
 
 /**
  * What blocks a request: a limit without room, a pause, or, if neither is set, requests that are
@@ -363,7 +426,7 @@ export type Blocker = Message<"turnstile.v1.Blocker"> & {
  * Use `create(BlockerSchema)` to create a new message.
  */
 export const BlockerSchema: GenMessage<Blocker> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 5);
+  messageDesc(file_turnstile_v1_throttle, 6);
 
 /**
  * Request of ThrottleService.Acquire.
@@ -384,7 +447,7 @@ export type AcquireRequest = Message<"turnstile.v1.AcquireRequest"> & {
  * Use `create(AcquireRequestSchema)` to create a new message.
  */
 export const AcquireRequestSchema: GenMessage<AcquireRequest> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 6);
+  messageDesc(file_turnstile_v1_throttle, 7);
 
 /**
  * Response of ThrottleService.Acquire.
@@ -393,7 +456,8 @@ export const AcquireRequestSchema: GenMessage<AcquireRequest> = /*@__PURE__*/
  */
 export type AcquireResponse = Message<"turnstile.v1.AcquireResponse"> & {
   /**
-   * GRANTED, or THROTTLED if the wait is longer than `max_wait`.
+   * GRANTED, THROTTLED if the wait is longer than `max_wait`, or DEFERRED if it is longer than
+   * `defer_after`. DEFERRED has the fields of THROTTLED.
    *
    * @generated from field: turnstile.v1.Outcome outcome = 1;
    */
@@ -420,6 +484,13 @@ export type AcquireResponse = Message<"turnstile.v1.AcquireResponse"> & {
    * @generated from field: turnstile.v1.Blocker blocked_by = 4;
    */
   blockedBy?: Blocker | undefined;
+
+  /**
+   * Text to send as `Acquire.ticket` after `retry_after`, at most 128 bytes. Set if DEFERRED.
+   *
+   * @generated from field: string ticket = 5;
+   */
+  ticket: string;
 };
 
 /**
@@ -427,7 +498,7 @@ export type AcquireResponse = Message<"turnstile.v1.AcquireResponse"> & {
  * Use `create(AcquireResponseSchema)` to create a new message.
  */
 export const AcquireResponseSchema: GenMessage<AcquireResponse> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 7);
+  messageDesc(file_turnstile_v1_throttle, 8);
 
 /**
  * Request of ThrottleService.TryAcquire.
@@ -448,7 +519,7 @@ export type TryAcquireRequest = Message<"turnstile.v1.TryAcquireRequest"> & {
  * Use `create(TryAcquireRequestSchema)` to create a new message.
  */
 export const TryAcquireRequestSchema: GenMessage<TryAcquireRequest> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 8);
+  messageDesc(file_turnstile_v1_throttle, 9);
 
 /**
  * Response of ThrottleService.TryAcquire.
@@ -491,7 +562,7 @@ export type TryAcquireResponse = Message<"turnstile.v1.TryAcquireResponse"> & {
  * Use `create(TryAcquireResponseSchema)` to create a new message.
  */
 export const TryAcquireResponseSchema: GenMessage<TryAcquireResponse> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 9);
+  messageDesc(file_turnstile_v1_throttle, 10);
 
 /**
  * Request of ThrottleService.Release.
@@ -512,7 +583,7 @@ export type ReleaseRequest = Message<"turnstile.v1.ReleaseRequest"> & {
  * Use `create(ReleaseRequestSchema)` to create a new message.
  */
 export const ReleaseRequestSchema: GenMessage<ReleaseRequest> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 10);
+  messageDesc(file_turnstile_v1_throttle, 11);
 
 /**
  * Response of ThrottleService.Release: the slot is free again.
@@ -527,7 +598,7 @@ export type ReleaseResponse = Message<"turnstile.v1.ReleaseResponse"> & {
  * Use `create(ReleaseResponseSchema)` to create a new message.
  */
 export const ReleaseResponseSchema: GenMessage<ReleaseResponse> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 11);
+  messageDesc(file_turnstile_v1_throttle, 12);
 
 /**
  * Request of ThrottleService.Reconcile.
@@ -555,7 +626,7 @@ export type ReconcileRequest = Message<"turnstile.v1.ReconcileRequest"> & {
  * Use `create(ReconcileRequestSchema)` to create a new message.
  */
 export const ReconcileRequestSchema: GenMessage<ReconcileRequest> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 12);
+  messageDesc(file_turnstile_v1_throttle, 13);
 
 /**
  * The tokens that a request used. At least one field must be set.
@@ -591,7 +662,7 @@ export type Usage = Message<"turnstile.v1.Usage"> & {
  * Use `create(UsageSchema)` to create a new message.
  */
 export const UsageSchema: GenMessage<Usage> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 13);
+  messageDesc(file_turnstile_v1_throttle, 14);
 
 /**
  * Numbers of tokens, by the dimension that counts them.
@@ -626,7 +697,7 @@ export type TokenCount = Message<"turnstile.v1.TokenCount"> & {
  * Use `create(TokenCountSchema)` to create a new message.
  */
 export const TokenCountSchema: GenMessage<TokenCount> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 14);
+  messageDesc(file_turnstile_v1_throttle, 15);
 
 /**
  * Response of ThrottleService.Reconcile.
@@ -654,7 +725,7 @@ export type ReconcileResponse = Message<"turnstile.v1.ReconcileResponse"> & {
  * Use `create(ReconcileResponseSchema)` to create a new message.
  */
 export const ReconcileResponseSchema: GenMessage<ReconcileResponse> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 15);
+  messageDesc(file_turnstile_v1_throttle, 16);
 
 /**
  * Request of ThrottleService.Explain.
@@ -682,7 +753,7 @@ export type ExplainRequest = Message<"turnstile.v1.ExplainRequest"> & {
  * Use `create(ExplainRequestSchema)` to create a new message.
  */
 export const ExplainRequestSchema: GenMessage<ExplainRequest> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 16);
+  messageDesc(file_turnstile_v1_throttle, 17);
 
 /**
  * Response of ThrottleService.Explain.
@@ -718,6 +789,14 @@ export type ExplainResponse = Message<"turnstile.v1.ExplainResponse"> & {
    * @generated from field: google.protobuf.Duration waited = 4;
    */
   waited?: Duration | undefined;
+
+  /**
+   * Number of deferred requests ahead. They are not in `position` and `ahead`, because they are
+   * skipped while they are away. The estimate counts them if this request can be deferred.
+   *
+   * @generated from field: uint64 deferred_ahead = 5;
+   */
+  deferredAhead: bigint;
 };
 
 /**
@@ -725,7 +804,7 @@ export type ExplainResponse = Message<"turnstile.v1.ExplainResponse"> & {
  * Use `create(ExplainResponseSchema)` to create a new message.
  */
 export const ExplainResponseSchema: GenMessage<ExplainResponse> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 17);
+  messageDesc(file_turnstile_v1_throttle, 18);
 
 /**
  * The number of waiting requests of one niceness.
@@ -753,7 +832,7 @@ export type WaitingCount = Message<"turnstile.v1.WaitingCount"> & {
  * Use `create(WaitingCountSchema)` to create a new message.
  */
 export const WaitingCountSchema: GenMessage<WaitingCount> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 18);
+  messageDesc(file_turnstile_v1_throttle, 19);
 
 /**
  * A message from the client in a session. Without `message` it only carries the timestamp.
@@ -839,7 +918,7 @@ export type SessionRequest = Message<"turnstile.v1.SessionRequest"> & {
  * Use `create(SessionRequestSchema)` to create a new message.
  */
 export const SessionRequestSchema: GenMessage<SessionRequest> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 19);
+  messageDesc(file_turnstile_v1_throttle, 20);
 
 /**
  * Reports that granted requests have started. A slot counts against its limit from the start of its
@@ -862,7 +941,7 @@ export type Started = Message<"turnstile.v1.Started"> & {
  * Use `create(StartedSchema)` to create a new message.
  */
 export const StartedSchema: GenMessage<Started> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 20);
+  messageDesc(file_turnstile_v1_throttle, 21);
 
 /**
  * The start of one granted request.
@@ -883,6 +962,13 @@ export type StartedCall = Message<"turnstile.v1.StartedCall"> & {
    * @generated from field: google.protobuf.Duration age = 2;
    */
   age?: Duration | undefined;
+
+  /**
+   * Set to 60 s if the client has waited for `Granted.report_within`, and the call is still running.
+   *
+   * @generated from field: google.protobuf.Duration duration = 3;
+   */
+  duration?: Duration | undefined;
 };
 
 /**
@@ -890,7 +976,7 @@ export type StartedCall = Message<"turnstile.v1.StartedCall"> & {
  * Use `create(StartedCallSchema)` to create a new message.
  */
 export const StartedCallSchema: GenMessage<StartedCall> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 21);
+  messageDesc(file_turnstile_v1_throttle, 22);
 
 /**
  * Removes a request from the queue. A grant that is already on its way is returned, so the client
@@ -912,7 +998,7 @@ export type Cancel = Message<"turnstile.v1.Cancel"> & {
  * Use `create(CancelSchema)` to create a new message.
  */
 export const CancelSchema: GenMessage<Cancel> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 22);
+  messageDesc(file_turnstile_v1_throttle, 23);
 
 /**
  * Ends a granted request that is complete. Its slot stays used. The server answers only errors.
@@ -933,6 +1019,14 @@ export type Done = Message<"turnstile.v1.Done"> & {
    * @generated from field: google.protobuf.Duration started_age = 2;
    */
   startedAge?: Duration | undefined;
+
+  /**
+   * With `started_age`: upper bound of the time from the start of the call until it returned. 60 s if
+   * it has failed, because it may still be on its way. Not set if the client does not see the call.
+   *
+   * @generated from field: google.protobuf.Duration duration = 3;
+   */
+  duration?: Duration | undefined;
 };
 
 /**
@@ -940,7 +1034,7 @@ export type Done = Message<"turnstile.v1.Done"> & {
  * Use `create(DoneSchema)` to create a new message.
  */
 export const DoneSchema: GenMessage<Done> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 23);
+  messageDesc(file_turnstile_v1_throttle, 24);
 
 /**
  * Returns the slot of a granted request that was not started and will not be. Answered by `ended`.
@@ -961,7 +1055,7 @@ export type GiveBack = Message<"turnstile.v1.GiveBack"> & {
  * Use `create(GiveBackSchema)` to create a new message.
  */
 export const GiveBackSchema: GenMessage<GiveBack> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 24);
+  messageDesc(file_turnstile_v1_throttle, 25);
 
 /**
  * Ends a granted request that is complete, and reports the tokens that it used. Answered by
@@ -991,6 +1085,13 @@ export type Reconcile = Message<"turnstile.v1.Reconcile"> & {
    * @generated from field: google.protobuf.Duration started_age = 3;
    */
   startedAge?: Duration | undefined;
+
+  /**
+   * As in `Done`.
+   *
+   * @generated from field: google.protobuf.Duration duration = 4;
+   */
+  duration?: Duration | undefined;
 };
 
 /**
@@ -998,7 +1099,7 @@ export type Reconcile = Message<"turnstile.v1.Reconcile"> & {
  * Use `create(ReconcileSchema)` to create a new message.
  */
 export const ReconcileSchema: GenMessage<Reconcile> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 25);
+  messageDesc(file_turnstile_v1_throttle, 26);
 
 /**
  * A message from the server in a session, about one request.
@@ -1067,7 +1168,7 @@ export type SessionResponse = Message<"turnstile.v1.SessionResponse"> & {
  * Use `create(SessionResponseSchema)` to create a new message.
  */
 export const SessionResponseSchema: GenMessage<SessionResponse> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 26);
+  messageDesc(file_turnstile_v1_throttle, 27);
 
 /**
  * A slot that was granted in a session.
@@ -1117,6 +1218,14 @@ export type Granted = Message<"turnstile.v1.Granted"> & {
    * @generated from field: fixed64 owner_node = 5;
    */
   ownerNode: bigint;
+
+  /**
+   * With `report_start`: a client that sees its call return may wait this long after the start for
+   * it, and then sends `done` with a duration instead of `started`. Not set if that has no use.
+   *
+   * @generated from field: google.protobuf.Duration report_within = 6;
+   */
+  reportWithin?: Duration | undefined;
 };
 
 /**
@@ -1124,7 +1233,7 @@ export type Granted = Message<"turnstile.v1.Granted"> & {
  * Use `create(GrantedSchema)` to create a new message.
  */
 export const GrantedSchema: GenMessage<Granted> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 27);
+  messageDesc(file_turnstile_v1_throttle, 28);
 
 /**
  * The answer to an acquire that got no slot.
@@ -1146,6 +1255,13 @@ export type Throttled = Message<"turnstile.v1.Throttled"> & {
    * @generated from field: turnstile.v1.Blocker blocked_by = 2;
    */
   blockedBy?: Blocker | undefined;
+
+  /**
+   * Set if the request was deferred: text to send as `Acquire.ticket` after `retry_after`.
+   *
+   * @generated from field: string ticket = 3;
+   */
+  ticket: string;
 };
 
 /**
@@ -1153,7 +1269,7 @@ export type Throttled = Message<"turnstile.v1.Throttled"> & {
  * Use `create(ThrottledSchema)` to create a new message.
  */
 export const ThrottledSchema: GenMessage<Throttled> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 28);
+  messageDesc(file_turnstile_v1_throttle, 29);
 
 /**
  * The error with which a unary call would have failed.
@@ -1188,7 +1304,7 @@ export type Failed = Message<"turnstile.v1.Failed"> & {
  * Use `create(FailedSchema)` to create a new message.
  */
 export const FailedSchema: GenMessage<Failed> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 29);
+  messageDesc(file_turnstile_v1_throttle, 30);
 
 /**
  * The request is over, and holds no slot.
@@ -1203,7 +1319,7 @@ export type Ended = Message<"turnstile.v1.Ended"> & {
  * Use `create(EndedSchema)` to create a new message.
  */
 export const EndedSchema: GenMessage<Ended> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 30);
+  messageDesc(file_turnstile_v1_throttle, 31);
 
 /**
  * The quantity that a limit counts.
@@ -1376,6 +1492,13 @@ export enum Outcome {
    * @generated from enum value: OUTCOME_THROTTLED = 2;
    */
   THROTTLED = 2,
+
+  /**
+   * The wait is longer than `defer_after`. The request keeps its place by a ticket.
+   *
+   * @generated from enum value: OUTCOME_DEFERRED = 3;
+   */
+  DEFERRED = 3,
 }
 
 /**
