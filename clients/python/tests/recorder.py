@@ -64,13 +64,17 @@ def answer(protocol: SessionProtocol, pending: PendingAcquire, **message: object
     protocol.handle(Message(STREAM, response.SerializeToString()))
 
 
-def granted(age: float, delivery: float = 0.1, report_start: bool = False) -> v1.Granted:
+def granted(
+    age: float, delivery: float = 0.1, report_start: bool = False, report_within: float = 0
+) -> v1.Granted:
     """A grant of this age with this delivery bound, both in seconds."""
     grant = v1.Granted(
         stamp_nanos=time.monotonic_ns() - round(age * 1e9), report_start=report_start
     )
     grant.age.FromNanoseconds(0)
     grant.grant.margin.delivery.FromNanoseconds(round(delivery * 1e9))
+    if report_within:
+        grant.report_within.FromNanoseconds(round(report_within * 1e9))
     return grant
 
 

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import asyncio
 import time
 from collections.abc import Callable
 from typing import Any, cast
+
+import pytest
 
 from turnstile import Permit
 from turnstile._link import Link
@@ -12,6 +15,7 @@ from turnstile._pending import PendingAcquire
 from turnstile._session import Session
 from turnstile._session_protocol import SessionProtocol
 from turnstile._slot import SessionSlot
+from turnstile.permit import report_start
 
 from .recorder import CONNECTION, Recorder, answer, connected_protocol, granted
 
@@ -167,3 +171,71 @@ def test_starts_of_a_lost_session_are_not_reported_in_the_next() -> None:
     permits[1].start()
     protocol.poll(protocol._stamped_at)
     assert link.take_kinds() == []
+
+
+def start_call(protocol: SessionProtocol, **grant: Any) -> Permit:
+    """A permit whose call has started as in ``throttle``, while other requests wait."""
+    permit = acquire_permit(protocol, delivery=60, report_start=True, **grant)
+    report_start(permit)
+    return permit
+
+
+def test_a_call_that_returns_in_time_is_reported_once_with_its_duration() -> None:
+    protocol, link = connected_protocol()
+    with start_call(protocol, report_within=30) as permit:
+        link.take_kinds()
+        protocol.poll(time.monotonic())
+        assert link.sent == []
+        age_at_return = permit._slot.grant.age_nanos()
+    protocol.poll(time.monotonic() + 31)
+    (ended,) = link.sent
+    reported = ended.done.started_age.ToNanoseconds() + ended.done.duration.ToNanoseconds()
+    assert age_at_return <= reported <= permit._slot.grant.age_nanos()
+
+
+@pytest.mark.parametrize("error", [OSError, asyncio.CancelledError])
+def test_a_failed_call_may_still_be_on_its_way(error: type[BaseException]) -> None:
+    protocol, link = connected_protocol()
+    with pytest.raises(error), start_call(protocol, report_within=30):
+        raise error
+    assert link.sent[-1].done.duration.ToSeconds() == 60
+
+
+def test_a_call_that_outlasts_report_within_is_reported_as_running() -> None:
+    protocol, link = connected_protocol()
+    with start_call(protocol, report_within=30):
+        link.take_kinds()
+        report_at = protocol.poll(time.monotonic())
+        assert report_at <= time.monotonic() + 30
+        protocol.poll(report_at)
+    started, ended = link.sent
+    assert [call.duration.ToSeconds() for call in started.started.calls] == [60]
+    assert not ended.done.HasField("duration")
+
+
+def test_without_report_within_the_start_is_reported_immediately() -> None:
+    protocol, link = connected_protocol()
+    with start_call(protocol):
+        protocol.poll(time.monotonic())
+        assert [call.HasField("duration") for call in link.sent[-1].started.calls] == [False]
+
+
+def test_a_permit_of_the_caller_reports_no_duration() -> None:
+    protocol, link = connected_protocol()
+    with acquire_permit(protocol, delivery=60, report_start=True, report_within=30) as permit:
+        permit.start()
+        protocol.poll(time.monotonic())
+        assert [call.HasField("duration") for call in link.sent[-1].started.calls] == [False]
+    with acquire_permit(protocol, delivery=60) as permit:
+        permit.start()
+    assert not link.sent[-1].done.HasField("duration")
+
+
+def test_the_report_time_of_an_ended_call_does_not_apply_to_the_next_with_its_id() -> None:
+    protocol, link = connected_protocol()
+    with start_call(protocol, request_id="same", report_within=1):
+        pass
+    with start_call(protocol, request_id="same", report_within=30):
+        link.take_kinds()
+        protocol.poll(time.monotonic() + 2)
+        assert link.sent == []

@@ -88,6 +88,8 @@ class Grant:
     """Whether other requests wait, so that the start of the call must be reported at once."""
     owner_node: int = 0
     """The id of the node that owns the connection; 0 if it is the node of the session."""
+    report_within_nanos: int = 0
+    """How long the report of the start may wait for the call to return; 0 if it must not wait."""
 
     @classmethod
     def of(cls, message: v1.Granted) -> Grant:
@@ -111,6 +113,9 @@ class Grant:
             granted_at=message.stamp_nanos - _duration_nanos(message.age),
             report_start=message.report_start,
             owner_node=message.owner_node,
+            report_within_nanos=(
+                _duration_nanos(message.report_within) if message.HasField("report_within") else 0
+            ),
         )
 
     def age_nanos(self) -> int:

@@ -28,6 +28,11 @@ _RELEASE_TIMEOUT_SECONDS = 10.0
 
 NO_ANSWER = "no node answered"
 
+UNFINISHED_NANOS = 60 * _check.NANOS
+"""The duration of a call that has failed or still runs, and so may still be on its way. No guard is
+longer.
+"""
+
 
 @dataclass(slots=True, eq=False)
 class HeldSlot:
@@ -42,6 +47,14 @@ class HeldSlot:
     """
     is_reported: bool = False
     """Whether ``started_age`` was sent to the node."""
+    report_at: float | None = None
+    """Until when the report of the start waits for the call to return, by ``time.monotonic``.
+    ``None`` if it does not wait.
+    """
+    duration: int | None = None
+    """An upper bound of the time from ``started_age`` until the call returned, in nanoseconds.
+    ``None`` if the client has not seen the call end.
+    """
 
 
 @dataclass(slots=True, eq=False)

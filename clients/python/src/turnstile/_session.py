@@ -129,7 +129,7 @@ class Session:
             self.give_back(pending.future.result())
 
     def report_start(self, slot: HeldSlot) -> None:
-        """Reports the start of a call as soon as ``slot.started_age`` is set."""
+        """Reports the start of a call, unless it returns before ``slot.report_at``."""
         self._post(partial(self._protocol.report_start, slot))
 
     def done(self, slot: HeldSlot) -> None:

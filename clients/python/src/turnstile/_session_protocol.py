@@ -37,9 +37,6 @@ from .v1 import throttle_pb2 as v1
 _MAX_STAMP_INTERVAL_SECONDS = 0.25
 _MIN_STAMP_INTERVAL_SECONDS = 0.001
 
-_START_CHECK_SECONDS = 0.001
-"""When to check again whether a call that is about to start has started."""
-
 _MAX_UNANSWERED_ATTEMPTS = 1000
 
 
@@ -159,7 +156,7 @@ class SessionProtocol:
         self._send_acquire(pending, with_age=True)
 
     def report_start(self, slot: HeldSlot) -> None:
-        """Reports the start of a call as soon as ``slot.started_age`` is set."""
+        """Reports the start of a call when it is due: see :meth:`StartReports.add`."""
         if self._is_current(slot):
             self._start_reports.add(slot)
 
@@ -174,6 +171,8 @@ class SessionProtocol:
             done = v1.Done(request_id=slot.request_id)
             if slot.started_age is not None and not slot.is_reported:
                 done.started_age.CopyFrom(to_duration(slot.started_age))
+                if slot.duration is not None:
+                    done.duration.FromNanoseconds(slot.duration)
             self._send(v1.SessionRequest(done=done))
 
     def give_back(self, slot: HeldSlot) -> None:
@@ -298,10 +297,9 @@ class SessionProtocol:
             if now >= self._stamped_at + interval:
                 self._send(v1.SessionRequest())
             next_at = self._stamped_at + interval
-        for started in self._start_reports.take_messages():
+        for started in self._start_reports.take_messages(now):
             self._send(v1.SessionRequest(started=started))
-        if self._start_reports:
-            next_at = min(next_at, now + _START_CHECK_SECONDS)
+        next_at = min(next_at, self._start_reports.next_at(now))
         for pending in self._expiries.pop_expired(now):
             self._expire(pending, now)
         expires_at = self._expiries.next_at

@@ -8,8 +8,9 @@ from concurrent.futures import Future
 
 from google.protobuf.message import DecodeError
 
+from ._check import NANOS
 from ._grpc import PROTOCOL_ERROR
-from ._pending import HeldSlot, UnaryCall
+from ._pending import UNFINISHED_NANOS, HeldSlot, UnaryCall
 from ._session import Session
 from .errors import Refused
 from .permit import Reconciled, TokenCount, Usage
@@ -38,6 +39,22 @@ class SessionSlot:
         # Measured last: waking the session's thread can delay this thread, and the reported age
         # must not be below the true one.
         held.started_age = self.grant.age_nanos()
+
+    def start_call(self) -> None:
+        """Same as :meth:`start`, but the report may wait for :meth:`end_call`."""
+        if self.grant.report_within_nanos:
+            self._held.report_at = time.monotonic() + self.grant.report_within_nanos / NANOS
+        self.start()
+
+    def end_call(self, *, has_returned: bool) -> None:
+        """Ends the request, and reports the duration of its call."""
+        held = self._held
+        if held.started_age is not None:
+            elapsed = (
+                self.grant.age_nanos() - held.started_age if has_returned else UNFINISHED_NANOS
+            )
+            held.duration = min(elapsed, UNFINISHED_NANOS)
+        self.done()
 
     def done(self) -> None:
         """Ends the request. The slot stays used."""

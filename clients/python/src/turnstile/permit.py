@@ -68,6 +68,14 @@ class Slot(Protocol):
     def start(self) -> None:
         """Records the start of the call."""
 
+    def start_call(self) -> None:
+        """Records the start of a call whose end the client will see."""
+
+    def end_call(self, *, has_returned: bool) -> None:
+        """Same as :meth:`done`, after :meth:`start_call`. A call that has not returned has raised
+        an error, or was cancelled.
+        """
+
     def done(self) -> None:
         """Ends the request. The slot stays used."""
 
@@ -88,6 +96,8 @@ class BasePermit(PermitAliases):
         self._slot = slot
         self._has_started = False
         self._has_ended = False
+        self._is_whole_call = False
+        """Whether the ``with`` block ends when the call does."""
 
     @property
     def waited(self) -> float:
@@ -159,6 +169,16 @@ class BasePermit(PermitAliases):
         if self._end():
             self._slot.give_back()
 
+    def _start_call(self) -> None:
+        self._has_started = self._is_whole_call = True
+        self._slot.start_call()
+
+    def _leave_block(self, error: BaseException | None) -> None:
+        if not self._is_whole_call:
+            self.done()
+        elif self._end():
+            self._slot.end_call(has_returned=error is None)
+
     def _end_with_usage(
         self, tokens: int | None, input_tokens: int | None, output_tokens: int | None
     ) -> Usage:
@@ -177,11 +197,12 @@ class BasePermit(PermitAliases):
 
 
 def report_start(permit: object) -> None:
-    """Reports the start of a call. Does nothing for a call that runs without a permit because no
+    """Reports the start of a call that is the rest of the permit's ``with`` block, so that the end
+    of the block reports its duration. Does nothing for a call that runs without a permit because no
     node answered.
     """
     if isinstance(permit, BasePermit):
-        permit.start()
+        permit._start_call()
 
 
 class Permit(BasePermit):
@@ -217,7 +238,7 @@ class Permit(BasePermit):
         error: BaseException | None,
         trace: TracebackType | None,
     ) -> None:
-        self.done()
+        self._leave_block(error)
 
 
 class AsyncPermit(BasePermit):
@@ -246,4 +267,4 @@ class AsyncPermit(BasePermit):
         error: BaseException | None,
         trace: TracebackType | None,
     ) -> None:
-        self.done()
+        self._leave_block(error)

@@ -93,6 +93,13 @@ class _FakeSlot:
             now = self.fake.clock.nanos
             self.charge.at, self.charge.until = now, now + self.charge.until - self.charge.at
 
+    def start_call(self) -> None:
+        """Same as :meth:`start`."""
+        self.start()
+
+    def end_call(self, *, has_returned: bool) -> None:
+        """Does nothing: the fake has no guard that a duration could shorten."""
+
     def done(self) -> None:
         """Does nothing: the charge stays."""
 

@@ -175,7 +175,7 @@ class BlockingThrottling(ABC):
             defer_after=defer_after,
             ticket=ticket,
         ) as permit:
-            permit.start()
+            report_start(permit)
             return fn()
 
     def try_throttle(
@@ -318,7 +318,7 @@ class AsyncThrottling(ABC):
             defer_after=defer_after,
             ticket=ticket,
         ) as permit:
-            permit.start()
+            report_start(permit)
             return await _await_result(fn())
 
     async def try_throttle(
@@ -388,7 +388,7 @@ class Acquiring(Coroutine[Any, Any, AsyncPermit]):
         trace: TracebackType | None,
     ) -> None:
         if self._permit is not None:
-            self._permit.done()
+            self._permit._leave_block(error)
 
 
 def fails_open(on_unreachable: str) -> bool:

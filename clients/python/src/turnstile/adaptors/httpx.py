@@ -12,6 +12,7 @@ from __future__ import annotations
 import httpx
 
 from ..errors import TurnstileError
+from ..permit import report_start
 from ..throttling import AsyncThrottling, BlockingThrottling
 from ._refusal import ConnectionOf, connection_for, log_failure, pause_after, penalize_after
 
@@ -39,7 +40,7 @@ class ThrottlingTransport(httpx.BaseTransport):
         if connection is None:
             return self._transport.handle_request(request)
         with self._client.acquire(connection) as permit:
-            permit.start()
+            report_start(permit)
             response = self._transport.handle_request(request)
         penalize_after(self._client, connection, response.status_code, response.headers)
         return response
@@ -68,7 +69,7 @@ class AsyncThrottlingTransport(httpx.AsyncBaseTransport):
         if connection is None:
             return await self._transport.handle_async_request(request)
         async with self._client.acquire(connection) as permit:
-            permit.start()
+            report_start(permit)
             response = await self._transport.handle_async_request(request)
         pause = pause_after(response.status_code, response.headers)
         if pause > 0:

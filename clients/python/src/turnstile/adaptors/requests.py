@@ -15,6 +15,7 @@ from typing import Any
 from requests import PreparedRequest, Response
 from requests.adapters import HTTPAdapter
 
+from ..permit import report_start
 from ..throttling import BlockingThrottling
 from ._refusal import ConnectionOf, connection_for, penalize_after
 
@@ -43,7 +44,7 @@ class ThrottlingAdapter(HTTPAdapter):
         if connection is None:
             return super().send(request, *args, **options)
         with self._client.acquire(connection) as permit:
-            permit.start()
+            report_start(permit)
             response = super().send(request, *args, **options)
         penalize_after(self._client, connection, response.status_code, response.headers)
         return response
