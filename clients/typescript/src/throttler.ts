@@ -10,6 +10,7 @@ import {
   type ConnectionKey,
   type ParsedRequest,
 } from "./request.js";
+import { SessionPermit } from "./session/session_permit.js";
 
 /** The options of `tryThrottle`. */
 export interface TryThrottleOptions extends TryOptions {
@@ -170,11 +171,18 @@ export abstract class Throttler implements AsyncDisposable {
   }
 }
 
+/** Makes the call of a permit. A permit of a node also learns how long the call takes. */
 async function run<T>(permit: Permit, fn: (permit: Permit) => T): Promise<Awaited<T>> {
+  const timed = permit instanceof SessionPermit ? permit : undefined;
+  let outcome: SessionPermit["outcome"] = "failed";
   try {
+    if (timed !== undefined) timed.timedFrom = process.hrtime.bigint();
     permit.start();
-    return await fn(permit);
+    const result = await fn(permit);
+    outcome = "returned";
+    return result;
   } finally {
+    if (timed !== undefined) timed.outcome = outcome;
     permit.release();
   }
 }

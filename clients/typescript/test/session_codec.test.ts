@@ -136,7 +136,7 @@ test("the starts and ends of calls are encoded", () => {
   }
   for (const age of [undefined, 0n, 2n * SECOND + 1n]) {
     const message = decode((writer) => {
-      writeDone(writer, id, age);
+      writeDone(writer, id, age === undefined ? undefined : { id, age });
     });
     assert.ok(message.case === "done");
     const { startedAge } = message.value;

@@ -14,13 +14,15 @@ export interface ParsedGrant {
   readonly deliveryBound: bigint;
   /** Whether the start of the call must be reported at once. */
   readonly reportsStart: boolean;
+  /** Time for which that report may wait for the end of the call. Not set if it may not wait. */
+  readonly reportWithin: bigint | undefined;
   /** Id of the node that owns the connection; 0 if it is the node of the session. */
   readonly ownerNode: bigint;
 }
 
 /** Parses a grant. Returns `undefined` if a required field is missing. */
 export function parseGranted(message: Granted): ParsedGrant | undefined {
-  const { grant, age, stampNanos, reportStart, ownerNode } = message;
+  const { grant, age, stampNanos, reportStart, reportWithin, ownerNode } = message;
   const delivery = grant?.margin?.delivery;
   const isComplete = grant !== undefined && delivery !== undefined && age !== undefined;
   if (!isComplete || stampNanos === undefined) return undefined;
@@ -36,6 +38,7 @@ export function parseGranted(message: Granted): ParsedGrant | undefined {
     earliestAt: stampNanos - fromDuration(age),
     deliveryBound: fromDuration(delivery),
     reportsStart: reportStart,
+    reportWithin: reportWithin === undefined ? undefined : fromDuration(reportWithin),
     ownerNode,
   };
 }

@@ -29,15 +29,20 @@ export class HeldPermits implements PermitListener {
     this.#sendGiveBack = sendGiveBack;
   }
 
+  /** Whether a call is running whose duration the node should learn. */
+  get isTiming(): boolean {
+    return this.#starts.isTiming;
+  }
+
   start(permit: SessionPermit): void {
     if (this.#isOfCurrentSession(permit)) this.#starts.add(permit);
   }
 
   done(permit: SessionPermit): void {
     if (!this.#isOfCurrentSession(permit)) return;
-    const startedAge = this.#starts.end(permit);
+    const started = this.#starts.end(permit);
     this.#link.send((writer) => {
-      writeDone(writer, permit.requestId, startedAge);
+      writeDone(writer, permit.requestId, started);
     });
   }
 

@@ -23,6 +23,8 @@ const IDLE_TIMEOUT_MS = 100;
 export interface LinkListener {
   /** Whether requests wait. */
   readonly isWaiting: boolean;
+  /** Whether a call is running whose duration the node should learn in this session. */
+  readonly isTiming: boolean;
   /** A node accepted a new session. All waiting requests must be sent to it. */
   opened(): void;
   /** Messages arrived together. Each is a serialized `SessionResponse`. */
@@ -98,8 +100,9 @@ export class NodeLink {
     clearTimeout(this.#idleTimer);
     // The timer need not keep the process alive: the open stream does.
     this.#idleTimer = setTimeout(() => {
+      if (this.#listener.isTiming) this.disconnectWhenIdle();
       // A node that does not accept the session must count as failed, or it would be used again.
-      if (this.#state.is !== "opening") this.#disconnect();
+      else if (this.#state.is !== "opening") this.#disconnect();
     }, IDLE_TIMEOUT_MS).unref();
   }
 

@@ -156,6 +156,10 @@ export class SessionClient implements LinkListener {
     return this.#pending.size > 0;
   }
 
+  get isTiming(): boolean {
+    return this.#permits.isTiming;
+  }
+
   /** The error of the last node that failed, if no node has answered since. */
   get lastError(): string | undefined {
     return this.#nodes.lastError;
@@ -335,7 +339,8 @@ export class SessionClient implements LinkListener {
     }
     this.#onAnswer(pending);
     if (grant.ownerNode !== 0n) this.#context.onDetour(pending.request, grant.ownerNode);
-    const permit = new SessionPermit(this.#permits, this.#link.session, pending.id, grant);
+    const { id, request } = pending;
+    const permit = new SessionPermit(this.#permits, this.#link.session, id, grant, request.limits);
     return () => {
       pending.listener.granted(permit);
     };

@@ -61,6 +61,8 @@ export type WriteMessage = (writer: BinaryWriter, now: bigint) => void;
 export interface StartedCall {
   readonly id: string;
   readonly age: bigint;
+  /** Upper bound of the time from its start until it has returned, if the client sees that. */
+  readonly duration?: bigint | undefined;
 }
 
 /** Encodes the timestamp, which any message of a session may have. */
@@ -109,20 +111,22 @@ export function writeEnd(writer: BinaryWriter, end: "cancel" | "giveBack", id: s
   writer.tag(REQUEST[end], LengthDelimited).fork().tag(1, LengthDelimited).string(id).join();
 }
 
-/** Encodes the end of a call. `startedAge` is needed if its start was not reported. */
-export function writeDone(writer: BinaryWriter, id: string, startedAge?: bigint): void {
+/** Encodes the end of a call. `started` is needed if its start was not reported. */
+export function writeDone(writer: BinaryWriter, id: string, started?: StartedCall): void {
   writer.tag(REQUEST.done, LengthDelimited).fork();
   writer.tag(DONE.requestId, LengthDelimited).string(id);
-  if (startedAge !== undefined) writeDuration(writer, DONE.startedAge, startedAge);
+  if (started !== undefined) writeDuration(writer, DONE.startedAge, started.age);
+  if (started?.duration !== undefined) writeDuration(writer, DONE.duration, started.duration);
   writer.join();
 }
 
 export function writeStarted(writer: BinaryWriter, calls: readonly StartedCall[]): void {
   writer.tag(REQUEST.started, LengthDelimited).fork();
-  for (const { id, age } of calls) {
+  for (const { id, age, duration } of calls) {
     writer.tag(STARTED.calls, LengthDelimited).fork();
     writer.tag(STARTED_CALL.requestId, LengthDelimited).string(id);
     writeDuration(writer, STARTED_CALL.age, age);
+    if (duration !== undefined) writeDuration(writer, STARTED_CALL.duration, duration);
     writer.join();
   }
   writer.join();

@@ -3,8 +3,11 @@ import { withOrderAliases } from "../deprecated.js";
 import { secondsOf } from "../duration.js";
 import { NotOpenError } from "../errors.js";
 import type { Permit, PermitOrder, Reconciled } from "../permit.js";
-import { parseUsage } from "../request.js";
+import { parseUsage, type ParsedLimit } from "../request.js";
 import { timeToStart, type ParsedGrant } from "./grant.js";
+
+/** The longest guard that a node counts for a limit without a guard of its own. */
+const MAX_DEFAULT_GUARD_NANOS = 1_000_000_000n;
 
 /** Receives the actions of a permit's holder. */
 export interface PermitListener {
@@ -21,12 +24,17 @@ export interface PermitListener {
 /** A permit that a node granted in a session. */
 export class SessionPermit implements Permit {
   readonly #listener: PermitListener;
+  readonly #limits: readonly ParsedLimit[];
   #state: "held" | "released" | "given back" = "held";
   #hasStarted = false;
   /** The running or successful `giveBack`. Unset after a failure, so that the caller can retry. */
   #givenBack: Promise<void> | undefined;
   /** Whether the start of the call was reported to the node. */
   isStartReported = false;
+  /** Start of the call by the monotonic clock. Only set if the client sees the whole call. */
+  timedFrom: bigint | undefined;
+  /** How that call has ended. Not set if the caller has released the permit itself. */
+  outcome: "returned" | "failed" | undefined;
 
   constructor(
     listener: PermitListener,
@@ -34,8 +42,10 @@ export class SessionPermit implements Permit {
     readonly session: number,
     readonly requestId: string,
     readonly grant: ParsedGrant,
+    limits: readonly ParsedLimit[],
   ) {
     this.#listener = listener;
+    this.#limits = limits;
   }
 
   get waitedSeconds(): number {
@@ -54,6 +64,18 @@ export class SessionPermit implements Permit {
 
   get isHeld(): boolean {
     return this.#state === "held";
+  }
+
+  /**
+   * The longest duration of the call that is worth a report: a longer one counts as the whole
+   * guard. It is at most half a window, so that the report arrives while the slot still counts.
+   */
+  get usefulWithin(): bigint {
+    const longest = this.#limits.map(
+      ({ guardNanos, windowNanos }) => guardNanos ?? min(windowNanos / 6n, MAX_DEFAULT_GUARD_NANOS),
+    );
+    const guard = longest.reduce((a, b) => (a > b ? a : b), 0n);
+    return this.#limits.map(({ windowNanos }) => windowNanos / 2n).reduce(min, guard);
   }
 
   start(): void {
@@ -85,6 +107,8 @@ export class SessionPermit implements Permit {
       throw notOpen("the permit was given back: it has no tokens to reconcile");
     }
     const reconciled = this.#listener.reconcile(this, parsed);
+    // A caller that knows the used tokens has the answer of its platform.
+    this.outcome = "returned";
     this.release();
     return await reconciled;
   }
@@ -93,6 +117,10 @@ export class SessionPermit implements Permit {
     this.release();
     await Promise.resolve();
   }
+}
+
+function min(a: bigint, b: bigint): bigint {
+  return a < b ? a : b;
 }
 
 function notOpen(message: string): NotOpenError {

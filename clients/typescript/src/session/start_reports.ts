@@ -5,22 +5,45 @@ import type { SessionPermit } from "./session_permit.js";
 /** Number of starts in one message. Nodes accept messages of up to 64 KB. */
 const MAX_CALLS = 200;
 
+/** The duration of a call that may still be on its way. The node counts its whole guard. */
+const UNBOUNDED_NANOS = 60_000_000_000n;
+
+/** A running call without a reported start. */
+interface Unreported {
+  /** Age of its grant at the start. */
+  readonly age: bigint;
+  /** Set if the node waits for the report. The timer sends it unless the call ends before. */
+  readonly timer: NodeJS.Timeout | undefined;
+}
+
 /**
  * Reports when the calls of one session have started. Their slots count against the limit from that
  * moment.
  *
  * The node requests an immediate report if other requests wait for the connection. Otherwise the
  * report is sent with the end of the call, or before the end of the session.
+ *
+ * The report of a timed call also has its duration, because a call that has returned has arrived at
+ * its platform. Only the first report counts, so it waits for the call as long as the node allows.
  */
 export class StartReports {
   readonly #send: (calls: readonly StartedCall[]) => void;
   /** The calls that have started in this turn of the event loop. */
   #started: SessionPermit[] = [];
-  /** The running calls without a reported start, and the ages of their grants at the start. */
-  readonly #unreported = new Map<SessionPermit, bigint>();
+  readonly #unreported = new Map<SessionPermit, Unreported>();
 
   constructor(send: (calls: readonly StartedCall[]) => void) {
     this.#send = send;
+  }
+
+  /** Whether a call is running whose duration can still shorten its guard. */
+  get isTiming(): boolean {
+    const now = process.hrtime.bigint();
+    for (const [{ timedFrom, usefulWithin }, { timer }] of this.#unreported) {
+      if (timer !== undefined) return true;
+      if (timedFrom !== undefined && now - timedFrom < usefulWithin) return true;
+    }
+    return false;
   }
 
   /**
@@ -35,25 +58,23 @@ export class StartReports {
     });
   }
 
-  /**
-   * Removes a call that has ended. Returns the age of its grant at the start, or `undefined` if the
-   * start was reported.
-   */
-  end(permit: SessionPermit): bigint | undefined {
+  /** Removes a call that has ended. Returns its report, or `undefined` if that was sent before. */
+  end(permit: SessionPermit): StartedCall | undefined {
     if (permit.isStartReported) return undefined;
-    const age = this.#unreported.get(permit);
-    this.#unreported.delete(permit);
-    return age ?? ageAt(permit.grant, process.hrtime.bigint());
+    const now = process.hrtime.bigint();
+    const age = this.#remove(permit) ?? ageAt(permit.grant, now);
+    return { id: permit.requestId, age, duration: durationOf(permit, now) };
   }
 
   /** Reports all running calls, because the session ends before them. */
   flush(): void {
-    this.#report([...this.#unreported].map(([{ requestId }, age]) => ({ id: requestId, age })));
+    this.#report([...this.#unreported].map(([permit, { age }]) => running(permit, age)));
   }
 
   /** Drops all calls, because the session has ended. */
   clear(): void {
     this.#started = [];
+    for (const { timer } of this.#unreported.values()) clearTimeout(timer);
     this.#unreported.clear();
   }
 
@@ -62,13 +83,38 @@ export class StartReports {
     const calls: StartedCall[] = [];
     for (const permit of this.#started) {
       if (!permit.isHeld) continue;
-      const age = ageAt(permit.grant, now);
-      permit.isStartReported = permit.grant.reportsStart;
-      if (permit.isStartReported) calls.push({ id: permit.requestId, age });
-      else this.#unreported.set(permit, age);
+      const { grant, timedFrom } = permit;
+      const age = ageAt(grant, now);
+      if (!grant.reportsStart) {
+        this.#unreported.set(permit, { age, timer: undefined });
+      } else if (timedFrom !== undefined && grant.reportWithin !== undefined) {
+        this.#reportLater(permit, age, timedFrom + grant.reportWithin - now);
+      } else {
+        permit.isStartReported = true;
+        calls.push({ id: permit.requestId, age });
+      }
     }
     this.#started = [];
     this.#report(calls);
+  }
+
+  #reportLater(permit: SessionPermit, age: bigint, afterNanos: bigint): void {
+    const report = () => {
+      this.#remove(permit);
+      permit.isStartReported = true;
+      this.#report([running(permit, age)]);
+    };
+    const timer = setTimeout(report, Math.max(0, Number(afterNanos / 1_000_000n)));
+    this.#unreported.set(permit, { age, timer });
+  }
+
+  /** Returns the age of the call's grant at the start, if it was measured. */
+  #remove(permit: SessionPermit): bigint | undefined {
+    const unreported = this.#unreported.get(permit);
+    if (unreported === undefined) return undefined;
+    this.#unreported.delete(permit);
+    clearTimeout(unreported.timer);
+    return unreported.age;
   }
 
   #report(calls: readonly StartedCall[]): void {
@@ -76,4 +122,16 @@ export class StartReports {
       this.#send(calls.slice(first, first + MAX_CALLS));
     }
   }
+}
+
+/** The report of a call that has not ended. */
+function running({ requestId, timedFrom }: SessionPermit, age: bigint): StartedCall {
+  return { id: requestId, age, duration: timedFrom === undefined ? undefined : UNBOUNDED_NANOS };
+}
+
+/** The duration of a call that ends at `now`, or `undefined` if the client has not seen its end. */
+function durationOf({ timedFrom, outcome }: SessionPermit, now: bigint): bigint | undefined {
+  if (timedFrom === undefined || outcome === undefined) return undefined;
+  const duration = now - timedFrom;
+  return outcome === "returned" && duration < UNBOUNDED_NANOS ? duration : UNBOUNDED_NANOS;
 }

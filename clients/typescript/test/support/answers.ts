@@ -13,6 +13,7 @@ interface GrantOptions {
   deliveryMs?: bigint;
   grantNumber?: bigint;
   reportStart?: boolean;
+  reportWithinMs?: bigint | undefined;
   ownerNode?: bigint;
 }
 
@@ -24,6 +25,9 @@ export function grant(respond: Respond, request: SessionRequest, options: GrantO
     grant: { requestId, margin, grantNumber },
     age: toDuration(ageMs * MILLISECOND),
     reportStart,
+    ...(options.reportWithinMs !== undefined && {
+      reportWithin: toDuration(options.reportWithinMs * MILLISECOND),
+    }),
     ownerNode: options.ownerNode ?? 0n,
     stampNanos: request.stampNanos ?? 0n,
   };
