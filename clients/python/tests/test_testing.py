@@ -8,6 +8,9 @@ from turnstile import (
     Connection,
     CostOverLimit,
     DeadlineExceeded,
+    Deferred,
+    Headroom,
+    InvalidInput,
     NotNow,
     NotOpen,
     RateLimit,
@@ -167,3 +170,81 @@ def test_the_async_fake_shares_the_clock_and_the_limits() -> None:
             assert permit.waited == 50
 
     asyncio.run(main())
+
+
+def with_headroom(headroom: Headroom) -> Connection:
+    return Connection("slack", "acme", 5, rate_limit=RateLimit(4, 60, headroom=headroom))
+
+
+def test_only_urgent_calls_use_the_reserve() -> None:
+    fake, slack = FakeTurnstile(), with_headroom(Headroom(reserve=2, up_to_niceness=1))
+    granted = [bool(fake.try_acquire(slack, niceness=each)) for each in (2, 2, 2, 1, 0, 0)]
+    assert granted == [True, True, False, True, True, False]
+    with pytest.raises(CostOverLimit, match=r"is 3: must be at most 2, .* reserve of 2"):
+        fake.acquire(slack, cost=3)
+    assert fake.acquire(slack, cost=3, niceness=1).waited == 60
+
+
+def test_pace_spreads_calls_by_their_cost_unless_they_are_urgent() -> None:
+    fake, slack = FakeTurnstile(), with_headroom(Headroom(pace=True))
+    calls = [(5, 2), (0, 1), (5, 1), (5, 1)]
+    starts = [
+        fake.throttle(slack, lambda: fake.clock.now, niceness=niceness, cost=cost)
+        for niceness, cost in calls
+    ]
+    assert starts == [0, 0, 30, 60]
+
+
+ONE_A_MINUTE = Connection("slack", "acme", 5, rate_limit=RateLimit(1, 60))
+
+
+def defer(fake: FakeTurnstile, ticket: str | None = None, niceness: int = 5) -> Deferred:
+    with pytest.raises(Deferred) as deferred:
+        fake.acquire(ONE_A_MINUTE, defer_after=1, ticket=ticket, niceness=niceness)
+    return deferred.value
+
+
+def test_deferred_calls_get_their_own_times_and_keep_their_places() -> None:
+    fake = FakeTurnstile()
+    fake.acquire(ONE_A_MINUTE, defer_after=0).done()
+    deferred = [defer(fake) for _ in range(3)]
+    assert [each.retry_after for each in deferred] == [60, 120, 180]
+    assert defer(fake, deferred[1].ticket).retry_after == 120
+    for each in deferred:
+        fake.clock.advance(each.retry_after - fake.clock.now - 0.5)
+        assert fake.acquire(ONE_A_MINUTE, defer_after=1, ticket=each.ticket).waited == 0.5
+    defer(fake)
+    assert defer(fake, niceness=0).retry_after == 60
+
+
+def test_an_absent_holder_is_skipped_after_a_twentieth_of_the_window() -> None:
+    fake = FakeTurnstile()
+    fake.acquire(ONE_A_MINUTE).done()
+    late = defer(fake)
+    assert fake.acquire(ONE_A_MINUTE).waited == 63
+    defer(fake)
+    assert defer(fake, late.ticket).retry_after == 60
+
+
+def test_the_shorter_of_timeout_and_defer_after_applies() -> None:
+    fake = FakeTurnstile()
+    fake.acquire(ONE_A_MINUTE).done()
+    with pytest.raises(DeadlineExceeded):
+        fake.acquire(ONE_A_MINUTE, timeout=1, defer_after=2)
+    with pytest.raises(Deferred):
+        fake.acquire(ONE_A_MINUTE, timeout=2, defer_after=1)
+
+
+def test_a_damaged_foreign_or_overdue_ticket_is_refused() -> None:
+    fake = FakeTurnstile()
+    fake.acquire(ONE_A_MINUTE).done()
+    ticket = defer(fake).ticket
+    with pytest.raises(InvalidInput, match="ticket: is damaged"):
+        fake.acquire(ONE_A_MINUTE, ticket=ticket + "x")
+    with pytest.raises(InvalidInput, match="another connection"):
+        fake.acquire(MODEL, ticket=ticket)
+    fake.clock.advance(60 + 3600)
+    fake.acquire(ONE_A_MINUTE, ticket=ticket).done()
+    fake.clock.advance(1)
+    with pytest.raises(InvalidInput, match="overdue"):
+        fake.acquire(ONE_A_MINUTE, ticket=ticket)

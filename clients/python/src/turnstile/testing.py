@@ -22,12 +22,13 @@ from threading import RLock
 
 from . import _check
 from ._check import to_nanos
+from ._fake_connection import Charge, FakeConnection, Request
 from ._messages import Grant, describe_blocker, to_limit
 from ._penalty import MAX_PAUSE_SECONDS
 from ._pending import PendingAcquire
 from .connection import Connection, ConnectionLike, RateLimit
 from .decorator import replace_default_client
-from .errors import CostOverLimit, DeadlineExceeded, NotNow, NotOpen, Unavailable
+from .errors import DeadlineExceeded, Deferred, NotNow, NotOpen, Unavailable
 from .permit import Reconciled, Slot, TokenCount, Usage
 from .throttling import AsyncThrottling, BlockingThrottling
 from .v1 import throttle_pb2 as v1
@@ -60,29 +61,14 @@ class ManualClock:
         self._nanos += to_nanos(_check.seconds("seconds", seconds, 0, _MAX_ADVANCE_SECONDS))
 
 
-@dataclass(slots=True, eq=False)
-class _Charge:
-    at: int
-    until: int
-    """When the charge has left the windows of all limits of its request."""
-    units: int
-    tokens: int
-    input_tokens: int
-    output_tokens: int
-
-    def of(self, limit: RateLimit) -> int:
-        amount: int = getattr(self, limit.dimension)
-        return amount
-
-
 @dataclass(slots=True)
 class _FakeSlot:
     """Implements :class:`~turnstile.permit.Slot` for the fake."""
 
     fake: FakeTurnstile
     limits: tuple[RateLimit, ...]
-    charges: list[_Charge]
-    charge: _Charge
+    charges: list[Charge]
+    charge: Charge
     request_id: str
     grant: Grant
     waited: float
@@ -142,7 +128,7 @@ class _FakeSlot:
                     setattr(self.charge, dimension, min(estimated, used))
             if any(overage.values()):
                 self.charges.append(
-                    _Charge(
+                    Charge(
                         at=now, until=now + self.charge.until - self.charge.at, units=0, **overage
                     )
                 )
@@ -158,17 +144,16 @@ class FakeTurnstile(BlockingThrottling):
     """A client that counts limits itself, in this process and by :attr:`clock`.
 
     A call that would wait advances the clock instead. All limits count by a rolling window without
-    margins, whatever their algorithm.
+    margins, whatever their algorithm. Headroom and tickets work as with nodes.
     """
 
     clock: ManualClock = field(default_factory=ManualClock)
     """The clock of this fake."""
     is_reachable: bool = True
     """Set this to ``False`` to make every call raise :class:`~turnstile.Unavailable`."""
-    _charges: dict[tuple[str, str], list[_Charge]] = field(
-        default_factory=lambda: defaultdict(list)
+    _connections: dict[tuple[str, str], FakeConnection] = field(
+        default_factory=lambda: defaultdict(FakeConnection)
     )
-    _paused_until: dict[tuple[str, str], int] = field(default_factory=dict)
     _numbers: count[int] = field(default_factory=lambda: count(1))
     _lock: RLock = field(default_factory=RLock)
 
@@ -186,48 +171,56 @@ class FakeTurnstile(BlockingThrottling):
             until = self.clock.nanos + to_nanos(
                 _check.seconds("seconds", seconds, 0, MAX_PAUSE_SECONDS)
             )
-            self._paused_until[key] = max(self._paused_until.get(key, 0), until)
+            state = self._connections[key]
+            state.paused_until = max(state.paused_until, until)
 
     def _acquire(self, pending: PendingAcquire) -> Slot:
-        connection = pending.connection
-        key = connection.platform, connection.connection
+        connection, ticket = pending.connection, pending.message.ticket
         with self._lock:
             self._check_reachable()
-            charge = _create_charge(pending)
-            charges, paused = self._charges[key], self._paused_until.get(key, 0)
-            waits = [
-                max(_wait(charges, charge, limit, self.clock.nanos), paused - self.clock.nanos)
-                for limit in connection.rate_limits
-            ]
-            wait = max(waits) / 1e9
-            longest_wait = 0 if pending.is_try else pending.max_wait_seconds
-            if longest_wait is not None and wait > longest_wait:
-                limit = connection.rate_limits[waits.index(max(waits))]
-                raise NotNow(wait, describe_blocker(v1.Blocker(limit=to_limit(limit))))
-            if pending.timeout_seconds is not None and wait > pending.timeout_seconds:
-                self.clock.advance(pending.timeout_seconds)
-                raise DeadlineExceeded(
-                    f"no slot within the timeout of {pending.timeout_seconds:g} s"
-                )
-            self.clock.advance(wait)
-            charge.at = self.clock.nanos
-            charge.until = charge.at + max(
-                to_nanos(limit.window_seconds) for limit in connection.rate_limits
+            state, now = (
+                self._connections[connection.platform, connection.connection],
+                self.clock.nanos,
             )
-            charges[:] = [past for past in charges if past.until > charge.at]
-            charges.append(charge)
-            arrival, grant_number = next(self._numbers), next(self._numbers)
+            arrival = state.redeem(ticket, now) if ticket else next(self._numbers)
+            request = Request(connection.rate_limits, _create_charge(pending), arrival)
+            request.check_cost()
+            wait = (state.start_of(request, now) - now) / 1e9
+            if wait:
+                self._check_wait(pending, state, request, wait)
+            self.clock.advance(wait)
+            charge = state.grant(request, self.clock.nanos)
             grant = Grant(
                 owner_generation=1,
                 arrival=arrival,
-                grant_number=grant_number,
+                grant_number=next(self._numbers),
                 permit=b"fake",
                 delivery_nanos=0,
                 granted_at=0,
             )
             return _FakeSlot(
-                self, connection.rate_limits, charges, charge, pending.request_id, grant, wait
+                self, request.limits, state.charges, charge, pending.request_id, grant, wait
             )
+
+    def _check_wait(
+        self, pending: PendingAcquire, state: FakeConnection, request: Request, wait: float
+    ) -> None:
+        """Raises the error of a request whose caller does not wait for so long."""
+        now = self.clock.nanos
+        blocker = describe_blocker(v1.Blocker(limit=to_limit(state.blocking_limit(request, now))))
+        longest_wait = 0 if pending.is_try else pending.max_wait_seconds
+        if longest_wait is not None and wait > longest_wait:
+            raise NotNow(wait, blocker)
+        timeout, defer_after = pending.timeout_seconds, pending.defer_after_seconds
+        if defer_after is not None and (timeout is None or defer_after <= timeout):
+            estimate = max(wait, (state.turn_of(request, now) - now) / 1e9)
+            if estimate > defer_after:
+                ticket = f"fake-{next(self._numbers)}"
+                state.defer(request, now + to_nanos(estimate), ticket)
+                raise Deferred(estimate, blocker, ticket)
+        if timeout is not None and wait > timeout:
+            self.clock.advance(timeout)
+            raise DeadlineExceeded(f"no slot within the timeout of {timeout:g} s")
 
     def _check_reachable(self) -> None:
         if not self.is_reachable:
@@ -261,7 +254,7 @@ def installed(fake: FakeTurnstile | None = None) -> Iterator[FakeTurnstile]:
         replace_default_client(former)
 
 
-def _create_charge(pending: PendingAcquire) -> _Charge:
+def _create_charge(pending: PendingAcquire) -> Charge:
     message = pending.message
     estimates: dict[str, int] = {
         name: getattr(message, name) for name in _TOKENS if message.HasField(name)
@@ -269,24 +262,6 @@ def _create_charge(pending: PendingAcquire) -> _Charge:
     # The defaults of the nodes: `tokens` is the sum of the other two, and 1 without any estimate.
     if estimates:
         estimates.setdefault("tokens", message.input_tokens + message.output_tokens)
-    return _Charge(0, 0, message.cost, *(estimates.get(name, 1) for name in _TOKENS))
-
-
-def _wait(charges: list[_Charge], charge: _Charge, limit: RateLimit, now: int) -> int:
-    """The time until the limit has room, in nanoseconds."""
-    amount, room = charge.of(limit), limit.request_count
-    if amount > room:
-        raise CostOverLimit(
-            "cost" if limit.dimension == "units" else limit.dimension,
-            f"is {amount}: must be at most {room}, the count of the limit",
-        )
-    window = to_nanos(limit.window_seconds)
-    # A charge that is exactly one window old no longer counts.
-    live = [(past.at + window, past.of(limit)) for past in charges if past.at + window > now]
-    used = sum(units for _, units in live)
-    wait = 0
-    for leaves_at, units in sorted(live):
-        if used + amount <= room:
-            break
-        used, wait = used - units, leaves_at - now
-    return wait
+    window = max(to_nanos(limit.window_seconds) for limit in pending.connection.rate_limits)
+    tokens = {name: estimates.get(name, 1) for name in _TOKENS}
+    return Charge(at=0, until=window, units=message.cost, niceness=message.niceness, **tokens)
