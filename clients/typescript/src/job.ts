@@ -63,6 +63,7 @@ export class Job {
   readonly #deferrals = new WeakMap<Error, Deferral>();
   #waiting = 0;
   #isRunning = false;
+  #calls = 0;
 
   constructor(options: JobOptions) {
     this.#options = options;
@@ -71,6 +72,11 @@ export class Job {
 
   get isRunning(): boolean {
     return this.#isRunning;
+  }
+
+  /** Number of waiting requests that got their slot in this run. */
+  get calls(): number {
+    return this.#calls;
   }
 
   /** The newest ticket of each connection, for the run after a deferral. */
@@ -122,6 +128,7 @@ export class Job {
       return await this.detach(
         (permit) => {
           end();
+          this.#calls += 1;
           return start(permit);
         },
         (bound) => enter(request, bound),
