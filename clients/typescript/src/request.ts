@@ -227,6 +227,11 @@ export function deliveryBoundOf(limit: ParsedLimit): bigint {
   return limit.deliveryBoundNanos ?? (part < min ? min : part > max ? max : part);
 }
 
+/** The name of the option after which a node refuses a request. */
+export function patienceOption({ deferAfterNanos }: ParsedRequest): string {
+  return deferAfterNanos === undefined ? "maxWaitSeconds" : "deferAfterSeconds";
+}
+
 function limits(connection: Record<string, unknown>): ParsedLimit[] {
   const { rateLimit: one, rateLimits: several } = connection;
   if (one !== undefined && several !== undefined) {

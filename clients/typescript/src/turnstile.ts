@@ -6,7 +6,7 @@ import { secondsOf } from "./duration.js";
 import { DeferredError, throttleError, UnavailableError, type ThrottleError } from "./errors.js";
 import type { Permit } from "./permit.js";
 import { pauseConnection } from "./pause.js";
-import { parseOptions, type ConnectionKey, type ParsedRequest } from "./request.js";
+import { parseOptions, patienceOption, type ConnectionKey, type ParsedRequest } from "./request.js";
 import { noNode } from "./session/node_calls.js";
 import { parseAddresses } from "./session/node_list.js";
 import type { AcquireListener, Refusal } from "./session/pending_acquire.js";
@@ -307,11 +307,6 @@ function notNow(request: ParsedRequest, refusal: Refusal): ThrottleError {
   if (ticket !== "") return new DeferredError(message, { ticket, retryAfterSeconds });
   const details = { code: "RESOURCE_EXHAUSTED", reason: "NOT_NOW", retryAfterSeconds } as const;
   return throttleError(message, details);
-}
-
-/** The name of the option after which a node refuses a request. */
-function patienceOption({ deferAfterNanos }: ParsedRequest): string {
-  return deferAfterNanos === undefined ? "maxWaitSeconds" : "deferAfterSeconds";
 }
 
 function deadlineExceeded(timeoutNanos: bigint, lastError: string | undefined): ThrottleError {

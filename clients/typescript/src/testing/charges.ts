@@ -2,12 +2,13 @@
 import type { Dimension, Usage } from "../connection.js";
 import { withReconciledAliases } from "../deprecated.js";
 import type { Reconciled } from "../permit.js";
-import type { ParsedCost, ParsedLimit } from "../request.js";
+import type { ParsedCost, ParsedLimit, ParsedRequest } from "../request.js";
 
 /** The cost of a granted request. */
 export interface Charge {
   /** Time of the grant by the fake clock, in nanoseconds. */
   readonly at: bigint;
+  readonly niceness: number;
   amounts: Record<Dimension, number>;
 }
 
@@ -35,28 +36,37 @@ export function estimateLifetime(limits: readonly ParsedLimit[]): bigint {
   return windows.reduce((a, b) => (a > b ? a : b), 0n);
 }
 
-/** Returns the earliest time, from `now` on, at which all limits have room. */
-export function readyAt(
-  limits: readonly ParsedLimit[],
-  charges: readonly Charge[],
-  amounts: Record<Dimension, number>,
-  now: bigint,
-): bigint {
+/** Returns the charge of a request that is granted at the time `at`. */
+export function chargeOf({ cost, niceness }: ParsedRequest, at: bigint): Charge {
+  return { at, niceness, amounts: amountsOf(cost) };
+}
+
+/** Returns the part of a limit that a request of this niceness must leave free. */
+export function reserveFor({ headroom }: ParsedLimit, niceness: number): number {
+  return headroom !== undefined && niceness > headroom.upToNiceness ? headroom.reserve : 0;
+}
+
+/** Returns the earliest time, from `now` on, at which all limits of a request have room for it. */
+export function readyAt(request: ParsedRequest, charges: readonly Charge[], now: bigint): bigint {
+  const { limits, niceness, cost } = request;
+  const amounts = amountsOf(cost);
   // A limit with room keeps it while nothing is charged, so all have room at the latest time.
   return limits
-    .map((limit) => limitReadyAt(limit, charges, amounts[limit.dimension], now))
+    .flatMap((limit) => {
+      const amount = amounts[limit.dimension] + reserveFor(limit, niceness);
+      const roomAt = limit.algorithm === "sliding_window" ? windowReadyAt : bucketReadyAt;
+      return [roomAt(limit, charges, amount, now), paceReadyAt(limit, charges, niceness)];
+    })
     .reduce((a, b) => (a > b ? a : b));
 }
 
-function limitReadyAt(
-  limit: ParsedLimit,
-  charges: readonly Charge[],
-  amount: number,
-  now: bigint,
-): bigint {
-  return limit.algorithm === "sliding_window"
-    ? windowReadyAt(limit, charges, amount, now)
-    : bucketReadyAt(limit, charges, amount, now);
+/** With `pace`, each request that is not urgent delays the next by its share of the window. */
+function paceReadyAt(limit: ParsedLimit, charges: readonly Charge[], niceness: number): bigint {
+  const { headroom, dimension, windowNanos, count } = limit;
+  if (headroom?.pace !== true || niceness <= headroom.upToNiceness) return 0n;
+  const last = charges.filter((charge) => charge.niceness > headroom.upToNiceness).at(-1);
+  if (last === undefined) return 0n;
+  return last.at + (BigInt(last.amounts[dimension]) * windowNanos) / BigInt(count);
 }
 
 /** The window is half-open: a charge that is exactly one window old does not count. */
@@ -127,7 +137,7 @@ export function reconcile(
     refunded[dimension] = Math.max(0, estimated - actual);
     charge.amounts[dimension] = Math.min(estimated, actual);
   }
-  charges.push({ at: now, amounts: overage });
+  charges.push({ at: now, niceness: 0, amounts: overage });
   return withReconciledAliases({ refunded: toTokens(refunded), overage: toTokens(overage) });
 }
 

@@ -2,12 +2,21 @@
 import { onAbort } from "../abort.js";
 import { withOrderAliases } from "../deprecated.js";
 import { nanosOf, secondsOf } from "../duration.js";
-import { ClosedError, throttleError } from "../errors.js";
+import { ClosedError, DeferredError, throttleError } from "../errors.js";
 import type { Permit } from "../permit.js";
-import type { ConnectionKey, ParsedRequest } from "../request.js";
+import { patienceOption, type ConnectionKey, type ParsedRequest } from "../request.js";
 import { Throttler, type NoSlot } from "../throttler.js";
-import { amountsOf, estimateLifetime, readyAt, reconcile, type Charge } from "./charges.js";
+import {
+  amountsOf,
+  chargeOf,
+  estimateLifetime,
+  readyAt,
+  reconcile,
+  reserveFor,
+  type Charge,
+} from "./charges.js";
 import { FakePermit } from "./permit.js";
+import { byPlace, FakeTickets, type Place } from "./tickets.js";
 
 /** The real `setImmediate`, because a test may install fake timers later. */
 const nextTurn = setImmediate;
@@ -32,9 +41,7 @@ export interface FakeWaiter {
   readonly sinceSeconds: number;
 }
 
-interface Waiter {
-  readonly request: ParsedRequest;
-  readonly arrival: bigint;
+interface Waiter extends Place {
   readonly beganAt: bigint;
   grant(permit: Permit): void;
   fail(error: Error): void;
@@ -43,7 +50,7 @@ interface Waiter {
 /**
  * A client that grants slots as a cluster does: lowest niceness first, then in order of arrival. A
  * request that does not fit blocks the requests behind it. Limits have no margins, and only the
- * limits of the request itself apply to it.
+ * limits of the request itself apply to it. A ticket is valid only for the fake that issued it.
  */
 export class FakeTurnstile extends Throttler {
   #now = 0n;
@@ -53,6 +60,7 @@ export class FakeTurnstile extends Throttler {
   readonly #charges = new Map<string, Charge[]>();
   readonly #pausedUntil = new Map<string, bigint>();
   readonly #queues = new Map<string, Waiter[]>();
+  readonly #tickets = new FakeTickets();
   readonly #grantedIds = new Set<string>();
   readonly #grants: FakeGrant[] = [];
 
@@ -136,7 +144,8 @@ export class FakeTurnstile extends Throttler {
     const isBusy = (this.#queues.get(key) ?? []).some(
       (waiter) => waiter.request.niceness <= request.niceness,
     );
-    if (isBusy || this.#readyAt(key, request) > this.#now) return { noSlot: "not-now" };
+    const place = { request, arrival: this.#sequence + 1n };
+    if (isBusy || this.#readyAt(key, place) > this.#now) return { noSlot: "not-now" };
     this.#sequence += 1n;
     return { started: await start(this.#charge(key, request, this.#sequence, this.#now)) };
   }
@@ -149,10 +158,14 @@ export class FakeTurnstile extends Throttler {
       throw throttleError(message, { code: "ALREADY_EXISTS", reason: "ALREADY_GRANTED" });
     }
     const amounts = amountsOf(request.cost);
-    const limit = request.limits.find(({ dimension, count }) => amounts[dimension] > count);
+    const limit = request.limits.find(
+      (each) => amounts[each.dimension] + reserveFor(each, request.niceness) > each.count,
+    );
     if (limit === undefined) return;
     const { dimension, count } = limit;
-    const rule = `${amounts[dimension]} ${dimension} exceed the limit of ${count}`;
+    const reserve = reserveFor(limit, request.niceness);
+    const less = reserve === 0 ? "" : `, less its reserve of ${reserve} for urgent requests`;
+    const rule = `${amounts[dimension]} ${dimension} exceed the limit of ${count}${less}`;
     const field = dimension === "units" ? "cost" : "tokens";
     throw throttleError(rule, { code: "INVALID_ARGUMENT", reason: "COST_OVER_LIMIT", field, rule });
   }
@@ -164,15 +177,17 @@ export class FakeTurnstile extends Throttler {
     try {
       return await new Promise<Permit>((grant, fail) => {
         this.#sequence += 1n;
+        const { ticket } = request;
         const waiter: Waiter = {
           request,
-          arrival: this.#sequence,
+          arrival:
+            ticket === undefined ? this.#sequence : this.#tickets.redeem(key, ticket, this.#now),
           beganAt: this.#now,
           grant,
           fail,
         };
         const queue = this.#queues.get(key) ?? [];
-        const index = queue.findIndex((other) => other.request.niceness > request.niceness);
+        const index = queue.findIndex((other) => byPlace(other, waiter) > 0);
         queue.splice(index < 0 ? queue.length : index, 0, waiter);
         this.#queues.set(key, queue);
         if (request.signal !== undefined) {
@@ -198,9 +213,15 @@ export class FakeTurnstile extends Throttler {
     this.#serve(key);
   }
 
-  #readyAt(key: string, request: ParsedRequest): bigint {
+  /** The earliest time at which a request can get its slot, unless another one comes first. */
+  #readyAt(key: string, place: Place): bigint {
     const charges = this.#charges.get(key) ?? [];
-    return readyAt(request.limits, charges, amountsOf(request.cost), this.#openFrom(key));
+    const from = this.#openFrom(key);
+    const due = this.#tickets.dueBefore(key, place, this.#now);
+    const kept = due.map(({ request }) => chargeOf(request, from));
+    const ready = readyAt(place.request, [...charges, ...kept], from);
+    // The room of a deferred request is free again if its holder stays away.
+    return due.reduce((at, { keptUntil }) => (keptUntil < at ? keptUntil : at), ready);
   }
 
   /** The earliest time, from now on, at which the connection is not paused. */
@@ -217,14 +238,14 @@ export class FakeTurnstile extends Throttler {
   #serve(key: string): void {
     const queue = this.#queues.get(key) ?? [];
     for (let first = queue[0]; first !== undefined && this.#isReachable; first = queue[0]) {
-      if (this.#readyAt(key, first.request) > this.#now) break;
+      if (this.#readyAt(key, first) > this.#now) break;
       queue.shift();
       first.grant(this.#charge(key, first.request, first.arrival, first.beganAt));
     }
     for (const waiter of [...queue]) {
       const latest = latestGrantOf(waiter);
       if (!this.#isReachable && latest !== undefined && latest <= this.#now) {
-        const message = "no node answered within maxWaitSeconds";
+        const message = `no node answered within ${patienceOption(waiter.request)}`;
         const details = { code: "UNAVAILABLE", reason: "NO_NODE", retryAfterSeconds: 1 } as const;
         this.#fail(key, waiter, throttleError(message, details));
         continue;
@@ -240,43 +261,50 @@ export class FakeTurnstile extends Throttler {
       }
     }
     // A refused request may have blocked others that fit now.
-    if (this.#isReachable && this.#refuseLongWaits(key, queue)) this.#serve(key);
+    if (this.#isReachable && this.#endLongWait(key, queue)) this.#serve(key);
     if (queue.length === 0) this.#queues.delete(key);
   }
 
   /**
-   * Refuses requests that would wait longer than their `maxWaitSeconds`. Returns whether there were
-   * any.
+   * Ends the first request that would wait longer than its `maxWaitSeconds` or `deferAfterSeconds`.
+   * Returns whether there was one.
    */
-  #refuseLongWaits(key: string, queue: Waiter[]): boolean {
-    // Simulates the queue without new requests: each one is granted as soon as it fits.
-    const charges = [...(this.#charges.get(key) ?? [])];
-    let at = this.#openFrom(key);
-    const all = [...queue];
-    for (const waiter of all) {
-      const { request } = waiter;
-      const latest = latestGrantOf(waiter);
-      const ready = readyAt(request.limits, charges, amountsOf(request.cost), at);
-      if (latest !== undefined && ready > latest) {
-        const retryAfterSeconds = secondsOf(ready - this.#now);
-        const message = `no slot within maxWaitSeconds: retry after ${retryAfterSeconds} s`;
-        const details = {
-          code: "RESOURCE_EXHAUSTED",
-          reason: "NOT_NOW",
-          retryAfterSeconds,
-        } as const;
-        queue.splice(queue.indexOf(waiter), 1);
-        waiter.fail(throttleError(message, details));
-        continue;
-      }
-      at = ready;
-      charges.push({ at, amounts: amountsOf(request.cost) });
+  #endLongWait(key: string, queue: Waiter[]): boolean {
+    if (queue.every((waiter) => latestGrantOf(waiter) === undefined)) return false;
+    const absent = this.#tickets.absent(key, this.#now);
+    const present = this.#estimate(key, queue);
+    const all = absent.length === 0 ? present : this.#estimate(key, [...queue, ...absent]);
+    for (const [index, waiter] of queue.entries()) {
+      const mayDefer = waiter.request.deferAfterNanos !== undefined;
+      const ready = (mayDefer ? all : present).get(waiter) ?? this.#now;
+      if (ready <= (latestGrantOf(waiter) ?? ready)) continue;
+      queue.splice(index, 1);
+      const retryAfterSeconds = secondsOf(ready - this.#now);
+      waiter.fail(
+        mayDefer
+          ? deferred(this.#tickets.issue(key, waiter, ready), retryAfterSeconds)
+          : notNow(retryAfterSeconds),
+      );
+      return true;
     }
-    return queue.length < all.length;
+    return false;
+  }
+
+  /** Simulates a queue without new requests: each one is granted as soon as it fits. */
+  #estimate(key: string, places: readonly Place[]): Map<Place, bigint> {
+    const charges = [...(this.#charges.get(key) ?? [])];
+    const estimates = new Map<Place, bigint>();
+    let at = this.#openFrom(key);
+    for (const place of [...places].sort(byPlace)) {
+      at = readyAt(place.request, charges, at);
+      charges.push(chargeOf(place.request, at));
+      estimates.set(place, at);
+    }
+    return estimates;
   }
 
   #charge(key: string, request: ParsedRequest, arrival: bigint, beganAt: bigint): Permit {
-    const charge: Charge = { at: this.#now, amounts: amountsOf(request.cost) };
+    const charge = chargeOf(request, this.#now);
     const charges = this.#charges.get(key) ?? [];
     this.#charges.set(key, charges);
     charges.push(charge);
@@ -312,7 +340,7 @@ export class FakeTurnstile extends Throttler {
     };
     for (const [key, queue] of this.#queues) {
       const [first] = queue;
-      if (first !== undefined && this.#isReachable) consider(this.#readyAt(key, first.request));
+      if (first !== undefined && this.#isReachable) consider(this.#readyAt(key, first));
       for (const waiter of queue) {
         consider(deadlineOf(waiter));
         if (!this.#isReachable) consider(latestGrantOf(waiter));
@@ -336,7 +364,25 @@ function deadlineOf({ request, beganAt }: Waiter): bigint | undefined {
 }
 
 function latestGrantOf({ request, beganAt }: Waiter): bigint | undefined {
-  return request.maxWaitNanos === undefined ? undefined : beganAt + request.maxWaitNanos;
+  const { maxWaitNanos, deferAfterNanos, timeoutNanos } = request;
+  if (maxWaitNanos !== undefined) return beganAt + maxWaitNanos;
+  if (deferAfterNanos === undefined) return undefined;
+  const timesOutFirst = timeoutNanos !== undefined && timeoutNanos <= deferAfterNanos;
+  return timesOutFirst ? undefined : beganAt + deferAfterNanos;
+}
+
+function notNow(retryAfterSeconds: number): Error {
+  const message = `no slot within maxWaitSeconds: retry after ${retryAfterSeconds} s`;
+  return throttleError(message, {
+    code: "RESOURCE_EXHAUSTED",
+    reason: "NOT_NOW",
+    retryAfterSeconds,
+  });
+}
+
+function deferred(ticket: string, retryAfterSeconds: number): Error {
+  const message = `no slot within deferAfterSeconds: retry with the ticket after ${retryAfterSeconds} s`;
+  return new DeferredError(message, { ticket, retryAfterSeconds });
 }
 
 /** Resolves when all code that can run now has run. */
