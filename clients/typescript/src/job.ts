@@ -74,6 +74,11 @@ export class Job {
     return this.#isRunning;
   }
 
+  /** Whether a request of the job waits for a slot. */
+  get isWaiting(): boolean {
+    return this.#waiting > 0;
+  }
+
   /** Number of waiting requests that got their slot in this run. */
   get calls(): number {
     return this.#calls;

@@ -1,0 +1,55 @@
+/** Starts Redis, and the queues and workers of BullMQ. Each ends with its test. */
+import { spawn, spawnSync } from "node:child_process";
+import { createInterface } from "node:readline";
+import type { TestContext } from "node:test";
+
+import { Queue, Worker, type Processor, type WorkerOptions } from "bullmq";
+
+import { freePorts, kill, until } from "./processes.js";
+
+/** The options of a test that needs Redis. */
+export const WITH_REDIS = {
+  skip: spawnSync("redis-server", ["--version"]).status !== 0 && "redis-server is not installed",
+  timeout: 300_000,
+};
+
+export interface Jobs {
+  readonly queue: Queue;
+  /** Starts a worker of the queue. */
+  readonly work: (processor: Processor | string, options?: Partial<WorkerOptions>) => Worker;
+  /** Waits until so many jobs are in a state. */
+  readonly reach: (state: "completed" | "failed" | "delayed", count: number) => Promise<void>;
+}
+
+/** Starts Redis in memory, and returns a queue in it. */
+export async function startJobs(t: TestContext): Promise<Jobs> {
+  const [port = 0] = await freePorts(1);
+  const args = ["--bind", "127.0.0.1", "--port", String(port), "--save", ""];
+  const redis = spawn("redis-server", args, { stdio: ["pipe", "pipe", "inherit"] });
+  const workers: Worker[] = [];
+  const queues: Queue[] = [];
+  t.after(async () => {
+    await Promise.all(workers.map((worker) => worker.close(true)));
+    await Promise.all(queues.map((queue) => queue.close()));
+    await kill(redis, "SIGKILL");
+  });
+  for await (const line of createInterface({ input: redis.stdout })) {
+    if (/ready to accept connections/i.test(line)) break;
+  }
+  redis.stdout.resume();
+  const connection = { host: "127.0.0.1", port };
+  const queue = new Queue("imports", { connection });
+  queues.push(queue);
+  return {
+    queue,
+    work: (processor, options = {}) => {
+      const worker = new Worker("imports", processor, { connection, ...options });
+      workers.push(worker);
+      return worker;
+    },
+    reach: async (state, count) => {
+      const hasReached = async () => (await queue.getJobCountByTypes(state)) >= count;
+      await until(`${count} jobs are ${state}`, hasReached, 60_000);
+    },
+  };
+}
