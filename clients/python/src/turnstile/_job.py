@@ -31,7 +31,7 @@ from functools import partial
 
 from ._pending import PendingAcquire
 from .connection import Connection
-from .errors import BoundReached, InvalidInput, NotNow, TurnstileError, Unavailable
+from .errors import BoundReached, Deferred, InvalidInput, NotNow, TurnstileError, Unavailable
 from .permit import Slot
 
 _EARLY_SECONDS = 1.0
@@ -55,7 +55,9 @@ def current_job() -> Job | None:
 
 
 def niceness_for(connection: Connection, niceness: int | None) -> int | None:
-    """The niceness of a call, or else that of the running job unless the connection has one."""
+    """The niceness of a call, or else that of the running job unless the connection has one. A
+    connection with niceness 0 has none, because 0 is its default.
+    """
     job = current_job()
     if job is None or niceness is not None or connection.niceness:
         return niceness
@@ -83,7 +85,7 @@ class Job:
         """The newest ticket of each connection. An integration stores it as JSON between runs."""
         self.is_running = False
         self._deferrals: list[Deferral] = []
-        self._waiting: set[PendingAcquire] = set()
+        self._waiting: set[_Request] = set()
         self._interruption: BaseException | None = None
 
     def defer_after(self) -> float | None:
@@ -133,8 +135,13 @@ class Job:
         """
         if self._interruption is None:
             self._interruption = error
-        for pending in self._waiting.copy():
-            pending.future.cancel()
+        self.end_waits(self._interruption)
+
+    def end_waits(self, error: BaseException) -> None:
+        """Same as :meth:`interrupt`, but later requests are served."""
+        for request in self._waiting.copy():
+            request.interruption = request.interruption or error
+            request.pending.future.cancel()
 
     def acquire(
         self, create: partial[PendingAcquire], acquire: Callable[[PendingAcquire], Slot]
@@ -174,7 +181,7 @@ class Job:
         given = {name: value for name, value in added.items() if value is not None}
         request = _Request(create(**options, **given))
         try:
-            with self.waiting(), self._interruptible(request.pending):
+            with self.waiting(), self._interruptible(request):
                 yield request
         except BaseException as error:
             if request.slot is not None:
@@ -188,28 +195,27 @@ class Job:
             raise
 
     @contextmanager
-    def _interruptible(self, pending: PendingAcquire) -> Iterator[None]:
+    def _interruptible(self, request: _Request) -> Iterator[None]:
         # Added before the check, so that a concurrent interruption is not missed.
-        self._waiting.add(pending)
+        self._waiting.add(request)
         try:
             if self._interruption is not None:
                 raise self._interruption
             try:
                 yield
             except (asyncio.CancelledError, concurrent.futures.CancelledError):
-                if self._interruption is None:
+                if request.interruption is None:
                     raise
-            if self._interruption is not None:
-                raise self._interruption
+            if request.interruption is not None:
+                raise request.interruption from None
         finally:
-            self._waiting.discard(pending)
+            self._waiting.discard(request)
 
     def _note_deferral(
         self, key: str, error: NotNow | BoundReached | Unavailable, defer_after: float
     ) -> None:
-        ticket = getattr(error, "ticket", None)
-        if ticket:
-            self.tickets[key] = ticket
+        if isinstance(error, Deferred):
+            self.tickets[key] = error.ticket
             delay = max(error.retry_after - min(_EARLY_SECONDS, defer_after / 2), 0)
         else:
             # Without the random part, all such jobs would return at the same moment.
@@ -218,10 +224,13 @@ class Job:
         self._deferrals.append(Deferral(error, delay))
 
 
-@dataclass(slots=True)
+@dataclass(slots=True, eq=False)
 class _Request:
+    """A waiting request of a job."""
+
     pending: PendingAcquire
     slot: Slot | None = None
+    interruption: BaseException | None = None
 
 
 def _parse_tickets(stored: object) -> dict[str, str]:
