@@ -1,6 +1,7 @@
 """Celery tasks that call a rate-limited API.
 
-A task that would wait for long goes back to its queue, so that the worker can do something else.
+A task that would have to wait goes back to the broker, so that the worker can do something else.
+It keeps its place in the queue of the connection.
 
     celery --app celery_tasks worker
 """
@@ -10,9 +11,10 @@ from __future__ import annotations
 import os
 import time
 
-from celery import Celery, Task
+from celery import Celery
 
-from turnstile import Connection, NotNow, RateLimit, Turnstile
+from turnstile import Connection, RateLimit, Turnstile
+from turnstile.celery import TurnstileTask
 
 app = Celery("imports", broker=os.environ.get("CELERY_BROKER", "memory://"))
 client = Turnstile()
@@ -27,12 +29,7 @@ def call_platform(page: int) -> None:
     print(f"page {page}")
 
 
-@app.task(bind=True, max_retries=None)  # type: ignore[untyped-decorator]
-def import_page(task: Task, page: int) -> None:
+@app.task(base=TurnstileTask, niceness=5)  # type: ignore[untyped-decorator]
+def import_page(page: int) -> None:
     """Imports one page as soon as the connection has room."""
-    try:
-        with client.acquire(github, max_wait=0.1) as permit:
-            permit.start()
-            call_platform(page)
-    except NotNow as error:
-        raise task.retry(countdown=error.retry_after) from None
+    client.throttle(github, lambda: call_platform(page))

@@ -11,8 +11,8 @@ from turnstile import Turnstile
 
 from .support import MEASUREMENTS, Cluster, NodeProcess
 
-# The search for doctests would import it.
-collect_ignore = ["celery_app.py"]
+# The search for doctests would import them.
+collect_ignore = ["celery_app.py", "celery_jobs.py"]
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:

@@ -1,0 +1,121 @@
+"""Runs Redis and a Celery worker with the tasks of ``celery_jobs.py``, and stops them."""
+
+from __future__ import annotations
+
+import json
+import os
+import shutil
+import signal
+import subprocess
+import sys
+from collections.abc import Iterator, Sequence
+from contextlib import closing, contextmanager, suppress
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+import pytest
+import redis
+from celery import Celery
+
+from .support import environment, free_ports, wait_until
+
+Event = dict[str, Any]
+
+
+@dataclass
+class Jobs:
+    """The sender's side of a running worker."""
+
+    app: Any
+    store: Any
+    """A client of Redis."""
+
+    def send(self, task: str, *args: object, **options: object) -> str:
+        """Sends a task, and returns its id."""
+        return str(self.app.send_task(task, args, **options).id)
+
+    def events(self, kind: str, task_id: str | None = None) -> list[Event]:
+        """The events of this kind, oldest first."""
+        events = map(json.loads, self.store.lrange("events", 0, -1))
+        return [each for each in events if each["kind"] == kind and task_id in (None, each["id"])]
+
+    def deferrals(self, task_id: str, count: int = 1) -> list[Event]:
+        """Waits until a task was deferred so often, and returns these events."""
+        wait_until(lambda: len(self.events("deferred", task_id)) >= count, 60, "deferrals")
+        return self.events("deferred", task_id)
+
+    def result(self, task_id: str, status: str = "SUCCESS") -> Any:
+        """Waits until a task has ended with this status, and returns its result."""
+
+        def stored() -> Any:
+            return json.loads(self.store.get(f"celery-task-meta-{task_id}") or "{}")
+
+        wait_until(lambda: stored().get("status") in ("SUCCESS", "FAILURE"), 60, "the result")
+        assert stored()["status"] == status, stored()
+        return stored()["result"]
+
+
+@contextmanager
+def _process(command: Sequence[str], log: Path, **variables: str) -> Iterator[None]:
+    with log.open("wb") as output:
+        process = subprocess.Popen(
+            command,
+            cwd=log.parent,
+            env=environment() | variables,
+            stdout=output,
+            stderr=subprocess.STDOUT,
+            start_new_session=True,
+        )
+    try:
+        yield
+    finally:
+        with suppress(ProcessLookupError):
+            os.killpg(process.pid, signal.SIGKILL)
+        process.wait()
+
+
+@contextmanager
+def running_redis(folder: Path) -> Iterator[str]:
+    """Runs Redis during a ``with`` block, which gets its URL."""
+    program = shutil.which("redis-server") or pytest.skip("redis-server is not installed")
+    (port,) = free_ports(1)
+    url = f"redis://127.0.0.1:{port}"
+    command = [program, "--bind", "127.0.0.1", "--port", str(port), "--save", ""]
+    with _process(command, folder / "redis.log"), closing(redis.Redis.from_url(url)) as store:
+
+        def answers() -> bool:
+            with suppress(redis.ConnectionError):
+                return bool(store.ping())
+            return False
+
+        wait_until(answers, 30, "Redis")
+        yield url
+
+
+@contextmanager
+def running_worker(
+    folder: Path, url: str, nodes: Sequence[str], children: int, module: str = "celery_jobs"
+) -> Iterator[None]:
+    """Runs a prefork worker of a module in ``folder`` or beside this file."""
+    if not (folder / f"{module}.py").exists():
+        shutil.copy(Path(__file__).with_name(f"{module}.py"), folder)
+    flags = ["--concurrency", str(children), "--without-gossip", "--without-mingle"]
+    command = [sys.executable, "-m", "celery", "--app", module, "worker", *flags]
+    command += ["--queues", "celery,returns"]
+    with _process(command, folder / "worker.log", REDIS_URL=url, TURNSTILE_NODES=",".join(nodes)):
+        yield
+
+
+@contextmanager
+def running_jobs(folder: Path, nodes: Sequence[str], children: int) -> Iterator[Jobs]:
+    """Runs Redis and a worker during a ``with`` block."""
+    with (
+        running_redis(folder) as url,
+        running_worker(folder, url, nodes, children),
+        closing(redis.Redis.from_url(url)) as store,
+        Celery(broker=url, set_as_current=False) as app,
+    ):
+        jobs = Jobs(app, store)
+        assert jobs.result(jobs.send("echo", "ready")) == "ready"
+        yield jobs

@@ -1,0 +1,55 @@
+"""A backlog of deferred Celery tasks, whose owner is killed midway."""
+
+from __future__ import annotations
+
+import time
+from pathlib import Path
+
+from turnstile import Turnstile
+
+from .celery_support import running_jobs
+from .support import IS_LONG, MEASUREMENTS, Cluster, wait_until
+
+JOBS, COUNT, WINDOW, CHILDREN = (2000, 100, 5, 4) if IS_LONG else (100, 20, 2, 4)
+
+
+def test_deferred_tasks_survive_the_death_of_their_owner(cluster: Cluster, tmp_path: Path) -> None:
+    limit = {"requestCount": COUNT, "windowSeconds": WINDOW}
+    connection = {"platform": "celery", "connection": "backlog", "rateLimit": limit}
+    with running_jobs(tmp_path, cluster.addresses, CHILDREN) as jobs:
+
+        def wait_for_calls(count: int) -> None:
+            wait_until(lambda: int(jobs.store.get("calls") or 0) >= count, 240, f"{count} calls")
+
+        owner = cluster.node_at(cluster.owner("celery", "backlog"))
+        began = time.monotonic()
+        with Turnstile(cluster.addresses) as client:
+            # Otherwise a worker that is slower than the limit would defer no task.
+            sent: list[str] = []
+            while not jobs.store.get("deferreds") and len(sent) < JOBS:
+                client.penalize(connection, WINDOW)
+                sent.append(jobs.send("backlog", connection))
+        sent += [jobs.send("backlog", connection) for _ in range(JOBS - len(sent))]
+        wait_for_calls(JOBS // 2)
+        owner.kill()
+        wait_for_calls(JOBS)
+        assert [jobs.result(task) for task in sent] == ["response"] * JOBS
+        runs, calls = jobs.events("run"), jobs.events("call")
+    assert sorted(call["id"] for call in calls) == sorted(sent)
+    assert {run["retries"] for run in runs} == {0}
+
+    # The turn of the nth task to arrive is the time of the nth call.
+    arrivals = dict.fromkeys(run["id"] for run in runs)
+    called_at = {call["id"]: call["at"] for call in calls}
+    turns = sorted(called_at.values())
+    distance = max(abs(called_at[task] - turn) for task, turn in zip(arrivals, turns, strict=True))
+    places = {task: place for place, task in enumerate(arrivals)}
+    moved = max(abs(places[call["id"]] - place) for place, call in enumerate(calls))
+    MEASUREMENTS.append(
+        f"{JOBS} Celery tasks at {COUNT} per {WINDOW} s, owner killed: none lost, "
+        f"{len({run['id'] for run in runs if run['has_tickets']})} deferred, "
+        f"{len(runs) / JOBS:.2f} runs per task, at most {distance:.2f} s and {moved} places "
+        f"from the turn, done in {turns[-1] - began:.1f} s"
+    )
+    assert {run["queue"] for run in runs if run["has_tickets"]} == {"returns"}
+    assert len(runs) <= 4 * JOBS

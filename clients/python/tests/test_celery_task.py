@@ -1,0 +1,213 @@
+"""``TurnstileTask`` with a real worker, Redis and a node."""
+
+from __future__ import annotations
+
+import re
+import subprocess
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+from celery import Celery
+from celery.exceptions import Reject
+
+from turnstile import Connection, InvalidInput, RateLimit, Turnstile
+from turnstile.celery import TurnstileTask
+from turnstile.testing import FakeTurnstile
+
+from .celery_support import Jobs, running_jobs, running_redis, running_worker
+from .support import ROOT, NodeProcess, environment, wait_until
+
+WINDOW = 1000
+
+
+@pytest.fixture(scope="module")
+def jobs(shared_node: NodeProcess, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Jobs]:
+    """A worker with one child, so that a task that holds it blocks all others."""
+    with running_jobs(tmp_path_factory.mktemp("celery"), [shared_node.address], 1) as jobs:
+        yield jobs
+
+
+def limited(name: str, count: int = 1, **more: object) -> dict[str, object]:
+    """A connection that stays full until its test gives a slot back."""
+    limit = {"requestCount": count, "windowSeconds": WINDOW, **more}
+    return {"platform": "celery", "connection": name, "rateLimit": limit}
+
+
+def test_a_deferred_task_frees_its_worker_and_keeps_its_id_and_retries(
+    jobs: Jobs, client: Turnstile, name: str
+) -> None:
+    blocker = client.acquire(limited(name))
+    task = jobs.send("quick", limited(name))
+    jobs.deferrals(task, 3)
+    assert jobs.result(jobs.send("call", limited(name + "-idle"))) == "response"
+    blocker.give_back()
+    assert jobs.result(task) == "response"
+    assert {run["retries"] for run in jobs.events("run", task)} == {0}
+    assert len(jobs.events("call", task)) == 1
+
+
+def test_a_task_keeps_its_place_and_returns_within_the_visibility_timeout(
+    jobs: Jobs, client: Turnstile, name: str
+) -> None:
+    blocker = client.acquire(limited(name))
+    first = jobs.send("quick", limited(name))
+    jobs.deferrals(first)
+    (second,) = jobs.deferrals(jobs.send("call", limited(name)))
+    assert second["retry_after"] > 1.5 * WINDOW
+    assert second["countdown"] == 200
+    again = jobs.deferrals(first, len(jobs.deferrals(first)) + 2)
+    assert max(each["retry_after"] for each in again) < 1.5 * WINDOW
+    blocker.give_back()
+    assert jobs.result(first) == "response"
+
+
+def test_a_chain_in_a_chord_continues_after_a_deferral(
+    jobs: Jobs, client: Turnstile, name: str
+) -> None:
+    blocker = client.acquire(limited(name))
+    before = len(jobs.events("deferred"))
+    jobs.send("start_canvas", limited(name), name)
+    wait_until(lambda: len(jobs.events("deferred")) > before, 60, "a deferral")
+    blocker.give_back()
+    assert jobs.result(name) == ["response", "other"]
+
+
+def test_autoretry_counts_only_the_failed_call_and_makes_a_new_request(
+    jobs: Jobs, client: Turnstile, name: str
+) -> None:
+    blocker = client.acquire(limited(name))
+    task = jobs.send("fail_once", limited(name))
+    jobs.deferrals(task, 3)
+    blocker.give_back()
+    assert jobs.result(task) == "recovered"
+    runs = [(run["retries"], run["has_tickets"]) for run in jobs.events("run", task)]
+    assert runs == [(0, False), *[(0, True)] * (len(runs) - 2), (1, False)]
+
+
+def test_a_task_can_return_with_other_arguments(jobs: Jobs, client: Turnstile, name: str) -> None:
+    blocker = client.acquire(limited(name))
+    task = jobs.send("resume", limited(name))
+    jobs.deferrals(task, 2)
+    blocker.give_back()
+    assert jobs.result(task) == "middle"
+
+
+def test_a_task_with_more_calls_than_a_window_allows_ends(jobs: Jobs, name: str) -> None:
+    task = jobs.send("call", *[limited(name, windowSeconds=1.5)] * 2)
+    assert jobs.result(task) == "response"
+    assert len(jobs.events("call", task)) <= 3
+
+
+def test_niceness_comes_from_the_task_or_its_message(
+    jobs: Jobs, client: Turnstile, name: str
+) -> None:
+    connection = limited(name, 2, headroom={"reserve": 1})
+    blocker = client.acquire(connection)
+    nice = jobs.send("nice", connection)
+    marked = jobs.send("call", connection, headers={"turnstile_niceness": 9})
+    jobs.deferrals(nice, 2)
+    jobs.deferrals(marked)
+    urgent = jobs.send("nice", connection, headers={"turnstile_niceness": 0})
+    assert jobs.result(urgent) == "response"
+    assert jobs.events("call", nice) == jobs.events("call", marked) == []
+    jobs.app.control.revoke(nice)
+    blocker.done()
+
+
+def test_a_wait_does_not_outlast_the_time_limit(jobs: Jobs, client: Turnstile, name: str) -> None:
+    blocker = client.acquire(limited(name))
+    task = jobs.send("patient", limited(name))
+    jobs.deferrals(task)
+    blocker.give_back()
+    assert jobs.result(task) == "response"
+
+
+@pytest.mark.parametrize("tickets", ["{", "[1]", '{"[\\"celery\\", \\"NAME\\"]": "damaged"}'])
+def test_a_task_with_damaged_tickets_makes_a_new_request(
+    jobs: Jobs, name: str, tickets: str
+) -> None:
+    headers = {"turnstile_tickets": tickets.replace("NAME", name)}
+    assert jobs.result(jobs.send("call", limited(name), headers=headers)) == "response"
+
+
+def test_a_wrong_niceness_in_a_message_fails_its_task(jobs: Jobs, name: str) -> None:
+    task = jobs.send("call", limited(name), headers={"turnstile_niceness": "low"})
+    assert "turnstile_niceness" in jobs.result(task, "FAILURE")["exc_message"]
+
+
+def test_the_programs_of_the_guide_work(shared_node: NodeProcess, tmp_path: Path) -> None:
+    page = (ROOT / "docs/job-systems/celery.md").read_text()
+    for program, code in re.findall(r"```python\n# (\w+\.py)\n(.*?)```", page, re.DOTALL):
+        (tmp_path / program).write_text(code)
+    with (
+        running_redis(tmp_path) as url,
+        running_worker(tmp_path, url, [shared_node.address], 1, "tasks"),
+    ):
+        output = subprocess.check_output(
+            [sys.executable, "send.py"],
+            cwd=tmp_path,
+            env=environment() | {"REDIS_URL": url},
+            text=True,
+            timeout=120,
+        )
+    assert output == "page 99\n12 pages\n"
+
+
+ONE_A_MINUTE = Connection("celery", "fake", rate_limit=RateLimit(1, 60))
+
+
+def task_with_two_calls(**options: object) -> Any:
+    """A task whose second call waits for a minute of a fake's clock, which it returns."""
+    fake = FakeTurnstile()
+
+    def two_calls() -> float:
+        fake.acquire(ONE_A_MINUTE).done()
+        return fake.throttle(ONE_A_MINUTE, lambda: fake.clock.now)
+
+    app = Celery(broker="memory://", set_as_current=False)
+    return app.task(base=TurnstileTask, shared=False, lazy=False, **options)(two_calls)
+
+
+def test_a_task_without_a_worker_waits() -> None:
+    assert task_with_two_calls()() == 60
+    assert task_with_two_calls().apply().get() == 60
+
+
+@pytest.mark.parametrize(("acks_late", "error"), [(True, Reject), (False, ConnectionError)])
+def test_a_task_that_can_not_be_sent_back_is_requeued_or_fails(
+    acks_late: bool, error: type[Exception]
+) -> None:
+    def refuse(*_: object, **__: object) -> None:
+        raise ConnectionError("the broker is away")
+
+    task = task_with_two_calls(acks_late=acks_late, apply_async=refuse)
+    task.push_request(id="one", called_directly=False, args=(), kwargs={})
+    with pytest.raises(error) as raised:
+        task()
+    assert getattr(raised.value, "requeue", False) == acks_late
+
+
+@pytest.mark.parametrize(
+    ("option", "value"),
+    [("niceness", -1), ("defer_after", "1s"), ("max_countdown", 0), ("return_queue", 1)],
+)
+def test_a_wrong_option_is_refused_when_the_task_is_registered(option: str, value: object) -> None:
+    with pytest.raises(InvalidInput, match=f"^{option}: is {value!r}: must be"):
+        task_with_two_calls(**{option: value})
+
+
+@pytest.mark.parametrize(
+    ("module", "found"),
+    [
+        ("None", "it is not installed"),
+        ("types.SimpleNamespace(__version__='5.3.6')", "5.3.6 is installed"),
+        ("types.SimpleNamespace(__version__='6.0.0rc1')", "6.0.0rc1 is installed"),
+    ],
+)
+def test_a_missing_or_unsupported_celery_has_a_clear_error(module: str, found: str) -> None:
+    program = f"import sys, types; sys.modules['celery'] = {module}; import turnstile.celery"
+    run = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True)
+    assert f"needs Celery 5.4 or a later 5.x, but {found}: pip install" in run.stderr
