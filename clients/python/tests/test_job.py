@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 import asyncio
+import json
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 
 import pytest
 
-from turnstile import Connection, NotNow, RateLimit, Turnstile
-from turnstile._job import Job, current_job
+from turnstile import Connection, Deferred, Headroom, NotNow, RateLimit, Turnstile
+from turnstile._job import Deferral, Job, current_job
 from turnstile.testing import FakeTurnstile
 
 from .support import wait_until
@@ -79,3 +80,35 @@ def test_an_interruption_ends_the_wait(client: Turnstile, name: str, is_async: b
         with pytest.raises(LookupError, match="stop"):
             ended.result(10)
     assert job.events == ["begin", "end"]
+
+
+class ImpatientJob(Job):
+    def defer_after(self) -> float:
+        return 10
+
+
+def test_a_deferral_leaves_a_ticket_and_returns_early(client: Turnstile, name: str) -> None:
+    job = ImpatientJob()
+    client.acquire(hourly(name)).done()
+    with job.running(), pytest.raises(Deferred) as raised:
+        client.acquire(hourly(name))
+    assert list(job.tickets.values()) == [raised.value.ticket]
+    assert job.deferral_of(raised.value) == Deferral(raised.value, raised.value.retry_after - 1)
+
+
+def test_a_ticket_that_the_node_refuses_is_dropped(client: Turnstile, name: str) -> None:
+    job = Job(tickets={json.dumps(["job", name]): "damaged", "other": 7})
+    assert len(job.tickets) == 1
+    with job.running():
+        assert client.throttle(hourly(name), lambda: "called") == "called"
+    assert job.tickets == {}
+
+
+def test_a_try_has_the_niceness_of_the_job(client: Turnstile, name: str) -> None:
+    limit = RateLimit(2, 3600, headroom=Headroom(reserve=1, up_to_niceness=1))
+    connection = Connection("job", name, rate_limit=limit)
+    with Job(niceness=5).running():
+        assert client.try_throttle(connection, lambda: "called") == "called"
+        assert client.try_throttle(connection, lambda: "called") is None
+        urgent = Connection("job", name, niceness=1, rate_limit=limit)
+        assert client.try_throttle(urgent, lambda: "called") == "called"

@@ -1,0 +1,152 @@
+"""The plugin that configures a worker."""
+
+from __future__ import annotations
+
+import dataclasses
+import math
+from collections.abc import AsyncIterator, Awaitable, Callable
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import AbstractAsyncContextManager
+from datetime import timedelta
+
+from temporalio import worker
+from temporalio.client import WorkflowHistory
+
+from .. import _check
+from ..errors import InvalidInput
+from ._activity import ActivityInterceptor
+from ._niceness import WorkflowNiceness
+from ._slots import ActivitySlots
+from ._waiting_room import WaitingRoom
+
+_DEFAULT_SLOTS = 100
+"""The SDK's default for each kind of slot."""
+
+
+class TurnstilePlugin(worker.Plugin):
+    """A plugin for ``temporalio.worker.Worker``. Several workers may share one.
+
+    :param max_waiting_activities: how many activities of a worker may wait without counting against
+        ``max_concurrent_activities``. Further ones are deferred.
+    :param defer_after: the longest wait of an attempt for its first call, in seconds, 0 to 30 days.
+        Default: what the timeout of the activity allows.
+    :param heartbeat_interval: the longest time between two heartbeats of a waiting activity, in
+        seconds, 0.1 to 60. Temporal reports a cancellation only in answer to a heartbeat, so the
+        worker's ``max_heartbeat_throttle_interval`` is lowered to this time.
+
+    Raises :class:`~turnstile.InvalidInput` for a wrong argument. ``Worker`` raises it if it has a
+    ``tuner``, or too few threads for the waiting activities.
+    """
+
+    def __init__(
+        self,
+        *,
+        max_waiting_activities: int = 1000,
+        defer_after: float | None = None,
+        heartbeat_interval: float = 5.0,
+    ) -> None:
+        self._max_waiting = _check.integer("max_waiting_activities", max_waiting_activities, 0)
+        longest = _check.optional_seconds("defer_after", defer_after, 0, _check.MAX_WAIT_SECONDS)
+        self._defer_after = math.inf if longest is None else longest
+        self._heartbeat_interval = _check.seconds("heartbeat_interval", heartbeat_interval, 0.1, 60)
+
+    def name(self) -> str:
+        """The name that the worker reports to Temporal."""
+        return "turnstile"
+
+    def configure_worker(self, config: worker.WorkerConfig) -> worker.WorkerConfig:
+        """Adds the slots and the interceptors. Called by the SDK."""
+        config = config.copy()
+        interceptors = list(config.get("interceptors", ()))
+        if any(isinstance(interceptor, _Interceptor) for interceptor in interceptors):
+            raise InvalidInput("plugins", "has TurnstilePlugin twice: remove one")
+        count = config.get("max_concurrent_activities")
+        count = _check.integer("max_concurrent_activities", count or _DEFAULT_SLOTS, 1)
+        self._check_threads(config.get("activity_executor"), count)
+        slots = ActivitySlots(count)
+        _set_tuner(config, slots)
+        room = WaitingRoom(slots, self._max_waiting)
+        # It comes first, so that the others run inside the job, and never see the tickets.
+        own = _Interceptor(room, self._heartbeat_interval, self._defer_after)
+        config["interceptors"] = [own, *interceptors]
+        config["max_heartbeat_throttle_interval"] = min(
+            config["max_heartbeat_throttle_interval"], timedelta(seconds=self._heartbeat_interval)
+        )
+        return config
+
+    async def run_worker(
+        self, worker: worker.Worker, next: Callable[[worker.Worker], Awaitable[None]]
+    ) -> None:
+        """Runs the worker unchanged. Called by the SDK."""
+        await next(worker)
+
+    def configure_replayer(self, config: worker.ReplayerConfig) -> worker.ReplayerConfig:
+        """Leaves a replayer unchanged. Called by the SDK."""
+        return config
+
+    def run_replayer(
+        self,
+        replayer: worker.Replayer,
+        histories: AsyncIterator[WorkflowHistory],
+        next: Callable[[worker.Replayer, AsyncIterator[WorkflowHistory]], _Replay],
+    ) -> _Replay:
+        """Runs the replayer unchanged. Called by the SDK."""
+        return next(replayer, histories)
+
+    def _check_threads(self, executor: object, slots: int) -> None:
+        if not isinstance(executor, ThreadPoolExecutor):
+            return
+        needed = slots + self._max_waiting
+        # The pool has no public way to read its size. The SDK reads the same attribute.
+        threads = getattr(executor, "_max_workers", needed)
+        if threads < needed:
+            raise InvalidInput(
+                "activity_executor",
+                f"has {threads} threads: must have at least {needed}, for {slots} running and "
+                f"{self._max_waiting} waiting activities; raise max_workers (the pool starts a "
+                "thread only when it needs one), or lower max_waiting_activities",
+            )
+
+
+_Replay = AbstractAsyncContextManager[AsyncIterator[worker.WorkflowReplayResult]]
+
+
+@dataclasses.dataclass(frozen=True)
+class _Interceptor(worker.Interceptor):
+    room: WaitingRoom
+    heartbeat_interval: float
+    defer_after: float
+
+    def intercept_activity(
+        self, next: worker.ActivityInboundInterceptor
+    ) -> worker.ActivityInboundInterceptor:
+        return ActivityInterceptor(next, self.room, self.heartbeat_interval, self.defer_after)
+
+    def workflow_interceptor_class(
+        self, input: worker.WorkflowInterceptorClassInput
+    ) -> type[worker.WorkflowInboundInterceptor]:
+        return WorkflowNiceness
+
+
+def _set_tuner(config: worker.WorkerConfig, slots: ActivitySlots) -> None:
+    """Replaces the numbers of slots by a tuner, because the SDK does not accept both."""
+    if config.get("tuner") is not None:
+        raise InvalidInput(
+            "tuner",
+            "is set, but TurnstilePlugin supplies the activity slots: "
+            "set max_concurrent_activities and the other numbers of slots instead",
+        )
+
+    def fixed(count: int | None) -> worker.FixedSizeSlotSupplier:
+        return worker.FixedSizeSlotSupplier(count or _DEFAULT_SLOTS)
+
+    config["tuner"] = worker.WorkerTuner.create_composite(
+        workflow_supplier=fixed(config.get("max_concurrent_workflow_tasks")),
+        activity_supplier=slots,
+        local_activity_supplier=fixed(config.get("max_concurrent_local_activities")),
+        nexus_supplier=fixed(config.get("max_concurrent_nexus_tasks")),
+    )
+    config["max_concurrent_workflow_tasks"] = None
+    config["max_concurrent_activities"] = None
+    config["max_concurrent_local_activities"] = None
+    config["max_concurrent_nexus_tasks"] = None

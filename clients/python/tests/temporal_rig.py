@@ -1,0 +1,176 @@
+"""A task queue whose activities make throttled calls, and a record of what they do."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import subprocess
+import uuid
+from collections.abc import AsyncIterator, Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import asynccontextmanager, contextmanager
+from dataclasses import dataclass, field
+from datetime import timedelta
+from functools import partial
+from typing import Any
+
+from temporalio import activity, client, worker
+
+from turnstile import Connection, RateLimit, Turnstile
+from turnstile.temporal import TurnstilePlugin
+
+from .support import BINARY, environment
+from .temporal_server import until
+from .temporal_workflows import RunAll, RunInChild, Work
+
+
+@dataclass
+class Rig:
+    """One test's task queue and connections."""
+
+    temporal: client.Client
+    turnstile: Turnstile
+    is_threaded: bool
+    limit: RateLimit = field(default_factory=lambda: RateLimit(1, 0.1, delivery_bound_seconds=5))
+    queue: str = field(default_factory=lambda: uuid.uuid4().hex)
+    on_start: Callable[[str, int], dict[str, Any] | None] = lambda _name, _attempt: None
+    """Called in a thread when an attempt begins. It may return arguments for ``throttle``."""
+    on_call: Callable[[str], object] = lambda _name: None
+    cleans_up: bool = False
+    """Whether an attempt that fails makes a last call on the connection ``idle``."""
+    attempts: list[tuple[str, activity.Info]] = field(default_factory=list)
+    calls: list[str] = field(default_factory=list)
+    errors: list[BaseException] = field(default_factory=list)
+    heartbeats: list[tuple[Any, ...]] = field(default_factory=list)
+
+    def connection(self, name: str = "busy") -> Connection:
+        return Connection(self.queue, name, rate_limit=self.limit)
+
+    def pause(self, seconds: float = 600) -> None:
+        self.turnstile.penalize(self.connection(), seconds)
+
+    async def resume(self) -> None:
+        await asyncio.to_thread(run_cli, self.turnstile.nodes[0], "resume", f"{self.queue}/busy")
+
+    async def reset(self) -> None:
+        """Makes the whole limit free again."""
+        await asyncio.to_thread(run_cli, self.turnstile.nodes[0], "reset", f"{self.queue}/busy")
+
+    def waiting(self) -> list[int]:
+        """The niceness of each request in the queue of the connection ``busy``."""
+        return waiting(self.turnstile.nodes[0], f"{self.queue}/busy")
+
+    async def until_waiting(self, count: int) -> None:
+        await until(lambda: len(self.waiting()) == count)
+
+    def attempts_of(self, name: str) -> list[activity.Info]:
+        return [info for other, info in self.attempts if other == name]
+
+    async def start(
+        self, *works: Work, workflow: str = "RunAll", **options: Any
+    ) -> client.WorkflowHandle[Any, Any]:
+        return await self.temporal.start_workflow(
+            workflow, list(works), id=uuid.uuid4().hex, task_queue=self.queue, **options
+        )
+
+    @asynccontextmanager
+    async def worker(
+        self, plugin: TurnstilePlugin | None = None, **options: Any
+    ) -> AsyncIterator[worker.Worker]:
+        config = self.temporal.config()
+        config["interceptors"] = [_HeartbeatRecorder(self.heartbeats)]
+        with ThreadPoolExecutor(1100) as pool:
+            async with worker.Worker(
+                client.Client(**config),
+                task_queue=self.queue,
+                workflows=[RunAll, RunInChild],
+                activities=[self._work_in_thread if self.is_threaded else self._work],
+                activity_executor=pool,
+                plugins=[plugin or TurnstilePlugin(heartbeat_interval=0.2)],
+                # A workflow continues at another worker soon after its own has stopped.
+                sticky_queue_schedule_to_start_timeout=timedelta(seconds=1),
+                # The sandbox takes long to start. The other tests with Temporal use it.
+                workflow_runner=worker.UnsandboxedWorkflowRunner(),
+                **options,
+            ) as running:
+                yield running
+
+    @activity.defn(name="work")
+    async def _work(self, work: Work) -> None:
+        async def call(name: str) -> None:
+            self._call(name)
+
+        throttle = self.turnstile.aio.throttle
+        try:
+            with self._attempt(work) as attempt:
+                options = await asyncio.to_thread(self.on_start, work.name, attempt) or {}
+                for name in work.connections:
+                    await throttle(self.connection(name), partial(call, work.name), **options)
+        except BaseException:
+            if self.cleans_up:
+                await throttle(self.connection("idle"), partial(call, "clean-up"))
+            raise
+
+    @activity.defn(name="work")
+    def _work_in_thread(self, work: Work) -> None:
+        throttle = self.turnstile.throttle
+        try:
+            with self._attempt(work) as attempt:
+                options = self.on_start(work.name, attempt) or {}
+                for name in work.connections:
+                    throttle(self.connection(name), partial(self._call, work.name), **options)
+        except BaseException:
+            if self.cleans_up:
+                throttle(self.connection("idle"), partial(self._call, "clean-up"))
+            raise
+
+    @contextmanager
+    def _attempt(self, work: Work) -> Iterator[int]:
+        info = activity.info()
+        self.attempts.append((work.name, info))
+        if work.details and info.attempt == 1:
+            activity.heartbeat(*work.details)
+        try:
+            yield info.attempt
+        except BaseException as error:
+            self.errors.append(error)
+            raise
+
+    def _call(self, name: str) -> None:
+        self.calls.append(name)
+        self.on_call(name)
+
+
+def run_cli(node: str, *arguments: str) -> str:
+    """Runs a subcommand of the binary, and returns its output."""
+    command = [BINARY, *arguments, "--node", node]
+    return subprocess.check_output(command, text=True, env=environment(), timeout=30)
+
+
+def waiting(node: str, connection: str) -> list[int]:
+    """The niceness of each request in the queue of ``PLATFORM/CONNECTION``."""
+    shown = json.loads(run_cli(node, "connections", "show", connection, "--json"))
+    return [level["niceness"] for level in shown["waiting"] for _ in range(level["count"])]
+
+
+class _HeartbeatRecorder(client.Interceptor, worker.Interceptor):
+    """An interceptor of the client is the outermost, so it sees the heartbeats of the plugin."""
+
+    def __init__(self, heartbeats: list[tuple[Any, ...]]) -> None:
+        self._heartbeats = heartbeats
+
+    def intercept_activity(
+        self, inner: worker.ActivityInboundInterceptor
+    ) -> worker.ActivityInboundInterceptor:
+        heartbeats = self._heartbeats
+
+        class Outbound(worker.ActivityOutboundInterceptor):
+            def heartbeat(self, *details: Any) -> None:
+                heartbeats.append(details)
+                super().heartbeat(*details)
+
+        class Inbound(worker.ActivityInboundInterceptor):
+            def init(self, outbound: worker.ActivityOutboundInterceptor) -> None:
+                super().init(Outbound(outbound))
+
+        return Inbound(inner)

@@ -1,0 +1,377 @@
+"""Activities that wait, with Temporal's dev server and a node."""
+
+from __future__ import annotations
+
+import asyncio
+import subprocess
+import sys
+import threading
+import time
+from collections.abc import Awaitable, Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from datetime import timedelta
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+import pytest
+from temporalio.client import Client, WorkflowFailureError
+from temporalio.common import Priority
+from temporalio.exceptions import ActivityError, ApplicationError, CancelledError
+from temporalio.worker import Replayer, Worker, WorkerTuner
+
+from turnstile import DeadlineExceeded, Deferred, InvalidInput, RateLimit, Turnstile
+from turnstile.temporal import DEFERRED_ERROR_TYPE, TurnstilePlugin
+
+from .support import ROOT, NodeProcess, wait_until
+from .temporal_rig import Rig
+from .temporal_server import running_temporal, until
+from .temporal_workflows import RunAll, Work
+from .test_package import programs, run
+
+Test = Callable[[Rig], Awaitable[None]]
+
+
+@pytest.fixture(scope="module")
+def temporal() -> Iterator[str]:
+    with running_temporal() as address:
+        yield address
+
+
+def with_rig(test: Test, kinds: tuple[str, ...] = ("async",)) -> Callable[..., None]:
+    """Runs an async test with a rig, once for each kind of activity."""
+
+    @pytest.mark.parametrize("kind", kinds)
+    def run_test(temporal: str, client: Turnstile, kind: str) -> None:
+        async def main() -> None:
+            rig = Rig(await Client.connect(temporal), client, is_threaded=kind == "threaded")
+            await asyncio.wait_for(test(rig), 90)
+
+        asyncio.run(main())
+
+    return run_test
+
+
+with_both_kinds = partial(with_rig, kinds=("async", "threaded"))
+
+
+@with_both_kinds
+async def test_waiting_activities_leave_their_slots_to_others(rig: Rig) -> None:
+    rig.pause()
+    async with rig.worker(max_concurrent_activities=2):
+        garbage = await rig.start(*[Work("garbage")] * 5, memo={"niceness": 10})
+        await rig.until_waiting(5)
+        await (await rig.start(Work("idle", ["idle", "other"]))).result()
+        urgent = await rig.start(Work("urgent"))
+        await rig.until_waiting(6)
+        await rig.resume()
+        await asyncio.gather(garbage.result(), urgent.result())
+    assert rig.calls == ["idle", "idle", "urgent", *["garbage"] * 5]
+    assert len(rig.attempts) == 7
+
+
+@with_rig
+async def test_activities_that_do_not_wait_are_bounded_by_the_slots(rig: Rig) -> None:
+    rig.pause()
+    release = threading.Event()
+    async with rig.worker(max_concurrent_activities=2):
+        # Lent slots must come back.
+        first = await rig.start(*[Work("waits")] * 3)
+        await rig.until_waiting(3)
+        await rig.resume()
+        await first.result()
+        rig.on_start = lambda _name, _attempt: None if release.wait(30) else {}
+        second = await rig.start(*[Work("runs", [])] * 5)
+        await until(lambda: len(rig.attempts_of("runs")) >= 2)
+        await (await rig.start()).result()
+        running = len(rig.attempts_of("runs"))
+        release.set()
+        await second.result()
+    assert running == 2
+
+
+@with_both_kinds
+async def test_activities_beyond_the_bound_are_deferred(rig: Rig) -> None:
+    rig.pause()
+    async with rig.worker(TurnstilePlugin(max_waiting_activities=2), max_concurrent_activities=1):
+        handle = await rig.start(*[Work("garbage")] * 5)
+        await until(lambda: len(rig.errors) == 3)
+        await (await rig.start(Work("idle", ["idle"]))).result()
+        assert [type(error) for error in rig.errors] == [Deferred] * 3
+        assert len(rig.waiting()) == 2
+
+        async def failures() -> list[str]:
+            pending = (await handle.describe()).raw_description.pending_activities
+            return sorted(one.last_failure.application_failure_info.type for one in pending)
+
+        assert await failures() == ["", "", *[DEFERRED_ERROR_TYPE] * 3]
+
+
+@with_both_kinds
+async def test_a_cancelled_activity_leaves_the_queue_and_may_clean_up(rig: Rig) -> None:
+    rig.pause()
+    rig.cleans_up = True
+    async with rig.worker():
+        handle = await rig.start(Work("cancelled"))
+        await rig.until_waiting(1)
+        await handle.cancel()
+        with pytest.raises(WorkflowFailureError) as raised:
+            await handle.result()
+        assert isinstance(raised.value.cause, CancelledError)
+        await rig.until_waiting(0)
+    assert rig.calls == ["clean-up"]
+
+
+@with_both_kinds
+async def test_an_attempt_that_times_out_leaves_the_queue(rig: Rig) -> None:
+    rig.pause()
+    # Without heartbeats, the server can't report the timeout.
+    async with rig.worker(TurnstilePlugin(heartbeat_interval=60)):
+        handle = await rig.start(Work("last attempt", timeout=1, attempts=1))
+        await until(lambda: rig.errors)
+        await rig.until_waiting(0)
+        with pytest.raises(WorkflowFailureError):
+            await handle.result()
+    assert [type(error) for error in rig.errors] == [DeadlineExceeded]
+    assert rig.calls == []
+
+
+@with_rig
+async def test_an_activity_is_not_deferred_if_no_time_is_left_for_a_retry(rig: Rig) -> None:
+    rig.pause()
+    async with rig.worker(TurnstilePlugin(heartbeat_interval=60)):
+        await (await rig.start()).result()
+        await rig.start(Work("short", total_timeout=4))
+        await until(lambda: rig.errors)
+    assert isinstance(rig.errors[0], DeadlineExceeded)
+
+
+@with_both_kinds
+async def test_a_wait_beyond_the_timeout_is_deferred_until_its_turn(rig: Rig) -> None:
+    rig.pause(600)
+    async with rig.worker():
+        handle = await rig.start(Work("deferred", timeout=60))
+        await until(lambda: rig.errors)
+    assert isinstance(rig.errors[0], Deferred)
+    (pending,) = (await handle.describe()).raw_description.pending_activities
+    assert pending.last_failure.application_failure_info.type == DEFERRED_ERROR_TYPE
+    assert 500 < pending.next_attempt_schedule_time.seconds - time.time() < 600
+
+
+@with_rig
+async def test_defer_after_shortens_the_wait(rig: Rig) -> None:
+    rig.pause()
+    async with rig.worker(TurnstilePlugin(defer_after=60)):
+        await rig.start(Work("deferred"))
+        await until(lambda: rig.errors)
+    assert isinstance(rig.errors[0], Deferred)
+
+
+@with_rig
+async def test_after_its_first_call_an_attempt_waits_as_long_as_it_can(rig: Rig) -> None:
+    rig.pause()
+    async with rig.worker(TurnstilePlugin(defer_after=60)):
+        handle = await rig.start(Work("two calls", ["idle", "busy"]))
+        await rig.until_waiting(1)
+        await rig.resume()
+        await handle.result()
+    assert (len(rig.attempts), len(rig.calls)) == (1, 2)
+
+
+def overtake_after_deferral(rig: Rig, pool: ThreadPoolExecutor) -> None:
+    """Defers the first attempt, and queues another request before the second one makes its own."""
+
+    def on_start(_name: str, attempt: int) -> dict[str, Any] | None:
+        if attempt == 1:
+            rig.pause(2)
+            return {"defer_after": 0}
+        if attempt == 2:
+            rig.pause()
+            call = partial(rig.calls.append, "other")
+            pool.submit(rig.turnstile.throttle, rig.connection(), call, timeout=60)
+            wait_until(rig.waiting, within=30)
+        return None
+
+    rig.on_start = on_start
+
+
+async def serve_three(rig: Rig) -> None:
+    """Serves one request at a time. The first two are each chosen from two that wait."""
+    await rig.until_waiting(2)
+    await rig.resume()
+    await until(lambda: len(rig.calls) == 1 and len(rig.waiting()) == 2)
+    await rig.reset()
+    await until(lambda: len(rig.calls) == 2)
+    await rig.reset()
+
+
+@with_both_kinds
+async def test_a_deferred_activity_keeps_its_place_for_all_its_calls(rig: Rig) -> None:
+    rig.limit = RateLimit(1, 600)
+    with ThreadPoolExecutor() as pool:
+        overtake_after_deferral(rig, pool)
+        async with rig.worker():
+            handle = await rig.start(Work("deferred", ["busy", "busy"], details=["page 7"]))
+            await serve_three(rig)
+            await handle.result()
+    assert rig.calls == ["deferred", "deferred", "other"]
+    # The activity sees its own details, and no tickets.
+    assert rig.attempts[1][1].heartbeat_details == ["page 7"]
+
+
+@with_rig
+async def test_a_retry_after_a_failed_call_is_a_new_request(rig: Rig) -> None:
+    def fail_once(_name: str) -> None:
+        if len(rig.calls) == 1:
+            raise ConnectionError("the platform is down")
+
+    rig.on_call = fail_once
+    rig.limit = RateLimit(1, 600)
+    with ThreadPoolExecutor() as pool:
+        overtake_after_deferral(rig, pool)
+        # Without further heartbeats, the third attempt still gets the one with the tickets.
+        async with rig.worker(TurnstilePlugin(heartbeat_interval=60)):
+            handle = await rig.start(Work("deferred"))
+            await serve_three(rig)
+            await handle.result()
+    assert rig.calls == ["deferred", "other", "deferred"]
+    assert rig.attempts[2][1].heartbeat_details == []
+
+
+@with_both_kinds
+async def test_waiting_activities_move_to_another_worker_at_shutdown(rig: Rig) -> None:
+    rig.pause()
+    # The test would time out if the worker used this time.
+    async with rig.worker(graceful_shutdown_timeout=timedelta(minutes=10)):
+        handle = await rig.start(Work("moved"))
+        await rig.until_waiting(1)
+    await rig.until_waiting(0)
+    await rig.resume()
+    async with rig.worker():
+        await handle.result()
+    assert rig.calls == ["moved"]
+    assert len(rig.attempts) == 2
+
+
+@with_both_kinds
+async def test_an_activity_keeps_its_ticket_at_a_shutdown_without_grace(rig: Rig) -> None:
+    with ThreadPoolExecutor() as pool:
+        overtake_after_deferral(rig, pool)
+        async with rig.worker():
+            handle = await rig.start(Work("moved"))
+            await rig.until_waiting(2)
+        await rig.until_waiting(1)
+        async with rig.worker():
+            await rig.until_waiting(2)
+            await rig.resume()
+            await handle.result()
+    assert rig.calls == ["moved", "other"]
+
+
+@with_rig
+async def test_heartbeats_keep_a_waiting_activity_alive_and_repeat_its_details(rig: Rig) -> None:
+    rig.pause()
+    async with rig.worker():
+        began = time.monotonic()
+        handle = await rig.start(Work("waits", heartbeat_timeout=4, details=["page", "7"]))
+        await until(lambda: len(rig.heartbeats) > 22)
+        assert len(rig.heartbeats) <= (time.monotonic() - began) / 0.2 + 1
+        await rig.resume()
+        await handle.result()
+    assert set(rig.heartbeats) == {("page", "7")}
+    assert len(rig.attempts) == 1
+
+
+@with_rig
+async def test_the_heartbeat_timeout_sets_the_rate_if_it_is_short(rig: Rig) -> None:
+    rig.pause()
+    async with rig.worker(TurnstilePlugin(heartbeat_interval=60)):
+        began = time.monotonic()
+        await rig.start(Work("short", heartbeat_timeout=1.5), Work("no timeout"))
+        await until(lambda: len(rig.heartbeats) >= 2)
+        assert len(rig.heartbeats) <= (time.monotonic() - began) / 0.5
+
+
+@with_rig
+async def test_niceness_comes_from_the_call_the_memo_or_the_priority(rig: Rig) -> None:
+    rig.pause()
+    rig.on_start = lambda name, _attempt: {"niceness": 7} if name == "call" else None
+    async with rig.worker():
+        local = Work("local", is_local=True)
+        handles = [
+            await rig.start(Work("none")),
+            await rig.start(Work("inherited"), priority=Priority(priority_key=2)),
+            await rig.start(Work("own key", priority_key=4)),
+            await rig.start(Work("memo"), Work("call"), memo={"niceness": 2}),
+            await rig.start(Work("both", priority_key=1), memo={"niceness": 20}),
+            await rig.start(Work("child"), workflow="RunInChild", memo={"niceness": 30}),
+            await rig.start(local, priority=Priority(priority_key=2)),
+            await rig.start(local, memo={"niceness": 20}),
+        ]
+        await until(lambda: rig.waiting() == [0, 1, 1, 2, 3, 7, 20, 20, 30])
+        await rig.resume()
+        await asyncio.gather(*(handle.result() for handle in handles))
+    keys = {name: info.priority.priority_key for name, info in rig.attempts if name != "local"}
+    expected = {"inherited": 2, "own key": 4, "memo": 3, "call": 3, "both": 1, "child": 5}
+    assert keys == {"none": None, **expected}
+    history = await handles[3].fetch_history()
+    for plugins in ([], [TurnstilePlugin()]):
+        await Replayer(workflows=[RunAll], plugins=plugins).replay_workflow(history)
+
+
+@with_rig
+async def test_a_bad_niceness_fails_the_activity(rig: Rig) -> None:
+    async with rig.worker():
+        handle = await rig.start(Work("never"), memo={"niceness": -1})
+        with pytest.raises(WorkflowFailureError) as raised:
+            await handle.result()
+    assert isinstance(raised.value.cause, ActivityError)
+    error = raised.value.cause.cause
+    assert isinstance(error, ApplicationError)
+    assert error.type == "TurnstileBadNiceness"
+    assert "memo: is -1: must be a whole number from 0" in error.message
+
+
+@with_rig
+async def test_a_worker_with_options_that_can_not_work_is_refused(rig: Rig) -> None:
+    create = partial(Worker, rig.temporal, task_queue=rig.queue, workflows=[RunAll])
+    plugin = TurnstilePlugin()
+    with pytest.raises(InvalidInput, match="has 25 threads: must have at least 1025"):
+        create(
+            plugins=[plugin], max_concurrent_activities=25, activity_executor=ThreadPoolExecutor(25)
+        )
+    with pytest.raises(InvalidInput, match=r"tuner: is set.*max_concurrent_activities"):
+        create(plugins=[plugin], tuner=WorkerTuner.create_fixed())
+    with pytest.raises(InvalidInput, match="twice"):
+        create(plugins=[plugin, plugin])
+
+
+def test_the_program_of_the_page_works(
+    temporal: str, shared_node: NodeProcess, tmp_path: Path
+) -> None:
+    page = (ROOT / "docs/job-systems/temporal-python.md").read_text()
+    for name, code in programs(page).items():
+        (tmp_path / name).write_text(code)
+    variables = {"TEMPORAL_ADDRESS": temporal, "TURNSTILE_NODES": shared_node.address}
+    output = run(sys.executable, "main.py", cwd=tmp_path, **variables)
+    assert output.splitlines() == ["urgent: 5 pages", "garbage: 20 pages"]
+
+
+@pytest.mark.parametrize(
+    "option", [{"max_waiting_activities": -1}, {"defer_after": "1s"}, {"heartbeat_interval": 0}]
+)
+def test_a_bad_option_is_named(option: dict[str, Any]) -> None:
+    ((name, value),) = option.items()
+    with pytest.raises(InvalidInput, match=f"{name}: is {value!r}: must be"):
+        TurnstilePlugin(**option)
+
+
+@pytest.mark.parametrize("version", ["1.18.2", "2.0.0", None])
+def test_an_unsupported_or_missing_sdk_has_a_clear_error(version: str | None) -> None:
+    sdk = version and f"types.SimpleNamespace(__version__={version!r})"
+    program = f"import sys, types; sys.modules['temporalio'] = {sdk}; import turnstile.temporal"
+    ended = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True)
+    error = ended.stderr.splitlines()[-1]
+    assert "needs temporalio 1.19 or a later 1.x" in error
+    assert version is None or f"the version is {version}" in error
+    assert "pip install 'turnstile-client[temporal]'" in error
