@@ -1,4 +1,0 @@
-/** Stands for a call of the API. */
-export async function importPage(page: number): Promise<string> {
-  return await Promise.resolve(`page ${page}`);
-}

@@ -1,0 +1,345 @@
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { readFile } from "node:fs/promises";
+import { test, type TestContext } from "node:test";
+
+import { activityInfo, Context, heartbeat } from "@temporalio/activity";
+import { WorkflowFailedError } from "@temporalio/client";
+import { CancelledFailure, type ApplicationFailure } from "@temporalio/common";
+import type { WorkerOptions } from "@temporalio/worker";
+
+import { DeferredError, Turnstile, type Connection, type Permit } from "../src/index.js";
+import type { ParsedRequest } from "../src/request.js";
+import { withTurnstile } from "../src/temporal/index.js";
+import sdk from "../src/temporal/sdk.cjs";
+import { FakeTurnstile } from "../src/testing/index.js";
+import { startNode, until, waitersOf } from "./support/processes.js";
+import { skip, startTemporal, workflowsPath } from "./support/temporal.js";
+
+const HOUR = 3600;
+
+test("activities of Temporal", { skip, concurrency: 6, timeout: 240_000 }, async (suite) => {
+  const node = await startNode(suite);
+  const turnstile = new Turnstile({ nodes: [node.address] });
+  suite.after(() => turnstile.close());
+  const taskQueue = await startTemporal(suite);
+
+  /** Returns a connection whose only slot is taken, until the test gives the permit back. */
+  const blocked = async (windowSeconds = HOUR): Promise<[Connection, Permit]> => {
+    const one = connection(1, windowSeconds);
+    return [one, await turnstile.acquire(one)];
+  };
+  const waiters = (one: Connection, count: number) =>
+    until(`${count} requests wait`, async () => (await waitersOf(node.address, one)) === count);
+  /** Passes the slot on, so that a whole queue runs in order without a wait for windows. */
+  const pass = (one: Connection, note: () => void) =>
+    turnstile.throttle(one, async (permit) => {
+      note();
+      await permit.giveBack();
+    });
+  const subtests: Promise<void>[] = [];
+  const it = (name: string, body: (t: TestContext) => Promise<void>) => {
+    subtests.push(suite.test(name, body));
+  };
+
+  it("leave their slots to urgent work and to other connections while they wait", async (t) => {
+    const [[busy, permit], idle, queue] = [await blocked(), connection(1, HOUR), taskQueue(t)];
+    const order: string[] = [];
+    const work = (name: string) => pass(name === "idle" ? idle : busy, () => order.push(name));
+    await queue.work(work, { maxConcurrentActivityTaskExecutions: 2 });
+    const garbage = Array<string>(6).fill("garbage");
+    const slow = await queue.start(garbage, { memo: { niceness: 10 } });
+    await waiters(busy, 6);
+    const urgent = await queue.start(["urgent"]);
+    await waiters(busy, 7);
+    await (await queue.start(["idle"])).result();
+    await permit.giveBack();
+    await Promise.all([slow.result(), urgent.result()]);
+    assert.deepEqual(order, ["idle", "urgent", ...garbage]);
+  });
+
+  it("count against the slots while they do not wait", async (t) => {
+    const queue = taskQueue(t);
+    let [running, most] = [0, 0];
+    const work = async () => {
+      most = Math.max(most, ++running);
+      await until("both slots are used", () => most >= 2);
+      await Context.current().sleep(200);
+      running--;
+    };
+    await queue.work(work, { maxConcurrentActivityTaskExecutions: 2 });
+    await (await queue.start(Array<string>(6).fill("work"))).result();
+    assert.equal(most, 2);
+  });
+
+  it("leave the queue when they are cancelled, without a heartbeat time-out too", async (t) => {
+    const [[busy], queue] = [await blocked(), taskQueue(t)];
+    let calls = 0;
+    await queue.work(() => pass(busy, () => calls++), {}, { heartbeatSeconds: 0.2 });
+    const activity = { cancellationType: "WAIT_CANCELLATION_COMPLETED" } as const;
+    const workflow = await queue.start(["a", "b"], { activity });
+    await waiters(busy, 2);
+    await workflow.cancel();
+    assert.ok((await rootCause(workflow.result())) instanceof CancelledFailure);
+    await waiters(busy, 0);
+    assert.equal(calls, 0);
+  });
+
+  for (const [which, activity] of [
+    ["last attempt", { startToCloseTimeout: 3000, retry: { maximumAttempts: 1 } }],
+    ["whole activity", { scheduleToCloseTimeout: 12_000 }],
+  ] as const) {
+    it(`leave the queue when the ${which} times out`, async (t) => {
+      const [[busy], queue] = [await blocked(), taskQueue(t)];
+      const errors: unknown[] = [];
+      const work = () => pass(busy, () => undefined).catch(noteIn(errors));
+      await queue.work(work, {}, { heartbeatSeconds: 60 });
+      await assert.rejects((await queue.start(["a"], { activity })).result(), WorkflowFailedError);
+      await until("the wait has ended", () => errors.length > 0);
+      assert.equal((errors[0] as ApplicationFailure).type, "TurnstileTimedOut");
+      await waiters(busy, 0);
+    });
+  }
+
+  it("send heartbeats with their own details, three for each time-out", async (t) => {
+    const [[busy, permit], queue] = [await blocked(), taskQueue(t)];
+    const beats: { at: number; details: unknown }[] = [];
+    const spy = (context: Context) => {
+      const inner = context as unknown as { heartbeatFn: (details: unknown) => void };
+      const send = inner.heartbeatFn;
+      inner.heartbeatFn = (details) => {
+        beats.push({ at: performance.now(), details });
+        send(details);
+      };
+      return {};
+    };
+    const work = async () => {
+      heartbeat("page 7");
+      // The context of the activity is also there in a call that has waited.
+      return await turnstile.throttle(busy, () => activityInfo().attempt);
+    };
+    await queue.work(work, { interceptors: { activity: [spy] } }, { heartbeatSeconds: 60 });
+    const workflow = await queue.start(["a"], { activity: { heartbeatTimeout: 6000 } });
+    await until("the wait has outlasted the time-out", () => beats.length >= 5, 60_000);
+    await permit.giveBack();
+    assert.deepEqual(await workflow.result(), [1]);
+    assert.ok(beats.every(({ details }) => details === "page 7"));
+    assert.ok((beats[4]?.at ?? 0) - (beats[0]?.at ?? 0) > 7900);
+  });
+
+  it("move to another worker when theirs stops, while running ones finish", async (t) => {
+    const [[busy, permit], queue] = [await blocked(), taskQueue(t)];
+    const events: string[] = [];
+    const work = (worker: string) => async (name: string) => {
+      if (name === "waiting") {
+        await pass(busy, () => events.push(`called at ${worker}`));
+        return undefined;
+      }
+      events.push("running");
+      await until("the call is made", () => events.includes("called at second"), 60_000);
+      return Context.current().cancellationSignal.aborted;
+    };
+    const first = await queue.work(work("first"), { shutdownGraceTime: "10 minutes" });
+    const workflow = await queue.start(["waiting", "running"]);
+    await waiters(busy, 1);
+    await until("the other activity runs", () => events.length === 1);
+    first.shutdown();
+    await waiters(busy, 0);
+    await queue.work(work("second"));
+    await permit.giveBack();
+    assert.equal(((await workflow.result()) as unknown[])[1], false);
+    assert.deepEqual(events, ["running", "called at second"]);
+  });
+
+  it("keep their place and their details when the wait outlasts the time-out", async (t) => {
+    const [one, queue] = [connection(1, 8), taskQueue(t)];
+    const [details, errors]: [unknown[], unknown[]] = [[], []];
+    const recorder = new RecordingTurnstile({ nodes: [node.address] });
+    t.after(() => recorder.close());
+    await queue.work(async () => {
+      details.push(activityInfo().heartbeatDetails);
+      heartbeat(Uint8Array.of(7));
+      if (errors.length === 0) await turnstile.throttle(one, () => undefined);
+      // The client of a platform wraps the errors of its `fetch`.
+      await recorder
+        .throttle(one, () => undefined)
+        .catch((cause: unknown) => {
+          errors.push(cause);
+          throw new Error("connection error", { cause });
+        });
+    });
+    // Only the delay of the deferral can bring the activity back in time.
+    const activity = { startToCloseTimeout: 6000, retry: { initialInterval: "1 hour" } } as const;
+    await (await queue.start(["a"], { activity })).result();
+    assert.ok(errors[0] instanceof DeferredError);
+    assert.deepEqual(recorder.tickets.slice(0, 2), [undefined, errors[0].ticket]);
+    assert.deepEqual(details.slice(0, 2), [undefined, Uint8Array.of(7)]);
+  });
+
+  it("make a new request after a failed call", async (t) => {
+    const [one, queue] = [connection(1, 3), taskQueue(t)];
+    const recorder = new RecordingTurnstile({ nodes: [node.address] });
+    t.after(() => recorder.close());
+    const calls: (string | undefined)[] = [];
+    await queue.work(async () => {
+      const isFirst = activityInfo().attempt === 1;
+      if (isFirst) await turnstile.throttle(one, () => undefined);
+      const call = async (permit: Permit) => {
+        calls.push(recorder.tickets.at(-1));
+        await permit.giveBack();
+        if (calls.length === 1) throw new Error("the platform has failed");
+      };
+      await recorder.throttle(one, call, isFirst ? { deferAfterSeconds: 0 } : {});
+    });
+    await (await queue.start(["a"], { activity: { retry: { initialInterval: 1 } } })).result();
+    assert.deepEqual(
+      calls.map((ticket) => typeof ticket),
+      ["string", "undefined"],
+    );
+  });
+
+  it("are deferred when the worker is full of waiting ones", async (t) => {
+    const [[busy], idle, queue] = [await blocked(), connection(1, HOUR), taskQueue(t)];
+    const errors: unknown[] = [];
+    const work = (name: string) =>
+      pass(name === "idle" ? idle : busy, () => undefined).catch(noteIn(errors));
+    await queue.work(work, { maxConcurrentActivityTaskExecutions: 1 }, { maxWaitingActivities: 2 });
+    await queue.start(Array<string>(5).fill("garbage"));
+    await until("three activities are deferred", () => errors.length === 3);
+    await (await queue.start(["idle"])).result();
+    assert.deepEqual(
+      errors.map((error) => error instanceof DeferredError),
+      [true, true, true],
+    );
+  });
+
+  it("wait in their slots when the worker is full and their attempts are limited", async (t) => {
+    const [[busy, permit], queue] = [await blocked(), taskQueue(t)];
+    let [begun, most] = [0, 0];
+    const work = async () => {
+      most = Math.max(most, ++begun);
+      await pass(busy, () => undefined);
+      begun--;
+      return activityInfo().attempt;
+    };
+    const tuner = {
+      activityTaskSlotSupplier: { type: "fixed-size", numSlots: 1 },
+      localActivityTaskSlotSupplier: { type: "fixed-size", numSlots: 1 },
+      workflowTaskSlotSupplier: { type: "fixed-size", numSlots: 4 },
+      nexusTaskSlotSupplier: { type: "fixed-size", numSlots: 1 },
+    } as const;
+    await queue.work(work, { tuner }, { maxWaitingActivities: 2 });
+    const activity = { retry: { maximumAttempts: 2 } };
+    const workflow = await queue.start(Array<string>(6).fill("garbage"), { activity });
+    await waiters(busy, 3);
+    await permit.giveBack();
+    assert.deepEqual(await workflow.result(), [1, 1, 1, 1, 1, 1]);
+    assert.equal(most, 3);
+  });
+
+  await Promise.all(subtests);
+
+  // This one runs alone, because its worker bundles the workflows, which blocks the process.
+  await suite.test("get niceness from the memo or the priority, and pass it on", async (t) => {
+    const [fake, queue] = [new FakeTurnstile(), taskQueue(t)];
+    await queue.work(
+      async (name) => {
+        const one = { ...connection(1, 1), connection: name };
+        await fake.throttle(name === "own" ? { ...one, niceness: 9 } : one, () => undefined);
+        const { niceness } = fake.grants.find((grant) => grant.connection === name) ?? {};
+        return [niceness, activityInfo().priority?.priorityKey ?? 0];
+      },
+      { workflowsPath },
+    );
+    const run = async (name: string, options: Parameters<typeof queue.start>[1]) =>
+      ((await (await queue.start([name], options)).result()) as number[][])[0];
+    const memo = { niceness: 2 };
+    assert.deepEqual(await run("plain", {}), [0, 0]);
+    assert.deepEqual(await run("memo", { memo }), [2, 3]);
+    assert.deepEqual(await run("high", { memo: { niceness: 10 } }), [10, 5]);
+    assert.deepEqual(await run("own", { memo }), [9, 3]);
+    assert.deepEqual(await run("key", { priority: { priorityKey: 4 } }), [3, 4]);
+    const activity = { priority: { priorityKey: 1 } };
+    assert.deepEqual(await run("both", { memo, activity }), [2, 1]);
+    assert.deepEqual(await run("child", { memo: { niceness: 7 }, workflow: "parent" }), [7, 5]);
+    assert.equal((await run("local", { memo, workflow: "local" }))?.[0], 2);
+    const { message } = await rootCause(run("bad", { memo: { niceness: "high" } }));
+    assert.match(message, /^niceness in the workflow's memo is "high": it must be an integer/);
+  });
+});
+
+test("withTurnstile refuses what it cannot work with", (t) => {
+  const worker: WorkerOptions = { taskQueue: "imports" };
+  const tuner = { tunerOptions: { targetCpuUsage: 0.8, targetMemoryUsage: 0.8 } };
+  const cases: [WorkerOptions, object, RegExp][] = [
+    [worker, { maxWaiting: 1 }, /options.maxWaiting is unknown/],
+    [worker, { maxWaitingActivities: -1 }, /maxWaitingActivities is -1: it must be an integer/],
+    [worker, { heartbeatSeconds: "5s" }, /heartbeatSeconds is "5s": it must be a number/],
+    [worker, { heartbeatSeconds: 0 }, /heartbeatSeconds is 0: it must be 0.1 to 60/],
+    [{ ...worker, maxConcurrentActivityTaskExecutions: 0 }, {}, /Executions is 0: it must be/],
+    [{ ...worker, tuner }, {}, /tuner has no fixed number of activity slots/],
+    [{ ...worker, tuner, maxConcurrentActivityTaskExecutions: 1 }, {}, /are both set/],
+    [withTurnstile(worker), {}, /call it only once/],
+  ];
+  for (const [one, options, error] of cases)
+    assert.throws(() => withTurnstile(one, options), error);
+  for (const version of ["1.13.2", "2.0.0"]) {
+    t.mock.method(sdk, "sdkVersion", () => version);
+    assert.throws(() => withTurnstile(worker), new RegExp(`${version}: withTurnstile needs 1.14`));
+  }
+});
+
+test("the code on the page about Temporal is a part of the example, which runs", async () => {
+  const read = async (path: string) => {
+    const text = await readFile(new URL(`../../../../${path}`, import.meta.url), "utf8");
+    return text.replaceAll(/^ +/gm, "");
+  };
+  const files = ["src/worker", "src/activities", "src/bundle", "scenario/main"];
+  const sources = await Promise.all(
+    files.map((file) => read(`examples/connectors-worker/${file}.ts`)),
+  );
+  const page = await read("docs/job-systems/temporal-typescript.md");
+  const blocks = [...page.matchAll(/^```ts\n(.*?)^```/gms)].map(([, code = ""]) => code);
+  assert.ok(blocks.length >= 3);
+  for (const part of blocks.flatMap((code) => code.trim().split("\n\n")))
+    assert.ok(
+      sources.some((source) => source.includes(part)),
+      part,
+    );
+});
+
+/** A client that notes the ticket of each request. */
+class RecordingTurnstile extends Turnstile {
+  readonly tickets: (string | undefined)[] = [];
+
+  protected override async enter<T>(
+    request: ParsedRequest,
+    start: (permit: Permit) => T,
+  ): Promise<Awaited<T>> {
+    this.tickets.push(request.ticket);
+    return await super.enter(request, start);
+  }
+}
+
+function connection(requestCount: number, windowSeconds: number): Connection {
+  const rateLimit = { requestCount, windowSeconds };
+  return { platform: "slack", connection: randomUUID(), rateLimit };
+}
+
+/** Returns a handler that notes an error and throws it again. */
+function noteIn(errors: unknown[]): (error: unknown) => never {
+  return (error) => {
+    errors.push(error);
+    throw error;
+  };
+}
+
+/** Returns the innermost cause of the error of a workflow. */
+async function rootCause(result: Promise<unknown>): Promise<Error> {
+  let error = await result.then(
+    () => assert.fail("the workflow has succeeded"),
+    (error: unknown) => error as Error,
+  );
+  while (error.cause instanceof Error) error = error.cause;
+  return error;
+}
