@@ -82,6 +82,14 @@ picture: toolchain ## Run the demo and draw its result for the README
 	@program="$$(deploy/program.sh)" && CLICOLOR_FORCE=1 "$$program" demo $(DEMO_FLAGS) > target/demo.txt
 	@target/picture/bin/python deploy/picture.py < target/demo.txt > deploy/demo.svg
 
+.PHONY: connectors-worker
+connectors-worker: $(if $(TURNSTILE_BIN),,binary) connectors-worker-build ## Run a service of four Temporal workers: urgent work behind a backlog, and a killed pod (needs micromamba, or TEMPORAL_CLI=path)
+	@$(RUN_CONNECTORS_WORKER) long
+
+.PHONY: binary
+binary: toolchain
+	@cargo build --locked --features cli --bin turnstile
+
 ##@ Tests
 
 .PHONY: test
@@ -104,7 +112,7 @@ schemathesis:
 CLIENT_TESTS_BIN = $(abspath $(or $(TURNSTILE_BIN),target/debug/turnstile))
 
 .PHONY: test-clients
-test-clients: test-clients-python test-clients-typescript test-sdks test-packages ## Test the clients in other languages with a binary that is built (TURNSTILE_BIN=target/debug/turnstile)
+test-clients: test-clients-python test-clients-typescript test-connectors-worker test-sdks test-packages ## Test the clients in other languages with a binary that is built (TURNSTILE_BIN=target/debug/turnstile)
 
 .PHONY: test-clients-binary
 test-clients-binary:
@@ -127,11 +135,27 @@ test-clients-python: test-clients-binary clients/python/.venv/installed $(TEMPOR
 # The packages work without their install scripts.
 NPM_CI := npm ci --no-audit --no-fund --ignore-scripts
 
-.PHONY: test-clients-typescript
-test-clients-typescript: test-clients-binary $(TEMPORAL) ## Install, lint, build and test the TypeScript client (needs Node 20 or later)
+.PHONY: typescript-client
+typescript-client:
 	@node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)' || { echo "make: Node 20 or later is needed, with npm; here is: $$(node --version || echo none)" >&2; exit 1; }
-	cd clients/typescript && $(NPM_CI) && npm run build && $(NPM_CI) --prefix examples && npm run lint
+	cd clients/typescript && $(NPM_CI) && npm run build
+
+.PHONY: test-clients-typescript
+test-clients-typescript: test-clients-binary typescript-client $(TEMPORAL) ## Install, lint, build and test the TypeScript client (needs Node 20 or later)
+	cd clients/typescript && $(NPM_CI) --prefix examples && npm run lint
 	cd clients/typescript && export TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" TEMPORAL_CLI="$(TEMPORAL_CLI)" && npm test && npm test --prefix examples
+
+CONNECTORS_WORKER := examples/connectors-worker
+RUN_CONNECTORS_WORKER = TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" TEMPORAL_CLI="$(TEMPORAL_CLI)" node $(CONNECTORS_WORKER)/build/scenario/main.js
+
+.PHONY: test-connectors-worker
+test-connectors-worker: test-clients-binary connectors-worker-build ## Run the short form of connectors-worker
+	npm run --silent --prefix $(CONNECTORS_WORKER) lint
+	$(RUN_CONNECTORS_WORKER) short
+
+.PHONY: connectors-worker-build
+connectors-worker-build: typescript-client $(TEMPORAL)
+	cd $(CONNECTORS_WORKER) && $(NPM_CI) && npm run --silent build
 
 # The clients of platforms, which know nothing of Turnstile. npm shows errors only: a dependency of
 # Octokit asks for Node 22, although Octokit supports Node 20.
