@@ -3,6 +3,7 @@
  * the tests promote delayed jobs, so that nothing depends on time.
  */
 import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
 import { test, type TestContext } from "node:test";
 import { fileURLToPath } from "node:url";
 
@@ -210,4 +211,13 @@ test("wrong arguments and an unsupported BullMQ are refused at the start", (t) =
   refused({ niceness: 1 }, /niceness must be a function/);
   t.mock.method(bullmq, "installedVersion", () => "4.18.2");
   refused({}, /BullMQ 4.18.2 is not supported.*install bullmq 5 or later/);
+});
+
+test("the code on the page about BullMQ is from the example", async () => {
+  const read = async (path: string) => await readFile(new URL(path, import.meta.url), "utf8");
+  const page = await read("../../../../docs/job-systems/bullmq.md");
+  const example = await read("../../examples/bullmq_worker.ts");
+  const [, code] = page.split(/^```\w*\n/m);
+  assert.ok(code !== undefined);
+  for (const part of code.split("\n\n")) assert.ok(example.includes(part), part);
 });

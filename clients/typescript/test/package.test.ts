@@ -164,6 +164,13 @@ test("the package installs into an empty project, and the READMEs' programs run"
     assert.match(stdout, /^# pass 1$/m);
   });
 
+  await t.test("the README's program with headroom and a ticket", async () => {
+    await writeFile(join(project, "later.mjs"), await example("later.mjs"));
+    const env = environment({ TURNSTILE_NODES: (await startNode(t)).address });
+    const { stdout } = await run(process.execPath, ["later.mjs"], { cwd: project, env });
+    assert.equal(stdout, "export 1\nuser\nexport 2\n");
+  });
+
   await t.test("a process exits when no call waits, even with an open permit", async () => {
     const node = await startNode(t);
     // This server accepts connections and never reads from them.

@@ -14,6 +14,7 @@ export const WITH_REDIS = {
 };
 
 export interface Jobs {
+  readonly port: number;
   readonly queue: Queue;
   /** Starts a worker of the queue. */
   readonly work: (processor: Processor | string, options?: Partial<WorkerOptions>) => Worker;
@@ -41,6 +42,7 @@ export async function startJobs(t: TestContext): Promise<Jobs> {
   const queue = new Queue("imports", { connection });
   queues.push(queue);
   return {
+    port,
     queue,
     work: (processor, options = {}) => {
       const worker = new Worker("imports", processor, { connection, ...options });

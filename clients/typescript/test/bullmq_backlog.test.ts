@@ -1,0 +1,82 @@
+/**
+ * A backlog of BullMQ jobs in a cluster whose owner is killed midway. TURNSTILE_TEST_LONG=1 runs
+ * 2,000 jobs, and also checks the figures that depend on the speed of the machine.
+ */
+import assert from "node:assert/strict";
+import { createInterface } from "node:readline";
+import { test } from "node:test";
+import { fileURLToPath } from "node:url";
+
+import { startJobs, WITH_REDIS } from "./support/bullmq.js";
+import type { JobEvent, WorkerPlan } from "./support/bullmq_worker.js";
+import { client } from "./support/client.js";
+import { kill, ownerOf, start, startCluster, until } from "./support/processes.js";
+
+const IS_LONG = process.env["TURNSTILE_TEST_LONG"] === "1";
+const { count, requestCount, windowSeconds, pauseSeconds, deferAfterSeconds } = IS_LONG
+  ? { count: 2000, requestCount: 100, windowSeconds: 3, pauseSeconds: 20 }
+  : { count: 120, requestCount: 20, windowSeconds: 1, pauseSeconds: 2, deferAfterSeconds: 1 };
+const WORKERS = IS_LONG ? 4 : 2;
+const WORKER = fileURLToPath(new URL("support/bullmq_worker.js", import.meta.url));
+const WITHIN_MS = 120_000;
+
+// On a busy machine, expired grants would change the order of the calls.
+const rateLimit = { requestCount, windowSeconds, deliveryBoundSeconds: 1 };
+const github = { platform: "github", connection: "acme", rateLimit };
+
+test("deferred jobs keep their turns when the owner is killed", WITH_REDIS, async (t) => {
+  const cluster = await startCluster(t);
+  const nodes = cluster.map(({ address }) => address);
+  const { queue, port, reach } = await startJobs(t);
+  const producer = client(t, ...nodes);
+  await producer.throttle({ ...github, connection: "other" }, () => 0);
+  const owner = await ownerOf(cluster, github.platform, github.connection);
+
+  const events = { run: [] as JobEvent[], call: [] as JobEvent[] };
+  const plan: WorkerPlan = { redisPort: port, nodes, connection: github, deferAfterSeconds };
+  for (let index = 0; index < WORKERS; index++) {
+    const { stdout } = start(t, process.execPath, [WORKER, JSON.stringify(plan)]);
+    createInterface({ input: stdout }).on("line", (line) => {
+      const event = JSON.parse(line) as JobEvent;
+      events[event.kind].push(event);
+    });
+  }
+  const areReady = async () => (await queue.getWorkersCount()) >= WORKERS;
+  await until("the workers are ready", areReady, WITHIN_MS);
+
+  // BullMQ puts a job that is due behind all jobs that have never run. So all are deferred first.
+  await producer.penalize(github, pauseSeconds);
+  const names = Array.from({ length: count }, (_, page) => `page ${page}`);
+  await queue.addBulk(names.map((name) => ({ name, data: {} })));
+  await until("half of the calls are made", () => events.call.length >= count / 2, WITHIN_MS);
+  await kill(owner.child, "SIGKILL");
+  await until("all calls are made", () => events.call.length >= count, WITHIN_MS);
+  await reach("completed", count);
+
+  const runs = events.run.length / count;
+  const { windows, places } = distanceFromTurns(events.run, events.call);
+  t.diagnostic(
+    `${count} jobs, ${runs.toFixed(2)} runs per job, at most ${windows.toFixed(2)} windows or ` +
+      `${places} places from their turns, ` +
+      `${count - new Set(events.call.map(({ job }) => job)).size} lost`,
+  );
+  assert.deepEqual(events.call.map(({ job }) => job).sort(), names.sort());
+  assert.ok(runs > 1, "no job was deferred");
+  if (!IS_LONG) return;
+  assert.ok(runs <= 4);
+  // Calls come in one burst per window, so a single place can be a window and a guard.
+  assert.ok(places <= requestCount);
+});
+
+/** The largest distance of a call from its turn. The job that ran nth has that of the nth call. */
+function distanceFromTurns(runs: JobEvent[], calls: JobEvent[]) {
+  const byTime = (a: JobEvent, b: JobEvent) => a.atSeconds - b.atSeconds;
+  const turns = [...new Set(runs.sort(byTime).map(({ job }) => job))];
+  let [seconds, places] = [0, 0];
+  for (const [rank, { job, atSeconds }] of calls.sort(byTime).entries()) {
+    const turn = turns.indexOf(job);
+    seconds = Math.max(seconds, Math.abs(atSeconds - (calls[turn]?.atSeconds ?? atSeconds)));
+    places = Math.max(places, Math.abs(rank - turn));
+  }
+  return { windows: seconds / windowSeconds, places };
+}

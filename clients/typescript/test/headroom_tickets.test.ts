@@ -1,0 +1,69 @@
+/** Checks headroom and tickets with a real node. No window passes during these tests. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { DeferredError, NotNowError, type Connection, type Turnstile } from "../src/index.js";
+import { client, connection } from "./support/client.js";
+import { startNode, until, waitersOf } from "./support/processes.js";
+
+const HOUR = 3600;
+
+async function defer(turnstile: Turnstile, slack: Connection): Promise<DeferredError> {
+  const error = await turnstile
+    .acquire(slack, { deferAfterSeconds: 10 })
+    .catch((error: unknown) => error);
+  assert.ok(error instanceof DeferredError && error instanceof NotNowError, String(error));
+  return error;
+}
+
+test("only urgent requests use the reserve, and ignore the pace", async (t) => {
+  const turnstile = client(t, (await startNode(t)).address);
+  for (const headroom of [{ reserve: 2 }, { pace: true }]) {
+    const rateLimit = {
+      requestCount: 3,
+      windowSeconds: HOUR,
+      headroom: { ...headroom, upToNiceness: 5 },
+    };
+    const slack = { ...connection(1, 1), rateLimit };
+    await turnstile.acquire(slack, { niceness: 6 });
+    await assert.rejects(
+      turnstile.acquire(slack, { niceness: 6, maxWaitSeconds: 10 }),
+      NotNowError,
+    );
+    await turnstile.acquire(slack, { niceness: 5, cost: 2 });
+  }
+});
+
+test("a cost that only fits in the reserve is refused", async (t) => {
+  const turnstile = client(t, (await startNode(t)).address);
+  const rateLimit = { requestCount: 3, windowSeconds: HOUR, headroom: { reserve: 1 } };
+  const request = turnstile.acquire({ ...connection(1, 1, 1), rateLimit }, { cost: 3 });
+  await assert.rejects(request, { reason: "COST_OVER_LIMIT", message: /reserve/ });
+});
+
+test("a deferred request gets its own time, and its place at another client", async (t) => {
+  const { address } = await startNode(t);
+  const [turnstile, other] = [client(t, address), client(t, address)];
+  const slack = connection(1, HOUR);
+  const held = await turnstile.acquire(slack);
+  const [first, second] = [await defer(turnstile, slack), await defer(turnstile, slack)];
+  assert.deepEqual(
+    [first, second].map(({ retryAfterSeconds }) => Math.round(retryAfterSeconds / HOUR)),
+    [1, 2],
+  );
+  const newer = other.throttle(slack, () => "newer");
+  const returned = other.throttle(slack, () => "returned", { ticket: first.ticket });
+  await until("both wait", async () => (await waitersOf(address, slack)) === 2);
+  await held.giveBack();
+  assert.equal(await Promise.race([newer, returned]), "returned");
+});
+
+test("a ticket that is damaged or for another connection is refused", async (t) => {
+  const turnstile = client(t, (await startNode(t)).address);
+  const slack = connection(1, HOUR);
+  await turnstile.acquire(slack);
+  const { ticket } = await defer(turnstile, slack);
+  const refusal = { name: "InvalidRequestError", field: "ticket" };
+  await assert.rejects(turnstile.acquire(slack, { ticket: ticket.slice(1) }), refusal);
+  await assert.rejects(turnstile.acquire(connection(1, HOUR), { ticket }), refusal);
+});
