@@ -82,6 +82,14 @@ picture: toolchain ## Run the demo and draw its result for the README
 	@program="$$(deploy/program.sh)" && CLICOLOR_FORCE=1 "$$program" demo $(DEMO_FLAGS) > target/demo.txt
 	@target/picture/bin/python deploy/picture.py < target/demo.txt > deploy/demo.svg
 
+.PHONY: connectors-worker
+connectors-worker: $(if $(TURNSTILE_BIN),,binary) connectors-worker-build ## Run a service of four Temporal workers: urgent work behind a backlog, and a killed pod (needs micromamba, or TEMPORAL_CLI=path)
+	@$(RUN_CONNECTORS_WORKER) long
+
+.PHONY: binary
+binary: toolchain
+	@cargo build --locked --features cli --bin turnstile
+
 ##@ Tests
 
 .PHONY: test
@@ -104,25 +112,50 @@ schemathesis:
 CLIENT_TESTS_BIN = $(abspath $(or $(TURNSTILE_BIN),target/debug/turnstile))
 
 .PHONY: test-clients
-test-clients: test-clients-python test-clients-typescript test-sdks test-packages ## Test the clients in other languages with a binary that is built (TURNSTILE_BIN=target/debug/turnstile)
+test-clients: test-clients-python test-clients-typescript test-connectors-worker test-sdks test-packages ## Test the clients in other languages with a binary that is built (TURNSTILE_BIN=target/debug/turnstile)
 
 .PHONY: test-clients-binary
 test-clients-binary:
 	@[ -x "$(CLIENT_TESTS_BIN)" ] || { echo "make: $(CLIENT_TESTS_BIN) is missing: cargo build --locked --features cli" >&2; exit 1; }
 
+# Temporal's dev server comes from conda-forge. Tests that find no program at TEMPORAL_CLI say that
+# they were skipped.
+TEMPORAL := target/temporal/bin/temporal
+TEMPORAL_CLI = $(abspath $(TEMPORAL))
+$(TEMPORAL):
+	@{ command -v micromamba >/dev/null && \
+		micromamba create -qy -p $(abspath target/temporal) --override-channels -c conda-forge temporalio-cli=1.7.0; \
+	} || echo "make: Temporal's dev server can't be installed with micromamba; tests that need it will be skipped" >&2
+
 .PHONY: test-clients-python
-test-clients-python: test-clients-binary clients/python/.venv/installed ## Format, lints, types and tests of the Python client (TURNSTILE_TEST_LONG=1)
+test-clients-python: test-clients-binary clients/python/.venv/installed $(TEMPORAL) ## Format, lints, types and tests of the Python client (TURNSTILE_TEST_LONG=1)
 	cd clients/python && .venv/bin/ruff format --check && .venv/bin/ruff check && .venv/bin/mypy
-	cd clients/python && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" .venv/bin/pytest
+	cd clients/python && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" TEMPORAL_CLI="$(TEMPORAL_CLI)" .venv/bin/pytest
 
 # The packages work without their install scripts.
 NPM_CI := npm ci --no-audit --no-fund --ignore-scripts
 
-.PHONY: test-clients-typescript
-test-clients-typescript: test-clients-binary ## Install, lint, build and test the TypeScript client (needs Node 20 or later)
+.PHONY: typescript-client
+typescript-client:
 	@node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)' || { echo "make: Node 20 or later is needed, with npm; here is: $$(node --version || echo none)" >&2; exit 1; }
-	cd clients/typescript && $(NPM_CI) && npm run build && $(NPM_CI) --prefix examples && npm run lint
-	cd clients/typescript && export TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" && npm test && npm test --prefix examples
+	cd clients/typescript && $(NPM_CI) && npm run build
+
+.PHONY: test-clients-typescript
+test-clients-typescript: test-clients-binary typescript-client $(TEMPORAL) ## Install, lint, build and test the TypeScript client (needs Node 20 or later)
+	cd clients/typescript && $(NPM_CI) --prefix examples && npm run lint
+	cd clients/typescript && export TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" TEMPORAL_CLI="$(TEMPORAL_CLI)" && npm test && npm test --prefix examples
+
+CONNECTORS_WORKER := examples/connectors-worker
+RUN_CONNECTORS_WORKER = TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" TEMPORAL_CLI="$(TEMPORAL_CLI)" node $(CONNECTORS_WORKER)/build/scenario/main.js
+
+.PHONY: test-connectors-worker
+test-connectors-worker: test-clients-binary connectors-worker-build ## Run the short form of connectors-worker
+	npm run --silent --prefix $(CONNECTORS_WORKER) lint
+	$(RUN_CONNECTORS_WORKER) short
+
+.PHONY: connectors-worker-build
+connectors-worker-build: typescript-client $(TEMPORAL)
+	cd $(CONNECTORS_WORKER) && $(NPM_CI) && npm run --silent build
 
 # The clients of platforms, which know nothing of Turnstile. npm shows errors only: a dependency of
 # Octokit asks for Node 22, although Octokit supports Node 20.

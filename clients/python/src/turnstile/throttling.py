@@ -12,6 +12,7 @@ from typing import Any, Literal, TypeVar
 
 from . import _check
 from ._deprecated import FormerRequestId
+from ._job import current_job, niceness_for
 from ._pending import PendingAcquire
 from .connection import Connection, ConnectionLike
 from .errors import NotNow, Unavailable
@@ -70,6 +71,8 @@ class BlockingThrottling(ABC):
         input_tokens: int | None = None,
         output_tokens: int | None = None,
         request_id: RequestId | None = None,
+        defer_after: float | None = None,
+        ticket: str | None = None,
     ) -> Permit:
         """Waits for a slot: ``with client.acquire(connection) as permit:``.
 
@@ -86,8 +89,15 @@ class BlockingThrottling(ABC):
         :param input_tokens: estimated number of input tokens, for limits that count them.
         :param output_tokens: maximum number of output tokens, for limits that count them.
         :param request_id: id of the request. A retry with the same id is the same request.
+        :param defer_after: longest time to wait here, in seconds, 0 to 30 days; not together with
+            ``max_wait``. If the wait is longer, the request fails with
+            :class:`~turnstile.Deferred`, which has a ticket for its place in the queue.
+        :param ticket: ticket of a deferred request for this connection, whose place this request
+            takes. If it is damaged, for another connection or more than an hour overdue, the
+            request fails with :class:`~turnstile.InvalidInput` for the field ``ticket``.
         """
-        pending = PendingAcquire.of(
+        create = partial(
+            PendingAcquire.of,
             Connection.of(connection),
             timeout=timeout,
             max_wait=max_wait,
@@ -97,8 +107,12 @@ class BlockingThrottling(ABC):
             input_tokens=input_tokens,
             output_tokens=output_tokens,
             request_id=request_id,
+            defer_after=defer_after,
+            ticket=ticket,
         )
-        return Permit(self._acquire(pending))
+        job = current_job()
+        slot = self._acquire(create()) if job is None else job.acquire(create, self._acquire)
+        return Permit(slot)
 
     def try_acquire(
         self,
@@ -116,10 +130,11 @@ class BlockingThrottling(ABC):
         Raises :class:`~turnstile.Unavailable` if no node answers within 1 s, or at once if no node
         is reachable.
         """
+        connection = Connection.of(connection)
         pending = PendingAcquire.of(
-            Connection.of(connection),
+            connection,
             is_try=True,
-            niceness=niceness,
+            niceness=niceness_for(connection, niceness),
             cost=cost,
             tokens=tokens,
             input_tokens=input_tokens,
@@ -142,6 +157,8 @@ class BlockingThrottling(ABC):
         cost: int = 1,
         tokens: int | None = None,
         request_id: RequestId | None = None,
+        defer_after: float | None = None,
+        ticket: str | None = None,
     ) -> T:
         """Waits for a slot, calls ``fn`` once and returns its result. If ``fn`` raises, the slot
         stays used.
@@ -155,8 +172,10 @@ class BlockingThrottling(ABC):
             cost=cost,
             tokens=tokens,
             request_id=request_id,
+            defer_after=defer_after,
+            ticket=ticket,
         ) as permit:
-            permit.start()
+            report_start(permit)
             return fn()
 
     def try_throttle(
@@ -213,6 +232,8 @@ class AsyncThrottling(ABC):
         input_tokens: int | None = None,
         output_tokens: int | None = None,
         request_id: RequestId | None = None,
+        defer_after: float | None = None,
+        ticket: str | None = None,
     ) -> Acquiring:
         """Waits for a slot: ``async with client.acquire(connection) as permit:``, or ``permit =
         await client.acquire(connection)``.
@@ -228,9 +249,14 @@ class AsyncThrottling(ABC):
             input_tokens=input_tokens,
             output_tokens=output_tokens,
             request_id=request_id,
+            defer_after=defer_after,
+            ticket=ticket,
         )
 
         async def acquire() -> AsyncPermit:
+            job = current_job()
+            if job is not None:
+                return AsyncPermit(await job.acquire_async(create, self._acquire))
             return AsyncPermit(await self._acquire(create()))
 
         return Acquiring(acquire())
@@ -247,10 +273,11 @@ class AsyncThrottling(ABC):
         request_id: RequestId | None = None,
     ) -> AsyncPermit | None:
         """Same as :meth:`BlockingThrottling.try_acquire`."""
+        connection = Connection.of(connection)
         pending = PendingAcquire.of(
-            Connection.of(connection),
+            connection,
             is_try=True,
-            niceness=niceness,
+            niceness=niceness_for(connection, niceness),
             cost=cost,
             tokens=tokens,
             input_tokens=input_tokens,
@@ -273,6 +300,8 @@ class AsyncThrottling(ABC):
         cost: int = 1,
         tokens: int | None = None,
         request_id: RequestId | None = None,
+        defer_after: float | None = None,
+        ticket: str | None = None,
     ) -> T:
         """Waits for a slot, awaits ``fn()`` once and returns its result. If it raises, the slot
         stays used.
@@ -286,8 +315,10 @@ class AsyncThrottling(ABC):
             cost=cost,
             tokens=tokens,
             request_id=request_id,
+            defer_after=defer_after,
+            ticket=ticket,
         ) as permit:
-            permit.start()
+            report_start(permit)
             return await _await_result(fn())
 
     async def try_throttle(
@@ -357,7 +388,7 @@ class Acquiring(Coroutine[Any, Any, AsyncPermit]):
         trace: TracebackType | None,
     ) -> None:
         if self._permit is not None:
-            self._permit.done()
+            self._permit._leave_block(error)
 
 
 def fails_open(on_unreachable: str) -> bool:

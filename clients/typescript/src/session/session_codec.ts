@@ -15,6 +15,7 @@ import {
   ConnectionKeySchema,
   Dimension as WireDimension,
   DoneSchema,
+  HeadroomSchema,
   RateLimitSchema,
   SessionRequestSchema,
   StartedCallSchema,
@@ -48,6 +49,7 @@ const REQUEST = fieldNumbers(SessionRequestSchema);
 const ACQUIRE = fieldNumbers(AcquireSchema);
 const KEY = fieldNumbers(ConnectionKeySchema);
 const LIMIT = fieldNumbers(RateLimitSchema);
+const HEADROOM = fieldNumbers(HeadroomSchema);
 const DONE = fieldNumbers(DoneSchema);
 const STARTED = fieldNumbers(StartedSchema);
 const STARTED_CALL = fieldNumbers(StartedCallSchema);
@@ -59,6 +61,8 @@ export type WriteMessage = (writer: BinaryWriter, now: bigint) => void;
 export interface StartedCall {
   readonly id: string;
   readonly age: bigint;
+  /** Upper bound of the time from its start until it has returned, if the client sees that. */
+  readonly duration?: bigint | undefined;
 }
 
 /** Encodes the timestamp, which any message of a session may have. */
@@ -90,6 +94,12 @@ export function writeAcquire(writer: BinaryWriter, pending: PendingAcquire, now:
     const left = request.maxWaitNanos - waited;
     writeDuration(writer, ACQUIRE.maxWait, left > 0n ? left : 0n);
   }
+  if (request.deferAfterNanos !== undefined) {
+    const left = request.deferAfterNanos - waited;
+    writeDuration(writer, ACQUIRE.deferAfter, left > 0n ? left : 0n);
+  }
+  if (request.ticket !== undefined)
+    writer.tag(ACQUIRE.ticket, LengthDelimited).string(request.ticket);
   const isReturning = mode === "wait" && pending.keepsPlace && waited > 0n;
   if (isReturning) writeDuration(writer, ACQUIRE.waited, waited);
   writer.join();
@@ -101,20 +111,22 @@ export function writeEnd(writer: BinaryWriter, end: "cancel" | "giveBack", id: s
   writer.tag(REQUEST[end], LengthDelimited).fork().tag(1, LengthDelimited).string(id).join();
 }
 
-/** Encodes the end of a call. `startedAge` is needed if its start was not reported. */
-export function writeDone(writer: BinaryWriter, id: string, startedAge?: bigint): void {
+/** Encodes the end of a call. `started` is needed if its start was not reported. */
+export function writeDone(writer: BinaryWriter, id: string, started?: StartedCall): void {
   writer.tag(REQUEST.done, LengthDelimited).fork();
   writer.tag(DONE.requestId, LengthDelimited).string(id);
-  if (startedAge !== undefined) writeDuration(writer, DONE.startedAge, startedAge);
+  if (started !== undefined) writeDuration(writer, DONE.startedAge, started.age);
+  if (started?.duration !== undefined) writeDuration(writer, DONE.duration, started.duration);
   writer.join();
 }
 
 export function writeStarted(writer: BinaryWriter, calls: readonly StartedCall[]): void {
   writer.tag(REQUEST.started, LengthDelimited).fork();
-  for (const { id, age } of calls) {
+  for (const { id, age, duration } of calls) {
     writer.tag(STARTED.calls, LengthDelimited).fork();
     writer.tag(STARTED_CALL.requestId, LengthDelimited).string(id);
     writeDuration(writer, STARTED_CALL.age, age);
+    if (duration !== undefined) writeDuration(writer, STARTED_CALL.duration, duration);
     writer.join();
   }
   writer.join();
@@ -130,6 +142,13 @@ function writeLimit(writer: BinaryWriter, limit: ParsedLimit): void {
     writeDuration(writer, LIMIT.deliveryBound, limit.deliveryBoundNanos);
   }
   if (limit.guardNanos !== undefined) writeDuration(writer, LIMIT.guard, limit.guardNanos);
+  if (limit.headroom !== undefined) {
+    const { reserve, upToNiceness, pace } = limit.headroom;
+    writer.tag(LIMIT.headroom, LengthDelimited).fork();
+    writer.tag(HEADROOM.reserve, Varint).uint32(reserve);
+    writer.tag(HEADROOM.upToNiceness, Varint).uint32(upToNiceness);
+    writer.tag(HEADROOM.pace, Varint).bool(pace).join();
+  }
   writer.join();
 }
 
