@@ -154,10 +154,17 @@ function writeLimit(writer: BinaryWriter, limit: ParsedLimit): void {
 
 /** Encodes a `google.protobuf.Duration`: seconds in field 1, nanoseconds in field 2. */
 function writeDuration(writer: BinaryWriter, field: number, nanos: bigint): void {
-  writer.tag(field, LengthDelimited).fork();
-  writer.tag(1, Varint).uint32(Number(nanos / NANOS_PER_SECOND));
-  writer.tag(2, Varint).uint32(Number(nanos % NANOS_PER_SECOND));
-  writer.join();
+  const seconds = nanos < NANOS_PER_SECOND ? 0 : Number(nanos / NANOS_PER_SECOND);
+  const rest = Number(seconds === 0 ? nanos : nanos % NANOS_PER_SECOND);
+  // Each call has several durations, and computing their lengths is cheaper than `fork`.
+  writer.tag(field, LengthDelimited).uint32(2 + varintBytes(seconds) + varintBytes(rest));
+  writer.tag(1, Varint).uint32(seconds);
+  writer.tag(2, Varint).uint32(rest);
+}
+
+/** The length of a 32-bit number as a varint, which has 7 bits in each byte. */
+function varintBytes(value: number): number {
+  return Math.ceil((32 - Math.clz32(value | 1)) / 7);
 }
 
 /** Returns the field numbers of a message by field name. */
