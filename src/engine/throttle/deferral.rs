@@ -7,7 +7,7 @@ use std::num::NonZeroU64;
 use std::time::Duration;
 
 use super::blocker::RETRY_WHILE_PAUSED;
-use super::holders::Rank;
+use super::holders::{Holders, Rank};
 use super::{Now, Patience, Refusal, Throttle};
 use crate::engine::cost::Cost;
 use crate::engine::grant::{ArrivalNumber, Sequence};
@@ -89,9 +89,9 @@ impl<T> Throttle<T> {
         sequence: &Sequence,
     ) -> Refusal {
         let &Waiter { niceness, cost, arrival, arrived_at, .. } = waiter;
-        self.holders.get_or_insert_default().insert((niceness, waiter.place()), cost, due);
-        let first_arrival = || now.ledger.saturating_sub(now.local.saturating_since(arrived_at));
-        let since = waiter.ticket_since().unwrap_or_else(first_arrival);
+        let holders = self.holders.get_or_insert_with(|| Box::new(Holders::new(now)));
+        holders.insert((niceness, waiter.place()), cost, due);
+        let since = waiter.ticket_since().unwrap_or_else(|| holders.time_of(now, arrived_at));
         let owner_generation = sequence.owner_generation();
         let ticket = Ticket { connection: 0, niceness, owner_generation, arrival, since, due };
         Refusal::Deferred {

@@ -6,10 +6,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use super::{LedgerClock, Now};
 use crate::engine::cost::Cost;
 use crate::engine::queue::Place;
 use crate::engine::rate::Niceness;
-use crate::engine::time::LedgerTime;
+use crate::engine::time::{LedgerTime, Timestamp};
 
 /// The position of a request among all others of its connection.
 pub(super) type Rank = (Niceness, Place);
@@ -21,8 +22,11 @@ struct Holder {
 }
 
 /// The deferred requests of one connection.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(super) struct Holders {
+    /// Ledger time falls back when the leader changes, and this clock does not follow it. Other
+    /// owners order tickets by their times, so a later request must never get an earlier one.
+    clock: LedgerClock,
     by_rank: BTreeMap<Rank, Holder>,
     by_due: BTreeSet<(LedgerTime, Rank)>,
     /// The number and the total cost of each niceness that has any.
@@ -30,6 +34,17 @@ pub(super) struct Holders {
 }
 
 impl Holders {
+    pub(super) fn new(now: Now) -> Self {
+        let (by_rank, by_due, totals) = Default::default();
+        Self { clock: LedgerClock::starting(now.ledger, now.local), by_rank, by_due, totals }
+    }
+
+    /// The time for the ticket of a request that has arrived at this local time.
+    pub(super) fn time_of(&mut self, now: Now, arrived_at: Timestamp) -> LedgerTime {
+        self.clock.learn(now.ledger, now.local);
+        self.clock.now(arrived_at).ledger
+    }
+
     pub(super) fn len(&self) -> usize {
         self.by_rank.len()
     }

@@ -101,6 +101,19 @@ fn another_owner_orders_holders_by_their_first_arrival() {
 }
 
 #[test]
+fn a_later_ticket_has_a_later_time_although_a_new_leader_has_set_ledger_time_back() {
+    let mut owner = full_owner();
+    let first = owner.defers(5_000, acquire(deferrable(1, 5_000)), 10_000);
+    let (set_back, mut effects) = (Now { local: local(5_001), ledger: ledger(2_000) }, Vec::new());
+    let Owner { throttle, config, sequence, .. } = &mut owner;
+    throttle.acquire(set_back, deferrable(2, 5_001), *config, sequence, &mut effects);
+    let [Effect::Refuse { refusal: Refusal::Deferred { ticket, .. }, .. }] = &effects[..] else {
+        panic!("{effects:?}")
+    };
+    assert_eq!((first.since, ticket.since), (ledger(5_000), ledger(5_001)));
+}
+
+#[test]
 fn a_request_that_was_expected_in_time_is_deferred_when_its_time_has_passed() {
     let mut owner = full_owner();
     owner.expect(&[
