@@ -37,6 +37,7 @@ def note(kind: str, **details: object) -> None:
 
 def note_run() -> None:
     request = current_task.request
+    log.sadd("arrived", request.id)
     queue = request.delivery_info["routing_key"]
     note("run", has_tickets=hasattr(request, "turnstile_tickets"), queue=queue)
 

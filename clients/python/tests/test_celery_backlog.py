@@ -10,7 +10,7 @@ from turnstile import Turnstile
 from .celery_support import running_jobs
 from .support import IS_LONG, MEASUREMENTS, Cluster, wait_until
 
-JOBS, COUNT, WINDOW, CHILDREN = (2000, 100, 5, 4) if IS_LONG else (100, 20, 2, 4)
+JOBS, COUNT, WINDOW, CHILDREN = (2000, 150, 30, 4) if IS_LONG else (100, 20, 2, 4)
 
 
 def test_deferred_tasks_survive_the_death_of_their_owner(cluster: Cluster, tmp_path: Path) -> None:
@@ -19,7 +19,7 @@ def test_deferred_tasks_survive_the_death_of_their_owner(cluster: Cluster, tmp_p
     with running_jobs(tmp_path, cluster.addresses, CHILDREN) as jobs:
 
         def wait_for_calls(count: int) -> None:
-            wait_until(lambda: int(jobs.store.get("calls") or 0) >= count, 240, f"{count} calls")
+            wait_until(lambda: int(jobs.store.get("calls") or 0) >= count, 300, f"{count} calls")
 
         owner = cluster.node_at(cluster.owner("celery", "backlog"))
         began = time.monotonic()
@@ -30,6 +30,8 @@ def test_deferred_tasks_survive_the_death_of_their_owner(cluster: Cluster, tmp_p
                 client.penalize(connection, WINDOW)
                 sent.append(jobs.send("backlog", connection))
         sent += [jobs.send("backlog", connection) for _ in range(JOBS - len(sent))]
+        # A new owner knows no tickets yet, so tasks that arrive later would pass the deferred ones.
+        wait_until(lambda: jobs.store.scard("arrived") == JOBS, 300, "the first run of all tasks")
         wait_for_calls(JOBS // 2)
         owner.kill()
         wait_for_calls(JOBS)

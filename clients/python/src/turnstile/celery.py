@@ -43,8 +43,16 @@ _TICKETS_HEADER = "turnstile_tickets"
 _STAYS_HEADER = "turnstile_stays"
 """Set if the next run waits in the worker instead of being deferred."""
 
-_SHORT_WAIT_SECONDS = 1.0
-"""How long a task waits in the worker if it has returned for its turn, or has made a call."""
+_EARLY_SECONDS = 0.05
+"""A task returns this much before its turn. It holds a process of the worker meanwhile, so that 20
+calls per second occupy one process.
+"""
+
+_RETURNED_WAIT_SECONDS = 0.25
+"""How long a task may wait in the worker after it has returned for its turn."""
+
+_NEXT_CALL_WAIT_SECONDS = 1.0
+"""How long a task may wait in the worker after a call, which another run would repeat."""
 
 _DEFAULT_VISIBILITY_SECONDS = 1800
 """The default of Celery for SQS, and RabbitMQ's time for an acknowledgement. Redis has 3,600."""
@@ -64,8 +72,9 @@ class TurnstileTask(celery.Task):  # type: ignore[misc]
     ``turnstile_niceness`` of a message replaces it.
     """
     defer_after: float = 0
-    """The longest time for which a call waits in the worker, in seconds. It is at least 1 after the
-    task has returned or has made a call, and at most half of what is left of its time limit.
+    """The longest time for which a call waits in the worker, in seconds. It is at least 0.25 after
+    the task has returned, and 1 after it has made a call. It is at most half of what is left of the
+    task's time limit.
 
     The default is 0, because a backlog whose tasks each wait briefly is never deferred. It then
     stays in the broker, ahead of urgent tasks.
@@ -139,8 +148,7 @@ class TurnstileTask(celery.Task):  # type: ignore[misc]
         """Sends the task again, and returns the error that ends this run without a result."""
         delay = deferral.delay
         if isinstance(deferral.error, Deferred):
-            # The task returns early, because the owner keeps its room only briefly.
-            delay = max(deferral.error.retry_after - _SHORT_WAIT_SECONDS / 2, 0)
+            delay = max(deferral.error.retry_after - _EARLY_SECONDS, 0)
         countdown = min(delay, self._longest_countdown())
         options.setdefault("queue", self.return_queue)
         headers = options.pop("headers", None) or self.request.as_execution_options()["headers"]
@@ -204,6 +212,10 @@ class _TaskRun(Job):
         if self._is_eager:
             # There is no broker to go back to.
             return None
-        wait = max(self._defer_after, _SHORT_WAIT_SECONDS if self.tickets or self.has_called else 0)
+        wait = max(
+            self._defer_after,
+            _RETURNED_WAIT_SECONDS if self.tickets else 0,
+            _NEXT_CALL_WAIT_SECONDS if self.has_called else 0,
+        )
         # The other half is for the call.
         return float(min(wait, max(self._ends_at - time.monotonic(), 0) / 2))
