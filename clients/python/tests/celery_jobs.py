@@ -20,7 +20,7 @@ from turnstile.celery import TurnstileTask
 URL = os.environ["REDIS_URL"]
 
 app = Celery("tests", broker=URL, backend=URL, task_cls=TurnstileTask)
-app.conf.broker_transport_options = {"visibility_timeout": 400}
+app.conf.broker_transport_options = {"visibility_timeout": 1200}
 client = Turnstile()
 log = Redis.from_url(URL)
 

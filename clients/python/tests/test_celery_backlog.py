@@ -10,7 +10,10 @@ from turnstile import Turnstile
 from .celery_support import running_jobs
 from .support import IS_LONG, MEASUREMENTS, Cluster, wait_until
 
-JOBS, COUNT, WINDOW, CHILDREN = (2000, 150, 30, 4) if IS_LONG else (100, 20, 2, 4)
+JOBS, COUNT, WINDOW = (2000, 100, 10) if IS_LONG else (100, 20, 2)
+CHILDREN = 4
+PAUSE = 70 if IS_LONG else 2
+"""The connection is paused at first, so that the tasks are deferred before any has its turn."""
 
 
 def test_deferred_tasks_survive_the_death_of_their_owner(cluster: Cluster, tmp_path: Path) -> None:
@@ -24,10 +27,10 @@ def test_deferred_tasks_survive_the_death_of_their_owner(cluster: Cluster, tmp_p
         owner = cluster.node_at(cluster.owner("celery", "backlog"))
         began = time.monotonic()
         with Turnstile(cluster.addresses) as client:
-            # Otherwise a worker that is slower than the limit would defer no task.
+            # The pause is renewed until it has had an effect, however slow the worker is.
             sent: list[str] = []
             while not jobs.store.get("deferreds") and len(sent) < JOBS:
-                client.penalize(connection, WINDOW)
+                client.penalize(connection, PAUSE)
                 sent.append(jobs.send("backlog", connection))
         sent += [jobs.send("backlog", connection) for _ in range(JOBS - len(sent))]
         # A new owner knows no tickets yet, so tasks that arrive later would pass the deferred ones.

@@ -57,7 +57,7 @@ def test_a_task_keeps_its_place_and_returns_within_the_visibility_timeout(
     jobs.deferrals(first)
     (second,) = jobs.deferrals(jobs.send("call", limited(name)))
     assert second["retry_after"] > 1.5 * WINDOW
-    assert second["countdown"] == 200
+    assert second["countdown"] == 600
     again = jobs.deferrals(first, len(jobs.deferrals(first)) + 2)
     assert max(each["retry_after"] for each in again) < 1.5 * WINDOW
     blocker.give_back()

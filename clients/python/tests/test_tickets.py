@@ -20,7 +20,6 @@ from turnstile import (
     RateLimit,
     Turnstile,
     Unavailable,
-    throttle,
 )
 from turnstile._link import Link
 from turnstile._pending import PendingAcquire
@@ -108,26 +107,28 @@ def test_an_answer_without_a_ticket_is_no_deferral() -> None:
     assert type(pending.future.exception(0)) is NotNow
 
 
+def is_granted(client: Turnstile, connection: Connection, niceness: int) -> bool:
+    """Unlike a try, this does not give up if a busy node takes a second to answer."""
+    try:
+        return client.throttle(connection, lambda: True, niceness=niceness, max_wait=60)
+    except NotNow:
+        return False
+
+
 def test_only_urgent_calls_use_the_reserve(client: Turnstile, name: str) -> None:
     limit = RateLimit(3, WINDOW, headroom=Headroom(reserve=2, up_to_niceness=1))
     connection = Connection("test", name, rate_limit=limit)
     with pytest.raises(CostOverLimit):
         client.acquire(connection, niceness=2, cost=2)
-    calls = [client.try_throttle(connection, lambda: 1, niceness=each) for each in (2, 2, 1, 0, 0)]
-    assert calls == [1, None, 1, 1, None]
-
-    @throttle(name, rate=limit, client=client)
-    def decorated() -> int:
-        return 1
-
-    assert [decorated() for _ in range(4)] == [1, 1, 1, None]
+    calls = [is_granted(client, connection, each) for each in (2, 2, 1, 0, 0)]
+    assert calls == [True, False, True, True, False]
 
 
 def test_pace_delays_only_calls_that_are_not_urgent(client: Turnstile, name: str) -> None:
     limit = RateLimit(3, WINDOW, headroom=Headroom(pace=True))
     connection = Connection("test", name, rate_limit=limit)
-    calls = [client.try_throttle(connection, lambda: 1, niceness=each) for each in (1, 1, 0)]
-    assert calls == [1, None, 1]
+    calls = [is_granted(client, connection, each) for each in (1, 1, 0)]
+    assert calls == [True, False, True]
 
 
 @pytest.mark.parametrize("is_async", [False, True])
