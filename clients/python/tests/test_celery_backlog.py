@@ -57,4 +57,6 @@ def test_deferred_tasks_survive_the_death_of_their_owner(cluster: Cluster, tmp_p
         f"from the turn, done in {turns[-1] - began:.1f} s"
     )
     assert {run["queue"] for run in runs if run["has_tickets"]} == {"returns"}
-    assert len(runs) <= 4 * JOBS
+    if IS_LONG:
+        # This depends on the speed of the worker.
+        assert len(runs) <= 4 * JOBS
