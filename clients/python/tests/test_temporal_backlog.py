@@ -115,7 +115,8 @@ def service(tmp_path: Path) -> Iterator[tuple[str, list[Path]]]:
 
 async def start(client: Client, name: str, count: int) -> WorkflowHandle[Any, None]:
     """Starts a workflow. The idle one is not urgent, so Temporal's priority does not help it."""
-    work = Work(name, ["idle" if name == "idle" else "busy"], timeout=3600)
+    # By the heartbeat timeout, Temporal repeats a task that never reached its worker.
+    work = Work(name, ["idle" if name == "idle" else "busy"], timeout=3600, heartbeat_timeout=30)
     return await client.start_workflow(
         RunAll.run,
         [work] * count,
