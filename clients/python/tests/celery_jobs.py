@@ -20,7 +20,7 @@ from turnstile.celery import TurnstileTask
 URL = os.environ["REDIS_URL"]
 
 app = Celery("tests", broker=URL, backend=URL, task_cls=TurnstileTask)
-app.conf.broker_transport_options = {"visibility_timeout": 400}
+app.conf.broker_transport_options = {"visibility_timeout": 1200}
 client = Turnstile()
 log = Redis.from_url(URL)
 
@@ -37,6 +37,7 @@ def note(kind: str, **details: object) -> None:
 
 def note_run() -> None:
     request = current_task.request
+    log.sadd("arrived", request.id)
     queue = request.delivery_info["routing_key"]
     note("run", has_tickets=hasattr(request, "turnstile_tickets"), queue=queue)
 
