@@ -30,7 +30,7 @@ use support::server_process::ServerProcess;
 use turnstile::api::{ACCESS_RULES, AccessRule, Needed};
 
 /// Each page with its largest size in bytes.
-const PAGES: [(&str, usize); 29] = [
+const PAGES: [(&str, usize); 35] = [
     ("README.md", 10_240),
     ("ARCHITECTURE.md", 25_000),
     ("CHANGELOG.md", 8_192),
@@ -47,6 +47,12 @@ const PAGES: [(&str, usize); 29] = [
     ("docs/operations/kubernetes.md", 12_288),
     ("docs/operations/recovery.md", 8_192),
     ("docs/operations/state.md", 10_240),
+    ("docs/job-systems.md", 6_144),
+    ("docs/job-systems/temporal-typescript.md", 10_240),
+    ("docs/job-systems/temporal-python.md", 10_240),
+    ("docs/job-systems/bullmq.md", 6_144),
+    ("docs/job-systems/celery.md", 8_192),
+    ("examples/connectors-worker/README.md", 4_096),
     ("docs/headroom.md", 6_144),
     ("docs/tickets.md", 6_144),
     ("docs/guard.md", 6_144),
@@ -57,8 +63,8 @@ const PAGES: [(&str, usize); 29] = [
     ("docs/internals/formats.md", 8_192),
     ("tests/README.md", 12_288),
     ("tests/releases/README.md", 4_096),
-    ("clients/python/README.md", 10_752),
-    ("clients/typescript/README.md", 10_752),
+    ("clients/python/README.md", 13_312),
+    ("clients/typescript/README.md", 13_312),
     ("deploy/turnstile.toml", 8_192),
 ];
 

@@ -23,6 +23,9 @@ const LONGEST_HOLD: Duration = Duration::from_secs(5);
 /// takes none while a holder before it is due within this part of the shortest window.
 const LEADS_PER_WINDOW: u32 = 4;
 
+/// A holder that is this much too early waits, because another run of its job would cost more.
+const TOLERANCE_FOR_HOLDERS: Duration = Duration::from_millis(200);
+
 impl<T> Throttle<T> {
     /// The number of deferred requests that are known here.
     #[must_use]
@@ -54,11 +57,13 @@ impl<T> Throttle<T> {
         Ok(place)
     }
 
-    /// Queues an admitted request, or defers it if it would wait longer than it may.
+    /// Queues an admitted request, or defers it if it would wait longer than it may. `was_due` is
+    /// the time of its ticket.
     pub(super) fn queue_or_defer(
         &mut self,
         now: Now,
         mut waiter: Waiter<T>,
+        was_due: Option<LedgerTime>,
         max_waiters: usize,
         sequence: &Sequence,
     ) -> Result<(), (T, Refusal)> {
@@ -66,8 +71,16 @@ impl<T> Throttle<T> {
             self.queue.insert(waiter);
             return Ok(());
         };
-        let (at, due) = (at.max(now.local), self.due_of(now, &waiter));
-        if now.local_time_of(due) <= at || self.may_skip_holders(now, &waiter) {
+        // Only the former owner knew the holders before one who is back long before its time.
+        let told = was_due.filter(|due| {
+            waiter.arrival == ArrivalNumber::NONE && *due > now.ledger + self.shortest_window()
+        });
+        let (at, due) =
+            (at.max(now.local), self.due_of(now, &waiter).max(told.unwrap_or_default()));
+        let tolerance = was_due.map_or(Duration::ZERO, |_| TOLERANCE_FOR_HOLDERS);
+        if now.local_time_of(due) <= at + tolerance
+            || (told.is_none() && self.may_skip_holders(now, &waiter))
+        {
             waiter.patience = Patience::Defer(at);
             self.queue.insert(waiter);
             return Ok(());

@@ -197,9 +197,10 @@ impl<T> Throttle<T> {
                 let requeued_at = sequence.next_arrival();
                 let (arrival, arrived_at) =
                     old_position.unwrap_or((requeued_at, now.local.saturating_sub(waited)));
+                let was_due = acquire.ticket.as_ref().map(|ticket| ticket.due);
                 let waiter = acquire.into_waiter(arrived_at, arrival, requeued_at, sequence);
                 if let Err((reply, refusal)) =
-                    self.queue_or_defer(now, waiter, config.max_waiters, sequence)
+                    self.queue_or_defer(now, waiter, was_due, config.max_waiters, sequence)
                 {
                     effects.push(Effect::Refuse { reply, refusal });
                 }

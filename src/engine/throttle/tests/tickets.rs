@@ -101,6 +101,23 @@ fn another_owner_orders_holders_by_their_first_arrival() {
 }
 
 #[test]
+fn another_owner_keeps_the_time_of_a_holder_that_is_back_too_early() {
+    let (_, [.., third]) = with_three_holders();
+    let mut next = Owner::new();
+    next.sequence = Sequence::after(OwnerGeneration::new(9), 100);
+    let again = next.defers(5_000, holding(third, 3, 5_000), 20_000);
+    next.defers(9_000, holding(again, 3, 9_000), 20_000);
+    next.expect(&[(19_000, holding(again, 3, 19_000), &[demands(1)])]);
+}
+
+#[test]
+fn a_holder_that_is_a_moment_too_early_waits() {
+    let (mut owner, [first, second, _]) = with_three_holders();
+    owner.defers(8_799, holding(second, 2, 8_799), 10_000);
+    owner.expect(&[(8_800, holding(first, 1, 8_800), &[])]);
+}
+
+#[test]
 fn a_later_ticket_has_a_later_time_although_a_new_leader_has_set_ledger_time_back() {
     let mut owner = full_owner();
     let first = owner.defers(5_000, acquire(deferrable(1, 5_000)), 10_000);
