@@ -49,7 +49,10 @@ impl Ticket {
     }
 
     /// Checks that the ticket was issued for this connection.
-    pub(crate) fn check_for(&self, key: &ConnectionKey) -> Result<(), InvalidInput> {
+    ///
+    /// # Errors
+    /// [`InvalidInput::ForeignTicket`] if it is for another one.
+    pub fn check_for(&self, key: &ConnectionKey) -> Result<(), InvalidInput> {
         if self.connection == hash_of(key) { Ok(()) } else { Err(InvalidInput::ForeignTicket) }
     }
 

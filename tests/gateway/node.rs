@@ -13,7 +13,8 @@ use turnstile::discovery::PeerSource;
 use turnstile::{ClusterConfig, Node, NodeConfig, Throttler};
 
 use crate::support::{
-    HttpResponse, free_addresses, get, send_request, soon, start_request, wait_for_waiters,
+    HttpResponse, eventually, free_addresses, get, send_request, soon, start_request,
+    wait_for_waiters,
 };
 use crate::upstream::Upstream;
 
@@ -67,6 +68,12 @@ impl Gateway {
         });
         let nodes = soon(futures_util::future::join_all(starting)).await;
         for node in &nodes {
+            // Until then, the cluster acts as if it had nodes of a former release.
+            eventually("the level is raised", async || {
+                let status = node.get("/v1/cluster").await.json();
+                status["level"] == status["newestLevel"]
+            })
+            .await;
             let url = format!("http://{}", upstream.address);
             node.register("u", &url, definition.clone()).await;
         }

@@ -9,8 +9,24 @@ def is_valid_seconds(value, longest=2592000):
     return isinstance(value, (int, float)) and not isinstance(value, bool) and 0 <= value <= longest
 
 
+def is_whole(value, highest):
+    return isinstance(value, int) and not isinstance(value, bool) and 0 <= value <= highest
+
+
+def fit_reserves(value):
+    """A reserve must be less than its count, which a schema cannot say."""
+    if isinstance(value, dict) and isinstance(value.get("headroom"), dict):
+        reserve, count = value["headroom"].get("reserve"), value.get("requestCount")
+        if is_whole(reserve, 2**31 - 1) and is_whole(count, 2**32 - 1) and count > 0:
+            value["headroom"]["reserve"] = reserve % count
+    elif isinstance(value, dict | list):
+        for part in value.values() if isinstance(value, dict) else value:
+            fit_reserves(part)
+
+
 @schemathesis.hook
 def before_call(context, case, kwargs):
+    fit_reserves(case.body)
     if case.operation.path != "/v1/acquire" or not isinstance(case.body, dict):
         return
     # Invalid values stay unchanged.
