@@ -1220,8 +1220,8 @@ export type Granted = Message<"turnstile.v1.Granted"> & {
   ownerNode: bigint;
 
   /**
-   * With `report_start`: a client that sees its call return may wait this long after the start for
-   * it, and then sends `done` with a duration instead of `started`. Not set if that has no use.
+   * With `report_start`, a client that sees its call return may wait this long after the start for
+   * it, and then sends `done` with a duration instead of `started`. Not set if a duration has no use.
    *
    * @generated from field: google.protobuf.Duration report_within = 6;
    */
