@@ -73,7 +73,15 @@ impl Disk {
     ) -> Result<(Self, Contents), StorageError> {
         let vote = read(&directory, SmallFile::Vote)?;
         let purge_point: PurgePoint = read(&directory, SmallFile::Purged)?.unwrap_or_default();
-        let (wal, records) = Wal::load(directory.path(), purge_point.begin)?;
+        let (mut wal, records) = Wal::load(directory.path(), purge_point.begin)?;
+        // Purged entries are never decoded. Without this check, a log from an older backup would
+        // pass for the rest of an interrupted purge.
+        if let Some(Record { index, payload }) = wal.take_last_purged()
+            && let Some(format) = codec::format_of(&payload).filter(|format| !format.is_supported())
+        {
+            let source = codec::CodecError::UnknownVersion { found: format.get() };
+            return Err(StorageError::entry(directory.path(), index, source));
+        }
         let contents = Contents { records, purged: purge_point.last, vote };
         Ok((Self { directory, wal, purge_point, failure }, contents))
     }

@@ -34,6 +34,8 @@ pub(super) struct Wal {
     created: bool,
     /// Whether the last segment has a torn tail.
     is_torn: bool,
+    /// The newest record that was loaded although it is purged.
+    last_purged: Option<Record>,
     failure: Option<Arc<StorageError>>,
     /// The purged segments. The next process to open the log must not see files disappear, so they
     /// are gone when this is dropped.
@@ -64,6 +66,7 @@ impl Wal {
             segment_bytes,
             created: false,
             is_torn: false,
+            last_purged: None,
             failure: None,
             deletion: None,
         };
@@ -82,7 +85,8 @@ impl Wal {
             records.extend(loaded.records);
             wal.is_torn = loaded.torn;
         }
-        records.retain(|record| record.index >= begin);
+        let purged = records.partition_point(|record| record.index < begin);
+        wal.last_purged = records.drain(..purged).next_back();
         Ok((wal, records))
     }
 
@@ -106,6 +110,11 @@ impl Wal {
     /// The index that the next appended record must have.
     pub(super) fn next_index(&self) -> u64 {
         self.next_index
+    }
+
+    /// The newest purged record that was still in a segment when the log was loaded.
+    pub(super) fn take_last_purged(&mut self) -> Option<Record> {
+        self.last_purged.take()
     }
 
     /// Whether the log has no segments.
