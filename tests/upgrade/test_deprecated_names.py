@@ -112,7 +112,7 @@ def test_queue_and_owner_print_what_their_successors_print(node):
         assert (old.returncode, old.stdout, old.stderr) == (0, new.stdout, "")
     for wrong in (["owner", "p"], ["owner", "p", "--connection", "c"]):
         run = PROGRAM.run(*wrong, "--node", node)
-        assert (run.returncode, "--platform <NAME>" in run.stderr) == (2, True)
+        assert (run.returncode, "--connection" in run.stderr) == (2, True)
 
 
 def test_refuse_peers_disconnects_the_nodes_that_it_names(tmp_path):
@@ -186,7 +186,7 @@ def test_no_help_manual_page_or_completion_mentions_a_former_name(tmp_path):
     texts = arguments.help_pages(PROGRAM)
     assert "turnstile connections show" in texts
     assert not texts.keys() & {f"turnstile {name}" for name in ("queue", "recover", "penalize")}
-    assert "Arguments:" not in texts["turnstile owner"]
+    assert "Usage: turnstile owner [OPTIONS] [PLATFORM/CONNECTION]\n" in texts["turnstile owner"]
     for shell in ("bash", "zsh", "fish", "elvish", "powershell"):
         texts[shell] = PROGRAM.run("completions", shell).stdout
         assert "max-keys" in texts[shell]
