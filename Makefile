@@ -302,6 +302,10 @@ fix: toolchain ## Format, and apply what clippy can mend
 	cargo clippy $(CARGO_FLAGS) --all-targets --fix --allow-dirty --allow-staged
 	cargo fmt
 
+.PHONY: generate
+generate: proto ## Write all generated files: protobuf code, reference pages and example settings
+	TURNSTILE_TEST_WRITE=1 cargo test $(CARGO_FLAGS) --lib generated_
+
 .PHONY: proto
 proto: toolchain ## Generate the Rust code of the protobuf definitions
 	@$(PROTO_GENERATOR)

@@ -102,6 +102,9 @@ pub mod discovery;
 mod drain;
 #[cfg(feature = "server")]
 mod gateway;
+#[cfg(all(test, feature = "cli"))]
+#[path = "../tests/support/generated.rs"]
+mod generated;
 #[cfg(feature = "node")]
 mod listener;
 #[cfg(feature = "local")]
