@@ -1,5 +1,5 @@
-# Rules for Prometheus. Nodes are scraped at /metrics of their public port. README.md describes the
-# metrics, and what to do about each alert.
+# Rules for Prometheus. Nodes are scraped at /metrics of their public port.
+# docs/operations/monitoring.md describes the metrics, and what to do about each alert.
 groups:
   - name: turnstile
     rules:

@@ -1,5 +1,5 @@
-//! The metrics of a node. [`METRICS`] lists all of them, and the table in deploy/README.md is
-//! checked against it.
+//! The metrics of a node. [`METRICS`] lists all of them, and the table in
+//! `docs/operations/monitoring.md` is checked against it.
 //!
 //! Each part of the node registers its metrics when it is created, with the recorder of the
 //! `metrics` facade. That is the recorder of the program which embeds the node, or of `turnstile

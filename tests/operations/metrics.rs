@@ -1,4 +1,4 @@
-//! `/metrics`: it matches the table in deploy/README.md, and its values follow the events.
+//! `/metrics`: it matches the table in the page on monitoring, and its values follow the events.
 
 use std::collections::BTreeSet;
 
@@ -41,8 +41,8 @@ fn page_row(metric: &Metric) -> String {
 
 #[tokio::test]
 async fn the_page_for_operators_lists_exactly_the_metrics_of_a_node() {
-    let page =
-        std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/deploy/README.md")).unwrap();
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/operations/monitoring.md");
+    let page = std::fs::read_to_string(path).unwrap();
     let written: Vec<_> = page.lines().filter(|line| line.starts_with("| `turnstile_")).collect();
     let table: Vec<String> = METRICS.iter().map(page_row).collect();
     assert_eq!(written.join("\n"), table.join("\n"), "the table should be\n{}", table.join("\n"));

@@ -1,7 +1,7 @@
 /** The quantity that a limit counts. */
 export type Dimension = "units" | "tokens" | "input_tokens" | "output_tokens";
 
-/** The algorithm by which a limit counts. Turnstile's `examples/README.md` compares them. */
+/** The algorithm by which a limit counts. Turnstile's `docs/limits.md` compares them. */
 export type Algorithm =
   "sliding_window" | "token_bucket" | "leaky_bucket" | "gcra_virtual" | "gcra_continuous";
 

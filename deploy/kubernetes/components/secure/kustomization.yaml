@@ -4,7 +4,7 @@
 # Create two secrets before: `turnstile-tls` with tls.crt, tls.key and ca.crt, as cert-manager makes
 # it, and `turnstile-access` with the key `access`. The certificate needs the DNS name
 # turnstile-peers, and the one by which workers call the node: localhost, or turnstile for nodes in
-# pods of their own. See deploy/security.md.
+# pods of their own. See docs/operations/security.md.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:
