@@ -198,8 +198,11 @@ async fn invalid_permits_are_refused() {
         (vec![0; 5000], "has 5000 bytes and is not a valid permit: must be the permit of a grant"),
     ] {
         let expected = ("permit".to_owned(), rule.to_owned());
-        let release = v1::ReleaseRequest { permit: permit.clone() };
-        assert_eq!(field_violation(&soon(client.release(release)).await.unwrap_err()), expected);
+        let give_back = v1::GiveBackRequest { permit: permit.clone() };
+        assert_eq!(
+            field_violation(&soon(client.give_back(give_back)).await.unwrap_err()),
+            expected
+        );
         let usage = Some(v1::Usage { tokens: Some(1), ..v1::Usage::default() });
         assert_eq!(
             field_violation(

@@ -1,4 +1,4 @@
-//! `Release`, `Reconcile` and `Explain`.
+//! `GiveBack`, `Reconcile` and `Explain`.
 
 use tonic::Code;
 use tonic_types::StatusExt;
@@ -50,10 +50,10 @@ async fn a_reconcile_refunds_unused_tokens_once() {
     assert!(fits(&mut client, "model", 70).await, "30 of 100 are used");
     assert!(!fits(&mut client, "model", 1).await);
 
-    // A reconciled permit counts as used, so its slot cannot be released.
-    let release = soon(client.release(v1::ReleaseRequest { permit })).await.unwrap_err();
-    assert_eq!(release.code(), Code::NotFound);
-    assert_eq!(release.get_details_error_info().unwrap().reason, "NOT_OPEN");
+    // A reconciled permit counts as used, so its slot cannot be given back.
+    let refused = soon(client.give_back(v1::GiveBackRequest { permit })).await.unwrap_err();
+    assert_eq!(refused.code(), Code::NotFound);
+    assert_eq!(refused.get_details_error_info().unwrap().reason, "NOT_OPEN");
     server.stop().await;
 }
 
@@ -83,14 +83,26 @@ async fn tokens_beyond_the_estimate_are_charged() {
 }
 
 #[tokio::test]
-async fn a_released_permit_frees_its_slot_and_cannot_be_reconciled() {
+async fn a_returned_permit_frees_its_slot_and_cannot_be_reconciled() {
     let server = Server::start().await;
     let mut client = server.client().await;
     let permit = acquire_grant(&mut client, token_acquire("model", 100)).await.permit;
-    soon(client.release(v1::ReleaseRequest { permit: permit.clone() })).await.unwrap();
+    soon(client.give_back(v1::GiveBackRequest { permit: permit.clone() })).await.unwrap();
     let late =
         soon(client.reconcile(v1::ReconcileRequest { permit, usage: usage(1) })).await.unwrap_err();
     assert_eq!(late.code(), Code::NotFound);
+    assert!(fits(&mut client, "model", 100).await);
+    server.stop().await;
+}
+
+#[tokio::test]
+#[expect(deprecated, reason = "the former name must keep working")]
+async fn release_gives_a_slot_back() {
+    let server = Server::start().await;
+    let mut client = server.client().await;
+    let permit = acquire_grant(&mut client, token_acquire("model", 100)).await.permit;
+    assert!(!fits(&mut client, "model", 100).await);
+    soon(client.release(v1::ReleaseRequest { permit })).await.unwrap();
     assert!(fits(&mut client, "model", 100).await);
     server.stop().await;
 }

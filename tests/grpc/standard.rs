@@ -98,7 +98,10 @@ async fn reflection_lists_all_services_and_includes_comments() {
     };
     let file = FileDescriptorProto::decode(described.file_descriptor_proto[0].as_slice()).unwrap();
     let methods: Vec<_> = file.service[0].method.iter().map(|method| method.name()).collect();
-    assert_eq!(methods, ["Acquire", "TryAcquire", "Release", "Reconcile", "Explain", "Session"]);
+    assert_eq!(
+        methods,
+        ["Acquire", "TryAcquire", "GiveBack", "Release", "Reconcile", "Explain", "Session"]
+    );
     let comments = file.source_code_info.unwrap().location;
     assert!(
         comments

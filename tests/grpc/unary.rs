@@ -1,4 +1,4 @@
-//! The unary calls `Acquire`, `TryAcquire` and `Release`.
+//! The unary calls `Acquire`, `TryAcquire` and `GiveBack`.
 
 use tokio::task::JoinSet;
 use tonic::Code;
@@ -57,7 +57,7 @@ async fn grants_follow_niceness_and_then_arrival_order() {
     }
     let (mut order, mut permit) = (Vec::new(), first.permit);
     while !waiting.is_empty() {
-        soon(client.release(v1::ReleaseRequest { permit })).await.unwrap();
+        soon(client.give_back(v1::GiveBackRequest { permit })).await.unwrap();
         let next = soon(waiting.join_next()).await.unwrap().unwrap();
         (order, permit) = ([order, vec![next.request_id]].concat(), next.permit);
     }
@@ -111,7 +111,7 @@ async fn a_repeated_release_frees_one_slot_only() {
         permits.push(granted.grant.unwrap().permit);
     }
     for _ in 0..3 {
-        soon(client.release(v1::ReleaseRequest { permit: permits[0].clone() })).await.unwrap();
+        soon(client.give_back(v1::GiveBackRequest { permit: permits[0].clone() })).await.unwrap();
     }
     soon(client.acquire(acquire_request(with_id(4, full())))).await.unwrap();
     let late = v1::Acquire { timeout: Some(to_proto(SECOND / 5)), ..with_id(5, full()) };
@@ -121,7 +121,7 @@ async fn a_repeated_release_frees_one_slot_only() {
 }
 
 #[tokio::test]
-async fn a_retry_after_a_grant_is_refused_until_the_release() {
+async fn a_retry_after_a_grant_is_refused_until_the_slot_is_given_back() {
     let server = Server::start().await;
     let mut client = server.client().await;
     let request = || acquire_request(with_id(1, acquire("retried", 5, HOUR)));
@@ -129,7 +129,7 @@ async fn a_retry_after_a_grant_is_refused_until_the_release() {
     let again = soon(client.acquire(request())).await.unwrap_err();
     assert_eq!(again.code(), Code::AlreadyExists);
     assert_eq!(again.get_details_error_info().unwrap().reason, "ALREADY_GRANTED");
-    soon(client.release(v1::ReleaseRequest { permit: granted.permit })).await.unwrap();
+    soon(client.give_back(v1::GiveBackRequest { permit: granted.permit })).await.unwrap();
     soon(client.acquire(request())).await.unwrap();
     server.stop().await;
 }

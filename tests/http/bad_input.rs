@@ -214,10 +214,10 @@ async fn unknown_paths_methods_and_parameters_are_refused() {
         }
     }
     for (path, body, field) in [
-        ("/v1/release", json!({}), "permit"),
-        ("/v1/release", json!({ "permit": "" }), "permit"),
-        ("/v1/release", json!({ "permit": "a".repeat(5000) }), "permit"),
-        ("/v1/release", json!({ "permit": "=?", "key": 1 }), "key"),
+        ("/v1/give-back", json!({}), "permit"),
+        ("/v1/give-back", json!({ "permit": "" }), "permit"),
+        ("/v1/give-back", json!({ "permit": "a".repeat(5000) }), "permit"),
+        ("/v1/give-back", json!({ "permit": "=?", "key": 1 }), "key"),
         ("/v1/reconcile", json!({ "permit": "AAAA" }), "permit"),
         ("/v1/connections/a/b/penalize", json!({ "seconds": -1 }), "seconds"),
         ("/v1/connections/a/b/penalize", json!({ "seconds": 604_801 }), "seconds"),

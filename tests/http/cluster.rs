@@ -71,7 +71,7 @@ async fn a_request_retried_at_another_node_after_a_kill_is_charged_once() {
     for permit in permits {
         // This node has granted neither, and the owner of one of them is gone.
         assert_eq!(
-            post(nodes[1].address(), "/v1/release", &json!({ "permit": permit })).await.status,
+            post(nodes[1].address(), "/v1/give-back", &json!({ "permit": permit })).await.status,
             204
         );
     }

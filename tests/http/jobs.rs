@@ -85,7 +85,7 @@ async fn a_deferred_request_has_its_own_time_and_comes_back_to_its_place() {
         (&explained.json()["position"], &explained.json()["deferredAhead"]),
         (&json!(2), &json!(1))
     );
-    server.post("/v1/release", &json!({ "permit": permit })).await;
+    server.post("/v1/give-back", &json!({ "permit": permit })).await;
     read_response(holder).await.granted();
     server.stop().await;
 }

@@ -23,7 +23,7 @@ async fn five_hundred_disconnected_requests_leave_the_queue() {
     server.wait_for_waiters(501).await;
     drop(waiting);
     server.wait_for_waiters(1).await;
-    assert_eq!(server.post("/v1/release", &json!({ "permit": permit })).await.status, 204);
+    assert_eq!(server.post("/v1/give-back", &json!({ "permit": permit })).await.status, 204);
     soon(read_response(patient)).await.granted();
     server.stop().await;
 }
@@ -47,7 +47,7 @@ async fn all_requests_of_a_closed_session_leave_the_queue() {
     server.wait_for_waiters(501).await;
     drop((requests, responses, client));
     server.wait_for_waiters(1).await;
-    assert_eq!(server.post("/v1/release", &json!({ "permit": permit })).await.status, 204);
+    assert_eq!(server.post("/v1/give-back", &json!({ "permit": permit })).await.status, 204);
     soon(read_response(patient)).await.granted();
     server.stop().await;
 }

@@ -95,7 +95,7 @@ async fn all_slots_of_a_long_window_can_be_released() {
         permits.push(server.post("/v1/try", &hourly).await.granted()["permit"].clone());
     }
     for permit in &permits {
-        assert_eq!(server.post("/v1/release", &json!({ "permit": permit })).await.status, 204);
+        assert_eq!(server.post("/v1/give-back", &json!({ "permit": permit })).await.status, 204);
     }
     assert_eq!(server.get("/v1/connections/test/long").await.json()["limits"][0]["used"], 0);
     server.stop().await;

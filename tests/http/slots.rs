@@ -74,7 +74,7 @@ async fn a_throttled_request_gets_429_with_retry_after() {
 }
 
 #[tokio::test]
-async fn released_slots_go_by_niceness_and_then_arrival_order() {
+async fn returned_slots_go_by_niceness_and_then_arrival_order() {
     let server = Server::start().await;
     let mut permit =
         server.post("/v1/acquire", &hourly("full", 1)).await.granted()["permit"].clone();
@@ -89,7 +89,10 @@ async fn released_slots_go_by_niceness_and_then_arrival_order() {
     while !waiting.is_empty() {
         for _ in 0..2 {
             // The second release has no effect.
-            assert_eq!(server.post("/v1/release", &json!({ "permit": permit })).await.status, 204);
+            assert_eq!(
+                server.post("/v1/give-back", &json!({ "permit": permit })).await.status,
+                204
+            );
         }
         let (number, granted) = soon(waiting.join_next()).await.unwrap().unwrap();
         (permit, order) = (granted["permit"].clone(), [order, vec![number]].concat());
@@ -118,8 +121,20 @@ async fn tokens_are_estimated_and_reconciled() {
         json!({ "refunded": refunded, "overage": overage, "owed": overage })
     );
     server.post("/v1/try", &model(70)).await.granted();
-    let used = server.post("/v1/release", &json!({ "permit": permit })).await;
+    let used = server.post("/v1/give-back", &json!({ "permit": permit })).await;
     assert_eq!(used.problem(), (404, "NOT_OPEN".to_owned(), String::new()));
+    server.stop().await;
+}
+
+#[tokio::test]
+async fn a_slot_is_given_back_under_the_current_and_the_former_path() {
+    let server = Server::start().await;
+    for path in ["/v1/give-back", "/v1/release"] {
+        let permit = server.post("/v1/try", &hourly(path, 1)).await.granted()["permit"].clone();
+        assert_eq!(server.post("/v1/try", &hourly(path, 1)).await.status, 429);
+        assert_eq!(server.post(path, &json!({ "permit": permit })).await.status, 204);
+        server.post("/v1/try", &hourly(path, 1)).await.granted();
+    }
     server.stop().await;
 }
 
@@ -163,7 +178,7 @@ async fn an_event_stream_starts_at_once_and_ends_with_the_grant() {
     let mut head = [0; 15];
     soon(events.read_exact(&mut head)).await.unwrap();
     assert_eq!(&head, b"HTTP/1.1 200 OK");
-    server.post("/v1/release", &json!({ "permit": permit })).await;
+    server.post("/v1/give-back", &json!({ "permit": permit })).await;
     let mut rest = Vec::new();
     soon(events.read_to_end(&mut rest)).await.unwrap();
     let rest = String::from_utf8(rest).unwrap();

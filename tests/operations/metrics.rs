@@ -180,7 +180,7 @@ async fn every_outcome_of_an_acquire_is_counted() {
     .await;
 
     let permit = granted.grant.unwrap().permit;
-    soon(caller.release(v1::ReleaseRequest { permit })).await.unwrap();
+    soon(caller.give_back(v1::GiveBackRequest { permit })).await.unwrap();
     eventually("the slot is back", || async {
         sum(all, "turnstile_returned_slots_total").await == 1.0
     })

@@ -138,7 +138,7 @@ function comments(text: string, pattern: RegExp): string[] {
 
 /** Returns the comments of generated code, without those that the generator adds. */
 function commentsOfCode(code: string): string[] {
-  const isAdded = /^(@generated|Describes the |Use `create\(|eslint-disable)/;
+  const isAdded = /^(@generated|@deprecated|Describes the |Use `create\(|eslint-disable)/;
   return comments(code, /^ *(?:\*|\/\/) (.*)$/gm)
     .filter((line) => !isAdded.test(line))
     .sort();

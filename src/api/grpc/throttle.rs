@@ -136,10 +136,10 @@ impl ThrottleService for ThrottleApi {
         Ok(Response::new(v1::TryAcquireResponse { outcome, grant, retry_after, blocked_by }))
     }
 
-    async fn release(
+    async fn give_back(
         &self,
-        request: Request<v1::ReleaseRequest>,
-    ) -> Result<Response<v1::ReleaseResponse>, Status> {
+        request: Request<v1::GiveBackRequest>,
+    ) -> Result<Response<v1::GiveBackResponse>, Status> {
         let caller = AuthorizedCaller::of(request.extensions())?;
         let (key, slot) = permit_token::parse_permit_bytes("permit", &request.into_inner().permit)
             .map_err(Problem::from)?;
@@ -150,7 +150,15 @@ impl ThrottleService for ThrottleApi {
             Ok(false) => return Err(Problem::not_open().into()),
             Err(error) => return Err(acquire_problem("permit", &error).into()),
         }
-        Ok(Response::new(v1::ReleaseResponse {}))
+        Ok(Response::new(v1::GiveBackResponse {}))
+    }
+
+    async fn release(
+        &self,
+        request: Request<v1::ReleaseRequest>,
+    ) -> Result<Response<v1::ReleaseResponse>, Status> {
+        let request = request.map(|v1::ReleaseRequest { permit }| v1::GiveBackRequest { permit });
+        Ok(self.give_back(request).await?.map(|_| v1::ReleaseResponse {}))
     }
 
     async fn reconcile(

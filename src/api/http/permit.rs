@@ -1,4 +1,4 @@
-//! `POST /v1/release` and `POST /v1/reconcile`: calls about an earlier grant, at any node.
+//! `POST /v1/give-back` and `POST /v1/reconcile`: calls about an earlier grant, at any node.
 
 use axum::Json;
 use axum::extract::State;
@@ -21,7 +21,7 @@ use crate::wire::v1::Usage;
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct ReleaseBody {
+pub(super) struct GiveBackBody {
     permit: String,
 }
 
@@ -64,10 +64,10 @@ impl From<Cost> for TokenCountBody {
     }
 }
 
-pub(super) async fn release(
+pub(super) async fn give_back(
     State(shared): State<HttpState>,
     caller: AuthorizedCaller,
-    JsonBody(body): JsonBody<ReleaseBody>,
+    JsonBody(body): JsonBody<GiveBackBody>,
 ) -> Result<StatusCode, HttpError> {
     let claim = parse_permit(&body.permit)?;
     caller.check_platform(claim.key.platform())?;

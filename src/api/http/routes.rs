@@ -65,7 +65,9 @@ pub(in crate::api) const ROUTES: &[Route] = &[
     route!(get "/openapi.json", AnyRole, async || ([(header::CONTENT_TYPE, "application/json")], OPENAPI)),
     route!(post "/v1/acquire", Client, acquire::acquire),
     route!(post "/v1/try", Client, acquire::try_acquire),
-    route!(post "/v1/release", Client, permit::release),
+    route!(post "/v1/give-back", Client, permit::give_back),
+    // The deprecated name of `/v1/give-back`.
+    route!(post "/v1/release", Client, permit::give_back),
     route!(post "/v1/reconcile", Client, permit::reconcile),
     route!(get "/v1/explain", Client, acquire::explain),
     route!(get "/v1/cluster", Reader, cluster::status),

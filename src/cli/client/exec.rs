@@ -107,6 +107,7 @@ pub(crate) async fn run(args: ExecArgs) -> Result<ExitCode, ExecError> {
 }
 
 /// Returns an unused slot.
+#[expect(deprecated, reason = "former nodes do not know `GiveBack`")]
 async fn give_back(nodes: &Nodes, permit: Vec<u8>) {
     let request = v1::ReleaseRequest { permit };
     let released = call_first_available(nodes, request, async |channel, request| {

@@ -163,7 +163,7 @@ pub struct Grant {
     /// number if a grant expired on its way or the session was silent for a while.
     #[prost(uint64, tag = "8")]
     pub requeued_at: u64,
-    /// Opaque token for Release and Reconcile, at most 1 KB.
+    /// Opaque token for GiveBack and Reconcile, at most 1 KB.
     #[prost(bytes = "vec", tag = "9")]
     pub permit: ::prost::alloc::vec::Vec<u8>,
 }
@@ -233,6 +233,16 @@ pub struct TryAcquireResponse {
     #[prost(message, optional, tag = "4")]
     pub blocked_by: ::core::option::Option<Blocker>,
 }
+/// Request of ThrottleService.GiveBack.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GiveBackRequest {
+    /// `permit` of the grant to return. Required.
+    #[prost(bytes = "vec", tag = "1")]
+    pub permit: ::prost::alloc::vec::Vec<u8>,
+}
+/// Response of ThrottleService.GiveBack: the slot is free again.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GiveBackResponse {}
 /// Request of ThrottleService.Release.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReleaseRequest {
@@ -785,7 +795,7 @@ pub mod throttle_service_client {
         }
         /// Waits for a slot. The call's own deadline (grpc-timeout) and `timeout` both end the wait with
         /// DEADLINE_EXCEEDED; a cancelled call leaves the queue. The caller must start its request within
-        /// `start_within`, or return the slot with Release.
+        /// `start_within`, or return the slot with GiveBack.
         pub async fn acquire(
             &mut self,
             request: impl tonic::IntoRequest<super::AcquireRequest>,
@@ -837,6 +847,33 @@ pub mod throttle_service_client {
         }
         /// Returns an unused slot: the request must not have started, and must not start later.
         /// Idempotent. NOT_FOUND if the slot's window has passed or its tokens were reconciled.
+        pub async fn give_back(
+            &mut self,
+            request: impl tonic::IntoRequest<super::GiveBackRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GiveBackResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = crate::wire::protobuf::ProtobufCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/turnstile.v1.ThrottleService/GiveBack",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("turnstile.v1.ThrottleService", "GiveBack"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Deprecated: use GiveBack, which does the same. Nodes that answer GiveBack with UNIMPLEMENTED
+        /// know only this name.
+        #[deprecated]
         pub async fn release(
             &mut self,
             request: impl tonic::IntoRequest<super::ReleaseRequest>,
@@ -863,7 +900,7 @@ pub mod throttle_service_client {
         }
         /// Replaces the estimated tokens of a grant by the tokens that its request used. Unused tokens are
         /// free again; excess tokens count from now on and delay later requests. Idempotent. NOT_FOUND if
-        /// the grant's window has passed, the grant was released, or its limits count no tokens.
+        /// the grant's window has passed, the slot was given back, or its limits count no tokens.
         pub async fn reconcile(
             &mut self,
             request: impl tonic::IntoRequest<super::ReconcileRequest>,
@@ -962,7 +999,7 @@ pub mod throttle_service_server {
     pub trait ThrottleService: std::marker::Send + std::marker::Sync + 'static {
         /// Waits for a slot. The call's own deadline (grpc-timeout) and `timeout` both end the wait with
         /// DEADLINE_EXCEEDED; a cancelled call leaves the queue. The caller must start its request within
-        /// `start_within`, or return the slot with Release.
+        /// `start_within`, or return the slot with GiveBack.
         async fn acquire(
             &self,
             request: tonic::Request<super::AcquireRequest>,
@@ -977,13 +1014,25 @@ pub mod throttle_service_server {
         >;
         /// Returns an unused slot: the request must not have started, and must not start later.
         /// Idempotent. NOT_FOUND if the slot's window has passed or its tokens were reconciled.
+        async fn give_back(
+            &self,
+            request: tonic::Request<super::GiveBackRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GiveBackResponse>,
+            tonic::Status,
+        > {
+            drop(request);
+            Err(tonic::Status::unimplemented("not implemented"))
+        }
+        /// Deprecated: use GiveBack, which does the same. Nodes that answer GiveBack with UNIMPLEMENTED
+        /// know only this name.
         async fn release(
             &self,
             request: tonic::Request<super::ReleaseRequest>,
         ) -> std::result::Result<tonic::Response<super::ReleaseResponse>, tonic::Status>;
         /// Replaces the estimated tokens of a grant by the tokens that its request used. Unused tokens are
         /// free again; excess tokens count from now on and delay later requests. Idempotent. NOT_FOUND if
-        /// the grant's window has passed, the grant was released, or its limits count no tokens.
+        /// the grant's window has passed, the slot was given back, or its limits count no tokens.
         async fn reconcile(
             &self,
             request: tonic::Request<super::ReconcileRequest>,
@@ -1171,6 +1220,51 @@ pub mod throttle_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = TryAcquireSvc(inner);
+                        let codec = crate::wire::protobuf::ProtobufCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/turnstile.v1.ThrottleService/GiveBack" => {
+                    #[allow(non_camel_case_types)]
+                    struct GiveBackSvc<T: ThrottleService>(pub Arc<T>);
+                    impl<
+                        T: ThrottleService,
+                    > tonic::server::UnaryService<super::GiveBackRequest>
+                    for GiveBackSvc<T> {
+                        type Response = super::GiveBackResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::GiveBackRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ThrottleService>::give_back(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = GiveBackSvc(inner);
                         let codec = crate::wire::protobuf::ProtobufCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(
@@ -2752,7 +2846,10 @@ pub mod admin_service_server {
         ) -> std::result::Result<
             tonic::Response<super::ResetConnectionResponse>,
             tonic::Status,
-        >;
+        > {
+            drop(request);
+            Err(tonic::Status::unimplemented("not implemented"))
+        }
         /// Stops all grants for a connection for some time, such as the platform's own Retry-After. Never
         /// shortens a longer pause.
         async fn penalize_connection(
@@ -6281,7 +6378,7 @@ pub mod routed_adjusted {
         /// The used tokens replace the estimate.
         #[prost(message, tag = "2")]
         Reconciled(super::RoutedReconciled),
-        /// The same release or reconcile was applied before. Nothing has changed.
+        /// The slot was given back or reconciled before. Nothing has changed.
         #[prost(message, tag = "3")]
         Known(super::RoutedEnd),
         /// The permit is not open. Nothing has changed.
@@ -6408,8 +6505,8 @@ pub struct RateLimits {
     #[prost(message, repeated, tag = "1")]
     pub limits: ::prost::alloc::vec::Vec<RateLimit>,
 }
-/// The content of `Grant.permit`: what any node needs to release or reconcile the grant. Opaque to
-/// clients.
+/// The content of `Grant.permit`: what any node needs to give back or reconcile the grant. Opaque
+/// to clients.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct PermitToken {
     /// Connection of the grant.

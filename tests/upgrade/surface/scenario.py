@@ -121,6 +121,8 @@ def _slots(scenario: Scenario) -> None:
     scenario.request("POST /v1/reconcile", {"permit": permit, "tokens": 25})
     permit = scenario.request("POST /v1/try", model)["permit"]
     scenario.request("POST /v1/release", {"permit": permit})
+    permit = scenario.request("POST /v1/try", {**model, "connection": "unused"})["permit"]
+    scenario.request("POST /v1/give-back", {"permit": permit})
 
 
 @contextmanager

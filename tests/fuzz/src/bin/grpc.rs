@@ -9,7 +9,7 @@ use libfuzzer_sys::{Corpus, fuzz_target};
 use turnstile_fuzz::Server;
 
 /// All methods, except the one that ends the node.
-const METHODS: [&str; 35] = [
+const METHODS: [&str; 36] = [
     "ThrottleService/Acquire",
     "ThrottleService/TryAcquire",
     "ThrottleService/Release",
@@ -45,6 +45,7 @@ const METHODS: [&str; 35] = [
     "AllocationService/ListResources",
     "AllocationService/DeleteResourceLimit",
     "AdminService/ResetConnection",
+    "ThrottleService/GiveBack",
 ];
 
 static SERVER: LazyLock<Server> = LazyLock::new(|| Server::start(|services| services));

@@ -206,6 +206,16 @@ class TryAcquireResponse(_message.Message):
     blocked_by: Blocker
     def __init__(self, outcome: _Optional[_Union[Outcome, str]] = ..., grant: _Optional[_Union[Grant, _Mapping]] = ..., retry_after: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., blocked_by: _Optional[_Union[Blocker, _Mapping]] = ...) -> None: ...
 
+class GiveBackRequest(_message.Message):
+    __slots__ = ("permit",)
+    PERMIT_FIELD_NUMBER: _ClassVar[int]
+    permit: bytes
+    def __init__(self, permit: _Optional[bytes] = ...) -> None: ...
+
+class GiveBackResponse(_message.Message):
+    __slots__ = ()
+    def __init__(self) -> None: ...
+
 class ReleaseRequest(_message.Message):
     __slots__ = ("permit",)
     PERMIT_FIELD_NUMBER: _ClassVar[int]

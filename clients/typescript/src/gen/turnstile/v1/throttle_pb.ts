@@ -14,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file turnstile/v1/throttle.proto.
  */
 export const file_turnstile_v1_throttle: GenFile = /*@__PURE__*/
-  fileDesc("Cht0dXJuc3RpbGUvdjEvdGhyb3R0bGUucHJvdG8SDHR1cm5zdGlsZS52MSI1Cg1Db25uZWN0aW9uS2V5EhAKCHBsYXRmb3JtGAEgASgJEhIKCmNvbm5lY3Rpb24YAiABKAkirAIKCVJhdGVMaW1pdBIVCg1yZXF1ZXN0X2NvdW50GAEgASgNEikKBndpbmRvdxgCIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIqCglkaW1lbnNpb24YAyABKA4yFy50dXJuc3RpbGUudjEuRGltZW5zaW9uEjEKDmRlbGl2ZXJ5X2JvdW5kGAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEigKBWd1YXJkGAUgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEioKCWFsZ29yaXRobRgGIAEoDjIXLnR1cm5zdGlsZS52MS5BbGdvcml0aG0SKAoIaGVhZHJvb20YByABKAsyFi50dXJuc3RpbGUudjEuSGVhZHJvb20iQQoISGVhZHJvb20SDwoHcmVzZXJ2ZRgBIAEoDRIWCg51cF90b19uaWNlbmVzcxgCIAEoDRIMCgRwYWNlGAMgASgIIu0DCgdBY3F1aXJlEhIKCnJlcXVlc3RfaWQYASABKAkSKAoDa2V5GAIgASgLMhsudHVybnN0aWxlLnYxLkNvbm5lY3Rpb25LZXkSJwoGbGltaXRzGAMgAygLMhcudHVybnN0aWxlLnYxLlJhdGVMaW1pdBIQCghuaWNlbmVzcxgEIAEoDRIRCgRjb3N0GAUgASgNSACIAQESEwoGdG9rZW5zGAYgASgNSAGIAQESGQoMaW5wdXRfdG9rZW5zGAogASgNSAKIAQESGgoNb3V0cHV0X3Rva2VucxgLIAEoDUgDiAEBEioKB3RpbWVvdXQYByABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKwoIbWF4X3dhaXQYCCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKQoGd2FpdGVkGAkgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEg8KB2F0dGVtcHQYDCABKAYSLgoLZGVmZXJfYWZ0ZXIYDSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDgoGdGlja2V0GA4gASgJQgcKBV9jb3N0QgkKB190b2tlbnNCDwoNX2lucHV0X3Rva2Vuc0IQCg5fb3V0cHV0X3Rva2VucyJfCgZNYXJnaW4SKwoIZGVsaXZlcnkYASABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKAoFZ3VhcmQYAiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24igwIKBUdyYW50EhIKCnJlcXVlc3RfaWQYASABKAkSDwoHYXJyaXZhbBgCIAEoBBIUCgxncmFudF9udW1iZXIYAyABKAQSKQoGd2FpdGVkGAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi8KDHN0YXJ0X3dpdGhpbhgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIkCgZtYXJnaW4YBiABKAsyFC50dXJuc3RpbGUudjEuTWFyZ2luEhgKEG93bmVyX2dlbmVyYXRpb24YByABKAYSEwoLcmVxdWV1ZWRfYXQYCCABKAQSDgoGcGVybWl0GAkgASgMIm8KB0Jsb2NrZXISJgoFbGltaXQYASABKAsyFy50dXJuc3RpbGUudjEuUmF0ZUxpbWl0EikKBm9yaWdpbhgCIAEoDjIZLnR1cm5zdGlsZS52MS5MaW1pdE9yaWdpbhIRCglpc19wYXVzZWQYAyABKAgiOAoOQWNxdWlyZVJlcXVlc3QSJgoHYWNxdWlyZRgBIAEoCzIVLnR1cm5zdGlsZS52MS5BY3F1aXJlIsgBCg9BY3F1aXJlUmVzcG9uc2USJgoHb3V0Y29tZRgBIAEoDjIVLnR1cm5zdGlsZS52MS5PdXRjb21lEiIKBWdyYW50GAIgASgLMhMudHVybnN0aWxlLnYxLkdyYW50Ei4KC3JldHJ5X2FmdGVyGAMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEikKCmJsb2NrZWRfYnkYBCABKAsyFS50dXJuc3RpbGUudjEuQmxvY2tlchIOCgZ0aWNrZXQYBSABKAkiOwoRVHJ5QWNxdWlyZVJlcXVlc3QSJgoHYWNxdWlyZRgBIAEoCzIVLnR1cm5zdGlsZS52MS5BY3F1aXJlIrsBChJUcnlBY3F1aXJlUmVzcG9uc2USJgoHb3V0Y29tZRgBIAEoDjIVLnR1cm5zdGlsZS52MS5PdXRjb21lEiIKBWdyYW50GAIgASgLMhMudHVybnN0aWxlLnYxLkdyYW50Ei4KC3JldHJ5X2FmdGVyGAMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEikKCmJsb2NrZWRfYnkYBCABKAsyFS50dXJuc3RpbGUudjEuQmxvY2tlciIgCg5SZWxlYXNlUmVxdWVzdBIOCgZwZXJtaXQYASABKAwiEQoPUmVsZWFzZVJlc3BvbnNlIkYKEFJlY29uY2lsZVJlcXVlc3QSDgoGcGVybWl0GAEgASgMEiIKBXVzYWdlGAIgASgLMhMudHVybnN0aWxlLnYxLlVzYWdlIoEBCgVVc2FnZRITCgZ0b2tlbnMYASABKA1IAIgBARIZCgxpbnB1dF90b2tlbnMYAiABKA1IAYgBARIaCg1vdXRwdXRfdG9rZW5zGAMgASgNSAKIAQFCCQoHX3Rva2Vuc0IPCg1faW5wdXRfdG9rZW5zQhAKDl9vdXRwdXRfdG9rZW5zIkkKClRva2VuQ291bnQSDgoGdG9rZW5zGAEgASgEEhQKDGlucHV0X3Rva2VucxgCIAEoBBIVCg1vdXRwdXRfdG9rZW5zGAMgASgEImoKEVJlY29uY2lsZVJlc3BvbnNlEioKCHJlZnVuZGVkGAEgASgLMhgudHVybnN0aWxlLnYxLlRva2VuQ291bnQSKQoHb3ZlcmFnZRgCIAEoCzIYLnR1cm5zdGlsZS52MS5Ub2tlbkNvdW50Ik4KDkV4cGxhaW5SZXF1ZXN0EigKA2tleRgBIAEoCzIbLnR1cm5zdGlsZS52MS5Db25uZWN0aW9uS2V5EhIKCnJlcXVlc3RfaWQYAiABKAkixAEKD0V4cGxhaW5SZXNwb25zZRIQCghwb3NpdGlvbhgBIAEoBBIpCgVhaGVhZBgCIAMoCzIaLnR1cm5zdGlsZS52MS5XYWl0aW5nQ291bnQSMQoOZXN0aW1hdGVkX3dhaXQYAyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKQoGd2FpdGVkGAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhYKDmRlZmVycmVkX2FoZWFkGAUgASgEIi8KDFdhaXRpbmdDb3VudBIQCghuaWNlbmVzcxgBIAEoDRINCgVjb3VudBgCIAEoBCLuAgoOU2Vzc2lvblJlcXVlc3QSGAoLc3RhbXBfbmFub3MYASABKARIAYgBARIoCgdhY3F1aXJlGAIgASgLMhUudHVybnN0aWxlLnYxLkFjcXVpcmVIABIsCgt0cnlfYWNxdWlyZRgDIAEoCzIVLnR1cm5zdGlsZS52MS5BY3F1aXJlSAASJgoGY2FuY2VsGAQgASgLMhQudHVybnN0aWxlLnYxLkNhbmNlbEgAEiIKBGRvbmUYBSABKAsyEi50dXJuc3RpbGUudjEuRG9uZUgAEisKCWdpdmVfYmFjaxgGIAEoCzIWLnR1cm5zdGlsZS52MS5HaXZlQmFja0gAEiwKCXJlY29uY2lsZRgHIAEoCzIXLnR1cm5zdGlsZS52MS5SZWNvbmNpbGVIABIoCgdzdGFydGVkGAggASgLMhUudHVybnN0aWxlLnYxLlN0YXJ0ZWRIAEIJCgdtZXNzYWdlQg4KDF9zdGFtcF9uYW5vcyIzCgdTdGFydGVkEigKBWNhbGxzGAEgAygLMhkudHVybnN0aWxlLnYxLlN0YXJ0ZWRDYWxsInYKC1N0YXJ0ZWRDYWxsEhIKCnJlcXVlc3RfaWQYASABKAkSJgoDYWdlGAIgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEisKCGR1cmF0aW9uGAMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIhwKBkNhbmNlbBISCgpyZXF1ZXN0X2lkGAEgASgJIncKBERvbmUSEgoKcmVxdWVzdF9pZBgBIAEoCRIuCgtzdGFydGVkX2FnZRgCIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIrCghkdXJhdGlvbhgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiIeCghHaXZlQmFjaxISCgpyZXF1ZXN0X2lkGAEgASgJIqABCglSZWNvbmNpbGUSEgoKcmVxdWVzdF9pZBgBIAEoCRIiCgV1c2FnZRgCIAEoCzITLnR1cm5zdGlsZS52MS5Vc2FnZRIuCgtzdGFydGVkX2FnZRgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIrCghkdXJhdGlvbhgEIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiKNAgoPU2Vzc2lvblJlc3BvbnNlEhIKCnJlcXVlc3RfaWQYASABKAkSKAoHZ3JhbnRlZBgCIAEoCzIVLnR1cm5zdGlsZS52MS5HcmFudGVkSAASLAoJdGhyb3R0bGVkGAMgASgLMhcudHVybnN0aWxlLnYxLlRocm90dGxlZEgAEiYKBmZhaWxlZBgEIAEoCzIULnR1cm5zdGlsZS52MS5GYWlsZWRIABIkCgVlbmRlZBgFIAEoCzITLnR1cm5zdGlsZS52MS5FbmRlZEgAEjUKCnJlY29uY2lsZWQYBiABKAsyHy50dXJuc3RpbGUudjEuUmVjb25jaWxlUmVzcG9uc2VIAEIJCgdtZXNzYWdlItsBCgdHcmFudGVkEiIKBWdyYW50GAEgASgLMhMudHVybnN0aWxlLnYxLkdyYW50EhgKC3N0YW1wX25hbm9zGAIgASgESACIAQESJgoDYWdlGAMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhQKDHJlcG9ydF9zdGFydBgEIAEoCBISCgpvd25lcl9ub2RlGAUgASgGEjAKDXJlcG9ydF93aXRoaW4YBiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb25CDgoMX3N0YW1wX25hbm9zInYKCVRocm90dGxlZBIuCgtyZXRyeV9hZnRlchgBIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIpCgpibG9ja2VkX2J5GAIgASgLMhUudHVybnN0aWxlLnYxLkJsb2NrZXISDgoGdGlja2V0GAMgASgJIj8KBkZhaWxlZBIMCgRjb2RlGAEgASgFEg8KB21lc3NhZ2UYAiABKAkSFgoOc3RhdHVzX2RldGFpbHMYAyABKAwiBwoFRW5kZWQqigEKCURpbWVuc2lvbhIZChVESU1FTlNJT05fVU5TUEVDSUZJRUQQABITCg9ESU1FTlNJT05fVU5JVFMQARIUChBESU1FTlNJT05fVE9LRU5TEAISGgoWRElNRU5TSU9OX0lOUFVUX1RPS0VOUxADEhsKF0RJTUVOU0lPTl9PVVRQVVRfVE9LRU5TEAQqtwEKCUFsZ29yaXRobRIZChVBTEdPUklUSE1fVU5TUEVDSUZJRUQQABIcChhBTEdPUklUSE1fU0xJRElOR19XSU5ET1cQARIaChZBTEdPUklUSE1fVE9LRU5fQlVDS0VUEAISGgoWQUxHT1JJVEhNX0xFQUtZX0JVQ0tFVBADEhoKFkFMR09SSVRITV9HQ1JBX1ZJUlRVQUwQBBIdChlBTEdPUklUSE1fR0NSQV9DT05USU5VT1VTEAUqfwoLTGltaXRPcmlnaW4SHAoYTElNSVRfT1JJR0lOX1VOU1BFQ0lGSUVEEAASGAoUTElNSVRfT1JJR0lOX1JFUVVFU1QQARIdChlMSU1JVF9PUklHSU5fT1RIRVJfQ0FMTEVSEAISGQoVTElNSVRfT1JJR0lOX09QRVJBVE9SEAMqZAoHT3V0Y29tZRIXChNPVVRDT01FX1VOU1BFQ0lGSUVEEAASEwoPT1VUQ09NRV9HUkFOVEVEEAESFQoRT1VUQ09NRV9USFJPVFRMRUQQAhIUChBPVVRDT01FX0RFRkVSUkVEEAMy1AMKD1Rocm90dGxlU2VydmljZRJGCgdBY3F1aXJlEhwudHVybnN0aWxlLnYxLkFjcXVpcmVSZXF1ZXN0Gh0udHVybnN0aWxlLnYxLkFjcXVpcmVSZXNwb25zZRJPCgpUcnlBY3F1aXJlEh8udHVybnN0aWxlLnYxLlRyeUFjcXVpcmVSZXF1ZXN0GiAudHVybnN0aWxlLnYxLlRyeUFjcXVpcmVSZXNwb25zZRJGCgdSZWxlYXNlEhwudHVybnN0aWxlLnYxLlJlbGVhc2VSZXF1ZXN0Gh0udHVybnN0aWxlLnYxLlJlbGVhc2VSZXNwb25zZRJMCglSZWNvbmNpbGUSHi50dXJuc3RpbGUudjEuUmVjb25jaWxlUmVxdWVzdBofLnR1cm5zdGlsZS52MS5SZWNvbmNpbGVSZXNwb25zZRJGCgdFeHBsYWluEhwudHVybnN0aWxlLnYxLkV4cGxhaW5SZXF1ZXN0Gh0udHVybnN0aWxlLnYxLkV4cGxhaW5SZXNwb25zZRJKCgdTZXNzaW9uEhwudHVybnN0aWxlLnYxLlNlc3Npb25SZXF1ZXN0Gh0udHVybnN0aWxlLnYxLlNlc3Npb25SZXNwb25zZSgBMAFiBnByb3RvMw", [file_google_protobuf_duration]);
+  fileDesc("Cht0dXJuc3RpbGUvdjEvdGhyb3R0bGUucHJvdG8SDHR1cm5zdGlsZS52MSI1Cg1Db25uZWN0aW9uS2V5EhAKCHBsYXRmb3JtGAEgASgJEhIKCmNvbm5lY3Rpb24YAiABKAkirAIKCVJhdGVMaW1pdBIVCg1yZXF1ZXN0X2NvdW50GAEgASgNEikKBndpbmRvdxgCIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIqCglkaW1lbnNpb24YAyABKA4yFy50dXJuc3RpbGUudjEuRGltZW5zaW9uEjEKDmRlbGl2ZXJ5X2JvdW5kGAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEigKBWd1YXJkGAUgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEioKCWFsZ29yaXRobRgGIAEoDjIXLnR1cm5zdGlsZS52MS5BbGdvcml0aG0SKAoIaGVhZHJvb20YByABKAsyFi50dXJuc3RpbGUudjEuSGVhZHJvb20iQQoISGVhZHJvb20SDwoHcmVzZXJ2ZRgBIAEoDRIWCg51cF90b19uaWNlbmVzcxgCIAEoDRIMCgRwYWNlGAMgASgIIu0DCgdBY3F1aXJlEhIKCnJlcXVlc3RfaWQYASABKAkSKAoDa2V5GAIgASgLMhsudHVybnN0aWxlLnYxLkNvbm5lY3Rpb25LZXkSJwoGbGltaXRzGAMgAygLMhcudHVybnN0aWxlLnYxLlJhdGVMaW1pdBIQCghuaWNlbmVzcxgEIAEoDRIRCgRjb3N0GAUgASgNSACIAQESEwoGdG9rZW5zGAYgASgNSAGIAQESGQoMaW5wdXRfdG9rZW5zGAogASgNSAKIAQESGgoNb3V0cHV0X3Rva2VucxgLIAEoDUgDiAEBEioKB3RpbWVvdXQYByABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKwoIbWF4X3dhaXQYCCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKQoGd2FpdGVkGAkgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEg8KB2F0dGVtcHQYDCABKAYSLgoLZGVmZXJfYWZ0ZXIYDSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDgoGdGlja2V0GA4gASgJQgcKBV9jb3N0QgkKB190b2tlbnNCDwoNX2lucHV0X3Rva2Vuc0IQCg5fb3V0cHV0X3Rva2VucyJfCgZNYXJnaW4SKwoIZGVsaXZlcnkYASABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKAoFZ3VhcmQYAiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24igwIKBUdyYW50EhIKCnJlcXVlc3RfaWQYASABKAkSDwoHYXJyaXZhbBgCIAEoBBIUCgxncmFudF9udW1iZXIYAyABKAQSKQoGd2FpdGVkGAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi8KDHN0YXJ0X3dpdGhpbhgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIkCgZtYXJnaW4YBiABKAsyFC50dXJuc3RpbGUudjEuTWFyZ2luEhgKEG93bmVyX2dlbmVyYXRpb24YByABKAYSEwoLcmVxdWV1ZWRfYXQYCCABKAQSDgoGcGVybWl0GAkgASgMIm8KB0Jsb2NrZXISJgoFbGltaXQYASABKAsyFy50dXJuc3RpbGUudjEuUmF0ZUxpbWl0EikKBm9yaWdpbhgCIAEoDjIZLnR1cm5zdGlsZS52MS5MaW1pdE9yaWdpbhIRCglpc19wYXVzZWQYAyABKAgiOAoOQWNxdWlyZVJlcXVlc3QSJgoHYWNxdWlyZRgBIAEoCzIVLnR1cm5zdGlsZS52MS5BY3F1aXJlIsgBCg9BY3F1aXJlUmVzcG9uc2USJgoHb3V0Y29tZRgBIAEoDjIVLnR1cm5zdGlsZS52MS5PdXRjb21lEiIKBWdyYW50GAIgASgLMhMudHVybnN0aWxlLnYxLkdyYW50Ei4KC3JldHJ5X2FmdGVyGAMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEikKCmJsb2NrZWRfYnkYBCABKAsyFS50dXJuc3RpbGUudjEuQmxvY2tlchIOCgZ0aWNrZXQYBSABKAkiOwoRVHJ5QWNxdWlyZVJlcXVlc3QSJgoHYWNxdWlyZRgBIAEoCzIVLnR1cm5zdGlsZS52MS5BY3F1aXJlIrsBChJUcnlBY3F1aXJlUmVzcG9uc2USJgoHb3V0Y29tZRgBIAEoDjIVLnR1cm5zdGlsZS52MS5PdXRjb21lEiIKBWdyYW50GAIgASgLMhMudHVybnN0aWxlLnYxLkdyYW50Ei4KC3JldHJ5X2FmdGVyGAMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEikKCmJsb2NrZWRfYnkYBCABKAsyFS50dXJuc3RpbGUudjEuQmxvY2tlciIhCg9HaXZlQmFja1JlcXVlc3QSDgoGcGVybWl0GAEgASgMIhIKEEdpdmVCYWNrUmVzcG9uc2UiIAoOUmVsZWFzZVJlcXVlc3QSDgoGcGVybWl0GAEgASgMIhEKD1JlbGVhc2VSZXNwb25zZSJGChBSZWNvbmNpbGVSZXF1ZXN0Eg4KBnBlcm1pdBgBIAEoDBIiCgV1c2FnZRgCIAEoCzITLnR1cm5zdGlsZS52MS5Vc2FnZSKBAQoFVXNhZ2USEwoGdG9rZW5zGAEgASgNSACIAQESGQoMaW5wdXRfdG9rZW5zGAIgASgNSAGIAQESGgoNb3V0cHV0X3Rva2VucxgDIAEoDUgCiAEBQgkKB190b2tlbnNCDwoNX2lucHV0X3Rva2Vuc0IQCg5fb3V0cHV0X3Rva2VucyJJCgpUb2tlbkNvdW50Eg4KBnRva2VucxgBIAEoBBIUCgxpbnB1dF90b2tlbnMYAiABKAQSFQoNb3V0cHV0X3Rva2VucxgDIAEoBCJqChFSZWNvbmNpbGVSZXNwb25zZRIqCghyZWZ1bmRlZBgBIAEoCzIYLnR1cm5zdGlsZS52MS5Ub2tlbkNvdW50EikKB292ZXJhZ2UYAiABKAsyGC50dXJuc3RpbGUudjEuVG9rZW5Db3VudCJOCg5FeHBsYWluUmVxdWVzdBIoCgNrZXkYASABKAsyGy50dXJuc3RpbGUudjEuQ29ubmVjdGlvbktleRISCgpyZXF1ZXN0X2lkGAIgASgJIsQBCg9FeHBsYWluUmVzcG9uc2USEAoIcG9zaXRpb24YASABKAQSKQoFYWhlYWQYAiADKAsyGi50dXJuc3RpbGUudjEuV2FpdGluZ0NvdW50EjEKDmVzdGltYXRlZF93YWl0GAMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEikKBndhaXRlZBgEIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIWCg5kZWZlcnJlZF9haGVhZBgFIAEoBCIvCgxXYWl0aW5nQ291bnQSEAoIbmljZW5lc3MYASABKA0SDQoFY291bnQYAiABKAQi7gIKDlNlc3Npb25SZXF1ZXN0EhgKC3N0YW1wX25hbm9zGAEgASgESAGIAQESKAoHYWNxdWlyZRgCIAEoCzIVLnR1cm5zdGlsZS52MS5BY3F1aXJlSAASLAoLdHJ5X2FjcXVpcmUYAyABKAsyFS50dXJuc3RpbGUudjEuQWNxdWlyZUgAEiYKBmNhbmNlbBgEIAEoCzIULnR1cm5zdGlsZS52MS5DYW5jZWxIABIiCgRkb25lGAUgASgLMhIudHVybnN0aWxlLnYxLkRvbmVIABIrCglnaXZlX2JhY2sYBiABKAsyFi50dXJuc3RpbGUudjEuR2l2ZUJhY2tIABIsCglyZWNvbmNpbGUYByABKAsyFy50dXJuc3RpbGUudjEuUmVjb25jaWxlSAASKAoHc3RhcnRlZBgIIAEoCzIVLnR1cm5zdGlsZS52MS5TdGFydGVkSABCCQoHbWVzc2FnZUIOCgxfc3RhbXBfbmFub3MiMwoHU3RhcnRlZBIoCgVjYWxscxgBIAMoCzIZLnR1cm5zdGlsZS52MS5TdGFydGVkQ2FsbCJ2CgtTdGFydGVkQ2FsbBISCgpyZXF1ZXN0X2lkGAEgASgJEiYKA2FnZRgCIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIrCghkdXJhdGlvbhgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiIcCgZDYW5jZWwSEgoKcmVxdWVzdF9pZBgBIAEoCSJ3CgREb25lEhIKCnJlcXVlc3RfaWQYASABKAkSLgoLc3RhcnRlZF9hZ2UYAiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKwoIZHVyYXRpb24YAyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24iHgoIR2l2ZUJhY2sSEgoKcmVxdWVzdF9pZBgBIAEoCSKgAQoJUmVjb25jaWxlEhIKCnJlcXVlc3RfaWQYASABKAkSIgoFdXNhZ2UYAiABKAsyEy50dXJuc3RpbGUudjEuVXNhZ2USLgoLc3RhcnRlZF9hZ2UYAyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKwoIZHVyYXRpb24YBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24ijQIKD1Nlc3Npb25SZXNwb25zZRISCgpyZXF1ZXN0X2lkGAEgASgJEigKB2dyYW50ZWQYAiABKAsyFS50dXJuc3RpbGUudjEuR3JhbnRlZEgAEiwKCXRocm90dGxlZBgDIAEoCzIXLnR1cm5zdGlsZS52MS5UaHJvdHRsZWRIABImCgZmYWlsZWQYBCABKAsyFC50dXJuc3RpbGUudjEuRmFpbGVkSAASJAoFZW5kZWQYBSABKAsyEy50dXJuc3RpbGUudjEuRW5kZWRIABI1CgpyZWNvbmNpbGVkGAYgASgLMh8udHVybnN0aWxlLnYxLlJlY29uY2lsZVJlc3BvbnNlSABCCQoHbWVzc2FnZSLbAQoHR3JhbnRlZBIiCgVncmFudBgBIAEoCzITLnR1cm5zdGlsZS52MS5HcmFudBIYCgtzdGFtcF9uYW5vcxgCIAEoBEgAiAEBEiYKA2FnZRgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIUCgxyZXBvcnRfc3RhcnQYBCABKAgSEgoKb3duZXJfbm9kZRgFIAEoBhIwCg1yZXBvcnRfd2l0aGluGAYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uQg4KDF9zdGFtcF9uYW5vcyJ2CglUaHJvdHRsZWQSLgoLcmV0cnlfYWZ0ZXIYASABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKQoKYmxvY2tlZF9ieRgCIAEoCzIVLnR1cm5zdGlsZS52MS5CbG9ja2VyEg4KBnRpY2tldBgDIAEoCSI/CgZGYWlsZWQSDAoEY29kZRgBIAEoBRIPCgdtZXNzYWdlGAIgASgJEhYKDnN0YXR1c19kZXRhaWxzGAMgASgMIgcKBUVuZGVkKooBCglEaW1lbnNpb24SGQoVRElNRU5TSU9OX1VOU1BFQ0lGSUVEEAASEwoPRElNRU5TSU9OX1VOSVRTEAESFAoQRElNRU5TSU9OX1RPS0VOUxACEhoKFkRJTUVOU0lPTl9JTlBVVF9UT0tFTlMQAxIbChdESU1FTlNJT05fT1VUUFVUX1RPS0VOUxAEKrcBCglBbGdvcml0aG0SGQoVQUxHT1JJVEhNX1VOU1BFQ0lGSUVEEAASHAoYQUxHT1JJVEhNX1NMSURJTkdfV0lORE9XEAESGgoWQUxHT1JJVEhNX1RPS0VOX0JVQ0tFVBACEhoKFkFMR09SSVRITV9MRUFLWV9CVUNLRVQQAxIaChZBTEdPUklUSE1fR0NSQV9WSVJUVUFMEAQSHQoZQUxHT1JJVEhNX0dDUkFfQ09OVElOVU9VUxAFKn8KC0xpbWl0T3JpZ2luEhwKGExJTUlUX09SSUdJTl9VTlNQRUNJRklFRBAAEhgKFExJTUlUX09SSUdJTl9SRVFVRVNUEAESHQoZTElNSVRfT1JJR0lOX09USEVSX0NBTExFUhACEhkKFUxJTUlUX09SSUdJTl9PUEVSQVRPUhADKmQKB091dGNvbWUSFwoTT1VUQ09NRV9VTlNQRUNJRklFRBAAEhMKD09VVENPTUVfR1JBTlRFRBABEhUKEU9VVENPTUVfVEhST1RUTEVEEAISFAoQT1VUQ09NRV9ERUZFUlJFRBADMqQECg9UaHJvdHRsZVNlcnZpY2USRgoHQWNxdWlyZRIcLnR1cm5zdGlsZS52MS5BY3F1aXJlUmVxdWVzdBodLnR1cm5zdGlsZS52MS5BY3F1aXJlUmVzcG9uc2USTwoKVHJ5QWNxdWlyZRIfLnR1cm5zdGlsZS52MS5UcnlBY3F1aXJlUmVxdWVzdBogLnR1cm5zdGlsZS52MS5UcnlBY3F1aXJlUmVzcG9uc2USSQoIR2l2ZUJhY2sSHS50dXJuc3RpbGUudjEuR2l2ZUJhY2tSZXF1ZXN0Gh4udHVybnN0aWxlLnYxLkdpdmVCYWNrUmVzcG9uc2USSwoHUmVsZWFzZRIcLnR1cm5zdGlsZS52MS5SZWxlYXNlUmVxdWVzdBodLnR1cm5zdGlsZS52MS5SZWxlYXNlUmVzcG9uc2UiA4gCARJMCglSZWNvbmNpbGUSHi50dXJuc3RpbGUudjEuUmVjb25jaWxlUmVxdWVzdBofLnR1cm5zdGlsZS52MS5SZWNvbmNpbGVSZXNwb25zZRJGCgdFeHBsYWluEhwudHVybnN0aWxlLnYxLkV4cGxhaW5SZXF1ZXN0Gh0udHVybnN0aWxlLnYxLkV4cGxhaW5SZXNwb25zZRJKCgdTZXNzaW9uEhwudHVybnN0aWxlLnYxLlNlc3Npb25SZXF1ZXN0Gh0udHVybnN0aWxlLnYxLlNlc3Npb25SZXNwb25zZSgBMAFiBnByb3RvMw", [file_google_protobuf_duration]);
 
 /**
  * The identity of a connection: the platform account that has the limits. Names are UTF-8 without
@@ -378,7 +378,7 @@ export type Grant = Message<"turnstile.v1.Grant"> & {
   requeuedAt: bigint;
 
   /**
-   * Opaque token for Release and Reconcile, at most 1 KB.
+   * Opaque token for GiveBack and Reconcile, at most 1 KB.
    *
    * @generated from field: bytes permit = 9;
    */
@@ -565,6 +565,42 @@ export const TryAcquireResponseSchema: GenMessage<TryAcquireResponse> = /*@__PUR
   messageDesc(file_turnstile_v1_throttle, 10);
 
 /**
+ * Request of ThrottleService.GiveBack.
+ *
+ * @generated from message turnstile.v1.GiveBackRequest
+ */
+export type GiveBackRequest = Message<"turnstile.v1.GiveBackRequest"> & {
+  /**
+   * `permit` of the grant to return. Required.
+   *
+   * @generated from field: bytes permit = 1;
+   */
+  permit: Uint8Array;
+};
+
+/**
+ * Describes the message turnstile.v1.GiveBackRequest.
+ * Use `create(GiveBackRequestSchema)` to create a new message.
+ */
+export const GiveBackRequestSchema: GenMessage<GiveBackRequest> = /*@__PURE__*/
+  messageDesc(file_turnstile_v1_throttle, 11);
+
+/**
+ * Response of ThrottleService.GiveBack: the slot is free again.
+ *
+ * @generated from message turnstile.v1.GiveBackResponse
+ */
+export type GiveBackResponse = Message<"turnstile.v1.GiveBackResponse"> & {
+};
+
+/**
+ * Describes the message turnstile.v1.GiveBackResponse.
+ * Use `create(GiveBackResponseSchema)` to create a new message.
+ */
+export const GiveBackResponseSchema: GenMessage<GiveBackResponse> = /*@__PURE__*/
+  messageDesc(file_turnstile_v1_throttle, 12);
+
+/**
  * Request of ThrottleService.Release.
  *
  * @generated from message turnstile.v1.ReleaseRequest
@@ -583,7 +619,7 @@ export type ReleaseRequest = Message<"turnstile.v1.ReleaseRequest"> & {
  * Use `create(ReleaseRequestSchema)` to create a new message.
  */
 export const ReleaseRequestSchema: GenMessage<ReleaseRequest> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 11);
+  messageDesc(file_turnstile_v1_throttle, 13);
 
 /**
  * Response of ThrottleService.Release: the slot is free again.
@@ -598,7 +634,7 @@ export type ReleaseResponse = Message<"turnstile.v1.ReleaseResponse"> & {
  * Use `create(ReleaseResponseSchema)` to create a new message.
  */
 export const ReleaseResponseSchema: GenMessage<ReleaseResponse> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 12);
+  messageDesc(file_turnstile_v1_throttle, 14);
 
 /**
  * Request of ThrottleService.Reconcile.
@@ -626,7 +662,7 @@ export type ReconcileRequest = Message<"turnstile.v1.ReconcileRequest"> & {
  * Use `create(ReconcileRequestSchema)` to create a new message.
  */
 export const ReconcileRequestSchema: GenMessage<ReconcileRequest> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 13);
+  messageDesc(file_turnstile_v1_throttle, 15);
 
 /**
  * The tokens that a request used. At least one field must be set.
@@ -662,7 +698,7 @@ export type Usage = Message<"turnstile.v1.Usage"> & {
  * Use `create(UsageSchema)` to create a new message.
  */
 export const UsageSchema: GenMessage<Usage> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 14);
+  messageDesc(file_turnstile_v1_throttle, 16);
 
 /**
  * Numbers of tokens, by the dimension that counts them.
@@ -697,7 +733,7 @@ export type TokenCount = Message<"turnstile.v1.TokenCount"> & {
  * Use `create(TokenCountSchema)` to create a new message.
  */
 export const TokenCountSchema: GenMessage<TokenCount> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 15);
+  messageDesc(file_turnstile_v1_throttle, 17);
 
 /**
  * Response of ThrottleService.Reconcile.
@@ -725,7 +761,7 @@ export type ReconcileResponse = Message<"turnstile.v1.ReconcileResponse"> & {
  * Use `create(ReconcileResponseSchema)` to create a new message.
  */
 export const ReconcileResponseSchema: GenMessage<ReconcileResponse> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 16);
+  messageDesc(file_turnstile_v1_throttle, 18);
 
 /**
  * Request of ThrottleService.Explain.
@@ -753,7 +789,7 @@ export type ExplainRequest = Message<"turnstile.v1.ExplainRequest"> & {
  * Use `create(ExplainRequestSchema)` to create a new message.
  */
 export const ExplainRequestSchema: GenMessage<ExplainRequest> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 17);
+  messageDesc(file_turnstile_v1_throttle, 19);
 
 /**
  * Response of ThrottleService.Explain.
@@ -804,7 +840,7 @@ export type ExplainResponse = Message<"turnstile.v1.ExplainResponse"> & {
  * Use `create(ExplainResponseSchema)` to create a new message.
  */
 export const ExplainResponseSchema: GenMessage<ExplainResponse> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 18);
+  messageDesc(file_turnstile_v1_throttle, 20);
 
 /**
  * The number of waiting requests of one niceness.
@@ -832,7 +868,7 @@ export type WaitingCount = Message<"turnstile.v1.WaitingCount"> & {
  * Use `create(WaitingCountSchema)` to create a new message.
  */
 export const WaitingCountSchema: GenMessage<WaitingCount> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 19);
+  messageDesc(file_turnstile_v1_throttle, 21);
 
 /**
  * A message from the client in a session. Without `message` it only carries the timestamp.
@@ -918,7 +954,7 @@ export type SessionRequest = Message<"turnstile.v1.SessionRequest"> & {
  * Use `create(SessionRequestSchema)` to create a new message.
  */
 export const SessionRequestSchema: GenMessage<SessionRequest> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 20);
+  messageDesc(file_turnstile_v1_throttle, 22);
 
 /**
  * Reports that granted requests have started. A slot counts against its limit from the start of its
@@ -941,7 +977,7 @@ export type Started = Message<"turnstile.v1.Started"> & {
  * Use `create(StartedSchema)` to create a new message.
  */
 export const StartedSchema: GenMessage<Started> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 21);
+  messageDesc(file_turnstile_v1_throttle, 23);
 
 /**
  * The start of one granted request.
@@ -976,7 +1012,7 @@ export type StartedCall = Message<"turnstile.v1.StartedCall"> & {
  * Use `create(StartedCallSchema)` to create a new message.
  */
 export const StartedCallSchema: GenMessage<StartedCall> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 22);
+  messageDesc(file_turnstile_v1_throttle, 24);
 
 /**
  * Removes a request from the queue. A grant that is already on its way is returned, so the client
@@ -998,7 +1034,7 @@ export type Cancel = Message<"turnstile.v1.Cancel"> & {
  * Use `create(CancelSchema)` to create a new message.
  */
 export const CancelSchema: GenMessage<Cancel> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 23);
+  messageDesc(file_turnstile_v1_throttle, 25);
 
 /**
  * Ends a granted request that is complete. Its slot stays used. The server answers only errors.
@@ -1034,7 +1070,7 @@ export type Done = Message<"turnstile.v1.Done"> & {
  * Use `create(DoneSchema)` to create a new message.
  */
 export const DoneSchema: GenMessage<Done> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 24);
+  messageDesc(file_turnstile_v1_throttle, 26);
 
 /**
  * Returns the slot of a granted request that was not started and will not be. Answered by `ended`.
@@ -1055,7 +1091,7 @@ export type GiveBack = Message<"turnstile.v1.GiveBack"> & {
  * Use `create(GiveBackSchema)` to create a new message.
  */
 export const GiveBackSchema: GenMessage<GiveBack> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 25);
+  messageDesc(file_turnstile_v1_throttle, 27);
 
 /**
  * Ends a granted request that is complete, and reports the tokens that it used. Answered by
@@ -1099,7 +1135,7 @@ export type Reconcile = Message<"turnstile.v1.Reconcile"> & {
  * Use `create(ReconcileSchema)` to create a new message.
  */
 export const ReconcileSchema: GenMessage<Reconcile> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 26);
+  messageDesc(file_turnstile_v1_throttle, 28);
 
 /**
  * A message from the server in a session, about one request.
@@ -1168,7 +1204,7 @@ export type SessionResponse = Message<"turnstile.v1.SessionResponse"> & {
  * Use `create(SessionResponseSchema)` to create a new message.
  */
 export const SessionResponseSchema: GenMessage<SessionResponse> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 27);
+  messageDesc(file_turnstile_v1_throttle, 29);
 
 /**
  * A slot that was granted in a session.
@@ -1233,7 +1269,7 @@ export type Granted = Message<"turnstile.v1.Granted"> & {
  * Use `create(GrantedSchema)` to create a new message.
  */
 export const GrantedSchema: GenMessage<Granted> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 28);
+  messageDesc(file_turnstile_v1_throttle, 30);
 
 /**
  * The answer to an acquire that got no slot.
@@ -1269,7 +1305,7 @@ export type Throttled = Message<"turnstile.v1.Throttled"> & {
  * Use `create(ThrottledSchema)` to create a new message.
  */
 export const ThrottledSchema: GenMessage<Throttled> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 29);
+  messageDesc(file_turnstile_v1_throttle, 31);
 
 /**
  * The error with which a unary call would have failed.
@@ -1304,7 +1340,7 @@ export type Failed = Message<"turnstile.v1.Failed"> & {
  * Use `create(FailedSchema)` to create a new message.
  */
 export const FailedSchema: GenMessage<Failed> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 30);
+  messageDesc(file_turnstile_v1_throttle, 32);
 
 /**
  * The request is over, and holds no slot.
@@ -1319,7 +1355,7 @@ export type Ended = Message<"turnstile.v1.Ended"> & {
  * Use `create(EndedSchema)` to create a new message.
  */
 export const EndedSchema: GenMessage<Ended> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 31);
+  messageDesc(file_turnstile_v1_throttle, 33);
 
 /**
  * The quantity that a limit counts.
@@ -1522,7 +1558,7 @@ export const ThrottleService: GenService<{
   /**
    * Waits for a slot. The call's own deadline (grpc-timeout) and `timeout` both end the wait with
    * DEADLINE_EXCEEDED; a cancelled call leaves the queue. The caller must start its request within
-   * `start_within`, or return the slot with Release.
+   * `start_within`, or return the slot with GiveBack.
    *
    * @generated from rpc turnstile.v1.ThrottleService.Acquire
    */
@@ -1545,7 +1581,19 @@ export const ThrottleService: GenService<{
    * Returns an unused slot: the request must not have started, and must not start later.
    * Idempotent. NOT_FOUND if the slot's window has passed or its tokens were reconciled.
    *
+   * @generated from rpc turnstile.v1.ThrottleService.GiveBack
+   */
+  giveBack: {
+    methodKind: "unary";
+    input: typeof GiveBackRequestSchema;
+    output: typeof GiveBackResponseSchema;
+  },
+  /**
+   * Deprecated: use GiveBack, which does the same. Nodes that answer GiveBack with UNIMPLEMENTED
+   * know only this name.
+   *
    * @generated from rpc turnstile.v1.ThrottleService.Release
+   * @deprecated
    */
   release: {
     methodKind: "unary";
@@ -1555,7 +1603,7 @@ export const ThrottleService: GenService<{
   /**
    * Replaces the estimated tokens of a grant by the tokens that its request used. Unused tokens are
    * free again; excess tokens count from now on and delay later requests. Idempotent. NOT_FOUND if
-   * the grant's window has passed, the grant was released, or its limits count no tokens.
+   * the grant's window has passed, the slot was given back, or its limits count no tokens.
    *
    * @generated from rpc turnstile.v1.ThrottleService.Reconcile
    */
