@@ -33,19 +33,6 @@
 //! # }
 //! ```
 //!
-//! # Layers
-//!
-//! A file imports modules of its own layer and of the layers below it.
-//!
-//! ```text
-//! assembly     node, main
-//! surfaces     client, api, cli
-//! ownership    router, owner, peers, drain, admin
-//! adapters     consensus, wire, discovery, listener, clock, config, stop_reason, telemetry
-//! engine       throttle, ledger, queue, ring, founding, membership   pure
-//! vocabulary   engine::{key, time, rate, grant, invalid}              pure
-//! ```
-//!
 //! # One acquire
 //!
 //! 1. [`Throttler`] passes a [`Request`] to the router. The router keeps it as a pending acquire
@@ -119,6 +106,8 @@ mod peers;
 mod router;
 #[cfg(feature = "tls")]
 pub mod security;
+#[cfg(feature = "server")]
+mod serving;
 #[cfg(any(feature = "client", feature = "tls"))]
 #[cfg_attr(not(feature = "cli"), allow(dead_code, reason = "each feature uses a part"))]
 mod spelling;

@@ -78,7 +78,13 @@ impl Node {
         let upstreams = Arc::clone(&admin.consensus.ledger().upstreams().borrow());
         let upstreams = watch::Sender::new(upstreams);
         let router = Arc::new(Router::new(route, stopped.subscribe(), clock, max_in_flight));
-        let admin = Admin::new(admin, recovery, upstreams.subscribe(), stopped.subscribe());
+        let admin = Admin::new(
+            admin,
+            recovery,
+            upstreams.subscribe(),
+            Arc::clone(&router),
+            stopped.subscribe(),
+        );
         let throttler = Throttler::new(Arc::clone(&router));
         let handles = Handles { router, admin: admin.clone(), upstreams, stopped: stopped.clone() };
         let ((closing, closed), mut supervisor) = (oneshot::channel(), JoinSet::new());

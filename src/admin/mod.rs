@@ -45,7 +45,7 @@ pub use crate::peers::PeerReport;
 use crate::peers::Peers;
 #[cfg(feature = "server")]
 use crate::peers::Relay;
-use crate::router::StopReceiver;
+use crate::router::{Router, StopReceiver};
 use crate::stop_reason::StopReason;
 
 /// The status of a node, and of its cluster as this node sees it.
@@ -164,6 +164,8 @@ pub struct Admin {
     upstreams: watch::Receiver<Arc<RegisteredUpstreams>>,
     #[cfg(feature = "server")]
     relay: Relay,
+    #[cfg_attr(not(feature = "server"), expect(dead_code, reason = "only the API asks for it"))]
+    router: Arc<Router>,
     stopped: StopReceiver,
     gauges: Arc<Gauges>,
 }
@@ -185,6 +187,7 @@ impl Admin {
         parts: Parts,
         recovery: Recovery,
         upstreams: watch::Receiver<Arc<RegisteredUpstreams>>,
+        router: Arc<Router>,
         stopped: StopReceiver,
     ) -> Self {
         Self {
@@ -193,6 +196,7 @@ impl Admin {
             parts: watch::Sender::new(Arc::new(parts)),
             recovery,
             upstreams,
+            router,
             stopped,
             gauges: Gauges::new(),
         }
@@ -213,6 +217,11 @@ impl Admin {
     #[cfg(feature = "server")]
     pub(crate) const fn recovery(&self) -> &Recovery {
         &self.recovery
+    }
+
+    #[cfg(feature = "server")]
+    pub(crate) const fn router(&self) -> &Arc<Router> {
+        &self.router
     }
 
     /// Returns the status of the node and its cluster.

@@ -3,19 +3,22 @@
 use std::future::Future;
 use std::time::Duration;
 
-use crate::client::{AcquireError, Connection, Permit, Throttler};
+use crate::client::{AcquireError, PermitRef};
 use crate::engine::acquire_request::AcquireRequest;
+use crate::engine::grant::{Attempt, RequestId};
 use crate::engine::invalid::InvalidInput;
 use crate::engine::throttle::{Blocker, Patience};
 use crate::engine::ticket::Ticket;
+use crate::serving::{HeldPermit, Slots};
 use crate::wire::fields::to_duration;
+use crate::wire::permit_token::to_permit_bytes;
 use crate::wire::throttle::{ClientRequestId, ParsedAcquire};
 use crate::wire::v1;
 
 /// The result of an acquire that did not fail.
 #[derive(Debug)]
 pub(super) enum AcquireOutcome {
-    Granted(Box<Permit>),
+    Granted(Box<HeldPermit>),
     /// No slot is free now, or within the caller's longest wait.
     Throttled {
         /// Time until a retry can succeed; a lower bound.
@@ -41,15 +44,15 @@ pub(super) enum AcquireMode {
 /// Any [`AcquireError`] except [`AcquireError::NotNow`] and [`AcquireError::Deferred`], which are
 /// outcomes here.
 pub(super) fn run_acquire(
-    throttler: Throttler,
+    slots: Slots,
     parsed: ParsedAcquire,
     mode: AcquireMode,
 ) -> impl Future<Output = Result<AcquireOutcome, AcquireError>> + Send {
-    let request = prepare(&throttler, &parsed, mode);
+    let request = prepare(&slots, parsed, mode);
     // Owns only what it needs while it waits: a node has one of these for each waiting request.
     async move {
         let permit = match request {
-            Ok(ref request) => throttler.acquire_prepared(request).await,
+            Ok(ref request) => slots.acquire(request).await,
             Err(invalid) => Err(invalid.into()),
         };
         match permit {
@@ -66,60 +69,52 @@ pub(super) fn run_acquire(
 }
 
 fn prepare(
-    throttler: &Throttler,
-    parsed: &ParsedAcquire,
+    slots: &Slots,
+    parsed: ParsedAcquire,
     mode: AcquireMode,
 ) -> Result<AcquireRequest, InvalidInput> {
-    let connection = Connection::from_parts(parsed.key.clone(), parsed.limits.clone());
-    let mut request = throttler
-        .request(&connection)
-        .niceness(parsed.niceness)
-        .cost(parsed.units)
-        .token_estimate(parsed.tokens)
-        .waited(parsed.waited)
-        .attempt(parsed.attempt);
-    if let Some(request_id) = &parsed.id {
-        request = request.request_id(request_id.id);
-    }
-    if let Some(timeout) = parsed.wait_bounds.timeout {
-        request = request.timeout(timeout);
-    }
-    if let Some(max_wait) = parsed.wait_bounds.max_wait {
-        request = request.max_wait(max_wait);
-    }
-    if let Some(defer_after) = parsed.wait_bounds.defer_after {
-        request = request.defer_after(defer_after);
-    }
-    if let Some(ticket) = &parsed.ticket {
-        request = request.ticket(ticket);
-    }
-    request.prepare(match mode {
-        AcquireMode::Wait => request.patience()?,
+    let patience = match mode {
+        AcquireMode::Wait => slots.patience(parsed.wait_bounds)?,
         AcquireMode::Try => Patience::Never,
+    };
+    let ParsedAcquire { id, key, limits, niceness, units, tokens, ticket, .. } = parsed;
+    ticket.as_ref().map_or(Ok(()), |ticket| ticket.check_for(&key))?;
+    Ok(AcquireRequest {
+        key,
+        retryable: id.is_some(),
+        id: id.map_or_else(RequestId::random, |id| id.id),
+        niceness,
+        cost: tokens.cost(units.into()),
+        limits,
+        patience,
+        // A try does not wait, so a place is of no use to it.
+        ticket: ticket.filter(|_| patience != Patience::Never),
+        waited: parsed.waited,
+        attempt: parsed.attempt.or_else(|| Attempt::new(rand::random())),
     })
 }
 
 /// Converts a permit to a grant. `request_id` is the client's, unless the server generated one.
 /// `start_within` is the time within which the caller must start its request.
 pub(super) fn to_grant(
-    permit: &Permit,
+    permit: &HeldPermit,
     request_id: Option<&ClientRequestId>,
     start_within: Option<Duration>,
 ) -> v1::Grant {
-    let margin = permit.margin();
+    let (grant, PermitRef { key, slot }) = (permit.grant(), permit.permit_ref());
     v1::Grant {
         request_id: request_id.map_or_else(|| permit.request().to_string(), ToString::to_string),
-        owner_generation: permit.owner_generation().get(),
-        arrival: permit.arrival().get(),
-        requeued_at: permit.requeued_at().get(),
-        grant_number: permit.grant_number().get(),
+        owner_generation: grant.owner_generation.get(),
+        arrival: grant.arrival.get(),
+        requeued_at: grant.requeued_at.get(),
+        grant_number: grant.grant_number.get(),
         waited: Some(to_duration(permit.waited())),
         start_within: start_within.map(to_duration),
         margin: Some(v1::Margin {
-            delivery: Some(to_duration(margin.delivery)),
-            guard: Some(to_duration(margin.guard)),
+            delivery: Some(to_duration(grant.charge.delivery)),
+            guard: Some(to_duration(grant.guard)),
         }),
-        permit: permit.token(),
+        permit: to_permit_bytes(&key, &slot),
     }
 }
 
@@ -129,7 +124,7 @@ mod tests {
 
     #[test]
     fn a_waiting_request_takes_little_memory() {
-        fn output_size<F>(_: impl FnOnce(Throttler, ParsedAcquire, AcquireMode) -> F) -> usize {
+        fn output_size<F>(_: impl FnOnce(Slots, ParsedAcquire, AcquireMode) -> F) -> usize {
             size_of::<F>()
         }
         // In bytes. There may be 100,000 of them.

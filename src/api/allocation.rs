@@ -3,10 +3,10 @@
 use futures_util::future::try_join_all;
 
 use super::access::AuthorizedCaller;
-use super::problem::Problem;
 use crate::admin::Admin;
 use crate::engine::allocation::{Allocation, ClientId, HeartbeatError, NamedClient, NoShare};
 use crate::engine::key::ConnectionKey;
+use crate::serving::Problem;
 use crate::wire::fields::{BadField, to_duration};
 use crate::wire::{allocation as wire, v1};
 

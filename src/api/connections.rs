@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use super::access::AuthorizedCaller;
-use super::problem::Problem;
 use super::within_quorum_timeout;
 use crate::admin::Admin;
-use crate::client::{AcquireError, Throttler};
+use crate::client::AcquireError;
 use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::Level;
 use crate::peers::Audience;
+use crate::serving::{Problem, Slots};
 
 /// A change of a connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -26,7 +26,7 @@ pub(super) enum Change {
 /// The outer error: the caller may not use the connection, or the cluster cannot commit the change.
 /// The inner one: that of the throttler.
 pub(super) async fn change_connection(
-    (throttler, admin): (&Throttler, &Admin),
+    (slots, admin): (&Slots, &Admin),
     caller: &AuthorizedCaller,
     key: &ConnectionKey,
     change: Change,
@@ -36,12 +36,13 @@ pub(super) async fn change_connection(
         let allowed = admin.require_level(Level::of_resets()).await;
         allowed.map_err(|error| Problem::from_admin_error(&error))?;
     }
+    let throttler = slots.throttler();
     let changed = within_quorum_timeout(async {
         match change {
             Change::Penalize(pause) => throttler.penalize(key, pause).await,
             Change::Pause => throttler.pause(key).await,
             Change::Resume => throttler.resume(key).await,
-            Change::Reset => throttler.reset(key).await,
+            Change::Reset => slots.reset(key).await,
         }
     });
     let changed = changed.await?;

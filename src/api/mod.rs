@@ -4,8 +4,8 @@
 //! - Connections, requests and memory stay within [`Bounds`], and no client can stop the server.
 //! - When the server or its node stops, waiting calls end with an error that names this reason.
 //!
-//! Must not: decide which request gets a slot. This module parses a call, passes it to the
-//! [`Throttler`] or [`Admin`], and formats the response. The `problem` module maps all errors.
+//! Must not: decide which request gets a slot. This module parses a call, passes it to the router
+//! or to [`Admin`], and formats the response. The module `serving` maps all errors.
 //!
 //! ```no_run
 //! # async fn example() -> Result<(), Box<dyn std::error::Error>> {
@@ -23,7 +23,6 @@ mod allocation;
 mod connections;
 mod grpc;
 mod http;
-mod problem;
 mod starting;
 mod state;
 mod status;
@@ -41,10 +40,6 @@ pub use self::access::{ACCESS_RULES, Access, AccessRule, Needed};
 pub(crate) use self::access::{AllowedOrigins, Gate};
 #[cfg(feature = "cli")]
 pub(crate) use self::access::{Role, hex_digest};
-pub(crate) use self::http::HttpError;
-#[cfg(feature = "cli")]
-pub(crate) use self::http::not_now_json;
-use self::problem::Problem;
 pub use self::starting::StartingApi;
 use crate::admin::Admin;
 use crate::client::Throttler;
@@ -54,6 +49,7 @@ pub use crate::deprecated::of_api::*;
 pub use crate::gateway::GatewayConfig;
 use crate::gateway::{OpenRequests, Upstreams};
 use crate::listener::{self, HttpServer, Services, wait_for_drain};
+use crate::serving::{Problem, Slots};
 pub use crate::wire::v1;
 
 /// Whether operators can inject faults, for tests.
@@ -111,7 +107,7 @@ impl Default for Bounds {
 /// The parts of a node that an API server exposes.
 #[derive(Debug, Clone)]
 pub struct ApiServices {
-    throttler: Throttler,
+    slots: Slots,
     admin: Admin,
     upstreams: Upstreams,
     gateway: Arc<GatewayConfig>,
@@ -140,13 +136,17 @@ impl Debug for MetricsRenderer {
 
 impl ApiServices {
     /// Exposes a node without fault injection and without metrics.
+    ///
+    /// Both handles are those of that node. If `throttler` is connected to other processes, the
+    /// node of `admin` serves all calls.
     #[must_use]
     pub fn new(throttler: Throttler, admin: Admin) -> Self {
+        let router = Arc::clone(throttler.router().unwrap_or(admin.router()));
         let (fault_injection, metrics) = Default::default();
         let (upstreams, gateway) = (Upstreams::new(&admin), Arc::default());
         let open_requests = OpenRequests::default();
         Self {
-            throttler,
+            slots: Slots::new(router),
             admin,
             upstreams,
             gateway,
@@ -253,7 +253,7 @@ async fn serve_until(
     health: grpc::Health,
 ) {
     let mut shutdown = pin!(shutdown);
-    let mut node_stopped = pin!(api.throttler.stopped());
+    let mut node_stopped = pin!(api.slots.stopped());
     let mut is_serving = true;
     loop {
         tokio::select! {

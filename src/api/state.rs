@@ -5,12 +5,12 @@ use std::time::Duration;
 use prost::Message as _;
 
 use super::access::AuthorizedCaller;
-use super::problem::Problem;
 use crate::admin::{Admin, AdminError};
 use crate::engine::ledger::{
     ExportRequest, Import, MAX_POLICIES, MAX_UPSTREAMS, Setting, StateEntry,
 };
 use crate::gateway::{GatewayConfig, encode_upstream};
+use crate::serving::Problem;
 use crate::wire::fields::{BadField, parse_duration};
 use crate::wire::{state as wire, v1};
 

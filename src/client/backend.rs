@@ -8,17 +8,15 @@ use futures_util::future::BoxFuture;
 use tokio::runtime::Handle;
 
 #[cfg(feature = "node")]
-use super::permit::{GrantSummary, PermitMargin};
+use super::PermitRef;
 #[cfg(feature = "node")]
-use super::permit_ref::PermitRef;
+use super::permit::{GrantSummary, PermitMargin};
 #[cfg(feature = "client")]
 use super::remote::{Remote, RemoteSlot};
 use super::{AcquireError, Permit, ReconcileError, Reconciled};
 use crate::clock::Clock;
 use crate::engine::acquire_request::AcquireRequest;
 use crate::engine::cost::Cost;
-#[cfg(feature = "server")]
-use crate::engine::grant::NodeId;
 #[cfg(feature = "node")]
 use crate::engine::grant::StartReport;
 use crate::engine::grant::{CallReport, RequestId};
@@ -46,9 +44,6 @@ pub(super) enum PauseChange {
     Penalize(Duration),
     Pause,
     Resume,
-    /// Forget all charges, which may block the connection as a pause does.
-    #[cfg(feature = "server")]
-    Reset,
 }
 
 impl Backend {
@@ -107,8 +102,6 @@ impl Backend {
                     PauseChange::Penalize(pause) => Adjustment::Penalize(pause),
                     PauseChange::Pause => Adjustment::Pause,
                     PauseChange::Resume => Adjustment::Resume,
-                    #[cfg(feature = "server")]
-                    PauseChange::Reset => Adjustment::Reset(()),
                 };
                 router.adjust(key, adjustment).await?;
                 Ok(())
@@ -172,16 +165,6 @@ impl Slot {
         }
     }
 
-    /// Ends the request without a report of its start.
-    #[cfg(feature = "server")]
-    pub(super) fn end(&mut self) {
-        match self {
-            Self::Embedded { slot, .. } => slot.end(),
-            #[cfg(feature = "client")]
-            Self::Remote(slot) => slot.end(),
-        }
-    }
-
     /// Replaces the estimated cost of the call by its actual cost.
     pub(super) fn reconcile(
         &self,
@@ -195,36 +178,6 @@ impl Slot {
             }
             #[cfg(feature = "client")]
             Self::Remote(slot) => slot.reconcile(actual),
-        }
-    }
-
-    /// A reference to the grant. `None` if a node in another process has granted it.
-    #[cfg(feature = "server")]
-    pub(super) fn permit_ref(&self) -> Option<PermitRef> {
-        match self {
-            Self::Embedded { slot, .. } => Some(PermitRef::of(slot)),
-            #[cfg(feature = "client")]
-            Self::Remote(_) => None,
-        }
-    }
-
-    /// The node that owns the connection, if it is not the node in this process.
-    #[cfg(feature = "server")]
-    pub(super) fn remote_owner(&self) -> Option<NodeId> {
-        match self {
-            Self::Embedded { slot, .. } => slot.remote_owner(),
-            #[cfg(feature = "client")]
-            Self::Remote(_) => None,
-        }
-    }
-
-    /// The token with which any node can release or reconcile the grant.
-    #[cfg(feature = "server")]
-    pub(super) fn token(&self) -> Vec<u8> {
-        match self {
-            Self::Embedded { slot, .. } => PermitRef::of(slot).to_token(),
-            #[cfg(feature = "client")]
-            Self::Remote(slot) => slot.token().to_vec(),
         }
     }
 }

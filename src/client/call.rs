@@ -70,17 +70,6 @@ impl Permit {
         call.await
     }
 
-    /// Runs a call on a connection that is open already, and reports only its start.
-    #[cfg(feature = "server")]
-    pub(crate) async fn run_connected<F: Future>(mut self, call: F) -> F::Output {
-        let mut call = pin!(call);
-        if let Poll::Ready(output) = poll_once(call.as_mut()).await {
-            return output;
-        }
-        self.start();
-        call.await
-    }
-
     /// Runs a call that blocks, and reports it at its end.
     pub(super) fn run_blocking<R>(mut self, call: impl FnOnce() -> R) -> R {
         if self.report_within().is_zero() {

@@ -35,10 +35,9 @@ impl Connection {
     /// [`InvalidInput`] if a name is empty, longer than 256 bytes, or contains a NUL byte.
     pub fn new(platform: &str, connection: &str, limit: RateLimit) -> Result<Self, InvalidInput> {
         let key = ConnectionKey::new(platform, connection)?;
-        Ok(Self { key, limits: Limits::new([limit])?, niceness: Niceness::URGENT })
+        Ok(Self::from_parts(key, Limits::new([limit])?))
     }
 
-    #[cfg(feature = "server")]
     pub(crate) const fn from_parts(key: ConnectionKey, limits: Limits) -> Self {
         Self { key, limits, niceness: Niceness::URGENT }
     }

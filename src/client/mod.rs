@@ -41,21 +41,17 @@ pub use self::credentials::Credentials;
 pub use self::error::{AcquireError, Bound};
 pub use self::many::Permits;
 pub use self::permit::{Permit, PermitMargin};
-#[cfg(feature = "server")]
+#[cfg(feature = "node")]
 pub(crate) use self::permit_ref::PermitRef;
 pub use self::reconcile::{ReconcileError, Reconciled};
 pub use self::request::{OnUnreachable, Request};
 #[cfg(feature = "cli")]
 pub(crate) use self::target::{NodeChannel, Target};
-use crate::engine::acquire_request::AcquireRequest;
 pub use crate::engine::cost::Cost;
-#[cfg(feature = "server")]
-use crate::engine::grant::NodeId;
 use crate::engine::grant::RequestId;
 pub use crate::engine::grant::{ArrivalNumber, GrantNumber, OwnerGeneration};
 pub use crate::engine::invalid::InvalidInput;
 pub use crate::engine::key::ConnectionKey;
-use crate::engine::throttle::Explained;
 pub use crate::engine::throttle::{Blocker, Explanation, LimitOrigin};
 #[cfg(feature = "node")]
 use crate::owner::ShardReport;
@@ -77,6 +73,16 @@ impl Throttler {
     #[cfg(feature = "node")]
     pub(crate) const fn new(router: Arc<Router>) -> Self {
         Self { backend: Backend::Embedded(router) }
+    }
+
+    /// The router of the node in this process. `None` if the nodes are in other processes.
+    #[cfg(feature = "node")]
+    pub(crate) fn router(&self) -> Option<&Arc<Router>> {
+        match &self.backend {
+            Backend::Embedded(router) => Some(router),
+            #[cfg(feature = "client")]
+            Backend::Remote(_) => None,
+        }
     }
 
     /// Waits for a slot of `connection`, runs `call` once, and returns its output.
@@ -167,12 +173,6 @@ impl Throttler {
         self.backend.change_pause(connection.as_ref(), PauseChange::Resume).await
     }
 
-    /// Forgets all charges of a connection. The cluster must have the level for it.
-    #[cfg(feature = "server")]
-    pub(crate) async fn reset(&self, key: &ConnectionKey) -> Result<(), AcquireError> {
-        self.backend.change_pause(key, PauseChange::Reset).await
-    }
-
     /// A throttler for threads outside the async runtime.
     #[must_use]
     pub fn blocking(&self) -> BlockingThrottler {
@@ -191,54 +191,17 @@ impl Throttler {
         connection: &Connection,
         request: RequestId,
     ) -> Result<Option<Explanation>, AcquireError> {
-        Ok(self.explain_key(connection.key(), request).await?.map(|all| all.explanation))
-    }
-
-    pub(crate) async fn explain_key(
-        &self,
-        key: &ConnectionKey,
-        request: RequestId,
-    ) -> Result<Option<Explained>, AcquireError> {
-        self.backend.explain(key, request).await
+        Ok(self.backend.explain(connection.key(), request).await?.map(|all| all.explanation))
     }
 
     /// Reports what the node in this process holds in memory: nothing if the throttler is connected
     /// to other processes.
     #[cfg(feature = "node")]
     pub async fn report(&self) -> ShardReport {
-        match &self.backend {
-            Backend::Embedded(router) => router.owners().report().await,
-            #[cfg(feature = "client")]
-            Backend::Remote(_) => ShardReport::default(),
+        match self.router() {
+            Some(router) => router.owners().report().await,
+            None => ShardReport::default(),
         }
-    }
-
-    /// The node in this process. `None` if the throttler is connected to other processes.
-    #[cfg(feature = "server")]
-    pub(crate) fn node(&self) -> Option<NodeId> {
-        match &self.backend {
-            Backend::Embedded(router) => Some(router.owners().node()),
-            #[cfg(feature = "client")]
-            Backend::Remote(_) => None,
-        }
-    }
-
-    /// Returns when the node in this process has stopped. Cancel-safe.
-    #[cfg(feature = "server")]
-    pub(crate) async fn stopped(&self) {
-        match &self.backend {
-            Backend::Embedded(router) => router.stopped().await,
-            #[cfg(feature = "client")]
-            Backend::Remote(_) => std::future::pending().await,
-        }
-    }
-
-    /// Waits for a slot, as the patience of the request says. Dropping the future leaves the queue.
-    pub(crate) fn acquire_prepared(
-        &self,
-        request: &AcquireRequest,
-    ) -> impl Future<Output = Result<Permit, AcquireError>> + Send {
-        self.backend.acquire(request)
     }
 
     const fn backend(&self) -> &Backend {

@@ -4,13 +4,9 @@ use std::time::Duration;
 
 use tokio::runtime::Handle;
 
-#[cfg(feature = "server")]
-use super::PermitRef;
 use super::backend::Slot;
 use crate::clock::Clock;
 use crate::engine::cost::Cost;
-#[cfg(feature = "server")]
-use crate::engine::grant::NodeId;
 use crate::engine::grant::{ArrivalNumber, CallReport, GrantNumber, OwnerGeneration, RequestId};
 use crate::engine::time::Timestamp;
 
@@ -201,53 +197,5 @@ impl Permit {
 impl Drop for Permit {
     fn drop(&mut self) {
         self.start();
-    }
-}
-
-/// What the API needs to hand a permit to a remote client.
-#[cfg(feature = "server")]
-impl Permit {
-    /// Makes the slot count as if the call started `longest` from now, or at the delivery bound if
-    /// that is earlier. For callers that cannot report the start.
-    ///
-    /// Returns how soon the call must start. `None` if the limits accept any delay.
-    pub(crate) fn start_within_at_most(&mut self, longest: Duration) -> Option<Duration> {
-        let within = self.start_within()?.min(longest);
-        self.report(CallReport::started_at(self.age() + within));
-        Some(within)
-    }
-
-    /// Drops a grant that arrived too late. The same call is about to be sent again, and its owner
-    /// then takes the slot back.
-    pub(crate) fn discard(mut self) {
-        self.slot.end();
-    }
-
-    /// Whether other requests are waiting. They can start earlier if this call's start is reported
-    /// at once.
-    pub(crate) const fn others_wait(&self) -> bool {
-        self.grant.others_wait
-    }
-
-    /// The node that owns the connection, if it is not the node in this process.
-    #[cfg(feature = "server")]
-    pub(crate) fn remote_owner(&self) -> Option<NodeId> {
-        self.slot.remote_owner()
-    }
-
-    /// The id of the request that was granted.
-    pub(crate) const fn request(&self) -> RequestId {
-        self.grant.request
-    }
-
-    /// A reference to the grant, which outlives the permit. `None` if a node in another process has
-    /// granted it.
-    pub(crate) fn permit_ref(&self) -> Option<PermitRef> {
-        self.slot.permit_ref()
-    }
-
-    /// The token with which any node can release or reconcile the grant.
-    pub(crate) fn token(&self) -> Vec<u8> {
-        self.slot.token()
     }
 }

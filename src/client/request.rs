@@ -4,14 +4,13 @@ use std::future::Future;
 use std::time::Duration;
 
 use super::{AcquireError, Connection, Permit, Throttler};
-use crate::engine::acquire_request::AcquireRequest;
+use crate::engine::acquire_request::{AcquireRequest, WaitBounds};
 use crate::engine::cost::TokenEstimate;
 use crate::engine::grant::{Attempt, RequestId};
 use crate::engine::invalid::InvalidInput;
 use crate::engine::rate::Niceness;
 use crate::engine::throttle::Patience;
 use crate::engine::ticket::Ticket;
-use crate::engine::time::Timestamp;
 
 /// What [`Request::try_throttle`] does if the connection's owner is unreachable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -54,8 +53,6 @@ pub struct Request<'a> {
     defer_after: Option<Duration>,
     ticket: Option<&'a Ticket>,
     id: Option<RequestId>,
-    waited: Duration,
-    attempt: Option<Attempt>,
     on_unreachable: OnUnreachable,
 }
 
@@ -73,8 +70,6 @@ impl<'a> Request<'a> {
             defer_after: None,
             ticket: None,
             id: None,
-            waited: Duration::ZERO,
-            attempt: None,
             on_unreachable: OnUnreachable::Closed,
         }
     }
@@ -107,13 +102,6 @@ impl<'a> Request<'a> {
     /// The same request with a new random id.
     pub(super) const fn without_id(mut self) -> Self {
         self.id = None;
-        self
-    }
-
-    /// The estimated tokens, as far as the client stated them.
-    #[cfg(feature = "server")]
-    pub(crate) const fn token_estimate(mut self, tokens: TokenEstimate) -> Self {
-        self.tokens = tokens;
         self
     }
 
@@ -162,22 +150,6 @@ impl<'a> Request<'a> {
         self
     }
 
-    /// How long the request has already waited at another node. Its position in the queue follows
-    /// from its age.
-    #[cfg(feature = "server")]
-    pub(crate) const fn waited(mut self, waited: Duration) -> Self {
-        self.waited = waited;
-        self
-    }
-
-    /// Identifies the call and its message. A client that repeats a message because it received no
-    /// reply gets the slot that was already granted.
-    #[cfg(feature = "server")]
-    pub(crate) const fn attempt(mut self, attempt: Option<Attempt>) -> Self {
-        self.attempt = attempt;
-        self
-    }
-
     /// What [`Request::try_throttle`] does if the connection's owner is unreachable. By default,
     /// the call does not run.
     pub const fn on_unreachable(mut self, on_unreachable: OnUnreachable) -> Self {
@@ -191,7 +163,7 @@ impl<'a> Request<'a> {
     /// [`AcquireError`] if there is no slot.
     pub async fn acquire(self) -> Result<Permit, AcquireError> {
         let (throttler, request) = (self.throttler, self.prepare(self.patience()?)?);
-        throttler.acquire_prepared(&request).await
+        throttler.backend().acquire(&request).await
     }
 
     /// Takes a slot if there is one now. Otherwise returns `None` at once.
@@ -200,7 +172,7 @@ impl<'a> Request<'a> {
     /// [`AcquireError`] if the request is refused; never [`AcquireError::NotNow`].
     pub async fn try_acquire(self) -> Result<Option<Permit>, AcquireError> {
         let (throttler, request) = (self.throttler, self.prepare(Patience::Never)?);
-        match throttler.acquire_prepared(&request).await {
+        match throttler.backend().acquire(&request).await {
             Ok(permit) => Ok(Some(permit)),
             Err(AcquireError::NotNow { .. }) => Ok(None),
             Err(error) => Err(error),
@@ -245,7 +217,7 @@ impl<'a> Request<'a> {
     }
 
     /// The request as its owner gets it.
-    pub(crate) fn prepare(&self, patience: Patience) -> Result<AcquireRequest, InvalidInput> {
+    pub(super) fn prepare(&self, patience: Patience) -> Result<AcquireRequest, InvalidInput> {
         if self.units == 0 {
             return Err(InvalidInput::ZeroCost);
         }
@@ -262,37 +234,27 @@ impl<'a> Request<'a> {
             limits,
             patience,
             ticket: ticket.copied().map(Box::new),
-            waited: self.waited,
-            attempt: self.attempt.or_else(|| Attempt::new(rand::random())),
+            waited: Duration::ZERO,
+            attempt: Attempt::new(rand::random()),
         })
     }
 
-    /// Combines deadline, timeout, and longest wait or deferral: the earliest one applies.
-    pub(crate) fn patience(&self) -> Result<Patience, InvalidInput> {
-        let longest_wait = self.max_wait.or(self.defer_after);
-        if (self.deadline, self.timeout, longest_wait) == (None, None, None) {
+    /// Combines the deadline with the other bounds of the wait: the earliest one applies.
+    pub(super) fn patience(&self) -> Result<Patience, InvalidInput> {
+        let Self { timeout, max_wait, defer_after, .. } = *self;
+        let mut bounds = WaitBounds { timeout, max_wait, defer_after };
+        if bounds.is_endless() && self.deadline.is_none() {
             return Ok(Patience::Endless);
-        }
-        if self.max_wait.is_some() && self.defer_after.is_some() {
-            return Err(InvalidInput::DeferralWithMaxWait);
         }
         let clock = self.throttler.backend().clock();
         let now = clock.now();
-        let until = self.deadline.map(|deadline| clock.at(deadline));
-        if let Some(past) = until.filter(|until| *until <= now) {
-            return Err(InvalidInput::DeadlineInThePast { ago: now.saturating_since(past) });
+        if let Some(until) = self.deadline.map(|deadline| clock.at(deadline)) {
+            if until <= now {
+                return Err(InvalidInput::DeadlineInThePast { ago: now.saturating_since(until) });
+            }
+            let left = until.saturating_since(now);
+            bounds.timeout = Some(timeout.map_or(left, |timeout| timeout.min(left)));
         }
-        if self.max_wait.is_some_and(|span| span.is_zero()) {
-            return Ok(Patience::Never);
-        }
-        let deadline: Option<Timestamp> =
-            [until, self.timeout.map(|span| now + span)].into_iter().flatten().min();
-        let until = if self.defer_after.is_some() { Patience::Defer } else { Patience::MaxWait };
-        Ok(match (deadline, longest_wait.map(|span| now + span)) {
-            (None, None) => Patience::Endless,
-            (Some(deadline), Some(end)) if end < deadline => until(end),
-            (Some(deadline), _) => Patience::Deadline(deadline),
-            (None, Some(end)) => until(end),
-        })
+        bounds.patience(now)
     }
 }

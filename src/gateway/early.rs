@@ -17,8 +17,8 @@ use hyper::body::Frame;
 use serde_json::{Value, json};
 
 use super::GatewayError;
-use crate::api::HttpError;
 use crate::clock;
+use crate::serving::HttpError;
 
 /// A comment, which clients ignore.
 const COMMENT: Bytes = Bytes::from_static(b": waiting\n\n");

@@ -14,7 +14,8 @@
 //!
 //! Promises: a request is sent only with a slot of its connection, and only to permitted
 //! addresses. No header, query or body is logged or stored.
-//! Must not: change requests and responses, except for the headers that concern the gateway.
+//! Must not: change requests and responses, except for headers that concern the gateway, links to
+//! the upstream, and the bodies that it merges.
 
 mod address;
 mod answer;
@@ -54,10 +55,8 @@ use tokio::runtime::Handle;
 use tokio::sync::watch;
 
 use self::batch::Batches;
-pub(crate) use self::batch::CallFailure;
 #[cfg(feature = "cli")]
 pub(crate) use self::batch::Format;
-pub(crate) use self::body::BodyError;
 use self::body::BufferBudget;
 use self::call::Call;
 use self::client::Pool;
@@ -67,7 +66,7 @@ pub(crate) use self::config::normalize_host;
 #[cfg(feature = "cli")]
 pub(crate) use self::definition::parse_upstream;
 pub(crate) use self::definition::{encode_upstream, to_upstream};
-pub(crate) use self::error::GatewayError;
+use self::error::GatewayError;
 pub(crate) use self::json::{
     JsonNamedUpstream, JsonUpstream, JsonUpstreamSet, JsonUpstreams, json_field,
 };
@@ -82,9 +81,9 @@ use self::route::Route;
 #[cfg(feature = "cli")]
 pub(crate) use self::target::parse_url;
 pub(crate) use self::upstream::{ConnectionPart, TokenAccounting, Upstream};
-use crate::client::Throttler;
 use crate::clock::Clock;
 use crate::peers::Relay;
+use crate::serving::Slots;
 
 /// The gateway of one node.
 #[derive(Debug)]
@@ -109,7 +108,7 @@ impl Gateway {
         config: Arc<GatewayConfig>,
         upstreams: Upstreams,
         relay: Relay,
-        throttler: Throttler,
+        slots: Slots,
         draining: watch::Receiver<bool>,
         open: OpenRequests,
         max_waiting: usize,
@@ -119,7 +118,7 @@ impl Gateway {
         let gateway = Arc::new(Self {
             buffers: BufferBudget::new(config.buffer_bytes),
             config,
-            queue: Queue::new(throttler, upstreams.clone(), clock, draining, places, max_waiting),
+            queue: Queue::new(slots, upstreams.clone(), clock, draining, places, max_waiting),
             upstreams,
             clock,
             batches: Batches::default(),

@@ -19,10 +19,11 @@ use tokio::runtime::Handle;
 use tokio::task::JoinSet;
 
 use super::connection::credential;
-use crate::client::{AcquireError, Connection, Permit};
+use crate::client::{AcquireError, Connection};
 use crate::clock;
 use crate::engine::grant::{Attempt, RequestId};
 use crate::engine::time::Timestamp;
+use crate::serving::HeldPermit;
 
 /// How long a place is kept.
 pub(super) const KEPT_FOR: Duration = Duration::from_secs(10);
@@ -102,8 +103,8 @@ impl Places {
         self: &Arc<Self>,
         identity: &Identity,
         place: Place,
-        waiting: impl Future<Output = Result<Permit, AcquireError>> + Send + 'static,
-        stand_in: impl Future<Output = Result<Permit, AcquireError>> + Send + 'static,
+        waiting: impl Future<Output = Result<HeldPermit, AcquireError>> + Send + 'static,
+        stand_in: impl Future<Output = Result<HeldPermit, AcquireError>> + Send + 'static,
     ) {
         let identity = self.hash(identity);
         let mut kept = self.kept.lock();
@@ -133,7 +134,7 @@ impl Places {
 }
 
 /// Returns the slot of an acquire to the next request.
-async fn give_back(acquire: impl Future<Output = Result<Permit, AcquireError>>) {
+async fn give_back(acquire: impl Future<Output = Result<HeldPermit, AcquireError>>) {
     if let Ok(permit) = acquire.await {
         permit.give_back();
     }

@@ -14,16 +14,17 @@ use tokio::sync::{Semaphore, SemaphorePermit, watch};
 use super::error::GatewayError;
 use super::places::{Identity, KEPT_FOR, Place, Places};
 use super::{Upstream, Upstreams};
-use crate::client::{
-    AcquireError, Connection, MAX_PAUSE, Permit, PermitRef, ReconcileError, Throttler,
-};
+use crate::client::{AcquireError, Connection, MAX_PAUSE, PermitRef, ReconcileError};
 use crate::clock::{self, Clock};
+use crate::engine::acquire_request::AcquireRequest;
 use crate::engine::cost::{Cost, TokenEstimate};
 use crate::engine::grant::{Attempt, RequestId};
 use crate::engine::key::ConnectionKey;
 use crate::engine::rate::Niceness;
+use crate::engine::throttle::Patience;
 use crate::engine::time::Timestamp;
 use crate::listener::wait_for_drain;
+use crate::serving::{HeldPermit, Slots};
 use crate::spelling::printable;
 use crate::telemetry::GATEWAY_WAITING;
 
@@ -34,12 +35,12 @@ const HAND_OVER: Duration = Duration::from_millis(50);
 /// How long the cluster may take to commit a pause, or the return of a slot.
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(5);
 
-type Acquiring = Pin<Box<dyn Future<Output = Result<Permit, AcquireError>> + Send>>;
+type Acquiring = Pin<Box<dyn Future<Output = Result<HeldPermit, AcquireError>> + Send>>;
 
 /// The queues of all connections, as the gateway uses them.
 #[derive(Debug)]
 pub(super) struct Queue {
-    throttler: Throttler,
+    slots: Slots,
     upstreams: Upstreams,
     clock: Clock,
     draining: watch::Receiver<bool>,
@@ -78,6 +79,22 @@ impl Wanted {
             is_limited,
         }
     }
+
+    /// A new request with an id of its own.
+    fn request(&self, patience: Patience) -> AcquireRequest {
+        AcquireRequest {
+            key: self.connection.key().clone(),
+            id: RequestId::random(),
+            retryable: false,
+            niceness: self.connection.niceness(),
+            cost: self.tokens.cost(1),
+            limits: self.connection.limits().clone(),
+            patience,
+            ticket: None,
+            waited: Duration::ZERO,
+            attempt: Attempt::new(rand::random()),
+        }
+    }
 }
 
 /// The waits of one request. It has several if its upstream refuses it.
@@ -105,7 +122,7 @@ struct Waiter<'a> {
 impl Queue {
     /// At most `max_waiting` requests wait.
     pub(super) fn new(
-        throttler: Throttler,
+        slots: Slots,
         upstreams: Upstreams,
         clock: Clock,
         draining: watch::Receiver<bool>,
@@ -114,7 +131,7 @@ impl Queue {
     ) -> Self {
         let waiting = Semaphore::new(max_waiting.min(Semaphore::MAX_PERMITS));
         let gauge = GATEWAY_WAITING.gauge();
-        Self { throttler, upstreams, clock, draining, places, waiting, max_waiting, gauge }
+        Self { slots, upstreams, clock, draining, places, waiting, max_waiting, gauge }
     }
 
     /// Returns the turns of a new request. If an equal one has left the queue, this one takes its
@@ -153,15 +170,16 @@ impl Queue {
         &self,
         wanted: &Wanted,
         turns: &mut Turns,
-    ) -> Result<Permit, GatewayError> {
+    ) -> Result<HeldPermit, GatewayError> {
         let _waiting = match (!turns.is_counted).then(|| self.enter()).transpose() {
             Ok(waiting) => waiting,
             // It usually has no need to wait, so those that wait for other upstreams do not stop it.
             Err(full) if !wanted.is_limited => {
-                let request = self.throttler.request(&wanted.connection);
-                return Box::pin(request.token_estimate(wanted.tokens).try_acquire())
-                    .await?
-                    .ok_or(full);
+                let request = wanted.request(Patience::Never);
+                return match Box::pin(self.slots.acquire(&request)).await {
+                    Err(AcquireError::NotNow { .. }) => Err(full),
+                    acquired => Ok(acquired?),
+                };
             }
             Err(full) => return Err(full),
         };
@@ -179,13 +197,13 @@ impl Queue {
     pub(super) async fn pause(&self, wanted: &Wanted, pause: Duration) {
         let pause = pause.min(MAX_PAUSE);
         let key = wanted.connection.key();
-        let pausing = Box::pin(self.throttler.penalize(key, pause));
+        let pausing = Box::pin(async { self.slots.throttler().penalize(key, pause).await });
         self.commit("pause a connection", key, pausing).await;
     }
 
     /// Returns the slot of a request that was not sent.
-    pub(super) async fn release(&self, permit: &PermitRef) {
-        let returning = Box::pin(self.throttler.release(permit));
+    pub(super) async fn give_back(&self, permit: &PermitRef) {
+        let returning = Box::pin(self.slots.give_back(permit));
         self.commit("return a slot", &permit.key, returning).await;
     }
 
@@ -193,7 +211,7 @@ impl Queue {
     pub(super) async fn reconcile(&self, permit: &PermitRef, actual: Cost) {
         // The window may have ended.
         let reconciling = Box::pin(async {
-            match self.throttler.reconcile(permit, actual).await {
+            match self.slots.reconcile(permit, actual).await {
                 Ok(_) | Err(ReconcileError::NotOpen) => Ok(()),
                 Err(ReconcileError::LedgerUnavailable(error)) => Err(error),
             }
@@ -222,7 +240,7 @@ impl Queue {
         wanted: &Wanted,
         turns: &Turns,
         acquiring: Acquiring,
-    ) -> Result<Permit, GatewayError> {
+    ) -> Result<HeldPermit, GatewayError> {
         let mut waiter = Waiter { queue: self, wanted, turns, acquiring: Some(acquiring) };
         let (patience, mut draining) =
             (turns.left.saturating_sub(HAND_OVER), self.draining.clone());
@@ -252,35 +270,35 @@ impl Queue {
         wanted: &Wanted,
         place: Place,
         end: End,
-    ) -> impl Future<Output = Result<Permit, AcquireError>> + Send + 'static {
-        let (throttler, upstreams, clock) =
-            (self.throttler.clone(), self.upstreams.clone(), self.clock);
-        let Wanted { mut connection, tokens, upstream, .. } = wanted.clone();
+    ) -> impl Future<Output = Result<HeldPermit, AcquireError>> + Send + 'static {
+        let (slots, upstreams, clock) = (self.slots.clone(), self.upstreams.clone(), self.clock);
+        let upstream = Arc::clone(&wanted.upstream);
+        let mut request = AcquireRequest {
+            id: place.id,
+            retryable: true,
+            attempt: place.attempt,
+            ..wanted.request(Patience::Endless)
+        };
         let called_at = clock.now();
         let mut waited = place.began_at.map(|at| called_at.saturating_since(at));
         async move {
             loop {
-                let passed = clock.now().saturating_since(called_at);
-                let request = throttler
-                    .request(&connection)
-                    .token_estimate(tokens)
-                    .request_id(place.id)
-                    .attempt(place.attempt)
-                    .waited(waited.map_or(Duration::ZERO, |waited| waited + passed));
-                let request = match end {
-                    End::Refuse(max_wait) => request.max_wait(max_wait.saturating_sub(passed)),
+                let now = clock.now();
+                let passed = now.saturating_since(called_at);
+                request.waited = waited.map_or(Duration::ZERO, |waited| waited + passed);
+                request.patience = match end {
+                    End::Refuse(max_wait) if max_wait <= passed => Patience::Never,
+                    End::Refuse(max_wait) => Patience::MaxWait(called_at + max_wait),
                     End::Leave(timeout) => {
-                        request.timeout(timeout.saturating_sub(passed).max(HAND_OVER))
+                        Patience::Deadline(now + timeout.saturating_sub(passed).max(HAND_OVER))
                     }
                 };
                 // Cancel-safe: a request that is dropped leaves the queue, and returns with its age.
-                let limits = tokio::select! {
+                request.limits = tokio::select! {
                     biased;
-                    limits = upstreams.other_limits(&upstream, connection.limits()) => limits,
-                    acquired = request.acquire() => return acquired,
+                    limits = upstreams.other_limits(&upstream, &request.limits) => limits,
+                    acquired = slots.acquire(&request) => return acquired,
                 };
-                let (key, niceness) = (connection.key().clone(), connection.niceness());
-                connection = Connection::from_parts(key, limits).with_niceness(niceness);
                 waited.get_or_insert_default();
             }
         }

@@ -17,9 +17,9 @@ use super::call::Call;
 use super::headers::HOP;
 use super::options::ANSWER_WITHIN;
 use super::route::PREFIX;
-use crate::api::HttpError;
 use crate::listener::wait_for_drain;
 use crate::peers::RelayService;
+use crate::serving::HttpError;
 use crate::wire::v1;
 
 /// Marks a request that comes from another node, and stays here. No header, because clients could

@@ -12,6 +12,7 @@ use super::fields::{
     to_duration,
 };
 use super::v1;
+use crate::engine::acquire_request::WaitBounds;
 use crate::engine::cost::{Cost, Dimension, TokenEstimate};
 use crate::engine::grant::{Attempt, RequestId};
 use crate::engine::invalid::InvalidInput;
@@ -29,17 +30,6 @@ pub(crate) const NODE_HEADER: &str = "turnstile-node";
 /// The header in which a client states, with the value `true`, that it can use other nodes. A node
 /// without contact with a majority then refuses or ends the session.
 pub(crate) const FAILOVER_HEADER: &str = "turnstile-failover";
-
-/// The bounds that a caller sets on the wait of its request.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub(crate) struct WaitBounds {
-    /// The request fails after this time.
-    pub timeout: Option<Duration>,
-    /// The request is throttled when its wait is known to be longer than this.
-    pub max_wait: Option<Duration>,
-    /// The request is deferred when its wait is longer than this.
-    pub defer_after: Option<Duration>,
-}
 
 /// A client's request id: the id within the cluster, and the text that the client has sent.
 ///

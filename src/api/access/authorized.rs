@@ -10,8 +10,7 @@ use axum::http::request::Parts;
 use super::Access;
 use super::callers::{Caller, Role};
 use super::rules::Needed;
-use crate::api::http::HttpError;
-use crate::api::problem::Problem;
+use crate::serving::{HttpError, Problem};
 
 /// A caller that may make its request. Each connection that it names has to be checked, too.
 #[derive(Debug, Clone)]

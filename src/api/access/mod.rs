@@ -31,10 +31,10 @@ use self::callers::{Caller, Callers};
 pub(crate) use self::callers::{Role, hex_digest};
 pub use self::rules::{ACCESS_RULES, AccessRule, Needed};
 pub(crate) use self::web_pages::AllowedOrigins;
-use super::http::{HttpError, is_grpc};
-use super::problem::Problem;
+use super::http::is_grpc;
 use crate::listener::Arrival;
 use crate::security::{ClientNames, FromFiles, SecurityError};
+use crate::serving::{HttpError, Problem};
 
 /// The header with a token, for requests with an `Authorization` for a platform.
 const TOKEN: HeaderName = HeaderName::from_static("turnstile-token");

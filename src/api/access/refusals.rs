@@ -2,7 +2,7 @@
 
 use super::callers::Role;
 use super::rules::Needed;
-use crate::api::problem::{Problem, ProblemKind};
+use crate::serving::{Problem, ProblemKind};
 
 impl Problem {
     pub(super) fn unauthenticated() -> Self {

@@ -9,8 +9,8 @@ use axum::extract::Request;
 use axum::http::uri::Authority;
 use axum::http::{HeaderMap, Version, header};
 
-use crate::api::problem::Problem;
 use crate::listener::Arrival;
+use crate::serving::Problem;
 use crate::spelling::split_scheme;
 
 /// The origins and host names that an operator has allowed.

@@ -9,20 +9,19 @@ use super::status::acquire_problem;
 use crate::admin::{Admin, TopConnections};
 use crate::api::access::AuthorizedCaller;
 use crate::api::connections::{Change, change_connection};
-use crate::api::problem::Problem;
 use crate::api::status::to_status;
 use crate::api::{ApiServices, FaultInjection, within_quorum_timeout};
-use crate::client::Throttler;
 use crate::drain::DrainError;
 use crate::engine::ledger::UpstreamName;
 use crate::gateway::{GatewayConfig, Upstreams, encode_upstream, to_upstream};
+use crate::serving::{Problem, Slots};
 use crate::wire::fields::BadField;
 use crate::wire::v1::admin_service_server::AdminService;
 use crate::wire::{admin as wire, fields, v1};
 
 #[derive(Debug, Clone)]
 pub(super) struct AdminApi {
-    throttler: Throttler,
+    slots: Slots,
     admin: Admin,
     upstreams: Upstreams,
     gateway: Arc<GatewayConfig>,
@@ -31,8 +30,8 @@ pub(super) struct AdminApi {
 
 impl AdminApi {
     pub(super) fn new(api: &ApiServices) -> Self {
-        let ApiServices { throttler, admin, upstreams, gateway, fault_injection, .. } = api.clone();
-        Self { throttler, admin, upstreams, gateway, fault_injection }
+        let ApiServices { slots, admin, upstreams, gateway, fault_injection, .. } = api.clone();
+        Self { slots, admin, upstreams, gateway, fault_injection }
     }
 }
 
@@ -44,7 +43,7 @@ impl AdminApi {
         change: Change,
     ) -> Result<(), Problem> {
         let key = fields::parse_key("key", key)?;
-        let changed = change_connection((&self.throttler, &self.admin), caller, &key, change);
+        let changed = change_connection((&self.slots, &self.admin), caller, &key, change);
         changed.await?.map_err(|error| acquire_problem("key", &error))
     }
 }
@@ -168,7 +167,7 @@ impl AdminService for AdminApi {
         let key = fields::parse_key("key", key).map_err(Problem::from)?;
         caller.check_platform(key.platform())?;
         let pause = fields::parse_required_duration("pause", pause).map_err(Problem::from)?;
-        let penalized = within_quorum_timeout(self.throttler.penalize(&key, pause)).await?;
+        let penalized = within_quorum_timeout(self.slots.throttler().penalize(&key, pause)).await?;
         penalized.map_err(|error| Problem::from_acquire_error(&error, |_| "pause".to_owned()))?;
         Ok(Response::new(v1::PenalizeConnectionResponse {}))
     }

@@ -7,7 +7,7 @@ use axum::response::Response;
 use tonic::{Code, Status};
 
 use crate::api::MAX_MESSAGE_BYTES;
-use crate::api::problem::Problem;
+use crate::serving::Problem;
 use crate::wire::fields::BadField;
 
 /// Start of tonic's message for bytes that are not a valid message.

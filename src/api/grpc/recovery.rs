@@ -6,10 +6,10 @@ use tonic::{Request, Response, Status};
 
 use crate::admin::Recovery;
 use crate::api::MAX_MESSAGE_BYTES;
-use crate::api::problem::{Problem, ProblemKind};
 use crate::clock;
 use crate::engine::grant::NodeId;
 use crate::peers::{ForceError, Survivor};
+use crate::serving::{Problem, ProblemKind};
 use crate::wire::v1;
 use crate::wire::v1::recovery_service_server::{RecoveryService, RecoveryServiceServer};
 

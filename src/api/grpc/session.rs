@@ -39,11 +39,11 @@ use super::decode_errors::correct_status;
 use super::status::acquire_problem;
 use crate::api::access::AuthorizedCaller;
 use crate::api::acquire::{AcquireMode, AcquireOutcome, run_acquire};
-use crate::api::problem::Problem;
-use crate::client::{AcquireError, Permit, ReconcileError, Reconciled, Throttler};
+use crate::client::{AcquireError, ReconcileError, Reconciled};
 use crate::clock::Clock;
 use crate::engine::grant::{Attempt, RequestId};
 use crate::engine::remote_clock::RemoteClock;
+use crate::serving::{HeldPermit, Problem, Slots};
 use crate::telemetry::{self, GaugeGuard};
 use crate::wire::fields::BadField;
 use crate::wire::throttle::{ClientRequestId, ParsedAcquire};
@@ -67,13 +67,13 @@ enum OpenRequest {
     /// The request is in the queue.
     Waiting { mode: AcquireMode, abort: AbortHandle, attempt: Option<Attempt> },
     /// The request was granted. It stays open until the client ends it.
-    Held { permit: Box<Permit>, attempt: Option<Attempt> },
+    Held { permit: Box<HeldPermit>, attempt: Option<Attempt> },
 }
 
 /// One session: the stream of its responses.
 pub(super) struct Session {
     caller: AuthorizedCaller,
-    throttler: Throttler,
+    slots: Slots,
     incoming: Streaming<v1::SessionRequest>,
     /// Completes when the client must use another node.
     stopping: BoxFuture<'static, Problem>,
@@ -96,7 +96,7 @@ impl Session {
     /// Creates a session with at most `max_requests` open requests, waiting or granted.
     pub(super) fn new(
         caller: AuthorizedCaller,
-        throttler: Throttler,
+        slots: Slots,
         incoming: Streaming<v1::SessionRequest>,
         stopping: BoxFuture<'static, Problem>,
         max_requests: usize,
@@ -104,7 +104,7 @@ impl Session {
         let (requests, operations) = (HashMap::default(), FuturesUnordered::new());
         Self {
             caller,
-            throttler,
+            slots,
             incoming,
             stopping,
             max_requests,
@@ -202,7 +202,7 @@ impl Session {
                 })
             }
             Message::GiveBack(_) => {
-                self.end_held(id, Permit::give_back).map(|()| Some(Reply::Ended(v1::Ended {})))
+                self.end_held(id, HeldPermit::give_back).map(|()| Some(Reply::Ended(v1::Ended {})))
             }
             Message::Reconcile(reconcile) => self.reconcile(&request_id, reconcile),
         };
@@ -251,9 +251,9 @@ impl Session {
             return Err(Problem::bound_reached("max_session_requests", self.max_requests));
         }
         let (abort, registration) = AbortHandle::new_pair();
-        let (throttler, request_id) = (self.throttler.clone(), request_id.clone());
+        let (slots, request_id) = (self.slots.clone(), request_id.clone());
         // Not in an async block, which would keep room for the future twice.
-        let acquire = Abortable::new(run_acquire(throttler, parsed, mode), registration);
+        let acquire = Abortable::new(run_acquire(slots, parsed, mode), registration);
         self.operations
             .push(Box::pin(acquire.map(move |result| (request_id, Completion::Acquire(result)))));
         open.insert(OpenRequest::Waiting { mode, abort, attempt });

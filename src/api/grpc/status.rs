@@ -5,9 +5,9 @@ use std::collections::HashMap;
 use tonic::{Code, Status};
 use tonic_types::{ErrorDetails, StatusExt};
 
-use crate::api::problem::{AcquireField, Problem, ProblemKind};
 use crate::client::AcquireError;
 use crate::engine::cost::Dimension;
+use crate::serving::{AcquireField, Problem, ProblemKind};
 use crate::wire::limit_details::with_limits;
 
 /// The domain in `ErrorInfo`.

@@ -18,10 +18,10 @@ use super::to_grant;
 use crate::admin::{Admin, NotReady};
 use crate::api::access::AuthorizedCaller;
 use crate::api::acquire::{AcquireMode, AcquireOutcome, run_acquire};
-use crate::api::problem::Problem;
 use crate::api::within_quorum_timeout;
 use crate::api::{ApiServices, Bounds, wait_for_drain};
-use crate::client::{AcquireError, PermitRef, Throttler};
+use crate::client::{AcquireError, PermitRef};
+use crate::serving::{Problem, Slots};
 use crate::wire::blocker::to_blocker;
 use crate::wire::fields::{self, BadField};
 use crate::wire::throttle::ParsedAcquire;
@@ -31,10 +31,10 @@ use crate::wire::{permit_token, throttle as wire, v1};
 /// Path of the acquire in the request messages.
 const ACQUIRE: &str = "acquire";
 
-/// Implements the service for one throttler. Cheap to clone.
+/// Implements the service for one node. Cheap to clone.
 #[derive(Debug, Clone)]
 pub(super) struct ThrottleApi {
-    throttler: Throttler,
+    slots: Slots,
     admin: Admin,
     draining: watch::Receiver<bool>,
     bounds: Bounds,
@@ -43,7 +43,7 @@ pub(super) struct ThrottleApi {
 impl ThrottleApi {
     /// Serves until `draining` becomes true.
     pub(super) fn new(api: &ApiServices, draining: watch::Receiver<bool>, bounds: Bounds) -> Self {
-        Self { throttler: api.throttler.clone(), admin: api.admin.clone(), draining, bounds }
+        Self { slots: api.slots.clone(), admin: api.admin.clone(), draining, bounds }
     }
 
     /// Completes when a session must end. A client without other nodes stays with an isolated one,
@@ -72,7 +72,7 @@ impl ThrottleApi {
         let (mut draining, allowance) = (self.draining.clone(), parsed.limits.start_allowance());
         let request_id = parsed.id.clone();
         let answer = tokio::select! {
-            answer = run_acquire(self.throttler.clone(), parsed, mode) => answer,
+            answer = run_acquire(self.slots.clone(), parsed, mode) => answer,
             () = wait_for_drain(&mut draining) => return Err(Problem::draining().into()),
         };
         match answer.map_err(|error| acquire_problem(ACQUIRE, &error))? {
@@ -145,7 +145,7 @@ impl ThrottleService for ThrottleApi {
             .map_err(Problem::from)?;
         caller.check_platform(key.platform())?;
         let claim = PermitRef { key, slot };
-        match within_quorum_timeout(self.throttler.release(&claim)).await? {
+        match within_quorum_timeout(self.slots.give_back(&claim)).await? {
             Ok(true) => {}
             Ok(false) => return Err(Problem::not_open().into()),
             Err(error) => return Err(acquire_problem("permit", &error).into()),
@@ -172,7 +172,7 @@ impl ThrottleService for ThrottleApi {
         caller.check_platform(key.platform())?;
         let actual = wire::parse_usage("usage", usage, slot.cost).map_err(Problem::from)?;
         let claim = PermitRef { key, slot };
-        let reconciled = within_quorum_timeout(self.throttler.reconcile(&claim, actual)).await?;
+        let reconciled = within_quorum_timeout(self.slots.reconcile(&claim, actual)).await?;
         Ok(Response::new(super::to_reconcile_response(
             &reconciled.map_err(|error| Problem::from_reconcile_error(&error))?,
         )))
@@ -187,11 +187,8 @@ impl ThrottleService for ThrottleApi {
         let key = fields::parse_key("key", key).map_err(Problem::from)?;
         caller.check_platform(key.platform())?;
         let id = wire::parse_request_id("request_id", &request_id).map_err(Problem::from)?;
-        let explained = self
-            .throttler
-            .explain_key(&key, id)
-            .await
-            .map_err(|error| acquire_problem("key", &error))?;
+        let explained =
+            self.slots.explain(&key, id).await.map_err(|error| acquire_problem("key", &error))?;
         let explained = explained.ok_or_else(Problem::not_waiting)?;
         Ok(Response::new(wire::to_explain_response(&explained)))
     }
@@ -209,14 +206,13 @@ impl ThrottleService for ThrottleApi {
         }
         let session = Session::new(
             caller,
-            self.throttler.clone(),
+            self.slots.clone(),
             request.into_inner(),
             self.end_of_session(can_fail_over),
             self.bounds.max_session_requests,
         );
         let mut response = Response::new(session);
-        let node = self.throttler.node().and_then(|node| node.to_string().parse().ok());
-        if let Some(node) = node {
+        if let Ok(node) = self.slots.node().to_string().parse() {
             response.metadata_mut().insert(wire::NODE_HEADER, node);
         }
         Ok(response)

@@ -12,13 +12,12 @@ use futures_util::stream;
 
 use super::HttpState;
 use super::body::JsonBody;
-use super::error::HttpError;
 use super::message::{AcquireBody, parse_key};
 use super::query::Query;
 use crate::api::access::AuthorizedCaller;
 use crate::api::acquire::{AcquireMode, AcquireOutcome, run_acquire, to_grant};
-use crate::api::problem::Problem;
 use crate::api::wait_for_drain;
+use crate::serving::{HttpError, Problem};
 use crate::wire::json::{JsonExplanation, JsonGrant};
 use crate::wire::throttle::{ParsedAcquire, parse_request_id};
 
@@ -66,8 +65,8 @@ pub(super) async fn explain(
     let id = parse_request_id("requestId", query.required("requestId")?)?;
     caller.check_platform(key.platform())?;
     let explained = shared
-        .throttler
-        .explain_key(&key, id)
+        .slots
+        .explain(&key, id)
         .await
         .map_err(|error| HttpError::from_acquire_error(&error))?;
     let explained = explained.ok_or_else(Problem::not_waiting)?;
@@ -83,7 +82,7 @@ async fn acquire_slot(
     let (limits, mut draining) = (parsed.limits.clone(), shared.draining.clone());
     let request_id = parsed.id.clone();
     let answer = tokio::select! {
-        answer = run_acquire(shared.throttler.clone(), parsed, mode) => answer,
+        answer = run_acquire(shared.slots.clone(), parsed, mode) => answer,
         () = wait_for_drain(&mut draining) => return Err(Problem::draining().into()),
     };
     match answer.map_err(|error| HttpError::from_acquire_error(&error))? {

@@ -9,12 +9,11 @@ use serde::{Deserialize, Serialize};
 
 use super::HttpState;
 use super::body::JsonBody;
-use super::error::HttpError;
 use super::message::parse_key;
 use super::query::{PathSegments, Query};
 use crate::api::access::AuthorizedCaller;
-use crate::api::problem::Problem;
 use crate::gateway::json_field;
+use crate::serving::{HttpError, Problem};
 use crate::wire::allocation::to_resource;
 use crate::wire::fields::{BadField, parse_limit, to_limit};
 use crate::wire::json::JsonLimit;

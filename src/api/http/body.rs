@@ -7,9 +7,9 @@ use axum::http::header;
 use http_body_util::{BodyExt as _, LengthLimitError, Limited};
 use serde::de::DeserializeOwned;
 
-use super::error::HttpError;
 use crate::api::MAX_MESSAGE_BYTES;
 use crate::clock;
+use crate::serving::HttpError;
 use crate::spelling::without_mark;
 use crate::wire::fields::BadField;
 use crate::wire::json::value::JsonObject;

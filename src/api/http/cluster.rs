@@ -4,9 +4,9 @@ use axum::Json;
 use axum::extract::State;
 
 use super::HttpState;
-use super::error::HttpError;
 use super::query::Query;
 use crate::api::status::to_status;
+use crate::serving::HttpError;
 use crate::wire::json::JsonStatus;
 
 pub(super) async fn status(

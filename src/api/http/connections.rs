@@ -7,15 +7,14 @@ use serde::Deserialize;
 
 use super::HttpState;
 use super::body::JsonBody;
-use super::error::HttpError;
 use super::message::parse_key;
 use super::query::{PathSegments, Query};
 use crate::admin::TopConnections;
 use crate::api::access::AuthorizedCaller;
 use crate::api::connections::{Change, change_connection};
-use crate::api::problem::Problem;
 use crate::client::MAX_PAUSE;
 use crate::engine::key::ConnectionKey;
+use crate::serving::{HttpError, Problem};
 use crate::wire::admin::{DEFAULT_TOP, MAX_TOP};
 use crate::wire::json::value::{parse_seconds, seconds};
 use crate::wire::json::{JsonConnection, JsonConnections, JsonPolicy};
@@ -92,7 +91,7 @@ async fn change(
     key: &ConnectionKey,
     change: Change,
 ) -> Result<StatusCode, HttpError> {
-    let changed = change_connection((&shared.throttler, &shared.admin), caller, key, change);
+    let changed = change_connection((&shared.slots, &shared.admin), caller, key, change);
     changed.await?.map_err(|error| HttpError::from_acquire_error(&error))?;
     Ok(StatusCode::NO_CONTENT)
 }

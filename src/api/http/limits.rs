@@ -6,11 +6,10 @@ use axum::http::StatusCode;
 
 use super::HttpState;
 use super::body::JsonBody;
-use super::error::HttpError;
 use super::message::{LimitsBody, parse_key};
 use super::query::{PathSegments, Query};
-use crate::api::problem::Problem;
 use crate::engine::pattern::LimitPattern;
+use crate::serving::{HttpError, Problem};
 use crate::wire::admin::{MAX_PAGE_SIZE, PageRequest, next_page_token, parse_page};
 use crate::wire::fields::BadField;
 use crate::wire::json::{JsonPolicies, JsonPolicy, JsonPolicySet};

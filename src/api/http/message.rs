@@ -10,6 +10,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde::Deserialize;
 
 use crate::client::PermitRef;
+use crate::engine::acquire_request::WaitBounds;
 use crate::engine::cost::TokenEstimate;
 use crate::engine::invalid::InvalidInput;
 use crate::engine::key::ConnectionKey;
@@ -20,7 +21,7 @@ use crate::wire::json::value::{
     JsonObject, WholeNumber, optional, optional_positive, optional_seconds, parse_seconds,
 };
 use crate::wire::permit_token;
-use crate::wire::throttle::{ClientRequestId, MAX_WAIT, ParsedAcquire, WaitBounds};
+use crate::wire::throttle::{ClientRequestId, MAX_WAIT, ParsedAcquire};
 
 /// The limits of a connection: either one as `rateLimit`, or several as `rateLimits`.
 #[derive(Debug, Default, Deserialize)]

@@ -11,7 +11,6 @@ mod batching_proxy;
 mod body;
 mod cluster;
 mod connections;
-mod error;
 mod gateway;
 mod limits;
 mod message;
@@ -32,19 +31,15 @@ use axum::routing::{MethodRouter, any};
 use tokio::sync::watch;
 use tonic::codegen::Service as _;
 
-pub(crate) use self::error::HttpError;
-#[cfg(feature = "cli")]
-pub(crate) use self::error::not_now_json;
 pub(super) use self::operations::startup_routes;
 pub(super) use self::routes::ROUTES;
 use super::access::Needed;
 use super::allocation::Allocations;
-use super::problem::Problem;
 use super::{ApiServices, Bounds, MetricsRenderer};
 use crate::admin::Admin;
-use crate::client::Throttler;
 use crate::gateway::{Gateway, GatewayConfig, Upstreams};
 use crate::listener::Services;
+use crate::serving::{HttpError, Problem, Slots};
 
 /// The state that the handlers share. It is cloned for each request.
 #[derive(Debug, Clone)]
@@ -52,7 +47,7 @@ pub(super) struct HttpState(Arc<Shared>);
 
 #[derive(Debug)]
 pub(super) struct Shared {
-    throttler: Throttler,
+    slots: Slots,
     admin: Admin,
     allocations: Allocations,
     upstreams: Upstreams,
@@ -78,7 +73,7 @@ pub(super) fn services(
     bounds: Bounds,
 ) -> Services {
     let state = HttpState(Arc::new(Shared {
-        throttler: api.throttler.clone(),
+        slots: api.slots.clone(),
         admin: api.admin.clone(),
         allocations: Allocations::new(api.admin.clone()),
         upstreams: api.upstreams.clone(),

@@ -12,11 +12,10 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use serde_json::json;
 
-use super::error::HttpError;
 use super::{HttpState, Shared};
 use crate::admin::{NotReady, Recovery};
-use crate::api::problem::Problem;
 use crate::clock;
+use crate::serving::{HttpError, Problem};
 
 /// Time to refresh the gauges for a scrape. After that, the scrape gets the previous values.
 const GAUGES_TIMEOUT: Duration = Duration::from_secs(2);

@@ -7,12 +7,11 @@ use serde::{Deserialize, Serialize};
 
 use super::HttpState;
 use super::body::JsonBody;
-use super::error::HttpError;
 use super::message::parse_permit;
 use crate::api::access::AuthorizedCaller;
-use crate::api::problem::Problem;
 use crate::api::within_quorum_timeout;
 use crate::engine::cost::Cost;
+use crate::serving::{HttpError, Problem};
 use crate::wire::fields::BadField;
 use crate::wire::json::FormerReconciledFields;
 use crate::wire::json::value::{WholeNumber, optional};
@@ -71,7 +70,7 @@ pub(super) async fn give_back(
 ) -> Result<StatusCode, HttpError> {
     let claim = parse_permit(&body.permit)?;
     caller.check_platform(claim.key.platform())?;
-    let released = within_quorum_timeout(shared.throttler.release(&claim)).await?;
+    let released = within_quorum_timeout(shared.slots.give_back(&claim)).await?;
     if released.map_err(|error| HttpError::from_acquire_error(&error))? {
         Ok(StatusCode::NO_CONTENT)
     } else {
@@ -94,7 +93,7 @@ pub(super) async fn reconcile(
     let rule = "is not set: set tokens, inputTokens or outputTokens";
     let actual = parse_usage("tokens", Some(usage), claim.slot.cost)
         .map_err(|_| BadField::new("tokens", rule))?;
-    let reconciled = within_quorum_timeout(shared.throttler.reconcile(&claim, actual))
+    let reconciled = within_quorum_timeout(shared.slots.reconcile(&claim, actual))
         .await?
         .map_err(|error| Problem::from_reconcile_error(&error))?;
     Ok(Json(ReconciledBody {

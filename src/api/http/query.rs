@@ -4,7 +4,7 @@ use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use percent_encoding::percent_decode_str;
 
-use super::error::HttpError;
+use crate::serving::HttpError;
 use crate::wire::fields::BadField;
 
 /// The parameters of a query. Each name occurs once.

@@ -6,13 +6,12 @@ use axum::http::StatusCode;
 
 use super::HttpState;
 use super::body::JsonBody;
-use super::error::HttpError;
 use super::query::{PathSegments, Query};
-use crate::api::problem::Problem;
 use crate::engine::ledger::UpstreamName;
 use crate::gateway::{
     JsonNamedUpstream, JsonUpstream, JsonUpstreamSet, JsonUpstreams, encode_upstream, json_field,
 };
+use crate::serving::{HttpError, Problem};
 use crate::wire::fields::BadField;
 
 pub(super) async fn list(

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use super::failover::SlotOutcome;
-use crate::api::not_now_json;
 use crate::cli::admin::{self, CommandError, seconds};
 use crate::engine::throttle::Blocker;
 use crate::engine::ticket::Ticket;
+use crate::serving::not_now_json;
 use crate::wire::json::JsonGrant;
 
 /// The outcome as one line of JSON: what `POST /v1/acquire` responds.

@@ -127,11 +127,6 @@ impl NodeCalls {
                     let request = v1::PauseConnectionRequest { key };
                     client.pause_connection(request).await.map(|_| Response::new(()))
                 }
-                #[cfg(feature = "server")]
-                PauseChange::Reset => {
-                    let request = v1::ResetConnectionRequest { key };
-                    client.reset_connection(request).await.map(|_| Response::new(()))
-                }
                 PauseChange::Resume => {
                     let request = v1::ResumeConnectionRequest { key };
                     client.resume_connection(request).await.map(|_| Response::new(()))

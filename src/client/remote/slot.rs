@@ -107,11 +107,6 @@ impl RemoteSlot {
         self.remote.runtime()
     }
 
-    #[cfg(feature = "server")]
-    pub(in crate::client) fn token(&self) -> &[u8] {
-        &self.token
-    }
-
     fn send(&self, command: Command) {
         // If the session has ended, its node has ended the request, too.
         drop(self.remote.commands.send(command));

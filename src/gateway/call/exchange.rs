@@ -9,7 +9,7 @@ use axum::extract::Request;
 use axum::response::Response;
 
 use super::Call;
-use crate::client::{AcquireError, Permit, PermitRef};
+use crate::client::{AcquireError, PermitRef};
 use crate::clock;
 use crate::gateway::answer::Answer;
 use crate::gateway::body::BodyError;
@@ -19,6 +19,7 @@ use crate::gateway::record::{Outcome, Record};
 use crate::gateway::retry::{self, RefusedCall};
 use crate::gateway::settlement::Settlement;
 use crate::gateway::{Gateway, GatewayError};
+use crate::serving::HeldPermit;
 
 impl Call {
     /// Returns the upstream's answer, which is streamed.
@@ -96,18 +97,18 @@ impl Call {
         *request.uri_mut() = self.uri.clone();
         *request.headers_mut() = self.headers.clone();
         let permit = slot.used();
-        let used = permit.as_ref().and_then(Permit::permit_ref);
+        let used = permit.as_ref().map(HeldPermit::permit_ref);
         let began_at = self.gateway.clock.now();
         let within = self.upstream.first_byte_timeout;
         let sending = Box::pin(clock::timeout(within, connection.send(request)));
         let sent = match permit {
-            Some(permit) => permit.run_connected(sending).await,
+            Some(permit) => permit.run(sending).await,
             None => sending.await,
         };
         let sent = sent.map_err(|_| GatewayError::FirstByteTimeout { within });
         if let Ok(Err(SendError::NotSent(unsent))) = sent {
             if let Some(used) = used {
-                self.gateway.queue.release(&used).await;
+                self.gateway.queue.give_back(&used).await;
             }
             if !connection.is_reused() {
                 let reason = "it closes new connections at once".to_owned();
@@ -158,7 +159,7 @@ pub(in crate::gateway) async fn reserve(
                 None => gateway.pool.connection(origin).await,
             }
         });
-        let Some(within) = slot.0.as_ref().and_then(Permit::start_within) else {
+        let Some(within) = slot.0.as_ref().and_then(HeldPermit::start_within) else {
             return Ok((connecting.await?, slot));
         };
         if let Ok(connection) = clock::timeout(within, connecting.as_mut()).await {
@@ -172,11 +173,11 @@ pub(in crate::gateway) async fn reserve(
 }
 
 /// A granted slot that no request has used yet. Dropping it returns the slot.
-pub(in crate::gateway) struct Slot(Option<Permit>);
+pub(in crate::gateway) struct Slot(Option<HeldPermit>);
 
 impl Slot {
     /// The permit of a request that is about to be sent.
-    fn used(mut self) -> Option<Permit> {
+    fn used(mut self) -> Option<HeldPermit> {
         self.0.take()
     }
 }

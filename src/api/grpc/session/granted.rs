@@ -2,10 +2,9 @@
 
 use super::messages::{end_permit, failed, not_open, parse_report, parse_started_call};
 use super::{Completion, OpenRequest, Session};
-use crate::api::problem::Problem;
 use crate::api::within_quorum_timeout;
-use crate::client::Permit;
 use crate::engine::grant::RequestId;
+use crate::serving::{HeldPermit, Problem};
 use crate::wire::throttle::ClientRequestId;
 use crate::wire::v1::session_response::Message as Reply;
 use crate::wire::{throttle as wire, v1};
@@ -26,7 +25,7 @@ impl Session {
     pub(super) fn end_held(
         &mut self,
         id: RequestId,
-        end: impl FnOnce(Permit),
+        end: impl FnOnce(HeldPermit),
     ) -> Result<(), Problem> {
         match self.requests.remove(&id) {
             Some(OpenRequest::Held { permit, .. }) => {
@@ -78,10 +77,11 @@ impl Session {
         let Some(OpenRequest::Held { permit, .. }) = self.requests.get(&id) else {
             return self.end_held(id, drop).map(|()| None);
         };
-        let actual = wire::parse_usage("reconcile.usage", usage, permit.cost())?;
+        let actual = wire::parse_usage("reconcile.usage", usage, permit.grant().cost)?;
         let report = parse_report("reconcile", started_age, duration)?;
-        let (reconciliation, request_id) = (permit.reconciliation(actual), request_id.clone());
-        let reconcile = async move { within_quorum_timeout(reconciliation).await };
+        let (slots, used) = (self.slots.clone(), permit.permit_ref());
+        let request_id = request_id.clone();
+        let reconcile = async move { within_quorum_timeout(slots.reconcile(&used, actual)).await };
         self.operations
             .push(Box::pin(async move { (request_id, Completion::Reconcile(reconcile.await)) }));
         self.end_held(id, |permit| end_permit(permit, report)).map(|()| None)

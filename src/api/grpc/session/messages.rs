@@ -6,10 +6,10 @@ use tonic::Status;
 
 use crate::api::acquire::AcquireMode;
 use crate::api::grpc::to_grant;
-use crate::api::problem::Problem;
-use crate::client::{Blocker, Permit};
-use crate::engine::grant::{CallReport, NodeId, RequestId};
+use crate::client::Blocker;
+use crate::engine::grant::{CallReport, NodeId, RequestId, StartReport};
 use crate::engine::ticket::Ticket;
+use crate::serving::{HeldPermit, Problem};
 use crate::wire::blocker::to_blocker;
 use crate::wire::fields::{self, BadField};
 use crate::wire::throttle::{self as wire, ClientRequestId};
@@ -21,7 +21,7 @@ use crate::wire::v1::session_response::Message as Reply;
 /// The client's clock showed at least `stamp_nanos` before the age is measured. So the time that it
 /// has counted since then covers all of the grant's age that `age` does not.
 pub(super) fn granted(
-    permit: &Permit,
+    permit: &HeldPermit,
     request_id: &ClientRequestId,
     stamp_nanos: Option<u64>,
 ) -> v1::Granted {
@@ -30,9 +30,9 @@ pub(super) fn granted(
         grant: Some(to_grant(permit, Some(request_id), permit.start_within())),
         stamp_nanos,
         age: Some(fields::to_duration(age)),
-        report_start: permit.others_wait(),
+        report_start: permit.grant().start_report == StartReport::AtStart,
         owner_node: permit.remote_owner().map_or(0, NodeId::get),
-        report_within: Some(permit.report_within())
+        report_within: Some(permit.grant().report_within)
             .filter(|within| !within.is_zero())
             .map(fields::to_duration),
     }
@@ -78,7 +78,7 @@ pub(super) fn parse_report(
 }
 
 /// Ends a request. Without a report, it has started before now.
-pub(super) fn end_permit(mut permit: Permit, report: Option<CallReport>) {
+pub(super) fn end_permit(mut permit: HeldPermit, report: Option<CallReport>) {
     if let Some(report) = report {
         permit.report(report);
     }

@@ -23,13 +23,12 @@ use serde_json::{Value, json};
 use self::registration::{Registration, field_name};
 use super::HttpState;
 use super::body::JsonBody;
-use super::error::HttpError;
 use super::gateway::forward;
 use crate::admin::AdminError;
-use crate::api::problem::Problem;
 use crate::clock;
 use crate::engine::ledger::UpstreamName;
 use crate::gateway::{ANSWER_WITHIN, PREFIX, encode_upstream, header_seconds};
+use crate::serving::{HttpError, Problem};
 use crate::wire::fields::BadField;
 
 /// How long a caller waits for its answer, unless it says otherwise.

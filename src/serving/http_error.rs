@@ -8,10 +8,10 @@ use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 
-use crate::api::problem::{AcquireField, Problem, ProblemKind};
+use super::problem::{AcquireField, Problem, ProblemKind};
 use crate::client::AcquireError;
 use crate::engine::cost::Dimension;
-use crate::engine::rate::Limits;
+use crate::engine::rate::{Limits, RateLimit};
 use crate::engine::throttle::{Blocker, LimitOrigin};
 use crate::engine::ticket::Ticket;
 use crate::wire::fields::BadField;
@@ -97,7 +97,7 @@ impl From<&Blocker> for JsonBlocker {
 }
 
 impl HttpError {
-    pub(super) const fn new(status: StatusCode, problem: Problem) -> Self {
+    pub(crate) const fn new(status: StatusCode, problem: Problem) -> Self {
         Self {
             status,
             problem,
@@ -110,19 +110,19 @@ impl HttpError {
     }
 
     /// The same error with status 422 if a field is invalid, for clients that expect this status.
-    pub(super) fn unprocessable(self) -> Self {
+    pub(crate) fn unprocessable(self) -> Self {
         let is_invalid = self.status == StatusCode::BAD_REQUEST;
         let status = if is_invalid { StatusCode::UNPROCESSABLE_ENTITY } else { self.status };
         Self { status, ..self }
     }
 
     /// The same error for the SDK of a platform.
-    pub(in crate::api) fn for_sdk(self) -> Self {
+    pub(crate) fn for_sdk(self) -> Self {
         Self { is_for_sdk: true, ..self }
     }
 
     /// The same error, with a header that keeps SDKs from sending the request again.
-    pub(super) fn not_to_be_repeated(self) -> Self {
+    pub(crate) fn not_to_be_repeated(self) -> Self {
         Self { is_final: true, ..self }
     }
 
@@ -133,7 +133,7 @@ impl HttpError {
     }
 
     /// No slot is free now, or within the longest wait. With a ticket, the request was deferred.
-    pub(super) fn not_now(
+    pub(crate) fn not_now(
         retry_after: Duration,
         blocked_by: Blocker,
         ticket: Option<Box<Ticket>>,
@@ -146,15 +146,15 @@ impl HttpError {
     }
 
     /// Adds the `RateLimit` headers for the limits that the request declares.
-    pub(super) fn with_limits(self, limits: Limits) -> Self {
+    pub(crate) fn with_limits(self, limits: Limits) -> Self {
         Self { limits: Some(limits), ..self }
     }
 
-    pub(super) fn from_acquire_error(error: &AcquireError) -> Self {
+    pub(crate) fn from_acquire_error(error: &AcquireError) -> Self {
         Problem::from_acquire_error(error, |field| field_name(field).to_owned()).into()
     }
 
-    pub(super) fn unknown_path(path: &str) -> Self {
+    pub(crate) fn unknown_path(path: &str) -> Self {
         Problem::not_found(
             "UNKNOWN_PATH",
             &format!("path {path:?} does not exist: see /openapi.json"),
@@ -162,17 +162,17 @@ impl HttpError {
         .into()
     }
 
-    pub(super) fn wrong_method() -> Self {
+    pub(crate) fn wrong_method() -> Self {
         let message = "this path does not support this method: see the Allow header";
         Self::new(StatusCode::METHOD_NOT_ALLOWED, Problem::not_found("WRONG_METHOD", message))
     }
 
-    pub(super) fn too_large(max: usize) -> Self {
+    pub(crate) fn too_large(max: usize) -> Self {
         Self::new(StatusCode::PAYLOAD_TOO_LARGE, Problem::bound_reached("bytes of a body", max))
     }
 
     /// The body is not JSON, according to its `Content-Type`.
-    pub(super) fn wrong_type(found: Option<&HeaderValue>) -> Self {
+    pub(crate) fn wrong_type(found: Option<&HeaderValue>) -> Self {
         let rule = format!(
             "is {}: must be application/json",
             found.map_or("not set".to_owned(), |found| format!("{found:?}"))
@@ -180,13 +180,13 @@ impl HttpError {
         Self::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, BadField::new("Content-Type", rule).into())
     }
 
-    pub(super) fn slow_body(within: Duration) -> Self {
+    pub(crate) fn slow_body(within: Duration) -> Self {
         let rule = format!("did not arrive within {within:?}");
         Self::new(StatusCode::REQUEST_TIMEOUT, BadField::new("body", rule).into())
     }
 
     /// Returns the problem document as JSON text.
-    pub(super) fn json(&self) -> String {
+    pub(crate) fn json(&self) -> String {
         serde_json::to_string(&self.body()).unwrap_or_default()
     }
 
@@ -280,7 +280,7 @@ fn whole_seconds(span: Duration) -> u64 {
 /// (draft-ietf-httpapi-ratelimit-headers). Each limit gets a name, and its remaining quota is 0.
 fn rate_limit(limits: &Limits, retry_after: u64) -> [String; 2] {
     let name = |index: usize| format!("\"limit-{}\"", index + 1);
-    let policy = |(index, limit): (usize, &crate::RateLimit)| {
+    let policy = |(index, limit): (usize, &RateLimit)| {
         let unit = match limit.dimension() {
             Dimension::Units => "requests",
             Dimension::Tokens | Dimension::InputTokens | Dimension::OutputTokens => "tokens",
@@ -326,7 +326,6 @@ pub(crate) fn not_now_json(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::engine::rate::RateLimit;
 
     #[test]
     fn a_throttled_response_has_retry_and_rate_limit_headers() {

@@ -21,7 +21,7 @@ const RETRY_AFTER: Duration = Duration::from_secs(1);
 
 /// The category of a problem. It has one status code in each protocol.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum ProblemKind {
+pub(crate) enum ProblemKind {
     /// A field is invalid.
     BadInput,
     /// A bound is reached.
@@ -50,7 +50,7 @@ pub(super) enum ProblemKind {
 
 /// The reason for which a call failed.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Problem {
+pub(crate) struct Problem {
     pub kind: ProblemKind,
     /// Reason for programs, such as `NOT_NOW`.
     pub reason: &'static str,
@@ -69,7 +69,7 @@ pub(super) struct Problem {
 /// A field of an acquire, or of another call about a connection. Each protocol has its own names
 /// for them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum AcquireField {
+pub(crate) enum AcquireField {
     /// The acquire as a whole, not one field.
     Whole,
     Platform,
@@ -85,7 +85,7 @@ pub(super) enum AcquireField {
 }
 
 impl Problem {
-    pub(super) const fn new(kind: ProblemKind, reason: &'static str, message: String) -> Self {
+    pub(crate) const fn new(kind: ProblemKind, reason: &'static str, message: String) -> Self {
         let limits = Vec::new();
         Self { kind, reason, message, field: None, bound: None, retry_after: None, limits }
     }
@@ -101,7 +101,7 @@ impl Problem {
 
     /// Converts the error of an acquire, a pause or another call about a connection. `name` returns
     /// the name of a field in the caller's protocol.
-    pub(super) fn from_acquire_error(
+    pub(crate) fn from_acquire_error(
         error: &AcquireError,
         name: impl Fn(AcquireField) -> String,
     ) -> Self {
@@ -153,7 +153,7 @@ impl Problem {
         }
     }
 
-    pub(super) fn from_reconcile_error(error: &ReconcileError) -> Self {
+    pub(crate) fn from_reconcile_error(error: &ReconcileError) -> Self {
         match error {
             ReconcileError::NotOpen => Self::not_found("NOT_OPEN", &error.to_string()),
             ReconcileError::LedgerUnavailable(error) => {
@@ -162,7 +162,7 @@ impl Problem {
         }
     }
 
-    pub(super) fn bound_reached(bound: &'static str, max: usize) -> Self {
+    pub(crate) fn bound_reached(bound: &'static str, max: usize) -> Self {
         let problem = Self::new(
             ProblemKind::BoundReached,
             "BOUND_REACHED",
@@ -172,12 +172,12 @@ impl Problem {
     }
 
     /// The request has waited for too long, and can come back at once.
-    pub(super) fn not_now(message: String) -> Self {
+    pub(crate) fn not_now(message: String) -> Self {
         Self::new(ProblemKind::NotNow, "NOT_NOW", message).with_retry_after(RETRY_AFTER)
     }
 
     /// The node has stopped. Another node can serve the call, whatever the reason.
-    pub(super) fn stopped(reason: &StopReason, message: String) -> Self {
+    pub(crate) fn stopped(reason: &StopReason, message: String) -> Self {
         let code = match reason {
             StopReason::ShutDown | StopReason::Dropped => "NODE_STOPPED",
             StopReason::DiskFull { .. } => "DISK_FULL",
@@ -190,66 +190,66 @@ impl Problem {
         Self::unavailable(code, message)
     }
 
-    pub(super) fn draining() -> Self {
+    pub(crate) fn draining() -> Self {
         Self::unavailable("SERVER_STOPPING", "the server is stopping".to_owned())
     }
 
     /// The node could not be drained and stays in service.
-    pub(super) fn not_drained(error: &dyn Error) -> Self {
+    pub(crate) fn not_drained(error: &dyn Error) -> Self {
         Self::unavailable("NOT_DRAINED", error.to_string())
     }
 
     /// No node owns connections, because the ring is empty.
-    pub(super) fn no_owner() -> Self {
+    pub(crate) fn no_owner() -> Self {
         Self::unavailable("NO_OWNER", "no node of the cluster owns connections now".to_owned())
     }
 
-    pub(super) fn no_quorum(error: &dyn Error) -> Self {
+    pub(crate) fn no_quorum(error: &dyn Error) -> Self {
         Self::unavailable("NO_QUORUM", error.to_string())
     }
 
     /// Adds why the cluster grants nothing, and the remedy, if they are known.
-    pub(super) fn with_outage(self, outage: Option<String>) -> Self {
+    pub(crate) fn with_outage(self, outage: Option<String>) -> Self {
         let Some(outage) = outage else { return self };
         Self { message: format!("{}: {outage}", self.message), ..self }
     }
 
     /// The call can succeed later, or at another node.
-    pub(super) fn unavailable(reason: &'static str, message: String) -> Self {
+    pub(crate) fn unavailable(reason: &'static str, message: String) -> Self {
         Self::new(ProblemKind::Unavailable, reason, message).with_retry_after(RETRY_AFTER)
     }
 
-    pub(super) fn not_found(reason: &'static str, message: &str) -> Self {
+    pub(crate) fn not_found(reason: &'static str, message: &str) -> Self {
         Self::new(ProblemKind::NotFound, reason, message.to_owned())
     }
 
-    pub(super) fn not_open() -> Self {
+    pub(crate) fn not_open() -> Self {
         let message = "the permit cannot be returned: its window has passed, or it was reconciled";
         Self::not_found("NOT_OPEN", message)
     }
 
-    pub(super) fn no_limits() -> Self {
+    pub(crate) fn no_limits() -> Self {
         Self::not_found("NO_LIMITS", "no limits are set for this connection or pattern")
     }
 
-    pub(super) fn unknown_client() -> Self {
+    pub(crate) fn unknown_client() -> Self {
         let message = "the client is not registered, or was silent for too long: register it again";
         Self::not_found("UNKNOWN_CLIENT", message)
     }
 
-    pub(super) fn superseded_client() -> Self {
+    pub(crate) fn superseded_client() -> Self {
         let message = "a later run of this client has registered: only one process can use the id";
         Self::new(ProblemKind::Aborted, "CLIENT_SUPERSEDED", message.to_owned())
     }
 
-    pub(super) fn unknown_upstream(name: &UpstreamName) -> Self {
+    pub(crate) fn unknown_upstream(name: &UpstreamName) -> Self {
         let message = format!(
             "upstream {name} is not registered: see `turnstile upstreams list` or /v1/upstreams"
         );
         Self::not_found("UNKNOWN_UPSTREAM", &message)
     }
 
-    pub(super) fn not_waiting() -> Self {
+    pub(crate) fn not_waiting() -> Self {
         Self::not_found(
             "NOT_WAITING",
             "no request with this id waits for this connection: it is unknown, was granted, or has \
@@ -257,7 +257,7 @@ impl Problem {
         )
     }
 
-    pub(super) fn from_admin_error(error: &AdminError) -> Self {
+    pub(crate) fn from_admin_error(error: &AdminError) -> Self {
         match error {
             AdminError::TooManyPatterns { max } => Self::bound_reached("limit patterns", *max),
             AdminError::TooManyClients { max } => Self::bound_reached("allocation clients", *max),
@@ -273,18 +273,18 @@ impl Problem {
         }
     }
 
-    pub(super) fn request_id_in_use() -> Self {
+    pub(crate) fn request_id_in_use() -> Self {
         let message = "a request with this id is already open in this session";
         Self::new(ProblemKind::AlreadyExists, "REQUEST_ID_IN_USE", message.to_owned())
     }
 
-    pub(super) fn no_fault_injection() -> Self {
+    pub(crate) fn no_fault_injection() -> Self {
         let message = "fault injection is not enabled at this node (enable_fault_injection)";
         Self::new(ProblemKind::Unimplemented, "FAULT_INJECTION_DISABLED", message.to_owned())
     }
 
     /// The node is not part of a cluster.
-    pub(super) fn no_peers(error: &dyn Error) -> Self {
+    pub(crate) fn no_peers(error: &dyn Error) -> Self {
         Self::new(ProblemKind::Precondition, "NO_PEERS", error.to_string())
             .with_field("nodes".to_owned())
     }

@@ -1,0 +1,105 @@
+//! A slot that this node holds for a caller in another process, or for a request of the gateway.
+
+use std::future::poll_fn;
+use std::pin::pin;
+use std::task::Poll;
+use std::time::Duration;
+
+use crate::client::PermitRef;
+use crate::clock::Clock;
+use crate::engine::grant::{CallReport, Grant, NodeId, RequestId};
+use crate::router::RoutedGrant;
+
+/// A granted slot. Dropping it ends the request, and the slot stays used.
+#[derive(Debug)]
+#[must_use = "dropping a permit uses up its slot"]
+pub(crate) struct HeldPermit {
+    routed: RoutedGrant,
+    clock: Clock,
+}
+
+impl HeldPermit {
+    pub(super) const fn new(routed: RoutedGrant, clock: Clock) -> Self {
+        Self { routed, clock }
+    }
+
+    pub(crate) const fn grant(&self) -> &Grant {
+        self.routed.slot.grant()
+    }
+
+    /// The id of the request that was granted.
+    pub(crate) const fn request(&self) -> RequestId {
+        self.routed.slot.request()
+    }
+
+    /// How long the request waited.
+    pub(crate) const fn waited(&self) -> Duration {
+        self.routed.waited
+    }
+
+    /// The time since the charge was proposed.
+    pub(crate) fn age(&self) -> Duration {
+        self.clock.now().saturating_since(self.grant().proposed_at)
+    }
+
+    /// The node that owns the connection, if it is another one.
+    pub(crate) fn remote_owner(&self) -> Option<NodeId> {
+        self.routed.slot.remote_owner()
+    }
+
+    /// A reference to the grant, which outlives the permit.
+    pub(crate) fn permit_ref(&self) -> PermitRef {
+        PermitRef::of(&self.routed.slot)
+    }
+
+    /// How soon the call must start. `None` if its limits accept any delay.
+    pub(crate) fn start_within(&self) -> Option<Duration> {
+        let delivery = self.grant().charge.delivery;
+        (!delivery.is_zero()).then(|| delivery.saturating_sub(self.age()))
+    }
+
+    /// Makes the slot count as if the call started `longest` from now, or at the delivery bound if
+    /// that is earlier. For callers that cannot report the start.
+    ///
+    /// Returns how soon the call must start. `None` if the limits accept any delay.
+    pub(crate) fn start_within_at_most(&mut self, longest: Duration) -> Option<Duration> {
+        let within = self.start_within()?.min(longest);
+        self.report(CallReport::started_at(self.age() + within));
+        Some(within)
+    }
+
+    /// Reports the start of the call. Only the first report counts.
+    pub(crate) fn report(&mut self, report: CallReport) {
+        self.routed.slot.report_start(report);
+    }
+
+    /// Runs a call on a connection that is open already. Its start is the end of its first poll,
+    /// when it has been written.
+    pub(crate) async fn run<F: Future>(mut self, call: F) -> F::Output {
+        let mut call = pin!(call);
+        let first = poll_fn(|context| Poll::Ready(call.as_mut().poll(context)));
+        if let Poll::Ready(output) = first.await {
+            return output;
+        }
+        self.report(CallReport::started_at(self.age()));
+        call.await
+    }
+
+    /// Ends the request and returns its slot, because no call was started.
+    pub(crate) fn give_back(mut self) {
+        self.routed.slot.give_back();
+    }
+
+    /// Drops a grant that arrived too late. The same call is about to be sent again, and its owner
+    /// then takes the slot back.
+    pub(crate) fn discard(mut self) {
+        self.routed.slot.end();
+    }
+}
+
+/// A call whose start was not reported has started before this, if at all.
+impl Drop for HeldPermit {
+    fn drop(&mut self) {
+        self.report(CallReport::started_at(self.age()));
+    }
+}

@@ -1,0 +1,15 @@
+//! What the API and the gateway share: the slots of their node, and the errors that callers get.
+//!
+//! Must not: know a route, a gRPC service or an upstream.
+
+mod held_permit;
+mod http_error;
+mod problem;
+mod slots;
+
+pub(crate) use self::held_permit::HeldPermit;
+pub(crate) use self::http_error::HttpError;
+#[cfg(feature = "cli")]
+pub(crate) use self::http_error::not_now_json;
+pub(crate) use self::problem::{AcquireField, Problem, ProblemKind};
+pub(crate) use self::slots::Slots;
