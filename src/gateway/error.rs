@@ -6,8 +6,8 @@ use axum::http::StatusCode;
 use thiserror::Error;
 
 use super::batch::CallFailure;
-use super::body::BodyError;
 use super::client::ConnectError;
+use super::request::body::BodyError;
 use crate::client::AcquireError;
 use crate::serving::{HttpError, Problem};
 use crate::wire::fields::BadField;

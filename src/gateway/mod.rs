@@ -17,34 +17,17 @@
 //! Must not: change requests and responses, except for headers that concern the gateway, links to
 //! the upstream, and the bodies that it merges.
 
-mod address;
-mod answer;
 mod batch;
-mod body;
 mod call;
 mod client;
 mod config;
-mod connection;
-mod definition;
-mod early;
 mod error;
-#[cfg(test)]
-mod example;
-mod headers;
-mod json;
-mod links;
-mod options;
-mod places;
-mod queue;
 mod record;
-mod registry;
-mod relay;
-mod retry;
-mod route;
-mod settlement;
-mod target;
+mod request;
+mod response;
 mod tokens;
 mod upstream;
+mod waiting;
 
 use std::sync::Arc;
 
@@ -57,30 +40,31 @@ use tokio::sync::watch;
 use self::batch::Batches;
 #[cfg(feature = "cli")]
 pub(crate) use self::batch::Format;
-use self::body::BufferBudget;
 use self::call::Call;
 use self::client::Pool;
 pub use self::config::GatewayConfig;
 #[cfg(feature = "cli")]
 pub(crate) use self::config::normalize_host;
-#[cfg(feature = "cli")]
-pub(crate) use self::definition::parse_upstream;
-pub(crate) use self::definition::{encode_upstream, to_upstream};
 use self::error::GatewayError;
-pub(crate) use self::json::{
-    JsonNamedUpstream, JsonUpstream, JsonUpstreamSet, JsonUpstreams, json_field,
-};
-pub(crate) use self::options::{ANSWER_WITHIN, seconds as header_seconds};
-use self::places::Places;
-use self::queue::Queue;
 pub(crate) use self::record::OpenRequests;
 use self::record::{GatewayMetrics, Outcome, Record};
-pub(crate) use self::registry::Upstreams;
-pub(crate) use self::route::PREFIX;
-use self::route::Route;
+use self::request::body::BufferBudget;
+pub(crate) use self::request::options::{ANSWER_WITHIN, seconds as header_seconds};
+pub(crate) use self::request::route::PREFIX;
+use self::request::route::Route;
+use self::response::early;
 #[cfg(feature = "cli")]
-pub(crate) use self::target::parse_url;
+pub(crate) use self::upstream::definition::parse_upstream;
+pub(crate) use self::upstream::definition::{encode_upstream, to_upstream};
+pub(crate) use self::upstream::json::{
+    JsonNamedUpstream, JsonUpstream, JsonUpstreamSet, JsonUpstreams, json_field,
+};
+pub(crate) use self::upstream::registry::Upstreams;
+#[cfg(feature = "cli")]
+pub(crate) use self::upstream::target::parse_url;
 pub(crate) use self::upstream::{ConnectionPart, TokenAccounting, Upstream};
+use self::waiting::places::Places;
+use self::waiting::queue::Queue;
 use crate::clock::Clock;
 use crate::peers::Relay;
 use crate::serving::Slots;

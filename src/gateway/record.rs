@@ -8,7 +8,7 @@ use axum::body::Bytes;
 use axum::http::{Method, StatusCode};
 use metrics::{Counter, Histogram};
 
-use super::settlement::Settlement;
+use super::tokens::settlement::Settlement;
 use crate::clock::Clock;
 use crate::engine::key::ConnectionKey;
 use crate::engine::time::Timestamp;

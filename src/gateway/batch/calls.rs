@@ -17,10 +17,10 @@ use super::parts::{Parts, Pieces, Request};
 use super::queue::{Group, Position};
 use super::{Answer, Member, MergedRequest, Part, QueueKey};
 use crate::clock;
-use crate::gateway::body::{RequestBody, Reservation};
 use crate::gateway::call::Slot;
 use crate::gateway::client::PooledConnection;
-use crate::gateway::headers::clean_response;
+use crate::gateway::request::body::{RequestBody, Reservation};
+use crate::gateway::request::headers::clean_response;
 use crate::gateway::{Gateway, Upstream};
 
 /// The longest bodies that are merged or split on a thread that serves, in bytes together.

@@ -8,11 +8,11 @@ use axum::http::{HeaderMap, StatusCode, header};
 
 use super::QueueKey;
 use super::batcher::{BadBody, CallFailure};
-use crate::gateway::answer::ReadError;
-use crate::gateway::body::Reservation;
 use crate::gateway::call::{Call, Sent, Slot};
 use crate::gateway::client::PooledConnection;
-use crate::gateway::retry::{self, RefusedCall};
+use crate::gateway::request::body::Reservation;
+use crate::gateway::response::answer::ReadError;
+use crate::gateway::response::retry::{self, RefusedCall};
 use crate::gateway::{Gateway, GatewayError};
 use crate::spelling::without_mark;
 

@@ -31,6 +31,7 @@ mod json_array;
 mod object;
 mod parts;
 mod queue;
+pub(super) mod relay;
 mod trapi;
 
 use std::collections::HashMap;
@@ -49,8 +50,8 @@ use self::grouping::{Groups, KnownHabits};
 pub(crate) use self::json::JsonBatching;
 use self::parts::Pieces;
 use self::queue::{GroupQueue, Position};
-use super::body::Reservation;
 use super::call::Call;
+use super::request::body::Reservation;
 use super::{Gateway, GatewayError};
 use crate::clock;
 use crate::engine::key::ConnectionKey;

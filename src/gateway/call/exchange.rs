@@ -11,13 +11,13 @@ use axum::response::Response;
 use super::Call;
 use crate::client::{AcquireError, PermitRef};
 use crate::clock;
-use crate::gateway::answer::Answer;
-use crate::gateway::body::BodyError;
 use crate::gateway::client::{Origin, PooledConnection, SendError};
-use crate::gateway::queue::{Turns, Wanted};
 use crate::gateway::record::{Outcome, Record};
-use crate::gateway::retry::{self, RefusedCall};
-use crate::gateway::settlement::Settlement;
+use crate::gateway::request::body::BodyError;
+use crate::gateway::response::answer::Answer;
+use crate::gateway::response::retry::{self, RefusedCall};
+use crate::gateway::tokens::settlement::Settlement;
+use crate::gateway::waiting::queue::{Turns, Wanted};
 use crate::gateway::{Gateway, GatewayError};
 use crate::serving::HeldPermit;
 

@@ -8,11 +8,11 @@ use axum::http::{StatusCode, Uri};
 use axum::response::Response;
 
 use super::Call;
-use crate::gateway::answer::Answer;
-use crate::gateway::headers::clean_response;
-use crate::gateway::links::Links;
 use crate::gateway::record::Record;
-use crate::gateway::route::PREFIX;
+use crate::gateway::request::headers::clean_response;
+use crate::gateway::request::route::PREFIX;
+use crate::gateway::response::answer::Answer;
+use crate::gateway::response::links::Links;
 use crate::wire::throttle::ClientRequestId;
 
 const REQUEST_ID: HeaderName = HeaderName::from_static("turnstile-request-id");

@@ -14,9 +14,9 @@ use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 
 use super::Origin;
+use super::address::is_public;
 use crate::clock;
 use crate::discovery::HostResolver;
-use crate::gateway::address::is_public;
 use crate::security::{crypto_provider, system_roots};
 
 /// How long it may take to open a connection: name, TCP and TLS together.

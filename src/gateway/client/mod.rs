@@ -6,6 +6,7 @@
 //! hyper-util's client opens connections by itself while it sends a request. Here, a request needs
 //! a connection before it uses its slot.
 
+pub(super) mod address;
 mod connect;
 mod origin;
 mod pool;

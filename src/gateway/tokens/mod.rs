@@ -7,6 +7,7 @@
 mod json;
 mod model;
 mod request;
+pub(super) mod settlement;
 mod usage;
 
 #[cfg(test)]

@@ -1,5 +1,12 @@
 //! The definition of an upstream: where requests go, and how they are limited.
 
+pub(super) mod definition;
+#[cfg(test)]
+pub(super) mod example;
+pub(super) mod json;
+pub(super) mod registry;
+pub(super) mod target;
+
 use std::fmt;
 use std::time::Duration;
 

@@ -12,11 +12,11 @@ use http_body_util::BodyExt as _;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use tonic::Status;
 
-use super::Gateway;
-use super::call::Call;
-use super::headers::HOP;
-use super::options::ANSWER_WITHIN;
-use super::route::PREFIX;
+use crate::gateway::Gateway;
+use crate::gateway::call::Call;
+use crate::gateway::request::headers::HOP;
+use crate::gateway::request::options::ANSWER_WITHIN;
+use crate::gateway::request::route::PREFIX;
 use crate::listener::wait_for_drain;
 use crate::peers::RelayService;
 use crate::serving::HttpError;
@@ -25,12 +25,12 @@ use crate::wire::v1;
 /// Marks a request that comes from another node, and stays here. No header, because clients could
 /// send it.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Relayed;
+pub(in crate::gateway) struct Relayed;
 
 impl Call {
     /// Has the owner of the connection answer this request. Returns `None` if that is this node, or
     /// cannot answer. Then the request is merged here.
-    pub(super) fn relay(
+    pub(in crate::gateway) fn relay(
         &self,
         upstream: &str,
     ) -> impl Future<Output = Option<Response>> + Send + use<> {

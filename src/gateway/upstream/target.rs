@@ -5,8 +5,8 @@ use std::net::IpAddr;
 use thiserror::Error;
 use url::Url;
 
-use super::GatewayConfig;
-use super::address::is_public;
+use crate::gateway::GatewayConfig;
+use crate::gateway::client::address::is_public;
 
 const MAX_URL_BYTES: usize = 2_048;
 

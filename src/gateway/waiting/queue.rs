@@ -11,9 +11,7 @@ use std::time::Duration;
 use metrics::Gauge;
 use tokio::sync::{Semaphore, SemaphorePermit, watch};
 
-use super::error::GatewayError;
 use super::places::{Identity, KEPT_FOR, Place, Places};
-use super::{Upstream, Upstreams};
 use crate::client::{AcquireError, Connection, MAX_PAUSE, PermitRef, ReconcileError};
 use crate::clock::{self, Clock};
 use crate::engine::acquire_request::AcquireRequest;
@@ -23,6 +21,8 @@ use crate::engine::key::ConnectionKey;
 use crate::engine::rate::Niceness;
 use crate::engine::throttle::Patience;
 use crate::engine::time::Timestamp;
+use crate::gateway::error::GatewayError;
+use crate::gateway::{Upstream, Upstreams};
 use crate::listener::wait_for_drain;
 use crate::serving::{HeldPermit, Slots};
 use crate::spelling::printable;
@@ -39,7 +39,7 @@ type Acquiring = Pin<Box<dyn Future<Output = Result<HeldPermit, AcquireError>> +
 
 /// The queues of all connections, as the gateway uses them.
 #[derive(Debug)]
-pub(super) struct Queue {
+pub(in crate::gateway) struct Queue {
     slots: Slots,
     upstreams: Upstreams,
     clock: Clock,
@@ -53,7 +53,7 @@ pub(super) struct Queue {
 
 /// What a request waits for.
 #[derive(Debug, Clone)]
-pub(super) struct Wanted {
+pub(in crate::gateway) struct Wanted {
     pub connection: Connection,
     tokens: TokenEstimate,
     /// The name of the upstream.
@@ -64,7 +64,7 @@ pub(super) struct Wanted {
 }
 
 impl Wanted {
-    pub(super) fn new(
+    pub(in crate::gateway) fn new(
         key: ConnectionKey,
         (name, upstream): (&str, &Upstream),
         niceness: Niceness,
@@ -99,7 +99,7 @@ impl Wanted {
 
 /// The waits of one request. It has several if its upstream refuses it.
 #[derive(Debug)]
-pub(super) struct Turns {
+pub(in crate::gateway) struct Turns {
     place: Place,
     /// `None` if the request cannot come back, because its body was not read.
     identity: Option<Identity>,
@@ -121,7 +121,7 @@ struct Waiter<'a> {
 
 impl Queue {
     /// At most `max_waiting` requests wait.
-    pub(super) fn new(
+    pub(in crate::gateway) fn new(
         slots: Slots,
         upstreams: Upstreams,
         clock: Clock,
@@ -136,7 +136,7 @@ impl Queue {
 
     /// Returns the turns of a new request. If an equal one has left the queue, this one takes its
     /// place.
-    pub(super) fn turns(
+    pub(in crate::gateway) fn turns(
         &self,
         id: Option<RequestId>,
         identity: Option<Identity>,
@@ -154,7 +154,7 @@ impl Queue {
 
     /// Returns the turns of a request that was counted by [`Queue::enter`] at `began_at`, and may
     /// still wait for `left`.
-    pub(super) fn turns_since(&self, began_at: Timestamp, left: Duration) -> Turns {
+    pub(in crate::gateway) fn turns_since(&self, began_at: Timestamp, left: Duration) -> Turns {
         let mut turns = self.turns(None, None, left);
         turns.place.began_at = Some(began_at);
         turns.is_counted = true;
@@ -166,7 +166,7 @@ impl Queue {
     /// # Errors
     /// When too many requests wait, the request is refused or waits for too long, or the server
     /// stops.
-    pub(super) async fn wait(
+    pub(in crate::gateway) async fn wait(
         &self,
         wanted: &Wanted,
         turns: &mut Turns,
@@ -194,7 +194,7 @@ impl Queue {
     }
 
     /// Pauses a connection for the whole cluster.
-    pub(super) async fn pause(&self, wanted: &Wanted, pause: Duration) {
+    pub(in crate::gateway) async fn pause(&self, wanted: &Wanted, pause: Duration) {
         let pause = pause.min(MAX_PAUSE);
         let key = wanted.connection.key();
         let pausing = Box::pin(async { self.slots.throttler().penalize(key, pause).await });
@@ -202,13 +202,13 @@ impl Queue {
     }
 
     /// Returns the slot of a request that was not sent.
-    pub(super) async fn give_back(&self, permit: &PermitRef) {
+    pub(in crate::gateway) async fn give_back(&self, permit: &PermitRef) {
         let returning = Box::pin(self.slots.give_back(permit));
         self.commit("return a slot", &permit.key, returning).await;
     }
 
     /// Replaces the estimated cost of a call by its actual cost.
-    pub(super) async fn reconcile(&self, permit: &PermitRef, actual: Cost) {
+    pub(in crate::gateway) async fn reconcile(&self, permit: &PermitRef, actual: Cost) {
         // The window may have ended.
         let reconciling = Box::pin(async {
             match self.slots.reconcile(permit, actual).await {
@@ -305,7 +305,7 @@ impl Queue {
     }
 
     /// Becomes true when the server stops.
-    pub(super) fn draining(&self) -> watch::Receiver<bool> {
+    pub(in crate::gateway) fn draining(&self) -> watch::Receiver<bool> {
         self.draining.clone()
     }
 
@@ -313,7 +313,7 @@ impl Queue {
     ///
     /// # Errors
     /// When too many requests wait.
-    pub(super) fn enter(&self) -> Result<Waiting<'_>, GatewayError> {
+    pub(in crate::gateway) fn enter(&self) -> Result<Waiting<'_>, GatewayError> {
         let permit = self.waiting.try_acquire();
         let permit = permit.map_err(|_| GatewayError::TooManyWaiting { max: self.max_waiting })?;
         self.gauge.increment(1.0);
@@ -330,7 +330,7 @@ enum End {
 }
 
 /// Counts a waiting request.
-pub(super) struct Waiting<'a> {
+pub(in crate::gateway) struct Waiting<'a> {
     _permit: SemaphorePermit<'a>,
     gauge: &'a Gauge,
 }
@@ -343,13 +343,13 @@ impl Drop for Waiting<'_> {
 
 impl Turns {
     /// Prepares the wait for another slot, after one was used. The request keeps its age.
-    pub(super) fn begin_again(&mut self) {
+    pub(in crate::gateway) fn begin_again(&mut self) {
         self.place.id = RequestId::random();
         self.place.attempt = Attempt::new(rand::random());
     }
 
     /// The id with which the request waits.
-    pub(super) const fn id(&self) -> RequestId {
+    pub(in crate::gateway) const fn id(&self) -> RequestId {
         self.place.id
     }
 }

@@ -2,7 +2,7 @@
 
 use axum::http::{HeaderMap, header};
 
-use super::upstream::{ConnectionPart, Upstream};
+use crate::gateway::upstream::{ConnectionPart, Upstream};
 use crate::wire::fields::BadField;
 
 /// Stands for a part that a request does not have.
@@ -40,7 +40,7 @@ const SECRET_NAMES: [&str; 11] = [
 ///
 /// # Errors
 /// If a header that names the connection is not text.
-pub(super) fn connection_name(
+pub(in crate::gateway) fn connection_name(
     name: &str,
     upstream: &Upstream,
     headers: &HeaderMap,
@@ -96,7 +96,7 @@ fn parameter(query: &str, name: &str) -> Option<Vec<u8>> {
 }
 
 /// Returns the credential of a request, without its scheme.
-pub(super) fn credential(headers: &HeaderMap) -> Option<&[u8]> {
+pub(in crate::gateway) fn credential(headers: &HeaderMap) -> Option<&[u8]> {
     let authorization = headers.get(header::AUTHORIZATION).map(|value| {
         let value = value.as_bytes();
         let scheme = value.iter().position(|byte| *byte == b' ').unwrap_or_default();
@@ -116,8 +116,8 @@ fn hash_of(upstream: &Upstream, secret: &[u8]) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::super::example::upstream;
     use super::*;
+    use crate::gateway::upstream::example::upstream;
 
     fn name(limit_by: &[ConnectionPart], headers: &[(&'static str, &str)]) -> String {
         let upstream = Upstream { limit_by: limit_by.to_vec(), ..upstream("https://api.example") };

@@ -16,8 +16,8 @@ use http_body_util::{BodyExt as _, Limited, StreamBody};
 use hyper::body::Frame;
 use serde_json::{Value, json};
 
-use super::GatewayError;
 use crate::clock;
+use crate::gateway::GatewayError;
 use crate::serving::HttpError;
 
 /// A comment, which clients ignore.
@@ -28,20 +28,20 @@ const MAX_ERROR_BYTES: usize = 64 * 1024;
 
 /// When comments are sent.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Timing {
+pub(in crate::gateway) struct Timing {
     pub first: Duration,
     pub interval: Duration,
 }
 
 impl Timing {
     /// Shorter than the idle timeouts of clients and of proxies in between.
-    pub(super) const USUAL: Self =
+    pub(in crate::gateway) const USUAL: Self =
         Self { first: Duration::from_secs(15), interval: Duration::from_secs(10) };
 }
 
 /// How a platform formats errors in a stream.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum ErrorFormat {
+pub(in crate::gateway) enum ErrorFormat {
     /// `data: {"error": …}`
     Data,
     /// `event: error`, as Anthropic does.
@@ -49,7 +49,7 @@ pub(super) enum ErrorFormat {
 }
 
 impl ErrorFormat {
-    pub(super) fn of(path: &str) -> Self {
+    pub(in crate::gateway) fn of(path: &str) -> Self {
         if path.ends_with("/messages") { Self::Event } else { Self::Data }
     }
 
@@ -70,7 +70,7 @@ type Answering = Pin<Box<dyn Future<Output = Result<Response, GatewayError>> + S
 ///
 /// # Errors
 /// Those of `answering`, if they come early enough.
-pub(super) async fn respond(
+pub(in crate::gateway) async fn respond(
     mut answering: Answering,
     format: ErrorFormat,
     timing: Timing,

@@ -14,10 +14,10 @@ use axum::http::response::Parts;
 use http_body_util::BodyExt as _;
 use hyper::body::{Body as HttpBody, Frame, Incoming, SizeHint};
 
-use super::body::{Reservation, byte_count};
-use super::client::PooledConnection;
-use super::record::{Outcome, Record};
 use crate::clock;
+use crate::gateway::client::PooledConnection;
+use crate::gateway::record::{Outcome, Record};
+use crate::gateway::request::body::{Reservation, byte_count};
 
 /// How much of a refusal is read to learn its reason, and how long that may take.
 const MAX_PEEKED_BYTES: usize = 64 * 1024;
@@ -25,7 +25,7 @@ const PEEK_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Why the whole body of an answer was not read.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum ReadError {
+pub(in crate::gateway) enum ReadError {
     #[error("breaks off: {0}")]
     BrokenOff(#[from] hyper::Error),
     #[error("is too large: {0}")]
@@ -34,7 +34,7 @@ pub(super) enum ReadError {
 
 /// An answer whose body was not passed on yet.
 #[derive(Debug)]
-pub(super) struct Answer {
+pub(in crate::gateway) struct Answer {
     pub head: Parts,
     /// The beginning of the body, if it was read.
     pub start: Bytes,
@@ -49,13 +49,17 @@ struct Rest {
 }
 
 impl Answer {
-    pub(super) const fn new(head: Parts, body: Incoming, connection: PooledConnection) -> Self {
+    pub(in crate::gateway) const fn new(
+        head: Parts,
+        body: Incoming,
+        connection: PooledConnection,
+    ) -> Self {
         Self { head, start: Bytes::new(), rest: Some(Rest { body, connection }) }
     }
 
     /// Reads the beginning of the body into [`Answer::start`]. If that fails, the client will
     /// notice.
-    pub(super) async fn peek(&mut self) {
+    pub(in crate::gateway) async fn peek(&mut self) {
         let Some(rest) = &mut self.rest else { return };
         let mut start = Vec::new();
         let reading = async {
@@ -79,7 +83,7 @@ impl Answer {
     ///
     /// # Errors
     /// Says why it is not complete.
-    pub(super) async fn read(
+    pub(in crate::gateway) async fn read(
         mut self,
         max_bytes: u64,
         mut memory: Reservation,
@@ -109,14 +113,18 @@ impl Answer {
     }
 
     /// Returns the body for the client. It breaks off if the upstream is silent for `idle_timeout`.
-    pub(super) fn into_body(self, idle_timeout: Duration, record: Box<Record>) -> AnswerBody {
+    pub(in crate::gateway) fn into_body(
+        self,
+        idle_timeout: Duration,
+        record: Box<Record>,
+    ) -> AnswerBody {
         let start = Some(self.start).filter(|start| !start.is_empty());
         AnswerBody { start, rest: self.rest, idle_timeout, silence: None, record }
     }
 }
 
 /// The body of an answer on its way to the client.
-pub(super) struct AnswerBody {
+pub(in crate::gateway) struct AnswerBody {
     start: Option<Bytes>,
     /// `None` when the whole body has arrived.
     rest: Option<Rest>,

@@ -14,7 +14,7 @@ const FINAL_CODES: [&str; 2] = ["insufficient_quota", "enforced_spend_limit_reac
 
 /// A refused request.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct RefusedCall<'a> {
+pub(in crate::gateway) struct RefusedCall<'a> {
     pub method: &'a Method,
     /// The headers of the request.
     pub headers: &'a HeaderMap,
@@ -24,7 +24,7 @@ pub(super) struct RefusedCall<'a> {
 
 /// What follows from a refusal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Consequence {
+pub(in crate::gateway) struct Consequence {
     /// How long the connection pauses.
     pub pause: Option<Duration>,
     /// Whether the request may be sent again after the pause.
@@ -34,13 +34,13 @@ pub(super) struct Consequence {
 }
 
 /// Whether a response refuses its request because of a rate.
-pub(super) fn is_refusal(status: StatusCode, headers: &HeaderMap) -> bool {
+pub(in crate::gateway) fn is_refusal(status: StatusCode, headers: &HeaderMap) -> bool {
     status == StatusCode::TOO_MANY_REQUESTS
         || (status == StatusCode::SERVICE_UNAVAILABLE && retry_after(headers).is_some())
 }
 
 /// Decides what follows from a refusal. `body` is the beginning of its body.
-pub(super) fn consequence(
+pub(in crate::gateway) fn consequence(
     status: StatusCode,
     headers: &HeaderMap,
     body: &[u8],

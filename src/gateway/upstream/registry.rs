@@ -9,13 +9,13 @@ use std::sync::Arc;
 use parking_lot::RwLock;
 use tokio::sync::watch;
 
-use super::Upstream;
 use super::definition::decode_upstream;
 use crate::admin::Admin;
 use crate::engine::ledger::{
     MAX_UPSTREAMS, RegisteredUpstream, RegisteredUpstreams, UpstreamDefinition, UpstreamName,
 };
 use crate::engine::rate::Limits;
+use crate::gateway::Upstream;
 
 /// The upstreams that are registered in the cluster. Cheap to clone.
 #[derive(Debug, Clone)]
@@ -65,7 +65,7 @@ impl Upstreams {
     }
 
     /// Waits until the upstream with this name has other limits than these, and returns them.
-    pub(super) async fn other_limits(&self, name: &str, known: &Limits) -> Limits {
+    pub(in crate::gateway) async fn other_limits(&self, name: &str, known: &Limits) -> Limits {
         let mut registered = self.registered.clone();
         loop {
             registered.mark_unchanged();

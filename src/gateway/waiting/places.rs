@@ -18,19 +18,19 @@ use parking_lot::Mutex;
 use tokio::runtime::Handle;
 use tokio::task::JoinSet;
 
-use super::connection::credential;
 use crate::client::{AcquireError, Connection};
 use crate::clock;
 use crate::engine::grant::{Attempt, RequestId};
 use crate::engine::time::Timestamp;
+use crate::gateway::request::connection::credential;
 use crate::serving::HeldPermit;
 
 /// How long a place is kept.
-pub(super) const KEPT_FOR: Duration = Duration::from_secs(10);
+pub(in crate::gateway) const KEPT_FOR: Duration = Duration::from_secs(10);
 
 /// A position in the queue of a connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Place {
+pub(in crate::gateway) struct Place {
     pub id: RequestId,
     pub attempt: Option<Attempt>,
     /// When the request was first queued. `None` if it was not queued yet.
@@ -39,14 +39,14 @@ pub(super) struct Place {
 
 /// What makes two requests equal: everything but the headers that differ between retries.
 #[derive(Debug, Clone)]
-pub(super) struct Identity {
+pub(in crate::gateway) struct Identity {
     head: u64,
     body: Bytes,
 }
 
 /// The places of all requests that have left the queues of this node.
 #[derive(Debug)]
-pub(super) struct Places {
+pub(in crate::gateway) struct Places {
     hasher: FixedState,
     max: usize,
     kept: Mutex<Kept>,
@@ -64,13 +64,13 @@ struct Kept {
 
 impl Places {
     /// Keeps at most `max` places.
-    pub(super) fn new(max: usize) -> Arc<Self> {
+    pub(in crate::gateway) fn new(max: usize) -> Arc<Self> {
         let hasher = FixedState::with_seed(rand::random());
         Arc::new(Self { hasher, max, kept: Mutex::default(), runtime: Handle::current() })
     }
 
     /// Returns the identity of a request for `connection`.
-    pub(super) fn identify(
+    pub(in crate::gateway) fn identify(
         &self,
         connection: &Connection,
         method: &Method,
@@ -85,7 +85,7 @@ impl Places {
     }
 
     /// Takes the oldest place of an equal request.
-    pub(super) fn take(&self, identity: &Identity) -> Option<Place> {
+    pub(in crate::gateway) fn take(&self, identity: &Identity) -> Option<Place> {
         if self.kept.lock().count == 0 {
             return None;
         }
@@ -99,7 +99,7 @@ impl Places {
 
     /// Keeps a place. `waiting` is the acquire that has the place now, and `stand_in` the one that
     /// takes it over.
-    pub(super) fn keep(
+    pub(in crate::gateway) fn keep(
         self: &Arc<Self>,
         identity: &Identity,
         place: Place,

@@ -13,7 +13,7 @@ pub(crate) const PREFIX: &str = "/proxy/";
 
 /// The parts of a request's path.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Route {
+pub(in crate::gateway) struct Route {
     /// The name of the upstream.
     pub upstream: String,
     /// The connection that the client has named.
@@ -30,7 +30,7 @@ impl Route {
     ///
     /// # Errors
     /// Names the invalid part.
-    pub(super) fn parse(uri: &Uri) -> Result<Self, BadField> {
+    pub(in crate::gateway) fn parse(uri: &Uri) -> Result<Self, BadField> {
         let path = uri.path().strip_prefix(PREFIX).unwrap_or_default();
         let (segment, rest) = path.split_at(path.find('/').unwrap_or(path.len()));
         let text = decode("path", segment)?;
@@ -70,7 +70,7 @@ fn decode<'a>(field: &str, text: &'a str) -> Result<Cow<'a, str>, BadField> {
 ///
 /// # Errors
 /// If it is not a whole number of 32 bits.
-pub(super) fn parse_niceness(field: &str, text: &str) -> Result<Niceness, BadField> {
+pub(in crate::gateway) fn parse_niceness(field: &str, text: &str) -> Result<Niceness, BadField> {
     let is_number = !text.is_empty() && text.bytes().all(|digit| digit.is_ascii_digit());
     let number = text.parse().ok().filter(|_| is_number);
     number.map(Niceness::new).ok_or_else(|| {

@@ -4,13 +4,13 @@ use std::sync::Arc;
 
 use axum::http::HeaderMap;
 
-use super::tokens::{Usage, UsageReader};
-use super::{Gateway, TokenAccounting};
+use super::{Usage, UsageReader};
 use crate::client::PermitRef;
+use crate::gateway::{Gateway, TokenAccounting};
 
 /// A call that was charged an estimate. When it is dropped, the usage so far is settled.
 #[derive(Debug)]
-pub(super) struct Settlement {
+pub(in crate::gateway) struct Settlement {
     gateway: Arc<Gateway>,
     permit: PermitRef,
     accounting: TokenAccounting,
@@ -19,7 +19,7 @@ pub(super) struct Settlement {
 
 impl Settlement {
     /// Begins with the headers of a response.
-    pub(super) fn new(
+    pub(in crate::gateway) fn new(
         gateway: &Arc<Gateway>,
         permit: PermitRef,
         accounting: TokenAccounting,
@@ -30,12 +30,12 @@ impl Settlement {
     }
 
     /// Reads the next part of the response.
-    pub(super) fn push(&mut self, part: &[u8]) {
+    pub(in crate::gateway) fn push(&mut self, part: &[u8]) {
         self.reader.push(part);
     }
 
     /// The tokens that the response has reported so far.
-    pub(super) fn usage(&self) -> Usage {
+    pub(in crate::gateway) fn usage(&self) -> Usage {
         self.reader.usage()
     }
 }

@@ -6,7 +6,7 @@
 use axum::http::header::{self, HeaderMap, HeaderName, HeaderValue};
 
 /// Marks requests to hosts that could be a gateway themselves.
-pub(super) const HOP: HeaderName = HeaderName::from_static("turnstile-hop");
+pub(in crate::gateway) const HOP: HeaderName = HeaderName::from_static("turnstile-hop");
 
 /// Headers that concern one connection, besides those that `Connection` names and `Proxy-*`.
 const HOP_BY_HOP: [HeaderName; 4] = [
@@ -17,7 +17,7 @@ const HOP_BY_HOP: [HeaderName; 4] = [
 ];
 
 /// Removes the headers of a request that are not for the upstream.
-pub(super) fn clean_request(headers: &mut HeaderMap) {
+pub(in crate::gateway) fn clean_request(headers: &mut HeaderMap) {
     let accepts_trailers = list(headers, &header::TE).any(|coding| is(coding, "trailers"));
     remove_hop_by_hop(headers);
     // The gateway has answered it, or answers it when the body is sent.
@@ -38,7 +38,7 @@ pub(super) fn clean_request(headers: &mut HeaderMap) {
 
 /// Copies the values. They are parts of the connection's buffer, which would stay in memory for as
 /// long as the request waits.
-pub(super) fn detach(headers: &mut HeaderMap) {
+pub(in crate::gateway) fn detach(headers: &mut HeaderMap) {
     for value in headers.values_mut() {
         if let Ok(copy) = HeaderValue::from_bytes(value.as_bytes()) {
             *value = copy;
@@ -47,13 +47,13 @@ pub(super) fn detach(headers: &mut HeaderMap) {
 }
 
 /// Removes the headers of a response that concern only the connection to the upstream.
-pub(super) fn clean_response(headers: &mut HeaderMap) {
+pub(in crate::gateway) fn clean_response(headers: &mut HeaderMap) {
     remove_hop_by_hop(headers);
 }
 
 /// Whether the client wants another protocol on this connection, such as WebSocket. HTTP/2 is
 /// offered by some clients with every request, and needs no answer.
-pub(super) fn wants_upgrade(headers: &HeaderMap) -> bool {
+pub(in crate::gateway) fn wants_upgrade(headers: &HeaderMap) -> bool {
     list(headers, &header::CONNECTION).any(|name| is(name, "upgrade"))
         && list(headers, &header::UPGRADE).any(|protocol| !is(protocol, "h2c"))
 }

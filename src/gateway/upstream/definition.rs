@@ -10,14 +10,14 @@ use std::time::Duration;
 use axum::http::HeaderName;
 use prost::Message as _;
 
-use super::batch::Batching;
 use super::target::{check_target, parse_url};
-use super::{ConnectionPart, GatewayConfig, TokenAccounting, Upstream};
 use crate::engine::cost::Dimension;
 use crate::engine::invalid::InvalidInput;
 use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::{CredentialKey, RegisteredUpstream, UpstreamDefinition, UpstreamName};
 use crate::engine::rate::{Issuer, Limits, MAX_LIMITS, Niceness, RateLimit};
+use crate::gateway::batch::Batching;
+use crate::gateway::{ConnectionPart, GatewayConfig, TokenAccounting, Upstream};
 use crate::wire::fields::{BadField, parse_duration, parse_limit, to_duration, to_limits};
 use crate::wire::v1;
 
@@ -32,13 +32,13 @@ const MAX_OUTPUT_ESTIMATE: u32 = 1_000_000;
 const DAY: Duration = Duration::from_secs(86_400);
 
 /// The defaults of the fields that have a value in every upstream.
-pub(super) const OUTPUT_ESTIMATE: u32 = 1_000;
-pub(super) const NICENESS: Niceness = Niceness::new(3);
-pub(super) const MIN_NICENESS: Niceness = Niceness::URGENT;
-pub(super) const MAX_WAIT: Duration = Duration::from_secs(180);
-pub(super) const FIRST_BYTE: Duration = Duration::from_secs(600);
-pub(super) const IDLE: Duration = Duration::from_secs(300);
-pub(super) const MAX_BODY_BYTES: u64 = 512 << 20;
+pub(in crate::gateway) const OUTPUT_ESTIMATE: u32 = 1_000;
+pub(in crate::gateway) const NICENESS: Niceness = Niceness::new(3);
+pub(in crate::gateway) const MIN_NICENESS: Niceness = Niceness::URGENT;
+pub(in crate::gateway) const MAX_WAIT: Duration = Duration::from_secs(180);
+pub(in crate::gateway) const FIRST_BYTE: Duration = Duration::from_secs(600);
+pub(in crate::gateway) const IDLE: Duration = Duration::from_secs(300);
+pub(in crate::gateway) const MAX_BODY_BYTES: u64 = 512 << 20;
 
 /// Parses an upstream. Fields that are not set get their defaults.
 ///
@@ -69,7 +69,9 @@ pub(crate) fn encode_upstream(
 ///
 /// # Errors
 /// If a later release has defined it in a way that this one does not understand.
-pub(super) fn decode_upstream(registered: &RegisteredUpstream) -> Result<Upstream, BadField> {
+pub(in crate::gateway) fn decode_upstream(
+    registered: &RegisteredUpstream,
+) -> Result<Upstream, BadField> {
     let message = v1::Upstream::decode(registered.definition.as_bytes())
         .map_err(|error| BadField::new("upstream", error))?;
     parse(message, registered.credential_key).map(|(_, upstream)| upstream)
@@ -139,7 +141,7 @@ fn parse(
 }
 
 /// The limits that requests declare. Without any, an operator's limits and pauses still apply.
-pub(super) fn declared_limits(
+pub(in crate::gateway) fn declared_limits(
     name: &UpstreamName,
     limits: &[RateLimit],
 ) -> Result<Limits, InvalidInput> {

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
+use super::Upstream;
 use super::definition::declared_limits;
-use super::upstream::Upstream;
 use crate::engine::ledger::{CredentialKey, UpstreamName};
 use crate::engine::rate::Niceness;
 
 /// An upstream without limits, with the default of each field.
-pub(super) fn upstream(url: &str) -> Upstream {
+pub(in crate::gateway) fn upstream(url: &str) -> Upstream {
     Upstream {
         url: url.to_owned(),
         rate_limits: Vec::new(),

@@ -5,8 +5,8 @@ use std::time::Duration;
 use axum::http::HeaderMap;
 
 use super::route::parse_niceness;
-use super::upstream::Upstream;
 use crate::engine::rate::Niceness;
+use crate::gateway::upstream::Upstream;
 use crate::spelling::duration;
 use crate::wire::fields::BadField;
 use crate::wire::json::value::parse_seconds;
@@ -20,7 +20,7 @@ pub(crate) const ANSWER_WITHIN: &str = "turnstile-answer-within";
 
 /// The options of one request.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Options {
+pub(in crate::gateway) struct Options {
     pub niceness: Niceness,
     pub max_wait: Duration,
     pub answer_within: Option<Duration>,
@@ -32,7 +32,7 @@ impl Options {
     ///
     /// # Errors
     /// Names the invalid header.
-    pub(super) fn read(
+    pub(in crate::gateway) fn read(
         headers: &HeaderMap,
         by_path: Option<Niceness>,
         upstream: &Upstream,
@@ -84,8 +84,8 @@ fn urgency(headers: &HeaderMap) -> Option<Niceness> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::example::upstream;
     use super::*;
+    use crate::gateway::upstream::example::upstream;
 
     fn read(headers: &[(&'static str, &str)], by_path: Option<u32>) -> Result<Options, BadField> {
         let mut map = HeaderMap::new();

@@ -47,7 +47,7 @@ pub(crate) enum BodyError {
 
 /// Bounds the memory for the bodies of all requests.
 #[derive(Debug)]
-pub(super) struct BufferBudget {
+pub(in crate::gateway) struct BufferBudget {
     used: AtomicU64,
     max: u64,
     /// How long a client may take between two parts of a body.
@@ -57,14 +57,14 @@ pub(super) struct BufferBudget {
 
 /// Memory that a body takes from the budget. Dropping it returns the memory.
 #[derive(Debug)]
-pub(super) struct Reservation {
+pub(in crate::gateway) struct Reservation {
     budget: Arc<BufferBudget>,
     bytes: u64,
 }
 
 /// The body of a request.
 #[derive(Debug)]
-pub(super) enum RequestBody {
+pub(in crate::gateway) enum RequestBody {
     /// It was read, and can be sent several times.
     Whole { data: Bytes, trailers: Option<HeaderMap>, _reservation: Reservation },
     /// Only its beginning was read. It can be sent once.
@@ -76,7 +76,7 @@ pub(super) enum RequestBody {
 }
 
 impl BufferBudget {
-    pub(super) fn new(max: u64) -> Arc<Self> {
+    pub(in crate::gateway) fn new(max: u64) -> Arc<Self> {
         Arc::new(Self {
             used: AtomicU64::new(0),
             max,
@@ -86,25 +86,25 @@ impl BufferBudget {
     }
 
     /// How many bytes are left.
-    pub(super) fn room(&self) -> usize {
+    pub(in crate::gateway) fn room(&self) -> usize {
         let room = self.max.saturating_sub(self.used.load(Ordering::Relaxed));
         usize::try_from(room).unwrap_or(usize::MAX)
     }
 }
 
 impl Reservation {
-    pub(super) fn new(budget: &Arc<BufferBudget>) -> Self {
+    pub(in crate::gateway) fn new(budget: &Arc<BufferBudget>) -> Self {
         Self { budget: Arc::clone(budget), bytes: 0 }
     }
 
     /// Counts memory that is in use already, even beyond the budget.
-    pub(super) fn own(bytes: usize, budget: &Arc<BufferBudget>) -> Self {
+    pub(in crate::gateway) fn own(bytes: usize, budget: &Arc<BufferBudget>) -> Self {
         let mut reservation = Self::new(budget);
         drop(reservation.grow(u64::try_from(bytes).unwrap_or_default()));
         reservation
     }
 
-    pub(super) const fn bytes(&self) -> u64 {
+    pub(in crate::gateway) const fn bytes(&self) -> u64 {
         self.bytes
     }
 
@@ -112,7 +112,7 @@ impl Reservation {
     ///
     /// # Errors
     /// If the budget is used up. The memory counts anyway.
-    pub(super) fn grow(&mut self, bytes: u64) -> Result<(), BodyError> {
+    pub(in crate::gateway) fn grow(&mut self, bytes: u64) -> Result<(), BodyError> {
         let BufferBudget { used, max, gauge, .. } = &*self.budget;
         let before = used.fetch_add(bytes, Ordering::Relaxed);
         self.bytes += bytes;
@@ -135,7 +135,7 @@ impl RequestBody {
     ///
     /// # Errors
     /// If the body is larger than `max_bytes`, arrives too slowly, or exceeds the budget.
-    pub(super) async fn read(
+    pub(in crate::gateway) async fn read(
         mut body: Body,
         max_bytes: u64,
         budget: &Arc<BufferBudget>,
@@ -180,13 +180,13 @@ impl RequestBody {
     }
 
     /// A body that the gateway has made from others.
-    pub(super) fn own(data: Bytes, budget: &Arc<BufferBudget>) -> Self {
+    pub(in crate::gateway) fn own(data: Bytes, budget: &Arc<BufferBudget>) -> Self {
         let reservation = Reservation::own(data.len(), budget);
         Self::Whole { data, trailers: None, _reservation: reservation }
     }
 
     /// The body, if it was read.
-    pub(super) fn whole(&self) -> Option<&Bytes> {
+    pub(in crate::gateway) fn whole(&self) -> Option<&Bytes> {
         match self {
             Self::Whole { data, .. } => Some(data),
             Self::Begun { .. } | Self::Unsent(_) | Self::Sent => None,
@@ -194,12 +194,12 @@ impl RequestBody {
     }
 
     /// Whether it was read, and has no trailers, which another body could not carry.
-    pub(super) const fn is_plain(&self) -> bool {
+    pub(in crate::gateway) const fn is_plain(&self) -> bool {
         matches!(self, Self::Whole { trailers: None, .. })
     }
 
     /// The part that was read before the request waits.
-    pub(super) fn received(&self) -> Bytes {
+    pub(in crate::gateway) fn received(&self) -> Bytes {
         match self {
             Self::Whole { data: read, .. } | Self::Begun { start: read, .. } => read.clone(),
             Self::Unsent(_) | Self::Sent => Bytes::new(),
@@ -207,7 +207,7 @@ impl RequestBody {
     }
 
     /// Returns the body for a request to the upstream. Only a whole one can be sent again.
-    pub(super) fn take(&mut self) -> Body {
+    pub(in crate::gateway) fn take(&mut self) -> Body {
         if let Self::Whole { data, trailers, .. } = self {
             let Some(trailers) = trailers else { return Body::from(data.clone()) };
             let frames = [Frame::data(data.clone()), Frame::trailers(trailers.clone())];
@@ -228,14 +228,14 @@ impl RequestBody {
     }
 
     /// Takes back what [`RequestBody::take`] has returned, because it was not sent.
-    pub(super) fn take_back(&mut self, unsent: Body) {
+    pub(in crate::gateway) fn take_back(&mut self, unsent: Body) {
         if matches!(self, Self::Sent) {
             *self = Self::Unsent(unsent);
         }
     }
 }
 
-pub(super) fn byte_count(bytes: &Bytes) -> u64 {
+pub(in crate::gateway) fn byte_count(bytes: &Bytes) -> u64 {
     u64::try_from(bytes.len()).unwrap_or(u64::MAX)
 }
 

@@ -9,7 +9,7 @@ use axum::http::{HeaderName, Uri};
 
 /// Where an upstream is, and where its clients find it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Links {
+pub(in crate::gateway) struct Links {
     /// The upstream's URL, without a slash at the end.
     pub upstream: Uri,
     /// The URL of the upstream's route on the gateway, without a slash at the end.
@@ -18,7 +18,7 @@ pub(super) struct Links {
 
 impl Links {
     /// Rewrites the `Location` and `Link` headers of a response.
-    pub(super) fn rewrite(&self, headers: &mut HeaderMap) {
+    pub(in crate::gateway) fn rewrite(&self, headers: &mut HeaderMap) {
         self.rewrite_header(headers, &header::LOCATION, |value| self.through_gateway(value));
         self.rewrite_header(headers, &header::LINK, |value| Some(self.rewrite_list(value)));
     }

@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use serde::{Deserialize, Deserializer, Serialize};
 
-use super::Upstream;
-use super::batch::JsonBatching;
 use super::definition::{
     FIRST_BYTE, IDLE, MAX_BODY_BYTES, MAX_WAIT, MIN_NICENESS, NICENESS, OUTPUT_ESTIMATE,
 };
 use crate::engine::ledger::UpstreamName;
+use crate::gateway::Upstream;
+use crate::gateway::batch::JsonBatching;
 use crate::wire::fields::{BadField, to_duration, to_limit};
 use crate::wire::json::JsonLimit;
 use crate::wire::json::value::{

@@ -1,0 +1,6 @@
+//! Handles what an upstream answers: refusals, links, and the stream to the client.
+
+pub(super) mod answer;
+pub(super) mod early;
+pub(super) mod links;
+pub(super) mod retry;
