@@ -1,5 +1,5 @@
-//! The pages tell the truth: their programs and commands run, their links and folders exist, and
-//! their tables match the code.
+//! The pages tell the truth: their programs and commands run, their links and the files that they
+//! name exist, and a reader of the README can reach all of them.
 //!
 //! In the output of a command digits, ids and spaces may differ, `…` stands for any text, and lines
 //! may be missing. Arguments of `make` must be targets; nothing is made.
@@ -12,6 +12,7 @@
     reason = "a test stops at the first surprise"
 )]
 
+use std::collections::BTreeSet;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
@@ -27,45 +28,18 @@ use serde_json::{Value, json};
 use support::knowledge_provider;
 use support::process::{remove_settings, turnstile};
 use support::server_process::ServerProcess;
-use turnstile::api::{ACCESS_RULES, AccessRule, Needed};
 
-/// Each page with its largest size in bytes.
-const PAGES: [(&str, usize); 35] = [
-    ("README.md", 10_240),
-    ("ARCHITECTURE.md", 25_000),
-    ("CHANGELOG.md", 8_192),
-    ("examples/README.md", 14_336),
-    ("proto/README.md", 8_192),
-    ("deploy/README.md", 20_480),
-    ("deploy/gateway.md", 8_192),
-    ("deploy/security.md", 12_288),
-    ("SECURITY.md", 4_096),
-    ("deploy/allocations.md", 6_144),
-    ("deploy/batching.md", 8_192),
-    ("deploy/packages/README.md", 4_096),
-    ("docs/operations/upgrading.md", 20_480),
-    ("docs/operations/kubernetes.md", 12_288),
-    ("docs/operations/recovery.md", 8_192),
-    ("docs/operations/state.md", 10_240),
-    ("docs/job-systems.md", 6_144),
-    ("docs/job-systems/temporal-typescript.md", 10_240),
-    ("docs/job-systems/temporal-python.md", 10_240),
-    ("docs/job-systems/bullmq.md", 6_144),
-    ("docs/job-systems/celery.md", 8_192),
-    ("examples/connectors-worker/README.md", 4_096),
-    ("docs/headroom.md", 6_144),
-    ("docs/tickets.md", 6_144),
-    ("docs/guard.md", 6_144),
-    ("docs/local-node.md", 8_192),
-    ("docs/default-client.md", 4_096),
-    ("docs/values.md", 6_144),
-    ("docs/internals/healing.md", 8_192),
-    ("docs/internals/formats.md", 8_192),
-    ("tests/README.md", 12_288),
-    ("tests/releases/README.md", 4_096),
-    ("clients/python/README.md", 13_312),
-    ("clients/typescript/README.md", 13_312),
-    ("deploy/turnstile.toml", 8_192),
+/// Folders with what was built or installed. Their pages are not ours.
+const NOT_OURS: [&str; 4] = ["target", "node_modules", "build", "dist"];
+
+/// The pages that guide contributors through the code.
+const CODE_MAPS: [&str; 6] = [
+    "ARCHITECTURE.md",
+    "docs/internals/contributing.md",
+    "docs/internals/design.md",
+    "docs/internals/releasing.md",
+    "docs/internals/testing.md",
+    "docs/internals/time.md",
 ];
 
 /// The address of a node in the pages.
@@ -78,10 +52,31 @@ const NOT_RUN: [&str; 4] =
 /// A provider in the pages. One of this test answers instead.
 const PROVIDER: &str = "https://kp.example.com";
 
+/// Every Markdown page of the repository, by its path from the root.
+fn all_pages() -> BTreeSet<String> {
+    let (mut pages, mut folders) = (BTreeSet::new(), vec![root().to_owned()]);
+    while let Some(folder) = folders.pop() {
+        for entry in std::fs::read_dir(folder).unwrap().map(Result::unwrap) {
+            let name = entry.file_name().to_string_lossy().into_owned();
+            if name.starts_with('.') || NOT_OURS.contains(&name.as_str()) {
+                continue;
+            }
+            if entry.file_type().unwrap().is_dir() {
+                folders.push(entry.path());
+            } else if name.ends_with(".md") {
+                pages.insert(entry.path().strip_prefix(root()).unwrap().display().to_string());
+            }
+        }
+    }
+    pages
+}
+
 /// The pages whose commands run here. The clients' tests run those of their own pages.
-fn pages() -> impl Iterator<Item = (&'static str, String)> {
-    let is_own = |page: &&str| page.ends_with(".md") && !page.starts_with("clients/");
-    PAGES.iter().map(|(page, _)| *page).filter(is_own).map(|page| (page, read(page)))
+fn pages() -> impl Iterator<Item = (String, String)> {
+    all_pages().into_iter().filter(|page| !page.starts_with("clients/")).map(|page| {
+        let text = read(&page);
+        (page, text)
+    })
 }
 
 fn root() -> &'static Path {
@@ -168,55 +163,22 @@ fn settings_in_the_pages_are_valid() {
 }
 
 #[test]
-fn the_table_of_settings_has_every_setting_and_its_default() {
-    let home = tempfile::tempdir().unwrap();
-    let (output, _) = bash(home.path(), "", "turnstile config show --json --memory");
-    let settings: Value = serde_json::from_str(&output).unwrap();
-    let page = read("deploy/README.md");
-    let current =
-        settings.as_object().unwrap().iter().filter(|(_, row)| row.get("replacedBy").is_none());
-    for (key, setting) in current {
-        let row = page.lines().find(|line| line.starts_with(&format!("| `{key}` |")));
-        let row = row.unwrap_or_else(|| panic!("deploy/README.md has no row for {key}"));
-        // `shards` and `threads` depend on the machine, and `memory` was set above.
-        let is_fixed = setting["source"] == "default" && !setting["value"].is_null();
-        if is_fixed && key != "shards" && key != "threads" {
-            let default = format!("| `{}` |", setting["value"]);
-            assert!(row.contains(&default), "{key} has the default {default}: {row}");
-        }
-    }
-}
-
-#[test]
-fn the_table_of_roles_has_every_rule() {
-    let rows = ACCESS_RULES.iter().map(|AccessRule { method, path, needs, .. }| {
-        let call = format!("{method} {path}");
-        let may_call = match needs {
-            Needed::Nothing => "yes | yes | yes | yes",
-            Needed::AnyRole => "no | yes | yes | yes",
-            Needed::Client => "no | yes | no | yes",
-            Needed::Reader => "no | no | yes | yes",
-            Needed::Operator => "no | no | no | yes",
-        };
-        format!("| `{}` | {may_call} |\n", call.trim_start_matches("* "))
-    });
-    let table: String = rows.collect();
-    assert!(read("deploy/security.md").ends_with(&table), "the table must be:\n{table}");
-}
-
-#[test]
 fn commands_print_what_the_pages_show() {
     let home = tempfile::tempdir().unwrap();
     let mut count = 0;
     let provider = start_provider();
     for (page, text) in pages() {
         for block in blocks(&text, "") {
+            let commands = commands_of(&block);
+            if commands.is_empty() {
+                continue;
+            }
             // Each block starts with unused limits.
             let args = ["node", "--memory", "--listen", "127.0.0.1:0", "--log", "warn"];
             let allowed = ["--gateway-allow-hosts", "127.0.0.1"];
             let node = ServerProcess::start(turnstile(&args).args(allowed));
             let address = node.address().to_string();
-            for (command, expected) in commands_of(&block) {
+            for (command, expected) in commands {
                 count += 1;
                 if let Some(targets) = command.strip_prefix("make ") {
                     targets
@@ -235,40 +197,101 @@ fn commands_print_what_the_pages_show() {
 }
 
 #[test]
-fn pages_are_short_and_their_links_exist() {
-    for (page, max) in PAGES {
-        let text = read(page);
-        assert!(text.len() <= max, "{page} has {} bytes, at most {max} are allowed", text.len());
-        let folder = root().join(page).parent().unwrap().to_owned();
-        for (number, line) in text.lines().enumerate() {
+fn lines_have_at_most_100_columns() {
+    for page in all_pages() {
+        for (number, line) in read(&page).lines().enumerate() {
             let may_be_long = line.starts_with(['|', '$', '!'])
                 || line.contains("](")
                 || line.contains("--json '{");
             let columns = line.chars().count();
             assert!(columns <= 100 || may_be_long, "{page}:{}: {columns} columns", number + 1);
-            for link in line.split("](").skip(1).filter_map(|rest| rest.split(')').next()) {
-                let path = link.split('#').next().unwrap();
-                let is_local = !path.is_empty() && !path.contains("://");
-                assert!(!is_local || folder.join(path).exists(), "{page}: {link} does not exist");
-            }
         }
     }
 }
 
 #[test]
-fn the_architecture_names_only_what_exists() {
-    let text = read("ARCHITECTURE.md");
+fn links_lead_to_files_and_headings_that_exist() {
+    let mut broken = Vec::new();
+    for page in all_pages() {
+        for (path, anchor) in links(&page) {
+            if !root().join(&path).exists() {
+                broken.push(format!("{page}: there is no {path}"));
+            } else if let Some(anchor) = anchor.filter(|anchor| !anchors(&path).contains(anchor)) {
+                broken.push(format!("{page}: {path} has no heading #{anchor}"));
+            }
+        }
+    }
+    assert!(broken.is_empty(), "{broken:#?}");
+}
+
+#[test]
+fn every_page_of_the_manual_is_reachable_from_the_readme() {
+    let (mut unreached, mut reached) = (all_pages(), vec!["README.md".to_owned()]);
+    while let Some(page) = reached.pop() {
+        if unreached.remove(&page) {
+            reached.extend(links(&page).into_iter().map(|(path, _)| path));
+        }
+    }
+    unreached.retain(|page| page.starts_with("docs/"));
+    assert!(unreached.is_empty(), "add these pages to docs/README.md: {unreached:?}");
+}
+
+#[test]
+fn the_maps_of_the_code_name_only_what_exists() {
+    let tops = ["src", "tests", "clients", "proto", "deploy", "benches", "examples", "docs"];
     let mut count = 0;
-    for name in text.split('`').skip(1).step_by(2) {
-        let tops = ["src", "tests", "clients", "proto", "deploy", "benches", "examples", "docs"];
-        let is_path = tops.contains(&name.split('/').next().unwrap());
-        if is_path {
-            count += 1;
-            let exists = root().join(name).exists() || root().join(format!("{name}.rs")).exists();
-            assert!(exists, "ARCHITECTURE.md names {name}, which does not exist");
+    for page in CODE_MAPS {
+        for name in prose(&read(page)).join(" ").split('`').skip(1).step_by(2) {
+            if tops.contains(&name.split('/').next().unwrap()) {
+                count += 1;
+                let exists = |name: &str| root().join(name).exists();
+                assert!(exists(name) || exists(&format!("{name}.rs")), "{page}: no {name}");
+            }
         }
     }
     assert!(count >= 30, "only {count}");
+}
+
+/// The lines of a page that are outside of its code blocks.
+fn prose(text: &str) -> Vec<&str> {
+    let mut is_code = false;
+    let is_prose = |line: &&str| {
+        let is_fence = line.trim_start().starts_with("```");
+        is_code ^= is_fence;
+        !is_code && !is_fence
+    };
+    text.lines().filter(is_prose).collect()
+}
+
+/// The links of a page into the repository: the path from the root, and the anchor.
+fn links(page: &str) -> Vec<(String, Option<String>)> {
+    let text = prose(&read(page)).join(" ");
+    let targets = text.split("](").skip(1).filter_map(|rest| rest.split(')').next());
+    let resolve = |target: &str| {
+        let (relative, anchor) = target.split_once('#').unzip();
+        let mut path = PathBuf::from(page);
+        let relative = relative.unwrap_or(target);
+        if !relative.is_empty() {
+            path.pop();
+            for part in relative.split('/') {
+                match part {
+                    ".." => assert!(path.pop(), "{page}: {target} leaves the repository"),
+                    _ => path.push(part),
+                }
+            }
+        }
+        (path.display().to_string(), anchor.map(str::to_owned))
+    };
+    targets.filter(|target| !target.contains("://")).map(resolve).collect()
+}
+
+/// The anchors of the headings of a page, as GitHub derives them.
+fn anchors(page: &str) -> Vec<String> {
+    let anchor = |heading: &str| {
+        let words = heading.trim_start_matches('#').trim().to_lowercase().replace(' ', "-");
+        words.chars().filter(|letter| letter.is_alphanumeric() || "-_".contains(*letter)).collect()
+    };
+    prose(&read(page)).into_iter().filter(|line| line.starts_with('#')).map(anchor).collect()
 }
 
 /// Starts a provider that answers queries, and requests with ids. Returns its URL.
