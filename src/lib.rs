@@ -89,7 +89,8 @@ pub mod discovery;
 mod drain;
 #[cfg(feature = "server")]
 mod gateway;
-#[cfg(all(test, feature = "cli"))]
+#[cfg(test)]
+#[cfg(feature = "cli")]
 #[path = "../tests/support/generated.rs"]
 mod generated;
 #[cfg(feature = "node")]
