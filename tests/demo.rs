@@ -78,6 +78,11 @@ fn the_demo_prints_one_json_object() {
     }
     assert!(verdict.get("granted").and_then(Value::as_u64) > Some(0));
     assert_eq!(verdict.get("failoverGapSeconds"), Some(&Value::Null));
+    // A run that is too short for its utilisation has a verdict, unless a busy machine hid one.
+    let guarantees = verdict["guarantees"].as_object().unwrap().iter();
+    let all_hold =
+        guarantees.filter(|(name, _)| *name != "utilisation").all(|(_, it)| it == "holds");
+    assert_eq!((&verdict["utilisation"], verdict["verdict"] == "holds"), (&Value::Null, all_hold));
     let lowest_priority = &verdict["byNiceness"][2];
     assert_eq!(lowest_priority["niceness"], 20);
     assert!(lowest_priority["waitSeconds"]["p50"].is_f64(), "{verdict}");
@@ -128,7 +133,6 @@ fn the_demo_survives_the_death_of_an_owner() {
     let page = String::from_utf8_lossy(&output.stderr);
     assert!(page.contains(", which owned hubspot/acme-crm, was killed at 7."), "{page}");
     let verdict = verdict(&output);
-    // The utilisation depends on the other load of the machine.
     for guarantee in ["limit", "priority", "order", "answer", "once", "failover"] {
         assert_eq!(verdict["guarantees"][guarantee], "holds", "{page}");
     }

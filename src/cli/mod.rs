@@ -21,6 +21,7 @@ mod man_pages;
 mod node;
 mod operate;
 mod order;
+mod palette;
 mod platform;
 mod screen;
 mod settings;

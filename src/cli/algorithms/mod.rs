@@ -14,7 +14,7 @@ use std::time::Duration;
 use serde::Serializer as _;
 
 use self::input::{amount, capacity, gap, period};
-use crate::cli::demo::style::Palette;
+use crate::cli::palette::Palette;
 use crate::engine::algorithm::Algorithm;
 use crate::engine::invalid::InvalidInput;
 use crate::engine::limiter::{ScheduleError, ScheduledCall, grant_times};

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::{Row, seconds};
-use crate::cli::demo::style::{Ink, Palette};
+use crate::cli::palette::{Ink, Palette};
 use crate::engine::limiter::ScheduledCall;
 use crate::engine::time::Timestamp;
 

@@ -12,7 +12,7 @@ use super::gap::{self, Gap};
 use super::history::Machine;
 use super::usage::{SteadyUsage, Usage};
 use super::{answer, headroom, limit, tickets, turn};
-use crate::cli::demo::style::{Ink, Palette};
+use crate::cli::palette::{Ink, Palette};
 use crate::cli::platform::PlatformAnswer;
 
 /// How many findings of one guarantee are shown.

@@ -1,13 +1,16 @@
-//! The guarantees of a run: those of `turnstile check`, and two that need to know the load.
+//! The guarantees of a run: those of `turnstile check`, and those that need to know the load. Also
+//! its utilisation.
 
 use std::time::Duration;
 
+use super::conclusion::Utilisation;
+use super::report::expected;
 use super::traffic::is_saturated;
 use crate::cli::check::{Failover, Finding, Guarantee, LONGEST_GAP, SteadyUsage, Verdict};
 use crate::cli::connections::ConnectionSpec;
 use crate::cli::load::Counts;
 
-/// The share of its slots that a saturated connection may leave free.
+/// The share of its slots that a saturated connection is expected to leave free at most.
 const SPARE_SHARE: f64 = 0.01;
 
 /// How long a cluster may take to heal, without its hold.
@@ -15,7 +18,6 @@ pub(crate) const LONGEST_HEALING: Duration = Duration::from_secs(20);
 
 /// All guarantees, in the order of the final page.
 pub(crate) fn guarantees(
-    specs: &[ConnectionSpec],
     verdict: &Verdict,
     counts: Counts,
     first_failure: Option<&str>,
@@ -32,12 +34,11 @@ pub(crate) fn guarantees(
             answer.violations.push(Finding::overall(what));
         }
     }
-    all.push(utilisation(specs, verdict));
     all.extend(verdict.failovers.iter().map(|failover| served_again(failover, verdict)));
     all
 }
 
-/// The saturated connection with the most free slots, of those that could be judged.
+/// The saturated connection with the most free slots, of those that could be measured.
 pub(crate) fn most_wasteful<'a>(
     specs: &[ConnectionSpec],
     verdict: &'a Verdict,
@@ -59,43 +60,24 @@ fn saturated<'a>(
         .map(|(name, usage)| (name.as_str(), usage))
 }
 
-fn utilisation(specs: &[ConnectionSpec], verdict: &Verdict) -> Guarantee {
-    let left = |(name, usage): &(&str, &SteadyUsage)| {
-        format!("{name} left {:.1} % of its slots free", 100.0 * usage.total.spare_share())
-    };
-    let wasteful = saturated(specs, verdict)
-        .filter(|(_, usage)| usage.total.spare_share() > SPARE_SHARE)
-        .collect::<Vec<_>>();
-    let unexplained = wasteful.iter().filter(|(_, usage)| !is_explained(usage));
-    let violations = unexplained.map(left).map(Finding::overall).collect();
-    let guarantee = Guarantee::timed("utilisation", violations, verdict.machine.as_ref());
+/// The utilisation of the saturated connection that is furthest below its expectation.
+pub(super) fn utilisation(specs: &[ConnectionSpec], verdict: &Verdict) -> Utilisation {
     let Some((name, usage)) = most_wasteful(specs, verdict) else {
-        let doubt = Some("the run was too short to judge a saturated connection".to_owned());
-        return Guarantee { doubt, ..guarantee };
+        return Utilisation::too_short();
     };
-    let explained = wasteful.iter().find(|(_, usage)| is_explained(usage));
-    let doubt = explained.map(|(name, usage)| {
-        format!(
-            "not judged, because this machine stalled or is slow: {}, but {:.1} % in the median \
-             window, and the median grant took {:.1} % of a window",
-            left(&(*name, *usage)),
+    let (used, expected) = (100.0 * usage.total.used_share(), 100.0 * expected(&usage.total));
+    let mut summary =
+        format!("{name} used {used:.1} % of its limit; its margins allow {expected:.1} %");
+    let is_as_expected = usage.total.spare_share() <= SPARE_SHARE;
+    if !is_as_expected {
+        // These tell a stall of the machine from a build or a disk that is slow all the time.
+        summary += &format!(
+            "\n  (the median window left {:.1} % free, and the median grant took {:.1} % of a window)",
             100.0 * usage.median_spare_share,
             100.0 * usage.grant_share
-        )
-    });
-    let summary = format!(
-        "at most {:.2} % of the slots were free ({name}), {:.0} % are allowed",
-        100.0 * usage.total.spare_share(),
-        100.0 * SPARE_SHARE
-    );
-    Guarantee { summary, doubt: guarantee.doubt.clone().or(doubt), ..guarantee }
-}
-
-/// Whether the machine explains the free slots: it stalled in less than half of the windows, or
-/// needed long for each grant. A free slot waits for at most two, in addition to what is allowed:
-/// the one that is being committed, and its own.
-fn is_explained(usage: &SteadyUsage) -> bool {
-    usage.median_spare_share <= SPARE_SHARE + 2.0 * usage.grant_share
+        );
+    }
+    Utilisation { summary, is_as_expected }
 }
 
 fn served_again(failover: &Failover, verdict: &Verdict) -> Guarantee {
@@ -142,11 +124,10 @@ pub(crate) fn name(spec: &ConnectionSpec) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cli::check::history::Machine;
     use crate::cli::check::{Outcome, Usage};
 
     fn outcome(verdict: &Verdict, counts: Counts, failure: Option<&str>) -> Outcome {
-        let all = guarantees(&[], verdict, counts, failure);
+        let all = guarantees(verdict, counts, failure);
         all.iter().map(Guarantee::outcome).max().expect("there are some")
     }
 
@@ -159,36 +140,26 @@ mod tests {
     #[test]
     fn a_run_with_a_failure_or_without_a_grant_violates_a_guarantee() {
         let granted = Counts { granted: 1, ..Counts::default() };
-        // Nothing shows the utilisation.
-        assert_eq!(outcome(&clean(), granted, None), Outcome::Inconclusive);
+        assert_eq!(outcome(&clean(), granted, None), Outcome::Holds);
         assert_eq!(outcome(&clean(), granted, Some("refused")), Outcome::Violated);
         assert_eq!(outcome(&clean(), Counts::default(), None), Outcome::Violated);
     }
 
     #[test]
-    fn a_saturated_connection_with_spare_slots_violates_a_guarantee() {
+    fn utilisation_is_shown_with_its_expectation() {
         let text = "[[connection]]\nplatform = \"p\"\nconnection = \"c\"\n\
                     limits = [{ requests = 1, window_seconds = 1 }]";
         let specs = crate::cli::connections::parse(text).expect("the text is right");
-        let outcome = |taken, median_spare_share, grant_share, mean_delay_seconds| {
+        let measured = |taken| {
             let mut verdict = Verdict::default();
             let total = Usage::with_taken(taken);
-            let usage = SteadyUsage { total, median_spare_share, grant_share };
+            let usage = SteadyUsage { total, median_spare_share: 0.02, grant_share: 0.004 };
             verdict.steady_usage.insert("p/c".to_owned(), usage);
-            verdict.machine.replace(Machine {
-                at_nanos: 0,
-                mean_delay_seconds,
-                max_delay_seconds: 0.0,
-                slowest_write_seconds: 0.0,
-            });
-            utilisation(&specs, &verdict).outcome()
+            utilisation(&specs, &verdict)
         };
-        assert_eq!(outcome(991, 0.0, 0.004, 0.001), Outcome::Holds);
-        assert_eq!(outcome(980, 0.02, 0.004, 0.001), Outcome::Violated);
-        // Late timers, a stall, and slow commits.
-        assert_eq!(outcome(980, 0.02, 0.004, 0.009), Outcome::Inconclusive);
-        assert_eq!(outcome(980, 0.005, 0.004, 0.001), Outcome::Inconclusive);
-        assert_eq!(outcome(980, 0.02, 0.006, 0.001), Outcome::Inconclusive);
+        assert!(measured(991).is_as_expected);
+        let Utilisation { summary, is_as_expected } = measured(980);
+        assert!(!is_as_expected && summary.contains("window left 2.0 % free"), "{summary}");
     }
 
     #[test]

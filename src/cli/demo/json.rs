@@ -55,7 +55,7 @@ struct JsonRequests {
     counts: Counts,
     #[serde(flatten)]
     waits: JsonWaits,
-    /// `None` if it was not judged.
+    /// `None` if the run was too short.
     utilisation: Option<f64>,
     expected_utilisation: Option<f64>,
 }
@@ -70,7 +70,7 @@ impl JsonRequests {
 
 impl<'a> JsonResults<'a> {
     pub(super) fn new(results: &'a Results<'a>) -> Self {
-        let Results { args, specs, recorder, verdict, guarantees, killed, lasted } = results;
+        let Results { args, specs, recorder, verdict, conclusion, killed, lasted } = results;
         let connection = |(group, spec): (usize, &'a ConnectionSpec)| {
             let is_meant = |class: Class| class.group == group;
             let (counts, waits) = (recorder.counts(is_meant), JsonWaits::new(recorder, is_meant));
@@ -85,8 +85,8 @@ impl<'a> JsonResults<'a> {
         let failover = verdict.failovers.first();
         let gap = failover.and_then(|failover| failover.gap);
         Self {
-            verdict: results.outcome(),
-            guarantees: guarantees.iter().map(|one| (one.name, one.outcome())).collect(),
+            verdict: conclusion.outcome(),
+            guarantees: conclusion.outcomes(),
             priority_inversions: verdict.count("priority"),
             fifo_inversions: verdict.count("order"),
             unanswered: verdict.count("answer"),

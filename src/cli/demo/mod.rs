@@ -15,6 +15,7 @@
 mod allocation;
 mod child;
 mod cluster;
+mod conclusion;
 mod disk;
 mod gateway;
 mod guarantees;
@@ -23,7 +24,7 @@ mod name_server;
 mod output;
 mod ports;
 mod report;
-pub(crate) mod style;
+mod style;
 mod traffic;
 mod view;
 
@@ -35,9 +36,9 @@ use std::time::Duration;
 
 use child::{ChildError, ChildProcess};
 use cluster::{Cluster, ClusterError, Kill};
+use conclusion::Conclusion;
 use json::JsonResults;
 use report::Results;
-use style::{Ink, Palette};
 use tokio::task::JoinSet;
 use view::View;
 
@@ -58,7 +59,7 @@ const CONNECTIONS: &str = include_str!("connections.toml");
 /// Flags of `turnstile demo`.
 #[derive(Debug, Clone, clap::Args)]
 pub(crate) struct DemoArgs {
-    /// How long the load lasts; utilisation is judged after three windows of a connection
+    /// How long the load lasts; utilisation is measured after three windows of a connection
     #[arg(
         long,
         value_name = "SECONDS",
@@ -216,17 +217,19 @@ pub(crate) async fn run(args: DemoArgs) -> Result<ExitCode, DemoError> {
     let verdict = check::judge_file(&history)?;
     let failure = recorder.first_failure();
     let mut guarantees =
-        guarantees::guarantees(&specs, &verdict, recorder.counts(|_| true), failure.as_deref());
+        guarantees::guarantees(&verdict, recorder.counts(|_| true), failure.as_deref());
     guarantees.extend(healed_after.map(|after| guarantees::healing(after, &verdict)));
     if args.gateway {
         guarantees.push(gateway::refusals(&report?, &verdict));
     }
+    let conclusion =
+        Conclusion { guarantees, utilisation: guarantees::utilisation(&specs, &verdict) };
     let results = Results {
         args: &args,
         specs: &specs,
         recorder: &recorder,
         verdict: &verdict,
-        guarantees: &guarantees,
+        conclusion: &conclusion,
         killed,
         lasted,
     };
@@ -235,7 +238,7 @@ pub(crate) async fn run(args: DemoArgs) -> Result<ExitCode, DemoError> {
     json.map_err(io::Error::from)
         .and_then(|json| output::print(|palette| results.page(palette), json))
         .map_err(|source| DemoError::Output { source })?;
-    let is_violated = results.outcome() == Outcome::Violated;
+    let is_violated = conclusion.outcome() == Outcome::Violated;
     Ok(if is_violated { ExitCode::FAILURE } else { ExitCode::SUCCESS })
 }
 
@@ -349,16 +352,4 @@ impl Run<'_> {
         };
         self.specs.iter().enumerate().max_by_key(requests).map(|(_, spec)| spec)
     }
-}
-
-/// The last line of the final page.
-fn verdict_line(outcome: Outcome, palette: Palette) -> String {
-    let (ink, words) = match outcome {
-        Outcome::Holds => (Ink::Good, "every guarantee held"),
-        Outcome::Inconclusive => {
-            (Ink::Notable, "no guarantee was violated, but not all could be judged")
-        }
-        Outcome::Violated => (Ink::Bad, "a guarantee was violated"),
-    };
-    palette.paint(ink, words)
 }

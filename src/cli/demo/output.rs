@@ -7,7 +7,7 @@
 use std::io::{self, IsTerminal as _, Write as _};
 use std::time::Duration;
 
-use super::style::Palette;
+use crate::cli::palette::Palette;
 use crate::cli::screen::Screen;
 
 /// The time between two drawings of the page.

@@ -2,13 +2,15 @@
 
 use std::time::Duration;
 
+use super::conclusion::Conclusion;
 use super::guarantees::name;
-use super::style::{self, Ink, Palette};
+use super::style;
 use super::traffic::{Kind, SATURATED_UP_TO, is_saturated};
-use super::{DemoArgs, Killed, verdict_line};
-use crate::cli::check::{Guarantee, Outcome, Usage, Verdict};
+use super::{DemoArgs, Killed};
+use crate::cli::check::{Usage, Verdict};
 use crate::cli::connections::ConnectionSpec;
 use crate::cli::load::{Class, Recorder};
+use crate::cli::palette::{Ink, Palette};
 
 /// Everything that is known about a run.
 #[derive(Debug)]
@@ -17,17 +19,12 @@ pub(crate) struct Results<'a> {
     pub(crate) specs: &'a [ConnectionSpec],
     pub(crate) recorder: &'a Recorder,
     pub(crate) verdict: &'a Verdict,
-    pub(crate) guarantees: &'a [Guarantee],
+    pub(super) conclusion: &'a Conclusion,
     pub(crate) killed: Option<Killed>,
     pub(crate) lasted: Duration,
 }
 
 impl Results<'_> {
-    /// The worst outcome of all guarantees.
-    pub(crate) fn outcome(&self) -> Outcome {
-        self.guarantees.iter().map(Guarantee::outcome).max().unwrap_or(Outcome::Inconclusive)
-    }
-
     pub(crate) fn page(&self, palette: Palette) -> String {
         let DemoArgs { nodes, workers, seed, gateway, .. } = self.args;
         let seconds = self.lasted.as_secs_f64();
@@ -35,14 +32,12 @@ impl Results<'_> {
             "turnstile demo{}: {seconds:.1} s, {nodes} nodes, {workers} workers, seed {seed}",
             if *gateway { " with plain HTTP" } else { "" }
         );
-        let guarantees = self.guarantees.iter().map(|guarantee| guarantee.page(palette));
         format!(
-            "{}\n\n{}\n{}\n{}\n{}\n",
+            "{}\n\n{}\n{}\n{}",
             palette.paint(Ink::Strong, &title),
             self.connections(palette),
             self.waits(palette),
-            guarantees.collect::<String>(),
-            verdict_line(self.outcome(), palette)
+            self.conclusion.page(palette)
         )
     }
 

@@ -3,10 +3,11 @@
 use super::DemoArgs;
 use super::guarantees::name;
 use super::output::Output;
-use super::style::{self, Ink, Palette};
+use super::style;
 use super::traffic::Kind;
 use crate::cli::connections::ConnectionSpec;
 use crate::cli::load::{Counts, Recorder};
+use crate::cli::palette::{Ink, Palette};
 use crate::cli::time;
 
 /// The width of a bar, in characters.

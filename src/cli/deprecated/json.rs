@@ -149,21 +149,13 @@ pub(in crate::cli) fn demo(current: impl Serialize, verdict: &Verdict) -> impl S
 
 fn add_promises(run: &mut Object) {
     let Some(Value::Object(guarantees)) = run.get("guarantees") else { return };
-    let word = |names: &[&str]| {
-        let has = |outcome| {
-            names.iter().any(|name| guarantees.get(*name).is_some_and(|found| found == outcome))
-        };
-        match (has("violated"), has("inconclusive")) {
-            (true, _) => "fail",
-            (false, true) => "not judged",
-            (false, false) => "pass",
-        }
+    let word = |outcome: &Value| match outcome.as_str() {
+        Some("violated") => "fail",
+        Some("inconclusive") => "not judged",
+        _ => "pass",
     };
-    // The promise "no waste" covered the utilisation too.
-    let promises = guarantees.keys().filter(|name| *name != "utilisation").map(|name| {
-        let also = if name == "no waste" { "utilisation" } else { name };
-        (name.clone(), word(&[name, also]).into())
-    });
+    let promises = guarantees.iter().filter(|(name, _)| *name != "utilisation");
+    let promises = promises.map(|(name, outcome)| (name.clone(), word(outcome).into()));
     let promises: Object = promises.collect();
     add(run, "all_promises_hold", promises.values().all(|word| word != "fail"));
     add(run, "promises", promises);
@@ -276,7 +268,7 @@ mod tests {
             ],
         });
         let run = json!(demo(current, &verdict));
-        let promises = json!({ "limit": "pass", "priority": "fail", "no waste": "not judged" });
+        let promises = json!({ "limit": "pass", "priority": "fail", "no waste": "pass" });
         assert_eq!((&run["promises"], &run["all_promises_hold"]), (&promises, &json!(false)));
         let inversions = [0, 1].map(|index| &run["connections"][index]["priority_inversions"]);
         assert_eq!(inversions, [0, 1]);

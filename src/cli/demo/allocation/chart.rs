@@ -2,7 +2,7 @@
 
 use super::clients::{Client, name};
 use super::{CLIENTS, Remark, Run, STEPS};
-use crate::cli::demo::style::{Ink, Palette};
+use crate::cli::palette::{Ink, Palette};
 
 /// The calls per second of a full bar: a little more than what each of the first clients gets. The
 /// very first one has the whole limit for a moment, next to which the others would be flat.

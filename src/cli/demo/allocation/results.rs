@@ -10,11 +10,12 @@ use super::clients::{Client, name};
 use super::{CLIENTS, Remark};
 use crate::cli::check::history::Machine;
 use crate::cli::check::{Finding, Guarantee, Outcome};
-use crate::cli::demo::style::{Ink, Palette};
-use crate::cli::demo::{DemoArgs, Killed, verdict_line};
+use crate::cli::demo::conclusion::{Conclusion, Utilisation};
+use crate::cli::demo::{DemoArgs, Killed};
+use crate::cli::palette::{Ink, Palette};
 use crate::cli::platform::ConnectionReport;
 
-/// The part of the limit that steady clients use at least.
+/// The part of the limit that steady clients are expected to use at least.
 const LEAST_USED: f64 = 0.9;
 
 /// How long clients must be steady, so that their calls show how much they use.
@@ -37,13 +38,16 @@ pub(super) struct Results<'a> {
 }
 
 impl Results<'_> {
-    fn guarantees(&self) -> [Guarantee; 3] {
-        [self.limit(), self.utilisation(), self.fairness()]
+    fn conclusion(&self) -> Conclusion {
+        Conclusion {
+            guarantees: vec![self.limit(), self.fairness()],
+            utilisation: self.utilisation(),
+        }
     }
 
     /// The worst outcome of all guarantees.
     pub(super) fn outcome(&self) -> Outcome {
-        self.guarantees().iter().map(Guarantee::outcome).max().unwrap_or(Outcome::Inconclusive)
+        self.conclusion().outcome()
     }
 
     fn limit(&self) -> Guarantee {
@@ -69,19 +73,14 @@ impl Results<'_> {
         (lasted >= SHORTEST_STEADY).then_some(f64::from(calls) / allowed)
     }
 
-    fn utilisation(&self) -> Guarantee {
-        let Some(used) = self.used() else {
-            let doubt = Some("the run was too short to judge steady clients".to_owned());
-            return Guarantee { doubt, ..Guarantee::timed("utilisation", Vec::new(), None) };
-        };
+    fn utilisation(&self) -> Utilisation {
+        let Some(used) = self.used() else { return Utilisation::too_short() };
         let summary = format!(
-            "steady clients used {:.1} % of the limit, {:.0} % are promised",
+            "steady clients used {:.1} % of the limit; at least {:.0} % are expected",
             100.0 * used,
             100.0 * LEAST_USED
         );
-        let finding = Finding::overall("a part of the limit was left unused".to_owned());
-        let violations = if used < LEAST_USED { vec![finding] } else { Vec::new() };
-        Guarantee { summary, ..Guarantee::timed("utilisation", violations, Some(&self.machine)) }
+        Utilisation { summary, is_as_expected: used >= LEAST_USED }
     }
 
     fn fairness(&self) -> Guarantee {
@@ -112,25 +111,20 @@ impl Results<'_> {
         );
         let remarks = (1..).zip(&self.remarks);
         let remarks = remarks.map(|(number, remark)| format!("  {number}  {}\n", remark.text));
-        let guarantees = self.guarantees();
-        let guarantees = guarantees.iter().map(|guarantee| guarantee.page(palette));
         format!(
-            "{}\n\n{}{}\n{}\n{}\n",
+            "{}\n\n{}{}\n{}",
             palette.paint(Ink::Strong, &title),
             chart(self.clients, &self.remarks, palette),
             remarks.collect::<String>(),
-            guarantees.collect::<String>(),
-            verdict_line(self.outcome(), palette)
+            self.conclusion().page(palette)
         )
     }
 
     pub(super) fn json(&self) -> String {
-        let guarantees = self.guarantees();
-        let outcomes = guarantees.iter().map(|guarantee| (guarantee.name, guarantee.outcome()));
         let rates = (1..).zip(self.clients).map(|(number, client)| (name(number), client.rate));
         json!({
             "verdict": self.outcome(),
-            "guarantees": outcomes.collect::<BTreeMap<_, _>>(),
+            "guarantees": self.conclusion().outcomes(),
             "seconds": self.lasted.as_secs_f64(),
             "nodes": self.args.nodes,
             "accepted": self.counted.accepted,
