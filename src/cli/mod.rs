@@ -6,23 +6,18 @@
 mod admin;
 mod algorithms;
 mod by_name;
-mod check;
 mod client;
 mod completions;
 mod config_command;
-mod connections;
-mod demo;
 mod deprecated;
 mod force_new_cluster;
 mod help;
-mod load;
+mod lab;
 mod local;
 mod man_pages;
 mod node;
 mod operate;
-mod order;
 mod palette;
-mod platform;
 mod screen;
 mod settings;
 mod shutdown;
@@ -43,6 +38,7 @@ use admin::CommandError;
 use algorithms::AlgorithmsError;
 use config_command::ConfigError;
 use force_new_cluster::ForceNewClusterError;
+use lab::{check, demo, load, platform};
 
 use crate::spelling::without_secrets;
 

@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 
-#[path = "../../src/cli/demo/ports.rs"]
+#[path = "../../src/cli/lab/demo/ports.rs"]
 mod demo;
 
 /// Local addresses that refuse connections, and stay free until a process listens there.

@@ -16,7 +16,7 @@ mod etcd;
 mod limiter;
 mod load;
 mod node;
-#[path = "../../../src/cli/demo/ports.rs"]
+#[path = "../../../src/cli/lab/demo/ports.rs"]
 mod ports;
 mod report;
 mod servers;

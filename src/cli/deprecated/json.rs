@@ -7,7 +7,7 @@ use serde::ser::Error as _;
 use serde::{Serialize, Serializer};
 use serde_json::{Map, Value, json};
 
-use crate::cli::check::Verdict;
+use crate::cli::lab::check::Verdict;
 use crate::engine::algorithm::Algorithm;
 use crate::engine::cost::Dimension;
 use crate::engine::rate::Limits;
@@ -247,7 +247,7 @@ fn each(value: &mut Value, path: &str, visit: &mut dyn FnMut(&mut Object)) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cli::check::{Finding, Guarantee};
+    use crate::cli::lab::check::{Finding, Guarantee};
 
     /// A correct cluster violates nothing, so a test with processes cannot see these values.
     #[test]

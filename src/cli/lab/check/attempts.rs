@@ -1,0 +1,293 @@
+//! A history put together: the attempts of every connection, each with its limits and its end.
+//!
+//! Must not judge. A line that contradicts another, such as an end without a beginning, is refused
+//! with its number.
+
+use std::collections::HashMap;
+use std::num::NonZeroU32;
+use std::time::Duration;
+
+use super::history::{self, BadLine, Enqueue, Fault, Granted, Headroom, Line, Machine};
+use super::order::{OwnerGeneration, Sequence, Stay};
+use crate::cli::lab::connections::Limit;
+use crate::cli::lab::platform::PlatformAnswer;
+
+/// How long after a fault connections may still change their owners.
+const OWNERS_CHANGE_FOR: Duration = Duration::from_secs(3);
+
+/// A whole history.
+#[derive(Debug, Default)]
+pub(super) struct History {
+    /// In the order of their first requests.
+    pub(super) connections: Vec<ConnectionHistory>,
+    /// The faults that took effect.
+    pub(super) faults: Vec<Fault>,
+    /// The names of those that did not.
+    pub(super) missed_faults: Vec<String>,
+    pub(super) machine: Option<Machine>,
+    /// When no request waited any more, if the history has its end.
+    pub(super) ended_at: Option<Duration>,
+}
+
+impl History {
+    /// The number of faults that may have made owners change between two moments.
+    pub(super) fn owner_changes(&self, from: Duration, to: Duration) -> usize {
+        let overlaps =
+            |fault: &&Fault| fault.at() <= to && from <= fault.until() + OWNERS_CHANGE_FOR;
+        self.faults.iter().filter(overlaps).count()
+    }
+}
+
+/// The attempts of one connection.
+#[derive(Debug)]
+pub(super) struct ConnectionHistory {
+    /// `platform/connection`
+    pub(super) name: String,
+    /// In the order in which they started to wait.
+    pub(super) attempts: Vec<Attempt>,
+}
+
+impl ConnectionHistory {
+    /// The granted attempts in the order in which their calls started.
+    pub(super) fn grants(&self) -> Vec<(&Grant, &Attempt)> {
+        let mut grants: Vec<_> =
+            self.attempts.iter().filter_map(|attempt| Some((attempt.grant()?, attempt))).collect();
+        grants.sort_by_key(|(grant, _)| grant.at);
+        grants
+    }
+
+    /// The shortest and the longest window of all limits.
+    pub(super) fn windows(&self) -> (Duration, Duration) {
+        let limits = || self.attempts.iter().flat_map(|attempt| &attempt.limits);
+        let windows = || limits().map(|limit| limit.window);
+        (windows().min().unwrap_or_default(), windows().max().unwrap_or_default())
+    }
+}
+
+/// One attempt of a request.
+#[derive(Debug, Clone)]
+pub(super) struct Attempt {
+    pub(super) request: String,
+    pub(super) client: String,
+    pub(super) limits: Vec<Limit>,
+    /// That of each limit.
+    pub(super) headrooms: Vec<Headroom>,
+    pub(super) has_ticket: bool,
+    pub(super) niceness: u32,
+    pub(super) cost: u64,
+    pub(super) timeout: Option<Duration>,
+    pub(super) enqueued: Duration,
+    /// Since when it certainly waited at its owner.
+    pub(super) queued: Option<Duration>,
+    /// The first end.
+    pub(super) end: Option<End>,
+    /// Ends after the first.
+    pub(super) more_ends: usize,
+    pub(super) platform: Option<PlatformAnswer>,
+}
+
+/// How an attempt ended.
+#[derive(Debug, Clone)]
+pub(super) enum End {
+    Granted(Grant),
+    /// Its caller gave up.
+    Cancelled(Duration),
+    /// It got a ticket.
+    Deferred(Duration),
+    /// Its timeout passed, or it failed.
+    Failed(Duration),
+}
+
+/// A grant as the client saw it.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Grant {
+    /// When the call started.
+    pub(super) at: Duration,
+    /// The order numbers of the owner, where they are known.
+    pub(super) order: Option<(OwnerGeneration, Stay)>,
+    /// Zero where it is not known, like the guard.
+    pub(super) delivery_bound: Duration,
+    pub(super) guard: Duration,
+    /// How long ago the slot was charged, at most.
+    pub(super) age: Option<Duration>,
+}
+
+impl Grant {
+    /// The longest time for which the slot counts beyond its window.
+    pub(super) fn margin(&self) -> Duration {
+        self.delivery_bound + self.guard
+    }
+
+    pub(super) fn owner_generation(&self) -> Option<OwnerGeneration> {
+        self.order.map(|(owner_generation, _)| owner_generation)
+    }
+}
+
+impl Attempt {
+    /// The request and its client, as a reader finds them in the history.
+    pub(super) fn name(&self) -> String {
+        format!("{:?} of {}", self.request, self.client)
+    }
+
+    pub(super) const fn grant(&self) -> Option<&Grant> {
+        match &self.end {
+            Some(End::Granted(grant)) => Some(grant),
+            Some(End::Cancelled(_) | End::Deferred(_) | End::Failed(_)) | None => None,
+        }
+    }
+
+    pub(super) const fn ended_at(&self) -> Option<Duration> {
+        match &self.end {
+            Some(
+                End::Granted(Grant { at, .. })
+                | End::Cancelled(at)
+                | End::Deferred(at)
+                | End::Failed(at),
+            ) => Some(*at),
+            None => None,
+        }
+    }
+}
+
+/// How long a bucket takes to regain so many units.
+pub(super) fn refill_time(limit: &Limit, units: u64) -> Duration {
+    let nanos = limit.window.as_nanos() * u128::from(units) / u128::from(limit.requests.get());
+    Duration::from_nanos(u64::try_from(nanos).unwrap_or(u64::MAX))
+}
+
+/// Puts a history together.
+///
+/// # Errors
+/// The first line that contradicts another.
+pub(super) fn assemble(mut lines: Vec<(usize, Line)>) -> Result<History, BadLine> {
+    // The sort is stable: lines of the same moment keep the order in which they were written.
+    lines.sort_by_key(|(_, line)| (line.at(), !matches!(line, Line::Enqueue(_))));
+    let mut history = History::default();
+    let mut connections: HashMap<String, usize> = HashMap::new();
+    let mut attempts: HashMap<(String, u32), (usize, usize)> = HashMap::new();
+    for (number, line) in lines {
+        let bad = |reason: String| BadLine { number, reason };
+        let at = line.at();
+        match line {
+            Line::Enqueue(enqueue) => {
+                let name = format!("{}/{}", enqueue.platform, enqueue.connection);
+                let index = *connections.entry(name.clone()).or_insert_with(|| {
+                    history.connections.push(ConnectionHistory { name, attempts: Vec::new() });
+                    history.connections.len() - 1
+                });
+                let Some(connection) = history.connections.get_mut(index) else { continue };
+                let Enqueue { request, attempt, .. } = &enqueue;
+                let key = (request.clone(), *attempt);
+                if attempts.insert(key, (index, connection.attempts.len())).is_some() {
+                    return Err(bad(format!(
+                        "attempt {attempt} of request {request:?} was enqueued before"
+                    )));
+                }
+                connection.attempts.push(enqueued(enqueue, at).map_err(bad)?);
+            }
+            Line::Fault(fault) if fault.struck => history.faults.push(fault),
+            Line::Fault(fault) => history.missed_faults.push(fault.what),
+            Line::Machine(machine) => history.machine = Some(machine),
+            Line::End { .. } => history.ended_at = Some(at),
+            Line::Queued(_)
+            | Line::Grant(_)
+            | Line::Done(_)
+            | Line::Cancel(_)
+            | Line::Deadline(_)
+            | Line::Defer(_)
+            | Line::Error(_) => {
+                let Some((request, attempt)) = line.attempt() else { continue };
+                let known = attempts.get(&(request.to_owned(), attempt));
+                let found = known.and_then(|(connection, index)| {
+                    history.connections.get_mut(*connection)?.attempts.get_mut(*index)
+                });
+                let unknown =
+                    || bad(format!("attempt {attempt} of request {request:?} was not enqueued"));
+                continue_attempt(found.ok_or_else(unknown)?, &line).map_err(bad)?;
+            }
+        }
+    }
+    Ok(history)
+}
+
+fn enqueued(enqueue: Enqueue, at: Duration) -> Result<Attempt, String> {
+    let Enqueue { request, client, limits, niceness, cost, timeout_seconds, ticket, .. } = enqueue;
+    let limit = |limit: &history::Limit| {
+        let window = span("window_seconds", Some(limit.window_seconds))?;
+        let requests = NonZeroU32::new(limit.requests).filter(|_| !window.is_zero());
+        let requests = requests
+            .ok_or_else(|| "a limit needs requests and window_seconds above 0".to_owned())?;
+        Ok::<_, String>(Limit { requests, window, algorithm: limit.algorithm })
+    };
+    Ok(Attempt {
+        request,
+        client,
+        limits: limits.iter().map(limit).collect::<Result<_, _>>()?,
+        headrooms: limits.iter().map(|limit| limit.headroom).collect(),
+        has_ticket: ticket,
+        niceness,
+        cost: cost.into(),
+        timeout: timeout_seconds
+            .map(|timeout| span("timeout_seconds", Some(timeout)))
+            .transpose()?,
+        enqueued: at,
+        queued: None,
+        end: None,
+        more_ends: 0,
+        platform: None,
+    })
+}
+
+fn continue_attempt(attempt: &mut Attempt, line: &Line) -> Result<(), String> {
+    let at = line.at();
+    let end = match line {
+        Line::Queued(_) => {
+            attempt.queued = Some(at);
+            return Ok(());
+        }
+        Line::Done(done) if attempt.grant().is_some() => {
+            attempt.platform = done.platform;
+            return Ok(());
+        }
+        Line::Done(_) => {
+            return Err(format!("request {:?} is done but was not granted", attempt.request));
+        }
+        Line::Grant(granted) => End::Granted(grant(granted, attempt.niceness)?),
+        Line::Cancel(_) => End::Cancelled(at),
+        Line::Defer(_) => End::Deferred(at),
+        Line::Deadline(_) | Line::Error(_) => End::Failed(at),
+        Line::Enqueue(_) | Line::Fault(_) | Line::Machine(_) | Line::End { .. } => return Ok(()),
+    };
+    match &attempt.end {
+        None => attempt.end = Some(end),
+        Some(_) => attempt.more_ends += 1,
+    }
+    Ok(())
+}
+
+fn grant(granted: &Granted, niceness: u32) -> Result<Grant, String> {
+    let order = match (granted.owner_generation, granted.arrival, granted.grant_number) {
+        (Some(owner_generation), Some(arrival), Some(grant_number)) => {
+            let requeued_at = Sequence(granted.requeued_at.unwrap_or(arrival));
+            let (arrival, grant_number) = (Sequence(arrival), Sequence(grant_number));
+            let stay = Stay { niceness, arrival, requeued_at, grant_number };
+            Some((OwnerGeneration(owner_generation), stay))
+        }
+        (None, None, None) => None,
+        _ => return Err("owner_generation, arrival and grant_number belong together".to_owned()),
+    };
+    Ok(Grant {
+        at: Duration::from_nanos(granted.at_nanos),
+        order,
+        delivery_bound: span("delivery_seconds", granted.delivery_seconds)?,
+        guard: span("guard_seconds", granted.guard_seconds)?,
+        age: granted.age_seconds.map(|age| span("age_seconds", Some(age))).transpose()?,
+    })
+}
+
+/// A number of seconds as a time; zero if there is none.
+fn span(field: &str, seconds: Option<f64>) -> Result<Duration, String> {
+    let seconds = seconds.unwrap_or_default();
+    Duration::try_from_secs_f64(seconds)
+        .map_err(|_| format!("{field} is {seconds}: it must be a number of at least 0"))
+}

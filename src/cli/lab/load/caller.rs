@@ -1,0 +1,193 @@
+//! One caller: it makes one request after another.
+//!
+//! ```text
+//! pause ─► acquire ─► call the platform, if there is one ─► return the permit ─► again
+//!   └─────────┴─ the load ends: the request leaves the queue. A call that has started is finished.
+//! ```
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use rand::rngs::StdRng;
+use rand::{RngExt as _, SeedableRng as _};
+use tokio::sync::watch;
+
+use super::gateways::{ForwardedCall, NoAnswer};
+use super::recorder::{Class, Recorder, Request};
+use super::traffic::{Call, Pace, Traffic, Worker};
+use crate::cli::lab::platform::CallError;
+use crate::cli::time;
+use crate::client::PermitMargin;
+use crate::{Connection, Niceness, RateLimit};
+
+/// The pause after a failure, so that a node that refuses is not called in a tight loop.
+const PAUSE_AFTER_FAILURE: Duration = Duration::from_millis(100);
+
+/// How much longer than the request the reported wait may be. Gateways report milliseconds.
+const WAIT_PRECISION: Duration = Duration::from_millis(1);
+
+/// How long a request may take from its gateway to the queue of the owner, on a busy machine.
+const MAX_WAY_TO_OWNER: Duration = Duration::from_millis(200);
+
+/// Makes the requests of one caller.
+pub(super) struct Caller {
+    /// Its number among all callers.
+    pub(super) number: u32,
+    /// Its number among the callers of its traffic.
+    pub(super) place: u32,
+    pub(super) worker: Arc<Worker>,
+    pub(super) traffic: Arc<Traffic>,
+    pub(super) recorder: Arc<Recorder>,
+    pub(super) stopped: watch::Receiver<bool>,
+}
+
+impl Caller {
+    /// Makes requests until the load ends.
+    ///
+    /// # Errors
+    /// When the platform cannot be called. Failures of the cluster are recorded.
+    pub(super) async fn run(mut self, seed: u64) -> Result<(), CallError> {
+        // Each caller has random numbers of its own, which do not depend on what others do.
+        let stream = u64::from(self.number).wrapping_add(1).wrapping_mul(0x9e37_79b9_7f4a_7c15);
+        let mut random = StdRng::seed_from_u64(seed ^ stream);
+        let mut begins = match self.traffic.pace {
+            Pace::Staggered { apart, .. } => apart * self.place + apart.mul_f64(random.random()),
+            Pace::Random { mean } | Pace::Pausing { mean } => exponential(mean, random.random()),
+            Pace::Continuous => Duration::ZERO,
+        };
+        for number in 1_u64.. {
+            let pause = begins.saturating_sub(self.recorder.now());
+            if self.pause(pause).await || !self.request(number, &mut random).await? {
+                break;
+            }
+            begins = match self.traffic.pace {
+                Pace::Staggered { rest, .. } => self.recorder.now() + rest,
+                Pace::Random { mean } => begins + exponential(mean, random.random()),
+                Pace::Pausing { mean } => self.recorder.now() + exponential(mean, random.random()),
+                Pace::Continuous => Duration::ZERO,
+            };
+        }
+        Ok(())
+    }
+
+    /// Makes one request. Returns false if the load has ended.
+    async fn request(&mut self, number: u64, random: &mut StdRng) -> Result<bool, CallError> {
+        let Self { recorder, traffic, .. } = self;
+        let connection = traffic.connections.get(random.random_range(0..traffic.connections.len()));
+        let niceness = traffic.niceness.get(random.random_range(0..traffic.niceness.len()));
+        let (Some(connection), Some(niceness)) = (connection, niceness) else { return Ok(false) };
+        let connection = connection.clone().with_niceness(Niceness::new(*niceness));
+        let mut request = Request {
+            name: format!("{}-{number}", self.number + 1),
+            worker: self.worker.number,
+            class: Class { group: traffic.group, niceness: *niceness },
+            enqueued: Duration::ZERO,
+        };
+        recorder.enqueued(&mut request, &connection);
+        if let Call::Gateway(http, path) = &traffic.call {
+            let (http, path) = (http.clone(), path.clone());
+            return Ok(self.forward(&http, &path, &request, &connection).await);
+        }
+        let acquired = tokio::select! {
+            biased;
+            // Dropping the acquire takes the request out of the queue.
+            () = stopped(&mut self.stopped) => {
+                recorder.cancelled(&request);
+                return Ok(false);
+            }
+            acquired = self.worker.throttler.acquire(&connection) => acquired,
+        };
+        match acquired {
+            Ok(mut permit) => {
+                // Read before the start is reported, because the slot counts from the report on.
+                let at = recorder.now();
+                let age = permit.age();
+                permit.start();
+                recorder.granted(&request, at, age, permit.margin(), Some(&permit));
+                let answer = match &traffic.call {
+                    Call::Platform(platform, path) => {
+                        let due = recorder.machine_time(at + permit.margin().guard);
+                        Some(platform.call(path, &request.name, due).await?)
+                    }
+                    Call::Nothing | Call::Gateway(..) => None,
+                };
+                drop(permit);
+                recorder.done(&request, answer);
+                Ok(true)
+            }
+            Err(error) => {
+                recorder.failed(&request, &error.to_string());
+                Ok(!self.pause(PAUSE_AFTER_FAILURE).await)
+            }
+        }
+    }
+
+    /// Makes one request through the gateway. Returns false if the load has ended.
+    async fn forward(
+        &mut self,
+        http: &reqwest::Client,
+        path: &str,
+        request: &Request,
+        connection: &Connection,
+    ) -> bool {
+        let (recorder, gateways) = (&self.recorder, &self.worker.gateways);
+        let called = tokio::select! {
+            biased;
+            () = stopped(&mut self.stopped) => {
+                recorder.cancelled(request);
+                return false;
+            }
+            called = gateways.call(http, path, request.class.niceness, &request.name) => called,
+        };
+        match called {
+            Ok(ForwardedCall { counted, waited }) => {
+                // The request was sent and has waited before its grant, which was before its call.
+                let at = recorder.load_time(counted.at());
+                let waited = waited.saturating_sub(WAIT_PRECISION);
+                let age = at.saturating_sub(request.enqueued + waited);
+                let guard = connection.limits().iter().map(RateLimit::guard).max();
+                let margin = PermitMargin { delivery: age, guard: guard.unwrap_or_default() };
+                // It waits at its gateway first, and a moment later at the owner.
+                if let Some(since) = waited.checked_sub(MAX_WAY_TO_OWNER) {
+                    recorder.queued(request, at.saturating_sub(since));
+                }
+                recorder.granted(request, at, age, margin, None);
+                recorder.done(request, Some(counted.answer));
+                true
+            }
+            Err(NoAnswer::NodeLost) => {
+                recorder.cancelled(request);
+                !self.pause(PAUSE_AFTER_FAILURE).await
+            }
+            Err(NoAnswer::Refused(message)) => {
+                recorder.failed(request, &message);
+                !self.pause(PAUSE_AFTER_FAILURE).await
+            }
+        }
+    }
+
+    /// Waits. Returns true if the load ended meanwhile.
+    async fn pause(&mut self, pause: Duration) -> bool {
+        if pause.is_zero() {
+            // A timer would take until the next millisecond.
+            return *self.stopped.borrow();
+        }
+        tokio::select! {
+            biased;
+            () = stopped(&mut self.stopped) => true,
+            () = time::sleep(pause) => false,
+        }
+    }
+}
+
+/// Returns when the load ends. Cancel-safe.
+async fn stopped(stop: &mut watch::Receiver<bool>) {
+    // An error means that the load was dropped.
+    stop.wait_for(|stop| *stop).await.ok();
+}
+
+/// An exponentially distributed time, from a uniform number in [0, 1).
+fn exponential(mean: Duration, uniform: f64) -> Duration {
+    // Ten means are the maximum: one pause in twenty thousand would be longer.
+    mean.mul_f64((-(1.0 - uniform).ln()).clamp(0.0, 10.0))
+}
