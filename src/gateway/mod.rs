@@ -38,8 +38,6 @@ use tokio::runtime::Handle;
 use tokio::sync::watch;
 
 use self::batch::Batches;
-#[cfg(feature = "cli")]
-pub(crate) use self::batch::Format;
 use self::call::Call;
 use self::client::Pool;
 pub use self::config::GatewayConfig;
@@ -53,16 +51,23 @@ pub(crate) use self::request::options::{ANSWER_WITHIN, seconds as header_seconds
 pub(crate) use self::request::route::PREFIX;
 use self::request::route::Route;
 use self::response::early;
+pub(crate) use self::upstream::Upstream;
+pub(crate) use self::upstream::definition::encode_upstream;
 #[cfg(feature = "cli")]
 pub(crate) use self::upstream::definition::parse_upstream;
-pub(crate) use self::upstream::definition::{encode_upstream, to_upstream};
+#[cfg(feature = "cli")]
+pub(crate) use self::upstream::field::{Declared, Field, Notation, Object, Place, Shape};
+#[cfg(all(test, feature = "cli"))]
+pub(crate) use self::upstream::json::json_name;
 pub(crate) use self::upstream::json::{
     JsonNamedUpstream, JsonUpstream, JsonUpstreamSet, JsonUpstreams, json_field,
 };
 pub(crate) use self::upstream::registry::Upstreams;
+#[cfg(test)]
+pub(crate) use self::upstream::schema::schemas as upstream_schemas;
 #[cfg(feature = "cli")]
 pub(crate) use self::upstream::target::parse_url;
-pub(crate) use self::upstream::{ConnectionPart, TokenAccounting, Upstream};
+use self::upstream::{ConnectionPart, TokenAccounting};
 use self::waiting::places::Places;
 use self::waiting::queue::Queue;
 use crate::clock::Clock;

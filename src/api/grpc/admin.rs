@@ -13,7 +13,7 @@ use crate::api::status::to_status;
 use crate::api::{ApiServices, FaultInjection, within_quorum_timeout};
 use crate::drain::DrainError;
 use crate::engine::ledger::UpstreamName;
-use crate::gateway::{GatewayConfig, Upstreams, encode_upstream, to_upstream};
+use crate::gateway::{GatewayConfig, Upstreams, encode_upstream};
 use crate::serving::{Problem, Slots};
 use crate::wire::fields::BadField;
 use crate::wire::v1::admin_service_server::AdminService;
@@ -220,7 +220,7 @@ impl AdminService for AdminApi {
         let name = parse_upstream_name(&request.into_inner().name)?;
         let upstream = self.upstreams.get(name.as_str());
         let upstream = upstream.ok_or_else(|| Problem::unknown_upstream(&name))?;
-        let upstream = Some(to_upstream(&name, &upstream));
+        let upstream = Some(upstream.message.clone());
         Ok(Response::new(v1::GetUpstreamResponse { upstream }))
     }
 
@@ -229,7 +229,7 @@ impl AdminService for AdminApi {
         _: Request<v1::ListUpstreamsRequest>,
     ) -> Result<Response<v1::ListUpstreamsResponse>, Status> {
         let upstreams = self.upstreams.list();
-        let upstreams = upstreams.iter().map(|(name, upstream)| to_upstream(name, upstream));
+        let upstreams = upstreams.iter().map(|(_, upstream)| upstream.message.clone());
         Ok(Response::new(v1::ListUpstreamsResponse { upstreams: upstreams.collect() }))
     }
 

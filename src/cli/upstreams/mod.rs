@@ -1,15 +1,19 @@
 //! `turnstile upstreams`: registers, shows and deletes the platforms to which the gateway forwards
 //! requests.
 
-mod batching;
 mod fields;
+mod file;
+mod flags;
+#[cfg(test)]
+mod page;
 mod presets;
 
 use std::time::Duration;
 
 use serde_json::json;
 
-pub(crate) use self::fields::{FileLimit, UpstreamFields};
+pub(crate) use self::fields::UpstreamFields;
+pub(crate) use self::file::FileLimit;
 use super::admin::{self, CommandError, NodesArgs, call_first_available, json_line, printable};
 use super::table::{Row, table};
 use crate::engine::ledger::UpstreamName;
@@ -112,8 +116,7 @@ async fn set(SetArgs { name, preset, fields, nodes, json }: SetArgs) -> Result<(
     }
     let message = fields.into_message(name.as_str());
     let (_, upstream) = parse_upstream(message.clone()).map_err(|invalid| {
-        let flag = invalid.field.replace(['_', '.'], "-").replace("rate-limits", "limit");
-        let flag = flag.replace("batching-format", "batching");
+        let flag = flags::flag_name(&invalid.field);
         CommandError::InvalidFlags { reason: format!("--{flag}: {}", invalid.rule) }
     })?;
     let request = v1::SetUpstreamRequest { upstream: Some(message) };

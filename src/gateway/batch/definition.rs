@@ -5,24 +5,10 @@ use std::time::Duration;
 use super::batcher::Batcher;
 use super::json_array::{JsonArray, Pointer};
 use super::trapi::Trapi;
-use crate::wire::fields::{BadField, parse_duration, to_duration};
+use crate::gateway::upstream::field::{checked_span, complete};
+use crate::gateway::upstream::fields::{DEFAULT_ID, DEFAULT_IDS, DEFAULT_MAX_IDS, MAX_PATH_BYTES};
+use crate::wire::fields::{BadField, to_duration};
 use crate::wire::v1;
-
-/// The most requests that can be merged.
-const LARGEST_BATCH: u32 = 10_000;
-const MOST_IDS: u32 = 1_000_000;
-const MOST_CALLS: u32 = 1_000;
-const LONGEST_DELAY: Duration = Duration::from_secs(10);
-/// The maximum length of a path or a pointer in bytes.
-const MAX_TEXT_BYTES: usize = 512;
-
-/// The defaults.
-const MAX_SIZE: u32 = 100;
-const MAX_IDS: u32 = 1_000;
-const DELAY: Duration = Duration::from_millis(10);
-const MAX_CALLS: u32 = 1;
-const IDS: &str = "/ids";
-const ID: &str = "/id";
 
 /// How the requests of an upstream are merged.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -51,7 +37,6 @@ pub(crate) enum Format {
 
 impl Format {
     /// The names of all formats in settings, requests and output.
-    #[cfg(feature = "cli")]
     pub(crate) const NAMES: [&str; 3] = ["trapi", "json-array", "none"];
 
     /// The name in settings, requests and output.
@@ -93,18 +78,18 @@ impl Batching {
 
     /// # Errors
     /// Names the first invalid field.
-    pub(in crate::gateway) fn parse(message: v1::Batching) -> Result<Self, BadField> {
+    pub(in crate::gateway) fn parse(mut message: v1::Batching) -> Result<Self, BadField> {
+        complete(&mut message)?;
         let format = match message.format.as_str() {
-            "" => return Err(BadField::missing("format")),
             "none" => Format::None,
             "trapi" => Format::Trapi(Trapi {
                 strict_errors: message.strict_errors,
                 expands_ids: message.expands_ids,
             }),
             "json-array" => Format::JsonArray(JsonArray {
-                ids: pointer("ids", message.ids.as_deref().unwrap_or(IDS))?,
+                ids: pointer("ids", message.ids.as_deref().unwrap_or(DEFAULT_IDS))?,
                 items: pointer("items", message.items.as_deref().unwrap_or_default())?,
-                id: pointer("id", message.id.as_deref().unwrap_or(ID))?,
+                id: pointer("id", message.id.as_deref().unwrap_or(DEFAULT_ID))?,
             }),
             other => {
                 let start: String = other.chars().take(64).collect();
@@ -112,20 +97,14 @@ impl Batching {
                 return Err(BadField::new("format", rule));
             }
         };
-        let path = message.path;
-        if !path.starts_with('/') || path.len() > MAX_TEXT_BYTES || path.contains(['?', '#', ' ']) {
+        let path = std::mem::take(&mut message.path);
+        if !path.starts_with('/') || path.len() > MAX_PATH_BYTES || path.contains(['?', '#', ' ']) {
             let start: String = path.chars().take(64).collect();
             let rule = format!("is {start:?}: must be a path such as /query, without a query");
             return Err(BadField::new("path", rule));
         }
-        let delay = message.delay.map_or(Ok(DELAY), |delay| parse_duration("delay", delay))?;
-        if delay > LONGEST_DELAY {
-            let rule = format!("is {delay:?}: must be at most {LONGEST_DELAY:?}");
-            return Err(BadField::new("delay", rule));
-        }
-        let max_size = number("max_size", message.max_size, MAX_SIZE, LARGEST_BATCH)?;
-        let max_calls = number("max_calls", message.max_calls, MAX_CALLS, MOST_CALLS)?;
-        let max_ids = number("max_ids", message.max_ids, MAX_IDS, MOST_IDS)?;
+        let (max_size, max_ids) = (message.max_size(), message.max_ids());
+        let (delay, max_calls) = (checked_span(message.delay), message.max_calls());
         Ok(Self { format, path, max_size, max_ids, delay, max_calls })
     }
 
@@ -149,7 +128,7 @@ impl Batching {
             delay: Some(to_duration(self.delay)),
             max_calls: Some(self.max_calls),
             // Not the default, so that a definition has the same bytes as in a former release.
-            max_ids: Some(self.max_ids).filter(|max| *max != MAX_IDS),
+            max_ids: Some(self.max_ids).filter(|max| *max != DEFAULT_MAX_IDS),
             strict_errors,
             expands_ids,
             ids,
@@ -159,16 +138,8 @@ impl Batching {
     }
 }
 
-fn number(field: &str, given: Option<u32>, default: u32, max: u32) -> Result<u32, BadField> {
-    let number = given.unwrap_or(default);
-    if (1..=max).contains(&number) {
-        return Ok(number);
-    }
-    Err(BadField::new(field, format!("is {number}: must be 1 to {max}")))
-}
-
 fn pointer(field: &str, text: &str) -> Result<Pointer, BadField> {
-    Pointer::parse(text).filter(|_| text.len() <= MAX_TEXT_BYTES).ok_or_else(|| {
+    Pointer::parse(text).filter(|_| text.len() <= MAX_PATH_BYTES).ok_or_else(|| {
         let start: String = text.chars().take(64).collect();
         BadField::new(field, format!("is {start:?}: must be a JSON pointer such as /data/ids"))
     })

@@ -26,7 +26,6 @@ mod exchange;
 mod fuzz;
 mod grouping;
 mod habits;
-mod json;
 mod json_array;
 mod object;
 mod parts;
@@ -43,11 +42,8 @@ use parking_lot::Mutex;
 use tokio::sync::{oneshot, watch};
 
 pub(crate) use self::batcher::CallFailure;
-pub(crate) use self::definition::Batching;
-#[cfg(feature = "cli")]
-pub(crate) use self::definition::Format;
+pub(crate) use self::definition::{Batching, Format};
 use self::grouping::{Groups, KnownHabits};
-pub(crate) use self::json::JsonBatching;
 use self::parts::Pieces;
 use self::queue::{GroupQueue, Position};
 use super::call::Call;

@@ -2,14 +2,15 @@
 //!
 //! Promises: a parsed upstream follows all rules. An invalid field is named as in the message.
 
-use std::num::{NonZeroU16, NonZeroU64};
-use std::ops::RangeInclusive;
+use std::num::NonZeroU16;
 use std::sync::Arc;
 use std::time::Duration;
 
 use axum::http::HeaderName;
 use prost::Message as _;
 
+use super::field::{checked_span, complete};
+use super::fields::{MAX_LIMIT_BY, MAX_MODEL_GROUPS, MAX_TEXT_BYTES};
 use super::target::{check_target, parse_url};
 use crate::engine::cost::Dimension;
 use crate::engine::invalid::InvalidInput;
@@ -18,27 +19,8 @@ use crate::engine::ledger::{CredentialKey, RegisteredUpstream, UpstreamDefinitio
 use crate::engine::rate::{Issuer, Limits, MAX_LIMITS, Niceness, RateLimit};
 use crate::gateway::batch::Batching;
 use crate::gateway::{ConnectionPart, GatewayConfig, TokenAccounting, Upstream};
-use crate::wire::fields::{BadField, parse_duration, parse_limit, to_duration, to_limits};
+use crate::wire::fields::{BadField, parse_limit, to_limits};
 use crate::wire::v1;
-
-const MAX_LIMIT_BY: usize = 4;
-const MAX_MODEL_GROUPS: usize = 64;
-
-/// The maximum length of a header name or a model prefix in bytes. With it, each valid definition
-/// is shorter than the ledger's maximum.
-const MAX_TEXT_BYTES: usize = 128;
-
-const MAX_OUTPUT_ESTIMATE: u32 = 1_000_000;
-const DAY: Duration = Duration::from_secs(86_400);
-
-/// The defaults of the fields that have a value in every upstream.
-pub(in crate::gateway) const OUTPUT_ESTIMATE: u32 = 1_000;
-pub(in crate::gateway) const NICENESS: Niceness = Niceness::new(3);
-pub(in crate::gateway) const MIN_NICENESS: Niceness = Niceness::URGENT;
-pub(in crate::gateway) const MAX_WAIT: Duration = Duration::from_secs(180);
-pub(in crate::gateway) const FIRST_BYTE: Duration = Duration::from_secs(600);
-pub(in crate::gateway) const IDLE: Duration = Duration::from_secs(300);
-pub(in crate::gateway) const MAX_BODY_BYTES: u64 = 512 << 20;
 
 /// Parses an upstream. Fields that are not set get their defaults.
 ///
@@ -58,7 +40,7 @@ pub(crate) fn encode_upstream(
 ) -> Result<(UpstreamName, RegisteredUpstream), BadField> {
     let (name, upstream) = parse_upstream(message)?;
     check_target(&upstream.url, config).map_err(|bad| BadField::new("url", bad))?;
-    let bytes: Arc<[u8]> = to_upstream(&name, &upstream).encode_to_vec().into();
+    let bytes: Arc<[u8]> = upstream.message.encode_to_vec().into();
     // The limits of all fields together are lower than that of the ledger.
     let definition =
         UpstreamDefinition::try_from(bytes).map_err(|bad| BadField::new("upstream", bad))?;
@@ -78,13 +60,11 @@ pub(in crate::gateway) fn decode_upstream(
 }
 
 fn parse(
-    message: v1::Upstream,
+    mut message: v1::Upstream,
     credential_key: CredentialKey,
 ) -> Result<(UpstreamName, Upstream), BadField> {
     let name = UpstreamName::new(&message.name).map_err(|bad| BadField::new("name", bad))?;
-    if message.url.is_empty() {
-        return Err(BadField::missing("url"));
-    }
+    complete(&mut message)?;
     let url = parse_url(&message.url).map_err(|bad| BadField::new("url", bad))?;
     if message.rate_limits.len() > MAX_LIMITS {
         let count = message.rate_limits.len();
@@ -94,57 +74,54 @@ fn parse(
         parse_limit(limit).map_err(|bad| bad.within_item("rate_limits", index))
     });
     let rate_limits = limits.collect::<Result<Vec<_>, _>>()?;
-    let platform = message.platform.unwrap_or_else(|| name.to_string());
+    let platform = message.platform.get_or_insert_with(|| name.to_string()).clone();
     ConnectionKey::new(&platform, "any").map_err(|bad| BadField::new("platform", bad))?;
     let tokens = message.tokens.as_deref().map(parse_tokens).transpose()?;
     if tokens.is_none() && rate_limits.iter().any(|limit| limit.dimension() != Dimension::Units) {
         let rule = "is not set: required because a limit counts tokens (openai, azure or usage)";
         return Err(BadField::new("tokens", rule));
     }
-    let output_estimate = message.output_estimate.unwrap_or(OUTPUT_ESTIMATE);
-    if !(1..=MAX_OUTPUT_ESTIMATE).contains(&output_estimate) {
-        let rule = format!("is {output_estimate}: must be 1 to {MAX_OUTPUT_ESTIMATE} tokens");
-        return Err(BadField::new("output_estimate", rule));
-    }
-    let max_body_bytes = message.max_body_bytes.unwrap_or(MAX_BODY_BYTES);
-    if NonZeroU64::new(max_body_bytes).is_none() {
-        return Err(BadField::new("max_body_bytes", "is 0: must be at least 1"));
-    }
-    let batching = message.batching.map(Batching::parse).transpose();
+    let batching = message.batching.take().map(Batching::parse).transpose();
     let batching = batching.map_err(|bad| bad.within("batching"))?;
     if batching.is_some() && (tokens.is_some() || message.early_events) {
         let rule = "cannot be combined with tokens and early_events";
         return Err(BadField::new("batching", rule));
     }
+    let limit_by = parse_limit_by(&message.limit_by)?;
+    // Equal definitions have equal bytes in the ledger, however they were spelled.
+    message.name = name.to_string();
+    message.url.clone_from(&url);
+    message.rate_limits = to_limits(&rate_limits);
+    message.limit_by = limit_by.iter().map(ToString::to_string).collect();
+    message.model_groups = parse_model_groups(&message.model_groups)?;
+    message.batching = batching.as_ref().map(Batching::to_message);
     let upstream = Upstream {
         url,
         limits: declared_limits(&name, &rate_limits)
             .map_err(|bad| BadField::new("rate_limits", bad))?,
         rate_limits,
         platform,
-        limit_by: parse_limit_by(&message.limit_by)?,
-        model_groups: parse_model_groups(&message.model_groups)?,
+        limit_by,
+        model_groups: message.model_groups.clone(),
         tokens,
-        output_estimate,
-        niceness: message.niceness.map_or(NICENESS, Niceness::new),
-        min_niceness: message.min_niceness.map_or(MIN_NICENESS, Niceness::new),
-        max_wait: span("max_wait", message.max_wait, MAX_WAIT, Duration::ZERO..=DAY)?,
-        first_byte_timeout: timeout("first_byte", message.first_byte, FIRST_BYTE)?,
-        idle_timeout: timeout("idle", message.idle, IDLE)?,
-        max_body_bytes,
+        output_estimate: message.output_estimate(),
+        niceness: Niceness::new(message.niceness()),
+        min_niceness: Niceness::new(message.min_niceness()),
+        max_wait: checked_span(message.max_wait),
+        first_byte_timeout: checked_span(message.first_byte),
+        idle_timeout: checked_span(message.idle),
+        max_body_bytes: message.max_body_bytes(),
         early_events: message.early_events,
         no_caller_queues: message.no_caller_queues,
         batching,
         credential_key,
+        message,
     };
     Ok((name, upstream))
 }
 
 /// The limits that requests declare. Without any, an operator's limits and pauses still apply.
-pub(in crate::gateway) fn declared_limits(
-    name: &UpstreamName,
-    limits: &[RateLimit],
-) -> Result<Limits, InvalidInput> {
+fn declared_limits(name: &UpstreamName, limits: &[RateLimit]) -> Result<Limits, InvalidInput> {
     let limits = if limits.is_empty() {
         let unlimited = RateLimit::new(u32::MAX, Duration::from_secs(1))?;
         unlimited.with_delivery_bound(Duration::ZERO)?.with_guard(Duration::ZERO)?.into()
@@ -218,52 +195,6 @@ fn parse_model_groups(groups: &[String]) -> Result<Vec<String>, BadField> {
         return Err(BadField::new(format!("model_groups[{index}]"), rule));
     }
     Ok(groups)
-}
-
-fn timeout(
-    field: &str,
-    message: Option<prost_types::Duration>,
-    default: Duration,
-) -> Result<Duration, BadField> {
-    span(field, message, default, Duration::from_secs(1)..=DAY)
-}
-
-fn span(
-    field: &str,
-    message: Option<prost_types::Duration>,
-    default: Duration,
-    range: RangeInclusive<Duration>,
-) -> Result<Duration, BadField> {
-    let span = message.map_or(Ok(default), |message| parse_duration(field, message))?;
-    if range.contains(&span) {
-        return Ok(span);
-    }
-    let (least, most) = (range.start().as_secs(), range.end().as_secs());
-    let rule = format!("is {} s: must be {least} to {most} s", span.as_secs_f64());
-    Err(BadField::new(field, rule))
-}
-
-/// Converts an upstream. All fields are set.
-pub(crate) fn to_upstream(name: &UpstreamName, upstream: &Upstream) -> v1::Upstream {
-    v1::Upstream {
-        name: name.to_string(),
-        url: upstream.url.clone(),
-        rate_limits: to_limits(&upstream.rate_limits),
-        platform: Some(upstream.platform.clone()),
-        limit_by: upstream.limit_by.iter().map(ToString::to_string).collect(),
-        model_groups: upstream.model_groups.clone(),
-        tokens: upstream.tokens.map(|tokens| tokens.name().to_owned()),
-        output_estimate: Some(upstream.output_estimate),
-        niceness: Some(upstream.niceness.get()),
-        min_niceness: Some(upstream.min_niceness.get()),
-        max_wait: Some(to_duration(upstream.max_wait)),
-        first_byte: Some(to_duration(upstream.first_byte_timeout)),
-        idle: Some(to_duration(upstream.idle_timeout)),
-        max_body_bytes: Some(upstream.max_body_bytes),
-        early_events: upstream.early_events,
-        no_caller_queues: upstream.no_caller_queues,
-        batching: upstream.batching.as_ref().map(Batching::to_message),
-    }
 }
 
 #[cfg(test)]

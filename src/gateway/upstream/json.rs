@@ -1,75 +1,26 @@
 //! Upstreams as JSON objects: the bodies of `/v1/upstreams`, which the commands print, too.
 
-use std::time::Duration;
+use serde::de::{DeserializeSeed as _, MapAccess};
+use serde::ser::{Error as _, SerializeMap};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use serde::{Deserialize, Deserializer, Serialize};
-
-use super::definition::{
-    FIRST_BYTE, IDLE, MAX_BODY_BYTES, MAX_WAIT, MIN_NICENESS, NICENESS, OUTPUT_ESTIMATE,
-};
+use super::Upstream;
+use super::field::{Declared, Field, Notation, Object, Place};
 use crate::engine::ledger::UpstreamName;
-use crate::gateway::Upstream;
-use crate::gateway::batch::JsonBatching;
-use crate::wire::fields::{BadField, to_duration, to_limit};
+use crate::wire::fields::{BadField, parse_limit, to_duration, to_limit};
 use crate::wire::json::JsonLimit;
 use crate::wire::json::value::{
-    JsonObject, WholeNumber, optional, optional_positive, optional_seconds, optional_size,
-    parse_seconds,
+    JsonObject, WholeNumber, in_seconds, optional_positive, optional_size, parse_seconds, seconds,
 };
 use crate::wire::throttle::MAX_WAIT as LONGEST_SPAN;
 use crate::wire::v1;
 
 /// The definition of an upstream. Fields with their default are left out.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase", deny_unknown_fields)]
+#[derive(Debug, Clone, PartialEq)]
 pub(crate) struct JsonUpstream {
-    url: String,
-    #[serde(default, deserialize_with = "limits", skip_serializing_if = "Vec::is_empty")]
-    rate_limits: Vec<JsonLimit>,
-    #[serde(default, deserialize_with = "optional", skip_serializing_if = "Option::is_none")]
-    platform: Option<String>,
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    limit_by: Vec<String>,
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    model_groups: Vec<String>,
-    #[serde(default, deserialize_with = "optional", skip_serializing_if = "Option::is_none")]
-    tokens: Option<String>,
-    #[serde(
-        default,
-        deserialize_with = "optional_positive",
-        skip_serializing_if = "Option::is_none"
-    )]
-    output_estimate: Option<u32>,
-    #[serde(default, deserialize_with = "niceness", skip_serializing_if = "Option::is_none")]
-    niceness: Option<u32>,
-    #[serde(default, deserialize_with = "niceness", skip_serializing_if = "Option::is_none")]
-    min_niceness: Option<u32>,
-    #[serde(
-        default,
-        deserialize_with = "optional_seconds",
-        skip_serializing_if = "Option::is_none"
-    )]
-    max_wait_seconds: Option<f64>,
-    #[serde(
-        default,
-        deserialize_with = "optional_seconds",
-        skip_serializing_if = "Option::is_none"
-    )]
-    first_byte_seconds: Option<f64>,
-    #[serde(
-        default,
-        deserialize_with = "optional_seconds",
-        skip_serializing_if = "Option::is_none"
-    )]
-    idle_seconds: Option<f64>,
-    #[serde(default, deserialize_with = "optional_size", skip_serializing_if = "Option::is_none")]
-    max_body_bytes: Option<u64>,
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    early_events: bool,
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    no_caller_queues: bool,
-    #[serde(default, deserialize_with = "batching", skip_serializing_if = "Option::is_none")]
-    batching: Option<JsonBatching>,
+    message: v1::Upstream,
+    /// The first value that has the right type, but cannot be part of a message.
+    invalid: Option<BadField>,
 }
 
 /// An upstream with its name.
@@ -94,19 +45,6 @@ pub(crate) struct JsonUpstreamSet {
     pub(crate) has_replaced: bool,
 }
 
-fn limits<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<JsonLimit>, D::Error> {
-    let limits = Vec::<JsonObject<JsonLimit>>::deserialize(deserializer)?;
-    Ok(limits.into_iter().map(|JsonObject(limit)| limit).collect())
-}
-
-fn batching<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<JsonBatching>, D::Error> {
-    JsonObject::deserialize(deserializer).map(|JsonObject(batching)| Some(batching))
-}
-
-fn niceness<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u32>, D::Error> {
-    WholeNumber::deserialize(deserializer).map(|WholeNumber(niceness)| Some(niceness))
-}
-
 impl JsonUpstream {
     /// Converts the object to a message, whose other rules are checked with it. [`json_field`]
     /// converts the names of the invalid fields back.
@@ -114,89 +52,174 @@ impl JsonUpstream {
     /// # Errors
     /// Names the first invalid field.
     pub(crate) fn into_message(self, name: String) -> Result<v1::Upstream, BadField> {
-        let limits = self.rate_limits.iter().enumerate().map(|(index, limit)| {
-            let limit = limit.parse().map_err(|bad| bad.within_item("rateLimits", index))?;
-            Ok(to_limit(&limit))
-        });
-        Ok(v1::Upstream {
-            name,
-            url: self.url,
-            rate_limits: limits.collect::<Result<_, BadField>>()?,
-            platform: self.platform,
-            limit_by: self.limit_by,
-            model_groups: self.model_groups,
-            tokens: self.tokens,
-            output_estimate: self.output_estimate,
-            niceness: self.niceness,
-            min_niceness: self.min_niceness,
-            max_wait: to_span("maxWaitSeconds", self.max_wait_seconds)?,
-            first_byte: to_span("firstByteSeconds", self.first_byte_seconds)?,
-            idle: to_span("idleSeconds", self.idle_seconds)?,
-            max_body_bytes: self.max_body_bytes,
-            early_events: self.early_events,
-            no_caller_queues: self.no_caller_queues,
-            batching: self
-                .batching
-                .map(|batching| batching.into_message().map_err(|bad| bad.within("batching")))
-                .transpose()?,
-        })
-    }
-}
-
-fn to_span(field: &str, seconds: Option<f64>) -> Result<Option<prost_types::Duration>, BadField> {
-    let span = seconds.map(|seconds| parse_seconds(field, seconds, LONGEST_SPAN));
-    Ok(span.transpose()?.map(to_duration))
-}
-
-/// The name in JSON of a field of the message, such as `rate_limits[0]`.
-pub(crate) fn json_field(field: &str) -> String {
-    match field {
-        "max_wait" => "maxWaitSeconds".to_owned(),
-        "first_byte" => "firstByteSeconds".to_owned(),
-        "idle" => "idleSeconds".to_owned(),
-        "batching.delay" => "batching.delaySeconds".to_owned(),
-        _ => {
-            let mut words = field.split('_');
-            let capitalized = |word: &str| {
-                let (first, rest) = word.split_at(word.len().min(1));
-                first.to_ascii_uppercase() + rest
-            };
-            let first = words.next().unwrap_or_default().to_owned();
-            words.fold(first, |name, word| name + &capitalized(word))
-        }
+        self.invalid.map_or(Ok(v1::Upstream { name, ..self.message }), Err)
     }
 }
 
 impl JsonNamedUpstream {
+    pub(crate) fn new(name: &UpstreamName, upstream: &Upstream) -> Self {
+        let mut message = upstream.message.clone();
+        message.platform.take_if(|platform| platform == name.as_str());
+        for field in v1::Upstream::FIELDS {
+            let place = (field.place)(&mut message);
+            if let Place::Number(number, bounds) = place {
+                number.take_if(|number| *number == bounds.default);
+            } else if let Place::Size(size, default) = place {
+                size.take_if(|size| *size == default);
+            } else if let Place::Span(span, bounds) = place {
+                span.take_if(|span| *span == to_duration(bounds.default));
+            }
+        }
+        Self { name: name.to_string(), upstream: JsonUpstream { message, invalid: None } }
+    }
+
     /// The definition without the name.
     #[cfg(feature = "cli")]
     pub(crate) fn into_definition(self) -> JsonUpstream {
         self.upstream
     }
+}
 
-    pub(crate) fn new(name: &UpstreamName, upstream: &Upstream) -> Self {
-        let seconds = |span: Duration, default| (span != default).then_some(span.as_secs_f64());
-        let (estimate, niceness) = (upstream.output_estimate, upstream.niceness);
-        let (min_niceness, max_body_bytes) = (upstream.min_niceness, upstream.max_body_bytes);
-        let platform = Some(&upstream.platform).filter(|platform| *platform != name.as_str());
-        let fields = JsonUpstream {
-            url: upstream.url.clone(),
-            rate_limits: upstream.rate_limits.iter().map(JsonLimit::from).collect(),
-            platform: platform.cloned(),
-            limit_by: upstream.limit_by.iter().map(ToString::to_string).collect(),
-            model_groups: upstream.model_groups.clone(),
-            tokens: upstream.tokens.map(|tokens| tokens.name().to_owned()),
-            output_estimate: (estimate != OUTPUT_ESTIMATE).then_some(estimate),
-            niceness: (niceness != NICENESS).then(|| niceness.get()),
-            min_niceness: (min_niceness != MIN_NICENESS).then(|| min_niceness.get()),
-            max_wait_seconds: seconds(upstream.max_wait, MAX_WAIT),
-            first_byte_seconds: seconds(upstream.first_byte_timeout, FIRST_BYTE),
-            idle_seconds: seconds(upstream.idle_timeout, IDLE),
-            max_body_bytes: (max_body_bytes != MAX_BODY_BYTES).then_some(max_body_bytes),
-            early_events: upstream.early_events,
-            no_caller_queues: upstream.no_caller_queues,
-            batching: upstream.batching.as_ref().map(JsonBatching::from),
-        };
-        Self { name: name.to_string(), upstream: fields }
+/// The name in JSON of a field of the message, such as `rate_limits[0]`.
+pub(crate) fn json_field(path: &str) -> String {
+    fn name_of<M: Declared>(key: &str) -> Option<String> {
+        M::FIELDS.iter().find(|field| field.key == key).map(json_name)
+    }
+    let declared = match path.split_once('.') {
+        Some(("batching", key)) => name_of::<v1::Batching>(key).map(|it| format!("batching.{it}")),
+        Some(_) | None => name_of::<v1::Upstream>(path),
+    };
+    declared.unwrap_or_else(|| camel_case(path))
+}
+
+/// The name of a field in JSON, where that of a span ends in its unit.
+pub(crate) fn json_name<M: Declared>(field: &Field<M>) -> String {
+    camel_case(field.key) + if field.is_span() { "Seconds" } else { "" }
+}
+
+fn camel_case(name: &str) -> String {
+    let mut words = name.split('_');
+    let first = words.next().unwrap_or_default().to_owned();
+    words.fold(first, |name, word| {
+        let (initial, rest) = word.split_at(word.len().min(1));
+        name + &initial.to_ascii_uppercase() + rest
+    })
+}
+
+impl<'de> Deserialize<'de> for JsonUpstream {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let (mut json, mut message) = (Json::default(), v1::Upstream::default());
+        Object(&mut json, &mut message).deserialize(deserializer)?;
+        Ok(Self { message, invalid: json.invalid })
+    }
+}
+
+#[derive(Deserialize)]
+struct Positive(#[serde(deserialize_with = "optional_positive")] Option<u32>);
+
+#[derive(Deserialize)]
+struct Size(#[serde(deserialize_with = "optional_size")] Option<u64>);
+
+#[derive(Deserialize)]
+struct Seconds(#[serde(deserialize_with = "seconds")] f64);
+
+/// Reads JSON, in which no field is `null`.
+#[derive(Default)]
+struct Json {
+    invalid: Option<BadField>,
+}
+
+impl Json {
+    /// Keeps the first error for later, because serde could not name its field.
+    fn valid<T>(&mut self, parsed: Result<T, BadField>) -> Option<T> {
+        parsed.map_err(|invalid| self.invalid.get_or_insert(invalid)).ok()
+    }
+}
+
+impl Notation for Json {
+    const IS_STRICT: bool = true;
+
+    fn names<M: Declared>(field: &Field<M>) -> Vec<String> {
+        vec![json_name(field)]
+    }
+
+    fn read<'de, A: MapAccess<'de>>(
+        &mut self,
+        name: &str,
+        place: Place<'_>,
+        map: &mut A,
+    ) -> Result<(), A::Error> {
+        match place {
+            Place::Required(text) => *text = map.next_value()?,
+            Place::Text(text) => *text = Some(map.next_value()?),
+            Place::List(texts) => *texts = map.next_value()?,
+            Place::Limits(limits) => {
+                let objects: Vec<JsonObject<JsonLimit>> = map.next_value()?;
+                for (index, JsonObject(limit)) in objects.iter().enumerate() {
+                    let parsed = limit.parse().map_err(|bad| bad.within_item(name, index));
+                    limits.extend(self.valid(parsed).as_ref().map(to_limit));
+                }
+            }
+            Place::Number(number, bounds) if bounds.min == 0 => {
+                *number = Some(map.next_value::<WholeNumber>()?.0);
+            }
+            Place::Number(number, _) => *number = map.next_value::<Positive>()?.0,
+            Place::Size(size, _) => *size = map.next_value::<Size>()?.0,
+            Place::Span(span, _) => {
+                let parsed = parse_seconds(name, map.next_value::<Seconds>()?.0, LONGEST_SPAN);
+                *span = self.valid(parsed).map(to_duration);
+            }
+            Place::Switch(is_on) => *is_on = map.next_value()?,
+            Place::YesOrNo(answer) => *answer = Some(map.next_value()?),
+            Place::Batching(batching) => {
+                let mut inner = Self::default();
+                map.next_value_seed(Object(&mut inner, batching.get_or_insert_default()))?;
+                self.valid(inner.invalid.map_or(Ok(()), |bad| Err(bad.within(name))));
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Serialize for JsonUpstream {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        SetFields(&self.message).serialize(serializer)
+    }
+}
+
+/// Writes the fields of a message that are set.
+struct SetFields<'a, M>(&'a M);
+
+impl<M: Declared> Serialize for SetFields<'_, M> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        fn entry<O: SerializeMap>(
+            object: &mut O,
+            name: &str,
+            value: Option<impl Serialize>,
+        ) -> Result<(), O::Error> {
+            value.map_or(Ok(()), |value| object.serialize_entry(name, &value))
+        }
+        let (mut message, mut object) = (self.0.clone(), serializer.serialize_map(None)?);
+        for field in M::FIELDS {
+            let (object, name) = (&mut object, &json_name(field));
+            match (field.place)(&mut message) {
+                Place::Required(text) => entry(object, name, Some(text)),
+                Place::Text(text) => entry(object, name, text.take()),
+                Place::List(texts) => entry(object, name, Some(texts).filter(|it| !it.is_empty())),
+                Place::Limits(limits) => {
+                    let json = |limit| parse_limit(limit).map(|limit| JsonLimit::from(&limit));
+                    let limits: Result<Vec<_>, _> = limits.iter().map(json).collect();
+                    let limits = limits.map_err(S::Error::custom)?;
+                    entry(object, name, Some(limits).filter(|it| !it.is_empty()))
+                }
+                Place::Number(number, _) => entry(object, name, *number),
+                Place::Size(size, _) => entry(object, name, *size),
+                Place::Span(span, _) => entry(object, name, span.map(in_seconds)),
+                Place::Switch(is_on) => entry(object, name, is_on.then_some(true)),
+                Place::YesOrNo(answer) => entry(object, name, *answer),
+                Place::Batching(batching) => entry(object, name, batching.as_ref().map(SetFields)),
+            }?;
+        }
+        object.end()
     }
 }

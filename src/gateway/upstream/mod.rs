@@ -3,8 +3,12 @@
 pub(super) mod definition;
 #[cfg(test)]
 pub(super) mod example;
+pub(super) mod field;
+pub(super) mod fields;
 pub(super) mod json;
 pub(super) mod registry;
+#[cfg(test)]
+pub(super) mod schema;
 pub(super) mod target;
 
 use std::fmt;
@@ -13,10 +17,14 @@ use std::time::Duration;
 use super::batch::Batching;
 use crate::engine::ledger::CredentialKey;
 use crate::engine::rate::{Limits, Niceness, RateLimit};
+use crate::wire::v1;
 
 /// A platform that the gateway forwards requests to.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Upstream {
+    /// The definition with all defaults, as the ledger stores it and the API shows it. The other
+    /// fields are parts of it, in the types that the gateway works with.
+    pub message: v1::Upstream,
     /// Scheme, host, port and path prefix, without a slash at the end.
     pub url: String,
     /// The limits of each connection. It may be empty.
@@ -86,6 +94,9 @@ pub(crate) enum TokenAccounting {
 impl TokenAccounting {
     /// All ways to count.
     pub(crate) const ALL: [Self; 3] = [Self::Openai, Self::Azure, Self::Usage];
+
+    /// Their names.
+    const NAMES: [&str; 3] = [Self::Openai.name(), Self::Azure.name(), Self::Usage.name()];
 
     /// The name in settings, requests and output.
     pub(crate) const fn name(self) -> &'static str {

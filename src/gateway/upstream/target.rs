@@ -8,7 +8,7 @@ use url::Url;
 use crate::gateway::GatewayConfig;
 use crate::gateway::client::address::is_public;
 
-const MAX_URL_BYTES: usize = 2_048;
+pub(super) const MAX_URL_BYTES: usize = 2_048;
 
 /// Why the URL of an upstream is refused.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]

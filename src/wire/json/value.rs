@@ -10,7 +10,7 @@ use serde::de::{Deserialize, Deserializer, Error, MapAccess, Unexpected, Visitor
 use crate::wire::fields::BadField;
 
 /// The largest whole number that every JSON parser keeps exact: 2^53.
-const LARGEST_EXACT: u64 = 1 << 53;
+pub(crate) const LARGEST_EXACT: u64 = 1 << 53;
 
 /// A value that must be a JSON object. By default, serde also accepts an array of the fields.
 #[derive(Debug, Clone, PartialEq)]

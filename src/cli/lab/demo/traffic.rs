@@ -141,7 +141,8 @@ mod tests {
 
     #[test]
     fn every_saturated_connection_has_more_callers_than_slots() {
-        let specs = connections::parse(crate::cli::lab::demo::CONNECTIONS).expect("the file is right");
+        let specs =
+            connections::parse(crate::cli::lab::demo::CONNECTIONS).expect("the file is right");
         let traffic = plan(&specs, |_| Call::Nothing).expect("the limits are right");
         for (group, spec) in specs.iter().enumerate().filter(|(_, spec)| is_saturated(spec)) {
             let mut own = traffic.iter().filter(|traffic| traffic.group == group);

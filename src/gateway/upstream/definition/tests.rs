@@ -1,7 +1,9 @@
 //! Tests for the rules of an upstream's fields.
 
 use super::*;
-use crate::engine::rate::RateLimit;
+use crate::wire::fields::to_duration;
+
+const DAY: Duration = Duration::from_secs(86_400);
 
 fn minimal() -> v1::Upstream {
     v1::Upstream {
@@ -36,6 +38,7 @@ fn fields_that_are_not_set_have_defaults() {
         no_caller_queues: false,
         limits: upstream.limits.clone(),
         batching: None,
+        message: upstream.message.clone(),
         credential_key: upstream.credential_key,
     };
     assert_eq!((name.as_str(), upstream), ("openai", expected));
@@ -57,7 +60,7 @@ fn the_longest_upstream_survives_the_ledger() {
         limit_by: (0..MAX_LIMIT_BY).map(header).collect(),
         model_groups: vec![text(MAX_TEXT_BYTES); MAX_MODEL_GROUPS],
         tokens: Some("usage".to_owned()),
-        output_estimate: Some(MAX_OUTPUT_ESTIMATE),
+        output_estimate: Some(1_000_000),
         niceness: Some(u32::MAX),
         min_niceness: Some(u32::MAX),
         max_wait: Some(to_duration(DAY)),
@@ -89,10 +92,9 @@ fn the_longest_upstream_survives_the_ledger() {
         ..longest.clone()
     };
     for longest in [longest, merged] {
-        let (name, registered) =
-            encode_upstream(longest.clone(), &GatewayConfig::default()).unwrap();
+        let (_, registered) = encode_upstream(longest.clone(), &GatewayConfig::default()).unwrap();
         let upstream = decode_upstream(&registered).unwrap();
-        assert_eq!(to_upstream(&name, &upstream), longest);
+        assert_eq!(upstream.message, longest);
         assert_eq!(upstream.credential_key, registered.credential_key);
     }
 }
@@ -121,7 +123,7 @@ fn an_invalid_field_of_the_batching_is_named() {
         (
             with(|it| it.delay = Some(to_duration(Duration::from_secs(11)))),
             "batching.delay",
-            "at most 10s",
+            "0 to 10 s",
         ),
         (pointer, "batching.id", "JSON pointer"),
         (early, "batching", "cannot be combined"),

@@ -1,0 +1,167 @@
+//! The fields of an upstream as a table of the settings file, or of a preset.
+
+use std::time::Duration;
+
+use serde::de::{DeserializeSeed as _, Error, MapAccess};
+use serde::{Deserialize, Deserializer};
+use serde_json::Value;
+
+use super::fields::{UpstreamFields, bytes, entries};
+use crate::cli::by_name;
+use crate::cli::settings::parse_file_limit;
+use crate::engine::algorithm::Algorithm;
+use crate::engine::cost::Dimension;
+use crate::engine::headroom::Headroom;
+use crate::engine::rate::{Niceness, RateLimit};
+use crate::gateway::{Declared, Field, Notation, Object, Place};
+use crate::spelling::duration;
+use crate::wire::fields::{to_duration, to_limit};
+use crate::wire::v1;
+
+impl<'de> Deserialize<'de> for UpstreamFields {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let mut message = v1::Upstream::default();
+        Object(&mut File, &mut message).deserialize(deserializer)?;
+        Ok(Self(message))
+    }
+}
+
+/// Reads a table, in which spans and sizes may have units, and a list may be a single entry.
+struct File;
+
+impl Notation for File {
+    /// A flag may add what a preset lacks.
+    const IS_STRICT: bool = false;
+
+    fn names<M: Declared>(field: &Field<M>) -> Vec<String> {
+        let as_in_api = field.is_span().then(|| format!("{}_seconds", field.key));
+        [field.key.to_owned()].into_iter().chain(as_in_api).collect()
+    }
+
+    fn read<'de, A: MapAccess<'de>>(
+        &mut self,
+        _: &str,
+        place: Place<'_>,
+        map: &mut A,
+    ) -> Result<(), A::Error> {
+        match place {
+            Place::Required(text) => *text = map.next_value()?,
+            Place::Text(text) => *text = map.next_value()?,
+            Place::List(texts) => *texts = map.next_value::<Texts>()?.0,
+            Place::Limits(limits) => *limits = map.next_value::<Limits>()?.0,
+            Place::Number(number, _) => *number = map.next_value()?,
+            Place::Size(size, _) => *size = Some(map.next_value::<Size>()?.0),
+            Place::Span(span, _) => *span = Some(to_duration(map.next_value::<Span>()?.0)),
+            Place::Switch(is_on) => *is_on = map.next_value()?,
+            Place::YesOrNo(answer) => *answer = map.next_value()?,
+            Place::Batching(batching) => {
+                map.next_value_seed(Object(self, batching.get_or_insert_default()))?;
+                batching.take_if(|given| *given == v1::Batching::default());
+            }
+        }
+        Ok(())
+    }
+}
+
+#[derive(Deserialize)]
+struct Texts(#[serde(deserialize_with = "texts")] Vec<String>);
+
+#[derive(Deserialize)]
+struct Limits(#[serde(deserialize_with = "rate_limits")] Vec<v1::RateLimit>);
+
+#[derive(Deserialize)]
+struct Size(#[serde(deserialize_with = "size")] u64);
+
+#[derive(Deserialize)]
+struct Span(#[serde(deserialize_with = "required_span")] Duration);
+
+/// A limit of the settings file.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct FileLimit {
+    request_count: u32,
+    #[serde(deserialize_with = "required_span", alias = "window_seconds")]
+    window: Duration,
+    dimension: Option<String>,
+    #[serde(default, with = "by_name")]
+    algorithm: Algorithm,
+    #[serde(default, deserialize_with = "optional_span")]
+    delivery_bound: Option<Duration>,
+    #[serde(default, deserialize_with = "optional_span")]
+    guard: Option<Duration>,
+    #[serde(default)]
+    headroom: FileHeadroom,
+}
+
+/// The headroom of a limit of the settings file.
+#[derive(Default, Clone, Copy, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+struct FileHeadroom {
+    reserve: u32,
+    #[serde(alias = "upToNiceness")]
+    up_to_niceness: u32,
+    pace: bool,
+}
+
+impl FileLimit {
+    pub(crate) fn parse(&self) -> Result<RateLimit, String> {
+        let text = |invalid: crate::engine::invalid::InvalidInput| invalid.to_string();
+        let mut limit = RateLimit::new(self.request_count, self.window).map_err(text)?;
+        if let Some(name) = &self.dimension {
+            let names = Dimension::ALL.map(Dimension::name).join(", ");
+            limit = limit.counting(
+                Dimension::from_name(name)
+                    .ok_or_else(|| format!("dimension is {name:?}: must be one of {names}"))?,
+            );
+        }
+        if let Some(bound) = self.delivery_bound {
+            limit = limit.with_delivery_bound(bound).map_err(text)?;
+        }
+        if let Some(guard) = self.guard {
+            limit = limit.with_guard(guard).map_err(text)?;
+        }
+        let FileHeadroom { reserve, up_to_niceness, pace } = self.headroom;
+        let headroom = Headroom { reserve, up_to_niceness: Niceness::new(up_to_niceness), pace };
+        limit.with_algorithm(self.algorithm).with_headroom(headroom).map_err(text)
+    }
+}
+
+/// Reads one limit or a list of them, each as text or as a table.
+fn rate_limits<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<v1::RateLimit>, D::Error> {
+    let value = Value::deserialize(deserializer)?;
+    let limits = if let Value::Array(limits) = value { limits } else { vec![value] };
+    let parse = |(index, limit)| {
+        let parsed = parse_file_limit(&format!("[{index}]"), limit);
+        parsed.map(|limit| to_limit(&limit)).map_err(Error::custom)
+    };
+    limits.into_iter().enumerate().map(parse).collect()
+}
+
+/// Reads a list, which may be one text with commas.
+fn texts<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::Error> {
+    let value = Value::deserialize(deserializer)?;
+    let list = if value.is_string() { Value::Array(vec![value]) } else { value };
+    Ok(entries(&Vec::deserialize(list).map_err(Error::custom)?))
+}
+
+/// Reads a value that may be text or a number.
+fn parsed<'de, T, D: Deserializer<'de>>(
+    deserializer: D,
+    parse: fn(&str) -> Result<T, &'static str>,
+) -> Result<T, D::Error> {
+    let value = Value::deserialize(deserializer)?;
+    let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+    parse(&text).map_err(|rule| Error::custom(format!("is {value}; {rule}")))
+}
+
+fn size<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u64, D::Error> {
+    parsed(deserializer, bytes)
+}
+
+fn required_span<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Duration, D::Error> {
+    parsed(deserializer, duration)
+}
+
+fn optional_span<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Duration>, D::Error> {
+    required_span(deserializer).map(Some)
+}

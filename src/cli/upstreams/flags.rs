@@ -1,0 +1,126 @@
+//! The fields of an upstream as flags of `turnstile upstreams set`.
+
+use std::time::Duration;
+
+use clap::builder::PossibleValuesParser;
+use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
+
+use super::fields::{UpstreamFields, bytes, entries};
+use crate::cli::admin::parse_limit;
+use crate::engine::rate::RateLimit;
+use crate::gateway::{Declared, Field, Place, Shape};
+use crate::spelling::{duration, switch};
+use crate::wire::fields::{to_duration, to_limit};
+use crate::wire::v1;
+
+/// The flag, without its dashes, for the path of a field in the message.
+pub(super) fn flag_name(path: &str) -> String {
+    path.replace(['_', '.'], "-")
+        .replace("rate-limits", "limit")
+        .replace("batching-format", "batching")
+}
+
+/// What applies if the field is not set.
+pub(super) fn default_of<M: Declared>(field: &Field<M>) -> Option<String> {
+    field.inspect(|place| match place {
+        Place::Number(_, bounds) => Some(bounds.default.to_string()),
+        Place::Size(_, default) => Some(default.to_string()),
+        Place::Span(_, bounds) => Some(format!("{:?}", bounds.default)),
+        Place::Required(_)
+        | Place::Text(_)
+        | Place::List(_)
+        | Place::Limits(_)
+        | Place::Switch(_)
+        | Place::YesOrNo(_)
+        | Place::Batching(_) => field.unset.map(str::to_owned),
+    })
+}
+
+/// The flags of a field. `within` is the path of its message.
+fn flags<M: Declared>(within: &str, field: &Field<M>) -> Vec<Arg> {
+    let name = flag_name(&format!("{within}{}", field.key));
+    let default = default_of(field).map(|it| format!(" [default: {it}]")).unwrap_or_default();
+    let flag = Arg::new(name.clone()).long(name.clone()).help(format!("{}{default}", field.text));
+    let with_value = |usual| flag.clone().value_name(field.value_name.unwrap_or(usual));
+    let switch = |text: &str| switch(text).ok_or("it must be true or false");
+    field.inspect(|place| {
+        vec![match (place, field.shape) {
+            (Place::Batching(_), _) => return all_flags::<v1::Batching>("batching."),
+            (_, Shape::OneOf(names)) => {
+                with_value("NAME").value_parser(PossibleValuesParser::new(names))
+            }
+            (Place::Required(_) | Place::Text(_), _) => with_value("TEXT"),
+            (Place::List(_), _) => with_value("TEXT,…").action(ArgAction::Append),
+            (Place::Limits(_), _) => with_value("LIMIT")
+                .help(format!(
+                    "{}. Repeat it for each, such as 500/60s or 30000/60s:tokens",
+                    field.text
+                ))
+                .action(ArgAction::Append)
+                .value_parser(parse_limit)
+                .allow_hyphen_values(true),
+            (Place::Number(..), _) => with_value("NUMBER").value_parser(value_parser!(u32)),
+            (Place::Size(..), _) => with_value("BYTES").value_parser(bytes),
+            (Place::Span(..), _) => {
+                with_value("SPAN").value_parser(duration).alias(format!("{name}-seconds"))
+            }
+            (Place::Switch(_), _) => flag.clone().action(ArgAction::SetTrue),
+            (Place::YesOrNo(_), _) => with_value("true|false")
+                .num_args(0..=1)
+                .default_missing_value("true")
+                .value_parser(switch),
+        }]
+    })
+}
+
+fn all_flags<M: Declared>(within: &str) -> Vec<Arg> {
+    M::FIELDS.iter().flat_map(|field| flags(within, field)).collect()
+}
+
+fn read<M: Declared>(within: &str, matches: &ArgMatches) -> M {
+    let mut message = M::default();
+    for field in M::FIELDS {
+        let id = &flag_name(&format!("{within}{}", field.key));
+        match (field.place)(&mut message) {
+            Place::Required(text) => *text = matches.get_one(id).cloned().unwrap_or_default(),
+            Place::Text(text) => *text = matches.get_one(id).cloned(),
+            Place::List(texts) => *texts = entries(matches.get_many(id).unwrap_or_default()),
+            Place::Limits(limits) => {
+                limits.extend(matches.get_many::<RateLimit>(id).unwrap_or_default().map(to_limit));
+            }
+            Place::Number(number, _) => *number = matches.get_one(id).copied(),
+            Place::Size(size, _) => *size = matches.get_one(id).copied(),
+            Place::Span(span, _) => {
+                *span = matches.get_one::<Duration>(id).copied().map(to_duration);
+            }
+            Place::Switch(is_on) => *is_on = matches.get_flag(id),
+            Place::YesOrNo(answer) => *answer = matches.get_one(id).copied(),
+            Place::Batching(batching) => {
+                let given: v1::Batching = read("batching.", matches);
+                *batching = (given != v1::Batching::default()).then_some(given);
+            }
+        }
+    }
+    message
+}
+
+impl clap::Args for UpstreamFields {
+    fn augment_args(command: Command) -> Command {
+        command.args(all_flags::<v1::Upstream>(""))
+    }
+
+    fn augment_args_for_update(command: Command) -> Command {
+        Self::augment_args(command)
+    }
+}
+
+impl clap::FromArgMatches for UpstreamFields {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        Ok(Self(read("", matches)))
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        *self = Self::from_arg_matches(matches)?;
+        Ok(())
+    }
+}

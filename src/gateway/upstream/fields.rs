@@ -1,0 +1,203 @@
+//! The fields of an upstream, each declared once.
+//!
+//! A new field needs its number in `admin.proto`, a row here, and the code that uses it. Its JSON
+//! name, its flag, its key in the settings file and its reference follow from the row.
+
+use std::time::Duration;
+
+use super::TokenAccounting;
+use super::field::Shape::{Any, Distinct, Each, Matching, OneOf};
+use super::field::{Bounded, Declared, Field, Place};
+use super::target::MAX_URL_BYTES;
+use crate::engine::key::MAX_PART_BYTES;
+use crate::gateway::batch::Format;
+use crate::wire::v1;
+
+pub(super) const MAX_LIMIT_BY: usize = 4;
+pub(super) const MAX_MODEL_GROUPS: usize = 64;
+
+/// The maximum length of a header name or a model prefix in bytes, which the patterns below repeat.
+/// With it, each valid definition is shorter than the ledger's maximum.
+pub(super) const MAX_TEXT_BYTES: usize = 128;
+
+/// The maximum length of a path or a JSON pointer in bytes.
+pub(in crate::gateway) const MAX_PATH_BYTES: usize = 512;
+
+pub(in crate::gateway) const DEFAULT_MAX_IDS: u32 = 1_000;
+pub(in crate::gateway) const DEFAULT_IDS: &str = "/ids";
+pub(in crate::gateway) const DEFAULT_ID: &str = "/id";
+
+const PART: &str = "^(credential|model|(credential:)?header:[!#$%&'*+.^_`|~0-9A-Za-z-]{1,128}|\
+                    credential:query:[!-~]{1,128})$";
+const POINTER: &str = "^(/[^/]*)*$";
+
+/// From `min` to `max`.
+const fn number(min: u32, max: u32, default: u32) -> Bounded<u32> {
+    Bounded { min, max, default }
+}
+
+/// From `min` seconds to a day.
+const fn seconds(min: u64, default: u64) -> Bounded<Duration> {
+    let (min, default) = (Duration::from_secs(min), Duration::from_secs(default));
+    Bounded { min, max: Duration::from_secs(86_400), default }
+}
+
+type UpstreamField = Field<v1::Upstream>;
+type BatchingField = Field<v1::Batching>;
+
+impl Declared for v1::Upstream {
+    const FIELDS: &'static [Field<Self>] = &[
+        UpstreamField::new(
+            "url",
+            "Where requests go: scheme, host, port and path. Plain http, and a host that is not \
+             public, must be in the node's setting gateway_allow_hosts",
+            |it| Place::Required(&mut it.url),
+        )
+        .shaped("URL", Matching("^https?://", MAX_URL_BYTES)),
+        UpstreamField::new(
+            "rate_limits",
+            "Limits of each connection. Without any, requests wait only for an operator's limits \
+             and for pauses",
+            |it| Place::Limits(&mut it.rate_limits),
+        )
+        .shaped("COUNT/WINDOW", Any),
+        UpstreamField::new(
+            "platform",
+            "Platform of the connections. Other callers that use this name share their limits",
+            |it| Place::Text(&mut it.platform),
+        )
+        .shaped("NAME", Matching("^[^\\u0000]+$", MAX_PART_BYTES))
+        .unset("the name"),
+        UpstreamField::new(
+            "limit_by",
+            "Parts of a request that identify its connection: credential, model, header:NAME, \
+             credential:header:NAME or credential:query:NAME. Credentials are hashed",
+            |it| Place::List(&mut it.limit_by),
+        )
+        .shaped("PART,…", Distinct(PART, MAX_LIMIT_BY))
+        .unset("one connection for all"),
+        UpstreamField::new(
+            "model_groups",
+            "Prefixes of model names. Models with the same prefix share a connection",
+            |it| Place::List(&mut it.model_groups),
+        )
+        .shaped("PREFIX,…", Each(r"^[\s\S]{1,128}$", MAX_MODEL_GROUPS)),
+        UpstreamField::new(
+            "tokens",
+            "How the platform counts tokens, which is required if a limit counts them: openai \
+             takes the larger of input and output maximum, azure their sum, and usage what was used",
+            |it| Place::Text(&mut it.tokens),
+        )
+        .shaped("HOW", OneOf(&TokenAccounting::NAMES)),
+        UpstreamField::new(
+            "output_estimate",
+            "Output tokens of a request that states no maximum",
+            |it| Place::Number(&mut it.output_estimate, number(1, 1_000_000, 1_000)),
+        )
+        .shaped("TOKENS", Any),
+        UpstreamField::new(
+            "niceness",
+            "Niceness of requests that state none; 0 is served first",
+            |it| Place::Number(&mut it.niceness, number(0, u32::MAX, 3)),
+        ),
+        UpstreamField::new("min_niceness", "Lowest niceness that a caller may request", |it| {
+            Place::Number(&mut it.min_niceness, number(0, u32::MAX, 0))
+        }),
+        UpstreamField::new("max_wait", "Longest wait for a slot", |it| {
+            Place::Span(&mut it.max_wait, seconds(0, 180))
+        }),
+        UpstreamField::new("first_byte", "Longest time until the first byte of a response", |it| {
+            Place::Span(&mut it.first_byte, seconds(1, 600))
+        }),
+        UpstreamField::new("idle", "Longest silence within a response", |it| {
+            Place::Span(&mut it.idle, seconds(1, 300))
+        }),
+        UpstreamField::new("max_body_bytes", "Largest request body", |it| {
+            Place::Size(&mut it.max_body_bytes, 512 << 20)
+        }),
+        UpstreamField::new(
+            "early_events",
+            "Send streaming clients a sign of life while they wait, so that they do not give up",
+            |it| Place::Switch(&mut it.early_events),
+        ),
+        UpstreamField::new(
+            "no_caller_queues",
+            "Refuse requests that name a queue of their own with @NAME, which would have its own \
+             limits",
+            |it| Place::Switch(&mut it.no_caller_queues),
+        ),
+        UpstreamField::new(
+            "batching",
+            "How waiting requests are merged into one. It cannot be combined with tokens or early \
+             events",
+            |it| Place::Batching(&mut it.batching),
+        )
+        .unset("no request is merged"),
+    ];
+}
+
+impl Declared for v1::Batching {
+    const FIELDS: &'static [Field<Self>] = &[
+        BatchingField::new(
+            "format",
+            "Merge waiting requests of this format: json-array for objects with an array of ids, \
+             or trapi for queries of the Translator Reasoner API",
+            |it| Place::Required(&mut it.format),
+        )
+        .shaped("FORMAT", OneOf(&Format::NAMES)),
+        BatchingField::new(
+            "path",
+            "Path of the POST requests that are merged, such as /query",
+            |it| Place::Required(&mut it.path),
+        )
+        .shaped("PATH", Matching("^/[^?# ]*$", MAX_PATH_BYTES)),
+        BatchingField::new("max_size", "Largest number of merged requests", |it| {
+            Place::Number(&mut it.max_size, number(1, 10_000, 100))
+        }),
+        BatchingField::new(
+            "max_ids",
+            "Largest number of ids in a merged request. A request with more is sent alone",
+            |it| Place::Number(&mut it.max_ids, number(1, 1_000_000, DEFAULT_MAX_IDS)),
+        ),
+        BatchingField::new(
+            "delay",
+            "How long the first request waits for others while the upstream is idle",
+            |it| {
+                let (max, default) = (Duration::from_secs(10), Duration::from_millis(10));
+                Place::Span(&mut it.delay, Bounded { min: Duration::ZERO, max, default })
+            },
+        ),
+        BatchingField::new("max_calls", "Calls that each node makes at the same time", |it| {
+            Place::Number(&mut it.max_calls, number(1, 1_000, 1))
+        }),
+        BatchingField::new(
+            "strict_errors",
+            "For trapi: answer failed calls with an HTTP error, not with an answer without results",
+            |it| Place::Switch(&mut it.strict_errors),
+        ),
+        BatchingField::new(
+            "expands_ids",
+            "For trapi: whether the provider also answers for subclasses or synonyms of an id. \
+             Then only equal queries share a call",
+            |it| Place::YesOrNo(&mut it.expands_ids),
+        )
+        .unset("as soon as an answer shows it"),
+        BatchingField::new("ids", "For json-array: JSON pointer to the ids in a request", |it| {
+            Place::Text(&mut it.ids)
+        })
+        .shaped("POINTER", Matching(POINTER, MAX_PATH_BYTES))
+        .unset(DEFAULT_IDS),
+        BatchingField::new(
+            "items",
+            "For json-array: JSON pointer to the items in an answer",
+            |it| Place::Text(&mut it.items),
+        )
+        .shaped("POINTER", Matching(POINTER, MAX_PATH_BYTES))
+        .unset("the whole answer"),
+        BatchingField::new("id", "For json-array: JSON pointer to the id in an item", |it| {
+            Place::Text(&mut it.id)
+        })
+        .shaped("POINTER", Matching(POINTER, MAX_PATH_BYTES))
+        .unset(DEFAULT_ID),
+    ];
+}
