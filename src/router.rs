@@ -19,6 +19,8 @@ mod metrics;
 mod pending_acquire;
 mod route;
 mod route_error;
+#[cfg(test)]
+mod tests;
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -18,8 +18,6 @@ mod scan;
 mod shard;
 mod starts;
 mod stats;
-#[cfg(test)]
-mod tests;
 mod top_connections;
 
 use std::collections::VecDeque;

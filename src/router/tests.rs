@@ -1,5 +1,5 @@
-//! Tests of owners that crash or whose grants arrive late, which need access to the crate's
-//! internals.
+//! Tests of a router whose owners crash or whose grants arrive late, which need access to the
+//! crate's internals.
 
 mod chaos;
 mod patience;
@@ -13,18 +13,18 @@ use ractor::ActorRef;
 use tokio::sync::{oneshot, watch};
 use tokio::task::JoinSet;
 
-use super::{Message, OwnerReply, Owners, ReplySender};
+use super::{AcquireRequest, Route, RouteError, Router};
 use crate::clock::{self, Clock};
 use crate::config::NodeConfig;
 use crate::consensus::proposer::{Ownership, Proposer};
 use crate::consensus::{self, Consensus};
 use crate::engine::cost::Cost;
-use crate::engine::grant::{Grant, Incarnation, RequestId};
+use crate::engine::grant::{Grant, Incarnation, RequestId, ShardId};
 use crate::engine::key::ConnectionKey;
 use crate::engine::rate::{Limits, Niceness, RateLimit};
 use crate::engine::throttle::{Acquire, Patience, Refusal};
 use crate::engine::time::Timestamp;
-use crate::router::{AcquireRequest, Route, RouteError, Router};
+use crate::owner::{Message, OwnerReply, Owners, ReplySender};
 use crate::stop_reason::StopReason;
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -91,8 +91,19 @@ impl Parts {
         self.tasks.spawn(async { drop(proposals.await) });
     }
 
+    fn shard_id(&self) -> ShardId {
+        ShardId { node: self.consensus.node(), index: 0 }
+    }
+
     fn shard(&self) -> ActorRef<Message> {
-        self.owners.handle.shards.borrow()[0].clone()
+        self.owners.handle().shard(self.shard_id()).unwrap()
+    }
+
+    /// Kills the shard, and waits until another has replaced it.
+    async fn replace_shard(&self) {
+        let gone = self.shard();
+        gone.kill();
+        soon(self.owners.handle().successor(self.shard_id(), &gone)).await.unwrap();
     }
 
     async fn until_waiting(&self, count: usize) {
@@ -244,11 +255,7 @@ async fn a_crash_with_a_proposal_in_flight_wastes_only_that_slot() {
     let (router, own) = (Arc::clone(&parts.router), request(1, limits.clone()));
     let waiting = tokio::spawn(async move { router.acquire(&own).await.map(|routed| routed.slot) });
     parts.until_waiting(1).await;
-    let gone = parts.shard();
-    gone.kill();
-    soon(parts.owners.handle.shards.wait_for(|shards| shards[0].get_id() != gone.get_id()))
-        .await
-        .unwrap();
+    parts.replace_shard().await;
     parts.until_waiting(1).await;
     parts.answer();
     soon(waiting).await.unwrap().unwrap();
@@ -297,11 +304,7 @@ async fn connections_of_a_crashed_shard_do_not_count_towards_max_keys() {
     for tried in &tries[..5] {
         granted(soon(send(&parts.shard(), tried)).await.unwrap());
     }
-    let gone = parts.shard();
-    gone.kill();
-    soon(parts.owners.handle.shards.wait_for(|shards| shards[0].get_id() != gone.get_id()))
-        .await
-        .unwrap();
+    parts.replace_shard().await;
     for tried in &tries[..5] {
         let outcome = soon(send(&parts.shard(), tried)).await.unwrap();
         let OwnerReply::Refused(refusal) = outcome else { unreachable!("{outcome:?}") };
