@@ -21,6 +21,7 @@ mod access;
 mod acquire;
 mod allocation;
 mod connections;
+mod deprecated;
 mod grpc;
 mod http;
 mod starting;
@@ -40,12 +41,12 @@ pub use self::access::{ACCESS_RULES, Access, AccessRule, Needed};
 pub(crate) use self::access::{AllowedOrigins, Gate};
 #[cfg(feature = "cli")]
 pub(crate) use self::access::{Role, hex_digest};
+#[doc(hidden)]
+pub use self::deprecated::*;
 pub use self::starting::StartingApi;
 use crate::admin::Admin;
 use crate::client::Throttler;
 use crate::clock;
-#[doc(hidden)]
-pub use crate::deprecated::of_api::*;
 pub use crate::gateway::GatewayConfig;
 use crate::gateway::{OpenRequests, Upstreams};
 use crate::listener::{self, HttpServer, Services, wait_for_drain};
