@@ -1,113 +1,187 @@
 //! Which requests may wait. All others are refused on arrival.
+//!
+//! Promises: a request id has at most one waiter and one slot. A call that sends its request again
+//! keeps its position.
 
-use super::{Acquire, Effect, Now, Patience, Refusal, Throttle, ThrottleConfig};
-use crate::engine::grant::Sequence;
-use crate::engine::limiter::Limiter;
-use crate::engine::queue::{Place, Waiter};
+use super::line::Line;
+use super::recent_grants::{PriorGrant, RecentGrants, SlotState};
+use super::supply::Supply;
+use super::{Acquire, Effect, Now, Patience, Refusal, ThrottleConfig};
+use crate::engine::fault::Fault;
+use crate::engine::grant::{ArrivalNumber, Grant, Sequence};
+use crate::engine::queue::Place;
 use crate::engine::rate::RateLimit;
 use crate::engine::time::{LedgerTime, Timestamp};
 
-impl<T> Throttle<T> {
+/// Handles one arriving request, with the parts of its connection that it borrows.
+pub(super) struct Admission<'a, T> {
+    pub now: Now,
+    pub line: &'a mut Line<T>,
+    pub supply: &'a mut Supply,
+    pub recent_grants: &'a mut RecentGrants,
+    pub sequence: &'a mut Sequence,
+    pub effects: &'a mut Vec<Effect<T>>,
+}
+
+impl<T> Admission<'_, T> {
+    /// Queues a request, defers it, or refuses it.
+    #[inline]
+    pub(super) fn acquire(&mut self, acquire: Acquire<T>, config: ThrottleConfig) {
+        let now = self.now;
+        // This includes requests that are not retryable: a router that has lost its session sends
+        // them again, possibly before the loss is known here.
+        if let Some(waiter) = self.line.queue().get(acquire.request) {
+            let is_late = acquire
+                .attempt
+                .zip(waiter.attempt)
+                .is_some_and(|(late, newest)| late.precedes(newest) == Some(true));
+            if is_late {
+                self.refuse(acquire.reply, Refusal::Superseded);
+            } else if !acquire.is_retry_of(waiter) {
+                self.refuse(acquire.reply, Refusal::RequestIdReused);
+            } else if let Some(former) = self.line.supersede(acquire, self.sequence) {
+                self.refuse(former, Refusal::Superseded);
+            }
+            return;
+        }
+        self.recent_grants.prune(now.ledger);
+        let old_position = match self.reclaim(&acquire) {
+            Ok(old_position) => old_position,
+            Err(_) if Fault::NoDeduplication.is_planted() => None,
+            Err(refusal) => return self.refuse(acquire.reply, refusal),
+        };
+        if let Err(refusal) = self.admit(&acquire, config) {
+            return self.refuse(acquire.reply, refusal);
+        }
+        let waited = acquire.waited;
+        if !waited.is_zero() && old_position.is_none() {
+            self.line.extend_grace(now.local);
+        }
+        let requeued_at = self.sequence.next_arrival();
+        let (arrival, arrived_at) =
+            old_position.unwrap_or((requeued_at, now.local.saturating_sub(waited)));
+        let was_due = acquire.ticket.as_ref().map(|ticket| ticket.due);
+        let waiter = acquire.into_waiter(arrived_at, arrival, requeued_at, self.sequence);
+        let max_waiters = config.max_waiters;
+        if let Err((reply, refusal)) =
+            self.line.queue_or_defer(now, waiter, was_due, max_waiters, self.supply, self.sequence)
+        {
+            self.refuse(reply, refusal);
+        }
+    }
+
+    /// Queues a request at its old position, after the slot of its grant was taken back.
+    pub(super) fn requeue(&mut self, grant: &Grant, acquire: Acquire<T>) {
+        if self.line.queue().get(acquire.request).is_some() {
+            return self.refuse(acquire.reply, Refusal::Superseded);
+        }
+        // Another call with the same id may have got a slot since.
+        if let Err(refusal) = self.recent_grants.reclaim(&acquire) {
+            return self.refuse(acquire.reply, refusal);
+        }
+        if acquire.patience == Patience::Never {
+            let forecast = self.line.forecast(self.now, self.supply);
+            let refusal = forecast.not_now_for(acquire.niceness, &acquire.limits, acquire.cost);
+            return self.refuse(acquire.reply, refusal);
+        }
+        let requeued_at = self.sequence.next_arrival();
+        let &Grant { arrived_at, arrival, .. } = grant;
+        self.line.insert(acquire.into_waiter(arrived_at, arrival, requeued_at, self.sequence));
+    }
+
+    /// Takes back the slot of a call that sends its request again, unless the slot was returned
+    /// before. Returns the call's arrival number and time of arrival, which it keeps.
+    ///
+    /// # Errors
+    /// If a request with this id must not be granted again.
+    fn reclaim(
+        &mut self,
+        acquire: &Acquire<T>,
+    ) -> Result<Option<(ArrivalNumber, Timestamp)>, Refusal> {
+        let Some(PriorGrant { charge, grant_number, arrival, arrived_at, state }) =
+            self.recent_grants.reclaim(acquire)?
+        else {
+            return Ok(None);
+        };
+        if state == SlotState::Granted {
+            self.supply.give_back(charge, grant_number, acquire.cost);
+        }
+        Ok(Some((arrival, arrived_at)))
+    }
+
     /// Checks whether a request may wait here. If it adds a limit, waiters that cost more than this
     /// limit allows are refused.
-    pub(super) fn admit(
-        &mut self,
-        now: Now,
-        acquire: &Acquire<T>,
-        config: ThrottleConfig,
-        sequence: &Sequence,
-        effects: &mut Vec<Effect<T>>,
-    ) -> Result<(), Refusal> {
-        if self.queue.len() >= config.max_waiters {
+    fn admit(&mut self, acquire: &Acquire<T>, config: ThrottleConfig) -> Result<(), Refusal> {
+        let now = self.now;
+        if self.line.queue().len() >= config.max_waiters {
             return Err(Refusal::QueueFull { max_waiters: config.max_waiters });
         }
-        self.forget_late_holders(now);
+        self.line.deferrals_mut().forget_late(now, self.supply.limiter());
         let place = match &acquire.ticket {
-            Some(ticket) => self.redeem(now, ticket, sequence)?,
+            Some(ticket) => self.line.deferrals_mut().redeem(now, ticket, self.sequence)?,
             None => Place::LAST,
         };
         // Limits set by an operator replace those that callers state.
-        let has_policy = self.policy.is_some();
-        let limits = self.effective_limits(&acquire.limits).clone();
+        let has_policy = self.supply.mirror().policy().is_some();
+        let limits = self.supply.mirror().effective_limits(&acquire.limits).clone();
         // A request that exceeds its own limit must not impose this limit on others.
         let (cost, niceness) = (acquire.cost, acquire.niceness);
         if let Some(&limit) = limits.iter().find(|limit| limit.is_exceeded_for(cost, niceness)) {
             return Err(Refusal::CostOverLimit { cost, limit });
         }
-        let differs = !self.limiter.has_exactly(&limits);
-        let replaces = differs && self.limiter.has_outdated(&limits);
+        let differs = !self.supply.limiter().has_exactly(&limits);
+        let replaces = differs && self.supply.limiter().has_outdated(&limits);
         if replaces {
-            // The spares and the ledger's last answer were based on the former limits.
-            self.return_spares();
-            self.not_before = LedgerTime::ZERO;
+            self.supply.limits_replaced();
         }
+        let limiter = self.supply.limiter();
         if differs && config.strict_limits && !has_policy && !replaces {
-            let in_force: Vec<RateLimit> = self.limiter.in_force(now.ledger).collect();
+            let in_force: Vec<RateLimit> = limiter.in_force(now.ledger).collect();
             if !in_force.is_empty() && !in_force.iter().eq(&acquire.limits) {
                 return Err(Refusal::LimitsDiffer { in_force });
             }
         }
         // During a deployment, callers may state two different sets of limits in turn. Only the
         // first request with a new limit affects the others.
-        let is_new = differs && limits.iter().any(|limit| !self.limiter.is_declared(limit));
+        let is_new = differs && limits.iter().any(|limit| !limiter.is_declared(limit));
         let too_many = |until: LedgerTime| Refusal::TooManyLimits {
             retry_after: until.saturating_since(now.ledger),
         };
-        self.declare_provisionally(&limits, now.ledger).map_err(too_many)?;
-        if let Some(limit) = self.limiter.exceeded_for(cost, niceness) {
+        self.supply.mirror_mut().declare_provisionally(&limits, now.ledger).map_err(too_many)?;
+        if let Some(limit) = self.supply.limiter().exceeded_for(cost, niceness) {
             return Err(Refusal::CostOverLimit { cost, limit });
         }
         match acquire.patience {
             Patience::Endless | Patience::Deadline(_) | Patience::Defer(_) => {}
             // The limits of a request that does not wait apply to others only if it gets a slot.
-            // During a failover grace, such a request waits until the grace ends.
-            Patience::Never => {
-                return self.check_slot_by(now, self.grace_ends_at(now), place, acquire);
-            }
-            Patience::MaxWait(at) => self.check_slot_by(now, at, place, acquire)?,
+            Patience::Never => return self.check_slot_by(None, place, acquire),
+            Patience::MaxWait(at) => self.check_slot_by(Some(at), place, acquire)?,
         }
-        self.declare_limits(&limits, now.ledger).map_err(too_many)?;
+        self.supply.mirror_mut().declare_limits(&limits, now.ledger).map_err(too_many)?;
         if is_new {
-            self.refuse_oversized(effects);
+            self.line.refuse_oversized(self.supply.limiter(), self.effects);
         }
         Ok(())
     }
 
-    /// Refuses a request that can't get a slot by `latest`.
+    /// Refuses a request that can't get a slot by `latest`. `None` is for a request that does not
+    /// wait, except until a failover grace ends.
     fn check_slot_by(
         &self,
-        now: Now,
-        latest: Timestamp,
+        latest: Option<Timestamp>,
         place: Place,
         acquire: &Acquire<T>,
     ) -> Result<(), Refusal> {
-        let earliest = self.earliest(now, (acquire.niceness, place), acquire.cost);
-        if earliest <= latest {
+        let forecast = self.line.forecast(self.now, self.supply);
+        let earliest = forecast.earliest((acquire.niceness, place), acquire.cost);
+        if earliest <= latest.unwrap_or(forecast.opens_at) {
             return Ok(());
         }
-        Err(self.not_now(now, earliest, acquire.niceness, &acquire.limits, acquire.cost))
+        Err(forecast.not_now(earliest, acquire.niceness, &acquire.limits, acquire.cost))
     }
 
-    /// Refuses all oversized waiters if one of them is first and blocks the queue.
-    pub(super) fn refuse_oversized_head(&mut self, effects: &mut Vec<Effect<T>>) {
-        if self.queue.first().is_some_and(|first| exceeded(&self.limiter, first).is_some()) {
-            self.refuse_oversized(effects);
-        }
+    #[inline]
+    fn refuse(&mut self, reply: T, refusal: Refusal) {
+        self.effects.push(Effect::Refuse { reply, refusal });
     }
-
-    /// Refuses all waiters that cost more than a limit allows in a whole window.
-    pub(super) fn refuse_oversized(&mut self, effects: &mut Vec<Effect<T>>) {
-        let limiter = &self.limiter;
-        let leaving = self.queue.drain_where(|waiter| exceeded(limiter, waiter).is_some());
-        for waiter in leaving {
-            if let Some(limit) = exceeded(&self.limiter, &waiter) {
-                let refusal = Refusal::CostOverLimit { cost: waiter.cost, limit };
-                effects.push(Effect::Refuse { reply: waiter.reply, refusal });
-            }
-        }
-    }
-}
-
-fn exceeded<T>(limiter: &Limiter, waiter: &Waiter<T>) -> Option<RateLimit> {
-    limiter.exceeded_for(waiter.cost, waiter.niceness)
 }

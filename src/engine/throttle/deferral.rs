@@ -6,12 +6,13 @@
 use std::num::NonZeroU64;
 use std::time::Duration;
 
-use super::blocker::RETRY_WHILE_PAUSED;
 use super::holders::{Holders, Rank};
-use super::{Now, Patience, Refusal, Throttle};
+use super::{Now, Refusal};
 use crate::engine::cost::Cost;
 use crate::engine::grant::{ArrivalNumber, Sequence};
+use crate::engine::limiter::Limiter;
 use crate::engine::queue::{Place, Waiter};
+use crate::engine::rate::Niceness;
 use crate::engine::ticket::{MAX_OVERDUE, Ticket};
 use crate::engine::time::LedgerTime;
 
@@ -24,20 +25,38 @@ const LONGEST_HOLD: Duration = Duration::from_secs(5);
 const LEADS_PER_WINDOW: u32 = 4;
 
 /// A holder that is this much too early waits, because another run of its job would cost more.
-const TOLERANCE_FOR_HOLDERS: Duration = Duration::from_millis(200);
+pub(super) const TOLERANCE_FOR_HOLDERS: Duration = Duration::from_millis(200);
 
-impl<T> Throttle<T> {
-    /// The number of deferred requests that are known here.
-    #[must_use]
-    pub fn deferred(&self) -> usize {
-        self.holders.as_ref().map_or(0, |holders| holders.len())
+/// The deferred requests of one connection. Most have none, and then it allocates nothing.
+#[derive(Debug, Default)]
+pub(super) struct Deferrals(Option<Box<Holders>>);
+
+impl Deferrals {
+    #[inline]
+    pub(super) fn len(&self) -> usize {
+        self.0.as_ref().map_or(0, |holders| holders.len())
     }
 
-    /// Forgets up to `count` deferred requests, those that are due last. Their tickets stay valid.
-    pub fn forget_deferred(&mut self, count: usize) {
-        if let Some(holders) = &mut self.holders {
-            (0..count).for_each(|_| holders.remove_last());
-        }
+    /// Whether requests are deferred, or the last one has only just come back.
+    #[inline]
+    pub(super) const fn is_in_use(&self) -> bool {
+        self.0.is_some()
+    }
+
+    /// Issues the ticket of a request, and notes that its holder is expected at `due`.
+    pub(super) fn issue<T>(
+        &mut self,
+        now: Now,
+        waiter: &Waiter<T>,
+        due: LedgerTime,
+        sequence: &Sequence,
+    ) -> Ticket {
+        let &Waiter { niceness, cost, arrival, arrived_at, .. } = waiter;
+        let holders = self.0.get_or_insert_with(|| Box::new(Holders::new(now)));
+        holders.insert((niceness, waiter.place()), cost, due);
+        let since = waiter.ticket_since().unwrap_or_else(|| holders.time_of(now, arrived_at));
+        let owner_generation = sequence.owner_generation();
+        Ticket { connection: 0, niceness, owner_generation, arrival, since, due }
     }
 
     /// Checks the ticket of a request, and notes that its holder is back. Returns its place.
@@ -51,128 +70,70 @@ impl<T> Throttle<T> {
             return Err(Refusal::TicketOverdue);
         }
         let place = Place::of(number_of(ticket, sequence), ticket.since);
-        if let Some(holders) = &mut self.holders {
+        if let Some(holders) = &mut self.0 {
             holders.remove((ticket.niceness, place));
         }
         Ok(place)
     }
 
-    /// Queues an admitted request, or defers it if it would wait longer than it may. `was_due` is
-    /// the time of its ticket.
-    pub(super) fn queue_or_defer(
-        &mut self,
-        now: Now,
-        mut waiter: Waiter<T>,
-        was_due: Option<LedgerTime>,
-        max_waiters: usize,
-        sequence: &Sequence,
-    ) -> Result<(), (T, Refusal)> {
-        let Patience::Defer(at) = waiter.patience else {
-            self.queue.insert(waiter);
-            return Ok(());
-        };
-        // Only the former owner knew the holders before one who is back long before its time.
-        let told = was_due.filter(|due| {
-            waiter.arrival == ArrivalNumber::NONE && *due > now.ledger + self.shortest_window()
-        });
-        let (at, due) =
-            (at.max(now.local), self.due_of(now, &waiter).max(told.unwrap_or_default()));
-        let tolerance = was_due.map_or(Duration::ZERO, |_| TOLERANCE_FOR_HOLDERS);
-        if now.local_time_of(due) <= at + tolerance
-            || (told.is_none() && self.may_skip_holders(now, &waiter))
-        {
-            waiter.patience = Patience::Defer(at);
-            self.queue.insert(waiter);
-            return Ok(());
-        }
-        let refusal = if self.queue.len() + self.deferred() >= max_waiters {
-            Refusal::QueueFull { max_waiters }
-        } else {
-            self.defer(now, &waiter, due, sequence)
-        };
-        Err((waiter.reply, refusal))
-    }
-
-    /// Issues the ticket of a request that is not in the queue.
-    pub(super) fn defer(
-        &mut self,
-        now: Now,
-        waiter: &Waiter<T>,
-        due: LedgerTime,
-        sequence: &Sequence,
-    ) -> Refusal {
-        let &Waiter { niceness, cost, arrival, arrived_at, .. } = waiter;
-        let holders = self.holders.get_or_insert_with(|| Box::new(Holders::new(now)));
-        holders.insert((niceness, waiter.place()), cost, due);
-        let since = waiter.ticket_since().unwrap_or_else(|| holders.time_of(now, arrived_at));
-        let owner_generation = sequence.owner_generation();
-        let ticket = Ticket { connection: 0, niceness, owner_generation, arrival, since, due };
-        Refusal::Deferred {
-            retry_after: due.saturating_since(now.ledger),
-            blocked_by: self.blocker(now, niceness, &waiter.limits, cost),
-            ticket: Box::new(ticket),
+    /// Forgets up to `count` holders, those that are due last. Their tickets stay valid.
+    #[inline]
+    pub(super) fn forget_last(&mut self, count: usize) {
+        if let Some(holders) = &mut self.0 {
+            (0..count).for_each(|_| holders.remove_last());
         }
     }
 
-    /// When a request is expected to get its slot, if all holders before it come back.
-    pub(super) fn due_of(&self, now: Now, waiter: &Waiter<T>) -> LedgerTime {
-        // A pause without an end may end at any time. The holders then return one after another.
-        let start = match self.limiter.paused_until(now.ledger) {
-            Some(LedgerTime::END) => now.ledger + RETRY_WHILE_PAUSED,
-            until => until.unwrap_or(now.ledger),
-        };
-        let rank = (waiter.niceness, waiter.place());
-        self.forecast(now, start, rank, waiter.cost, true).unwrap_or(start)
+    /// Forgets the holders whose room is no longer kept.
+    #[inline]
+    pub(super) fn forget_late(&mut self, now: Now, limiter: &Limiter) {
+        let Some(holders) = &mut self.0 else { return };
+        holders.remove_due_by(now.ledger.saturating_sub(hold(limiter)));
+        self.0.take_if(|holders| holders.len() == 0);
     }
 
-    /// Whether there is a slot now that none of the holders before this request is about to need.
-    fn may_skip_holders(&self, now: Now, waiter: &Waiter<T>) -> bool {
-        let Some(holders) = &self.holders else { return false };
-        let rank = (waiter.niceness, waiter.place());
-        let lead = self.shortest_window() / LEADS_PER_WINDOW;
+    /// The number and the total cost of the holders before `rank`, for each niceness.
+    pub(super) fn before(&self, rank: Rank) -> impl Iterator<Item = (Niceness, usize, Cost)> {
+        self.0.iter().flat_map(move |holders| holders.before(rank))
+    }
+
+    /// Whether there are holders to pass, and none of those before `rank` is about to be due.
+    pub(super) fn let_pass(&self, now: Now, rank: Rank, limiter: &Limiter) -> bool {
+        let Some(holders) = &self.0 else { return false };
+        let lead = shortest_window(limiter) / LEADS_PER_WINDOW;
         !holders.due_within(now.ledger, lead).any(|(other, _)| other < rank)
-            && self.earliest(now, rank, waiter.cost) <= now.local
     }
 
     /// The holders that are due, in the order in which they are served.
-    pub(super) fn due_holders(&self, now: Now) -> Vec<(Rank, Cost)> {
-        let Some(holders) = &self.holders else { return Vec::new() };
+    #[inline]
+    pub(super) fn due(&self, now: Now) -> Vec<(Rank, Cost)> {
+        let Some(holders) = &self.0 else { return Vec::new() };
         let mut due: Vec<_> = holders.due_within(now.ledger, Duration::ZERO).collect();
         due.sort_unstable_by_key(|(rank, _)| *rank);
         due
     }
 
     /// The room that is kept for holders who are due and come before this waiter.
-    pub(super) fn held_before(&self, now: Now, waiter: &Waiter<T>) -> Cost {
-        let Some(holders) = &self.holders else { return Cost::ZERO };
+    pub(super) fn held_before<T>(&self, now: Now, waiter: &Waiter<T>) -> Cost {
+        let Some(holders) = &self.0 else { return Cost::ZERO };
         let due = holders.due_within(now.ledger, Duration::ZERO);
         let before = due.filter(|(rank, _)| *rank < (waiter.niceness, waiter.place()));
         before.fold(Cost::ZERO, |sum, (_, cost)| sum + cost)
     }
 
-    /// Forgets the holders whose room is no longer kept.
-    pub(super) fn forget_late_holders(&mut self, now: Now) {
-        if self.holders.is_none() {
-            return;
-        }
-        let due = now.ledger.saturating_sub(self.hold());
-        self.holders.iter_mut().for_each(|holders| holders.remove_due_by(due));
-        self.holders.take_if(|holders| holders.len() == 0);
-    }
-
     /// When the first and the last holder are forgotten.
-    pub(super) fn holds_end(&self) -> Option<(LedgerTime, LedgerTime)> {
-        let (first, last) = self.holders.as_ref()?.first_and_last_due()?;
-        Some((first + self.hold(), last + self.hold()))
+    pub(super) fn holds_end(&self, limiter: &Limiter) -> Option<(LedgerTime, LedgerTime)> {
+        let (first, last) = self.0.as_ref()?.first_and_last_due()?;
+        Some((first + hold(limiter), last + hold(limiter)))
     }
+}
 
-    fn hold(&self) -> Duration {
-        (self.shortest_window() / HOLDS_PER_WINDOW).min(LONGEST_HOLD)
-    }
+fn hold(limiter: &Limiter) -> Duration {
+    (shortest_window(limiter) / HOLDS_PER_WINDOW).min(LONGEST_HOLD)
+}
 
-    fn shortest_window(&self) -> Duration {
-        self.limiter.limits().map(|limit| limit.window()).min().unwrap_or_default()
-    }
+pub(super) fn shortest_window(limiter: &Limiter) -> Duration {
+    limiter.limits().map(|limit| limit.window()).min().unwrap_or_default()
 }
 
 /// Gives a waiter the place of its ticket.

@@ -1,59 +1,172 @@
-//! When a request can get its slot at the earliest.
+//! When a request can get its slot at the earliest, and what blocks it until then.
 
+use std::time::Duration;
+
+use super::deferral::Deferrals;
 use super::holders::Rank;
-use super::{Now, Throttle};
+use super::mirror::Mirror;
+use super::pace::Pace;
+use super::spares::Spares;
+use super::{Blocker, Explained, Explanation, LimitOrigin, Now, Patience, Refusal};
 use crate::engine::cost::Cost;
-use crate::engine::limiter::Limiter;
-use crate::engine::rate::Niceness;
+use crate::engine::grant::RequestId;
+use crate::engine::limiter::{Availability, Limiter, RETRY_IF_IMPOSSIBLE};
+use crate::engine::queue::{Place, Queue, Waiter};
+use crate::engine::rate::{Limits, Niceness, RateLimit};
 use crate::engine::time::{LedgerTime, Timestamp};
 
-impl<T> Throttle<T> {
+/// When to retry while a connection is paused without an end. It may be resumed at any time.
+const RETRY_WHILE_PAUSED: Duration = Duration::from_secs(5);
+
+/// All that decides how long a request waits, at one moment. It changes nothing.
+pub(super) struct Forecast<'a, T> {
+    pub now: Now,
+    /// When the failover grace ends, or now if there is none.
+    pub opens_at: Timestamp,
+    pub queue: &'a Queue<T>,
+    pub deferrals: &'a Deferrals,
+    pub pace: &'a Pace,
+    pub mirror: &'a Mirror,
+    pub spares: &'a Spares,
+}
+
+impl<T> Forecast<'_, T> {
     /// The earliest time at which a request of this rank and cost may get a slot.
-    pub(super) fn earliest(&self, now: Now, rank: Rank, cost: Cost) -> Timestamp {
-        let start = self.limiter.paused_until(now.ledger).unwrap_or(now.ledger);
-        let ready = self.forecast(now, start, rank, cost, false).unwrap_or(now.ledger);
-        now.local_time_of(ready).max(self.grace_ends_at(now))
+    pub(super) fn earliest(&self, rank: Rank, cost: Cost) -> Timestamp {
+        let start = self.paused_until().unwrap_or(self.now.ledger);
+        let ready = self.lower_bound(start, rank, cost, false).unwrap_or(self.now.ledger);
+        self.now.local_time_of(ready).max(self.opens_at)
+    }
+
+    /// When a request is expected to get its slot, if all holders before it come back.
+    pub(super) fn due_of(&self, waiter: &Waiter<T>) -> LedgerTime {
+        // A pause without an end may end at any time. The holders then return one after another.
+        let start = match self.paused_until() {
+            Some(LedgerTime::END) => self.now.ledger + RETRY_WHILE_PAUSED,
+            until => until.unwrap_or(self.now.ledger),
+        };
+        let rank = (waiter.niceness, waiter.place());
+        self.lower_bound(start, rank, waiter.cost, true).unwrap_or(start)
+    }
+
+    /// Whether there is a slot now that none of the holders before this request is about to need.
+    pub(super) fn may_skip_holders(&self, waiter: &Waiter<T>) -> bool {
+        let rank = (waiter.niceness, waiter.place());
+        self.deferrals.let_pass(self.now, rank, self.mirror.limiter())
+            && self.earliest(rank, waiter.cost) <= self.now.local
+    }
+
+    /// When the first waiter may get its slot.
+    pub(super) fn ready_at(&self, first: &Waiter<T>) -> LedgerTime {
+        let (now, limiter) = (self.now, self.mirror.limiter());
+        let room_at = |cost| match limiter.check_for(now.ledger, cost, first.niceness) {
+            Availability::Ready => now.ledger,
+            Availability::NotBefore(at) => at,
+            // Another limit may apply by then.
+            Availability::Never => now.ledger + RETRY_IF_IMPOSSIBLE,
+        };
+        let mut ready = room_at(first.cost + self.deferrals.held_before(now, first));
+        if let Some((first_end, _)) = self.deferrals.holds_end(limiter) {
+            ready = ready.min(first_end.max(room_at(first.cost)));
+        }
+        let turn = self.pace.turn(limiter, now.ledger, &|_| Cost::ZERO, first.niceness);
+        let turn = turn.map(|(turn, _)| turn).unwrap_or_default();
+        ready.max(turn).max(self.mirror.not_before_for(first.niceness))
+    }
+
+    /// Returns the refusal of a request that states `limits` and can't get a slot before
+    /// `earliest`.
+    pub(super) fn not_now(
+        &self,
+        earliest: Timestamp,
+        niceness: Niceness,
+        limits: &Limits,
+        cost: Cost,
+    ) -> Refusal {
+        let retry_after = match self.paused_until() {
+            Some(LedgerTime::END) => RETRY_WHILE_PAUSED,
+            Some(_) | None => earliest.saturating_since(self.now.local),
+        };
+        Refusal::NotNow { retry_after, blocked_by: self.blocker(niceness, limits, cost) }
+    }
+
+    /// Like [`Forecast::not_now`], with the earliest slot for a new request of this niceness.
+    pub(super) fn not_now_for(&self, niceness: Niceness, limits: &Limits, cost: Cost) -> Refusal {
+        self.not_now(self.earliest((niceness, Place::LAST), cost), niceness, limits, cost)
+    }
+
+    /// What blocks a request that states `limits`.
+    pub(super) fn blocker(&self, niceness: Niceness, limits: &Limits, cost: Cost) -> Blocker {
+        if self.paused_until().is_some() {
+            return Blocker::Pause;
+        }
+        let (now, limiter) = (self.now.ledger, self.mirror.limiter());
+        let origin = |limit: &RateLimit| match self.mirror.policy() {
+            Some(_) => LimitOrigin::Operator,
+            None if limits.contains(limit) => LimitOrigin::Request,
+            None => LimitOrigin::OtherCaller,
+        };
+        let pacing = || {
+            let turn = self.pace.turn(limiter, now, &|_| Cost::ZERO, niceness);
+            turn.filter(|(at, _)| *at > now).map(|(_, limit)| limit)
+        };
+        let binding = limiter.blocking_limit_for(now, cost, niceness).or_else(pacing);
+        binding.map_or(Blocker::Queue, |limit| Blocker::Limit { limit, origin: origin(&limit) })
+    }
+
+    /// The position and the estimated wait of a request, or `None` if it does not wait here.
+    pub(super) fn explain(&self, request: RequestId) -> Option<Explained> {
+        let (now, waiter) = (self.now, self.queue.get(request)?);
+        let ahead: Vec<(Niceness, usize)> =
+            self.queue.ahead_of(waiter).map(|(niceness, count, _)| (niceness, count)).collect();
+        let start = self.paused_until().unwrap_or(now.ledger);
+        let can_be_deferred = matches!(waiter.patience, Patience::Defer(_));
+        let rank = (waiter.niceness, waiter.place());
+        let earliest = self.lower_bound(start, rank, waiter.cost, can_be_deferred);
+        let explanation = Explanation {
+            position: 1 + ahead.iter().map(|(_, count)| count).sum::<usize>(),
+            ahead,
+            estimated_wait: earliest
+                .filter(|at| *at < LedgerTime::END)
+                .map(|at| now.local_time_of(at).saturating_since(now.local)),
+            waited: now.local.saturating_since(waiter.arrived_at),
+        };
+        let deferred_ahead = self.deferrals.before(rank).map(|(_, count, _)| count).sum();
+        Some(Explained { explanation, deferred_ahead })
     }
 
     /// A lower bound for the slot of a request, if nothing is granted before `start`. `None` if it
     /// never fits. With `counts_holders`, the deferred requests before it are served first.
-    pub(super) fn forecast(
+    fn lower_bound(
         &self,
-        now: Now,
         start: LedgerTime,
         rank @ (niceness, place): Rank,
         cost: Cost,
         counts_holders: bool,
     ) -> Option<LedgerTime> {
-        let holders = self.holders.as_ref().filter(|_| counts_holders);
+        let (now, limiter) = (self.now.ledger, self.mirror.limiter());
+        let deferrals = counts_holders.then_some(self.deferrals);
         let sum = |sum, (_, _, cost): (Niceness, usize, Cost)| sum + cost;
         let ahead_up_to = |up_to: Niceness| {
             let is_counted = |(of, ..): &(Niceness, usize, Cost)| *of <= up_to;
             let waiting = self.queue.before(niceness, place).take_while(is_counted);
-            let away = holders.iter().flat_map(|holders| holders.before(rank));
+            let away = deferrals.iter().flat_map(|deferrals| deferrals.before(rank));
             waiting.chain(away.take_while(is_counted)).fold(Cost::ZERO, sum)
         };
         let all = ahead_up_to(niceness);
         let ahead = |up_to| if up_to >= niceness { all } else { ahead_up_to(up_to) };
-        let start = start.max(self.not_before_for(niceness));
+        let start = start.max(self.mirror.not_before_for(niceness));
         let ready_in = |limiter: &Limiter| limiter.earliest_for(start, &ahead, cost, niceness);
-        let mut ready = ready_in(&self.limiter)?;
-        if ready > now.ledger && !self.spares.is_empty() {
+        let mut ready = ready_in(limiter)?;
+        if ready > now && !self.spares.is_empty() {
             // The mirror counts spare slots as used, but they are granted or returned first.
-            ready = ready_in(&self.limiter_without_spares(now))?;
+            ready = ready_in(&self.spares.refunded_in(limiter, now))?;
         }
-        let turn = self.pace.turn(&self.limiter, start, &ahead, niceness);
+        let turn = self.pace.turn(limiter, start, &ahead, niceness);
         Some(turn.map_or(ready, |(turn, _)| turn.max(ready)))
     }
 
-    /// The time before which the ledger has no room for this niceness. Its answer to requests that
-    /// must leave a reserve says nothing about more urgent ones.
-    pub(super) fn not_before_for(&self, niceness: Niceness) -> LedgerTime {
-        if niceness < self.refused_class { LedgerTime::ZERO } else { self.not_before }
-    }
-
-    /// When the failover grace ends, or now if there is none.
-    pub(super) fn grace_ends_at(&self, now: Now) -> Timestamp {
-        self.failover_grace.map_or(now.local, |grace| grace.ends_at().max(now.local))
+    fn paused_until(&self) -> Option<LedgerTime> {
+        self.mirror.limiter().paused_until(self.now.ledger)
     }
 }

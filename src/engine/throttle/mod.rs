@@ -14,28 +14,30 @@
 //! decide by its own limiter either: this is a mirror that shows when a proposal is worthwhile. The
 //! ledger decides.
 //!
-//! `admission` checks new requests, `proposal` demands slots, `assignment` hands them out, `spares`
-//! charges some ahead, `returns` takes slots back, and `suspension` skips silent callers.
-//! `forecast` estimates waits, `deferral` issues tickets, and `pace` spreads requests out.
+//! The state has three owners: `line` has the waiting requests, `supply` the dealings with the
+//! ledger, and `recent_grants` what a retry must find. The steps that need several of them borrow
+//! them: `admission` checks new requests, `demand` asks for slots, `assignment` hands them out, and
+//! `forecast` estimates waits.
 
 mod admission;
 mod assignment;
 mod blocker;
-mod changes;
 mod deferral;
+mod demand;
 mod effect;
 mod estimate;
 mod explain;
 mod forecast;
 mod holders;
-mod idle;
+mod in_flight;
+mod line;
+mod mirror;
 mod pace;
-mod proposal;
 mod recent_grants;
 mod returns;
 mod spares;
 mod starts;
-mod suspension;
+mod supply;
 
 use std::time::Duration;
 
@@ -45,54 +47,30 @@ pub use self::estimate::{FailoverGrace, LatestStart, LedgerClock, SlowestDeliver
 pub use self::explain::{Explained, Explanation};
 pub use self::recent_grants::{MAX_RECENT_GRANTS, RecentGrants};
 
-use self::assignment::ChargedSlots;
-use self::holders::Holders;
-use self::pace::Pace;
-use self::proposal::{Demanded, InFlight};
-use self::spares::RecentUse;
-use self::starts::StartTracker;
+use self::admission::Admission;
+use self::assignment::Assignment;
+use self::demand::next_demand;
+use self::line::Line;
+use self::supply::Supply;
 use crate::engine::fault::Fault;
-use crate::engine::grant::{Charge, RequestId, Sequence};
-use crate::engine::ledger::{Action, ChargeStart, SlotReturn, Verdict};
-use crate::engine::limiter::Limiter;
+use crate::engine::grant::{CallReport, Charge, Grant, GrantNumber, RequestId, Sequence};
+use crate::engine::ledger::{Action, AdjustmentOutcome, Verdict};
+use crate::engine::limiter::{Limiter, Reservation};
 use crate::engine::queue::Queue;
-use crate::engine::rate::{Limits, Niceness};
+use crate::engine::rate::Limits;
 use crate::engine::time::{LedgerTime, Timestamp};
+
+/// A connection leaves memory when nothing was acquired for this long, unless something of it is
+/// known only here.
+const UNUSED_FOR: Duration = Duration::from_secs(10);
 
 /// One connection: its waiters, a mirror of its limiter, and at most one proposal in flight.
 #[derive(Debug)]
 pub struct Throttle<T> {
-    queue: Queue<T>,
-    limiter: Limiter,
-    in_flight: Option<InFlight>,
-    returns: Vec<SlotReturn>,
-    /// Returns that the mirror has counted, but the ledger has rejected because the ring had
-    /// changed. They are proposed again.
-    rejected_returns: Vec<SlotReturn>,
-    /// Slots for requests that arrive soon, oldest first.
-    spares: Vec<ChargedSlots>,
-    recent_use: RecentUse,
-    last_acquire_at: Timestamp,
+    line: Line<T>,
+    supply: Supply,
     recent_grants: RecentGrants,
-    start_tracker: StartTracker,
-    /// Starts that the mirror has counted. The next proposal reports them.
-    unreported_starts: Vec<ChargeStart>,
-    /// The ledger has no room before this time, even if the mirror has.
-    not_before: LedgerTime,
-    /// The class of the demand that the ledger has answered with `not_before`.
-    refused_class: Niceness,
-    pace: Pace,
-    /// `None` while no request is deferred.
-    holders: Option<Box<Holders>>,
-    /// When the ledger last got room other than by the passing of time.
-    freed_at: Option<LedgerTime>,
-    /// The stamp at which the ledger last ended a pause.
-    resumed_at: LedgerTime,
-    /// While it lasts, waiters of the previous owner come back in any order, and nothing is
-    /// granted.
-    failover_grace: Option<FailoverGrace>,
-    /// Limits set by an operator. They replace the limits that callers state.
-    policy: Option<Limits>,
+    last_acquire_at: Timestamp,
 }
 
 impl<T> Throttle<T> {
@@ -100,25 +78,10 @@ impl<T> Throttle<T> {
     #[must_use]
     pub fn new(limiter: Limiter) -> Self {
         Self {
-            queue: Queue::new(),
-            limiter,
-            in_flight: None,
-            returns: Vec::new(),
-            rejected_returns: Vec::new(),
-            spares: Vec::new(),
-            recent_use: RecentUse::default(),
-            last_acquire_at: Timestamp::ZERO,
+            line: Line::new(),
+            supply: Supply::new(limiter),
             recent_grants: RecentGrants::default(),
-            start_tracker: StartTracker::default(),
-            unreported_starts: Vec::new(),
-            not_before: LedgerTime::ZERO,
-            refused_class: Niceness::URGENT,
-            pace: Pace::default(),
-            holders: None,
-            freed_at: None,
-            resumed_at: LedgerTime::ZERO,
-            failover_grace: None,
-            policy: None,
+            last_acquire_at: Timestamp::ZERO,
         }
     }
 
@@ -126,20 +89,29 @@ impl<T> Throttle<T> {
     /// `grace` has ended, so that the waiters of that owner can come back first.
     #[must_use]
     pub fn taken_over(limiter: Limiter, grace: FailoverGrace) -> Self {
-        Self { failover_grace: Some(grace), ..Self::new(limiter) }
+        let mut throttle = Self::new(limiter);
+        throttle.begin_failover_grace(grace);
+        throttle
+    }
+
+    /// Sets the operator's limits of a new connection. `None` if there are none.
+    #[must_use]
+    pub fn with_policy(mut self, policy: Option<Limits>) -> Self {
+        self.supply.mirror_mut().adopt_policy(policy);
+        self
     }
 
     /// Starts a failover grace, unless one is running. Call this when a waiter of another owner
     /// comes back: others may follow, and all are ordered by age before anything is granted.
     pub fn begin_failover_grace(&mut self, grace: FailoverGrace) {
-        self.failover_grace.get_or_insert(grace);
+        self.line.begin_grace(grace);
     }
 
     /// Whether the request waits here already, or has a grant that its caller could not use. Such a
     /// request keeps its position, so that it needs no failover grace.
     #[must_use]
     pub fn knows(&self, acquire: &Acquire<T>) -> bool {
-        self.queue.get(acquire.request).is_some()
+        self.queue().get(acquire.request).is_some()
             || self.recent_grants.has_undelivered_grant(acquire)
     }
 
@@ -153,66 +125,13 @@ impl<T> Throttle<T> {
         effects: &mut Vec<Effect<T>>,
     ) {
         self.last_acquire_at = now.local;
-        // This includes requests that are not retryable: a router that has lost its session sends
-        // them again, possibly before the loss is known here.
-        if let Some(waiter) = self.queue.get(acquire.request) {
-            let is_late = acquire
-                .attempt
-                .zip(waiter.attempt)
-                .is_some_and(|(late, newest)| late.precedes(newest) == Some(true));
-            let refused = if is_late {
-                Some((acquire.reply, Refusal::Superseded))
-            } else if acquire.is_retry_of(waiter) {
-                let superseded = self.queue.supersede(
-                    acquire.request,
-                    acquire.attempt,
-                    acquire.patience,
-                    acquire.reply,
-                );
-                // A caller that sends its request again is present.
-                self.queue.recall_one(sequence, acquire.request);
-                superseded.map(|reply| (reply, Refusal::Superseded))
-            } else {
-                Some((acquire.reply, Refusal::RequestIdReused))
-            };
-            effects.extend(refused.map(|(reply, refusal)| Effect::Refuse { reply, refusal }));
-            return;
-        }
-        self.recent_grants.prune(now.ledger);
-        let old_position = match self.reclaim(&acquire) {
-            Err(_) if Fault::NoDeduplication.is_planted() => Ok(None),
-            old_position => old_position,
-        };
-        let admitted = old_position.and_then(|old_position| {
-            self.admit(now, &acquire, config, sequence, effects).map(|()| old_position)
-        });
-        match admitted {
-            Err(refusal) => effects.push(Effect::Refuse { reply: acquire.reply, refusal }),
-            Ok(old_position) => {
-                let waited = acquire.waited;
-                if !waited.is_zero() && old_position.is_none() {
-                    self.failover_grace =
-                        self.failover_grace.map(|grace| grace.extended(now.local));
-                }
-                let requeued_at = sequence.next_arrival();
-                let (arrival, arrived_at) =
-                    old_position.unwrap_or((requeued_at, now.local.saturating_sub(waited)));
-                let was_due = acquire.ticket.as_ref().map(|ticket| ticket.due);
-                let waiter = acquire.into_waiter(arrived_at, arrival, requeued_at, sequence);
-                if let Err((reply, refusal)) =
-                    self.queue_or_defer(now, waiter, was_due, config.max_waiters, sequence)
-                {
-                    effects.push(Effect::Refuse { reply, refusal });
-                }
-            }
-        }
+        self.admission(now, sequence, effects).acquire(acquire, config);
     }
 
     /// Removes a waiter if `is_gone` returns `true` for its reply, and returns that reply. A retry
     /// that has taken over the position has another reply and stays.
     pub fn cancel(&mut self, request: RequestId, is_gone: impl FnOnce(&T) -> bool) -> Option<T> {
-        self.queue.get(request).filter(|waiter| is_gone(&waiter.reply))?;
-        self.queue.remove(request).map(|waiter| waiter.reply)
+        self.line.cancel(request, is_gone)
     }
 
     /// Refuses waiters whose time has ended, and returns what to propose to the ledger, if
@@ -228,60 +147,27 @@ impl<T> Throttle<T> {
         effects: &mut Vec<Effect<T>>,
         is_present: impl Fn(&T, Duration) -> bool,
     ) -> Option<Action> {
-        self.forget_late_holders(now);
-        self.expire(now, sequence, effects);
+        self.line.expire(now, &self.supply, sequence, effects);
         self.recent_grants.prune(now.ledger);
-        if self.failover_grace.is_some_and(|grace| grace.ends_at() <= now.local) {
-            self.failover_grace = None;
-            self.queue.renumber(sequence);
-        }
-        if self.failover_grace.is_some() {
+        if !self.line.open(now.local, sequence) {
             return None;
         }
-        self.use_spares(now, sequence, effects, &is_present);
-        if self.in_flight.is_some() {
+        self.assignment(now, sequence, effects).use_spares(&is_present);
+        if self.supply.has_proposal_in_flight() {
             return None;
         }
-        self.return_obstructing_spares(now);
-        let mut returns = std::mem::take(&mut self.returns);
-        for given_back in &returns {
-            self.limiter.refund(now.ledger, given_back.charge, given_back.cost);
-        }
-        returns.append(&mut self.rejected_returns);
-        if !returns.is_empty() {
-            self.has_room_since(now.ledger);
-        }
-        self.refuse_oversized_head(effects);
-        let (demand, spare_until) = self.next_demand(now, slowest, effects, &is_present);
+        let first = || self.line.queue().first().map(|first| (first.cost, first.niceness));
+        let returns = self.supply.take_returns(now, first);
+        let (demand, spare_until) =
+            next_demand(now, slowest, &mut self.line, &mut self.supply, effects, &is_present);
         if demand.is_none() && returns.is_empty() {
             return None;
         }
-        if let Some(demand) = demand.as_ref().filter(|_| Fault::ReleaseBeforeCommit.is_planted()) {
-            let charge = Charge { stamp: now.ledger, delivery: demand.delivery };
-            let slots = ChargedSlots {
-                proposed_at: now.local,
-                charge,
-                cost: demand.most,
-                limits: demand.limits.clone(),
-                class: demand.class,
-                spare_until,
-            };
-            self.assign(now, slots, sequence, effects, &is_present);
+        if Fault::ReleaseBeforeCommit.is_planted() {
+            let mut assignment = self.assignment(now, sequence, effects);
+            assignment.assign_uncommitted(demand.as_ref(), spare_until, &is_present);
         }
-        let demanded = demand.as_ref().map(|demand| Demanded {
-            limits: demand.limits.clone(),
-            delivery: demand.delivery,
-            class: demand.class,
-            spare_until,
-        });
-        let starts = std::mem::take(&mut self.unreported_starts);
-        self.in_flight = Some(InFlight {
-            proposed_at: now.local,
-            returns: returns.clone(),
-            starts: starts.clone(),
-            demanded,
-        });
-        Some(Action::Slots { returns, starts, demand })
+        Some(self.supply.propose(now, returns, demand, spare_until))
     }
 
     /// Applies the ledger's answer to the proposal in flight. Charged slots go to the waiters that
@@ -294,46 +180,91 @@ impl<T> Throttle<T> {
         effects: &mut Vec<Effect<T>>,
         is_present: impl Fn(&T, Duration) -> bool,
     ) {
-        let Some(in_flight) = self.in_flight.take() else { return };
-        match (verdict, in_flight.demanded) {
-            (Verdict::Charged { stamp, cost }, Some(demanded)) => {
-                let Demanded { limits, delivery, class, spare_until } = demanded;
-                let charge = Charge { stamp: *stamp, delivery };
-                // The ledger has accepted these limits, and the mirror follows the same rules.
-                if self.declare_limits(&limits, *stamp).is_ok() {
-                    self.limiter.charge(charge, *cost);
-                }
-                let slots = ChargedSlots {
-                    proposed_at: in_flight.proposed_at,
-                    charge,
-                    cost: *cost,
-                    limits,
-                    class,
-                    spare_until,
-                };
-                if !Fault::ReleaseBeforeCommit.is_planted() {
-                    self.assign(now, slots, sequence, effects, &is_present);
-                }
-            }
-            // The end of a declared pause can overtake a verdict that the pause has caused.
-            (Verdict::NotBefore { stamp, .. }, _)
-                if *stamp <= self.resumed_at && self.resumed_at > LedgerTime::ZERO => {}
-            (Verdict::NotBefore { at, .. }, demanded) => {
-                self.not_before = *at;
-                self.refused_class = demanded.map(|demanded| demanded.class).unwrap_or_default();
-            }
-            // The ledger has applied nothing, so returns and starts are proposed again.
-            (Verdict::Moved { .. }, _) => {
-                self.rejected_returns = in_flight.returns;
-                self.unreported_starts.extend(in_flight.starts);
-            }
-            (
-                Verdict::Done { .. }
-                | Verdict::Charged { .. }
-                | Verdict::Adjusted { .. }
-                | Verdict::Leased { .. },
-                _,
-            ) => {}
+        if let Some(slots) = self.supply.verdict(verdict)
+            && !Fault::ReleaseBeforeCommit.is_planted()
+        {
+            self.assignment(now, sequence, effects).assign(slots, &is_present);
+        }
+    }
+
+    /// Takes back a granted slot that was not used. Call [`Throttle::poll`] next.
+    pub fn give_back(&mut self, request: RequestId, grant: &Grant) {
+        if !self.recent_grants.was_reclaimed(grant) {
+            self.recent_grants.mark_returned(request, grant.charge);
+            self.supply.give_back(grant.charge, grant.grant_number, grant.cost);
+        }
+    }
+
+    /// Takes back a slot that reached its worker too late, and queues the request again at its old
+    /// position. Call [`Throttle::poll`] next.
+    pub fn requeue(
+        &mut self,
+        now: Now,
+        grant: &Grant,
+        acquire: Acquire<T>,
+        sequence: &mut Sequence,
+        effects: &mut Vec<Effect<T>>,
+    ) {
+        self.give_back(acquire.request, grant);
+        self.admission(now, sequence, effects).requeue(grant, acquire);
+    }
+
+    /// Returns suspended requests to their old positions if their callers were heard from again.
+    /// Call [`Throttle::poll`] next.
+    pub fn recall(
+        &mut self,
+        slowest: Duration,
+        sequence: &mut Sequence,
+        is_present: impl Fn(&T, Duration) -> bool,
+    ) {
+        self.line.recall(self.supply.mirror().delivery_bound(slowest), sequence, is_present);
+    }
+
+    /// Whether reports of this charge's calls are missing. Others change nothing.
+    pub fn awaits_start(&self, charge: Charge) -> bool {
+        self.supply.starts().awaits(charge)
+    }
+
+    /// Records that the call of a grant started when the grant was at most `age` old. Returns
+    /// whether there may be room earlier than before. If so, call [`Throttle::poll`] next.
+    pub fn started(&mut self, charge: Charge, grant_number: GrantNumber, age: Duration) -> bool {
+        self.reported(charge, grant_number, CallReport::started_at(age))
+    }
+
+    /// As [`Throttle::started`], for a report that may have the duration of the call.
+    pub fn reported(&mut self, charge: Charge, number: GrantNumber, report: CallReport) -> bool {
+        self.supply.slot_ended(charge, number, Some(report))
+    }
+
+    /// Applies an adjustment that the ledger committed at `stamp`.
+    pub fn adjusted(&mut self, stamp: LedgerTime, outcome: &AdjustmentOutcome) {
+        self.supply.adjusted(stamp, outcome);
+    }
+
+    /// Takes the pause that the ledger has at `stamp`, after a settings file or an import has
+    /// changed it.
+    pub fn copy_pause(&mut self, stamp: LedgerTime, until: Option<LedgerTime>) {
+        // An operator may have resumed the connection by an entry that this node has not applied.
+        let resumed_at = self.supply.mirror().resumed_at();
+        self.adjusted(stamp.max(resumed_at), &AdjustmentOutcome::Resumed);
+        if let Some(until) = until.filter(|_| resumed_at <= stamp) {
+            self.adjusted(stamp, &AdjustmentOutcome::Paused { until });
+        }
+    }
+
+    /// Leaves room for leases, as the ledger has done at `stamp`.
+    pub fn reserve(&mut self, stamp: LedgerTime, reservation: Option<Reservation>) {
+        self.supply.mirror_mut().reserve(stamp, reservation);
+    }
+
+    /// Replaces the operator's limits. With `None`, the limits that callers state apply again.
+    ///
+    /// Waiters keep their positions, but those that cost more than a new limit allows are refused.
+    /// Call [`Throttle::poll`] next.
+    pub fn set_policy(&mut self, now: Now, policy: Option<Limits>, effects: &mut Vec<Effect<T>>) {
+        self.supply.set_policy(now, policy);
+        if self.policy().is_some() {
+            self.line.refuse_oversized(self.supply.limiter(), effects);
         }
     }
 
@@ -341,43 +272,134 @@ impl<T> Throttle<T> {
     /// called while a proposal is in flight, because the slots that it charges belong to these
     /// waiters.
     pub fn hand_over(&mut self, effects: &mut Vec<Effect<T>>) {
-        let moved = std::mem::take(&mut self.queue).into_waiters();
-        effects.extend(
-            moved.map(|waiter| Effect::Refuse { reply: waiter.reply, refusal: Refusal::Moved }),
-        );
+        self.line.hand_over(effects);
+    }
+
+    /// Returns the position and the estimated wait of a request, or `None` if it does not wait
+    /// here.
+    #[must_use]
+    pub fn explain(&self, now: Now, request: RequestId) -> Option<Explanation> {
+        self.explain_all(now, request).map(|all| all.explanation)
+    }
+
+    /// As [`Throttle::explain`], with the deferred requests.
+    #[must_use]
+    pub fn explain_all(&self, now: Now, request: RequestId) -> Option<Explained> {
+        self.line.forecast(now, &self.supply).explain(request)
+    }
+
+    /// When to call [`Throttle::poll`] again if nothing else happens before. `None` if no timer is
+    /// needed, because a verdict is on its way or the connection is idle.
+    #[must_use]
+    pub fn next_wake(&self, now: Now) -> Option<Timestamp> {
+        let (slots, spares) = if self.has_proposal_in_flight() {
+            (None, None)
+        } else if let Some(grace_end) = self.line.grace_ends_at() {
+            (Some(grace_end), None)
+        } else if let Some(first) = self.queue().first() {
+            let ready_at = self.line.forecast(now, &self.supply).ready_at(first);
+            (Some(now.local_time_of(ready_at)), self.supply.spares().end_at())
+        } else {
+            // A time that has passed must not be returned: an idle connection would wake forever.
+            let idle_at = Some(self.dispensable_at(now)).filter(|at| *at > now.local);
+            (idle_at, self.supply.spares().end_at())
+        };
+        [slots, spares, self.queue().next_expiry()].into_iter().flatten().min()
+    }
+
+    /// Whether the connection can leave memory without losing anything but its recent grants.
+    #[must_use]
+    pub fn is_idle(&self, now: Now) -> bool {
+        self.queue().is_empty()
+            && self.supply.is_settled()
+            && self.line.grace_ends_at().is_none()
+            && self.dispensable_at(now) <= now.local
     }
 
     /// Whether a proposal waits for its verdict.
     #[must_use]
     pub const fn has_proposal_in_flight(&self) -> bool {
-        self.in_flight.is_some()
-    }
-
-    fn expire(&mut self, now: Now, sequence: &Sequence, effects: &mut Vec<Effect<T>>) {
-        while let Some(waiter) = self.queue.pop_expired(now.local) {
-            let refusal = match waiter.patience {
-                Patience::MaxWait(_) => {
-                    self.not_now_for(now, waiter.niceness, &waiter.limits, waiter.cost)
-                }
-                Patience::Defer(_) => self.defer(now, &waiter, self.due_of(now, &waiter), sequence),
-                Patience::Deadline(_) | Patience::Endless | Patience::Never => {
-                    Refusal::Deadline { waited: now.local.saturating_since(waiter.arrived_at) }
-                }
-            };
-            effects.push(Effect::Refuse { reply: waiter.reply, refusal });
-        }
+        self.supply.has_proposal_in_flight()
     }
 
     /// The waiting requests.
     #[must_use]
     pub const fn queue(&self) -> &Queue<T> {
-        &self.queue
+        self.line.queue()
     }
 
     /// The mirror of the connection's limiter.
     #[must_use]
     pub const fn limiter(&self) -> &Limiter {
-        &self.limiter
+        self.supply.limiter()
+    }
+
+    /// The limits set by an operator, if any.
+    #[must_use]
+    pub const fn policy(&self) -> Option<&Limits> {
+        self.supply.mirror().policy()
+    }
+
+    /// The number of deferred requests that are known here.
+    #[must_use]
+    pub fn deferred(&self) -> usize {
+        self.line.deferrals().len()
+    }
+
+    /// Forgets up to `count` deferred requests, those that are due last. Their tickets stay valid.
+    pub fn forget_deferred(&mut self, count: usize) {
+        self.line.deferrals_mut().forget_last(count);
+    }
+
+    /// The recent grants, which outlive the connection in memory.
+    pub const fn recent_grants_mut(&mut self) -> &mut RecentGrants {
+        &mut self.recent_grants
+    }
+
+    /// Frees memory that is not needed before the next acquire, which then allocates it again.
+    pub fn shrink(&mut self) {
+        self.line.shrink();
+    }
+
+    /// When the ledger's record of the charges is enough: when none counts, or when nothing was
+    /// acquired for a while and all starts of its calls are reported.
+    ///
+    /// This node may apply an entry later than the connection learns of it. So what has freed slots
+    /// is remembered for a while: a copy of the older record would have no room.
+    fn dispensable_at(&self, now: Now) -> Timestamp {
+        let starts = self.supply.starts();
+        let empty_at = now.local_time_of(starts.ledger_empty_at(self.limiter()));
+        let unused_at = if starts.is_empty() {
+            empty_at.min(self.last_acquire_at + UNUSED_FOR)
+        } else {
+            empty_at
+        };
+        let freed_at = self.supply.mirror().freed_at().map(|at| now.local_time_of(at + UNUSED_FOR));
+        let only_here = self.line.dispensable_at(self.limiter());
+        let only_here = (only_here > now.ledger).then(|| now.local_time_of(only_here));
+        unused_at.max(freed_at.max(only_here).unwrap_or_default())
+    }
+
+    #[inline]
+    const fn admission<'a>(
+        &'a mut self,
+        now: Now,
+        sequence: &'a mut Sequence,
+        effects: &'a mut Vec<Effect<T>>,
+    ) -> Admission<'a, T> {
+        let Self { line, supply, recent_grants, .. } = self;
+        Admission { now, line, supply, recent_grants, sequence, effects }
+    }
+
+    #[inline]
+    const fn assignment<'a>(
+        &'a mut self,
+        now: Now,
+        sequence: &'a mut Sequence,
+        effects: &'a mut Vec<Effect<T>>,
+    ) -> Assignment<'a, T> {
+        let Self { line, supply, recent_grants, .. } = self;
+        Assignment { now, line, supply, recent_grants, sequence, effects }
     }
 }
 

@@ -38,6 +38,20 @@ impl Pace {
         paced_limits(limiter, niceness).map(turn_in).max()
     }
 
+    /// Whether a request of this class must wait for its turn, behind `ahead` of the same class.
+    #[inline]
+    pub(super) fn holds_back(
+        &self,
+        limiter: &Limiter,
+        now: LedgerTime,
+        class: Niceness,
+        ahead: Cost,
+    ) -> bool {
+        let ahead = |up_to| if up_to >= class { ahead } else { Cost::ZERO };
+        class > Niceness::URGENT
+            && self.turn(limiter, now, &ahead, class).is_some_and(|(turn, _)| turn > now)
+    }
+
     /// Counts a request that gets its slot at `now`.
     pub(super) fn count(
         &mut self,

@@ -1,82 +1,82 @@
-//! Unused slots that come back, and requests whose grants have expired.
+//! Unused slots on their way back to the ledger.
+//!
+//! Promises: a slot is part of every proposal until the ledger has applied one of them, and the
+//! mirror refunds it only once.
 
-use super::recent_grants::{PriorGrant, SlotState};
-use super::{Acquire, Effect, Now, Patience, Refusal, Throttle};
-use crate::engine::grant::{ArrivalNumber, Grant, RequestId, Sequence};
+use super::mirror::Mirror;
 use crate::engine::ledger::SlotReturn;
-use crate::engine::time::Timestamp;
+use crate::engine::time::LedgerTime;
 
-impl<T> Throttle<T> {
-    /// Takes back a granted slot that was not used. Call [`Throttle::poll`] next.
-    pub fn give_back(&mut self, request: RequestId, grant: &Grant) {
-        if self.recent_grants.was_reclaimed(grant) {
-            return;
-        }
-        self.recent_grants.mark_returned(request, grant.charge);
-        self.returned(grant);
-        self.add_return(SlotReturn { charge: grant.charge, cost: grant.cost });
+/// The slots that the next proposal returns.
+#[derive(Debug, Default)]
+pub(super) struct Returns {
+    /// At most one for each charge. The mirror still counts them as used.
+    new: Vec<SlotReturn>,
+    /// Returns that the mirror has refunded, but the ledger has rejected because the ring had
+    /// changed.
+    rejected: Vec<SlotReturn>,
+}
+
+impl Returns {
+    #[inline]
+    pub(super) const fn is_empty(&self) -> bool {
+        self.new.is_empty() && self.rejected.is_empty()
     }
 
-    /// Takes back a slot that reached its worker too late, and queues the request again at its old
-    /// position. Call [`Throttle::poll`] next.
-    pub fn requeue(
-        &mut self,
-        now: Now,
-        grant: &Grant,
-        acquire: Acquire<T>,
-        sequence: &mut Sequence,
-        effects: &mut Vec<Effect<T>>,
-    ) {
-        self.give_back(acquire.request, grant);
-        if self.queue.get(acquire.request).is_some() {
-            effects.push(Effect::Refuse { reply: acquire.reply, refusal: Refusal::Superseded });
-            return;
-        }
-        // Another call with the same id may have got a slot since.
-        if let Err(refusal) = self.recent_grants.reclaim(&acquire) {
-            effects.push(Effect::Refuse { reply: acquire.reply, refusal });
-            return;
-        }
-        if acquire.patience == Patience::Never {
-            let refusal = self.not_now_for(now, acquire.niceness, &acquire.limits, acquire.cost);
-            effects.push(Effect::Refuse { reply: acquire.reply, refusal });
-            return;
-        }
-        let requeued_at = sequence.next_arrival();
-        self.queue.insert(acquire.into_waiter(
-            grant.arrived_at,
-            grant.arrival,
-            requeued_at,
-            sequence,
-        ));
-    }
-
-    /// Takes back the slot of a call that sends its request again, unless the slot was returned
-    /// before. Returns the call's arrival number and time of arrival, which it keeps.
-    ///
-    /// # Errors
-    /// If a request with this id must not be granted again.
-    pub(super) fn reclaim(
-        &mut self,
-        acquire: &Acquire<T>,
-    ) -> Result<Option<(ArrivalNumber, Timestamp)>, Refusal> {
-        let Some(PriorGrant { charge, grant_number, arrival, arrived_at, state }) =
-            self.recent_grants.reclaim(acquire)?
-        else {
-            return Ok(None);
-        };
-        if state == SlotState::Granted {
-            self.slot_ended(charge, grant_number, None);
-            self.add_return(SlotReturn { charge, cost: acquire.cost });
-        }
-        Ok(Some((arrival, arrived_at)))
-    }
-
-    /// Adds a slot to the next proposal. Slots of the same charge are combined.
-    pub(super) fn add_return(&mut self, given_back: SlotReturn) {
-        match self.returns.iter_mut().find(|other| other.charge == given_back.charge) {
+    /// Adds a slot. Slots of the same charge are combined.
+    pub(super) fn add(&mut self, given_back: SlotReturn) {
+        match self.new.iter_mut().find(|other| other.charge == given_back.charge) {
             Some(other) => other.cost = other.cost + given_back.cost,
-            None => self.returns.push(given_back),
+            None => self.new.push(given_back),
+        }
+    }
+
+    /// Removes all returns for a proposal, and refunds the new ones in the mirror.
+    #[inline]
+    pub(super) fn take(&mut self, now: LedgerTime, mirror: &mut Mirror) -> Vec<SlotReturn> {
+        let mut returns = std::mem::take(&mut self.new);
+        for &given_back in &returns {
+            mirror.refund(now, given_back);
+        }
+        if !self.rejected.is_empty() {
+            returns.append(&mut self.rejected);
+            mirror.has_room_since(now);
+        }
+        returns
+    }
+
+    /// Keeps the returns of a proposal that the ledger has rejected for the next one.
+    pub(super) fn propose_again(&mut self, rejected: Vec<SlotReturn>) {
+        self.rejected.extend(rejected);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+    use crate::engine::cost::Cost;
+    use crate::engine::grant::Charge;
+    use crate::engine::limiter::Limiter;
+    use crate::engine::rate::{Limits, RateLimit};
+
+    #[test]
+    fn a_rejected_return_is_proposed_again_but_refunded_once() {
+        let now = LedgerTime::from_nanos(1);
+        let charge = Charge { stamp: now, delivery: Duration::ZERO };
+        let limits = Limits::new([RateLimit::new(10, Duration::from_secs(60)).unwrap()]).unwrap();
+        let (mut returns, mut mirror) = (Returns::default(), Mirror::new(Limiter::default()));
+        mirror.charged(&limits, charge, Cost::of(10));
+        returns.add(SlotReturn { charge, cost: Cost::ONE });
+        returns.add(SlotReturn { charge, cost: Cost::of(2) });
+        for _ in 0..2 {
+            assert!(!returns.is_empty());
+            let proposed = returns.take(now, &mut mirror);
+            assert_eq!(proposed, [SlotReturn { charge, cost: Cost::of(3) }]);
+            assert_eq!(mirror.limiter().clone().available(now).units, 3);
+            assert!(returns.is_empty());
+            returns.propose_again(proposed);
         }
     }
 }

@@ -12,13 +12,14 @@
 
 use std::time::Duration;
 
-use super::{ChargedSlots, Effect, InFlight, Now, Throttle};
+use super::Now;
+use super::in_flight::ChargedSlots;
+use super::mirror::Mirror;
 use crate::engine::cost::{Cost, Dimension};
-use crate::engine::grant::Sequence;
 use crate::engine::ledger::{Demand, SlotReturn};
 use crate::engine::limiter::{Availability, Limiter, MAX_DELIVERY};
 use crate::engine::rate::{Limits, Niceness};
-use crate::engine::time::Timestamp;
+use crate::engine::time::{LedgerTime, Timestamp};
 
 /// Fewer slots are not charged ahead. Returning the unused ones would cost more than it saves.
 const FEWEST: Cost = Cost::of(4);
@@ -29,9 +30,145 @@ const REPLACED_AT: u64 = 8;
 /// The precision of [`limited`].
 const PARTS: u32 = 1024;
 
+/// The spare slots of one connection, and its use, by which it charges more.
+#[derive(Debug, Default)]
+pub(super) struct Spares {
+    /// Oldest first. Each has a cost and an end.
+    slots: Vec<ChargedSlots>,
+    recent_use: RecentUse,
+}
+
+impl Spares {
+    #[inline]
+    pub(super) const fn is_empty(&self) -> bool {
+        self.slots.is_empty()
+    }
+
+    /// How many charges the slots come from.
+    #[inline]
+    pub(super) const fn charges(&self) -> usize {
+        self.slots.len()
+    }
+
+    /// When the first slots must be returned.
+    pub(super) fn end_at(&self) -> Option<Timestamp> {
+        self.slots.iter().filter_map(|slots| slots.spare_until).min()
+    }
+
+    pub(super) fn keep(&mut self, slots: ChargedSlots) {
+        self.slots.push(slots);
+    }
+
+    pub(super) fn take_oldest(&mut self) -> Option<ChargedSlots> {
+        (!self.slots.is_empty()).then(|| self.slots.remove(0))
+    }
+
+    /// Removes all slots, to return them.
+    pub(super) fn take_all(&mut self) -> impl Iterator<Item = SlotReturn> + use<> {
+        let all = std::mem::take(&mut self.slots).into_iter();
+        all.map(|ChargedSlots { charge, cost, .. }| SlotReturn { charge, cost })
+    }
+
+    /// Drops all slots, because the ledger no longer has their charges.
+    pub(super) fn discard(&mut self) {
+        self.slots.clear();
+    }
+
+    /// Counts a grant for a request that states `limits`.
+    #[inline]
+    pub(super) fn count_use(
+        &mut self,
+        now: Timestamp,
+        period: Duration,
+        cost: Cost,
+        limits: &Limits,
+    ) {
+        self.recent_use.add(now, period, cost, limits);
+    }
+
+    /// Charges nothing ahead until the connection was used for another period.
+    pub(super) fn forget_use(&mut self) {
+        self.recent_use = RecentUse::default();
+    }
+
+    /// A copy of the limiter as it would be if all slots were returned.
+    pub(super) fn refunded_in(&self, limiter: &Limiter, now: LedgerTime) -> Limiter {
+        let mut limiter = limiter.clone();
+        for slots in &self.slots {
+            limiter.refund(now, slots.charge, slots.cost);
+        }
+        limiter
+    }
+
+    /// Whether the first waiter needs the room of the slots, or there are too many. A charge leaves
+    /// too many if its waiters have gone, or if the limits have become stricter.
+    pub(super) fn obstruct(
+        &self,
+        now: Now,
+        first: Option<(Cost, Niceness)>,
+        mirror: &Mirror,
+    ) -> bool {
+        let is_first_blocked = first.is_some_and(|(cost, niceness)| {
+            mirror.is_refusing(now.ledger)
+                || mirror.limiter().check_for(now.ledger, cost, niceness) != Availability::Ready
+        });
+        is_first_blocked || !self.cost().fits_in(mirror.limiter().max_spares())
+    }
+
+    /// Adds spare slots to a demand for all waiters, or demands only spares if none wait. Returns
+    /// until when they may be granted.
+    pub(super) fn add_to(
+        &mut self,
+        demand: &mut Option<Demand>,
+        now: Now,
+        slowest: Duration,
+        mirror: &mut Mirror,
+    ) -> Option<Timestamp> {
+        let period = mirror.limiter().charge_ahead_time();
+        if period.is_zero() || mirror.is_refusing(now.ledger) {
+            return None;
+        }
+        let expected = self.recent_use.expected(now.local, period);
+        if !FEWEST.fits_in(expected) {
+            return None;
+        }
+        let demanded = demand.as_ref().map_or(Cost::ZERO, |demand| demand.most);
+        let room = mirror.spare_room(now.ledger, demanded);
+        let (spares, time) = limited(expected, period, room);
+        let left = self.cost();
+        let for_delivery = mirror.delivery_bound(slowest);
+        let delivery = for_delivery + time;
+        if !FEWEST.fits_in(spares)
+            || left.units > spares.units / REPLACED_AT
+            || delivery > MAX_DELIVERY
+        {
+            return None;
+        }
+        let missing = spares - left;
+        match demand {
+            Some(demand) => (demand.delivery, demand.most) = (delivery, demand.most + missing),
+            None => {
+                let limits = mirror.policy().or(self.recent_use.limits.as_ref())?.clone();
+                *demand = Some(Demand {
+                    limits,
+                    delivery,
+                    least: Cost::ONE,
+                    most: missing,
+                    class: Niceness::URGENT,
+                });
+            }
+        }
+        Some(now.local + time + for_delivery / 2)
+    }
+
+    fn cost(&self) -> Cost {
+        self.slots.iter().fold(Cost::ZERO, |sum, slots| sum + slots.cost)
+    }
+}
+
 /// What a connection has granted in the current period, and in the one before.
 #[derive(Debug, Default)]
-pub(super) struct RecentUse {
+struct RecentUse {
     period_began_at: Timestamp,
     current: Cost,
     previous: Cost,
@@ -40,7 +177,7 @@ pub(super) struct RecentUse {
 }
 
 impl RecentUse {
-    pub(super) fn add(&mut self, now: Timestamp, period: Duration, cost: Cost, limits: &Limits) {
+    fn add(&mut self, now: Timestamp, period: Duration, cost: Cost, limits: &Limits) {
         self.rotate(now, period);
         self.current = self.current + cost;
         if self.limits.as_ref().is_none_or(|last| !last.is_same(limits)) {
@@ -60,112 +197,6 @@ impl RecentUse {
             self.previous = if passed < 2 * period { self.current } else { Cost::ZERO };
             (self.current, self.period_began_at) = (Cost::ZERO, now);
         }
-    }
-}
-
-impl<T> Throttle<T> {
-    /// Grants spare slots to the first waiters, and returns those whose time has ended.
-    pub(super) fn use_spares(
-        &mut self,
-        now: Now,
-        sequence: &mut Sequence,
-        effects: &mut Vec<Effect<T>>,
-        is_present: &impl Fn(&T, Duration) -> bool,
-    ) {
-        for _ in 0..self.spares.len() {
-            let slots = self.spares.remove(0);
-            self.assign(now, slots, sequence, effects, is_present);
-        }
-    }
-
-    /// The sum of all spare slots.
-    fn spare_cost(&self) -> Cost {
-        self.spares.iter().fold(Cost::ZERO, |sum, slots| sum + slots.cost)
-    }
-
-    /// A copy of the mirror as it would be if all spare slots were returned.
-    pub(super) fn limiter_without_spares(&self, now: Now) -> Limiter {
-        let mut limiter = self.limiter.clone();
-        for slots in &self.spares {
-            limiter.refund(now.ledger, slots.charge, slots.cost);
-        }
-        limiter
-    }
-
-    /// Returns all spare slots. Those of the proposal in flight follow with its verdict.
-    pub(super) fn return_spares(&mut self) {
-        for ChargedSlots { charge, cost, .. } in std::mem::take(&mut self.spares) {
-            self.add_return(SlotReturn { charge, cost });
-        }
-        if let Some(InFlight { demanded: Some(demanded), .. }) = &mut self.in_flight {
-            demanded.spare_until = None;
-        }
-    }
-
-    /// Returns the spare slots if the first waiter needs their room, or if there are too many. A
-    /// charge leaves too many if its waiters have gone, or if the limits have become stricter.
-    pub(super) fn return_obstructing_spares(&mut self, now: Now) {
-        if self.spares.is_empty() {
-            return;
-        }
-        let is_first_blocked = self.queue.first().is_some_and(|first| {
-            self.not_before > now.ledger
-                || self.limiter.check_for(now.ledger, first.cost, first.niceness)
-                    != Availability::Ready
-        });
-        if is_first_blocked || !self.spare_cost().fits_in(self.limiter.max_spares()) {
-            self.return_spares();
-        }
-    }
-
-    /// When the first spare slots must be returned.
-    pub(super) fn spares_end_at(&self) -> Option<Timestamp> {
-        self.spares.iter().filter_map(|slots| slots.spare_until).min()
-    }
-
-    /// Adds spare slots to a demand for all waiters, or demands only spares if none wait. Returns
-    /// until when they may be granted.
-    pub(super) fn add_spares(
-        &mut self,
-        now: Now,
-        slowest: Duration,
-        demand: &mut Option<Demand>,
-    ) -> Option<Timestamp> {
-        let period = self.limiter.charge_ahead_time();
-        if period.is_zero() || self.not_before > now.ledger {
-            return None;
-        }
-        let expected = self.recent_use.expected(now.local, period);
-        if !FEWEST.fits_in(expected) {
-            return None;
-        }
-        let demanded = demand.as_ref().map_or(Cost::ZERO, |demand| demand.most);
-        let room = self.limiter.spare_room(now.ledger, demanded);
-        let (spares, time) = limited(expected, period, room);
-        let left = self.spare_cost();
-        let for_delivery = self.delivery_bound(slowest);
-        let delivery = for_delivery + time;
-        if !FEWEST.fits_in(spares)
-            || left.units > spares.units / REPLACED_AT
-            || delivery > MAX_DELIVERY
-        {
-            return None;
-        }
-        let missing = spares - left;
-        match demand {
-            Some(demand) => (demand.delivery, demand.most) = (delivery, demand.most + missing),
-            None => {
-                let limits = self.policy.as_ref().or(self.recent_use.limits.as_ref())?.clone();
-                *demand = Some(Demand {
-                    limits,
-                    delivery,
-                    least: Cost::ONE,
-                    most: missing,
-                    class: Niceness::URGENT,
-                });
-            }
-        }
-        Some(now.local + time + for_delivery / 2)
     }
 }
 

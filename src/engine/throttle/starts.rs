@@ -18,12 +18,11 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use super::Throttle;
 use crate::engine::fault::Fault;
-use crate::engine::grant::{CallReport, Charge, Grant, GrantNumber};
+use crate::engine::grant::{CallReport, Charge, GrantNumber};
 use crate::engine::growth::reserve_one;
 use crate::engine::ledger::ChargeStart;
-use crate::engine::limiter::Returned;
+use crate::engine::limiter::{Limiter, Returned};
 use crate::engine::time::LedgerTime;
 
 /// The most charges with missing reports. Beyond this, the oldest are dropped, and count from the
@@ -51,11 +50,16 @@ struct PendingCharge {
     lacks_duration: bool,
 }
 
-/// Charges with missing reports, sorted by stamp.
+/// The charges of one connection whose starts the ledger does not know yet.
 #[derive(Debug, Default)]
-pub(super) struct StartTracker(VecDeque<PendingCharge>);
+pub(super) struct Starts {
+    /// Charges with missing reports, sorted by stamp.
+    pending: VecDeque<PendingCharge>,
+    /// Charges with all reports. The next proposal tells the ledger of them.
+    unreported: Vec<ChargeStart>,
+}
 
-impl StartTracker {
+impl Starts {
     /// Adds a charge whose slots were granted under `count` consecutive numbers from `first` on.
     pub(super) fn track(&mut self, charge: Charge, first: GrantNumber, count: usize) {
         if charge.delivery.is_zero() {
@@ -65,8 +69,8 @@ impl StartTracker {
             rest @ 0..64 => (1 << rest) - 1,
             _ => u64::MAX,
         });
-        reserve_one(&mut self.0);
-        self.0.push_back(PendingCharge {
+        reserve_one(&mut self.pending);
+        self.pending.push_back(PendingCharge {
             charge,
             first: first.get(),
             awaited: words.collect(),
@@ -74,30 +78,53 @@ impl StartTracker {
             returned_by: None,
             lacks_duration: false,
         });
-        if self.0.len() > MAX_PENDING {
-            self.0.pop_front();
+        if self.pending.len() > MAX_PENDING {
+            self.pending.pop_front();
         }
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.pending.is_empty() && self.unreported.is_empty()
+    }
+
+    /// Whether reports of this charge's calls are missing.
+    pub(super) fn awaits(&self, charge: Charge) -> bool {
+        self.position(charge).is_some()
+    }
+
+    /// When no charge counts in the ledger any more. Until it learns of a start, it counts that
+    /// charge for longer than the mirror's `limiter`.
+    pub(super) fn ledger_empty_at(&self, limiter: &Limiter) -> LedgerTime {
+        let in_ledger = self.unreported.iter().map(|start| limiter.counts_until(start.charge));
+        in_ledger.fold(limiter.empty_at(), Ord::max)
+    }
+
+    /// Removes the starts that are complete, for a proposal.
+    #[inline]
+    pub(super) fn take_unreported(&mut self) -> Vec<ChargeStart> {
+        std::mem::take(&mut self.unreported)
+    }
+
+    /// Keeps the starts of a proposal that the ledger has rejected for the next one.
+    pub(super) fn report_again(&mut self, rejected: Vec<ChargeStart>) {
+        self.unreported.extend(rejected);
     }
 
     fn position(&self, charge: Charge) -> Option<usize> {
-        let index = self.0.partition_point(|pending| pending.charge.stamp < charge.stamp);
-        self.0.get(index).is_some_and(|pending| pending.charge == charge).then_some(index)
+        let index = self.pending.partition_point(|pending| pending.charge.stamp < charge.stamp);
+        self.pending.get(index).is_some_and(|pending| pending.charge == charge).then_some(index)
     }
 
-    /// Records the report of a call, or `None` if its slot was returned. When
-    /// the last slot of a charge is reported, returns the charge's last start.
-    fn slot_ended(
+    /// Records the report of a call, or `None` if its slot was returned. When the last slot of a
+    /// charge is reported, returns the charge's last start, and keeps it for the next proposal.
+    pub(super) fn slot_ended(
         &mut self,
         charge: Charge,
         grant_number: GrantNumber,
         report: Option<CallReport>,
     ) -> Option<ChargeStart> {
         let index = self.position(charge)?;
-        let pending = self.0.get_mut(index)?;
+        let pending = self.pending.get_mut(index)?;
         let slot = usize::try_from(grant_number.get().checked_sub(pending.first)?).ok()?;
         let (word, bit) = (pending.awaited.get_mut(slot / 64)?, 1 << (slot % 64));
         if *word & bit == 0 {
@@ -105,6 +132,8 @@ impl StartTracker {
         }
         *word &= !bit;
         if let Some(CallReport { age, duration }) = report {
+            let is_faulty = Fault::StartReportedTooEarly.is_planted();
+            let age = if is_faulty { Duration::ZERO } else { age.saturating_add(ROUNDING) };
             pending.latest = pending.latest.max(Some(age));
             pending.returned_by =
                 pending.returned_by.max(duration.map(|it| age.saturating_add(it)));
@@ -113,57 +142,49 @@ impl StartTracker {
         if pending.awaited.iter().any(|word| *word != 0) {
             return None;
         }
-        let PendingCharge { latest, returned_by, lacks_duration, .. } = self.0.remove(index)?;
-        if self.0.is_empty() {
+        let PendingCharge { latest, returned_by, lacks_duration, .. } =
+            self.pending.remove(index)?;
+        if self.pending.is_empty() {
             // Free the memory: most connections have no call in flight most of the time.
-            self.0 = VecDeque::new();
+            self.pending = VecDeque::new();
         }
         let returned = returned_by.map(|by| Returned { by, is_complete: !lacks_duration });
         let age = latest.filter(|age| *age < charge.delivery || returned.is_some())?;
-        Some(ChargeStart { charge, age, returned })
+        let start = ChargeStart { charge, age, returned };
+        if self.unreported.is_empty() {
+            self.unreported.reserve_exact(1);
+        }
+        self.unreported.push(start);
+        Some(start)
     }
 }
 
-impl<T> Throttle<T> {
-    /// Whether reports of this charge's calls are missing. Others change nothing.
-    pub fn awaits_start(&self, charge: Charge) -> bool {
-        self.start_tracker.position(charge).is_some()
-    }
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::engine::grant::Sequence;
 
-    /// Records that the call of a grant started when the grant was at most `age` old. Returns
-    /// whether there may be room earlier than before. If so, call [`Throttle::poll`] next.
-    pub fn started(&mut self, charge: Charge, grant_number: GrantNumber, age: Duration) -> bool {
-        self.reported(charge, grant_number, CallReport::started_at(age))
-    }
-
-    /// As [`Throttle::started`], for a report that may have the duration of the call.
-    pub fn reported(&mut self, charge: Charge, number: GrantNumber, report: CallReport) -> bool {
-        let is_faulty = Fault::StartReportedTooEarly.is_planted();
-        let age = if is_faulty { Duration::ZERO } else { report.age.saturating_add(ROUNDING) };
-        self.slot_ended(charge, number, Some(CallReport { age, ..report }))
-    }
-
-    /// Records that the slot of a grant was returned.
-    pub(super) fn returned(&mut self, grant: &Grant) {
-        self.slot_ended(grant.charge, grant.grant_number, None);
-    }
-
-    pub(super) fn slot_ended(
-        &mut self,
-        charge: Charge,
-        grant_number: GrantNumber,
-        report: Option<CallReport>,
-    ) -> bool {
-        let Some(start) = self.start_tracker.slot_ended(charge, grant_number, report) else {
-            return false;
+    #[test]
+    fn a_start_is_kept_from_the_last_report_until_a_proposal_takes_it() {
+        let ms = Duration::from_millis;
+        let charge = Charge { stamp: LedgerTime::from_nanos(1), delivery: ms(100) };
+        let mut sequence = Sequence::default();
+        let [first, second, third] = [(); 3].map(|()| sequence.next_grant());
+        let mut starts = Starts::default();
+        starts.track(charge, first, 3);
+        let mut end = |number, age: Option<u64>| {
+            starts.slot_ended(charge, number, age.map(|age| CallReport::started_at(ms(age))))
         };
-        self.limiter.record_calls(start.charge, start.age, start.returned);
-        if self.unreported_starts.is_empty() {
-            self.unreported_starts.reserve_exact(1);
-        }
-        self.unreported_starts.push(start);
-        // The ledger's last answer did not include this start.
-        self.not_before = LedgerTime::ZERO;
-        true
+        assert_eq!(end(first, Some(7)), None);
+        assert_eq!(end(first, Some(90)), None, "a duplicate");
+        assert_eq!(end(second, None), None);
+        let start = ChargeStart { charge, age: ms(7) + ROUNDING, returned: None };
+        assert_eq!(end(third, Some(3)), Some(start));
+        assert!(!starts.awaits(charge) && !starts.is_empty());
+
+        let proposed = starts.take_unreported();
+        assert!(starts.is_empty());
+        starts.report_again(proposed);
+        assert_eq!(starts.take_unreported(), [start]);
     }
 }

@@ -18,8 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::*;
 use crate::engine::cost::Cost;
-use crate::engine::grant::Grant;
-use crate::engine::ledger::{AdjustmentOutcome, Demand};
+use crate::engine::ledger::{ChargeStart, Demand};
 use crate::engine::rate::Niceness;
 use crate::engine::rate::RateLimit;
 use crate::engine::time::Timestamp;

@@ -113,7 +113,7 @@ fn spares_in_flight_are_returned_when_the_limits_change() {
 #[test]
 fn nothing_is_charged_ahead_by_the_size_of_a_deleted_policy() {
     let mut owner = busy_owner();
-    owner.throttle.policy = Some(light(0).limits);
+    owner.throttle.supply.mirror_mut().adopt_policy(Some(light(0).limits));
     owner.expect(&[(5_500, In::SetPolicy(None), &[Returns(10)])]);
 }
 
@@ -173,7 +173,7 @@ fn spares_take_at_most_a_thirty_second_of_a_bucket() {
                 proposals += 1;
             }
             assert!(out.contains(&Release(u32::try_from(request).unwrap())));
-            least = least.min(owner.throttle.limiter.clone().available(ledger(at)).units);
+            least = least.min(owner.throttle.limiter().clone().available(ledger(at)).units);
         }
         (least, proposals)
     };

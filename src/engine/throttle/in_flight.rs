@@ -1,0 +1,88 @@
+//! The proposal that waits for the ledger's verdict, and the slots that it brings.
+
+use std::time::Duration;
+
+use crate::engine::cost::Cost;
+use crate::engine::grant::Charge;
+use crate::engine::ledger::{ChargeStart, Demand, SlotReturn};
+use crate::engine::rate::{Limits, Niceness};
+use crate::engine::time::{LedgerTime, Timestamp};
+
+/// Slots that the ledger has charged and that no request holds yet.
+#[derive(Debug)]
+pub(super) struct ChargedSlots {
+    pub proposed_at: Timestamp,
+    pub charge: Charge,
+    pub cost: Cost,
+    /// The limits under which they were charged.
+    pub limits: Limits,
+    /// The least urgent class that may get them. See `Limiter::class_of`.
+    pub class: Niceness,
+    /// Until when later requests may get them. `None` if they are for requests that wait already.
+    pub spare_until: Option<Timestamp>,
+}
+
+/// What the owner must remember of a proposal. Its verdict consumes it, so that the slots of a
+/// charge exist only once.
+#[derive(Debug)]
+pub(super) struct InFlight {
+    proposed_at: Timestamp,
+    returns: Vec<SlotReturn>,
+    starts: Vec<ChargeStart>,
+    /// `None` if it demands no slots.
+    demanded: Option<Demanded>,
+}
+
+/// How the slots of a demand may be used.
+#[derive(Debug)]
+struct Demanded {
+    limits: Limits,
+    delivery: Duration,
+    class: Niceness,
+    /// Until when requests that arrive later may get them, if there are spares among them.
+    spare_until: Option<Timestamp>,
+}
+
+impl InFlight {
+    #[inline]
+    pub(super) fn new(
+        proposed_at: Timestamp,
+        returns: &[SlotReturn],
+        starts: &[ChargeStart],
+        demand: Option<&Demand>,
+        spare_until: Option<Timestamp>,
+    ) -> Self {
+        let demanded = demand.map(|demand| Demanded {
+            limits: demand.limits.clone(),
+            delivery: demand.delivery,
+            class: demand.class,
+            spare_until,
+        });
+        Self { proposed_at, returns: returns.to_vec(), starts: starts.to_vec(), demanded }
+    }
+
+    /// The class of its demand.
+    pub(super) fn class(&self) -> Niceness {
+        self.demanded.as_ref().map(|demanded| demanded.class).unwrap_or_default()
+    }
+
+    /// Keeps none of its slots as spares: those that no waiter takes are returned.
+    pub(super) const fn give_up_spares(&mut self) {
+        if let Some(demanded) = &mut self.demanded {
+            demanded.spare_until = None;
+        }
+    }
+
+    /// The slots that the ledger has charged at `stamp`. `None` if none were demanded.
+    #[inline]
+    pub(super) fn into_slots(self, stamp: LedgerTime, cost: Cost) -> Option<ChargedSlots> {
+        let Demanded { limits, delivery, class, spare_until } = self.demanded?;
+        let (proposed_at, charge) = (self.proposed_at, Charge { stamp, delivery });
+        Some(ChargedSlots { proposed_at, charge, cost, limits, class, spare_until })
+    }
+
+    /// What must be proposed again if the ledger has applied nothing.
+    pub(super) fn into_reports(self) -> (Vec<SlotReturn>, Vec<ChargeStart>) {
+        (self.returns, self.starts)
+    }
+}

@@ -1,0 +1,303 @@
+//! What the owner knows of a connection's account in the ledger: a copy of its limiter, the limits
+//! of an operator, and the ledger's last refusal.
+//!
+//! Promises: the limits of an operator replace those that callers state. A change that may give the
+//! ledger room ends its last refusal, so that no waiter waits for an outdated answer. Must not:
+//! decide. The mirror only shows when a proposal is worthwhile.
+
+use std::time::Duration;
+
+use crate::engine::cost::Cost;
+use crate::engine::grant::Charge;
+use crate::engine::ledger::{AdjustmentOutcome, ChargeStart, SlotReturn};
+use crate::engine::limiter::{Limiter, Reservation};
+use crate::engine::rate::{Limits, Niceness};
+use crate::engine::time::LedgerTime;
+
+/// The delivery bound is at least this many times the slowest recent delivery, so that a grant that
+/// is as slow again does not expire.
+const SLOWNESS_FACTOR: u32 = 4;
+
+/// The owner's copy of one account.
+#[derive(Debug)]
+pub(super) struct Mirror {
+    limiter: Limiter,
+    /// Limits set by an operator.
+    policy: Option<Limits>,
+    /// The ledger has no room before this time, even if the limiter has.
+    not_before: LedgerTime,
+    /// The class of the demand that the ledger has answered with `not_before`.
+    refused_class: Niceness,
+    /// When the ledger last got room other than by the passing of time.
+    freed_at: Option<LedgerTime>,
+    /// The stamp at which the ledger last ended a pause.
+    resumed_at: LedgerTime,
+}
+
+impl Mirror {
+    pub(super) const fn new(limiter: Limiter) -> Self {
+        Self {
+            limiter,
+            policy: None,
+            not_before: LedgerTime::ZERO,
+            refused_class: Niceness::URGENT,
+            freed_at: None,
+            resumed_at: LedgerTime::ZERO,
+        }
+    }
+
+    #[inline]
+    pub(super) const fn limiter(&self) -> &Limiter {
+        &self.limiter
+    }
+
+    #[inline]
+    pub(super) const fn policy(&self) -> Option<&Limits> {
+        self.policy.as_ref()
+    }
+
+    pub(super) const fn freed_at(&self) -> Option<LedgerTime> {
+        self.freed_at
+    }
+
+    pub(super) const fn resumed_at(&self) -> LedgerTime {
+        self.resumed_at
+    }
+
+    /// The delivery bound for slots that are demanded now.
+    #[inline]
+    pub(super) fn delivery_bound(&self, slowest: Duration) -> Duration {
+        self.limiter.delivery_bound(slowest.saturating_mul(SLOWNESS_FACTOR))
+    }
+
+    /// See [`Limiter::available_for`]. Like the next two, it drops charges that no longer count.
+    #[inline]
+    pub(super) fn available_for(&mut self, now: LedgerTime, niceness: Niceness) -> Cost {
+        self.limiter.available_for(now, niceness)
+    }
+
+    /// See [`Limiter::is_lightly_used`].
+    #[inline]
+    pub(super) fn is_lightly_used(&mut self, now: LedgerTime) -> bool {
+        self.limiter.is_lightly_used(now)
+    }
+
+    /// See [`Limiter::spare_room`].
+    pub(super) fn spare_room(&mut self, now: LedgerTime, demanded: Cost) -> Cost {
+        self.limiter.spare_room(now, demanded)
+    }
+
+    /// Sets the operator's limits. The limiter learns them when limits are declared next.
+    pub(super) fn adopt_policy(&mut self, policy: Option<Limits>) {
+        self.policy = policy;
+    }
+
+    /// Replaces the operator's limits, and applies them at once.
+    pub(super) fn set_policy(&mut self, now: LedgerTime, policy: Option<Limits>) {
+        if let Some(policy) = &policy {
+            self.limiter.replace_limits(policy, now);
+        }
+        self.policy = policy;
+        self.forget_refusal();
+    }
+
+    /// The limits that apply to a request that states `stated`.
+    #[inline]
+    pub(super) fn effective_limits<'a>(&'a self, stated: &'a Limits) -> &'a Limits {
+        self.policy.as_ref().unwrap_or(stated)
+    }
+
+    /// Applies the limits that a caller states, for all callers from now on. Fails if too many
+    /// limits apply at once, and returns when the first may lapse.
+    #[inline]
+    pub(super) fn declare_limits(
+        &mut self,
+        limits: &Limits,
+        now: LedgerTime,
+    ) -> Result<(), LedgerTime> {
+        match &self.policy {
+            Some(policy) => {
+                self.limiter.replace_limits(policy, now);
+                Ok(())
+            }
+            None => self.limiter.declare_limits(limits, now),
+        }
+    }
+
+    /// Like [`Mirror::declare_limits`], for a request that may get no slot. Its limits apply to no
+    /// other request yet.
+    #[inline]
+    pub(super) fn declare_provisionally(
+        &mut self,
+        limits: &Limits,
+        now: LedgerTime,
+    ) -> Result<(), LedgerTime> {
+        match &self.policy {
+            Some(policy) => {
+                self.limiter.replace_limits(policy, now);
+                Ok(())
+            }
+            None => self.limiter.declare_provisionally(limits, now),
+        }
+    }
+
+    /// Counts a charge that the ledger has made under these limits.
+    #[inline]
+    pub(super) fn charged(&mut self, limits: &Limits, charge: Charge, cost: Cost) {
+        // The ledger has accepted these limits, and the mirror follows the same rules.
+        if self.declare_limits(limits, charge.stamp).is_ok() {
+            self.limiter.charge(charge, cost);
+        }
+    }
+
+    /// Counts a slot that is on its way back to the ledger.
+    pub(super) fn refund(&mut self, now: LedgerTime, given_back: SlotReturn) {
+        self.limiter.refund(now, given_back.charge, given_back.cost);
+        self.has_room_since(now);
+    }
+
+    /// Counts a charge from the last start of its calls.
+    pub(super) fn record_start(&mut self, start: &ChargeStart) {
+        self.limiter.record_calls(start.charge, start.age, start.returned);
+        self.forget_refusal();
+    }
+
+    /// Leaves room for leases, as the ledger has done at `stamp`.
+    pub(super) fn reserve(&mut self, stamp: LedgerTime, reservation: Option<Reservation>) {
+        self.limiter.reserve(stamp, reservation);
+        self.forget_refusal();
+    }
+
+    /// Applies an adjustment that the ledger committed at `stamp`.
+    pub(super) fn adjusted(&mut self, stamp: LedgerTime, outcome: &AdjustmentOutcome) {
+        match *outcome {
+            AdjustmentOutcome::Paused { until } => {
+                self.limiter.pause(until);
+            }
+            AdjustmentOutcome::Resumed => {
+                self.limiter.resume();
+                self.resumed_at = self.resumed_at.max(stamp);
+                self.has_room_since(stamp);
+            }
+            AdjustmentOutcome::Reset(()) => {
+                self.limiter.reset();
+                self.resumed_at = self.resumed_at.max(stamp);
+                self.has_room_since(stamp);
+            }
+            AdjustmentOutcome::Released { charge, refunded, .. } => {
+                self.limiter.refund(stamp, charge, refunded);
+                self.has_room_since(stamp);
+            }
+            AdjustmentOutcome::Reconciled { charge, refunded, overage } => {
+                self.limiter.refund(stamp, charge, refunded);
+                self.limiter.charge_overage(stamp, overage);
+                if refunded != Cost::ZERO {
+                    self.has_room_since(stamp);
+                }
+            }
+            AdjustmentOutcome::Duplicate | AdjustmentOutcome::Unknown => {}
+        }
+    }
+
+    /// The ledger has answered at `stamp` that a demand of this class has no room before `at`.
+    pub(super) fn refused(&mut self, stamp: LedgerTime, at: LedgerTime, class: Niceness) {
+        // The end of a declared pause can overtake a verdict that the pause has caused.
+        let is_outdated = stamp <= self.resumed_at && self.resumed_at > LedgerTime::ZERO;
+        if !is_outdated {
+            (self.not_before, self.refused_class) = (at, class);
+        }
+    }
+
+    /// The ledger would refuse a demand before `at`, because too many limits apply until then.
+    pub(super) const fn expect_refusal(&mut self, at: LedgerTime) {
+        self.not_before = at;
+    }
+
+    /// Whether the last refusal still holds.
+    #[inline]
+    pub(super) fn is_refusing(&self, now: LedgerTime) -> bool {
+        self.not_before > now
+    }
+
+    /// The time before which the ledger has no room for this niceness. Its answer to requests that
+    /// must leave a reserve says nothing about more urgent ones.
+    #[inline]
+    pub(super) fn not_before_for(&self, niceness: Niceness) -> LedgerTime {
+        if niceness < self.refused_class { LedgerTime::ZERO } else { self.not_before }
+    }
+
+    /// Forgets the last refusal unless it applies to this niceness, which is served next.
+    #[inline]
+    pub(super) fn keep_refusal_for(&mut self, niceness: Niceness) {
+        self.not_before = self.not_before_for(niceness);
+    }
+
+    /// Forgets the last refusal, because what it was based on has changed.
+    pub(super) const fn forget_refusal(&mut self) {
+        self.not_before = LedgerTime::ZERO;
+    }
+
+    /// The ledger may have room from now on, although it has answered that there was none.
+    pub(super) const fn has_room_since(&mut self, stamp: LedgerTime) {
+        (self.not_before, self.freed_at) = (LedgerTime::ZERO, Some(stamp));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const BULK: Niceness = Niceness::new(10);
+
+    fn at(seconds: u64) -> LedgerTime {
+        LedgerTime::ZERO + Duration::from_secs(seconds)
+    }
+
+    fn refusing_bulk() -> Mirror {
+        let mut mirror = Mirror::new(Limiter::default());
+        mirror.refused(at(1), at(60), BULK);
+        assert!(mirror.is_refusing(at(59)) && !mirror.is_refusing(at(60)));
+        mirror
+    }
+
+    #[test]
+    fn a_refusal_does_not_apply_to_more_urgent_requests() {
+        let mut mirror = refusing_bulk();
+        mirror.keep_refusal_for(BULK);
+        assert_eq!(mirror.not_before_for(BULK), at(60));
+        assert_eq!(mirror.not_before_for(Niceness::URGENT), LedgerTime::ZERO);
+        mirror.keep_refusal_for(Niceness::URGENT);
+        assert!(!mirror.is_refusing(at(2)));
+    }
+
+    #[test]
+    fn every_change_that_may_make_room_ends_a_refusal() {
+        let charge = Charge { stamp: at(1), delivery: Duration::from_secs(1) };
+        let start = ChargeStart { charge, age: Duration::ZERO, returned: None };
+        let reconciled =
+            |refunded| AdjustmentOutcome::Reconciled { charge, refunded, overage: Cost::ZERO };
+        let ends_refusal = |change: &dyn Fn(&mut Mirror)| {
+            let mut mirror = refusing_bulk();
+            change(&mut mirror);
+            !mirror.is_refusing(at(2))
+        };
+        assert!(ends_refusal(&|it| it.refund(at(2), SlotReturn { charge, cost: Cost::ONE })));
+        assert!(ends_refusal(&|it| it.record_start(&start)));
+        assert!(ends_refusal(&|it| it.reserve(at(2), None)));
+        assert!(ends_refusal(&|it| it.set_policy(at(2), None)));
+        assert!(ends_refusal(&|it| it.adjusted(at(2), &AdjustmentOutcome::Resumed)));
+        assert!(ends_refusal(&|it| it.adjusted(at(2), &AdjustmentOutcome::Reset(()))));
+        assert!(ends_refusal(&|it| it.adjusted(at(2), &reconciled(Cost::ONE))));
+        assert!(!ends_refusal(&|it| it.adjusted(at(2), &reconciled(Cost::ZERO))));
+    }
+
+    #[test]
+    fn a_refusal_that_is_older_than_the_end_of_a_pause_is_ignored() {
+        let mut mirror = Mirror::new(Limiter::default());
+        mirror.adjusted(at(5), &AdjustmentOutcome::Resumed);
+        mirror.refused(at(4), at(60), Niceness::URGENT);
+        assert!(!mirror.is_refusing(at(6)));
+        mirror.refused(at(6), at(60), Niceness::URGENT);
+        assert!(mirror.is_refusing(at(6)));
+    }
+}
