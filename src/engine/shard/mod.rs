@@ -9,63 +9,48 @@
 //! waiters are sent there, but not while a slot may be on its way to them. Must not: decide for a
 //! connection, which [`crate::engine::throttle`] does, or read a clock. Each event has its time.
 //!
-//! `loading` copies a connection from the ledger, `remembered` keeps its grants when it is idle,
-//! `moves` handles ring changes, `suspension` silent sessions, and `wakes` the timers.
+//! This file handles the events. The state lies in `connections`, with their timers (`wakes`) and
+//! the grants of idle ones (`retained`); `ownership`, the ring; `loading`, what a copy from the
+//! ledger needs; `graces`, when waiters may return; `moves` and `sweeps`, work that is done in
+//! steps; and `outbox`, the effects.
 
 mod changes;
+mod connections;
 mod effect;
+mod graces;
 mod loading;
 mod moves;
-mod remembered;
+mod outbox;
+mod ownership;
 mod report;
-mod returns;
-mod suspension;
+mod retained;
 mod sweeps;
 mod wakes;
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
-use std::time::Duration;
-
 use self::changes::LimiterChange;
+use self::connections::{Connections, LoadedConnection};
 pub use self::effect::{Effect, NodeView, ProposalResult, ReplyChannel, StartedCall};
-use self::loading::LoadedConnection;
+use self::graces::Graces;
+use self::loading::Loader;
 use self::moves::MoveSearch;
-use self::remembered::Remembered;
+use self::outbox::Outbox;
+use self::ownership::Ownership;
 pub use self::report::{ConnectionReport, PauseStatus, Utilization};
 use self::sweeps::Sweeps;
 use crate::engine::fault::Fault;
-use crate::engine::grant::{Epoch, RequestId, Sequence, ShardId};
+use crate::engine::grant::{CallReport, Grant, RequestId, Sequence, ShardId};
 use crate::engine::key::ConnectionKey;
-use crate::engine::key_map::KeyMap;
-use crate::engine::ledger::{Policies, Proposal, Verdict};
-use crate::engine::ring::Ring;
+use crate::engine::ledger::{AdjustmentOutcome, Proposal, Verdict};
+use crate::engine::limiter::Reservation;
+use crate::engine::queue::Queue;
 use crate::engine::throttle::{
-    Acquire, Effect as ThrottleEffect, Explained, FailoverGrace, LatestStart, LedgerClock, Now,
-    Refusal, SlowestDelivery, Throttle, ThrottleConfig,
+    Acquire, Effect as ThrottleEffect, Explained, LatestStart, LedgerClock, Now, Refusal,
+    SlowestDelivery, Throttle, ThrottleConfig,
 };
-use crate::engine::time::Timestamp;
-
-/// After a restart, a shard grants nothing until no waiter has returned for this long.
-const QUIET_PERIOD: Duration = Duration::from_millis(30);
-
-/// The same when a connection has come from another node. All nodes learn of a new ring within one
-/// or two heartbeats.
-const QUIET_PERIOD_AFTER_MOVE: Duration = Duration::from_millis(100);
-
-/// The longest time that a new owner waits for returning waiters, however many there are.
-const MAX_GRACE: Duration = Duration::from_secs(1);
-
-/// How long after a takeover or the loss of a router waiters may return. Distant nodes learn of a
-/// new ring late.
-const MAX_RETURN_DELAY: Duration = Duration::from_secs(10);
+use crate::engine::time::{LedgerTime, Timestamp};
 
 /// The most connections that are updated at once. The others follow after the events that wait.
 const MAX_AT_ONCE: usize = 500;
-
-/// The most deferred requests that a shard knows, over all connections: about 40 MB. Further ones
-/// get their tickets, but estimates do not count them.
-const MAX_DEFERRED: usize = 250_000;
 
 /// The initial state of a shard.
 #[derive(Debug, Clone)]
@@ -87,79 +72,36 @@ pub struct ShardConfig {
 /// All connections owned by one shard.
 #[derive(Debug)]
 pub struct Shard<T> {
-    id: ShardId,
     throttle_config: ThrottleConfig,
-    max_keys: usize,
-    /// The ring by which the shard currently owns connections.
-    ring: Arc<Ring>,
-    /// The ring before the current one.
-    former_ring: Arc<Ring>,
-    /// The newest epoch that the ledger has reported.
-    newest_epoch: Epoch,
-    /// Boxed, because most slots of the map are empty or hold idle connections.
-    connections: KeyMap<Box<LoadedConnection<T>>>,
-    /// Connections that are not in memory, but have recent grants.
-    remembered: KeyMap<Remembered>,
-    /// How many requests wait, over all connections.
-    waiters: usize,
-    /// How many deferred requests the connections know.
-    deferred: usize,
-    wakes: BTreeSet<(Timestamp, ConnectionKey)>,
-    /// Connections with requests that wait for room or a new ring, and no proposal in flight.
-    waiting: BTreeSet<ConnectionKey>,
-    policies: Arc<Policies>,
-    /// Connections with waiters whose sessions are silent.
-    suspended: BTreeSet<ConnectionKey>,
+    connections: Connections<T>,
+    ownership: Ownership,
+    loader: Loader,
+    graces: Graces,
+    moves: MoveSearch,
+    sweeps: Sweeps,
     sequence: Sequence,
     ledger_clock: LedgerClock,
     slowest: SlowestDelivery,
     latest_start: LatestStart,
-    /// When the shard last became the owner of connections, or a router was lost: waiters may
-    /// return from another owner, or through another node.
-    disturbed_at: Timestamp,
-    /// Until then, waiters of a crashed shard may return.
-    respawn_grace_until: Option<Timestamp>,
-    /// Until then, waiters of connections gained with the last ring change may return.
-    move_grace_until: Option<Timestamp>,
-    moves: MoveSearch,
-    sweeps: Sweeps,
-    /// Changes of connections that are not in memory, until this node has applied their entries.
-    unapplied: Vec<(ConnectionKey, LimiterChange)>,
-    throttle_effects: Vec<ThrottleEffect<T>>,
-    effects: Vec<Effect<T>>,
+    outbox: Outbox<T>,
 }
 
 impl<T: ReplyChannel> Shard<T> {
     /// A shard without connections in memory.
     pub fn new(config: ShardConfig, view: &impl NodeView) -> Self {
-        let ring = view.ring();
         Self {
-            id: config.id,
             throttle_config: config.throttle_config,
-            max_keys: config.max_keys,
-            former_ring: Arc::clone(&ring),
-            newest_epoch: ring.epoch(),
-            ring,
-            connections: KeyMap::new(),
-            remembered: KeyMap::new(),
-            waiters: 0,
-            deferred: 0,
-            wakes: BTreeSet::new(),
-            waiting: BTreeSet::new(),
-            policies: view.policies(),
-            suspended: BTreeSet::new(),
+            connections: Connections::new(),
+            ownership: Ownership::new(config.id, view.ring()),
+            loader: Loader::new(config.max_keys, view.policies()),
+            graces: Graces::new(config.respawned_at, view.newest_stamp().1),
+            moves: MoveSearch::default(),
+            sweeps: Sweeps::default(),
             sequence: config.sequence,
             ledger_clock: config.ledger_clock,
             slowest: SlowestDelivery::default(),
             latest_start: LatestStart::default(),
-            disturbed_at: config.respawned_at.unwrap_or(view.newest_stamp().1),
-            respawn_grace_until: config.respawned_at.map(|at| at + QUIET_PERIOD),
-            move_grace_until: None,
-            moves: MoveSearch::default(),
-            sweeps: Sweeps::default(),
-            unapplied: Vec::new(),
-            throttle_effects: Vec::new(),
-            effects: Vec::new(),
+            outbox: Outbox::new(),
         }
     }
 
@@ -173,30 +115,23 @@ impl<T: ReplyChannel> Shard<T> {
     ) {
         let now = self.ledger_clock.now(local);
         if !self.owns(now, key, view) {
-            self.effects.push(Effect::Refuse { reply: acquire.reply, refusal: Refusal::Moved });
+            self.outbox.push(Effect::Refuse { reply: acquire.reply, refusal: Refusal::Moved });
             return;
         }
         if Fault::QueueDroppedOnFailover.is_planted() && !acquire.waited.is_zero() {
             return;
         }
         if !self.load(now, key, view) {
-            let max_keys = self.max_keys;
-            self.effects.push(Effect::TooManyKeys { reply: acquire.reply, max_keys });
+            let max_keys = self.loader.max_keys();
+            self.outbox.push(Effect::TooManyKeys { reply: acquire.reply, max_keys });
             return;
         }
-        let has_moved = self.move_grace_until.is_some_and(|at| at > local);
-        let quiet_period = if has_moved { QUIET_PERIOD_AFTER_MOVE } else { QUIET_PERIOD };
-        // Waiters also return after a grant that came too late. Then the owner has not changed, and
-        // the other waiters need no grace.
-        let is_disturbed = local < self.disturbed_at + MAX_RETURN_DELAY;
-        let (config, mut differing) = (self.throttle_config, None);
+        let (config, graces, mut differing) = (self.throttle_config, self.graces, None);
         self.update(now, key, |throttle, sequence, throttle_effects| {
-            // Calls that the platform has refused pause their connection, and wait again.
-            let was_paused =
-                || throttle.limiter().paused_until(now.ledger.saturating_sub(MAX_GRACE)).is_some();
-            let has_returned = !acquire.waited.is_zero() && (is_disturbed || was_paused());
-            if has_returned && !throttle.knows(&acquire) {
-                let grace = FailoverGrace::starting(local, quiet_period, MAX_GRACE);
+            if !acquire.waited.is_zero()
+                && let Some(grace) = graces.on_return(now, throttle.limiter())
+                && !throttle.knows(&acquire)
+            {
                 throttle.begin_failover_grace(grace);
             }
             let known = throttle.limiter().limits().count();
@@ -205,14 +140,9 @@ impl<T: ReplyChannel> Shard<T> {
                 differing = Some(throttle.limiter().limits().collect());
             }
         });
-        self.effects
-            .extend(differing.map(|limits| Effect::LimitsDiffer { key: key.clone(), limits }));
-    }
-
-    /// The session with a router has ended. The clients of that node return through other nodes,
-    /// and keep their order by the time that they have waited.
-    pub fn router_lost(&mut self, local: Timestamp) {
-        self.disturbed_at = self.disturbed_at.max(local);
+        if let Some(limits) = differing {
+            self.outbox.push(Effect::LimitsDiffer { key: key.clone(), limits });
+        }
     }
 
     /// Removes a request from the queue if its caller is gone. Nothing happens if another caller
@@ -220,17 +150,6 @@ impl<T: ReplyChannel> Shard<T> {
     pub fn cancel(&mut self, local: Timestamp, key: &ConnectionKey, request: RequestId) {
         let now = self.ledger_clock.now(local);
         self.update(now, key, |throttle, _, _| drop(throttle.cancel(request, T::is_closed)));
-    }
-
-    /// Explains what a waiting request waits for; `None` if it does not wait here.
-    #[must_use]
-    pub fn explain(
-        &self,
-        local: Timestamp,
-        key: &ConnectionKey,
-        request: RequestId,
-    ) -> Option<Explained> {
-        self.connections.get(key)?.throttle.explain_all(self.ledger_clock.now(local), request)
     }
 
     /// Handles the ledger's verdicts on proposals of this shard. Pass all results of one batch at
@@ -251,7 +170,7 @@ impl<T: ReplyChannel> Shard<T> {
                 | Verdict::Leased { stamp, .. } => {
                     self.ledger_clock.observe(*stamp, proposed_at, local);
                 }
-                Verdict::Moved { epoch } => self.newest_epoch = self.newest_epoch.max(*epoch),
+                Verdict::Moved { epoch } => self.ownership.ledger_is_at(*epoch),
             }
             let now = self.ledger_clock.now(local);
             let present = |reply: &T, silence| reply.is_present(local, silence);
@@ -261,15 +180,217 @@ impl<T: ReplyChannel> Shard<T> {
         }
     }
 
+    /// Takes back a slot that came too late to start a call, and queues its request again.
+    pub fn requeue(
+        &mut self,
+        local: Timestamp,
+        key: &ConnectionKey,
+        grant: &Grant,
+        acquire: Acquire<T>,
+        view: &impl NodeView,
+    ) {
+        let now = self.ledger_clock.now(local);
+        // A spare slot was charged before its request arrived.
+        let since = grant.proposed_at.max(grant.arrived_at);
+        self.slowest.observe(local, local.saturating_since(since));
+        if grant.owner_generation == self.sequence.owner_generation()
+            && self.load_if_owned(now, key, view)
+        {
+            self.update(now, key, |throttle, sequence, throttle_effects| {
+                throttle.requeue(now, grant, acquire, sequence, throttle_effects)
+            });
+        } else {
+            // Another shard granted the slot. The request is queued by the time it has waited.
+            self.update(now, key, |throttle, _, _| throttle.give_back(acquire.request, grant));
+            self.acquire(local, key, acquire, view);
+        }
+    }
+
+    /// Takes back the slot of a call that was not started.
+    pub fn give_back(
+        &mut self,
+        local: Timestamp,
+        key: &ConnectionKey,
+        request: RequestId,
+        grant: &Grant,
+        view: &impl NodeView,
+    ) {
+        let now = self.ledger_clock.now(local);
+        // The connection may have left memory since the grant.
+        self.load_if_owned(now, key, view);
+        self.update(now, key, |throttle, _, _| throttle.give_back(request, grant));
+    }
+
+    /// Records that calls have started. It is faster if calls of one connection are adjacent.
+    pub fn started(&mut self, local: Timestamp, calls: &[StartedCall]) {
+        let now = self.ledger_clock.now(local);
+        for calls in calls.chunk_by(|one, next| one.key == next.key) {
+            let Some(key) = calls.first().map(|call| &call.key) else { continue };
+            let may_propose = self.connections.change(key, |connection| {
+                let throttle = connection.throttle_mut();
+                let (guard, mut has_changed) = (throttle.limiter().guard(), false);
+                for &StartedCall { charge, grant_number, age, duration, .. } in calls {
+                    if throttle.awaits_start(charge) {
+                        let age = self.latest_start.observe(local, age, charge.delivery, guard);
+                        let report = CallReport { age, duration };
+                        has_changed |= throttle.reported(charge, grant_number, report);
+                    }
+                }
+                // With a proposal in flight, the connection is updated when its verdict arrives.
+                has_changed && !throttle.has_proposal_in_flight() && !throttle.queue().is_empty()
+            });
+            if may_propose == Some(true) {
+                self.poll(now, key);
+            }
+        }
+    }
+
+    /// Applies an adjustment that the ledger has made at a stamp.
+    pub fn adjusted(
+        &mut self,
+        local: Timestamp,
+        key: ConnectionKey,
+        (stamp, adjusted): (LedgerTime, AdjustmentOutcome),
+        view: &impl NodeView,
+    ) {
+        if let AdjustmentOutcome::Released { request, charge, .. } = adjusted
+            && let Some(grants) = self.connections.recent_grants(&key)
+        {
+            grants.mark_returned(request, charge);
+        }
+        self.apply_change(local, key, LimiterChange::Adjusted(stamp, adjusted), view);
+    }
+
+    /// Leaves room for leases, as the ledger has done at a stamp.
+    pub fn reserved(
+        &mut self,
+        local: Timestamp,
+        key: ConnectionKey,
+        (stamp, reservation): (LedgerTime, Option<Reservation>),
+        view: &impl NodeView,
+    ) {
+        self.apply_change(local, key, LimiterChange::Reserved(stamp, reservation), view);
+    }
+
+    /// Switches to the newest policies. Connections with waiting requests follow in a sweep, the
+    /// others when they are used next.
+    pub fn policies_changed(&mut self, local: Timestamp, view: &impl NodeView) {
+        let former = self.loader.replace_policies(view.policies());
+        let policies = self.loader.policies();
+        policies.changed_since(&former).for_each(|pattern| self.sweeps.policy_changed(pattern));
+        let now = self.ledger_clock.now(local);
+        let loaded = |key: &&ConnectionKey| self.connections.get(key).is_some();
+        let repaused: Vec<_> = policies.repaused_since(&former).filter(loaded).cloned().collect();
+        for key in repaused {
+            let (limiter, stamp) = view.limiter(&key);
+            let until = limiter.ok().and_then(|limiter| limiter.paused_until(stamp));
+            self.update(now, &key, |throttle, _, _| throttle.copy_pause(stamp, until));
+        }
+        self.sweep_policies(now);
+    }
+
+    /// Switches to the newest ring that the node has applied, and begins to search for connections
+    /// that have moved.
+    pub fn ring_changed(&mut self, local: Timestamp, view: &impl NodeView) {
+        if !self.ownership.follow(view.ring()) {
+            return;
+        }
+        // The age of grants must not be underestimated, so the clock learns the newest stamp.
+        let (stamp, applied_at) = view.newest_stamp();
+        self.ledger_clock.learn(stamp, applied_at);
+        self.graces.ring_changed(local);
+        self.moves.begin();
+        self.search_moves(self.ledger_clock.now(local));
+    }
+
+    /// The session with a router has ended. The clients of that node return through other nodes,
+    /// and keep their order by the time that they have waited.
+    pub fn router_lost(&mut self, local: Timestamp) {
+        self.graces.router_lost(local);
+    }
+
+    /// Queues suspended requests again if their sessions have responded.
+    pub fn requeue_suspended(&mut self, local: Timestamp) {
+        self.sweeps.session_returned();
+        self.sweep_suspended(self.ledger_clock.now(local));
+    }
+
+    /// When to call [`Shard::wake`], if no other event comes first.
+    #[must_use]
+    pub fn next_wake(&self) -> Option<Timestamp> {
+        // What is left of a ring change or a sweep is due at once.
+        let is_busy = self.moves.is_running() || self.sweeps.are_running();
+        let search = is_busy.then_some(self.graces.disturbed_at());
+        search.into_iter().chain(self.connections.wakes().next()).min()
+    }
+
+    /// Updates connections that are due. If there are many, [`Shard::next_wake`] is not later than
+    /// `local` afterwards.
+    pub fn wake(&mut self, local: Timestamp) {
+        let now = self.ledger_clock.now(local);
+        self.search_moves(now);
+        self.sweep_policies(now);
+        self.sweep_suspended(now);
+        for _ in 0..MAX_AT_ONCE {
+            let Some(key) = self.connections.pop_due(local) else { break };
+            if !self.poll(now, &key) {
+                self.connections.forget_grants(now, &key, &self.ownership);
+            }
+        }
+    }
+
     /// Removes and returns all pending effects.
     pub fn take_effects(&mut self) -> std::vec::Drain<'_, Effect<T>> {
-        self.effects.drain(..)
+        self.outbox.drain()
+    }
+
+    /// Explains what a waiting request waits for; `None` if it does not wait here.
+    #[must_use]
+    pub fn explain(
+        &self,
+        local: Timestamp,
+        key: &ConnectionKey,
+        request: RequestId,
+    ) -> Option<Explained> {
+        self.connections.get(key)?.throttle().explain_all(self.ledger_clock.now(local), request)
+    }
+
+    /// The report on a connection; `None` if it is not in memory.
+    #[must_use]
+    pub fn report(&self, local: Timestamp, key: &ConnectionKey) -> Option<ConnectionReport> {
+        let throttle = self.connections.get(key)?.throttle();
+        Some(report::report(self.ledger_clock.now(local), key, throttle))
+    }
+
+    /// Visits some of the connections in memory, in no order. The visitor gets the queue and the
+    /// utilization of the fullest limit.
+    ///
+    /// The first `cursor` is 0. Returns the next one, or `None` if all connections were visited.
+    pub fn scan(
+        &self,
+        local: Timestamp,
+        cursor: usize,
+        mut visit: impl FnMut(&ConnectionKey, &Queue<T>, Utilization),
+    ) -> Option<usize> {
+        let (now, mut visited) = (self.ledger_clock.now(local).ledger, 0);
+        let partitions = self.connections.loaded().partitions();
+        for (number, partition) in partitions.iter().enumerate().skip(cursor) {
+            if visited >= MAX_AT_ONCE {
+                return Some(number);
+            }
+            visited += partition.len();
+            partition.iter().for_each(|(key, connection)| {
+                let throttle = connection.throttle();
+                visit(key, throttle.queue(), report::max_utilization(throttle.limiter(), now));
+            });
+        }
+        None
     }
 
     /// The id of the shard.
     #[must_use]
     pub const fn id(&self) -> ShardId {
-        self.id
+        self.ownership.shard()
     }
 
     /// The number drawn last. A successor must continue after it.
@@ -281,86 +402,157 @@ impl<T: ReplyChannel> Shard<T> {
     /// How many connections are in memory.
     #[must_use]
     pub fn loaded(&self) -> usize {
-        self.connections.len()
+        self.connections.loaded().len()
     }
 
     /// How many requests wait, over all connections.
     #[must_use]
     pub const fn waiters(&self) -> usize {
-        self.waiters
+        self.connections.waiters()
     }
 
-    /// Applies `action` to a connection and performs everything that follows from it. Does nothing
-    /// if the connection is not in memory.
+    /// Whether this shard owns the connection by the newest ring that its node has applied. The
+    /// caller may have seen that ring before this shard.
+    fn owns(&mut self, now: Now, key: &ConnectionKey, view: &impl NodeView) -> bool {
+        let stays = |it: &LoadedConnection<T>| it.follows(&self.ownership) && !it.is_leaving();
+        if self.connections.get(key).is_some_and(stays) {
+            return true;
+        }
+        self.ring_changed(now.local, view);
+        self.ownership.owns(key)
+    }
+
+    /// Loads a connection from the ledger unless it is in memory. Returns false if there are too
+    /// many connections.
+    fn load(&mut self, now: Now, key: &ConnectionKey, view: &impl NodeView) -> bool {
+        if self.connections.loaded().contains_key(key) {
+            return true;
+        }
+        let grace = self.graces.on_load(now.local, || !self.ownership.owned_before(key));
+        let loaded = self.loader.load(key, self.ownership.epoch(), grace, view);
+        loaded.map(|connection| self.connections.insert(key, connection)).is_some()
+    }
+
+    /// Loads a connection unless it is in memory or has another owner. Returns whether it is in
+    /// memory.
+    fn load_if_owned(&mut self, now: Now, key: &ConnectionKey, view: &impl NodeView) -> bool {
+        self.connections.loaded().contains_key(key)
+            || (self.owns(now, key, view) && self.load(now, key, view))
+    }
+
+    /// The change counts once, whether or not this node has applied its entry yet.
+    fn apply_change(
+        &mut self,
+        local: Timestamp,
+        key: ConnectionKey,
+        change: LimiterChange,
+        view: &impl NodeView,
+    ) {
+        let applied = view.newest_stamp().0;
+        self.loader.forget_applied(applied);
+        match self.connections.get(&key) {
+            Some(connection) if change.is_after(connection.copied_at()) => {
+                let now = self.ledger_clock.now(local);
+                self.update(now, &key, |throttle, _, _| change.apply_to(throttle));
+            }
+            // The limiter was copied from a ledger that includes the change.
+            Some(_) => {}
+            None => self.loader.keep(key, change, applied),
+        }
+    }
+
+    /// Hands over the next connections that have moved, and repeats proposals that the old ring
+    /// caused to be refused.
+    fn search_moves(&mut self, now: Now) {
+        let (waiting, wakes) = (self.connections.waiting(), self.connections.wakes());
+        let Some(keys) = self.moves.step(waiting, wakes) else { return };
+        for key in keys {
+            match self.connections.get(&key) {
+                Some(found) if found.follows(&self.ownership) => {}
+                Some(_) => _ = self.poll(now, &key),
+                None if self.ownership.owns(&key) => {}
+                None => self.connections.forget_grants(now, &key, &self.ownership),
+            }
+        }
+        self.report_moved();
+    }
+
+    /// Reports the connections that have moved, unless the search for more is running. Those with a
+    /// proposal in flight are found when it is answered.
+    fn report_moved(&mut self) {
+        if let Some(connections) = self.moves.take_found() {
+            self.outbox.push(Effect::Moved { epoch: self.ownership.epoch(), connections });
+        }
+    }
+
+    /// Applies changed policies to the next connections with waiting requests.
+    fn sweep_policies(&mut self, now: Now) {
+        let mut left = MAX_AT_ONCE;
+        while let Some(keys) = self.sweeps.step_policies(self.connections.waiting(), &mut left) {
+            for key in keys {
+                self.poll(now, &key);
+            }
+        }
+    }
+
+    /// Queues the suspended requests of the next connections again, if their sessions respond.
+    fn sweep_suspended(&mut self, now: Now) {
+        let Some(keys) = self.sweeps.step_suspended(self.connections.suspended()) else { return };
+        let slowest = self.slowest.get(now.local);
+        let present = |reply: &T, silence| reply.is_present(now.local, silence);
+        for key in keys {
+            self.update(now, &key, |throttle, sequence, _| {
+                throttle.recall(slowest, sequence, present)
+            });
+        }
+    }
+
+    /// Updates a connection without an event of its own. Returns whether it was in memory.
+    fn poll(&mut self, now: Now, key: &ConnectionKey) -> bool {
+        self.update(now, key, |_, _, _| ())
+    }
+
+    /// Applies `action` to a connection and performs everything that follows from it. Returns false
+    /// and does nothing if the connection is not in memory.
     fn update(
         &mut self,
         now: Now,
         key: &ConnectionKey,
         action: impl FnOnce(&mut Throttle<T>, &mut Sequence, &mut Vec<ThrottleEffect<T>>),
-    ) {
-        let Some(connection) = self.connections.get_mut(key) else { return };
-        let others = self.waiters - connection.throttle.queue().len();
-        let deferred_elsewhere = self.deferred - connection.throttle.deferred();
-        if connection.epoch != self.ring.epoch() && connection.follow_ring(key, self.id, &self.ring)
-        {
-            self.moves.found += 1;
-        }
-        if connection.policies_at != self.policies.changed_at() {
-            connection.apply_policies(&self.policies, now, key, &mut self.throttle_effects);
-        }
-        action(&mut connection.throttle, &mut self.sequence, &mut self.throttle_effects);
-        if connection.is_leaving {
-            self.waiters = others + connection.throttle.queue().len();
-            self.deferred = deferred_elsewhere + connection.throttle.deferred();
-            self.report_moved();
-            self.hand_over(key);
-            return;
-        }
+    ) -> bool {
         // The ledger refuses proposals by an outdated ring. The new ring will arrive soon.
-        let is_current = self.newest_epoch <= self.ring.epoch();
-        let slowest = self.slowest.get(now.local);
-        let present = |reply: &T, silence| reply.is_present(now.local, silence);
-        let poll = || {
-            connection.throttle.poll(
-                now,
-                slowest,
-                &mut self.sequence,
-                &mut self.throttle_effects,
-                present,
-            )
-        };
-        let action = is_current.then(poll).flatten();
-        self.waiters = others + connection.throttle.queue().len();
-        let deferred = deferred_elsewhere + connection.throttle.deferred();
-        connection.throttle.forget_deferred(deferred.saturating_sub(MAX_DEFERRED));
-        self.deferred = deferred_elsewhere + connection.throttle.deferred();
-        let has_suspended = connection.throttle.queue().has_suspended();
-        self.track_suspended(key, has_suspended);
-        let epoch = self.ring.epoch();
-        self.effects.extend(
-            action.map(|action| Effect::Propose(Proposal { epoch, key: key.clone(), action })),
-        );
-        self.forward_effects(key);
-        if is_current {
-            self.schedule(now, key);
-        } else {
-            self.await_ring(key);
+        let (epoch, is_current) = (self.ownership.epoch(), self.ownership.is_current());
+        let is_leaving = self.connections.change(key, |connection| {
+            if connection.follow_ring(key, &self.ownership) {
+                self.moves.found_one();
+            }
+            let effects = self.outbox.of_throttle();
+            connection.follow_policies(now, key, self.loader.policies(), effects);
+            action(connection.throttle_mut(), &mut self.sequence, effects);
+            if connection.is_leaving() {
+                return true;
+            }
+            let (throttle, slowest) = (connection.throttle_mut(), self.slowest.get(now.local));
+            let present = |reply: &T, silence| reply.is_present(now.local, silence);
+            if is_current
+                && let Some(action) =
+                    throttle.poll(now, slowest, &mut self.sequence, effects, present)
+            {
+                self.outbox.push(Effect::Propose(Proposal { epoch, key: key.clone(), action }));
+            }
+            false
+        });
+        match is_leaving {
+            None => return false,
+            Some(true) => {
+                self.report_moved();
+                self.connections.hand_over(key, self.outbox.of_throttle());
+            }
+            Some(false) if is_current => self.connections.schedule(now, key),
+            Some(false) => self.connections.await_ring(key),
         }
-    }
-
-    /// Turns the throttle's effects for a connection into effects of the shard.
-    fn forward_effects(&mut self, key: &ConnectionKey) {
-        self.effects.extend(self.throttle_effects.drain(..).map(|effect| match effect {
-            ThrottleEffect::Release { reply, request, grant } => {
-                Effect::Grant { key: key.clone(), reply, request, grant }
-            }
-            ThrottleEffect::Refuse { reply, mut refusal } => {
-                if let Refusal::Deferred { ticket, .. } = &mut refusal {
-                    ticket.bind(key);
-                }
-                Effect::Refuse { reply, refusal }
-            }
-        }));
+        self.outbox.forward(key);
+        true
     }
 }
 

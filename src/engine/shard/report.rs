@@ -3,14 +3,12 @@
 use std::cmp::Reverse;
 use std::time::Duration;
 
-use super::{LoadedConnection, MAX_AT_ONCE, ReplyChannel, Shard};
 use crate::engine::allocation::ClientShares;
 use crate::engine::key::ConnectionKey;
 use crate::engine::limiter::Limiter;
-use crate::engine::queue::Queue;
 use crate::engine::rate::{Niceness, RateLimit};
-use crate::engine::throttle::Now;
-use crate::engine::time::{LedgerTime, Timestamp};
+use crate::engine::throttle::{Now, Throttle};
+use crate::engine::time::LedgerTime;
 
 /// The used part of a limit, in millionths.
 pub type Utilization = u64;
@@ -91,40 +89,9 @@ fn utilization((limit, used): (RateLimit, u64)) -> Utilization {
     used.saturating_mul(1_000_000) / u64::from(limit.request_count().get())
 }
 
-impl<T: ReplyChannel> Shard<T> {
-    /// Visits some of the connections in memory, in no order. The visitor gets the queue and the
-    /// utilization of the fullest limit.
-    ///
-    /// The first `cursor` is 0. Returns the next one, or `None` if all connections were visited.
-    pub fn scan(
-        &self,
-        local: Timestamp,
-        cursor: usize,
-        mut visit: impl FnMut(&ConnectionKey, &Queue<T>, Utilization),
-    ) -> Option<usize> {
-        let (now, mut visited) = (self.ledger_clock.now(local), 0);
-        for (number, partition) in self.connections.partitions().iter().enumerate().skip(cursor) {
-            if visited >= MAX_AT_ONCE {
-                return Some(number);
-            }
-            visited += partition.len();
-            partition.iter().for_each(|(key, connection)| {
-                visit(key, connection.throttle.queue(), max_utilization(now, connection));
-            });
-        }
-        None
-    }
-
-    /// The report on a connection; `None` if it is not in memory.
-    #[must_use]
-    pub fn report(&self, local: Timestamp, key: &ConnectionKey) -> Option<ConnectionReport> {
-        let connection = self.connections.get(key)?;
-        Some(report(self.ledger_clock.now(local), key, connection))
-    }
-}
-
-fn max_utilization<T>(now: Now, connection: &LoadedConnection<T>) -> Utilization {
-    connection.throttle.limiter().usage(now.ledger).map(utilization).max().unwrap_or_default()
+/// The utilization of a connection's fullest limit.
+pub(super) fn max_utilization(limiter: &Limiter, now: LedgerTime) -> Utilization {
+    limiter.usage(now).map(utilization).max().unwrap_or_default()
 }
 
 fn pause(limiter: &Limiter, now: LedgerTime) -> Option<PauseStatus> {
@@ -134,8 +101,9 @@ fn pause(limiter: &Limiter, now: LedgerTime) -> Option<PauseStatus> {
     })
 }
 
-fn report<T>(now: Now, key: &ConnectionKey, connection: &LoadedConnection<T>) -> ConnectionReport {
-    let (queue, limiter) = (connection.throttle.queue(), connection.throttle.limiter());
+/// The report on a connection in memory.
+pub(super) fn report<T>(now: Now, key: &ConnectionKey, throttle: &Throttle<T>) -> ConnectionReport {
+    let (queue, limiter) = (throttle.queue(), throttle.limiter());
     let oldest_arrival =
         queue.iter().chain(queue.suspended()).map(|waiter| waiter.arrived_at).min();
     ConnectionReport {

@@ -1,62 +1,67 @@
 //! Events that may concern any number of connections: a changed policy, or a session that responds
 //! again. The shard updates these connections in steps, between its other events.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 
-use super::{MAX_AT_ONCE, ReplyChannel, Shard};
+use super::MAX_AT_ONCE;
 use crate::engine::key::ConnectionKey;
 use crate::engine::pattern::LimitPattern;
-use crate::engine::throttle::Now;
 
 /// The unfinished sweeps, each with the key at which it continues.
 #[derive(Debug, Default)]
 pub(super) struct Sweeps {
-    /// Through [`Shard::waiting`], for each pattern with a changed policy.
-    pub(super) policies: BTreeMap<LimitPattern, ConnectionKey>,
-    /// Through [`Shard::suspended`].
+    /// Through the waiting connections, for each pattern with a changed policy.
+    policies: BTreeMap<LimitPattern, ConnectionKey>,
+    /// Through the connections with suspended requests.
     suspended: Option<ConnectionKey>,
-    /// Whether another sweep through [`Shard::suspended`] is needed. The current one ends first, or
-    /// its last keys might never be reached.
-    pub(super) has_session_returned: bool,
+    /// Whether another sweep through those is needed. The current one ends first, or its last keys
+    /// might never be reached.
+    has_session_returned: bool,
 }
 
 impl Sweeps {
     pub(super) fn are_running(&self) -> bool {
         !self.policies.is_empty() || self.suspended.is_some() || self.has_session_returned
     }
-}
 
-impl<T: ReplyChannel> Shard<T> {
-    /// Applies changed policies to the next connections with waiting requests.
-    pub(super) fn sweep_policies(&mut self, now: Now) {
-        let mut left = MAX_AT_ONCE;
-        while left > 0
-            && let Some((pattern, first)) = self.sweeps.policies.pop_first()
-        {
-            let matching = self.waiting.range(first..).take_while(|key| pattern.matches(key));
-            let (keys, next) = split_step(matching, left);
-            left -= keys.len().max(1);
-            self.sweeps.policies.extend(next.map(|next| (pattern, next)));
-            keys.iter().for_each(|key| self.update(now, key, |_, _, _| ()));
-        }
+    pub(super) fn policy_changed(&mut self, pattern: &LimitPattern) {
+        self.policies.insert(pattern.clone(), pattern.range_start());
     }
 
-    /// Queues the suspended requests of the next connections again, if their sessions respond.
-    pub(super) fn sweep_suspended(&mut self, now: Now) {
-        if self.sweeps.suspended.is_none() && mem::take(&mut self.sweeps.has_session_returned) {
-            self.sweeps.suspended = self.suspended.first().cloned();
+    pub(super) const fn session_returned(&mut self) {
+        self.has_session_returned = true;
+    }
+
+    /// The next waiting connections of one pattern with a changed policy. They are taken from the
+    /// number that is `left` for this step. `None` if none is left, or all patterns are done.
+    pub(super) fn step_policies(
+        &mut self,
+        waiting: &BTreeSet<ConnectionKey>,
+        left: &mut usize,
+    ) -> Option<Vec<ConnectionKey>> {
+        if *left == 0 {
+            return None;
         }
-        let Some(first) = self.sweeps.suspended.take() else { return };
-        let (keys, next) = split_step(self.suspended.range(first..), MAX_AT_ONCE);
-        self.sweeps.suspended = next;
-        let slowest = self.slowest.get(now.local);
-        let present = |reply: &T, silence| reply.is_present(now.local, silence);
-        for key in keys {
-            self.update(now, &key, |throttle, sequence, _| {
-                throttle.recall(slowest, sequence, present)
-            });
+        let (pattern, first) = self.policies.pop_first()?;
+        let matching = waiting.range(first..).take_while(|key| pattern.matches(key));
+        let (keys, next) = split_step(matching, *left);
+        *left -= keys.len().max(1);
+        self.policies.extend(next.map(|next| (pattern, next)));
+        Some(keys)
+    }
+
+    /// The next connections with suspended requests. `None` if no sweep is needed.
+    pub(super) fn step_suspended(
+        &mut self,
+        suspended: &BTreeSet<ConnectionKey>,
+    ) -> Option<Vec<ConnectionKey>> {
+        if self.suspended.is_none() && mem::take(&mut self.has_session_returned) {
+            self.suspended = suspended.first().cloned();
         }
+        let (keys, next) = split_step(suspended.range(self.suspended.take()?..), MAX_AT_ONCE);
+        self.suspended = next;
+        Some(keys)
     }
 }
 

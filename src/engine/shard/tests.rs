@@ -3,13 +3,17 @@
 mod memory;
 mod sweeps;
 
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::graces::{MAX_GRACE, MAX_RETURN_DELAY};
 use super::*;
 use crate::engine::cost::{Cost, Dimension};
-use crate::engine::grant::{Charge, Grant, LogIndex, NodeId, OwnerGeneration, ShardCount};
-use crate::engine::ledger::{Action, AdjustmentOutcome};
-use crate::engine::limiter::{Limiter, Reservation, Share};
+use crate::engine::grant::{Charge, Epoch, LogIndex, NodeId, OwnerGeneration, ShardCount};
+use crate::engine::ledger::{Action, Policies};
+use crate::engine::limiter::{Limiter, Share};
 use crate::engine::rate::{Limits, RateLimit};
-use crate::engine::time::LedgerTime;
+use crate::engine::ring::Ring;
 
 /// A waiter that is always present.
 #[derive(Debug)]
@@ -134,7 +138,7 @@ fn used_tokens(applied: u64, is_notified_first: bool) -> u64 {
     if !is_notified_first {
         notify(&mut shard);
     }
-    let limiter = shard.connections.get(&key).unwrap().throttle.limiter();
+    let limiter = shard.connections.get(&key).unwrap().throttle().limiter();
     limiter.usage(at(30)).find(|(limit, _)| limit.dimension() == Dimension::Tokens).unwrap().1
 }
 
@@ -163,7 +167,7 @@ fn leases_that_have_ended_are_not_copied_from_an_outdated_ledger() {
     let key = ConnectionKey::new("test", "leased").unwrap();
     shard.reserved(Timestamp::ZERO, key.clone(), (at(20), None), &view);
     assert!(shard.load(shard.ledger_clock.now(Timestamp::ZERO), &key, &view));
-    assert_eq!(shard.connections.get(&key).unwrap().throttle.limiter().reservation(), None);
+    assert_eq!(shard.connections.get(&key).unwrap().throttle().limiter().reservation(), None);
 }
 
 /// Whether a shard proposes a charge at once for a request that has waited elsewhere. The shard

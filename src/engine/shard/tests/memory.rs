@@ -85,7 +85,7 @@ fn has_room_after(free: impl FnOnce(&mut Shard<Waiting>, &Applied, &ConnectionKe
     let mut shard = Shard::new(config(0), &view);
     let grant = grant(&mut shard, &view, &key, acquire(whole));
     view = Applied {
-        limiter: shard.connections.get(&key).unwrap().throttle.limiter().clone(),
+        limiter: shard.connections.get(&key).unwrap().throttle().limiter().clone(),
         ..view
     };
     free(&mut shard, &view, &key, &grant);

@@ -2,6 +2,8 @@
 
 use std::cell::Cell;
 
+use std::collections::BTreeSet;
+
 use super::*;
 use crate::engine::ledger::{Command, Ledger, LedgerEntry};
 use crate::engine::pattern::LimitPattern;

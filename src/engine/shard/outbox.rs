@@ -1,0 +1,50 @@
+//! The effects of a shard, until its caller takes them.
+
+use super::Effect;
+use crate::engine::key::ConnectionKey;
+use crate::engine::throttle::{self, Refusal};
+
+/// Effects in the order in which they must be performed.
+#[derive(Debug)]
+pub(super) struct Outbox<T> {
+    effects: Vec<Effect<T>>,
+    /// Those of the connection that is being updated. Empty between updates.
+    of_throttle: Vec<throttle::Effect<T>>,
+}
+
+impl<T> Outbox<T> {
+    pub(super) const fn new() -> Self {
+        Self { effects: Vec::new(), of_throttle: Vec::new() }
+    }
+
+    #[inline]
+    pub(super) fn push(&mut self, effect: Effect<T>) {
+        self.effects.push(effect);
+    }
+
+    /// Where a throttle puts its effects. Call [`Outbox::forward`] before the next one does.
+    #[inline]
+    pub(super) const fn of_throttle(&mut self) -> &mut Vec<throttle::Effect<T>> {
+        &mut self.of_throttle
+    }
+
+    /// Turns the effects of a connection's throttle into effects of the shard.
+    pub(super) fn forward(&mut self, key: &ConnectionKey) {
+        self.effects.extend(self.of_throttle.drain(..).map(|effect| match effect {
+            throttle::Effect::Release { reply, request, grant } => {
+                Effect::Grant { key: key.clone(), reply, request, grant }
+            }
+            throttle::Effect::Refuse { reply, mut refusal } => {
+                if let Refusal::Deferred { ticket, .. } = &mut refusal {
+                    ticket.bind(key);
+                }
+                Effect::Refuse { reply, refusal }
+            }
+        }));
+    }
+
+    #[inline]
+    pub(super) fn drain(&mut self) -> std::vec::Drain<'_, Effect<T>> {
+        self.effects.drain(..)
+    }
+}
