@@ -8,7 +8,7 @@
 #[repr(u8)]
 pub enum Fault {
     /// Slots are granted when they are proposed, before the commit.
-    ReleaseBeforeCommit = 1,
+    GrantBeforeCommit = 1,
     /// An earlier run of a node still counts as the owner.
     IncarnationIgnored,
     /// The charges of a failed owner are refunded.
@@ -51,7 +51,7 @@ pub enum Fault {
 impl Fault {
     /// All faults.
     pub const ALL: [Self; 19] = [
-        Self::ReleaseBeforeCommit,
+        Self::GrantBeforeCommit,
         Self::IncarnationIgnored,
         Self::FailedOwnerRefunded,
         Self::FixedWindow,

@@ -264,7 +264,7 @@ impl World {
     fn perform(&mut self, effect: Effect<usize>) {
         match effect {
             Effect::Refuse { reply, .. } => self.answer(reply),
-            Effect::Release { reply, request, grant } => {
+            Effect::Grant { reply, request, grant } => {
                 let acquire = self.acquires[reply].clone();
                 assert_eq!(acquire.request, request);
                 assert!(!grant.is_expired(self.now), "granted although it is expired");

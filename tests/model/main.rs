@@ -214,7 +214,7 @@ fn narrow(variant: Variant) -> Bounds {
         Bounds { nodes: 2, connection: per_window(1), ticks: 0, entries: 4, batches: 1, faults: 1 };
     match variant {
         Variant::Correct | Variant::NodeIdOnly => least,
-        Variant::ReleaseBeforeCommit => Bounds { batches: 2, ..least },
+        Variant::GrantBeforeCommit => Bounds { batches: 2, ..least },
         Variant::SuccessorReturnsSlots => Bounds { entries: 5, ..least },
         Variant::NoEpoch => Bounds { connection: per_window(2), entries: 5, ..least },
         Variant::NoDeliveryBound => Bounds { ticks: 3, faults: 0, ..least },
@@ -259,7 +259,7 @@ fn assert_breaks_invariants(variant: Variant) {
 
 #[test]
 fn a_grant_before_the_commit_breaks_the_limit() {
-    assert_breaks_invariants(Variant::ReleaseBeforeCommit);
+    assert_breaks_invariants(Variant::GrantBeforeCommit);
 }
 
 #[test]

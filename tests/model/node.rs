@@ -141,7 +141,7 @@ impl Process {
             },
             now,
         );
-        if demands_slot && variant == Variant::ReleaseBeforeCommit {
+        if demands_slot && variant == Variant::GrantBeforeCommit {
             self.slot = Some(Slot { stamp: None, run: self.run, proposed_at: now });
         }
     }
@@ -187,7 +187,7 @@ impl Process {
                     self.note_refusal(pending.message, reply);
                 }
                 if let Reply::Charged { stamp } = reply
-                    && variant != Variant::ReleaseBeforeCommit
+                    && variant != Variant::GrantBeforeCommit
                 {
                     self.slot = Some(Slot {
                         stamp: Some(stamp),

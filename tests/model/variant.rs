@@ -45,7 +45,7 @@ impl Invariant {
 pub enum Variant {
     Correct,
     /// An owner grants when it proposes, not when its charge is committed.
-    ReleaseBeforeCommit,
+    GrantBeforeCommit,
     /// All runs of a node have the same identity.
     NodeIdOnly,
     /// When an owner is marked down, its last charge is returned in its name.
@@ -63,7 +63,7 @@ impl Variant {
     pub const fn breaks(self) -> &'static [Invariant] {
         match self {
             Self::Correct => &[],
-            Self::ReleaseBeforeCommit => &[Invariant::Charged, Invariant::Limit],
+            Self::GrantBeforeCommit => &[Invariant::Charged, Invariant::Limit],
             Self::NodeIdOnly => &[Invariant::SameRun, Invariant::Charged, Invariant::Limit],
             Self::SuccessorReturnsSlots => &[Invariant::Returned, Invariant::Limit],
             // The limit holds, because the ledger counts charges of all owners.

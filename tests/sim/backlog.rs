@@ -150,7 +150,7 @@ impl Run {
 
     fn perform(&mut self, effect: Effect<usize>) {
         match effect {
-            Effect::Release { reply, grant, .. } => {
+            Effect::Grant { reply, grant, .. } => {
                 self.jobs[reply].granted = Some(self.now);
                 let report = CallReport { age: COMMIT, duration: Some(Duration::from_millis(5)) };
                 self.throttle.reported(grant.charge, grant.grant_number, report);

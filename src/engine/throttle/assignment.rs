@@ -57,7 +57,7 @@ impl<T> Assignment<'_, T> {
         }
     }
 
-    /// The planted fault `ReleaseBeforeCommit`: grants a demand as if the ledger had charged it.
+    /// The planted fault `GrantBeforeCommit`: grants a demand as if the ledger had charged it.
     pub(super) fn assign_uncommitted(
         &mut self,
         demand: Option<&Demand>,
@@ -122,15 +122,14 @@ impl<T> Assignment<'_, T> {
             start_report: StartReport::Unneeded,
             report_within: Duration::ZERO,
         };
-        Effect::Release { reply, request, grant }
+        Effect::Grant { reply, request, grant }
     }
 
     /// Requests reports of when the calls of the grants from `first_effect` on start, unless there
     /// is plenty of room.
     fn request_start_reports(&mut self, charge: Charge, first_effect: usize) {
         let (now, granted) = (self.now, self.effects.get_mut(first_effect..).unwrap_or_default());
-        let Some(Effect::Release { grant: Grant { grant_number: first, .. }, .. }) =
-            granted.first()
+        let Some(Effect::Grant { grant: Grant { grant_number: first, .. }, .. }) = granted.first()
         else {
             return;
         };
@@ -145,7 +144,7 @@ impl<T> Assignment<'_, T> {
         let report_within = mirror.limiter().report_within();
         let start_report = if others_wait { StartReport::AtStart } else { StartReport::AtEnd };
         for effect in granted {
-            if let Effect::Release { grant, .. } = effect {
+            if let Effect::Grant { grant, .. } = effect {
                 (grant.start_report, grant.report_within) = (start_report, report_within);
             }
         }

@@ -125,7 +125,7 @@ impl<T> Acquire<T> {
 #[derive(Debug)]
 pub enum Effect<T> {
     /// Send this grant to the caller.
-    Release {
+    Grant {
         /// Where to send it.
         reply: T,
         /// The request that was granted.

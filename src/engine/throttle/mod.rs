@@ -3,7 +3,7 @@
 //! ```text
 //! acquire ──► queue ──► poll: the mirror has room ──► Action::Slots ──► ledger
 //!                                                                         │
-//! Effect::Release ◄── the waiters that are first *now* ◄── verdict ◄──────┘
+//! Effect::Grant ◄──── the waiters that are first *now* ◄── verdict ◄──────┘
 //! ```
 //!
 //! Promises: requests of equal niceness are granted in arrival order, after all waiting requests of
@@ -163,7 +163,7 @@ impl<T> Throttle<T> {
         if demand.is_none() && returns.is_empty() {
             return None;
         }
-        if Fault::ReleaseBeforeCommit.is_planted() {
+        if Fault::GrantBeforeCommit.is_planted() {
             let mut assignment = self.assignment(now, sequence, effects);
             assignment.assign_uncommitted(demand.as_ref(), spare_until, &is_present);
         }
@@ -181,7 +181,7 @@ impl<T> Throttle<T> {
         is_present: impl Fn(&T, Duration) -> bool,
     ) {
         if let Some(slots) = self.supply.verdict(verdict)
-            && !Fault::ReleaseBeforeCommit.is_planted()
+            && !Fault::GrantBeforeCommit.is_planted()
         {
             self.assignment(now, sequence, effects).assign(slots, &is_present);
         }

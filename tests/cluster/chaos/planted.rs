@@ -14,7 +14,7 @@ const PLANTED_ENV: &str = "TURNSTILE_TEST_PLANTED";
 /// The other bugs need a message or a failure at an exact moment, or break only what cannot be
 /// checked from outside, such as the order across a failover.
 const DETECTED_BY: [(Fault, Nemesis); 6] = [
-    (Fault::ReleaseBeforeCommit, Nemesis::CutAll),
+    (Fault::GrantBeforeCommit, Nemesis::CutAll),
     (Fault::FailedOwnerRefunded, Nemesis::KillOwner),
     (Fault::FixedWindow, Nemesis::Nothing),
     (Fault::Lifo, Nemesis::Nothing),

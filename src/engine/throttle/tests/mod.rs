@@ -282,7 +282,7 @@ impl Owner {
 
     fn note(&mut self, effect: Effect<u32>) -> Out {
         match effect {
-            Effect::Release { reply, request, grant } => {
+            Effect::Grant { reply, request, grant } => {
                 self.grants.insert(request.get(), grant);
                 Release(reply)
             }
