@@ -4,8 +4,8 @@
 //! *learners*, which can replace a voter. All other nodes are *observers*: they follow the ring
 //! and store no log.
 //!
-//! `leader` is what the leader does about it, `standing` what a node may do itself, `newcomer` when
-//! a new one is ready, `departure` how one leaves, and `following` how an observer chooses a replica.
+//! `leader` is what the leader does about it, `rights` what a node may do itself, `newcomer` when a
+//! new one is ready, `departure` how one leaves, and `following` how an observer chooses a replica.
 //!
 //! Promises: one change at a time; after each change a majority of the voters is present; the same
 //! observations give the same change. Must not: apply changes, or observe nodes itself.
@@ -14,7 +14,7 @@ mod departure;
 mod following;
 mod leader;
 mod newcomer;
-mod standing;
+mod rights;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -23,8 +23,8 @@ pub use self::departure::{Departing, Departure, DepartureStep};
 pub use self::following::{FollowTurn, REPLICA_TIMEOUT, RING_HEARTBEAT_INTERVAL};
 pub use self::leader::{LEADER_CHECK_INTERVAL, LeaderStep, is_caught_up, next_leader, next_step};
 pub use self::newcomer::{NEWCOMER_TIMEOUT, awaits_voters};
-pub use self::standing::{
-    Leader, PING_INTERVAL_OBSERVER, PING_INTERVAL_REPLICA, PING_INTERVAL_SEARCHING, Standing,
+pub use self::rights::{
+    Leader, NodeRights, PING_INTERVAL_OBSERVER, PING_INTERVAL_REPLICA, PING_INTERVAL_SEARCHING,
     ping_interval,
 };
 

@@ -45,7 +45,7 @@ pub(super) async fn join_cluster(
     tasks.spawn({
         let (peers, consensus, submitter) =
             (peers.clone(), Arc::clone(consensus), submitter.clone());
-        async move { peers::reconcile(&peers, &consensus, &submitter).await }
+        async move { peers::repair_replicas(&peers, &consensus, &submitter).await }
     });
     tasks.spawn({
         let (peers, ledger) = (peers.clone(), consensus.ledger().clone());

@@ -9,7 +9,7 @@
 //!      ──► Relay: requests of the gateway that the peer merges                     (relay)
 //! server ◄── the same calls from other nodes
 //! formation: joins or founds a cluster             status: what each node reports about itself
-//! mark_down: marks silent members down             reconcile: replaces missing replicas
+//! mark_down: marks silent members down             replica_repair: replaces missing replicas
 //! compatibility: the formats of other releases     raise_level: ends an upgrade
 //! healing: the mandate, and when a node leaves a cluster that has lost its majority
 //! ```
@@ -40,10 +40,10 @@ mod peer_identity;
 mod peer_sessions;
 mod ping;
 mod raise_level;
-mod reconcile;
 mod relay;
 #[cfg(feature = "server")]
 mod relay_client;
+mod replica_repair;
 mod router_session;
 mod server;
 mod status;
@@ -79,10 +79,10 @@ use self::peer_discovery::Hints;
 pub(crate) use self::peer_discovery::discover_peers;
 use self::peer_identity::PeerIdentity;
 pub(crate) use self::peer_sessions::PeerSessions;
-pub(crate) use self::reconcile::{next_leader, reconcile};
 pub(crate) use self::relay::RelayService;
 #[cfg(feature = "server")]
 pub(crate) use self::relay_client::Relay;
+pub(crate) use self::replica_repair::{next_leader, repair_replicas};
 pub(crate) use self::router_session::RouterSession;
 pub(crate) use self::server::{NodeServices, PeerServer};
 pub(crate) use self::status::{QUORUM_TIMEOUT, run_status_loop};

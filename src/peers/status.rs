@@ -11,7 +11,7 @@ use crate::consensus::Consensus;
 use crate::engine::grant::NodeId;
 use crate::engine::ledger::UnknownLevel;
 use crate::engine::membership::{
-    KnownReplicas, Leader, PING_INTERVAL_REPLICA, PRESENT_WITHIN, Replicas, Role, Standing,
+    KnownReplicas, Leader, NodeRights, PING_INTERVAL_REPLICA, PRESENT_WITHIN, Replicas, Role,
     awaits_voters,
 };
 use crate::wire::node_status::NodeStatus;
@@ -209,12 +209,12 @@ pub(crate) async fn run_status_loop(
         // Replicas by an uncommitted entry are not reported. The entry may be truncated, or may
         // need the disk of a node that would learn from the report that it may leave.
         peers.learn(by_log.as_ref().filter(|(_, is_applied)| *is_applied).map(|(known, _)| known));
-        let standing = Standing::of(peers.node(), peers.status().known.as_ref(), by_log.as_ref());
+        let rights = NodeRights::of(peers.node(), peers.status().known.as_ref(), by_log.as_ref());
         let own = consensus.raft_status();
         let reports_quorum = |node| {
             peers.reachable().any(|peer| peer.incarnation.node == node && peer.status.serves)
         };
-        let serves = standing.serves(match own.leader {
+        let serves = rights.serves(match own.leader {
             _ if own.is_leader => {
                 Leader::Own { has_quorum: consensus.leads() && consensus.has_mandate() }
             }
@@ -222,7 +222,7 @@ pub(crate) async fn run_status_loop(
             None => Leader::Unknown,
         });
         // An observer has no log. The replicas report to it whether they have a quorum.
-        let is_observer = standing.role == Role::Observer;
+        let is_observer = rights.role == Role::Observer;
         if serves || (is_observer && peers.reachable().any(|peer| peer.status.serves)) {
             peers.shared.quorum_seen_at.lock().replace(peers.shared.clock.now());
         }
@@ -236,8 +236,8 @@ pub(crate) async fn run_status_loop(
             status.leader = own.leader.filter(|_| !is_observer);
             (status.serves, status.level) = (serves, level);
         }
-        consensus.allow_elections(standing.may_campaign);
-        let may = standing.may_own && !*is_handing_over.borrow_and_update();
+        consensus.allow_elections(rights.may_campaign);
+        let may = rights.may_own && !*is_handing_over.borrow_and_update();
         set_flag(may_own, may);
         // In a steady state, the status is needed only as often as pings report it.
         let is_steady = serves && may && by_log.is_some_and(|(_, is_applied)| is_applied);

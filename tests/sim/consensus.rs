@@ -105,7 +105,7 @@ impl World {
             self.elect(n, false);
         }
         self.mark_silent_members_down(n);
-        self.reconcile(n);
+        self.repair_replicas(n);
         self.tick(n);
         self.submit_pending(n);
     }

@@ -72,7 +72,7 @@ pub struct Node {
     pub next_heartbeat: Moment,
     pub pinged: BTreeMap<usize, Moment>,
     pub next_tick: Moment,
-    pub next_reconcile: Moment,
+    pub next_repair: Moment,
     /// The replica that an observer follows now and the one before it. `follow_turn` selects the
     /// next.
     pub following: Option<FollowedReplica>,

@@ -4,7 +4,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use turnstile::engine::membership::{
-    KnownReplicas, Leader, PING_INTERVAL_SEARCHING, PRESENT_WITHIN, Replicas, Standing,
+    KnownReplicas, Leader, NodeRights, PING_INTERVAL_SEARCHING, PRESENT_WITHIN, Replicas,
     ping_interval,
 };
 
@@ -68,8 +68,8 @@ impl World {
         let applied = by_log.as_ref().filter(|(_, is_applied)| *is_applied);
         self.nodes[n].learn(applied.map(|(known, _)| Rc::new(known.clone())).as_ref());
         let node = &self.nodes[n];
-        let standing = Standing::of(node.id, node.status.known.as_deref(), by_log.as_ref());
-        let serves = standing.serves(match node.log.leader {
+        let rights = NodeRights::of(node.id, node.status.known.as_deref(), by_log.as_ref());
+        let serves = rights.serves(match node.log.leader {
             _ if node.log.leads() => Leader::Own { has_quorum: self.leads(n) },
             Some(leader) => Leader::Other {
                 serves: self.is_alive(n, leader) && node.observed[&leader].status.serves,
@@ -78,14 +78,14 @@ impl World {
         });
         let is_leaving = node.drain.as_ref().is_some_and(|drain| drain.departure.is_leaving());
         let node = &mut self.nodes[n];
-        node.may_own = standing.may_own && node.drain.is_none();
+        node.may_own = rights.may_own && node.drain.is_none();
         (node.status.serves, node.status.is_leaving) = (serves, is_leaving);
     }
 
     /// Whether a node may start an election.
     pub fn may_campaign(&self, n: usize) -> bool {
         let (node, by_log) = (&self.nodes[n], self.replicas_by_log(n));
-        Standing::of(node.id, node.status.known.as_deref(), by_log.as_ref()).may_campaign
+        NodeRights::of(node.id, node.status.known.as_deref(), by_log.as_ref()).may_campaign
     }
 
     /// The newest replicas in this node's log, and whether their entry is applied.

@@ -185,7 +185,7 @@ impl World {
             next_heartbeat: 0,
             pinged: BTreeMap::new(),
             next_tick: 0,
-            next_reconcile: 0,
+            next_repair: 0,
             following: None,
             last_followed: None,
             follow_turn: FollowTurn::first(id),

@@ -21,7 +21,7 @@ use crate::engine::membership::{
 const LEADERSHIP_CHECK_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Replaces missing and leaving replicas while this node leads. Runs until it is dropped.
-pub(crate) async fn reconcile(peers: &Peers, consensus: &Consensus, submitter: &Submitter) {
+pub(crate) async fn repair_replicas(peers: &Peers, consensus: &Consensus, submitter: &Submitter) {
     let mut changes = consensus.raft_changes();
     let mut is_steady = false;
     loop {

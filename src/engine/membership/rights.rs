@@ -17,7 +17,7 @@ pub const PING_INTERVAL_OBSERVER: Duration = Duration::from_millis(500);
 
 /// What a node may do.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Standing {
+pub struct NodeRights {
     /// Its role by the newest committed replicas that it knows.
     pub role: Role,
     /// Whether it may start elections.
@@ -43,8 +43,8 @@ pub enum Leader {
     Unknown,
 }
 
-impl Standing {
-    /// The standing of `own`. `newest` are the newest committed replicas that any node reported,
+impl NodeRights {
+    /// The rights of `own`. `newest` are the newest committed replicas that any node reported,
     /// and `by_log` the newest in the node's own log, with whether their entry is applied.
     #[must_use]
     pub fn of(
@@ -129,9 +129,9 @@ mod tests {
         ] {
             let newest = reported.map(|(index, role)| known(index, role));
             let log = by_log.map(|(index, role, is_applied)| (known(index, role), is_applied));
-            let standing = Standing::of(OWN, newest.as_ref(), log.as_ref());
+            let rights = NodeRights::of(OWN, newest.as_ref(), log.as_ref());
             assert_eq!(
-                (standing.may_campaign, standing.may_own),
+                (rights.may_campaign, rights.may_own),
                 (may_campaign, may_own),
                 "reported {reported:?}, log {by_log:?}"
             );
@@ -141,8 +141,8 @@ mod tests {
     #[test]
     fn an_observer_never_reports_contact_with_a_majority() {
         let serves = |role| {
-            let standing = Standing { role, may_campaign: false, may_own: false };
-            standing.serves(Leader::Other { serves: true })
+            let rights = NodeRights { role, may_campaign: false, may_own: false };
+            rights.serves(Leader::Other { serves: true })
         };
         assert_eq!([Role::Voter, Role::Learner, Role::Observer].map(serves), [true, true, false]);
     }

@@ -17,11 +17,11 @@ use crate::world::World;
 
 impl World {
     /// Makes the next membership change, if this node leads and one is due.
-    pub fn reconcile(&mut self, n: usize) {
-        if self.now < self.nodes[n].next_reconcile {
+    pub fn repair_replicas(&mut self, n: usize) {
+        if self.now < self.nodes[n].next_repair {
             return;
         }
-        self.nodes[n].next_reconcile = self.now + nanos(LEADER_CHECK_INTERVAL);
+        self.nodes[n].next_repair = self.now + nanos(LEADER_CHECK_INTERVAL);
         if !self.leads(n) || self.nodes[n].is_transferring() {
             return;
         }
