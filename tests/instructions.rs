@@ -81,6 +81,7 @@ fn decide(backlog: u64, times: u64) {
 }
 
 /// Sends requests again that were suspended, as a router does after it has lost its session.
+/// A retry that searched all suspended requests would make this quadratic.
 fn resume(times: u64) {
     let mut throttle = Throttle::new(Limiter::default());
     let now = Now { local: Timestamp::ZERO, ledger: LedgerTime::ZERO };

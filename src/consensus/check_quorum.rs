@@ -118,6 +118,8 @@ mod tests {
         assert_eq!((check_quorum.is_transferring(), check_quorum.is_silent()), (false, false));
     }
 
+    /// The heartbeats of a leader that can send but not receive would suppress elections while
+    /// nothing is granted (chaos, `DeafLeader`).
     #[test]
     fn a_leader_without_a_quorum_alternates_between_silence_and_sending() {
         // milliseconds since the last acknowledgement, with an election timeout of 200 ms

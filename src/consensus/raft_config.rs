@@ -39,6 +39,7 @@ pub(super) fn raft_config(timeouts: ElectionTimeouts) -> Result<Arc<Config>, Box
 mod tests {
     use super::*;
 
+    /// With a fixed election timeout, a cluster whose syncs take 200 ms never elects a leader.
     #[test]
     fn only_a_slow_disk_makes_the_timeouts_longer() {
         // milliseconds: disk latency -> heartbeat, shortest and longest election timeout

@@ -133,6 +133,7 @@ mod tests {
         }
     }
 
+    /// Replicas have equal logs, so a rule by size alone makes all of them save together.
     #[test]
     fn replicas_with_equal_logs_never_save_at_the_same_time() {
         let (ring, mut begins) = (ring(3), Vec::new());

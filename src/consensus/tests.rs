@@ -195,6 +195,8 @@ async fn a_hold_delays_grants_for_a_connection() {
     running.end().await;
 }
 
+/// A replaced voter never learns who leads. If only a leader's answer could end its batch, its
+/// requests would wait forever (simulator, seeds 63 and 179).
 #[tokio::test]
 async fn a_removed_member_without_a_leader_redirects_its_proposals() {
     let parent = tempfile::tempdir().unwrap();

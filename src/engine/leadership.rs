@@ -163,6 +163,8 @@ impl LeadershipTransfer {
 mod tests {
     use super::*;
 
+    /// A leader that keeps writing during a transfer gets a longer log than its successor, which
+    /// then cannot win its vote (chaos, `RollingRestart`).
     #[test]
     fn a_transfer_waits_for_the_log_and_for_the_followers() {
         let at = |millis| Timestamp::ZERO + Duration::from_millis(millis);

@@ -316,6 +316,8 @@ mod tests {
         consensus.shutdown().await;
     }
 
+    /// A draining voter that trusts uncommitted membership leaves while it still counts for the
+    /// majority (simulator, seed 142).
     #[tokio::test]
     async fn uncommitted_replicas_hold_elections_but_are_not_reported() {
         // The other voter does not run, so nothing is ever committed.

@@ -39,6 +39,8 @@ fn await_members(worker: &mut Worker, members: usize, within: Duration) {
     worker.wait_for_reply(within, "status", |status| status.starts_with(&members));
 }
 
+/// Owners must start only when their ring is applied. With an older ledger time, they take windows
+/// for younger than they are, and connections wait for seconds (chaos, `KillAll`).
 #[test]
 fn limits_hold_after_all_nodes_are_killed_and_restarted() {
     let home = tempfile::tempdir().unwrap();

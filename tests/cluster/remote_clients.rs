@@ -46,6 +46,8 @@ async fn requests_that_wait_at_a_killed_node_are_served_by_the_others_in_order()
     served_in_order_after(async |nodes| drop(nodes.remove(0))).await;
 }
 
+/// Only a grant names another owner, and an isolated owner sends none. So it must end its sessions,
+/// or busy clients wait there until the partition ends.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_client_leaves_an_isolated_node_if_it_has_others() {
     served_in_order_after(async |nodes| {

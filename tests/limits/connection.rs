@@ -216,6 +216,8 @@ fn feed(world: &mut World, limits: &Limits, input: Input) {
 proptest! {
     #![proptest_config(cases(CONNECTION_CASES))]
 
+    // Limits without a guard need the microsecond that is added to each reported age, because
+    // ledger time gains a nanosecond whenever two entries would have the same stamp.
     #[test]
     fn limits_and_order_hold_and_no_slot_is_lost(
         limits in limits(),

@@ -158,6 +158,8 @@ async fn a_snapshot_that_cannot_be_saved_is_reported_with_its_path() {
     );
 }
 
+/// If the ring is published under the ledger's lock, three tasks can each hold one lock and wait
+/// for the next, and a restarted node never serves (chaos, `RollingRestart`).
 #[tokio::test]
 async fn the_ledger_can_be_read_while_a_ring_waits_to_be_published() {
     let mut machine = StateMachine::load(SnapshotStore::in_memory(), Clock::start()).unwrap();

@@ -135,6 +135,8 @@ mod tests {
         assert_eq!(departure.next(at(902), removed), DepartureStep::Leave);
     }
 
+    /// An observer that ends before the leader knows of its drain can still be made a voter
+    /// (simulator, seed 666).
     #[test]
     fn an_observer_leaves_once_no_leader_can_still_make_it_a_replica() {
         let (mut departure, observer) =

@@ -63,6 +63,8 @@ fn a_silent_voter_is_replaced_only_if_a_learner_is_ready() {
     assert_eq!(planned(&[1, 2, 3], &[], &[(2, 500), (3, 0)], &[]), None);
 }
 
+/// A leader never removes itself. If it restarted before others had that entry, no leader could be
+/// elected (simulator, seed 8586).
 #[test]
 fn a_leaving_voter_is_replaced_or_removed() {
     assert_eq!(planned(&[1, 2, 3], &[4], &[(2, 0), (3, 0), (4, 0)], &[2]), set(&[1, 3, 4]));
@@ -135,7 +137,7 @@ fn a_learner_that_has_not_caught_up_does_not_become_a_voter() {
 }
 
 /// A node that was seen a moment ago may have died since. If the quorum shrinks to two voters of
-/// which one is gone for good, nothing can be committed any more.
+/// which one is gone for good, nothing can be committed any more (simulator, seed 7538).
 #[test]
 fn the_quorum_shrinks_only_to_voters_that_have_confirmed_the_last_change() {
     let replicas = Replicas { voters: nodes(&[1, 2, 3]), learners: nodes(&[]) };

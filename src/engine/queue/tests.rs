@@ -151,6 +151,8 @@ fn a_suspended_waiter_is_skipped_but_stays_in_the_queue() {
     assert!(queue.first().is_none() && !queue.is_empty());
 }
 
+/// Others are granted while a late slot is on its way. With only its old number, the requeued
+/// request would look like a priority inversion (chaos, seed 9).
 #[test]
 fn a_recalled_waiter_regains_its_position_and_gets_a_new_requeued_at() {
     let (mut queue, mut sequence) = half_suspended();

@@ -192,6 +192,8 @@ fn a_returning_waiter_delays_others_only_after_a_takeover() {
     assert!(proposes_at_once(MAX_RETURN_DELAY, |_, _| ()));
 }
 
+/// The clients of a dead node can return before the ring has changed. Without a grace, they would
+/// be queued behind later requests.
 #[test]
 fn waiters_of_a_lost_router_are_ordered_by_age_before_anything_is_granted() {
     let (lost, later) = (Duration::from_secs(60), Duration::from_millis(20));
@@ -277,6 +279,8 @@ fn a_ring_change_moves_many_connections_in_steps() {
     assert_eq!((moved, shard.loaded(), shard.waiters()), (vec![3 * MAX_AT_ONCE], 0, 0));
 }
 
+/// An owner that forgets a connection which has moved away and back grants its requests twice
+/// (simulator, seed 3212).
 #[test]
 fn connections_that_have_moved_back_before_they_were_searched_stay() {
     let (mut shard, mut view) = many_waiting_connections();

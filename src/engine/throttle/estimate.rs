@@ -262,6 +262,7 @@ mod tests {
         }
     }
 
+    /// An outage that counts as slow delivery lengthens the windows long after it has ended.
     #[test]
     fn an_outage_of_any_length_does_not_change_the_estimate() {
         let mut slowest = SlowestDelivery::default();
@@ -273,6 +274,8 @@ mod tests {
         assert_eq!(slowest.get(local(9900)), Duration::from_millis(4));
     }
 
+    /// Length does not distinguish an outage from slowness. If it did, every grant would be too old
+    /// once commits take longer than that length.
     #[test]
     fn a_lasting_delay_counts_however_long_it_is() {
         for delay in [1600, 4000, 60_000] {

@@ -33,6 +33,8 @@ const LOAD_DURATION: Duration = Duration::from_secs(12);
 const LONG_DURATION: Duration = Duration::from_secs(24);
 const MIXED_DURATION: Duration = Duration::from_secs(32);
 
+/// This also covers the start of the cluster. A new replica that pings others too seldom is marked
+/// down by mistake, and its requests are granted twice.
 #[test]
 fn a_killed_owner_breaks_no_promise_under_load() {
     print_header();

@@ -200,6 +200,8 @@ fn permits_of_one_charge_are_reconciled_separately() {
     assert_eq!(granted_at(&mut log, 40, 70, &limits), 40, "30 of 100 are used");
 }
 
+/// A reconcile at the moment from which a charge counts must not take over the charge's identity,
+/// or its other slots cannot be given back.
 #[test]
 fn an_exact_reconcile_leaves_the_rest_of_the_charge_refundable() {
     let (mut log, limits) = (Log::new(), tokens(Algorithm::SlidingWindow));

@@ -37,6 +37,8 @@ fn a_full_limit_stays_full_when_its_algorithm_changes() {
     }
 }
 
+/// Charges must also count against the replaced limits, or deleting the operator's limits allows
+/// too many calls (simulator, seed 1254).
 #[test]
 fn a_limit_that_an_operator_replaced_still_holds_when_it_comes_back() {
     for algorithm in Algorithm::ALL {

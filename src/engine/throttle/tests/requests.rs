@@ -20,6 +20,8 @@ fn a_retry_replaces_the_waiting_call_and_keeps_its_position() {
     ]);
 }
 
+/// A router can reconnect before the owner notices that its former session is lost, so the owner
+/// must look up every request, not only those with a chosen id (simulator, seed 11).
 #[test]
 fn a_request_that_is_sent_again_by_a_new_session_waits_once() {
     let mut owner = full_owner();
@@ -143,6 +145,8 @@ fn attempt(request: u128, reply: u32, attempt: u64) -> Acquire<u32> {
     }
 }
 
+/// A late message that is taken for a newer one would reclaim a slot whose call has started
+/// (simulator, seed 9878).
 #[test]
 fn a_message_that_arrives_after_a_later_one_changes_nothing() {
     let mut owner = Owner::new();
@@ -216,6 +220,8 @@ fn a_reclaimed_slot_is_not_returned_again() {
     owner.expect(&[(4, In::Wake, &[])]);
 }
 
+/// Two calls can have the same request id, so the attempts must be compared too (simulator, seed
+/// 94).
 #[test]
 fn a_superseded_call_does_not_reclaim_the_slot_of_its_successor() {
     let mut owner = full_owner();

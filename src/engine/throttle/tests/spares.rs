@@ -127,6 +127,7 @@ fn spares_are_returned_if_the_first_waiter_needs_their_room() {
     }
 }
 
+/// Spares are charged, but must not count as used when a try is admitted.
 #[test]
 fn a_try_gets_a_spare_even_if_all_other_slots_are_used() {
     busy_owner().expect(&[
@@ -156,6 +157,8 @@ fn slots_of_a_cancelled_request_do_not_become_spares() {
     ]);
 }
 
+/// A bucket does not refill while its spares might still start, so spares that live long would take
+/// much more of its room than their number.
 #[test]
 fn spares_take_at_most_a_thirty_second_of_a_bucket() {
     let limit = RateLimit::new(6_400, Duration::from_secs(10)).unwrap();
