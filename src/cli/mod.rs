@@ -22,6 +22,7 @@ mod screen;
 mod settings;
 mod shutdown;
 mod state;
+mod switches;
 mod table;
 mod time;
 mod token;
@@ -177,7 +178,7 @@ fn command() -> clap::Command {
 
 /// Parses the arguments of this process.
 fn parse() -> Result<Cli, clap::Error> {
-    match settings::with_former_flags(command()).try_get_matches() {
+    match switches::parse(settings::with_former_flags(command())) {
         Ok(matches) => Cli::from_arg_matches(&matches),
         Err(rejected) => deprecated::commands::parse(rejected).map(|command| Cli { command }),
     }

@@ -64,6 +64,27 @@ fn a_settings_file_is_read_as_editors_save_it() {
 }
 
 #[test]
+fn a_switch_may_have_a_value() {
+    let node = RunningNode::in_memory();
+    let set = |switch| node.run(&["upstreams", "set", "a", "--url=https://a.example", switch]);
+    for (switch, is_on) in [
+        ("--no-caller-queues=yes", true),
+        ("--no-caller-queues=Off", false),
+        ("--no-caller-queues=1", true),
+        ("--early-events=true", false),
+    ] {
+        assert_eq!(set(switch).code, Some(0), "{switch}");
+        let upstream = node.json(&["upstreams", "get", "--json=on", "a"]);
+        assert_eq!(upstream["noCallerQueues"] == true, is_on, "{switch}");
+    }
+    set("--no-caller-queues=maybe").check_refused(&["'maybe'", "it must be true or false"]);
+    // A switch without a value does not take the next argument for one.
+    let mixed = ["upstreams", "set", "--early-events", "b", "--url=https://b.example", "--json=1"];
+    assert_eq!(node.json(&mixed), json!({ "hasReplaced": false }));
+    assert_eq!(node.json(&["upstreams", "get", "--json", "b"])["earlyEvents"], true);
+}
+
+#[test]
 fn variables_may_be_empty_or_belong_to_another_product() {
     let check = |variables: &[(&str, &str)]| {
         let mut command = turnstile(&["config", "check"]);
