@@ -110,7 +110,7 @@ fn table(loaded: &Loaded) -> String {
     let rows = loaded
         .reported
         .iter()
-        .map(|setting| [setting.source.key.name().to_owned(), value(setting), source(setting)]);
+        .map(|setting| [setting.source.key.name.to_owned(), value(setting), source(setting)]);
     let rows: Vec<[String; 3]> = rows.collect();
     let width = |cell: fn(&[String; 3]) -> &String| {
         rows.iter().map(|row| cell(row).chars().count()).max().unwrap_or(0)
@@ -136,7 +136,7 @@ fn object(loaded: &Loaded) -> String {
                 row.insert("overruledBy".to_owned(), winner.to_string().into());
             }
         }
-        (key.name().to_owned(), row)
+        (key.name.to_owned(), row)
     });
     let mut settings = Value::Object(rows.collect::<Map<String, Value>>());
     deprecated::json::extend_settings(&mut settings);

@@ -121,7 +121,7 @@ pub(crate) async fn run(args: ForceNewClusterArgs) -> Result<ExitCode, ForceNewC
     let loaded = settings::load(&args.settings, &settings::environment());
     let settings =
         loaded.settings.map_err(|problems| ForceNewClusterError::Settings { problems })?;
-    logs::start(settings.log, settings.log_format)
+    logs::start(settings.process.log, settings.process.log_format)
         .map_err(|source| ForceNewClusterError::Log { source })?;
     loaded.warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
     let Storage::Disk(directory) = settings.node.storage else {

@@ -39,31 +39,26 @@ const NAME_WIDTH: usize = 19;
 /// Adds a help page with a heading for each group of subcommands.
 pub(super) fn grouped(command: Command) -> Command {
     let mut page = "{about}\n\n{usage-heading} {usage}\n".to_owned();
-    let is_named = |name: &str| GROUPS.iter().any(|(_, names)| names.contains(&name));
-    let shown: Vec<&Command> =
-        command.get_subcommands().filter(|subcommand| !subcommand.is_hide_set()).collect();
-    for (heading, names) in GROUPS {
-        let named = names
-            .iter()
-            .filter_map(|name| shown.iter().find(|subcommand| subcommand.get_name() == *name));
-        add(&mut page, heading, named.copied());
+    for (heading, subcommands) in groups(&command) {
+        // Writing to a string does not fail.
+        writeln!(page, "\n{heading}:").ok();
+        for subcommand in subcommands {
+            let about = subcommand.get_about().map(ToString::to_string).unwrap_or_default();
+            writeln!(page, "  {:NAME_WIDTH$}{about}", subcommand.get_name()).ok();
+        }
     }
-    add(
-        &mut page,
-        OTHERS,
-        shown.iter().copied().filter(|subcommand| !is_named(subcommand.get_name())),
-    );
     page.push_str(
         "\nOptions:\n{options}\n\nRun `turnstile COMMAND --help` for details and examples.",
     );
     command.help_template(page)
 }
 
-fn add<'a>(page: &mut String, heading: &str, subcommands: impl Iterator<Item = &'a Command>) {
-    // Writing to a string does not fail.
-    writeln!(page, "\n{heading}:").ok();
-    for subcommand in subcommands {
-        let about = subcommand.get_about().map(ToString::to_string).unwrap_or_default();
-        writeln!(page, "  {:NAME_WIDTH$}{about}", subcommand.get_name()).ok();
-    }
+/// The subcommands that are not hidden, under their headings.
+pub(super) fn groups(command: &Command) -> Vec<(&'static str, Vec<&Command>)> {
+    let shown = || command.get_subcommands().filter(|subcommand| !subcommand.is_hide_set());
+    let named = |name: &&str| shown().find(|subcommand| subcommand.get_name() == *name);
+    let groups = GROUPS.map(|(heading, names)| (heading, names.iter().filter_map(named).collect()));
+    let is_named = |name: &str| GROUPS.iter().any(|(_, names)| names.contains(&name));
+    let others = shown().filter(|subcommand| !is_named(subcommand.get_name())).collect();
+    groups.into_iter().chain([(OTHERS, others)]).collect()
 }

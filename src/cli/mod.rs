@@ -18,6 +18,8 @@ mod man_pages;
 mod node;
 mod operate;
 mod palette;
+#[cfg(test)]
+mod reference;
 mod screen;
 mod settings;
 mod shutdown;

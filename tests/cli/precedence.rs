@@ -109,21 +109,11 @@ fn service_variables_of_kubernetes_are_ignored() {
 }
 
 #[test]
-fn the_example_in_deploy_is_valid_and_names_every_setting() {
+fn the_example_in_deploy_is_valid() {
     let example = Path::new(env!("CARGO_MANIFEST_DIR")).join("deploy/turnstile.toml");
     let output = run(turnstile(&["config", "check", "--config"]).arg(&example));
     assert_eq!(
         (output.code, output.stdout.as_str(), output.stderr.as_str()),
         (Some(0), "ok\n", "")
     );
-    let text = std::fs::read_to_string(&example).unwrap();
-    let settings = run_json(&mut turnstile(&["config", "show", "--json", "--memory"]));
-    let current =
-        settings.as_object().unwrap().iter().filter(|(_, row)| row.get("replacedBy").is_none());
-    for (key, _) in current {
-        let is_named = text
-            .lines()
-            .any(|line| line.trim_start_matches("# ").starts_with(&format!("{key} = ")));
-        assert!(is_named, "{key} is missing");
-    }
 }

@@ -93,6 +93,8 @@ fn variables_may_be_empty_or_belong_to_another_product() {
     let empty = ["TURNSTILE_DATA", "TURNSTILE_CONFIG", "TURNSTILE_PEERS"].map(|name| (name, ""));
     let output = check(&empty);
     assert_eq!((&*output.stdout, &*output.stderr), ("ok\n", ""));
+    let output = check(&[("TURNSTILE_TEST_WRITE", "1"), ("TURNSTILE_TEST_THREADS", "x")]);
+    assert_eq!((&*output.stdout, &*output.stderr), ("ok\n", ""));
     let output = check(&[("TURNSTILE_SECRET_KEY", "0x4AAA"), ("TURNSTILE_SITE_KEY", "0x4BBB")]);
     assert_eq!((&*output.stdout, output.stderr.matches("is ignored").count()), ("ok\n", 2));
     assert!(!output.stderr.contains("0x4"), "{}", output.stderr);

@@ -151,11 +151,12 @@ pub(crate) fn run(args: NodeArgs) -> Result<(), NodeError> {
     let file = SettingsFile::of(flags, &loaded);
     let mut settings = loaded.settings.map_err(|problems| NodeError::Settings { problems })?;
     settings.node.counts_downtime = shared_socket.is_shared();
-    logs::start(settings.log.clone(), settings.log_format)
+    logs::start(settings.process.log.clone(), settings.process.log_format)
         .map_err(|source| NodeError::Log { source })?;
     loaded.warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
     let recorder = Recorder::install().map_err(|source| NodeError::Metrics { source })?;
-    let runtime = runtime(settings.threads).map_err(|source| NodeError::Runtime { source })?;
+    let runtime =
+        runtime(settings.process.threads).map_err(|source| NodeError::Runtime { source })?;
     let serving = start_and_serve(settings, file, until_input_ends, &shared_socket, &recorder);
     runtime.block_on(async {
         tokio::select! {
@@ -222,7 +223,7 @@ async fn start_and_serve(
         api::ApiServices::new(node.throttler(), node.admin()).with_metrics(move || recorder.text());
     let served = served
         .with_gate(gate)
-        .with_fault_injection(settings.fault_injection)
+        .with_fault_injection(settings.process.fault_injection)
         .with_gateway(settings.gateway);
     let following = async {
         match declarer {

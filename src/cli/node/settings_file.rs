@@ -129,6 +129,6 @@ impl SettingsFile {
         })?;
         let changed =
             loaded.reported.iter().zip(&self.running).filter(|(now, was)| now.value != **was);
-        Ok((settings.declared, changed.map(|(setting, _)| setting.source.key.name()).collect()))
+        Ok((settings.declared, changed.map(|(setting, _)| setting.source.key.name).collect()))
     }
 }

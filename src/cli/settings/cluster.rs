@@ -8,7 +8,8 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::num::NonZeroUsize;
 
-use super::{Key, Reader, SettingsProblem, rule};
+use super::table::{EXPECT, HEAL, NAMESERVER, PEER_ADVERTISE, PEER_LISTEN, PEERS};
+use super::{Reader, SettingsProblem};
 use crate::config::ClusterConfig;
 use crate::discovery::{PeerSource, host_and_port};
 
@@ -25,72 +26,42 @@ enum OwnAddress {
 impl Reader {
     /// The cluster, or `Some(None)` for a node that runs alone. `None` if there are problems.
     pub(super) fn cluster(&mut self) -> Option<Option<ClusterConfig>> {
-        let is_set = |reader: &Self, key| reader.value(key).is_some();
-        let (has_listen, has_peers) = (is_set(self, Key::PeerListen), is_set(self, Key::Peers));
-        let listen = self.read(Key::PeerListen, &rule::PEER_ADDRESS);
-        let has_advertise = is_set(self, Key::PeerAdvertise);
-        let advertise = self.read(Key::PeerAdvertise, &rule::ADVERTISED_ADDRESS);
-        let peers =
-            self.read(Key::Peers, &rule::PEERS).and_then(|entries| self.parse_peers(entries));
-        let has_nameserver = is_set(self, Key::Nameserver);
-        let nameserver = self.read(Key::Nameserver, &rule::NAME_SERVER);
-        let has_expect = is_set(self, Key::Expect);
-        let expect = self.read(Key::Expect, &rule::COUNT);
-        let heal = self.read(Key::Heal, &rule::SWITCH);
-        if !has_peers {
-            let needs_peers = [
-                (Key::PeerListen, has_listen),
-                (Key::PeerAdvertise, has_advertise),
-                (Key::Nameserver, has_nameserver),
-                (Key::Expect, has_expect),
-                (Key::Heal, heal == Some(true)),
-            ];
-            let unused = needs_peers
-                .into_iter()
-                .filter(|(_, is_set)| *is_set)
-                .map(|(key, _)| self.source(key));
-            let unused: Vec<SettingsProblem> =
-                unused.map(|setting| SettingsProblem::NoPeers { setting }).collect();
-            // A file that could not be read may contain the missing setting.
-            if !self.problems.iter().any(SettingsProblem::hides_settings) {
-                self.problems.extend(unused);
+        let (listen, advertise) = (self.read(PEER_LISTEN), self.read(PEER_ADVERTISE));
+        let peers = self.read(PEERS).and_then(|entries| self.parse_peers(entries));
+        let (nameserver, expect, heal) =
+            (self.read(NAMESERVER), self.read(EXPECT), self.read(HEAL));
+        if !self.is_set(PEERS.key) {
+            let needs_peers = [PEER_LISTEN.key, PEER_ADVERTISE.key, NAMESERVER.key, EXPECT.key];
+            for key in needs_peers.into_iter().chain((heal == Some(true)).then_some(HEAL.key)) {
+                if self.is_set(key) {
+                    self.report_missing(SettingsProblem::NoPeers { setting: self.source(key) });
+                }
             }
             return Some(None);
         }
-        if !has_listen {
-            if !self.problems.iter().any(SettingsProblem::hides_settings) {
-                self.problems
-                    .push(SettingsProblem::NoPeerListen { peers: self.source(Key::Peers) });
-            }
-            return None;
+        if !self.is_set(PEER_LISTEN.key) {
+            self.report_missing(SettingsProblem::NoPeerListen { peers: self.source(PEERS.key) });
         }
         let (listen, peers) = (listen?, peers?);
         let name = peers.iter().find(|peer| peer.address().is_none());
-        if name.is_none() && has_nameserver {
+        if name.is_none() && self.is_set(NAMESERVER.key) {
             self.problems.push(SettingsProblem::NoNames {
-                nameserver: self.source(Key::Nameserver),
-                peers: self.source(Key::Peers),
+                nameserver: self.source(NAMESERVER.key),
+                peers: self.source(PEERS.key),
             });
         }
+        let own = own_address_in(&peers, listen, advertise.as_deref());
         let expect = match name {
-            Some(_) if has_expect => expect?,
+            Some(_) if self.is_set(EXPECT.key) => expect?,
             Some(name) => {
                 self.problems.push(SettingsProblem::ExpectUnstated {
-                    peers: self.source(Key::Peers),
+                    peers: self.source(PEERS.key),
                     name: name.clone(),
                 });
                 return None;
             }
-            None if has_expect => self.check_expect(
-                expect?,
-                peers.len(),
-                own_address_in(&peers, listen, advertise.as_deref()),
-            )?,
-            None => self.expect_all(
-                listen,
-                peers.len(),
-                own_address_in(&peers, listen, advertise.as_deref()),
-            )?,
+            None if self.is_set(EXPECT.key) => self.check_expect(expect?, peers.len(), own)?,
+            None => self.expect_all(listen, peers.len(), own)?,
         };
         let tls = None;
         Some(Some(ClusterConfig { listen, advertise, peers, nameserver, expect, tls, heal }))
@@ -98,7 +69,7 @@ impl Reader {
 
     /// Parses the entries of the list, each of which must occur once.
     fn parse_peers(&mut self, entries: Vec<String>) -> Option<Vec<PeerSource>> {
-        let setting = self.source(Key::Peers);
+        let setting = self.source(PEERS.key);
         let (mut peers, mut counts) = (Vec::new(), BTreeMap::<String, usize>::new());
         let before = self.problems.len();
         for entry in entries {
@@ -133,7 +104,7 @@ impl Reader {
             OwnAddress::Listed => NonZeroUsize::new(listed),
             OwnAddress::Unlisted => NonZeroUsize::new(listed + 1),
             OwnAddress::Unknown => {
-                let (peer_listen, peers) = (self.source(Key::PeerListen), self.source(Key::Peers));
+                let (peer_listen, peers) = (self.source(PEER_LISTEN.key), self.source(PEERS.key));
                 self.problems.push(SettingsProblem::ExpectUnknown {
                     peer_listen,
                     address: listen,
@@ -157,10 +128,10 @@ impl Reader {
             OwnAddress::Unlisted => (listed + 1, listed + 1),
             OwnAddress::Unknown => (listed, listed + 1),
         };
-        let (setting, least) = (self.source(Key::Expect), fewest / 2 + 1);
+        let (setting, least) = (self.source(EXPECT.key), fewest / 2 + 1);
         let expected = expect.get();
         if expected > most {
-            let peers = self.source(Key::Peers);
+            let peers = self.source(PEERS.key);
             self.problems.push(SettingsProblem::ExpectTooLarge {
                 setting,
                 expect: expected,

@@ -7,7 +7,8 @@ use prost::Message as _;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use super::{Origin, Reader, SettingsProblem, allocations, limits, pauses, source, upstreams};
+use super::table::GATEWAY;
+use super::{Reader, SettingsProblem, allocations, limits, pauses, upstreams};
 use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::{
     Fingerprint, MAX_POLICIES, MAX_UPSTREAMS, Setting, StateEntry, Subject,
@@ -46,8 +47,8 @@ impl Declaration {
 }
 
 impl Reader {
-    /// The valid entries of the settings file. Upstreams need the settings of the gateway.
-    pub(super) fn declaration(&mut self, gateway: Option<&GatewayConfig>) -> Declaration {
+    /// The valid entries of the settings file. Upstreams need valid settings of the gateway.
+    pub(super) fn declaration(&mut self, gateway: &GatewayConfig) -> Declaration {
         let mut all = BTreeMap::new();
         let example = r#""slack/*" = "50/60s""#;
         self.read_table(LIMITS, MAX_POLICIES, example, &mut all, |name, value| {
@@ -59,7 +60,8 @@ impl Reader {
         self.read_table(PAUSES, MAX_POLICIES, example, &mut all, |name, value| {
             Ok(pauses::parse(name, value)?.into_iter().collect())
         });
-        if let Some(gateway) = gateway {
+        let concerns_gateway = |problem: &SettingsProblem| matches!(problem, SettingsProblem::Value { setting, .. } if setting.key.heading == GATEWAY);
+        if !self.problems.iter().any(concerns_gateway) {
             let example = "[upstreams.openai]";
             self.read_table(UPSTREAMS, MAX_UPSTREAMS, example, &mut all, |name, value| {
                 Ok(vec![upstreams::parse(name, value, gateway)?])
@@ -77,10 +79,7 @@ impl Reader {
         all: &mut BTreeMap<Subject, (Setting, String)>,
         parse: impl Fn(&str, Value) -> Result<Vec<Setting>, BadField>,
     ) {
-        let Ok(entries) = self.merged.find_value(table) else { return };
-        let Origin::File(path) = source::origin_of(self.merged.find_metadata(table)) else {
-            return;
-        };
+        let Some((path, entries)) = self.tables.remove(table) else { return };
         let mut refuse =
             |invalid| self.problems.push(SettingsProblem::Entry { path: path.clone(), invalid });
         let Ok(Value::Object(entries)) = serde_json::to_value(entries) else {

@@ -1,12 +1,18 @@
-//! The settings as flags, with their help texts.
+//! The settings as flags.
 
 use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
 use std::path::PathBuf;
 
-use super::deprecated::FormerFlags;
-use super::key::Key;
-use super::source::FILE_VARIABLE;
+use clap::{Arg, ArgMatches, Command};
+
+use super::key::{Key, Origin, SettingSource, flag, names, variable};
+use super::rule::Syntax;
+use super::source::{FILE_VARIABLE, Given};
+use super::table::{
+    ALL, DATA, EXPECT, LISTEN, MEMORY, PEER_LISTEN, PEERS, TESTING, TLS_CA, TLS_CERT, TLS_KEY,
+};
+use crate::spelling::path;
 
 /// Explains the sources of the settings at the end of `--help`.
 pub(crate) const SOURCES: &str = "\
@@ -14,8 +20,8 @@ Each setting can be a flag (--shards 4), an environment variable (TURNSTILE_SHAR
 the settings file (shards = 4). A flag overrides the environment, which overrides the file.
 `turnstile config show` prints each value with its source.";
 
-/// The heading of the flags that only tests and other programs need.
-pub(crate) const TESTING: &str = "Testing";
+/// The flags that most nodes need. They come first in the help, without a heading.
+const FIRST: [Key; 5] = [DATA.key, LISTEN.key, PEERS.key, PEER_LISTEN.key, EXPECT.key];
 
 /// The end of a long help: the sources of the settings, and examples.
 pub(crate) fn sources_and_examples(examples: &[&str]) -> String {
@@ -23,256 +29,96 @@ pub(crate) fn sources_and_examples(examples: &[&str]) -> String {
     format!("{SOURCES}\n\n{heading}:\n  {}", examples.join("\n  "))
 }
 
-/// The settings of `turnstile node` as flags. All values are text, because the values of all
-/// sources are parsed in one place. The flags without a heading come first in the help.
-#[derive(Debug, Clone, Default, clap::Args)]
+/// The settings that were given as flags. Their values stay text, because the values of all sources
+/// are parsed in one place.
+#[derive(Debug, Clone, Default)]
 pub(crate) struct SettingsArgs {
-    /// Directory of the log; created if it is missing [no default: set this or --memory]
-    #[arg(long, value_name = "DIRECTORY")]
-    data: Option<String>,
-    /// Public IP address and port [default: 127.0.0.1:7878]
-    #[arg(long, value_name = "ADDRESS:PORT")]
-    listen: Option<String>,
-    /// Nodes of the cluster, as HOST:PORT, dns:NAME:PORT or srv:NAME, separated by commas
-    /// [default: none, the node runs alone]
-    #[arg(long, value_name = "PEER,…")]
-    peers: Option<String>,
-    /// IP address and port for the other nodes [no default: required with --peers]
-    #[arg(long, value_name = "ADDRESS:PORT")]
-    peer_listen: Option<String>,
-    /// Number of new nodes that found a cluster, more than half of all [default: all in --peers;
-    /// required with dns: or srv:]
-    #[arg(long, value_name = "COUNT", allow_hyphen_values = true)]
-    expect: Option<String>,
-    /// TOML file with settings [env: TURNSTILE_CONFIG]
-    #[arg(long, value_name = "FILE", value_parser = crate::spelling::path)]
     pub(super) config: Option<PathBuf>,
-
-    /// Keep the log in memory, so that a restart forgets all charges [default: false]
-    #[arg(
-        long,
-        value_name = "true|false",
-        num_args = 0..=1,
-        default_missing_value = "true",
-        require_equals = true,
-        help_heading = "Storage"
-    )]
-    memory: Option<String>,
-    /// Id of the node to which the directory must belong, to detect a lost volume [default: any]
-    #[arg(long, value_name = "NODE", help_heading = "Storage")]
-    expected_node: Option<String>,
-
-    /// Address at which the other nodes reach this one [default: --peer-listen]
-    #[arg(long, value_name = "HOST:PORT", help_heading = "Cluster")]
-    peer_advertise: Option<String>,
-    /// DNS server for the names in --peers [default: those of the system]
-    #[arg(long, value_name = "ADDRESS:PORT", help_heading = "Cluster")]
-    nameserver: Option<String>,
-    /// Replace a cluster that has lost its majority, by the DNS records of --peers [default: true
-    /// if all peers are names]
-    #[arg(
-        long,
-        value_name = "true|false",
-        num_args = 0..=1,
-        default_missing_value = "true",
-        require_equals = true,
-        help_heading = "Cluster"
-    )]
-    heal: Option<String>,
-    /// Longest time for which a new cluster or node grants nothing on a connection, in case another
-    /// has just used its limit [default: 60s, and none without --peers]
-    #[arg(long, value_name = "SPAN", help_heading = "Cluster")]
-    cold_start_hold: Option<String>,
-
-    /// Number of threads that serve [default: one less than the cores, from 1 to 16]
-    #[arg(
-        long,
-        value_name = "COUNT",
-        allow_hyphen_values = true,
-        help_heading = "Capacity and limits"
-    )]
-    threads: Option<String>,
-    /// Number of actors that share the connections [default: one per core, at most 8]
-    #[arg(
-        long,
-        value_name = "COUNT",
-        allow_hyphen_values = true,
-        help_heading = "Capacity and limits"
-    )]
-    shards: Option<String>,
-    /// Maximum number of waiting requests per connection, about 1 KB each [default: 100000]
-    #[arg(
-        long,
-        value_name = "COUNT",
-        allow_hyphen_values = true,
-        help_heading = "Capacity and limits"
-    )]
-    max_waiters_per_connection: Option<String>,
-    /// Maximum number of connections in use, at most 4 KB each on average [default: 1000000]
-    #[arg(
-        long,
-        value_name = "COUNT",
-        allow_hyphen_values = true,
-        help_heading = "Capacity and limits"
-    )]
-    max_keys: Option<String>,
-    /// Maximum number of waiting requests and permits in use, on all connections [default: 250000]
-    #[arg(
-        long,
-        value_name = "COUNT",
-        allow_hyphen_values = true,
-        help_heading = "Capacity and limits"
-    )]
-    max_in_flight: Option<String>,
-    /// How long a client that shares a limit may be silent before others get its part
-    /// [default: 30s]
-    #[arg(
-        long,
-        value_name = "TIME",
-        allow_hyphen_values = true,
-        help_heading = "Capacity and limits"
-    )]
-    client_timeout: Option<String>,
-    /// Reject requests whose limits differ from those in force, instead of applying the strictest
-    /// [default: false]
-    #[arg(
-        long,
-        value_name = "true|false",
-        num_args = 0..=1,
-        default_missing_value = "true",
-        require_equals = true,
-        help_heading = "Capacity and limits"
-    )]
-    strict_limits: Option<String>,
-
-    /// Hosts to which the gateway may forward although they are not public or use plain http
-    /// [default: none]
-    #[arg(long, value_name = "HOST,…", help_heading = "Gateway")]
-    gateway_allow_hosts: Option<String>,
-    /// Memory for the bodies of waiting requests [default: 1073741824]
-    #[arg(long, value_name = "BYTES", allow_hyphen_values = true, help_heading = "Gateway")]
-    gateway_buffer_bytes: Option<String>,
-    /// Time for forwarded calls to end when the node shuts down [default: 30s]
-    #[arg(long, value_name = "SPAN", help_heading = "Gateway")]
-    gateway_drain: Option<String>,
-    /// Public URL of the gateway, for links in responses [default: the host that the client calls]
-    #[arg(long, value_name = "URL", help_heading = "Gateway")]
-    gateway_url: Option<String>,
-
-    /// PEM file with the certificate of this node, for both ports [default: none, no TLS]
-    #[arg(long, value_name = "FILE", help_heading = "Security")]
-    tls_cert: Option<String>,
-    /// PEM file with the private key of the certificate
-    #[arg(long, value_name = "FILE", help_heading = "Security")]
-    tls_key: Option<String>,
-    /// PEM file with the CA that issues the certificates of nodes and clients
-    #[arg(long, value_name = "FILE", help_heading = "Security")]
-    tls_ca: Option<String>,
-    /// DNS name in the certificates of all nodes, and of no client [default: the first one in
-    /// --tls-cert]
-    #[arg(long, value_name = "NAME", help_heading = "Security")]
-    tls_peer_name: Option<String>,
-    /// File with a ROLE:NAME:CREDENTIAL per line; see `turnstile token` [default: none, all callers
-    /// may do everything]
-    #[arg(long, value_name = "FILE", help_heading = "Security")]
-    access_file: Option<String>,
-    /// Origins of web pages that may call this node, and host names besides localhost under which
-    /// it is called on loopback, separated by commas [default: none]
-    #[arg(long, value_name = "ORIGIN,…", help_heading = "Security")]
-    allow_origins: Option<String>,
-    /// Let other machines reach this node without TLS and roles [default: false]
-    #[arg(
-        long,
-        value_name = "true|false",
-        num_args = 0..=1,
-        default_missing_value = "true",
-        require_equals = true,
-        help_heading = "Security"
-    )]
-    insecure: Option<String>,
-
-    /// Log level, also for single modules, such as "info,openraft=debug" [default: info]
-    #[arg(long, value_name = "FILTER", help_heading = "Logging")]
-    log: Option<String>,
-    /// Format of the log on standard error [default: text]
-    #[arg(long, value_name = "text|json", help_heading = "Logging")]
-    log_format: Option<String>,
-
-    /// Allow `turnstile fault partition` to disconnect this node from others [default: false]
-    #[arg(
-        long,
-        value_name = "true|false",
-        num_args = 0..=1,
-        default_missing_value = "true",
-        require_equals = true,
-        help_heading = TESTING
-    )]
-    enable_fault_injection: Option<String>,
-
-    #[command(flatten)]
-    former: FormerFlags,
+    /// By the key of the file that has the name of the flag.
+    texts: BTreeMap<&'static str, String>,
 }
 
 impl SettingsArgs {
     /// Sets `--memory` if no source says where the log is.
     pub(crate) fn default_to_memory(&mut self, environment: &BTreeMap<OsString, OsString>) {
-        let variables = [Key::Data.variable(), Key::Memory.variable(), FILE_VARIABLE.to_owned()];
-        let is_set = variables
+        let is_set = [&variable(DATA.key.name), &variable(MEMORY.key.name), FILE_VARIABLE]
             .iter()
             .any(|name| environment.get(OsStr::new(name)).is_some_and(|value| !value.is_empty()));
-        if !is_set && self.data.is_none() && self.config.is_none() {
-            self.memory.get_or_insert_with(|| "true".to_owned());
+        if !is_set && !self.texts.contains_key(DATA.key.name) && self.config.is_none() {
+            self.texts.entry(MEMORY.key.name).or_insert_with(|| "true".to_owned());
         }
     }
 
     /// The flags for the CA, the certificate and its key.
     pub(crate) fn tls_files(&self) -> [Option<PathBuf>; 3] {
-        [&self.tls_ca, &self.tls_cert, &self.tls_key].map(|file| {
-            file.as_ref().map(|text| crate::spelling::path(text).unwrap_or_else(|_| text.into()))
+        [TLS_CA, TLS_CERT, TLS_KEY].map(|file| {
+            self.texts.get(file.key.name).map(|text| path(text).unwrap_or_else(|_| text.into()))
         })
     }
 
-    /// The flags that were given, each as a key of the file with its value.
-    pub(super) fn values(&self) -> impl Iterator<Item = (&str, &str)> {
-        let given = |key: Key| Some((key.name(), self.of(key).as_deref()?));
-        let former = self.former.0.iter().map(|(name, text)| (*name, text.as_str()));
-        Key::ALL.into_iter().filter_map(given).chain(former)
+    pub(super) fn given(&self) -> impl Iterator<Item = Given> {
+        names().filter_map(|(name, key)| {
+            let value = key.syntax.value_of(self.texts.get(name)?);
+            Some((SettingSource { key, origin: Origin::Flag, name }, value))
+        })
+    }
+}
+
+impl clap::Args for SettingsArgs {
+    fn augment_args(command: Command) -> Command {
+        let config = Arg::new("config").long("config").value_name("FILE").value_parser(path);
+        let mut others: Vec<Key> = ALL.iter().copied().filter(|key| !FIRST.contains(key)).collect();
+        others.sort_by_key(|key| key.heading == TESTING);
+        command
+            .args(FIRST.map(argument))
+            .arg(config.help(format!("TOML file with settings [env: {FILE_VARIABLE}]")))
+            .args(others.into_iter().map(|key| argument(key).help_heading(key.heading)))
     }
 
-    const fn of(&self, key: Key) -> &Option<String> {
-        match key {
-            Key::Listen => &self.listen,
-            Key::Data => &self.data,
-            Key::Memory => &self.memory,
-            Key::ExpectedNode => &self.expected_node,
-            Key::PeerListen => &self.peer_listen,
-            Key::PeerAdvertise => &self.peer_advertise,
-            Key::Peers => &self.peers,
-            Key::Nameserver => &self.nameserver,
-            Key::Expect => &self.expect,
-            Key::Heal => &self.heal,
-            Key::ColdStartHold => &self.cold_start_hold,
-            Key::EnableFaultInjection => &self.enable_fault_injection,
-            Key::Threads => &self.threads,
-            Key::Shards => &self.shards,
-            Key::MaxWaitersPerConnection => &self.max_waiters_per_connection,
-            Key::MaxKeys => &self.max_keys,
-            Key::MaxInFlight => &self.max_in_flight,
-            Key::ClientTimeout => &self.client_timeout,
-            Key::StrictLimits => &self.strict_limits,
-            Key::GatewayAllowHosts => &self.gateway_allow_hosts,
-            Key::GatewayBufferBytes => &self.gateway_buffer_bytes,
-            Key::GatewayDrain => &self.gateway_drain,
-            Key::GatewayUrl => &self.gateway_url,
-            Key::TlsCert => &self.tls_cert,
-            Key::TlsKeyFile => &self.tls_key,
-            Key::TlsCa => &self.tls_ca,
-            Key::TlsPeerName => &self.tls_peer_name,
-            Key::AccessFile => &self.access_file,
-            Key::AllowOrigins => &self.allow_origins,
-            Key::Insecure => &self.insecure,
-            Key::Log => &self.log,
-            Key::LogFormat => &self.log_format,
+    fn augment_args_for_update(command: Command) -> Command {
+        Self::augment_args(command)
+    }
+}
+
+impl clap::FromArgMatches for SettingsArgs {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        let text = |name| Some((name, matches.try_get_one::<String>(name).ok()??.clone()));
+        let texts = names().filter_map(|(name, _)| text(name)).collect();
+        Ok(Self { config: matches.get_one("config").cloned(), texts })
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        Self::from_arg_matches(matches).map(|given| *self = given)
+    }
+}
+
+/// Adds each former flag, hidden, to all commands that have its successor. Only the parser gets
+/// them, because completions list even hidden flags.
+pub(crate) fn with_former_flags(mut command: Command) -> Command {
+    for (name, key) in names().filter(|(name, key)| *name != key.name) {
+        if command.get_arguments().any(|successor| successor.get_id() == key.name) {
+            command = command.arg(named(name, key.syntax).hide(true));
         }
+    }
+    command.mut_subcommands(with_former_flags)
+}
+
+fn argument(key: Key) -> Arg {
+    let help = match (key.required, key.shown_default()) {
+        ("", None) => key.help.to_owned(),
+        ("", Some(default)) => format!("{} [default: {default}]", key.help),
+        (required, _) => format!("{} [no default: {required}]", key.help),
+    };
+    named(key.name, key.syntax).value_name(key.syntax.placeholder()).help(help)
+}
+
+fn named(name: &'static str, syntax: Syntax) -> Arg {
+    // clap needs static names, and a process builds its parser only a few times.
+    let arg = Arg::new(name).long(flag(name).leak().trim_start_matches('-'));
+    match syntax {
+        Syntax::Switch => arg.num_args(0..=1).default_missing_value("true").require_equals(true),
+        // A negative value gets the error of the rule, instead of being taken for a flag.
+        Syntax::Number(_) | Syntax::Bounded(_) => arg.allow_hyphen_values(true),
+        Syntax::Text(_) | Syntax::List(_) => arg,
     }
 }

@@ -1,211 +1,83 @@
-//! The settings of `turnstile node` by name.
+//! What a row of the table says about a setting, and the names by which the sources know it.
 //!
 //! Promises: the key in the file determines the names of the environment variable and the flag.
 
 use std::fmt;
 use std::path::PathBuf;
 
+use toml::Value;
+
+use super::rule::{Syntax, shown};
+use super::table::ALL;
+
 /// The prefix of the environment variables of all settings.
 pub(crate) const PREFIX: &str = "TURNSTILE_";
 
-/// A setting of `turnstile node`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Key {
-    /// The public address.
-    Listen,
-    /// The directory of the log.
-    Data,
-    /// Whether the log is kept in memory.
-    Memory,
-    /// The node to which the directory must belong.
-    ExpectedNode,
-    /// The address on which the node listens for its peers.
-    PeerListen,
-    /// The address at which the peers reach the node, if it differs.
-    PeerAdvertise,
-    /// The addresses or names of the nodes of the cluster.
-    Peers,
-    /// The DNS server for these names.
-    Nameserver,
-    /// How many nodes found the cluster.
-    Expect,
-    /// Whether a cluster that has lost its majority is replaced without an operator.
-    Heal,
-    /// The longest time for which a new cluster or node grants nothing on a connection.
-    ColdStartHold,
-    /// Whether an operator may disconnect the node from others.
-    EnableFaultInjection,
-    /// The number of threads that serve.
-    Threads,
-    /// How many actors share the connections.
-    Shards,
-    /// The maximum number of waiting requests per connection.
-    MaxWaitersPerConnection,
-    /// The maximum number of connections in use.
-    MaxKeys,
-    /// The maximum number of waiting requests and permits in use.
-    MaxInFlight,
-    /// How long a client that shares a limit may be silent.
-    ClientTimeout,
-    /// Whether limits that differ from those in force are rejected.
-    StrictLimits,
-    /// The hosts to which the gateway may forward although they are not public.
-    GatewayAllowHosts,
-    /// The memory for the bodies of waiting requests.
-    GatewayBufferBytes,
-    /// How long forwarded calls may take to end at shutdown.
-    GatewayDrain,
-    /// The public URL of the gateway.
-    GatewayUrl,
-    /// The certificate of the node.
-    TlsCert,
-    /// The private key of the certificate.
-    TlsKeyFile,
-    /// The CAs of the other nodes and of clients.
-    TlsCa,
-    /// The name in the certificates of all nodes.
-    TlsPeerName,
-    /// The callers and their roles.
-    AccessFile,
-    /// The web pages and host names that may call the node.
-    AllowOrigins,
-    /// Whether other machines may reach the node without TLS and roles.
-    Insecure,
-    /// The log filter.
-    Log,
-    /// The log format.
-    LogFormat,
+/// A setting whose values are parsed to `T`.
+pub(super) struct Setting<T> {
+    pub(super) key: Key,
+    pub(super) read: fn(&Value) -> Option<T>,
 }
 
-/// The type of a setting's value in the file.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum ValueKind {
-    /// A string or a list of strings.
-    Text,
-    Number,
-    Switch,
-}
+/// A setting of any type.
+pub(crate) type Key = &'static Row;
 
-impl Key {
-    /// All settings in display order.
-    pub(crate) const ALL: [Self; 32] = [
-        Self::Listen,
-        Self::Data,
-        Self::Memory,
-        Self::ExpectedNode,
-        Self::PeerListen,
-        Self::PeerAdvertise,
-        Self::Peers,
-        Self::Nameserver,
-        Self::Expect,
-        Self::Heal,
-        Self::ColdStartHold,
-        Self::EnableFaultInjection,
-        Self::Threads,
-        Self::Shards,
-        Self::MaxWaitersPerConnection,
-        Self::MaxKeys,
-        Self::MaxInFlight,
-        Self::ClientTimeout,
-        Self::StrictLimits,
-        Self::GatewayAllowHosts,
-        Self::GatewayBufferBytes,
-        Self::GatewayDrain,
-        Self::GatewayUrl,
-        Self::TlsCert,
-        Self::TlsKeyFile,
-        Self::TlsCa,
-        Self::TlsPeerName,
-        Self::AccessFile,
-        Self::AllowOrigins,
-        Self::Insecure,
-        Self::Log,
-        Self::LogFormat,
-    ];
-
+/// The description of a setting. Texts that do not apply to it are empty.
+#[derive(Debug)]
+#[cfg_attr(not(test), expect(dead_code, reason = "only the generated files have some texts"))]
+pub(crate) struct Row {
     /// The key in the file.
-    pub(crate) const fn name(self) -> &'static str {
-        match self {
-            Self::Listen => "listen",
-            Self::Data => "data",
-            Self::Memory => "memory",
-            Self::ExpectedNode => "expected_node",
-            Self::PeerListen => "peer_listen",
-            Self::PeerAdvertise => "peer_advertise",
-            Self::Peers => "peers",
-            Self::Nameserver => "nameserver",
-            Self::Expect => "expect",
-            Self::Heal => "heal",
-            Self::ColdStartHold => "cold_start_hold",
-            Self::EnableFaultInjection => "enable_fault_injection",
-            Self::Threads => "threads",
-            Self::Shards => "shards",
-            Self::MaxWaitersPerConnection => "max_waiters_per_connection",
-            Self::MaxKeys => "max_keys",
-            Self::MaxInFlight => "max_in_flight",
-            Self::ClientTimeout => "client_timeout",
-            Self::StrictLimits => "strict_limits",
-            Self::GatewayAllowHosts => "gateway_allow_hosts",
-            Self::GatewayBufferBytes => "gateway_buffer_bytes",
-            Self::GatewayDrain => "gateway_drain",
-            Self::GatewayUrl => "gateway_url",
-            Self::TlsCert => "tls_cert",
-            Self::TlsKeyFile => "tls_key",
-            Self::TlsCa => "tls_ca",
-            Self::TlsPeerName => "tls_peer_name",
-            Self::AccessFile => "access_file",
-            Self::AllowOrigins => "allow_origins",
-            Self::Insecure => "insecure",
-            Self::Log => "log",
-            Self::LogFormat => "log_format",
+    pub(crate) name: &'static str,
+    /// Deprecated keys, which keep working in all sources.
+    pub(super) former_names: &'static [&'static str],
+    pub(super) help: &'static str,
+    pub(super) default: fn() -> Option<Value>,
+    /// The default in words, if it is no value, or depends on the machine or on other settings.
+    pub(super) default_text: &'static str,
+    /// When a setting without a default must be set.
+    pub(super) required: &'static str,
+    /// A value in TOML, for the settings that deploy/turnstile.toml shows.
+    pub(super) example: &'static str,
+    pub(super) heading: &'static str,
+    pub(super) details: &'static str,
+    pub(super) syntax: Syntax,
+    /// What a value must be.
+    pub(super) rule: &'static str,
+}
+
+impl Row {
+    pub(super) const BLANK: Self = Self {
+        name: "",
+        former_names: &[],
+        help: "",
+        default: || None,
+        default_text: "",
+        required: "",
+        example: "",
+        heading: "",
+        details: "",
+        syntax: Syntax::Switch,
+        rule: "",
+    };
+
+    /// The default as the help and the reference state it, which is the same on all machines.
+    pub(super) fn shown_default(&self) -> Option<String> {
+        match self.default_text {
+            "" => (self.default)().map(|value| shown(&value).trim_matches('"').to_owned()),
+            text => Some(text.to_owned()),
         }
     }
+}
 
-    /// The environment variable.
-    pub(crate) fn variable(self) -> String {
-        variable(self.name())
+impl PartialEq for Row {
+    fn eq(&self, other: &Self) -> bool {
+        self.name == other.name
     }
+}
 
-    pub(crate) fn flag(self) -> String {
-        flag(self.name())
-    }
-
-    pub(super) const fn kind(self) -> ValueKind {
-        match self {
-            Self::Listen
-            | Self::Data
-            | Self::ExpectedNode
-            | Self::PeerListen
-            | Self::PeerAdvertise
-            | Self::Peers
-            | Self::Nameserver
-            | Self::ColdStartHold
-            | Self::ClientTimeout
-            | Self::GatewayAllowHosts
-            | Self::GatewayDrain
-            | Self::GatewayUrl
-            | Self::TlsCert
-            | Self::TlsKeyFile
-            | Self::TlsCa
-            | Self::TlsPeerName
-            | Self::AccessFile
-            | Self::AllowOrigins
-            | Self::Log
-            | Self::LogFormat => ValueKind::Text,
-            Self::Expect
-            | Self::Threads
-            | Self::Shards
-            | Self::MaxWaitersPerConnection
-            | Self::MaxKeys
-            | Self::MaxInFlight
-            | Self::GatewayBufferBytes => ValueKind::Number,
-            Self::Memory
-            | Self::Heal
-            | Self::EnableFaultInjection
-            | Self::StrictLimits
-            | Self::Insecure => ValueKind::Switch,
-        }
-    }
+/// All current and former keys of the file, each with its setting.
+pub(crate) fn names() -> impl Iterator<Item = (&'static str, Key)> {
+    ALL.iter().flat_map(|&key| key.former_names.iter().chain([&key.name]).map(move |it| (*it, key)))
 }
 
 /// The environment variable for a key of the file.
@@ -213,7 +85,7 @@ pub(super) fn variable(name: &str) -> String {
     format!("{PREFIX}{}", name.to_ascii_uppercase())
 }
 
-fn flag(name: &str) -> String {
+pub(super) fn flag(name: &str) -> String {
     format!("--{}", name.replace('_', "-"))
 }
 
@@ -228,7 +100,7 @@ pub(crate) enum Origin {
 
 /// Where a setting has its value from: the default, a key of the file, an environment variable, or
 /// a flag. Errors name it so that the user finds it.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone)]
 pub(crate) struct SettingSource {
     pub(crate) key: Key,
     pub(crate) origin: Origin,
@@ -244,7 +116,7 @@ impl SettingSource {
 
     /// The current name of the setting, as this source would have it.
     pub(super) fn current_spelling(&self) -> String {
-        self.spell(self.key.name())
+        self.spell(self.key.name)
     }
 
     fn spell(&self, name: &str) -> String {

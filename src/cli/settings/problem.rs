@@ -4,7 +4,8 @@ use std::io;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
-use super::key::{Key, SettingSource};
+use super::key::{Key, SettingSource, flag};
+use super::table::{EXPECT, PEER_LISTEN, PEERS};
 use crate::config::CannotHeal;
 use crate::discovery::{InvalidPeerSource, PeerSource};
 use crate::security::SecurityError;
@@ -39,8 +40,8 @@ pub(crate) enum SettingsProblem {
     File(#[from] SecurityError),
     #[error("{name} is {value}; it must be UTF-8")]
     NotUtf8 { name: String, value: String },
-    #[error("{setting} is {value}; it must be {rule}")]
-    Value { setting: SettingSource, value: String, rule: &'static str },
+    #[error("{setting} is {value}; it must be {}", setting.key.rule)]
+    Value { setting: SettingSource, value: String },
     #[error(
         "{data} and {memory} are both set; the log is either in a directory or in memory, so \
          remove one of them"
@@ -59,7 +60,7 @@ pub(crate) enum SettingsProblem {
     PeerTwice { setting: SettingSource, entry: String, count: usize },
     #[error(
         "{peers} is set, but the other nodes cannot reach this one; set {} ADDRESS:PORT",
-        Key::PeerListen.flag()
+        flag(PEER_LISTEN.key.name)
     )]
     NoPeerListen { peers: SettingSource },
     #[error(
@@ -70,7 +71,7 @@ pub(crate) enum SettingsProblem {
     #[error(
         "{setting} is set, but there are no peers; set {} HOST:PORT,…, or remove it if the node \
          runs alone",
-        Key::Peers.flag()
+        flag(PEERS.key.name)
     )]
     NoPeers { setting: SettingSource },
     #[error(
@@ -101,19 +102,19 @@ pub(crate) enum SettingsProblem {
     #[error(
         "{peers} has {name}, which may resolve to any number of nodes; set {} COUNT to more than \
          half of the nodes that may start together",
-        Key::Expect.flag()
+        flag(EXPECT.key.name)
     )]
     ExpectUnstated { peers: SettingSource, name: PeerSource },
     /// It is unclear whether the list includes this node.
     #[error(
         "{peer_listen} ({address}) does not show whether {peers} includes this node; set {} COUNT \
          to the number of all nodes",
-        Key::Expect.flag()
+        flag(EXPECT.key.name)
     )]
     ExpectUnknown { peer_listen: SettingSource, address: SocketAddr, peers: SettingSource },
     #[error("{heal} is true, but {reason}")]
     CannotHeal { heal: SettingSource, reason: CannotHeal },
-    #[error("{set} is set, but {} is not: set both", missing.flag())]
+    #[error("{set} is set, but {} is not: set both", flag(missing.name))]
     Incomplete { set: SettingSource, missing: Key },
     #[error(
         "{setting} is {address}, which other machines can reach: set {needed}, or --insecure if \

@@ -6,11 +6,11 @@ use std::num::{NonZeroU16, NonZeroUsize};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use figment::value::Value;
+use toml::Value;
 use tracing_subscriber::filter::{LevelFilter, Targets};
 
 use super::LogFormat;
-use crate::api::AllowedOrigins;
+use crate::api::{AllowedOrigins, FaultInjection};
 use crate::discovery::host_and_port;
 use crate::engine::grant::NodeId;
 use crate::gateway::{normalize_host, parse_url};
@@ -18,26 +18,62 @@ use crate::spelling::{duration, list, path, size, socket_address, split_scheme, 
 
 /// What a value must be, as text and as a function.
 pub(super) struct ValueRule<T> {
+    pub(super) syntax: Syntax,
     pub(super) text: &'static str,
     pub(super) read: fn(&Value) -> Option<T>,
 }
 
+/// How a flag or a variable has a value, with the name of that value in the help.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Syntax {
+    Text(&'static str),
+    /// Text for a quantity with a lower bound.
+    Bounded(&'static str),
+    /// Text with commas, which may be empty.
+    List(&'static str),
+    Number(&'static str),
+    Switch,
+}
+
+impl Syntax {
+    pub(super) const fn placeholder(self) -> &'static str {
+        match self {
+            Self::Text(name) | Self::Bounded(name) | Self::List(name) | Self::Number(name) => name,
+            Self::Switch => "true|false",
+        }
+    }
+
+    /// The value that a file would have. Other text stays text, so that the error can show it.
+    pub(super) fn value_of(self, text: &str) -> Value {
+        let typed = match self {
+            Self::Text(_) | Self::Bounded(_) | Self::List(_) => None,
+            Self::Number(_) => text.parse().map(Value::Integer).ok(),
+            Self::Switch => switch(text).map(Value::Boolean),
+        };
+        typed.unwrap_or_else(|| text.into())
+    }
+}
+
 pub(super) const ADDRESS: ValueRule<SocketAddr> = ValueRule {
+    syntax: Syntax::Text("ADDRESS:PORT"),
     text: "an IP address and a port, such as 127.0.0.1:7878 or [::1]:7878",
     read: |value| socket_address(value.as_str()?),
 };
 
 pub(super) const DIRECTORY: ValueRule<PathBuf> = ValueRule {
+    syntax: Syntax::Text("DIRECTORY"),
     text: "the path of a directory, such as /var/lib/turnstile or ~/turnstile, without variables",
     read: |value| path(value.as_str()?).ok(),
 };
 
 pub(super) const FILE: ValueRule<PathBuf> = ValueRule {
+    syntax: Syntax::Text("FILE"),
     text: "the path of a file, such as /etc/turnstile/x or ~/x, without variables",
     read: DIRECTORY.read,
 };
 
 pub(super) const DNS_NAME: ValueRule<String> = ValueRule {
+    syntax: Syntax::Text("NAME"),
     text: "a DNS name, such as turnstile.example.com",
     read: |value| {
         let is_name_byte = |byte: u8| byte.is_ascii_alphanumeric() || b"-.".contains(&byte);
@@ -47,18 +83,29 @@ pub(super) const DNS_NAME: ValueRule<String> = ValueRule {
 };
 
 pub(super) const SWITCH: ValueRule<bool> = ValueRule {
+    syntax: Syntax::Switch,
     text: "true or false",
-    read: |value| value.to_bool().or_else(|| switch(&text(value)?)),
+    read: |value| value.as_bool().or_else(|| switch(&text(value)?)),
+};
+
+pub(super) const FAULT_INJECTION: ValueRule<FaultInjection> = ValueRule {
+    syntax: SWITCH.syntax,
+    text: SWITCH.text,
+    read: |value| {
+        Some(if (SWITCH.read)(value)? { FaultInjection::Enabled } else { FaultInjection::Disabled })
+    },
 };
 
 /// The port must not be 0, because the peers could not know the chosen port.
 pub(super) const PEER_ADDRESS: ValueRule<SocketAddr> = ValueRule {
+    syntax: Syntax::Text("ADDRESS:PORT"),
     text: "an IP address and a port from 1, such as 10.0.0.1:7978 or [::1]:7978",
     read: |value| (ADDRESS.read)(value).filter(|address| address.port() != 0),
 };
 
 /// The host may be a name that only the peers can resolve.
 pub(super) const ADVERTISED_ADDRESS: ValueRule<String> = ValueRule {
+    syntax: Syntax::Text("HOST:PORT"),
     text: "a host and a port from 1, such as 203.0.113.7:7978 or node-1.example:7978",
     read: |value| {
         Some(plain_address(value.as_str()?).to_owned()).filter(|it| host_and_port(it).is_some())
@@ -66,12 +113,14 @@ pub(super) const ADVERTISED_ADDRESS: ValueRule<String> = ValueRule {
 };
 
 pub(super) const NAME_SERVER: ValueRule<SocketAddr> = ValueRule {
+    syntax: Syntax::Text("ADDRESS:PORT"),
     text: "an IP address and a port from 1, such as 127.0.0.1:8600 or [::1]:53",
     read: PEER_ADDRESS.read,
 };
 
 /// The entries of a list, or of a string with commas. Each entry is parsed later.
 pub(super) const PEERS: ValueRule<Vec<String>> = ValueRule {
+    syntax: Syntax::Text("PEER,…"),
     text: "at least one address or name, such as [\"10.0.0.1:7978\", \"10.0.0.2:7978\"], or a \
            string with commas",
     read: |value| {
@@ -81,32 +130,38 @@ pub(super) const PEERS: ValueRule<Vec<String>> = ValueRule {
 };
 
 pub(super) const NODE: ValueRule<NodeId> = ValueRule {
+    syntax: Syntax::Text("NODE"),
     text: "a node id of 16 hexadecimal digits, in quotes if it is in a file",
     read: |value| NodeId::from_digits(value.as_str()?),
 };
 
 pub(super) const THREADS: ValueRule<NonZeroUsize> = ValueRule {
+    syntax: Syntax::Number("COUNT"),
     text: "a whole number from 1 to 1024",
     read: |value| (COUNT.read)(value).filter(|threads| threads.get() <= 1024),
 };
 
 pub(super) const SHARDS: ValueRule<NonZeroU16> = ValueRule {
+    syntax: Syntax::Number("COUNT"),
     text: "a whole number from 1 to 65535",
     read: |value| NonZeroU16::new(whole(value)?.try_into().ok()?),
 };
 
 pub(super) const COUNT: ValueRule<NonZeroUsize> = ValueRule {
+    syntax: Syntax::Number("COUNT"),
     text: "a whole number from 1",
     read: |value| NonZeroUsize::new(whole(value)?.try_into().ok()?),
 };
 
 pub(super) const SPAN: ValueRule<Duration> = ValueRule {
+    syntax: Syntax::Text("SPAN"),
     text: "a number of seconds or a duration with units (ms, s, m, h or d), such as \"60s\" or \"1h30m\"",
     read: |value| duration(&text(value)?).ok(),
 };
 
 /// Clients send a heartbeat in a third of this time.
 pub(super) const CLIENT_TIMEOUT: ValueRule<Duration> = ValueRule {
+    syntax: Syntax::Bounded("TIME"),
     text: "a duration from \"1s\" to \"1h\"",
     read: |value| {
         let range = Duration::from_secs(1)..=Duration::from_secs(3600);
@@ -116,6 +171,7 @@ pub(super) const CLIENT_TIMEOUT: ValueRule<Duration> = ValueRule {
 
 /// Host names in lower case, and IP addresses.
 pub(super) const HOSTS: ValueRule<Vec<String>> = ValueRule {
+    syntax: Syntax::List("HOST,…"),
     text: "host names and IP addresses without ports, such as [\"localhost\", \"10.0.0.5\"], or a \
            string with commas",
     read: |value| {
@@ -130,27 +186,32 @@ pub(super) const HOSTS: ValueRule<Vec<String>> = ValueRule {
 };
 
 pub(super) const SIZE: ValueRule<u64> = ValueRule {
+    syntax: Syntax::Number("BYTES"),
     text: "a whole number of bytes from 1, such as 1048576 or \"512MiB\"",
     read: |value| size(&text(value)?).filter(|bytes| *bytes > 0),
 };
 
 pub(super) const ORIGINS: ValueRule<AllowedOrigins> = ValueRule {
+    syntax: Syntax::List("ORIGIN,…"),
     text: "origins or host names, such as [\"https://admin.example.com\", \"turnstile.internal\"], or \
            a string with commas",
     read: |value| AllowedOrigins::parse(entries(value)?).ok(),
 };
 
 pub(super) const URL: ValueRule<String> = ValueRule {
+    syntax: Syntax::Text("URL"),
     text: "an http or https URL without query, such as https://turnstile.example.com",
     read: |value| parse_url(value.as_str()?).ok(),
 };
 
 pub(super) const FILTER: ValueRule<Targets> = ValueRule {
+    syntax: Syntax::Text("FILTER"),
     text: "off, error, warn, info, debug or trace, or a list such as \"info,openraft=debug\"",
     read: |value| filter(value.as_str()?),
 };
 
 pub(super) const FORMAT: ValueRule<LogFormat> = ValueRule {
+    syntax: Syntax::Text("text|json"),
     text: "text or json",
     read: |value| match value.as_str()?.trim().to_ascii_lowercase().as_str() {
         "text" => Some(LogFormat::Text),
@@ -166,13 +227,14 @@ fn whole(value: &Value) -> Option<u128> {
 
 /// The text of a string or a number.
 fn text(value: &Value) -> Option<String> {
-    value.as_str().map(str::to_owned).or_else(|| value.to_num().map(|_| shown(value)))
+    let is_number = value.is_integer() || value.is_float();
+    value.as_str().map(str::to_owned).or_else(|| is_number.then(|| shown(value)))
 }
 
 /// The entries of a list, or of a string with commas.
 fn entries(value: &Value) -> Option<Vec<&str>> {
-    let texts = value.as_array().unwrap_or(std::slice::from_ref(value)).iter().map(Value::as_str);
-    Some(texts.collect::<Option<Vec<_>>>()?.into_iter().flat_map(list).collect())
+    let texts = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice).iter();
+    Some(texts.map(Value::as_str).collect::<Option<Vec<_>>>()?.into_iter().flat_map(list).collect())
 }
 
 /// An address without `http://`. Whether nodes use TLS does not depend on their addresses.
@@ -212,18 +274,12 @@ fn level(name: &str) -> Option<LevelFilter> {
 /// Formats a value for an error.
 pub(super) fn shown(value: &Value) -> String {
     match value {
-        Value::String(_, text) => format!("{text:?}"),
-        Value::Bool(_, value) => value.to_string(),
-        Value::Num(_, number) => match (number.to_u128(), number.to_i128(), number.to_f64()) {
-            (Some(number), _, _) => number.to_string(),
-            (None, Some(number), _) => number.to_string(),
-            (None, None, number) => {
-                number.map_or_else(|| "a number".to_owned(), |number| number.to_string())
-            }
-        },
-        Value::Char(_, letter) => format!("{:?}", letter.to_string()),
-        Value::Empty(..) => "empty".to_owned(),
-        Value::Dict(..) => "a table".to_owned(),
-        Value::Array(..) => "a list".to_owned(),
+        Value::String(text) => format!("{text:?}"),
+        Value::Boolean(value) => value.to_string(),
+        Value::Integer(number) => number.to_string(),
+        Value::Float(number) => number.to_string(),
+        // `config show` prints a date as a table, too.
+        Value::Table(_) | Value::Datetime(_) => "a table".to_owned(),
+        Value::Array(_) => "a list".to_owned(),
     }
 }

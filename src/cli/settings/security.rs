@@ -5,7 +5,11 @@
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
-use super::{Key, Reader, SettingsProblem, rule};
+use super::table::{
+    ACCESS_FILE, ALLOW_ORIGINS, INSECURE, LISTEN, PEER_LISTEN, PEERS, TLS_CA, TLS_CERT, TLS_KEY,
+    TLS_PEER_NAME,
+};
+use super::{Reader, SettingsProblem};
 use crate::api::AllowedOrigins;
 use crate::config::ClusterConfig;
 use crate::security::{PeerTls, TlsFiles};
@@ -29,17 +33,16 @@ impl Reader {
         cluster: Option<&mut ClusterConfig>,
     ) -> Option<Security> {
         let [cert, key, ca, access_file] =
-            [Key::TlsCert, Key::TlsKeyFile, Key::TlsCa, Key::AccessFile]
-                .map(|key| self.read(key, &rule::FILE));
-        let peer_name = self.read(Key::TlsPeerName, &rule::DNS_NAME);
-        let origins = self.read(Key::AllowOrigins, &rule::ORIGINS).unwrap_or_default();
-        let is_insecure = self.read(Key::Insecure, &rule::SWITCH)?;
+            [TLS_CERT, TLS_KEY, TLS_CA, ACCESS_FILE].map(|file| self.read(file));
+        let peer_name = self.read(TLS_PEER_NAME);
+        let origins = self.read(ALLOW_ORIGINS).unwrap_or_default();
+        let is_insecure = self.read(INSECURE)?;
         let needs = [
-            (Key::TlsCert, cert.is_some(), Key::TlsKeyFile, key.is_some()),
-            (Key::TlsKeyFile, key.is_some(), Key::TlsCert, cert.is_some()),
-            (Key::TlsCa, ca.is_some(), Key::TlsCert, cert.is_some()),
-            (Key::TlsCert, cert.is_some() && cluster.is_some(), Key::TlsCa, ca.is_some()),
-            (Key::TlsPeerName, peer_name.is_some(), Key::Peers, cluster.is_some()),
+            (TLS_CERT.key, cert.is_some(), TLS_KEY.key, key.is_some()),
+            (TLS_KEY.key, key.is_some(), TLS_CERT.key, cert.is_some()),
+            (TLS_CA.key, ca.is_some(), TLS_CERT.key, cert.is_some()),
+            (TLS_CERT.key, cert.is_some() && cluster.is_some(), TLS_CA.key, ca.is_some()),
+            (TLS_PEER_NAME.key, peer_name.is_some(), PEERS.key, cluster.is_some()),
         ];
         for (set, is_set, missing, has_other) in needs {
             if is_set && !has_other {
@@ -51,13 +54,13 @@ impl Reader {
         let mut exposed = Vec::new();
         if let Some(listen) = listen.filter(|_| tls.is_none() || access_file.is_none()) {
             let needed = "--tls-cert, --tls-key and --access-file";
-            exposed.push((Key::Listen, listen, needed));
+            exposed.push((LISTEN.key, listen, needed));
         }
         if let Some(cluster) = cluster {
             cluster.tls = tls.clone().map(|files| PeerTls { files, name: peer_name });
             if tls.is_none() {
                 exposed.push((
-                    Key::PeerListen,
+                    PEER_LISTEN.key,
                     cluster.listen,
                     "--tls-cert, --tls-key and --tls-ca",
                 ));

@@ -1,4 +1,4 @@
-//! The settings of the gateway, and the upstreams in the settings file.
+//! The upstreams in the settings file.
 //!
 //! ```toml
 //! [upstreams.openai]
@@ -7,30 +7,10 @@
 //! ```
 
 use super::declared::{UPSTREAMS, deserialize};
-use super::{Key, Reader, rule};
 use crate::cli::upstreams::UpstreamFields;
 use crate::engine::ledger::Setting;
 use crate::gateway::{GatewayConfig, encode_upstream};
 use crate::wire::fields::BadField;
-
-impl Reader {
-    /// The settings of the gateway. `None` if there are problems.
-    pub(super) fn gateway(&mut self) -> Option<GatewayConfig> {
-        let allows_hosts = self.value(Key::GatewayAllowHosts).is_some();
-        let allow_hosts = self.read(Key::GatewayAllowHosts, &rule::HOSTS);
-        let buffer_bytes = self.read(Key::GatewayBufferBytes, &rule::SIZE);
-        let drain = self.read(Key::GatewayDrain, &rule::SPAN);
-        let is_public = self.value(Key::GatewayUrl).is_some();
-        let url = self.read(Key::GatewayUrl, &rule::URL);
-        let url = if is_public { Some(url?) } else { None };
-        Some(GatewayConfig {
-            allow_hosts: if allows_hosts { allow_hosts? } else { Vec::new() },
-            buffer_bytes: buffer_bytes?,
-            drain: drain?,
-            url,
-        })
-    }
-}
 
 /// Parses the table of one upstream.
 pub(super) fn parse(

@@ -1,0 +1,332 @@
+//! The table of settings. A row is all that a setting needs: its flag, variable, key, help, checks
+//! and entry in the reference follow from it.
+//!
+//! A row has the form `NAME: Type = RULE destination { fields of Row }`, and its comment continues
+//! the help in the reference. The destination is one of these:
+//!
+//! - `=> node.field` or `=> gateway.field` sets a field of the library's configuration.
+//! - `as field` adds a field to [`ProcessSettings`]. The setting must have a default.
+//! - Nothing, for a setting that depends on others. The module for its topic reads it.
+//!
+//! `config show` prints the rows in this order. Run `make generate` after a change.
+
+use std::net::SocketAddr;
+use std::num::{NonZeroU16, NonZeroUsize};
+use std::path::PathBuf;
+use std::time::Duration;
+
+use tracing_subscriber::filter::Targets;
+
+use super::key::{Key, Row, Setting};
+use super::{LibraryConfig, LogFormat, Reader, rule};
+use crate::api::{AllowedOrigins, FaultInjection};
+use crate::cli::admin::DEFAULT_NODE;
+use crate::config::{DEFAULT_COLD_START_HOLD, NodeConfig};
+use crate::engine::grant::NodeId;
+use crate::gateway::GatewayConfig;
+
+/// The heading of the flags that only tests and other programs need.
+pub(crate) const TESTING: &str = "Testing";
+pub(super) const GATEWAY: &str = "Gateway";
+
+/// Defines a constant for each row, and all that lists the rows.
+macro_rules! settings {
+    ($($heading:expr => {$(
+        $(#[doc = $details:literal])*
+        $id:ident: $type:ty = $rule:ident $(=> $($place:ident).+)? $(as $own:ident)? {
+            $($field:ident: $value:expr,)+
+        }
+    )+})+) => {
+        $($(
+            $(#[doc = $details])*
+            pub(super) const $id: Setting<$type> = Setting {
+                key: &Row {
+                    heading: $heading,
+                    syntax: rule::$rule.syntax,
+                    rule: rule::$rule.text,
+                    details: concat!($($details, "\n"),*),
+                    $($field: $value,)+
+                    ..Row::BLANK
+                },
+                read: rule::$rule.read,
+            };
+        )+)+
+
+        pub(crate) const ALL: &[Key] = &[$($($id.key,)+)+];
+
+        /// The settings that the program uses itself, rather than the library.
+        #[derive(Debug, Clone)]
+        pub(crate) struct ProcessSettings {
+            $($($(pub(crate) $own: $type,)?)+)+
+        }
+
+        /// Reads all settings that have a destination. `None` if one of them is invalid.
+        pub(super) fn read(from: &mut Reader, into: &mut LibraryConfig) -> Option<ProcessSettings> {
+            let before = from.problems.len();
+            $($(
+                $(if let Some(value) = from.read($id) {
+                    into.$($place).+ = value.into();
+                })?
+                $(let $own = from.read($id);)?
+            )+)+
+            let process = ProcessSettings { $($($($own: $own?,)?)+)+ };
+            (from.problems.len() == before).then_some(process)
+        }
+    };
+}
+
+settings! {
+    "Public address" => {
+        /// This port serves gRPC, HTTP, health checks and metrics. By default only this machine can
+        /// reach it. If others can, the node requires TLS and an access file, or `insecure`.
+        LISTEN: SocketAddr = ADDRESS {
+            name: "listen",
+            help: "Public IP address and port",
+            default: || value(DEFAULT_NODE),
+            example: r#""127.0.0.1:7878""#,
+        }
+    }
+    "Storage" => {
+        /// The directory belongs to one node permanently, and must be on a disk that outlives the
+        /// process. It has no default, because a log in an unexpected place is easily lost.
+        DATA: PathBuf = DIRECTORY {
+            name: "data",
+            help: "Directory of the log; created if it is missing",
+            required: "set this or --memory",
+            example: r#""/var/lib/turnstile""#,
+        }
+        /// If both this and `data` are set, the one from the stronger source applies. Setting both
+        /// in the same source is an error.
+        MEMORY: bool = SWITCH {
+            name: "memory",
+            help: "Keep the log in memory, so that a restart forgets all charges",
+            default: || value(false),
+            example: "true",
+        }
+        /// The node refuses to start if its directory is empty or belongs to another node.
+        EXPECTED_NODE: NodeId = NODE {
+            name: "expected_node",
+            help: "Id of the node to which the directory must belong, to detect a lost volume",
+            default_text: "any",
+            example: r#""0123456789abcdef""#,
+        }
+    }
+    "Cluster" => {
+        /// If other machines can reach this address, the node requires TLS or `insecure`.
+        PEER_LISTEN: SocketAddr = PEER_ADDRESS {
+            name: "peer_listen",
+            help: "IP address and port for the other nodes",
+            required: "required with --peers",
+            example: r#""10.0.0.1:7978""#,
+        }
+        /// Set it if the port is mapped to another one, or if the node is reached by a name.
+        PEER_ADVERTISE: String = ADVERTISED_ADDRESS {
+            name: "peer_advertise",
+            help: "Address at which the other nodes reach this one",
+            default_text: "--peer-listen",
+            example: r#""203.0.113.7:7978""#,
+        }
+        /// All nodes can have the same list, because each recognises its own address in it.
+        /// `dns:NAME:PORT` stands for all addresses of a name, such as a headless service of
+        /// Kubernetes. `srv:NAME` stands for the SRV records of a name, such as a Consul service.
+        PEERS: Vec<String> = PEERS {
+            name: "peers",
+            help: "Nodes of the cluster, as HOST:PORT, dns:NAME:PORT or srv:NAME, separated by \
+                   commas",
+            default_text: "none, the node runs alone",
+            example: r#"["10.0.0.1:7978", "10.0.0.2:7978", "10.0.0.3:7978"]"#,
+        }
+        NAMESERVER: SocketAddr = NAME_SERVER {
+            name: "nameserver",
+            help: "DNS server for the names in --peers",
+            default_text: "those of the system",
+            example: r#""127.0.0.1:8600""#,
+        }
+        /// This many nodes without a log must see each other before they found a cluster. With half
+        /// of the nodes or fewer, two clusters could form. It is also required if the node cannot
+        /// tell whether `peers` includes it, such as when it listens on 0.0.0.0.
+        EXPECT: NonZeroUsize = COUNT {
+            name: "expect",
+            help: "Number of new nodes that found a cluster, more than half of all",
+            default_text: "all in --peers; required with dns: or srv:",
+            example: "3",
+        }
+        /// Healing needs no operator. The records decide which nodes exist, so all peers must be
+        /// names. A node with `expected_node` does not heal, because it would get a new id.
+        HEAL: bool = SWITCH {
+            name: "heal",
+            help: "Replace a cluster that has lost its majority, by the DNS records of --peers",
+            default_text: "true if all peers are names",
+            example: "false",
+        }
+        /// Each connection is held back for its longest window, but no longer than this. Set it to
+        /// `"0s"` if no cluster came before this one.
+        COLD_START_HOLD: Duration = SPAN {
+            name: "cold_start_hold",
+            help: "Longest time for which a new cluster or node grants nothing on a connection, in \
+                   case another has just used its limit",
+            default: || span(DEFAULT_COLD_START_HOLD),
+            default_text: "60s, and none without --peers",
+            example: r#""60s""#,
+        }
+    }
+    TESTING => {
+        /// This is meant for tests. Leave it off in production.
+        ENABLE_FAULT_INJECTION: FaultInjection = FAULT_INJECTION as fault_injection {
+            name: "enable_fault_injection",
+            help: "Allow `turnstile fault partition` to disconnect this node from others",
+            default: || value(false),
+        }
+    }
+    "Capacity and limits" => {
+        /// The default leaves one core for the log, for snapshots, and for the programs beside the
+        /// node. A busy gateway that has its cores to itself needs a thread for each of them.
+        THREADS: NonZeroUsize = THREADS as threads {
+            name: "threads",
+            help: "Number of threads that serve",
+            default: || value((cores() - 1).clamp(1, 16)),
+            default_text: "one less than the cores, from 1 to 16",
+        }
+        /// Each connection that this node owns belongs to one of these actors.
+        SHARDS: NonZeroU16 = SHARDS => node.shards {
+            name: "shards",
+            help: "Number of actors that share the connections",
+            default: || value(NodeConfig::in_memory().shards),
+            default_text: "one per core, at most 8",
+        }
+        /// Further requests for that connection are refused, with an error that names this bound.
+        MAX_WAITERS_PER_CONNECTION: NonZeroUsize = COUNT => node.max_waiters_per_connection {
+            name: "max_waiters_per_connection",
+            help: "Maximum number of waiting requests per connection",
+            default: || value(NodeConfig::in_memory().max_waiters_per_connection),
+        }
+        /// It bounds the connections with waiting requests on this node, and the connections with
+        /// charges in the whole cluster. Larger connections count as more than one. Requests for
+        /// further connections are refused.
+        MAX_KEYS: NonZeroUsize = COUNT => node.max_keys {
+            name: "max_keys",
+            former_names: &["max_connections"],
+            help: "Maximum number of connections in use, at most 4 KB each on average",
+            default: || value(NodeConfig::in_memory().max_keys),
+        }
+        /// The node refuses further requests, with an error that names this bound.
+        MAX_IN_FLIGHT: NonZeroUsize = COUNT => node.max_in_flight {
+            name: "max_in_flight",
+            help: "Maximum number of waiting requests and permits in use, on all connections",
+            default: || value(NodeConfig::in_memory().max_in_flight),
+        }
+        /// It applies to allocations, whose clients send a heartbeat in a third of this time.
+        CLIENT_TIMEOUT: Duration = CLIENT_TIMEOUT => node.client_timeout {
+            name: "client_timeout",
+            help: "How long a client that shares a limit may be silent before others get its part",
+            default: || span(NodeConfig::in_memory().client_timeout),
+        }
+        /// It has no effect on connections whose limits an operator has set.
+        STRICT_LIMITS: bool = SWITCH => node.strict_limits {
+            name: "strict_limits",
+            help: "Reject requests whose limits differ from those in force, instead of applying \
+                   the strictest",
+            default: || value(NodeConfig::in_memory().strict_limits),
+        }
+    }
+    GATEWAY => {
+        GATEWAY_ALLOW_HOSTS: Vec<String> = HOSTS => gateway.allow_hosts {
+            name: "gateway_allow_hosts",
+            help: "Hosts to which the gateway may forward although they are not public or use \
+                   plain http",
+            default_text: "none",
+            example: r#"["localhost", "10.0.0.5"]"#,
+        }
+        GATEWAY_BUFFER_BYTES: u64 = SIZE => gateway.buffer_bytes {
+            name: "gateway_buffer_bytes",
+            help: "Memory for the bodies of waiting requests",
+            default: || value(GatewayConfig::default().buffer_bytes),
+        }
+        GATEWAY_DRAIN: Duration = SPAN => gateway.drain {
+            name: "gateway_drain",
+            help: "Time for forwarded calls to end when the node shuts down",
+            default: || span(GatewayConfig::default().drain),
+        }
+        GATEWAY_URL: String = URL => gateway.url {
+            name: "gateway_url",
+            help: "Public URL of the gateway, for links in responses",
+            default_text: "the host that the client calls",
+            example: r#""https://turnstile.example.com""#,
+        }
+    }
+    "Security" => {
+        /// It requires `tls_key`, and in a cluster also `tls_ca`.
+        TLS_CERT: PathBuf = FILE {
+            name: "tls_cert",
+            help: "PEM file with the certificate of this node, for both ports",
+            default_text: "none, no TLS",
+            example: r#""/etc/turnstile/tls.crt""#,
+        }
+        TLS_KEY: PathBuf = FILE {
+            name: "tls_key",
+            help: "PEM file with the private key of the certificate",
+            example: r#""/etc/turnstile/tls.key""#,
+        }
+        TLS_CA: PathBuf = FILE {
+            name: "tls_ca",
+            help: "PEM file with the CA that issues the certificates of nodes and clients",
+            example: r#""/etc/turnstile/ca.crt""#,
+        }
+        /// Nodes recognise each other by this name, so it requires `peers`.
+        TLS_PEER_NAME: String = DNS_NAME {
+            name: "tls_peer_name",
+            help: "DNS name in the certificates of all nodes, and of no client",
+            default_text: "the first one in --tls-cert",
+            example: r#""turnstile.example.com""#,
+        }
+        /// The file lists the callers and their roles.
+        ACCESS_FILE: PathBuf = FILE {
+            name: "access_file",
+            help: "File with a ROLE:NAME:CREDENTIAL per line; see `turnstile token`",
+            default_text: "none, all callers may do everything",
+            example: r#""/etc/turnstile/access""#,
+        }
+        ALLOW_ORIGINS: AllowedOrigins = ORIGINS {
+            name: "allow_origins",
+            help: "Origins of web pages that may call this node, and host names besides localhost \
+                   under which it is called on loopback, separated by commas",
+            default_text: "none",
+            example: r#"["https://admin.example.com"]"#,
+        }
+        /// Set it only if all machines that can reach the node are trusted.
+        INSECURE: bool = SWITCH {
+            name: "insecure",
+            help: "Let other machines reach this node without TLS and roles",
+            default: || value(false),
+            example: "false",
+        }
+    }
+    "Logging" => {
+        /// The module `openraft` is silent unless the filter names it.
+        LOG: Targets = FILTER as log {
+            name: "log",
+            help: r#"Log level, also for single modules, such as "info,openraft=debug""#,
+            default: || value("info"),
+            example: r#""info""#,
+        }
+        /// Text is meant for people. JSON has one object per line, and is meant for programs.
+        LOG_FORMAT: LogFormat = FORMAT as log_format {
+            name: "log_format",
+            help: "Format of the log on standard error",
+            default: || value("text"),
+            example: r#""json""#,
+        }
+    }
+}
+
+fn value(default: impl serde::Serialize) -> Option<toml::Value> {
+    toml::Value::try_from(default).ok()
+}
+
+fn span(default: Duration) -> Option<toml::Value> {
+    value(format!("{default:?}"))
+}
+
+fn cores() -> usize {
+    std::thread::available_parallelism().map_or(1, NonZeroUsize::get)
+}
