@@ -12,8 +12,9 @@ use crate::engine::time::Timestamp;
 
 /// The right to make one request now.
 ///
-/// Dropping it ends the request. The slot stays used, because the request may have reached the
-/// platform. If nothing was sent, return the slot with [`Permit::give_back`].
+/// [`Permit::done`] ends the request, and so does dropping the permit. The slot stays used, because
+/// the request may have reached the platform. If nothing was sent, return the slot with
+/// [`Permit::give_back`].
 ///
 /// The slot counts against its limit from the start of the request, which [`Permit::start`]
 /// reports. Without a report, it counts from the drop of the permit or from the latest allowed
@@ -74,6 +75,12 @@ impl Permit {
         Self { grant, slot, clock }
     }
 
+    /// Ends the request after its call, as dropping the permit does. The slot stays used, whether
+    /// the call succeeded or not.
+    pub fn done(self) {
+        drop(self);
+    }
+
     /// Ends the request and returns its slot, so that the next request need not wait for the
     /// window.
     ///
@@ -93,7 +100,7 @@ impl Permit {
     /// permit.give_back();
     /// // This waits until the ledger has the slot back, not for an hour.
     /// let again = throttler.acquire(&hourly).await?;
-    /// # drop(again);
+    /// again.done();
     /// # node.shutdown().await;
     /// # Ok(())
     /// # }

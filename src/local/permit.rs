@@ -17,6 +17,9 @@ impl<'a> LocalPermit<'a> {
         Self { limiter, cost, charged_at }
     }
 
+    /// Ends the permit after its call, as dropping it does. Its cost stays charged.
+    pub const fn done(self) {}
+
     /// Returns the permit without using it. The limits are refunded as far as they still count the
     /// charge.
     pub fn give_back(self) {

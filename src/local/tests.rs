@@ -47,6 +47,13 @@ fn try_acquire_returns_the_minimum_wait_if_there_is_no_room() {
 }
 
 #[test]
+fn a_permit_that_is_done_stays_charged() {
+    let limiter = limiter(Algorithm::TokenBucket, 1, 3_600_000);
+    limiter.acquire(1).unwrap().done();
+    assert!(matches!(limiter.try_acquire(1), Err(LocalError::NotNow { .. })));
+}
+
+#[test]
 fn a_wait_that_times_out_leaves_the_queue_and_no_charge() {
     let limiter = limiter(Algorithm::TokenBucket, 2, 3_600_000);
     let held = limiter.acquire(2).unwrap();

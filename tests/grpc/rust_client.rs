@@ -108,6 +108,20 @@ async fn waiting_requests_move_to_another_server_and_keep_their_order() {
 }
 
 #[tokio::test]
+async fn a_permit_that_is_done_keeps_its_slot() {
+    let node = Node::start(NodeConfig::in_memory()).await.unwrap();
+    let front = Front::of(&node).await;
+    let remote = connect(&[front.address]).await;
+    for (name, throttler) in [("embedded", node.throttler()), ("remote", remote)] {
+        let single = hourly(name, 1);
+        soon(throttler.acquire(&single)).await.unwrap().done();
+        assert!(soon(throttler.request(&single).try_acquire()).await.unwrap().is_none(), "{name}");
+    }
+    front.stop().await;
+    soon(node.shutdown()).await;
+}
+
+#[tokio::test]
 async fn the_last_handle_of_a_session_returns_its_slot_when_a_node_answers_again() {
     let node = Node::start(NodeConfig::in_memory()).await.unwrap();
     let first = Front::of(&node).await;
