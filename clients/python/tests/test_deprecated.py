@@ -20,6 +20,7 @@ from turnstile import (
     Reconciled,
     TokenCount,
     Turnstile,
+    throttle,
 )
 from turnstile.testing import FakeTurnstile
 
@@ -43,6 +44,20 @@ def test_permits_have_their_former_attributes(
         with pytest.warns(DeprecationWarning, match="use owner_generation") as caught:
             assert permit.tenure == permit.owner_generation
         assert caught[0].filename == __file__
+
+
+def test_release_on_error_gives_the_slot_back() -> None:
+    with pytest.warns(DeprecationWarning, match="use give_back_on_error") as caught:
+        limit = throttle(rate=RateLimit(1, 60), client=FakeTurnstile(), release_on_error=True)
+    assert caught[0].filename == __file__
+
+    @limit
+    def divide(by: int) -> float:
+        return 1 / by
+
+    with pytest.raises(ZeroDivisionError):
+        divide(0)
+    assert [divide(1), divide(1)] == [1, None]
 
 
 def test_the_result_of_a_reconcile_has_its_former_name(

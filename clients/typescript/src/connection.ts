@@ -104,8 +104,9 @@ export interface TryOptions {
   outputTokens?: number | undefined;
   /**
    * Id of the request, such as the id of a workflow: 1 to 256 bytes of UTF-8. A retry with the same
-   * id is the same request. If the request already got its slot, the retry rejects with
-   * `AlreadyGrantedError` and is not charged. Default: a new UUID for each call.
+   * id is not charged again: if the request already got its slot, the retry rejects with
+   * `AlreadyGrantedError`. While the first call still waits in this process, the retry rejects with
+   * `RequestIdReusedError`. Default: a new UUID for each call.
    */
   requestId?: string | undefined;
 }

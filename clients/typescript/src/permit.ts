@@ -1,6 +1,6 @@
 /// <reference types="node" preserve="true" />
 import type { Usage } from "./connection.js";
-import type { PermitOrderAliases, ReconciledAliases } from "./deprecated.js";
+import type { PermitAliases, PermitOrderAliases, ReconciledAliases } from "./deprecated.js";
 
 /**
  * The position of a permit in the order of its connection. The numbers share one counter, so they
@@ -39,10 +39,10 @@ export interface Reconciled extends ReconciledAliases {
 }
 
 /**
- * The right to make one call now. It ends by `release`, `giveBack` or `reconcile`, or at the end of
+ * The right to make one call now. It ends by `done`, `giveBack` or `reconcile`, or at the end of
  * an `await using` block. A permit that is never ended only costs its slot.
  */
-export interface Permit extends AsyncDisposable {
+export interface Permit extends AsyncDisposable, PermitAliases {
   /** Id of the request: the caller's own, or a random UUID. */
   readonly requestId: string;
   /** Time that the request waited, in seconds. */
@@ -60,13 +60,18 @@ export interface Permit extends AsyncDisposable {
   /**
    * Ends the permit after the call. The slot stays used, whether the call succeeded or not. A
    * second call does nothing.
+   *
+   * Every permit of this package has this method, as `() => void`. It is declared as an optional
+   * `any` so that strict code can call it without a check, while implementations of this interface
+   * that lack it still compile.
    */
-  release(): void;
+  // eslint-disable-next-line @typescript-eslint/no-explicit-any -- see above
+  done?: any;
   /**
    * Returns the slot of a call that was not made and will not be made. The next request can use it.
    * Does nothing if the slot's window has passed.
    *
-   * @throws NotOpenError if the permit was released or reconciled before.
+   * @throws NotOpenError if `done` or `reconcile` has ended the permit.
    * @throws UnavailableError if no node answered in time. The slot then stays used, unless another
    * `giveBack` succeeds.
    */
@@ -74,7 +79,7 @@ export interface Permit extends AsyncDisposable {
   /**
    * Ends the permit and replaces its estimated tokens by the tokens that the call used. Unused
    * tokens are free again, and excess tokens count from now on. Only the first call counts. It is
-   * also allowed after `release`.
+   * also allowed after `done`.
    *
    * @throws NotOpenError if there is no estimate to correct: its window has passed, the permit was
    * given back, or no limit counts tokens.

@@ -1,4 +1,5 @@
 import type { AcquireOptions, Connection, OnUnreachable, TryOptions } from "./connection.js";
+import { endPermit } from "./deprecated.js";
 import { currentJob } from "./job.js";
 import type { Permit } from "./permit.js";
 import {
@@ -183,6 +184,6 @@ async function run<T>(permit: Permit, fn: (permit: Permit) => T): Promise<Awaite
     return result;
   } finally {
     if (timed !== undefined) timed.outcome = outcome;
-    permit.release();
+    endPermit(permit);
   }
 }

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import type { Reconciled } from "../src/index.js";
+import { NotOpenError, type Reconciled } from "../src/index.js";
 import { FakeTurnstile } from "../src/testing/index.js";
 import { client } from "./support/client.js";
 import { startNode } from "./support/processes.js";
@@ -38,4 +38,24 @@ test("permits of nodes and of the fake have their former names, which warn once"
       "Reconciled.owed is deprecated: use overage",
     ],
   );
+});
+
+test("release ends a permit as done does, and only release warns", async (t) => {
+  const node = await startNode(t);
+  const throttlers = [client(t, node.address), new FakeTurnstile()];
+  const warn = t.mock.method(process, "emitWarning", () => undefined);
+  const warnings = () => warn.mock.calls.map((call) => call.arguments[0]);
+  for (const throttler of throttlers) {
+    await throttler.throttle(model, () => undefined);
+    const permit = await throttler.acquire(model);
+    permit.done(); // eslint-disable-line @typescript-eslint/no-unsafe-call
+    await assert.rejects(permit.giveBack(), NotOpenError);
+  }
+  assert.deepEqual(warnings(), []);
+  for (const throttler of throttlers) {
+    const permit = await throttler.acquire(model);
+    permit.release();
+    await assert.rejects(permit.giveBack(), NotOpenError);
+  }
+  assert.deepEqual(warnings(), ["Permit.release is deprecated: use done"]);
 });

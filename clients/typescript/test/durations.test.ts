@@ -89,10 +89,10 @@ test("the call of a bare permit has no duration", async (t) => {
   assert.deepEqual(await first(), { kind: "started", hasAge: true, seconds: undefined });
 });
 
-test("a call that releases its permit itself has no duration", async (t) => {
+test("a call that ends its permit itself has no duration", async (t) => {
   const { turnstile, first } = await reporting(t, true, 30_000n);
   await turnstile.throttle(connection(1, 60), (permit) => {
-    permit.release();
+    permit.done(); // eslint-disable-line @typescript-eslint/no-unsafe-call
   });
   assert.deepEqual(await first(), { kind: "done", hasAge: true, seconds: undefined });
 });

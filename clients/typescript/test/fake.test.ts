@@ -144,7 +144,7 @@ test("an estimate is reconciled once, and only while its window is open", async 
   assert.equal((await permit.reconcile({ tokens: 100 })).refunded.tokens, 50);
   assert.equal(await fake.tryAcquire(model, { tokens: 61 }), null);
   const late = await fake.acquire(model, { tokens: 60 });
-  late.release();
+  late.done(); // eslint-disable-line @typescript-eslint/no-unsafe-call
   // The longest window of the limits that count tokens applies, which is 60 s.
   await fake.advance(59.999);
   assert.equal((await late.reconcile({ tokens: 70 })).overage.tokens, 10);

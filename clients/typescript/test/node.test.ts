@@ -99,7 +99,7 @@ test("a single node", async (t) => {
     assert.equal(await new Reader().read(7), "the reader has page 7");
   });
 
-  await t.test("a permit can be given back, released or disposed", async () => {
+  await t.test("a permit can be given back, done or disposed", async () => {
     const one = connection(1, 60);
     const permit = await turnstile.acquire(one);
     assert.ok(permit.startWithinSeconds > 0 && permit.startWithinSeconds <= 3);
@@ -108,8 +108,8 @@ test("a single node", async (t) => {
     await permit.giveBack();
     await assert.rejects(permit.reconcile({ tokens: 1 }), NotOpenError);
     const second = await turnstile.acquire(one, { timeoutSeconds: 5 });
-    second.release();
-    second.release();
+    second.done(); // eslint-disable-line @typescript-eslint/no-unsafe-call
+    second.done(); // eslint-disable-line @typescript-eslint/no-unsafe-call
     await assert.rejects(second.giveBack(), NotOpenError);
     const other = connection(1, 60);
     {
@@ -190,7 +190,7 @@ test("a single node", async (t) => {
     const requestId = "order-1234/ü";
     const granted = await turnstile.acquire(one, { requestId });
     assert.equal(granted.requestId, requestId);
-    granted.release();
+    granted.done(); // eslint-disable-line @typescript-eslint/no-unsafe-call
     await assert.rejects(turnstile.acquire(one, { requestId }), AlreadyGrantedError);
     // The id is also refused while its call is running.
     const held = { requestId: "held" };

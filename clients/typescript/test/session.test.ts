@@ -117,7 +117,7 @@ test("the end of a call reports its start if that was not reported before", asyn
     const permit = await turnstile.acquire(one);
     if (isReported) permit.start();
     await new Promise((resolve) => setTimeout(resolve, 90));
-    permit.release();
+    permit.done(); // eslint-disable-line @typescript-eslint/no-unsafe-call
   }
   await until("the node has received all ends", () => ages.length === 4);
   const [quick = 0n, slow = 0n, unreported = 0n, reported = 0n] = ages;

@@ -72,6 +72,13 @@ def overage_of(overage: TokenCount | None, owed: TokenCount | None) -> TokenCoun
     return overage
 
 
+def gives_back_on_error(give_back_on_error: bool, release_on_error: bool) -> bool:
+    """The argument ``give_back_on_error`` of the decorator, under either of its names."""
+    if release_on_error:
+        _warn("throttle(release_on_error=…)", "give_back_on_error")
+    return give_back_on_error or release_on_error
+
+
 class UuidText(str):
     """A request id that was passed as a ``uuid.UUID``. It equals that and has its attributes.
 

@@ -220,8 +220,9 @@ class UnaryCall:
     future: Future[bytes] = field(default_factory=Future)
 
     @classmethod
-    def release(cls, slot: HeldSlot) -> UnaryCall:
+    def give_back(cls, slot: HeldSlot) -> UnaryCall:
         """A call that returns a slot by its permit."""
+        # Nodes of former releases do not know the name `GiveBack`.
         request = v1.ReleaseRequest(permit=slot.grant.permit)
         return cls(
             "Release", request.SerializeToString(), time.monotonic() + _RELEASE_TIMEOUT_SECONDS

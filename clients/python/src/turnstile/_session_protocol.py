@@ -182,7 +182,7 @@ class SessionProtocol:
             self._start_reports.discard(slot)
             self._send_give_back(slot.request_id)
         else:
-            self.call(UnaryCall.release(slot))
+            self.call(UnaryCall.give_back(slot))
 
     def call(self, call: UnaryCall) -> None:
         """Makes a unary call."""

@@ -12,6 +12,7 @@ from typing import Any, ParamSpec, Protocol, TypeVar, overload
 
 from . import _check
 from ._default_handle import DefaultHandle
+from ._deprecated import gives_back_on_error
 from ._schedule import once_every
 from .client import Turnstile
 from .connection import Connection, RateLimit, RateLimitLike, rate_limits
@@ -73,9 +74,10 @@ def throttle(
     key: Callable[..., str] | None = None,
     platform: str = "function",
     on_throttled: None = None,
-    release_on_error: bool = False,
+    give_back_on_error: bool = False,
     on_unreachable: OnUnreachable = "closed",
     client: BlockingThrottling | AsyncThrottling | None = None,
+    release_on_error: bool = False,
 ) -> Decorator[None, None]: ...
 @overload
 def throttle(
@@ -86,9 +88,10 @@ def throttle(
     key: Callable[..., str] | None = None,
     platform: str = "function",
     on_throttled: Callable[..., Coroutine[Any, Any, U]],
-    release_on_error: bool = False,
+    give_back_on_error: bool = False,
     on_unreachable: OnUnreachable = "closed",
     client: BlockingThrottling | AsyncThrottling | None = None,
+    release_on_error: bool = False,
 ) -> Decorator[Coroutine[Any, Any, U], U]: ...
 @overload
 def throttle(
@@ -99,9 +102,10 @@ def throttle(
     key: Callable[..., str] | None = None,
     platform: str = "function",
     on_throttled: Callable[..., U],
-    release_on_error: bool = False,
+    give_back_on_error: bool = False,
     on_unreachable: OnUnreachable = "closed",
     client: BlockingThrottling | AsyncThrottling | None = None,
+    release_on_error: bool = False,
 ) -> Decorator[U, U]: ...
 @overload
 def throttle(
@@ -112,9 +116,10 @@ def throttle(
     key: Callable[..., str] | None = None,
     platform: str = "function",
     on_throttled: U,
-    release_on_error: bool = False,
+    give_back_on_error: bool = False,
     on_unreachable: OnUnreachable = "closed",
     client: BlockingThrottling | AsyncThrottling | None = None,
+    release_on_error: bool = False,
 ) -> Decorator[U, U]: ...
 def throttle(
     name: str | None = None,
@@ -124,9 +129,10 @@ def throttle(
     key: Callable[..., str] | None = None,
     platform: str = "function",
     on_throttled: object = None,
-    release_on_error: bool = False,
+    give_back_on_error: bool = False,
     on_unreachable: OnUnreachable = "closed",
     client: BlockingThrottling | AsyncThrottling | None = None,
+    release_on_error: bool = False,
 ) -> Decorator[Any, Any]:
     """Limits how often a function starts, over all processes that use the same name and nodes.
 
@@ -145,13 +151,14 @@ def throttle(
     :param platform: platform of the connection that has the limit. The name is its connection.
     :param on_throttled: result of a call without a slot, or a function that gets the same arguments
         and returns the result. For an ``async`` function it may be ``async``, too.
-    :param release_on_error: returns the slot if the function raises an ``Exception``. Use it only
+    :param give_back_on_error: returns the slot if the function raises an ``Exception``. Use it only
         if the function raises before it sends anything. A cancelled or interrupted call keeps its
         slot, because it may have sent something.
     :param on_unreachable: if no node answers, ``"closed"`` handles the call like one without a
         slot, and ``"open"`` calls the function without a slot.
     :param client: client to use. Default: :func:`default_client`. An ``async`` function accepts
         both kinds of clients.
+    :param release_on_error: deprecated: use ``give_back_on_error``.
     """
     if name is not None and key is not None:
         raise InvalidInput("key", "is set together with name: set one of them")
@@ -176,7 +183,7 @@ def throttle(
         limits,
         key,
         on_throttled,
-        release_on_error,
+        gives_back_on_error(give_back_on_error, release_on_error),
         fails_open(on_unreachable),
         client,
     )
@@ -191,7 +198,7 @@ class _ThrottleDecorator:
     limits: tuple[RateLimit, ...]
     key: Callable[..., str] | None
     on_throttled: object
-    release_on_error: bool
+    give_back_on_error: bool
     fails_open: bool
     client: BlockingThrottling | AsyncThrottling | None
 
@@ -223,7 +230,7 @@ class _ThrottleDecorator:
                     report_start(permit)
                     return function(*args, **kwargs)
                 except Exception:
-                    self._release_after_error(permit)
+                    self._give_back_after_error(permit)
                     raise
 
         @functools.wraps(function)
@@ -243,7 +250,7 @@ class _ThrottleDecorator:
                     report_start(permit)
                     return await function(*args, **kwargs)
                 except Exception:
-                    self._release_after_error(permit)
+                    self._give_back_after_error(permit)
                     raise
 
         return call_async if is_async else call
@@ -267,8 +274,8 @@ class _ThrottleDecorator:
             self.on_throttled(*args, **kwargs) if callable(self.on_throttled) else self.on_throttled
         )
 
-    def _release_after_error(self, permit: object) -> None:
-        if self.release_on_error and isinstance(permit, BasePermit):
+    def _give_back_after_error(self, permit: object) -> None:
+        if self.give_back_on_error and isinstance(permit, BasePermit):
             permit.give_back()
 
 

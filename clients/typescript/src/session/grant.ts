@@ -4,7 +4,7 @@ import type { PermitOrder } from "../permit.js";
 
 /** A grant of a node. Times are in nanoseconds, by this process's monotonic clock. */
 export interface ParsedGrant {
-  /** Token to release or reconcile the slot at any node. */
+  /** Token to give back or reconcile the slot at any node. */
   readonly token: Uint8Array;
   readonly order: PermitOrder;
   readonly waitedNanos: bigint;

@@ -57,7 +57,7 @@ export class HeldPermits implements PermitListener {
       this.done(permit);
     }
     try {
-      await this.#calls.make((node, withinMs) => node.release(permit.grant.token, withinMs));
+      await this.#calls.make((node, withinMs) => node.giveBack(permit.grant.token, withinMs));
     } catch (error) {
       // The slot's window has passed, so there is nothing to return.
       if (!(error instanceof NotOpenError)) throw error;

@@ -30,7 +30,8 @@ export class NodeChannel {
     return this.#connect().stream(`${SERVICE}/Session`, listener, headers);
   }
 
-  async release(permit: Uint8Array, withinMs: number): Promise<void> {
+  /** Calls `Release`, because nodes of former releases do not know the name `GiveBack`. */
+  async giveBack(permit: Uint8Array, withinMs: number): Promise<void> {
     const request = create(ReleaseRequestSchema, { permit });
     await this.#call("Release", toBinary(ReleaseRequestSchema, request), withinMs);
   }

@@ -1,5 +1,5 @@
 import type { Usage } from "../connection.js";
-import { withOrderAliases } from "../deprecated.js";
+import { OwnPermit, withOrderAliases } from "../deprecated.js";
 import { secondsOf } from "../duration.js";
 import { NotOpenError } from "../errors.js";
 import type { Permit, PermitOrder, Reconciled } from "../permit.js";
@@ -22,10 +22,10 @@ export interface PermitListener {
 }
 
 /** A permit that a node granted in a session. */
-export class SessionPermit implements Permit {
+export class SessionPermit extends OwnPermit implements Permit {
   readonly #listener: PermitListener;
   readonly #limits: readonly ParsedLimit[];
-  #state: "held" | "released" | "given back" = "held";
+  #state: "held" | "done" | "given back" = "held";
   #hasStarted = false;
   /** The running or successful `giveBack`. Unset after a failure, so that the caller can retry. */
   #givenBack: Promise<void> | undefined;
@@ -33,7 +33,7 @@ export class SessionPermit implements Permit {
   isStartReported = false;
   /** Start of the call by the monotonic clock. Only set if the client sees the whole call. */
   timedFrom: bigint | undefined;
-  /** How that call has ended. Not set if the caller has released the permit itself. */
+  /** How that call has ended. Not set if the caller has ended the permit itself. */
   outcome: "returned" | "failed" | undefined;
 
   constructor(
@@ -44,6 +44,7 @@ export class SessionPermit implements Permit {
     readonly grant: ParsedGrant,
     limits: readonly ParsedLimit[],
   ) {
+    super();
     this.#listener = listener;
     this.#limits = limits;
   }
@@ -84,15 +85,14 @@ export class SessionPermit implements Permit {
     this.#listener.start(this);
   }
 
-  release(): void {
+  done(): void {
     if (this.#state !== "held") return;
-    this.#state = "released";
+    this.#state = "done";
     this.#listener.done(this);
   }
 
   async giveBack(): Promise<void> {
-    if (this.#state === "released")
-      throw notOpen("the permit was released before: its slot stays used");
+    if (this.#state === "done") throw notOpen("the permit has ended: its slot stays used");
     this.#state = "given back";
     this.#givenBack ??= this.#listener.giveBack(this).catch((error: unknown) => {
       this.#givenBack = undefined;
@@ -109,12 +109,12 @@ export class SessionPermit implements Permit {
     const reconciled = this.#listener.reconcile(this, parsed);
     // A caller that knows the used tokens has the answer of its platform.
     this.outcome = "returned";
-    this.release();
+    this.done();
     return await reconciled;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.release();
+    this.done();
     await Promise.resolve();
   }
 }

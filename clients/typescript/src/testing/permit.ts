@@ -1,4 +1,5 @@
 import type { Usage } from "../connection.js";
+import { OwnPermit } from "../deprecated.js";
 import { NotOpenError } from "../errors.js";
 import type { Permit, PermitOrder, Reconciled } from "../permit.js";
 import { parseUsage } from "../request.js";
@@ -12,9 +13,9 @@ export interface FakePermitEffects {
 }
 
 /** A permit of a fake client. It never expires, because the fake clock stands still. */
-export class FakePermit implements Permit {
+export class FakePermit extends OwnPermit implements Permit {
   readonly startWithinSeconds = Infinity;
-  #state: "held" | "released" | "given back" = "held";
+  #state: "held" | "done" | "given back" = "held";
   #reconciled: Reconciled | undefined;
 
   constructor(
@@ -22,19 +23,20 @@ export class FakePermit implements Permit {
     readonly waitedSeconds: number,
     readonly order: PermitOrder,
     readonly effects: FakePermitEffects,
-  ) {}
+  ) {
+    super();
+  }
 
   start(): void {
     // Fake slots count from their grants, because no time passes between grant and start.
   }
 
-  release(): void {
-    if (this.#state === "held") this.#state = "released";
+  done(): void {
+    if (this.#state === "held") this.#state = "done";
   }
 
   async giveBack(): Promise<void> {
-    if (this.#state === "released")
-      throw notOpen("the permit was released before: its slot stays used");
+    if (this.#state === "done") throw notOpen("the permit has ended: its slot stays used");
     if (this.#state === "held") {
       this.#state = "given back";
       this.effects.giveBack();
@@ -46,7 +48,7 @@ export class FakePermit implements Permit {
     const parsed = parseUsage(usage);
     if (this.#state === "given back")
       throw notOpen("the permit was given back: it has no tokens to reconcile");
-    this.release();
+    this.done();
     if (!this.effects.isEstimateOpen()) {
       throw notOpen(
         "the permit has no estimate: no limit counts tokens, or the estimate's window has passed",
@@ -58,7 +60,7 @@ export class FakePermit implements Permit {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.release();
+    this.done();
     await Promise.resolve();
   }
 }
