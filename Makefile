@@ -166,9 +166,13 @@ test-sdks: test-clients-binary $(SDKS)/installed ## Test the gateway with the re
 	cd tests/sdks && $(NPM_CI) --loglevel=error && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" $(abspath $(SDKS))/bin/pytest
 
 .PHONY: test-packages
-test-packages: test-clients-binary $(SDKS)/installed ## Install the packages of a release where there is no Rust, and run the first programs
+test-packages: test-clients-binary $(SDKS)/installed ## Install the packages of a release, and from a git URL without compiling; run the first programs
 	$(SDKS)/bin/ruff format --check tests/packages && $(SDKS)/bin/ruff check tests/packages
 	cd tests/packages && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" $(abspath $(SDKS))/bin/pytest
+
+.PHONY: test-install
+test-install: toolchain test-clients-binary $(SDKS)/installed ## Install from a git URL with cargo, pip and npm, with several optimised builds (ONLY=pip)
+	cd tests/packages && TURNSTILE_TEST_LONG=1 TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" $(abspath $(SDKS))/bin/pytest test_installing.py -k "$(ONLY)"
 
 # The environment of the Python client has all that its former releases need, too.
 PYTHON_TOOLS := $(abspath clients/python/.venv/bin)

@@ -62,34 +62,7 @@ python3 -m venv "$work/venv"
 TURNSTILE_WHEEL_BINARY="$binary" "$work/venv/bin/python" -m build --no-isolation --wheel \
     --outdir "$target" "$root/clients/python" >/dev/null
 
-# The client names the packages with programs as optional ones, so npm installs the one that fits.
-platform=$(node -p 'process.platform + "-" + process.arch')
-mkdir -p "$work/platform/bin"
-cp "$binary" "$work/platform/bin/turnstile"
-cp "$root/LICENSE" "$work/platform/"
-cat >"$work/platform/package.json" <<EOF
-{
-  "name": "@turnstile/$platform",
-  "version": "$version",
-  "description": "The turnstile program for $platform",
-  "license": "MIT OR Apache-2.0",
-  "os": ["${platform%-*}"],
-  "cpu": ["${platform#*-}"],
-  "bin": { "turnstile": "bin/turnstile" }
-}
-EOF
-(cd "$work/platform" && npm pack --silent --pack-destination "$target" >/dev/null)
-(cd "$root/clients/typescript" && { [ -d node_modules ] || npm ci --silent --no-audit --no-fund; } && npm run --silent build)
-mkdir "$work/client"
-cp -r "$root/clients/typescript/"{dist,package.json,README.md,LICENSE} "$work/client/"
-(
-    cd "$work/client"
-    npm pkg delete scripts devDependencies
-    for name in linux-x64 linux-arm64; do
-        npm pkg set "optionalDependencies.@turnstile/$name=$version"
-    done
-    npm pack --silent --pack-destination "$target" >/dev/null
-)
+"$root/deploy/packages/npm-pack.sh" "$target" "$binary" linux-x64 linux-arm64
 
 cd "$target"
 find . -maxdepth 1 -type f ! -name SHA256SUMS -printf '%f\n' | sort | xargs sha256sum >"$work/sums"

@@ -2,23 +2,14 @@
 
 from __future__ import annotations
 
-import json
-import os
-import re
-import shutil
-import signal
 import subprocess
 import sys
 import tarfile
-import time
-from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
-ROOT = Path(__file__).resolve().parents[2]
-BINARY = os.environ["TURNSTILE_BIN"]
-CALLS = [f"call {call}" for call in range(7)]
+from first_programs import BINARY, ROOT, check_program, first_program
 
 
 @pytest.fixture(scope="session")
@@ -29,48 +20,6 @@ def packages(tmp_path_factory: pytest.TempPathFactory) -> Path:
     build = [ROOT / "deploy/packages/build.sh", folder / "turnstile", folder / "target"]
     subprocess.run(build, check=True)
     return folder / "target"
-
-
-@pytest.fixture
-def environment(tmp_path: Path) -> Iterator[dict[str, str]]:
-    """An environment without Rust, and with a runtime directory. Its node ends with the test."""
-    tools = tmp_path / "tools"
-    tools.mkdir()
-    for name in ("node", "npm", "sh", "env"):
-        path = shutil.which(name)
-        assert path is not None
-        (tools / name).symlink_to(os.path.realpath(path) if name != "npm" else path)
-    runtime = tmp_path / "runtime"
-    runtime.mkdir(mode=0o700)
-    variables = {"PATH": str(tools), "HOME": str(tmp_path), "XDG_RUNTIME_DIR": str(runtime)}
-    variables["TMPDIR"] = str(tmp_path)
-    npm = {name: value for name, value in os.environ.items() if name.lower().startswith("npm_")}
-    pip = {name: value for name, value in os.environ.items() if name.startswith("PIP_")}
-    yield variables | npm | pip
-    if (runtime / "turnstile/node.sock").exists():
-        found = subprocess.run(
-            [BINARY, "local"], env=variables, capture_output=True, text=True, check=True
-        )
-        os.kill(json.loads(found.stdout)["pid"], signal.SIGKILL)
-
-
-def first_program(language: str) -> str:
-    found = re.search(rf"```{language}\n(.*?)```", (ROOT / "README.md").read_text(), re.DOTALL)
-    assert found is not None
-    return found[1]
-
-
-def check_program(command: list[str | Path], folder: Path, environment: dict[str, str]) -> None:
-    """Runs a program with seven calls, and prints when the first line came."""
-    began = time.monotonic()
-    with subprocess.Popen(
-        command, cwd=folder, env=environment, stdout=subprocess.PIPE, text=True
-    ) as program:
-        assert program.stdout is not None
-        first = program.stdout.readline()
-        print(f"first line after {time.monotonic() - began:.2f} s")
-        assert [first.strip(), *program.stdout.read().splitlines()] == CALLS
-    assert program.returncode == 0
 
 
 def test_the_first_program_in_python(

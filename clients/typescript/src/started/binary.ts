@@ -4,6 +4,11 @@ import { delimiter, join } from "node:path";
 import { variable } from "../spelling.js";
 import packaged from "./packaged_binary.cjs";
 
+const HOW_TO_INSTALL =
+  "To install it, get Rust from https://rustup.rs and run " +
+  "`cargo install --git GIT_URL turnstile --locked --features cli`, where GIT_URL is the address " +
+  "of Turnstile's repository. If you have the program already, set TURNSTILE_BIN to its path.";
+
 /**
  * Returns the path of the `turnstile` program: the one of the package for this platform, if it is
  * installed, or else the one in `PATH`. `name` or the environment variable `TURNSTILE_BIN`
@@ -29,5 +34,8 @@ export function findBinary(name = variable("TURNSTILE_BIN")): string {
     }
   }
   const where = isPath ? "" : " in PATH";
-  throw new Error(`cannot start ${JSON.stringify(name)}: there is no such program${where}`);
+  const advice = name === "turnstile" ? `. ${HOW_TO_INSTALL}` : "";
+  throw new Error(
+    `cannot start ${JSON.stringify(name)}: there is no such program${where}${advice}`,
+  );
 }

@@ -1,0 +1,44 @@
+#!/usr/bin/env bash
+# Installs this checkout into the npm project of the current folder: npm-install.sh [--client-only].
+#
+# npm cannot install a package from a subfolder of a git repository. So this script builds the
+# packages, stores them in the project's folder `vendor`, and installs them from there.
+set -euo pipefail
+
+if [ $# -gt 0 ] && [ "$*" != --client-only ]; then
+    echo "usage: npm-install.sh [--client-only]" >&2
+    exit 2
+fi
+root=$(realpath "$(dirname "$0")/../..")
+work=$(mktemp -d)
+readonly root work
+trap 'rm -rf "$work"' EXIT
+
+# A failure does not end the installation, because a client of remote nodes needs no program.
+binary='' problem=''
+if [ $# -eq 0 ]; then
+    if ! command -v cargo >/dev/null; then
+        problem="cargo is not on the PATH"
+    elif cargo install --path "$root" --root "$work" --locked --features cli --profile dist; then
+        binary="$work/bin/turnstile"
+    else
+        problem="cargo could not compile it"
+    fi
+fi
+"$root/deploy/packages/npm-pack.sh" "$work" "$binary"
+
+cd "$(npm prefix)"
+mkdir -p vendor
+for package in "$work"/*.tgz; do
+    cp "$package" vendor/
+    name=$(basename "$package")
+    case "$name" in
+    turnstile-client-*) npm install "./vendor/$name" ;;
+    # Optional, so that the project can still be installed on other platforms.
+    *) npm install --save-optional "./vendor/$name" ;;
+    esac
+done
+if [ -n "$problem" ]; then
+    echo "Installed the client without the turnstile program, because $problem." \
+        "Local and embedded nodes need the program: see docs/installing.md." >&2
+fi

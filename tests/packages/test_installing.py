@@ -1,0 +1,196 @@
+"""The commands of docs/installing.md, with a file:// URL and in a folder outside the checkout.
+
+pip, npm, git and cargo are the real ones. In the short form, short_cargo.sh stops cargo before it
+compiles, and supplies a program that is already built. With TURNSTILE_TEST_LONG=1, which `make
+test-install` sets, cargo compiles the program, and npm 10 and 11 are both tried.
+"""
+
+import os
+import re
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from first_programs import BINARY, ROOT, check_program, first_program
+
+IS_LONG = os.environ.get("TURNSTILE_TEST_LONG") == "1"
+PYTHON = Path(sys.base_prefix, "bin/python3")
+# Without the user's Rust and program. The other variables configure the package managers.
+PATH = [
+    folder
+    for folder in os.get_exec_path()
+    if not any(Path(folder, name).exists() for name in ("cargo", "turnstile"))
+]
+VARIABLES = {name: value for name, value in os.environ.items() if not name.startswith("TURNSTILE_")}
+
+only_long = pytest.mark.skipif(not IS_LONG, reason="a rare case, which make test-install runs")
+
+
+def documented(part, page="docs/installing.md"):
+    """The first command of a page that contains this part."""
+    commands = re.findall(r"```sh\n(.*?)\n```", (ROOT / page).read_text(), re.DOTALL)
+    return next(command for command in commands if part in command)
+
+
+@pytest.fixture(scope="session")
+def url(tmp_path_factory):
+    """A repository with the files of the checkout, including changes that are not committed."""
+    folder = tmp_path_factory.mktemp("repository")
+    subprocess.run(["git", "init", "-q", folder], check=True)
+    git = ["git", "--git-dir", folder / ".git", "--work-tree", ROOT, "-c", "commit.gpgsign=false"]
+    git += ["-c", "user.name=test", "-c", "user.email=test@localhost"]
+    subprocess.run([*git, "add", "--all"], cwd=ROOT, check=True)
+    subprocess.run([*git, "commit", "-q", "-m", "test"], cwd=ROOT, check=True)
+    return folder.as_uri()
+
+
+@pytest.fixture(scope="session")
+def builds(tmp_path_factory):
+    """The folder in which all tests compile, so that they share the compiled dependencies."""
+    folder = tmp_path_factory.mktemp("builds")
+    # The program of the short form is a launcher, because compressing the real one is slow.
+    (folder / "turnstile").write_text(f'#!/bin/sh\nexec "{BINARY}" "$@"\n')
+    return folder
+
+
+class User:
+    """A user with an empty project, who has no Rust at first."""
+
+    def __init__(self, folder, url, builds):
+        self.url = url
+        self.project = folder / "project"
+        self.cargo_home = folder / "cargo"
+        self.cargo_log = folder / "cargo.log"
+        self.project.mkdir()
+        (self.cargo_home / "bin").mkdir(parents=True)
+        # Cargo installs into a home of this test, but it keeps its downloads and settings.
+        for name in ("registry", "config.toml"):
+            shared = Path(os.environ.get("CARGO_HOME", Path.home() / ".cargo"), name)
+            if shared.exists():
+                (self.cargo_home / name).symlink_to(shared)
+        self.path = [str(self.cargo_home / "bin"), *PATH]
+        self.variables = {"CARGO_TARGET_DIR": str(builds)} | VARIABLES
+        self.variables |= {
+            "CARGO_HOME": str(self.cargo_home),
+            "TMPDIR": str(folder),
+            "SHORT_CARGO_REAL": shutil.which("cargo"),
+            "SHORT_CARGO_LOG": str(self.cargo_log),
+            "SHORT_CARGO_PROGRAM": str(builds / "turnstile"),
+            "npm_config_prefer_offline": "true",
+        }
+
+    def run(self, command, **variables):
+        """Runs a command that must succeed, and returns all that it has printed."""
+        done = subprocess.run(
+            ["sh", "-c", command.replace("GIT_URL", self.url)],
+            cwd=self.project,
+            env=self.variables | {"PATH": os.pathsep.join(self.path)} | variables,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+        )
+        assert done.returncode == 0, f"{command}\n{done.stdout}"
+        return done.stdout
+
+    def get_rust(self, *, compiles=IS_LONG):
+        cargo = shutil.which("cargo") if compiles else ROOT / "tests/packages/short_cargo.sh"
+        (self.cargo_home / "bin/cargo").symlink_to(cargo)
+        (self.cargo_home / "bin/rustc").symlink_to(shutil.which("rustc"))
+
+    def start_python_project(self):
+        """Returns the command that runs the first program."""
+        self.run(f"{PYTHON} -m venv .venv")
+        self.path.insert(0, str(self.project / ".venv/bin"))
+        (self.project / "first.py").write_text(first_program("python"))
+        return [self.project / ".venv/bin/python", "first.py"]
+
+    def start_npm_project(self):
+        """Returns the command that runs the first program."""
+        (self.project / "package.json").write_text('{ "private": true }')
+        (self.project / "first.mjs").write_text(first_program("js"))
+        return ["node", "first.mjs"]
+
+    def follow_advice(self, program, environment):
+        """Runs a program that lacks `turnstile`, does what its error says, and runs it again."""
+        failed = subprocess.run(
+            program, cwd=self.project, env=environment, capture_output=True, text=True
+        )
+        advice = re.search(r"`(cargo install .*?)`", failed.stderr)
+        assert advice is not None, failed.stderr
+        assert advice[1] == documented("cargo install")
+        self.get_rust()
+        self.run(advice[1])
+        path = f"{self.cargo_home / 'bin'}{os.pathsep}{environment['PATH']}"
+        check_program(program, self.project, environment | {"PATH": path})
+
+
+@pytest.fixture
+def user(tmp_path, url, builds):
+    return User(tmp_path, url, builds)
+
+
+def test_pip_builds_the_program_into_the_package(user, environment):
+    program = user.start_python_project()
+    user.get_rust()
+    user.run(documented("git+GIT_URL"))
+    check_program(program, user.project, environment)
+
+
+def test_without_cargo_pip_installs_a_client_that_says_how_to_get_the_program(user, environment):
+    program = user.start_python_project()
+    output = user.run(documented("git+GIT_URL"))
+    assert "without the turnstile program, because cargo is not on the PATH" in output
+    user.follow_advice(program, environment)
+
+
+@only_long
+def test_pip_compiles_only_if_the_program_is_wanted_and_survives_a_failure(user):
+    user.start_python_project()
+    user.get_rust(compiles=False)
+    user.run("git clone -q GIT_URL clone && pip install -q 'hatchling>=1.27' editables")
+    install = "pip install -v --no-deps --no-build-isolation"
+    user.run(f"{install} --editable clone/clients/python")
+    user.run(f"{install} clone/clients/python", TURNSTILE_WHEEL_BINARY="none")
+    assert not user.cargo_log.exists()
+    output = user.run(f"{install} clone/clients/python", SHORT_CARGO_REAL="false")
+    assert "without the turnstile program, because cargo could not compile it" in output
+    assert not (user.project / ".venv/bin/turnstile").exists()
+
+
+@pytest.mark.parametrize("npm", ["npm@10", "npm@11"] if IS_LONG else [None])
+def test_the_command_for_npm_installs_the_client_and_the_program(npm, user, environment, tmp_path):
+    if npm is not None:
+        user.run(f"npm install --prefix {tmp_path / 'npm'} {npm}")
+        user.path.insert(0, str(tmp_path / "npm/node_modules/.bin"))
+    program = user.start_npm_project()
+    user.get_rust()
+    user.run(documented("npm-install.sh"), NODE_ENV="production")
+    # The clone is gone, so this shows that the project has all that it needs.
+    user.run("npm ci")
+    check_program(program, user.project, environment)
+
+    user.run("npm ci --omit=optional")
+    (user.cargo_home / "bin/cargo").unlink()
+    (user.cargo_home / "bin/rustc").unlink()
+    user.follow_advice(program, environment)
+
+
+@only_long
+def test_the_command_for_npm_can_install_only_the_client(user):
+    user.start_npm_project()
+    output = user.run(documented("npm-install.sh"))
+    assert "without the turnstile program, because cargo is not on the PATH" in output
+    user.get_rust(compiles=False)
+    user.run(documented("npm-install.sh").replace('.sh"', '.sh" --client-only'))
+    assert not user.cargo_log.exists()
+    assert [one.name for one in (user.project / "node_modules/@turnstile").iterdir()] == ["client"]
+
+
+@pytest.mark.parametrize(
+    ("client", "part"), [("python", "git+GIT_URL"), ("typescript", "npm-install.sh")]
+)
+def test_the_readme_of_a_client_has_the_same_command(client, part):
+    assert documented(part, f"clients/{client}/README.md") == documented(part)
