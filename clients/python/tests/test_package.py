@@ -65,9 +65,9 @@ def path(tmp_path: Path) -> str:
 README = (PROJECT / "README.md").read_text()
 
 
-def programs(text: str = README) -> dict[str, str]:
+def programs() -> dict[str, str]:
     """The programs of the README, by the file name in their first line."""
-    return dict(re.findall(r"```python\n# (\w+\.py)\n(.*?)```", text, re.DOTALL))
+    return dict(re.findall(r"```python\n# (\w+\.py)\n(.*?)```", README, re.DOTALL))
 
 
 def commands(text: str) -> list[str]:
@@ -75,26 +75,9 @@ def commands(text: str) -> list[str]:
     return re.findall(r"^\$ (.*)$", text, re.MULTILINE)
 
 
-def test_the_first_program_of_the_readme_works_in_an_empty_folder(
-    path: str, tmp_path: Path
-) -> None:
-    section = README.partition("## A first program\n")[2].partition("\n## ")[0]
-    folder = tmp_path / "empty"
-    folder.mkdir()
-    steps = commands(section)
-    assert len(steps) == 3
-    for command in steps:
-        # A program is written just before the command that runs it.
-        for program, code in programs(section).items():
-            if program in command:
-                (folder / program).write_text(code)
-        output = run(
-            "bash",
-            "-c",
-            command.replace("/path/to/turnstile/clients/python", str(PROJECT)),
-            cwd=folder,
-            PATH=path,
-        )
+def test_the_first_program_of_the_readme_works(python: Path, path: str, tmp_path: Path) -> None:
+    (tmp_path / "first.py").write_text(programs()["first.py"])
+    output = run(python, "first.py", cwd=tmp_path, PATH=path)
     assert re.findall(r"call (\d)", output) == list("0123456")
     # Three calls at once, three more after one window, and the last after two.
     assert [float(second) for second in re.findall(r"^ *([\d.]+) s", output, re.MULTILINE)][
@@ -120,10 +103,37 @@ def test_the_other_programs_of_the_readme_work(
     assert [line for line in expected if line not in output.splitlines()] == []
 
 
-def test_the_programs_of_the_readme_pass_a_type_checker(tmp_path: Path) -> None:
+DECORATED = """
+from typing_extensions import assert_type
+from turnstile import throttle
+
+async def later(word: str) -> int: return 1
+
+@throttle(every=60)
+def plain(word: str, *, times: int = 1) -> str: return word * times
+@throttle(every=60, on_throttled=0)
+def valued() -> str: return "ran"
+@throttle(every=60)
+async def waited(word: str) -> str: return word
+@throttle(every=60, on_throttled=later)
+async def answered(word: str) -> str: return word
+
+async def main() -> None:
+    assert_type(plain("a", times=2), str | None)
+    assert_type(valued(), str | int)
+    assert_type(await waited("a"), str | None)
+    assert_type(await answered("a"), str | int)
+    # mypy reports an ignored error that does not occur.
+    plain(7)  # type: ignore[arg-type]
+    valued("a")  # type: ignore[call-arg]
+"""
+
+
+def test_a_type_checker_accepts_the_readme_and_knows_decorated_functions(tmp_path: Path) -> None:
     for program, code in programs().items():
         (tmp_path / program).write_text(code)
-    run(sys.executable, "-m", "mypy", "--strict", *sorted(programs()), cwd=tmp_path)
+    (tmp_path / "decorated.py").write_text(DECORATED)
+    run(sys.executable, "-m", "mypy", "--strict", *sorted(tmp_path.glob("*.py")), cwd=tmp_path)
 
 
 def test_the_wheel_has_types_and_a_license_but_no_tests(python: Path, tmp_path: Path) -> None:

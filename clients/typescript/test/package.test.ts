@@ -23,23 +23,22 @@ const HERE = fileURLToPath(new URL("../..", import.meta.url));
 const TSC = join(HERE, "node_modules/typescript/bin/tsc");
 
 test("the package installs into an empty project, and the READMEs' programs run", async (t) => {
-  const clone = await folder(t);
-  const source = join(clone, "clients/typescript");
+  // A copy, because packing builds `dist` anew. tests/packages tries the installation from git.
+  const source = await folder(t);
   const isSource = (path: string) => !/^(node_modules|dist|build)$/.test(relative(HERE, path));
   await cp(HERE, source, { recursive: true, filter: isSource });
+  await symlink(join(HERE, "node_modules"), join(source, "node_modules"));
+  const tarball = join(source, "turnstile-client-0.2.0.tgz");
   const project = await folder(t);
-  await writeFile(join(project, "first.mjs"), await example("first.mjs"));
+  const env = await quietNpm(await folder(t));
+  await run("npm", ["pack"], { cwd: source, env });
+  await run("npm", ["init", "-y"], { cwd: project, env });
+  await run("npm", ["install", tarball], { cwd: project, env });
 
-  await t.test("the commands of the README run its first program", async () => {
-    const env = await quietNpm(await folder(t));
-    let lines: string[] = [];
-    for (const command of await commands()) {
-      const { stdout } = await run("sh", ["-c", command.replaceAll("/path/to/turnstile", clone)], {
-        cwd: project,
-        env,
-      });
-      lines = stdout.trim().split("\n");
-    }
+  await t.test("the first program of the README", async () => {
+    await writeFile(join(project, "first.mjs"), await example("first.mjs"));
+    const { stdout } = await run(process.execPath, ["first.mjs"], { cwd: project, env });
+    const lines = stdout.trim().split("\n");
     assert.equal(lines.length, 7);
     // The first three run at once, in order of arrival. After that, lower niceness goes first.
     assert.match(lines[3] ?? "", /^1\.\d s /);
@@ -48,7 +47,7 @@ test("the package installs into an empty project, and the READMEs' programs run"
   });
 
   await t.test("the files of the package", async () => {
-    const { stdout } = await run("tar", ["-tzf", join(source, "turnstile-client-0.2.0.tgz")]);
+    const { stdout } = await run("tar", ["-tzf", tarball]);
     const files = stdout.trim().split("\n");
     for (const file of files)
       assert.match(
@@ -238,15 +237,6 @@ async function compile(project: string, ...args: string[]): Promise<void> {
   await run(process.execPath, tsc, { cwd: project }).catch((error: unknown) => {
     throw new Error((error as { stdout: string }).stdout, { cause: error });
   });
-}
-
-/** Returns the commands in the chapter "First program" of the README. */
-async function commands(): Promise<string[]> {
-  const readme = await readFile(join(HERE, "README.md"), "utf8");
-  const chapter = readme.split(/^## /m).find((text) => text.startsWith("First program\n")) ?? "";
-  const found = [...chapter.matchAll(/^\$ (.*)$/gm)].map(([, command = ""]) => command);
-  assert.equal(found.at(-1), "node first.mjs");
-  return found;
 }
 
 /**
