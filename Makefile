@@ -112,7 +112,7 @@ schemathesis:
 CLIENT_TESTS_BIN = $(abspath $(or $(TURNSTILE_BIN),target/debug/turnstile))
 
 .PHONY: test-clients
-test-clients: test-clients-python test-clients-typescript test-connectors-worker test-sdks test-packages ## Test the clients in other languages with a binary that is built (TURNSTILE_BIN=target/debug/turnstile)
+test-clients: test-clients-python test-clients-typescript test-connectors-worker lint-scripts test-sdks test-packages ## Test the clients in other languages with a binary that is built (TURNSTILE_BIN=target/debug/turnstile)
 
 .PHONY: test-clients-binary
 test-clients-binary:
@@ -150,7 +150,6 @@ RUN_CONNECTORS_WORKER = TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" TEMPORAL_CLI="$(TEMP
 
 .PHONY: test-connectors-worker
 test-connectors-worker: test-clients-binary connectors-worker-build ## Run the short form of connectors-worker
-	npm run --silent --prefix $(CONNECTORS_WORKER) lint
 	$(RUN_CONNECTORS_WORKER) short
 
 .PHONY: connectors-worker-build
@@ -162,12 +161,10 @@ connectors-worker-build: typescript-client $(TEMPORAL)
 SDKS := target/sdks
 .PHONY: test-sdks
 test-sdks: test-clients-binary $(SDKS)/installed ## Test the gateway with the real clients of platforms (TURNSTILE_TEST_LONG=1)
-	$(SDKS)/bin/ruff format --check tests/sdks && $(SDKS)/bin/ruff check tests/sdks
 	cd tests/sdks && $(NPM_CI) --loglevel=error && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" $(abspath $(SDKS))/bin/pytest
 
 .PHONY: test-packages
 test-packages: test-clients-binary $(SDKS)/installed ## Install the packages of a release, and from a git URL without compiling; run the first programs
-	$(SDKS)/bin/ruff format --check tests/packages && $(SDKS)/bin/ruff check tests/packages
 	cd tests/packages && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" $(abspath $(SDKS))/bin/pytest
 
 .PHONY: test-install
@@ -178,7 +175,6 @@ test-install: toolchain test-clients-binary $(SDKS)/installed ## Install from a 
 PYTHON_TOOLS := $(abspath clients/python/.venv/bin)
 .PHONY: test-upgrade
 test-upgrade: toolchain test-clients-binary clients/python/.venv/installed ## Test with former releases: their data, nodes, clients and names (ONLY=rolling)
-	$(PYTHON_TOOLS)/ruff format --check tests/upgrade && $(PYTHON_TOOLS)/ruff check tests/upgrade
 	cd tests/upgrade && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" $(PYTHON_TOOLS)/pytest -k "$(ONLY)"
 
 $(SDKS)/installed: tests/sdks/requirements.txt
@@ -199,7 +195,6 @@ DEPLOY_CHECK := $(abspath target/deploy-check)
 KUBERNETES_PACKAGES := kubernetes-server=1.34.3 kubernetes-client=1.34.3 kubernetes-helm=4.2.0 etcd=3.4.16
 .PHONY: deploy-check
 deploy-check: test-clients-binary $(DEPLOY_CHECK)/installed kubernetes-programs ## Apply the overlays and charts to a real API server; check the image's steps and the alerts (ONLY=helm)
-	$(DEPLOY_CHECK)/bin/ruff format --check tests/deploy && $(DEPLOY_CHECK)/bin/ruff check tests/deploy
 	cd tests/deploy && PATH="$(DEPLOY_CHECK)/bin:$(DEPLOY_CHECK)/usr/bin:$(DEPLOY_CHECK)/kubernetes/bin:$$PATH" \
 		TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" $(DEPLOY_CHECK)/bin/pytest -k "$(ONLY)"
 
@@ -300,6 +295,19 @@ lint: toolchain ## Check the formatting, lints, the small builds and the docs
 	cargo clippy --locked --lib --no-default-features --features client,tls -- -D warnings
 	cargo clippy --locked --lib --no-default-features --features server -- -D warnings
 	RUSTDOCFLAGS="-D warnings" cargo doc $(CARGO_FLAGS) --no-deps --document-private-items
+
+# Git lists the files, so that those of a new folder are checked, too. The clients have settings of
+# their own, and their tests lint them.
+scripts = $$(git ls-files --cached --others --exclude-standard $(foreach kind,$(1),'*.$(kind)') ':!clients')
+JAVASCRIPT := $(call scripts,js mjs cjs ts mts cts)
+NODE_TOOLS := clients/typescript/node_modules/.bin
+
+.PHONY: lint-scripts
+lint-scripts: clients/python/.venv/installed connectors-worker-build ## Check the formatting and lints of all Python, JavaScript and TypeScript outside the clients
+	$(PYTHON_TOOLS)/ruff format --no-cache --config tests/ruff.toml --check $(call scripts,py)
+	$(PYTHON_TOOLS)/ruff check --no-cache --config tests/ruff.toml $(call scripts,py)
+	$(NODE_TOOLS)/prettier --config clients/typescript/.prettierrc.json --check $(JAVASCRIPT)
+	$(NODE_TOOLS)/eslint --config clients/typescript/eslint.scripts.config.js $(JAVASCRIPT)
 
 .PHONY: fix
 fix: toolchain ## Format, and apply what clippy can mend

@@ -71,9 +71,11 @@ export async function until<T>(
   what: string,
   attempt: () => T | false | undefined | Promise<T | false | undefined>,
 ): Promise<T> {
-  for (const end = Date.now() + 120_000; Date.now() < end; await setTimeout(50)) {
+  const end = Date.now() + 120_000;
+  while (Date.now() < end) {
     const result = await attempt();
     if (result !== false && result !== undefined) return result;
+    await setTimeout(50);
   }
   throw new Error(`not within two minutes: ${what}`);
 }

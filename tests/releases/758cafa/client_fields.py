@@ -5,7 +5,6 @@ import sys
 import uuid
 
 import pytest
-
 from turnstile import Connection, NotNow, RateLimit, Reconciled, TokenCount, Turnstile
 from turnstile.testing import FakeTurnstile
 

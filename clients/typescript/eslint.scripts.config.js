@@ -1,0 +1,20 @@
+/** The settings of `make lint-scripts`, which runs in the root of the repository. */
+import js from "@eslint/js";
+import { defineConfig } from "eslint/config";
+import tseslint from "typescript-eslint";
+
+import client from "./eslint.config.js";
+
+const GLOBALS = ["console", "fetch", "performance", "process", "Response", "URL"];
+
+export default defineConfig(
+  // The examples are TypeScript projects, so the rules that need types apply to them.
+  { files: ["examples/**/*.ts"], extends: [client] },
+  {
+    ignores: ["examples/**/*.ts"],
+    extends: [js.configs.recommended, tseslint.configs.strict],
+    languageOptions: {
+      globals: Object.fromEntries(GLOBALS.map((name) => [name, "readonly"])),
+    },
+  },
+);
