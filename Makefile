@@ -7,7 +7,7 @@ SHELL := /bin/bash
 export PATH := $(HOME)/.cargo/bin:$(PATH)
 
 # One feature set for all tests, so that nothing is built twice.
-CARGO_FLAGS := --locked --features cli,local-async,tower,reqwest-middleware
+CARGO_FLAGS := --locked --features cli,local-async,tower,reqwest-middleware,openapi
 DEMO_FLAGS ?=
 
 .PHONY: help

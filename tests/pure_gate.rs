@@ -111,6 +111,7 @@ fn a_client_does_not_depend_on_the_crates_of_a_node() {
     for (features, absent) in [
         ("client,tower,reqwest-middleware", "openraft ractor axum clap hickory_resolver bincode"),
         ("server", "clap indicatif tikv_jemallocator hdrhistogram"),
+        ("cli", "schemars"),
     ] {
         let dependencies = dependencies(features);
         assert!(dependencies.iter().any(|name| name == "tonic"), "{dependencies:?}");

@@ -20,11 +20,11 @@ use crate::engine::time::Nanos;
 pub const MAX_LIMITS: usize = 8;
 
 /// The allowed length of a window.
-const WINDOW_RANGE: std::ops::RangeInclusive<Duration> =
+pub(crate) const WINDOW_RANGE: std::ops::RangeInclusive<Duration> =
     Duration::from_millis(1)..=Duration::from_secs(7 * 24 * 3600);
 
 /// The maximum of a configured delivery bound or guard.
-const MAX_MARGIN: Duration = Duration::from_secs(60);
+pub(crate) const MAX_MARGIN: Duration = Duration::from_secs(60);
 
 /// The priority of a request: 0 is served first, higher numbers later.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]

@@ -63,7 +63,7 @@ pub(crate) use self::upstream::json::{
     JsonNamedUpstream, JsonUpstream, JsonUpstreamSet, JsonUpstreams, json_field,
 };
 pub(crate) use self::upstream::registry::Upstreams;
-#[cfg(test)]
+#[cfg(all(test, feature = "openapi"))]
 pub(crate) use self::upstream::schema::schemas as upstream_schemas;
 #[cfg(feature = "cli")]
 pub(crate) use self::upstream::target::parse_url;

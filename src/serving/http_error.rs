@@ -34,32 +34,50 @@ pub(crate) struct HttpError {
     is_final: bool,
 }
 
-/// The problem document.
+/// The body of an error: a problem document of RFC 9457.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-struct ProblemBody<'a> {
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "Problem"))]
+pub(crate) struct ProblemBody<'a> {
+    /// The reason as a URN.
     r#type: String,
+    /// Name of the HTTP status.
     title: &'static str,
+    /// The HTTP status.
     status: u16,
+    /// Error message for humans.
     detail: &'a str,
+    /// Reason for programs, such as `NOT_NOW`.
     reason: &'static str,
+    /// Set if no slot is free now, or within the longest wait.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schemars(extend("const" = false)))]
     granted: Option<bool>,
+    /// Path of the invalid field.
     #[serde(skip_serializing_if = "Option::is_none")]
     field: Option<&'a str>,
+    /// Value of the field and the rule that it violates.
     #[serde(skip_serializing_if = "Option::is_none")]
     rule: Option<&'a str>,
+    /// Name of the bound that was reached.
     #[serde(skip_serializing_if = "Option::is_none")]
     bound: Option<&'a str>,
+    /// Value of the bound.
     #[serde(skip_serializing_if = "Option::is_none")]
     max: Option<usize>,
+    /// Time until a retry can succeed; a lower bound. While the connection is paused until it is
+    /// resumed, a polling interval.
     #[serde(skip_serializing_if = "Option::is_none")]
     retry_after_seconds: Option<f64>,
+    /// What blocks the request. Set if no slot is free.
     #[serde(skip_serializing_if = "Option::is_none")]
     blocked_by: Option<JsonBlocker>,
+    /// Set if the request was deferred: the text to send as `ticket` after `retryAfterSeconds`.
     #[serde(skip_serializing_if = "Option::is_none")]
     ticket: Option<String>,
+    /// Set only by the gateway, whose routes are not in `openapi.json`.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schemars(skip))]
     error: Option<SdkError<'a>>,
 }
 
@@ -71,12 +89,23 @@ pub(crate) struct SdkError<'a> {
     code: &'static str,
 }
 
+/// What blocks a request.
 #[derive(Debug, Serialize)]
-#[serde(tag = "kind", rename_all = "camelCase", rename_all_fields = "camelCase")]
-enum JsonBlocker {
-    Limit { rate_limit: JsonLimit, origin: &'static str },
-    Pause,
-    Queue,
+#[serde(rename_all = "camelCase")]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "Blocker"))]
+struct JsonBlocker {
+    /// `limit`: a limit has no room. `pause`: the connection is paused. `queue`: other requests are
+    /// served first.
+    #[cfg_attr(feature = "openapi", schemars(extend("enum" = ["limit", "pause", "queue"])))]
+    kind: &'static str,
+    /// The limit that has no room.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    rate_limit: Option<JsonLimit>,
+    /// Origin of the limit: declared by the request itself, declared by another caller, or set by
+    /// an operator.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schemars(extend("enum" = ["request", "otherCaller", "operator"])))]
+    origin: Option<&'static str>,
 }
 
 impl From<&Blocker> for JsonBlocker {
@@ -88,10 +117,10 @@ impl From<&Blocker> for JsonBlocker {
                     LimitOrigin::OtherCaller => "otherCaller",
                     LimitOrigin::Operator => "operator",
                 };
-                Self::Limit { rate_limit: JsonLimit::from(limit), origin }
+                Self { kind: "limit", rate_limit: Some(limit.into()), origin: Some(origin) }
             }
-            Blocker::Pause => Self::Pause,
-            Blocker::Queue => Self::Queue,
+            Blocker::Pause => Self { kind: "pause", rate_limit: None, origin: None },
+            Blocker::Queue => Self { kind: "queue", rate_limit: None, origin: None },
         }
     }
 }

@@ -9,6 +9,8 @@ mod slots;
 
 pub(crate) use self::held_permit::HeldPermit;
 pub(crate) use self::http_error::HttpError;
+#[cfg(all(test, feature = "openapi"))]
+pub(crate) use self::http_error::ProblemBody;
 #[cfg(feature = "cli")]
 pub(crate) use self::http_error::not_now_json;
 pub(crate) use self::problem::{AcquireField, Problem, ProblemKind};

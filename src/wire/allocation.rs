@@ -18,7 +18,7 @@ use crate::engine::rate::{Limits, RateLimit};
 const PLATFORM: &str = "resource";
 
 /// The highest rate, in requests per second.
-const MAX_RATE: f64 = 1e9;
+pub(super) const MAX_RATE: f64 = 1e9;
 
 /// The most resources of one client.
 const MAX_RESOURCES: usize = 1_000;

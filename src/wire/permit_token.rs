@@ -15,7 +15,7 @@ use crate::engine::ledger::{PermitId, Release};
 
 /// Maximum length of a token in bytes: two names of 256 bytes, and numbers.
 #[cfg(feature = "server")]
-const MAX_TOKEN_BYTES: usize = 1024;
+pub(super) const MAX_TOKEN_BYTES: usize = 1024;
 
 /// Encodes the token of a grant for a client.
 #[cfg(feature = "server")]

@@ -15,7 +15,7 @@ use crate::engine::grant::RequestId;
 use crate::engine::invalid::InvalidInput;
 
 /// Maximum length of the text in bytes.
-const MAX_BYTES: usize = 256;
+pub(super) const MAX_BYTES: usize = 256;
 
 /// Number of characters of an oversize text that its error repeats.
 const SHOWN_CHARS: usize = 32;

@@ -5,7 +5,7 @@ use std::fmt;
 use axum::http::{HeaderMap, Uri};
 
 use super::callers::Role;
-use crate::api::http::{ROUTES, is_grpc};
+use crate::api::http::{ROUTES, Route, is_grpc};
 
 /// What a call needs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -91,18 +91,29 @@ const GRPC_RULES: &[AccessRule] = &[
 /// The rules of the gRPC methods and of the HTTP routes. The first one that fits a call applies.
 /// gRPC methods that no rule fits need the role `operator`.
 pub const ACCESS_RULES: &[AccessRule] = &{
-    let mut all = [grpc("", Needed::Operator); GRPC_RULES.len() + ROUTES.len()];
-    let (mut free, mut of_grpc, mut of_http) = (all.as_mut_slice(), GRPC_RULES, ROUTES);
+    let mut all = [grpc("", Needed::Operator); GRPC_RULES.len() + count(ROUTES)];
+    let (mut free, mut of_grpc, mut topics) = (all.as_mut_slice(), GRPC_RULES, ROUTES);
+    let mut of_topic: &[Route] = &[];
     while let [next, rest @ ..] = free {
+        while let ([], [topic, others @ ..]) = (of_topic, topics) {
+            (of_topic, topics) = (topic, others);
+        }
         if let [rule, others @ ..] = of_grpc {
             (*next, of_grpc) = (*rule, others);
-        } else if let [route, others @ ..] = of_http {
-            (*next, of_http) = (route.rule, others);
+        } else if let [route, others @ ..] = of_topic {
+            (*next, of_topic) = (route.rule, others);
         }
         free = rest;
     }
     all
 };
+
+const fn count(topics: &[&[Route]]) -> usize {
+    match topics {
+        [] => 0,
+        [routes, others @ ..] => routes.len() + count(others),
+    }
+}
 
 /// What a request needs that no HTTP route serves. If it is no gRPC call, it only gets an error.
 pub(super) fn of_grpc(uri: &Uri, headers: &HeaderMap) -> Needed {

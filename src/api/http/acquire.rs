@@ -12,8 +12,9 @@ use futures_util::stream;
 
 use super::HttpState;
 use super::body::JsonBody;
-use super::message::{AcquireBody, parse_key};
+use super::message::{AcquireBody, TryBody, parse_key};
 use super::query::Query;
+use super::routes::{Route, route};
 use crate::api::access::AuthorizedCaller;
 use crate::api::acquire::{AcquireMode, AcquireOutcome, run_acquire, to_grant};
 use crate::api::wait_for_drain;
@@ -21,18 +22,66 @@ use crate::serving::{HttpError, Problem};
 use crate::wire::json::{JsonExplanation, JsonGrant};
 use crate::wire::throttle::{ParsedAcquire, parse_request_id};
 
+pub(super) const ROUTES: &[Route] = &[
+    route! {
+        /// Wait for a slot.
+        ///
+        /// Queues the request and responds when a slot is granted. The caller must start its
+        /// request within `startWithinSeconds`, or return the slot with `/v1/give-back`. A client
+        /// that disconnects leaves the queue. With `Accept: text/event-stream`, the response is a
+        /// stream: a comment every 10 s while the request waits, so that proxies keep the
+        /// connection open, then one event, `granted` or `problem`.
+        post "/v1/acquire", Client, acquire;
+        id: "acquire", tag: "slots",
+        success: "A slot was granted.",
+        errors: [Conflict, NotNow, Unavailable, DeadlineExceeded],
+    },
+    route! {
+        /// Take a slot if one is free now.
+        ///
+        /// The request never queues.
+        post "/v1/try", Client, try_acquire;
+        id: "tryAcquire", tag: "slots",
+        success: "A slot was granted.",
+        errors: [Conflict, NotNow, Unavailable],
+    },
+    route! {
+        /// Show the queue position and estimated wait of a waiting request.
+        get "/v1/explain", Client, explain;
+        id: "explain", tag: "slots",
+        parameters: {
+            platform: Platform,
+            connection: Connection,
+            /// Id of the waiting request: 1 to 256 bytes of UTF-8.
+            request_id: Id,
+        },
+        success: "The request is waiting.",
+        errors: [NotFound, BoundReached, Unavailable],
+    },
+];
+
 /// Interval of comments on an event stream, because proxies close silent connections.
 const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(10);
 
 /// The `Accept` header of a client that wants an event stream.
-const EVENT_STREAM: &str = "text/event-stream";
+pub(super) const EVENT_STREAM: &str = "text/event-stream";
 
-pub(super) async fn acquire(
+/// The response to an acquire: a [`JsonGrant`], or an event stream.
+#[derive(Debug)]
+pub(super) struct GrantOrEvents(Response);
+
+impl IntoResponse for GrantOrEvents {
+    fn into_response(self) -> Response {
+        self.0
+    }
+}
+
+async fn acquire(
     State(shared): State<HttpState>,
     caller: AuthorizedCaller,
     headers: HeaderMap,
     JsonBody(body): JsonBody<AcquireBody>,
-) -> Result<Response, HttpError> {
+) -> Result<GrantOrEvents, HttpError> {
     let parsed = body.parse()?;
     caller.check_platform(parsed.key.platform())?;
     let wants_events = headers
@@ -40,22 +89,22 @@ pub(super) async fn acquire(
         .iter()
         .any(|kind| kind.to_str().is_ok_and(|kind| kind.contains(EVENT_STREAM)));
     if wants_events {
-        return Ok(event_stream(shared, parsed));
+        return Ok(GrantOrEvents(event_stream(shared, parsed)));
     }
-    Ok(Json(acquire_slot(shared, parsed, AcquireMode::Wait).await?).into_response())
+    Ok(GrantOrEvents(Json(acquire_slot(shared, parsed, AcquireMode::Wait).await?).into_response()))
 }
 
-pub(super) async fn try_acquire(
+async fn try_acquire(
     State(shared): State<HttpState>,
     caller: AuthorizedCaller,
-    JsonBody(body): JsonBody<AcquireBody>,
+    JsonBody(body): JsonBody<TryBody>,
 ) -> Result<Json<JsonGrant>, HttpError> {
-    let parsed = body.parse_try()?;
+    let parsed = body.parse()?;
     caller.check_platform(parsed.key.platform())?;
     Ok(Json(acquire_slot(shared, parsed, AcquireMode::Try).await?))
 }
 
-pub(super) async fn explain(
+async fn explain(
     State(shared): State<HttpState>,
     caller: AuthorizedCaller,
     query: Query,

@@ -11,65 +11,177 @@ use super::HttpState;
 use super::body::JsonBody;
 use super::message::parse_key;
 use super::query::{PathSegments, Query};
+use super::routes::{Route, route};
 use crate::api::access::AuthorizedCaller;
 use crate::gateway::json_field;
 use crate::serving::{HttpError, Problem};
 use crate::wire::allocation::to_resource;
 use crate::wire::fields::{BadField, parse_limit, to_limit};
 use crate::wire::json::JsonLimit;
+#[cfg(feature = "openapi")]
+use crate::wire::json::schema;
 use crate::wire::json::value::optional;
 use crate::wire::v1;
 
-/// A registration.
+pub(super) const ROUTES: &[Route] = &[
+    route! {
+        /// List the resources with a shared limit.
+        get "/v1/resources", Reader, list;
+        id: "listResources", tag: "allocations",
+        success: "All resources, in order.",
+        errors: [Unavailable],
+    },
+    route! {
+        /// Show the limit of a resource, and how many clients share it.
+        get "/v1/resources/*/*", Reader, get;
+        id: "getResource", tag: "allocations",
+        parameters: { platform: Platform, connection: Connection },
+        success: "The resource.",
+        errors: [NotFound, Unavailable],
+    },
+    route! {
+        /// Set the limit of a resource, and how clients share it.
+        ///
+        /// It replaces the limits that callers declare for this connection.
+        put "/v1/resources/*/*", Operator, set;
+        id: "setResource", tag: "allocations",
+        parameters: { platform: Platform, connection: Connection },
+        success: "The limit is set.",
+        errors: [BoundReached, Unavailable],
+    },
+    route! {
+        /// Delete the limit of a resource. All shares end within a lease.
+        delete "/v1/resources/*/*", Operator, delete;
+        id: "deleteResource", tag: "allocations",
+        parameters: { platform: Platform, connection: Connection },
+        success: "The limit is deleted.",
+        errors: [NotFound, Unavailable],
+    },
+    route! {
+        /// Register a client, or refresh its registration.
+        ///
+        /// A client that was registered before sends its token again, so that it keeps its shares.
+        /// Without it, it counts as a new run of the client.
+        put "/v1/clients/*", Client, register;
+        id: "registerClient", tag: "allocations",
+        parameters: { client: ClientId },
+        success: "The client is registered.",
+        errors: [Conflict, Unavailable],
+    },
+    route! {
+        /// Remove a client and give its shares to others.
+        delete "/v1/clients/*", Client, unregister;
+        id: "unregisterClient", tag: "allocations",
+        parameters: { client: ClientId },
+        success: "The client is not registered any more.",
+        errors: [Unavailable],
+    },
+    route! {
+        /// Name all resources that the client is interested in, and get its shares.
+        ///
+        /// Send one as often as the answer says. The client spends each share from a token bucket
+        /// that begins empty. Resources that are not named are given up.
+        post "/v1/clients/*/heartbeat", Client, heartbeat;
+        id: "sendHeartbeat", tag: "allocations",
+        parameters: { client: ClientId },
+        success: "What the client may use.",
+        errors: [NotFound, Conflict, Unavailable],
+    },
+    route! {
+        /// Show what a client may use of a resource.
+        get "/v1/allocations/*/*", Client, allocation;
+        id: "getAllocation", tag: "allocations",
+        parameters: {
+            client: ClientId,
+            /// Id of the resource, percent-encoded.
+            resource: ResourceId,
+        },
+        success: "The share, or why there is none.",
+        errors: [Unavailable],
+    },
+];
+
+/// The registration of a client.
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub(super) struct ClientBody {
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "Registration"))]
+struct ClientBody {
+    /// The token of the same run, if it was registered before.
     #[serde(default)]
+    #[cfg_attr(feature = "openapi", schemars(with = "schema::Token"))]
     token: String,
 }
 
+/// A client that is registered.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct JsonClient {
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "Client"))]
+struct JsonClient {
+    /// Names this run of the client in its heartbeats.
     token: String,
+    /// How often to send a heartbeat. After three times as long without one, the shares end.
     heartbeat_interval_seconds: f64,
 }
 
 /// A heartbeat: all resources that the client is interested in.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub(super) struct HeartbeatBody {
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "Heartbeat"))]
+struct HeartbeatBody {
+    /// The token of the client's run. Default: the latest run.
     #[serde(default)]
+    #[cfg_attr(feature = "openapi", schemars(with = "schema::Token"))]
     token: String,
+    /// All resources that the client is interested in: at most 1,000, in 64 KiB.
     resources: Vec<InterestBody>,
 }
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(inline))]
 struct InterestBody {
+    /// `platform/connection`, or a connection of platform `resource`.
+    #[cfg_attr(feature = "openapi", schemars(with = "schema::ResourceId"))]
     resource_id: String,
+    /// The rate that the client wants. Default: as much as there is.
     #[serde(default, deserialize_with = "optional")]
+    #[cfg_attr(feature = "openapi", schemars(with = "schema::Rate"))]
     wants: Option<f64>,
+    /// The rate that the client uses now: that of the newest share that has not expired.
     #[serde(default)]
+    #[cfg_attr(feature = "openapi", schemars(with = "schema::Rate"))]
     rate: f64,
+    /// The burst that the client uses now.
     #[serde(default)]
+    #[cfg_attr(feature = "openapi", schemars(with = "schema::Rate"))]
     burst: f64,
 }
 
+/// The answer to a heartbeat.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct JsonHeartbeat {
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "Shares"))]
+struct JsonHeartbeat {
+    /// The client's share of each resource in the heartbeat.
     allocations: Vec<JsonAllocation>,
+    /// How often to send a heartbeat.
     heartbeat_interval_seconds: f64,
 }
 
+/// What a client may use of a resource.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct JsonAllocation {
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "Share"))]
+struct JsonAllocation {
+    /// Id of the resource.
     resource_id: String,
+    /// Requests per second.
     rate: f64,
+    /// Requests that can be saved up and made at once.
     burst: f64,
+    /// How long the share may be used, counted from the moment when the heartbeat was sent.
     expires_in_seconds: f64,
+    /// Why the rate is 0.
     #[serde(skip_serializing_if = "String::is_empty")]
     reason: String,
 }
@@ -77,32 +189,53 @@ pub(super) struct JsonAllocation {
 /// The limit of a resource.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub(super) struct JsonResourceLimit {
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "ResourceLimit"))]
+struct JsonResourceLimit {
+    /// Requests per second of all clients together. 0 ends all shares.
     #[serde(default, deserialize_with = "optional", skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schemars(with = "schema::Rate"))]
     rate: Option<f64>,
+    /// Requests that all clients together may make at once. Default: one second's worth, at least
+    /// 1.
     #[serde(default, deserialize_with = "optional", skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schemars(with = "schema::Rate"))]
     burst: Option<f64>,
+    /// Limits of the platform, instead of `rate`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[cfg_attr(feature = "openapi", schemars(length(max = crate::engine::rate::MAX_LIMITS)))]
     rate_limits: Vec<JsonLimit>,
+    /// How the limit is divided.
     #[serde(default, deserialize_with = "optional", skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schemars(extend("enum" = SHARING.map(|(name, _)| name), "default" = SHARING[0].0)))]
     sharing: Option<String>,
+    /// The most that one client gets with the policy `static`.
     #[serde(default, deserialize_with = "optional", skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schemars(with = "schema::Rate"))]
     static_rate: Option<f64>,
+    /// The part of the limit that clients may get. Waiting requests can always use the rest.
     #[serde(default, deserialize_with = "optional", skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schemars(range(min = 0, max = 1), extend("default" = 1)))]
     leasable: Option<f64>,
 }
 
+/// A resource with its limit.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct JsonResource {
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "Resource"))]
+struct JsonResource {
+    /// Id of the resource.
     resource_id: String,
     #[serde(flatten)]
     limit: JsonResourceLimit,
+    /// Number of clients that share the resource now.
     active_client_count: u32,
 }
 
+/// The resources with a shared limit.
 #[derive(Debug, Serialize)]
-pub(super) struct JsonResources {
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "ResourceList"))]
+struct JsonResources {
+    /// All resources, ordered by id.
     resources: Vec<JsonResource>,
 }
 
@@ -134,7 +267,7 @@ fn to_json(allocation: v1::Allocation) -> JsonAllocation {
     JsonAllocation { resource_id, rate, burst, expires_in_seconds: seconds(expires_in), reason }
 }
 
-pub(super) async fn register(
+async fn register(
     State(shared): State<HttpState>,
     caller: AuthorizedCaller,
     PathSegments([client_id]): PathSegments<1>,
@@ -146,7 +279,7 @@ pub(super) async fn register(
     Ok(Json(JsonClient { token, heartbeat_interval_seconds: seconds(heartbeat_interval) }))
 }
 
-pub(super) async fn unregister(
+async fn unregister(
     State(shared): State<HttpState>,
     caller: AuthorizedCaller,
     PathSegments([client_id]): PathSegments<1>,
@@ -156,7 +289,7 @@ pub(super) async fn unregister(
     Ok(StatusCode::NO_CONTENT)
 }
 
-pub(super) async fn heartbeat(
+async fn heartbeat(
     State(shared): State<HttpState>,
     caller: AuthorizedCaller,
     PathSegments([client_id]): PathSegments<1>,
@@ -176,7 +309,7 @@ pub(super) async fn heartbeat(
     }))
 }
 
-pub(super) async fn allocation(
+async fn allocation(
     State(shared): State<HttpState>,
     caller: AuthorizedCaller,
     PathSegments([client_id, resource_id]): PathSegments<2>,
@@ -186,7 +319,7 @@ pub(super) async fn allocation(
     Ok(Json(to_json(found.allocation.unwrap_or_default())))
 }
 
-pub(super) async fn list(
+async fn list(
     State(shared): State<HttpState>,
     query: Query,
 ) -> Result<Json<JsonResources>, HttpError> {
@@ -197,7 +330,7 @@ pub(super) async fn list(
     }))
 }
 
-pub(super) async fn get(
+async fn get(
     State(shared): State<HttpState>,
     PathSegments([platform, connection]): PathSegments<2>,
 ) -> Result<Json<JsonResource>, HttpError> {
@@ -206,7 +339,7 @@ pub(super) async fn get(
     Ok(Json(to_resource_json(found)))
 }
 
-pub(super) async fn set(
+async fn set(
     State(shared): State<HttpState>,
     PathSegments([platform, connection]): PathSegments<2>,
     JsonBody(body): JsonBody<JsonResourceLimit>,
@@ -218,7 +351,7 @@ pub(super) async fn set(
     Ok(Json(crate::wire::json::JsonPolicySet { has_replaced: set.has_replaced }))
 }
 
-pub(super) async fn delete(
+async fn delete(
     State(shared): State<HttpState>,
     PathSegments([platform, connection]): PathSegments<2>,
 ) -> Result<StatusCode, HttpError> {

@@ -15,7 +15,7 @@ use crate::wire::fields::BadField;
 use crate::wire::json::value::JsonObject;
 
 /// Time that a client has to send the body.
-const BODY_TIMEOUT: Duration = Duration::from_secs(10);
+pub(super) const BODY_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The deserialized body of a request.
 #[derive(Debug)]

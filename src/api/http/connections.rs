@@ -9,6 +9,7 @@ use super::HttpState;
 use super::body::JsonBody;
 use super::message::parse_key;
 use super::query::{PathSegments, Query};
+use super::routes::{Route, route};
 use crate::admin::TopConnections;
 use crate::api::access::AuthorizedCaller;
 use crate::api::connections::{Change, change_connection};
@@ -19,15 +20,80 @@ use crate::wire::admin::{DEFAULT_TOP, MAX_TOP};
 use crate::wire::json::value::{parse_seconds, seconds};
 use crate::wire::json::{JsonConnection, JsonConnections, JsonPolicy};
 
+pub(super) const ROUTES: &[Route] = &[
+    route! {
+        /// List the busiest connections of the cluster.
+        ///
+        /// The connections with the most waiting requests come first, then those with the highest
+        /// utilization of a limit. Nodes scan their connections in batches, so a connection can be
+        /// missed while others appear and disappear.
+        get "/v1/connections", Reader, busiest;
+        id: "listConnections", tag: "operations",
+        parameters: {
+            /// Largest number of connections in the list.
+            #[schemars(range(min = 1, max = MAX_TOP), extend("default" = DEFAULT_TOP))]
+            top: Option<u32>,
+        },
+        success: "The busiest connections.",
+        errors: [],
+    },
+    route! {
+        /// Show the queue, limits and pause of one connection.
+        get "/v1/connections/*/*", Reader, one;
+        id: "getConnection", tag: "operations",
+        parameters: { platform: Platform, connection: Connection },
+        success: "The state of the connection. A connection that is not in use has an empty report.",
+        errors: [Unavailable],
+    },
+    route! {
+        /// Stop all grants for a connection until it is resumed.
+        post "/v1/connections/*/*/pause", Operator, pause;
+        id: "pauseConnection", tag: "operations",
+        parameters: { platform: Platform, connection: Connection },
+        success: "The connection is paused.",
+        errors: [BoundReached, Unavailable],
+    },
+    route! {
+        /// End every pause of a connection.
+        post "/v1/connections/*/*/resume", Operator, resume;
+        id: "resumeConnection", tag: "operations",
+        parameters: { platform: Platform, connection: Connection },
+        success: "The connection is not paused.",
+        errors: [BoundReached, Unavailable],
+    },
+    route! {
+        /// Forget all charges of a connection. Its pauses and limits stay.
+        post "/v1/connections/*/*/reset", Operator, reset;
+        id: "resetConnection", tag: "operations",
+        parameters: { platform: Platform, connection: Connection },
+        success: "No charge of the connection counts.",
+        errors: [UpgradeNeeded, BoundReached, Unavailable],
+    },
+    route! {
+        /// Stop all grants for a connection for some time, such as the platform's own Retry-After.
+        ///
+        /// Clients may call this, because they are the first to learn that a platform refuses
+        /// requests.
+        post "/v1/connections/*/*/penalize", Client, penalize;
+        id: "penalizeConnection", tag: "operations",
+        parameters: { platform: Platform, connection: Connection },
+        success: "The connection is paused.",
+        errors: [BoundReached, Unavailable],
+    },
+];
+
 /// The length of a pause.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct PenaltyBody {
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "Penalty"))]
+struct PenaltyBody {
+    /// Length of the pause from now on; 0 has no effect. Never shortens a longer pause.
     #[serde(deserialize_with = "seconds")]
+    #[cfg_attr(feature = "openapi", schemars(range(min = 0, max = MAX_PAUSE.as_secs())))]
     seconds: f64,
 }
 
-pub(super) async fn busiest(
+async fn busiest(
     State(shared): State<HttpState>,
     query: Query,
 ) -> Result<Json<JsonConnections>, HttpError> {
@@ -37,7 +103,7 @@ pub(super) async fn busiest(
     Ok(Json(JsonConnections::new(&connections, &missing)))
 }
 
-pub(super) async fn one(
+async fn one(
     State(shared): State<HttpState>,
     PathSegments([platform, connection]): PathSegments<2>,
 ) -> Result<Json<JsonConnection>, HttpError> {
@@ -50,7 +116,7 @@ pub(super) async fn one(
     Ok(Json(JsonConnection::from(&found).with_policy(policy)))
 }
 
-pub(super) async fn pause(
+async fn pause(
     State(shared): State<HttpState>,
     caller: AuthorizedCaller,
     PathSegments([platform, connection]): PathSegments<2>,
@@ -58,7 +124,7 @@ pub(super) async fn pause(
     change(&shared, &caller, &parse_key(&platform, &connection)?, Change::Pause).await
 }
 
-pub(super) async fn resume(
+async fn resume(
     State(shared): State<HttpState>,
     caller: AuthorizedCaller,
     PathSegments([platform, connection]): PathSegments<2>,
@@ -66,7 +132,7 @@ pub(super) async fn resume(
     change(&shared, &caller, &parse_key(&platform, &connection)?, Change::Resume).await
 }
 
-pub(super) async fn reset(
+async fn reset(
     State(shared): State<HttpState>,
     caller: AuthorizedCaller,
     PathSegments([platform, connection]): PathSegments<2>,
@@ -74,7 +140,7 @@ pub(super) async fn reset(
     change(&shared, &caller, &parse_key(&platform, &connection)?, Change::Reset).await
 }
 
-pub(super) async fn penalize(
+async fn penalize(
     State(shared): State<HttpState>,
     caller: AuthorizedCaller,
     PathSegments([platform, connection]): PathSegments<2>,

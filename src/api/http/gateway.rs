@@ -7,10 +7,18 @@ use axum::response::Response;
 use tokio::sync::watch;
 
 use super::HttpState;
+use super::routes::{Route, route};
 use crate::api::ApiServices;
 use crate::api::access::AuthorizedCaller;
 use crate::gateway::Gateway;
 use crate::serving::HttpError;
+
+pub(super) const ROUTES: &[Route] = &[PROXY.forwarded()];
+
+const PROXY: Route = route! {
+    /// Forward a request to an upstream when it is the request's turn.
+    any "/proxy/**", Client, forward
+};
 
 /// Starts the gateway. At most `max_waiting` requests wait for their turn.
 pub(super) fn start(

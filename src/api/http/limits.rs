@@ -8,13 +8,65 @@ use super::HttpState;
 use super::body::JsonBody;
 use super::message::{LimitsBody, parse_key};
 use super::query::{PathSegments, Query};
+use super::routes::{Route, route};
 use crate::engine::pattern::LimitPattern;
 use crate::serving::{HttpError, Problem};
 use crate::wire::admin::{MAX_PAGE_SIZE, PageRequest, next_page_token, parse_page};
 use crate::wire::fields::BadField;
 use crate::wire::json::{JsonPolicies, JsonPolicy, JsonPolicySet};
 
-pub(super) async fn list(
+pub(super) const ROUTES: &[Route] = &[
+    route! {
+        /// List the limits set by operators, ordered by pattern.
+        get "/v1/limits", Reader, list;
+        id: "listLimits", tag: "limits",
+        parameters: {
+            /// Name of a platform, to list only its limits. Default: all platforms.
+            platform: Option<String>,
+            /// Largest number of policies in the page.
+            #[schemars(range(min = 1, max = MAX_PAGE_SIZE), extend("default" = MAX_PAGE_SIZE))]
+            page_size: Option<u32>,
+            /// `nextPageToken` of the previous page.
+            page_token: Option<String>,
+        },
+        success: "One page of limits.",
+        errors: [Unavailable],
+    },
+    route! {
+        /// Show the operator's limits that apply to a connection.
+        ///
+        /// If several patterns match the connection, the longest applies.
+        get "/v1/limits/*/*", Reader, get;
+        id: "getLimits", tag: "limits",
+        parameters: { platform: Platform, connection: ConnectionPattern },
+        success: "The limits that apply, and their pattern.",
+        errors: [NotFound, Unavailable],
+    },
+    route! {
+        /// Set the limits of one connection, or of all connections with a common name prefix.
+        ///
+        /// They replace the limits that callers declare, at all nodes. Waiting requests keep their
+        /// position, and earlier grants still count.
+        put "/v1/limits/*/*", Operator, set;
+        id: "setLimits", tag: "limits",
+        parameters: { platform: Platform, connection: ConnectionPattern },
+        success: "The limits are in force.",
+        errors: [BoundReached, Unavailable],
+    },
+    route! {
+        /// Delete the limits of exactly this pattern.
+        ///
+        /// Where they applied, they stay in force for one more window, together with the limits
+        /// that apply next.
+        delete "/v1/limits/*/*", Operator, delete;
+        id: "deleteLimits", tag: "limits",
+        parameters: { platform: Platform, connection: ConnectionPattern },
+        success: "The limits are deleted.",
+        errors: [NotFound, Unavailable],
+    },
+];
+
+async fn list(
     State(shared): State<HttpState>,
     query: Query,
 ) -> Result<Json<JsonPolicies>, HttpError> {
@@ -36,7 +88,7 @@ pub(super) async fn list(
     }))
 }
 
-pub(super) async fn get(
+async fn get(
     State(shared): State<HttpState>,
     PathSegments([platform, connection]): PathSegments<2>,
 ) -> Result<Json<JsonPolicy>, HttpError> {
@@ -48,7 +100,7 @@ pub(super) async fn get(
     Ok(Json(JsonPolicy::from(&policy.ok_or_else(Problem::no_limits)?)))
 }
 
-pub(super) async fn set(
+async fn set(
     State(shared): State<HttpState>,
     PathSegments([platform, connection]): PathSegments<2>,
     JsonBody(body): JsonBody<LimitsBody>,
@@ -60,7 +112,7 @@ pub(super) async fn set(
     }))
 }
 
-pub(super) async fn delete(
+async fn delete(
     State(shared): State<HttpState>,
     PathSegments([platform, connection]): PathSegments<2>,
 ) -> Result<StatusCode, HttpError> {

@@ -14,9 +14,11 @@ use crate::engine::acquire_request::WaitBounds;
 use crate::engine::cost::TokenEstimate;
 use crate::engine::invalid::InvalidInput;
 use crate::engine::key::ConnectionKey;
-use crate::engine::rate::{Limits, Niceness};
+use crate::engine::rate::{Limits, MAX_LIMITS, Niceness};
 use crate::wire::fields::{BadField, parse_ticket};
 use crate::wire::json::JsonLimit;
+#[cfg(feature = "openapi")]
+use crate::wire::json::schema;
 use crate::wire::json::value::{
     JsonObject, WholeNumber, optional, optional_positive, optional_seconds, parse_seconds,
 };
@@ -26,44 +28,113 @@ use crate::wire::throttle::{ClientRequestId, MAX_WAIT, ParsedAcquire};
 /// The limits of a connection: either one as `rateLimit`, or several as `rateLimits`.
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "Limits", extend("oneOf" = schema::exactly_one_of("rateLimit", "rateLimits"))))]
 pub(super) struct LimitsBody {
+    /// The only limit of the connection.
     #[serde(default, deserialize_with = "optional")]
     rate_limit: Option<JsonObject<JsonLimit>>,
+    /// Several limits instead of one. A slot is granted when all of them have room, and is charged
+    /// to all of them.
     #[serde(default, deserialize_with = "optional")]
+    #[cfg_attr(feature = "openapi", schemars(length(min = 1, max = MAX_LIMITS)))]
     rate_limits: Option<Vec<JsonObject<JsonLimit>>>,
 }
 
-/// A request for a slot.
+/// A request for a slot. It declares the limits of its connection as either `rateLimit` or
+/// `rateLimits`.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "Acquire", extend("oneOf" = schema::exactly_one_of("rateLimit", "rateLimits"))))]
+#[cfg_attr(feature = "openapi", schemars(example = serde_json::json!({
+    "platform": "slack", "connection": "acme", "niceness": 0, "cost": 1, "timeoutSeconds": 30,
+    "rateLimit": { "requestCount": 3, "windowSeconds": 60 },
+})))]
 pub(super) struct AcquireBody {
+    /// Name of the platform, such as `slack`: 1 to 256 bytes of UTF-8 without NUL.
+    #[cfg_attr(feature = "openapi", schemars(with = "schema::KeyPart", example = &"slack"))]
     platform: String,
+    /// Name of the connection within its platform, such as a workspace: 1 to 256 bytes of UTF-8
+    /// without NUL.
+    #[cfg_attr(feature = "openapi", schemars(with = "schema::KeyPart", example = &"acme"))]
     connection: String,
+    /// Priority: requests with lower niceness are served first, 0 before all others.
     #[serde(default)]
+    #[cfg_attr(feature = "openapi", schemars(extend("default" = 0)))]
     niceness: WholeNumber,
+    /// The only limit of the connection.
     #[serde(default, deserialize_with = "optional")]
     rate_limit: Option<JsonObject<JsonLimit>>,
+    /// Several limits, all of which must have room for the request.
     #[serde(default, deserialize_with = "optional")]
+    #[cfg_attr(feature = "openapi", schemars(length(min = 1, max = MAX_LIMITS)))]
     rate_limits: Option<Vec<JsonObject<JsonLimit>>>,
+    /// Number of units that the request uses; at most the count of each limit on units.
     #[serde(default, deserialize_with = "optional_positive")]
+    #[cfg_attr(feature = "openapi", schemars(range(min = 1), extend("default" = 1)))]
     cost: Option<u32>,
+    /// Estimated number of tokens, input and maximum output together. Default: the sum of
+    /// `inputTokens` and `outputTokens`, or 1 if neither is set.
     #[serde(default, deserialize_with = "optional")]
     tokens: Option<WholeNumber>,
+    /// Estimated number of input tokens, for limits on input tokens. Default: 1.
     #[serde(default, deserialize_with = "optional")]
     input_tokens: Option<WholeNumber>,
+    /// Maximum number of output tokens, for limits on output tokens. Default: 1.
     #[serde(default, deserialize_with = "optional")]
     output_tokens: Option<WholeNumber>,
+    /// Id of the request: any text of 1 to 256 bytes of UTF-8, such as the id of a workflow, or a
+    /// UUID in any form. A retry with the same id and the same arguments takes the place of the
+    /// earlier call in the queue, at any node. Default: the server generates a UUID, and a retry is
+    /// a new request.
     #[serde(default, deserialize_with = "optional")]
+    #[cfg_attr(feature = "openapi", schemars(with = "schema::Id"))]
     request_id: Option<String>,
+    /// Maximum time in the queue, more than 0. When it passes, the request fails with 504. Default:
+    /// no timeout.
     #[serde(default, deserialize_with = "optional_seconds")]
+    #[cfg_attr(feature = "openapi", schemars(with = "schema::Wait", range(min = 1e-9)))]
     timeout_seconds: Option<f64>,
+    /// Longest wait that the caller accepts. The request fails with 429 as soon as its wait is
+    /// known to be longer. Default: any wait.
     #[serde(default, deserialize_with = "optional_seconds")]
+    #[cfg_attr(feature = "openapi", schemars(with = "schema::Wait"))]
     max_wait_seconds: Option<f64>,
+    /// Longest wait here. If the wait is longer, the request fails with 429, the reason `DEFERRED`
+    /// and a `ticket` for its place. Not allowed with `maxWaitSeconds`. Default: any wait.
     #[serde(default, deserialize_with = "optional_seconds")]
+    #[cfg_attr(feature = "openapi", schemars(with = "schema::Wait"))]
     defer_after_seconds: Option<f64>,
+    /// Ticket of a deferred request of this connection, whose place this request takes. The request
+    /// fails with 400 if the ticket is damaged, is for another connection, or is more than an hour
+    /// overdue.
     #[serde(default, deserialize_with = "optional")]
     ticket: Option<String>,
 }
+
+/// A request for a slot that does not wait. It has the fields of an acquire, apart from those about
+/// waiting.
+#[derive(Debug, Deserialize)]
+#[serde(transparent)]
+pub(super) struct TryBody(AcquireBody);
+
+#[cfg(feature = "openapi")]
+impl schemars::JsonSchema for TryBody {
+    fn schema_name() -> std::borrow::Cow<'static, str> {
+        "Try".into()
+    }
+
+    fn json_schema(generator: &mut schemars::SchemaGenerator) -> schemars::Schema {
+        let mut schema = AcquireBody::json_schema(generator);
+        schema.remove("examples");
+        if let Some(serde_json::Value::Object(fields)) = schema.get_mut("properties") {
+            fields.retain(|name, _| name != "ticket" && !WAIT_FIELDS.contains(&name.as_str()));
+        }
+        schema
+    }
+}
+
+/// The fields that bound the wait of an acquire.
+const WAIT_FIELDS: [&str; 3] = ["timeoutSeconds", "maxWaitSeconds", "deferAfterSeconds"];
 
 impl AcquireBody {
     /// Checks and converts all fields.
@@ -114,18 +185,17 @@ impl AcquireBody {
             attempt: None,
         })
     }
+}
 
+impl TryBody {
     /// Checks and converts the fields of a try, which must not set the fields about waiting.
     ///
     /// # Errors
     /// Names the first invalid field.
-    pub(super) fn parse_try(self) -> Result<ParsedAcquire, BadField> {
-        let parsed = self.parse()?;
-        for (name, span) in [
-            ("timeoutSeconds", parsed.wait_bounds.timeout),
-            ("maxWaitSeconds", parsed.wait_bounds.max_wait),
-            ("deferAfterSeconds", parsed.wait_bounds.defer_after),
-        ] {
+    pub(super) fn parse(self) -> Result<ParsedAcquire, BadField> {
+        let parsed = self.0.parse()?;
+        let WaitBounds { timeout, max_wait, defer_after } = parsed.wait_bounds;
+        for (name, span) in WAIT_FIELDS.into_iter().zip([timeout, max_wait, defer_after]) {
             if let Some(span) = span {
                 return Err(BadField::new(
                     name,
@@ -161,7 +231,7 @@ impl LimitsBody {
             }
             (None, Some(limits)) => ("rateLimits", limits),
         };
-        if limits.is_empty() || limits.len() > crate::engine::rate::MAX_LIMITS {
+        if limits.is_empty() || limits.len() > MAX_LIMITS {
             return Err(BadField::new(field, InvalidInput::LimitCount { count: limits.len() }));
         }
         let limits = limits.iter().enumerate();

@@ -1,5 +1,5 @@
-//! The HTTP/JSON API, on the same port as gRPC. `openapi.json` describes it, and is served at
-//! `/openapi.json`.
+//! The HTTP/JSON API, on the same port as gRPC. `make generate` writes its description,
+//! `openapi.json`, from the routes and the types of their handlers.
 //!
 //! Promises:
 //! - Every error is a problem document (RFC 9457). An invalid field is named.
@@ -14,6 +14,9 @@ mod connections;
 mod gateway;
 mod limits;
 mod message;
+#[cfg(test)]
+#[cfg(feature = "openapi")]
+mod openapi;
 mod operations;
 mod permit;
 mod query;
@@ -32,7 +35,7 @@ use tokio::sync::watch;
 use tonic::codegen::Service as _;
 
 pub(super) use self::operations::startup_routes;
-pub(super) use self::routes::ROUTES;
+pub(super) use self::routes::Route;
 use super::access::Needed;
 use super::allocation::Allocations;
 use super::{ApiServices, Bounds, MetricsRenderer};
@@ -40,6 +43,20 @@ use crate::admin::Admin;
 use crate::gateway::{Gateway, GatewayConfig, Upstreams};
 use crate::listener::Services;
 use crate::serving::{HttpError, Problem, Slots};
+
+/// The routes of each topic. Of two routes that fit a path, the one that serves it comes first.
+pub(super) const ROUTES: &[&[Route]] = &[
+    acquire::ROUTES,
+    permit::ROUTES,
+    limits::ROUTES,
+    connections::ROUTES,
+    allocations::ROUTES,
+    upstreams::ROUTES,
+    cluster::ROUTES,
+    operations::ROUTES,
+    gateway::ROUTES,
+    batching_proxy::ROUTES,
+];
 
 /// The state that the handlers share. It is cloned for each request.
 #[derive(Debug, Clone)]

@@ -1,24 +1,71 @@
-//! Health checks and metrics: `/livez`, `/startz`, `/readyz` and `/metrics`.
+//! Health checks, metrics and the description of the API.
 //!
 //! `/livez` succeeds while the process responds, whatever the state of the cluster, because a
 //! restart would not restore a quorum. `/readyz` fails with a problem document that has the reason.
 
 use std::time::Duration;
 
-use axum::Router;
 use axum::extract::State;
-use axum::http::header;
-use axum::response::{IntoResponse, Response};
+use axum::http::{HeaderName, header};
+use axum::response::IntoResponse;
 use axum::routing::get;
-use serde_json::json;
+use axum::{Json, Router};
+use serde::Serialize;
 
+use super::routes::{Route, route};
 use super::{HttpState, Shared};
 use crate::admin::{NotReady, Recovery};
 use crate::clock;
 use crate::serving::{HttpError, Problem};
 
+pub(super) const ROUTES: &[Route] = &[
+    route! {
+        /// Check that the process responds.
+        get "/livez", Nothing, ok;
+        id: "livez", tag: "health",
+        success: "The process responds.",
+        errors: [],
+    },
+    route! {
+        /// Check that the node has started.
+        get "/startz", Nothing, ok;
+        id: "startz", tag: "health",
+        success: "The node has started.",
+        errors: [Unavailable],
+    },
+    route! {
+        /// Check that the node can serve callers.
+        get "/readyz", Nothing, ready;
+        id: "readyz", tag: "health",
+        success: "The node can serve callers.",
+        errors: [Unavailable],
+    },
+    route! {
+        /// Get the node's metrics for Prometheus.
+        get "/metrics", Reader, metrics;
+        id: "metrics", tag: "health",
+        success: "The metrics in Prometheus text format.",
+        errors: [NotFound, Unavailable],
+    },
+    route! {
+        /// Get the description of this API in OpenAPI 3.1.
+        get "/openapi.json", AnyRole, description
+    },
+];
+
 /// Time to refresh the gauges for a scrape. After that, the scrape gets the previous values.
 const GAUGES_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// A response in plain text, with its `Content-Type`.
+pub(super) type Text = ([(HeaderName, &'static str); 1], String);
+
+/// The answer to a health check that has passed.
+#[derive(Debug, Serialize)]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(inline))]
+struct Healthy {
+    #[cfg_attr(feature = "openapi", schemars(extend("const" = "ok")))]
+    status: &'static str,
+}
 
 /// Builds the routes of a node that is starting: `/livez` only. Other requests get 503.
 pub(in crate::api) fn startup_routes(recovery: Recovery) -> Router {
@@ -26,8 +73,12 @@ pub(in crate::api) fn startup_routes(recovery: Recovery) -> Router {
     Router::new().route("/livez", get(ok)).fallback(starting)
 }
 
-pub(super) async fn ok() -> Response {
-    axum::Json(json!({ "status": "ok" })).into_response()
+async fn ok() -> Json<Healthy> {
+    Json(Healthy { status: "ok" })
+}
+
+async fn description() -> impl IntoResponse {
+    ([(header::CONTENT_TYPE, "application/json")], include_str!("openapi.json"))
 }
 
 fn starting(recovery: &Recovery) -> Problem {
@@ -35,33 +86,25 @@ fn starting(recovery: &Recovery) -> Problem {
     Problem::unavailable("STARTING", message.to_owned()).with_outage(recovery.outage())
 }
 
-pub(super) async fn ready(State(shared): State<HttpState>) -> Response {
+async fn ready(State(shared): State<HttpState>) -> Result<Json<Healthy>, HttpError> {
     let Shared { admin, draining, .. } = &*shared;
     if *draining.borrow() {
-        return HttpError::from(Problem::draining()).into_response();
+        return Err(Problem::draining().into());
     }
-    match admin.ready() {
-        Ok(()) => ok().await,
-        Err(error) => {
-            HttpError::from(not_ready(&error).with_outage(admin.outage())).into_response()
-        }
-    }
+    admin.ready().map_err(|error| not_ready(&error).with_outage(admin.outage()))?;
+    Ok(ok().await)
 }
 
-pub(super) async fn metrics(State(shared): State<HttpState>) -> Response {
+async fn metrics(State(shared): State<HttpState>) -> Result<Text, HttpError> {
     let Shared { admin, metrics: renderer, .. } = &*shared;
     let Some(renderer) = renderer else {
-        return HttpError::from(Problem::not_found(
-            "NO_METRICS",
-            "this server was started without metrics",
-        ))
-        .into_response();
+        let message = "this server was started without metrics";
+        return Err(Problem::not_found("NO_METRICS", message).into());
     };
     if let Err(error) = clock::timeout(GAUGES_TIMEOUT, admin.measure()).await {
         tracing::debug!(%error, "gauges not refreshed in time: this scrape has old values");
     }
-    ([(header::CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8")], renderer.render())
-        .into_response()
+    Ok(([(header::CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8")], renderer.render()))
 }
 
 fn not_ready(error: &NotReady) -> Problem {

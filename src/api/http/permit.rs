@@ -8,38 +8,97 @@ use serde::{Deserialize, Serialize};
 use super::HttpState;
 use super::body::JsonBody;
 use super::message::parse_permit;
+use super::routes::{Route, route};
 use crate::api::access::AuthorizedCaller;
 use crate::api::within_quorum_timeout;
 use crate::engine::cost::Cost;
 use crate::serving::{HttpError, Problem};
 use crate::wire::fields::BadField;
 use crate::wire::json::FormerReconciledFields;
+#[cfg(feature = "openapi")]
+use crate::wire::json::schema;
 use crate::wire::json::value::{WholeNumber, optional};
 use crate::wire::throttle::parse_usage;
 use crate::wire::v1::Usage;
 
+pub(super) const ROUTES: &[Route] = &[
+    route! {
+        /// Give an unused slot back.
+        ///
+        /// The request must not have started, and must not start later. The call is idempotent.
+        post "/v1/give-back", Client, give_back;
+        id: "giveBack", tag: "slots",
+        success: "The slot is free again.",
+        errors: [NotFound, BoundReached, Unavailable],
+    },
+    route! {
+        /// Deprecated: use `/v1/give-back`, which does the same.
+        post "/v1/release", Client, release;
+        id: "release", tag: "slots",
+        success: "The slot is free again.",
+        errors: [NotFound, BoundReached, Unavailable],
+    },
+    route! {
+        /// Report the tokens that a request used.
+        ///
+        /// Replaces the estimate of the grant. Unused tokens are free again; excess tokens count
+        /// from now on and delay later requests. The call is idempotent.
+        post "/v1/reconcile", Client, reconcile;
+        id: "reconcile", tag: "slots",
+        success: "The used tokens count instead of the estimate.",
+        errors: [NotFound, BoundReached, Unavailable],
+    },
+];
+
+/// An unused slot.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct GiveBackBody {
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "GiveBack"))]
+struct GiveBackBody {
+    /// The `permit` of the grant.
+    #[cfg_attr(feature = "openapi", schemars(with = "schema::Permit"))]
     permit: String,
 }
 
+/// Deprecated: use `GiveBack`.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "Release"))]
+struct ReleaseBody {
+    #[cfg_attr(feature = "openapi", schemars(with = "schema::Permit"))]
+    permit: String,
+}
+
+/// The tokens that a request used. At least one of the three numbers must be set.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub(super) struct ReconcileBody {
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "Reconcile"))]
+#[cfg_attr(feature = "openapi", schemars(extend("anyOf" = [
+    { "required": ["tokens"] }, { "required": ["inputTokens"] }, { "required": ["outputTokens"] },
+])))]
+struct ReconcileBody {
+    /// The `permit` of the grant.
+    #[cfg_attr(feature = "openapi", schemars(with = "schema::Permit"))]
     permit: String,
+    /// Number of tokens, input and output together. Default: the sum of the other two fields if
+    /// both are set, else the estimate.
     #[serde(default, deserialize_with = "optional")]
     tokens: Option<WholeNumber>,
+    /// Number of input tokens. Default: the estimate.
     #[serde(default, deserialize_with = "optional")]
     input_tokens: Option<WholeNumber>,
+    /// Number of output tokens. Default: the estimate.
     #[serde(default, deserialize_with = "optional")]
     output_tokens: Option<WholeNumber>,
 }
 
 /// The tokens that a reconcile refunded, and those that it charged in addition.
 #[derive(Debug, Serialize)]
-pub(super) struct ReconciledBody {
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "Reconciled"))]
+struct ReconciledBody {
+    /// Tokens that no longer count.
     refunded: TokenCountBody,
+    /// Tokens that count in addition to the estimate.
     overage: TokenCountBody,
     #[serde(flatten)]
     former: FormerReconciledFields<TokenCountBody>,
@@ -47,9 +106,13 @@ pub(super) struct ReconciledBody {
 
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(inline))]
 struct TokenCountBody {
+    /// Input and output tokens together.
     tokens: u64,
+    /// Input tokens.
     input_tokens: u64,
+    /// Output tokens.
     output_tokens: u64,
 }
 
@@ -63,7 +126,7 @@ impl From<Cost> for TokenCountBody {
     }
 }
 
-pub(super) async fn give_back(
+async fn give_back(
     State(shared): State<HttpState>,
     caller: AuthorizedCaller,
     JsonBody(body): JsonBody<GiveBackBody>,
@@ -78,7 +141,15 @@ pub(super) async fn give_back(
     }
 }
 
-pub(super) async fn reconcile(
+async fn release(
+    state: State<HttpState>,
+    caller: AuthorizedCaller,
+    JsonBody(ReleaseBody { permit }): JsonBody<ReleaseBody>,
+) -> Result<StatusCode, HttpError> {
+    give_back(state, caller, JsonBody(GiveBackBody { permit })).await
+}
+
+async fn reconcile(
     State(shared): State<HttpState>,
     caller: AuthorizedCaller,
     JsonBody(body): JsonBody<ReconcileBody>,

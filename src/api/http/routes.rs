@@ -1,4 +1,4 @@
-//! Every HTTP route, with the role that it needs.
+//! The declaration of HTTP routes. Each file of handlers lists its routes with [`route!`].
 //!
 //! Promises: the role is checked by a layer of the route itself, so a request needs the role of the
 //! handler that it reaches, whatever other patterns its path fits.
@@ -6,107 +6,96 @@
 use std::sync::Arc;
 
 use axum::Router;
-use axum::http::header;
-use axum::routing::{MethodRouter, any, delete, get, post, put};
+use axum::routing::MethodRouter;
 
-use super::{
-    HttpState, acquire, allocations, batching_proxy, cluster, connections, gateway, limits,
-    operations, permit, upstreams,
-};
-use crate::api::access::Needed::{AnyRole, Client, Nothing, Operator, Reader};
+#[cfg(all(test, feature = "openapi"))]
+use super::openapi::Operation;
+use super::{HttpState, ROUTES};
 use crate::api::access::{AccessRule, Gate};
-
-const OPENAPI: &str = include_str!("openapi.json");
 
 /// One method of one path.
 pub(in crate::api) struct Route {
     pub rule: AccessRule,
     /// Whether the request goes on to a platform, to which its `Authorization` belongs.
-    is_forwarded: bool,
-    handler: fn() -> MethodRouter<HttpState>,
+    pub(super) is_forwarded: bool,
+    pub(super) handler: fn() -> MethodRouter<HttpState>,
+    /// The doc comment: a summary, and further paragraphs.
+    #[cfg(all(test, feature = "openapi"))]
+    pub(super) comment: &'static str,
+    /// Fills in the route's entry in `openapi.json`, if it has one.
+    #[cfg(all(test, feature = "openapi"))]
+    pub(super) describe: fn(&mut Operation<'_>),
 }
 
-/// Declares a route. `$serve` is the function of axum for its method.
+impl Route {
+    /// The same route, for requests that go on to a platform.
+    pub(super) const fn forwarded(self) -> Self {
+        Self { is_forwarded: true, ..self }
+    }
+}
+
+/// Declares a route by its doc comment, method, path, role and handler.
+///
+/// What follows the semicolon is for `openapi.json`. A route without it is not in that file.
+/// - `id` and `tag` name the method and its class in generated clients.
+/// - `parameters` are written like the fields of a struct. The first ones are the `*` of the path,
+///   and the others are the query. `openapi/parameters.rs` has types for them.
+/// - `success` describes the successful response.
+/// - `errors` are variants of `Failure`. Those for invalid input need not be listed.
+///
+/// The bodies of the request and the response follow from the signature of the handler.
 macro_rules! route {
-    ($serve:ident $path:literal, $needs:expr, $handler:expr) => {
+    (
+        $(#[doc = $comment:literal])+
+        $method:ident $path:literal, $needs:ident, $handler:path
+        $(;
+            id: $id:literal, tag: $tag:literal,
+            $(parameters: { $($parameters:tt)+ },)?
+            success: $success:literal,
+            errors: [$($error:ident),*],
+        )?
+    ) => {
         Route {
-            rule: AccessRule { method: route!($serve), path: $path, needs: $needs },
+            rule: crate::api::AccessRule {
+                method: route!($method),
+                path: $path,
+                needs: crate::api::Needed::$needs,
+            },
             is_forwarded: false,
-            handler: || $serve($handler),
+            handler: || axum::routing::$method($handler),
+            #[cfg(all(test, feature = "openapi"))]
+            comment: concat!($($comment, "\n"),+),
+            #[cfg(all(test, feature = "openapi"))]
+            describe: |_operation| {$(
+                _operation.begin($id, $tag, $success);
+                _operation.add_handler($handler);
+                $(_operation.add_failure(crate::api::http::openapi::Failure::$error);)*
+                $({
+                    #[allow(unused_imports, reason = "some routes need only the types of Rust")]
+                    use crate::api::http::openapi::parameters::*;
+                    #[derive(schemars::JsonSchema)]
+                    #[schemars(rename_all = "camelCase")]
+                    #[allow(dead_code, reason = "only the schema is used")]
+                    struct Parameters { $($parameters)+ }
+                    _operation.add_parameters::<Parameters>();
+                })?
+            )?},
         }
     };
-    (get) => {
-        "GET"
-    };
-    (put) => {
-        "PUT"
-    };
-    (post) => {
-        "POST"
-    };
-    (delete) => {
-        "DELETE"
-    };
-    (any) => {
-        "*"
-    };
+    (get) => { "GET" };
+    (put) => { "PUT" };
+    (post) => { "POST" };
+    (delete) => { "DELETE" };
+    (any) => { "*" };
 }
-
-const fn forwarded(route: Route) -> Route {
-    Route { is_forwarded: true, ..route }
-}
-
-/// Of two routes that fit a path, the one that serves it comes first.
-pub(in crate::api) const ROUTES: &[Route] = &[
-    route!(get "/livez", Nothing, operations::ok),
-    route!(get "/startz", Nothing, operations::ok),
-    route!(get "/readyz", Nothing, operations::ready),
-    route!(get "/metrics", Reader, operations::metrics),
-    route!(get "/openapi.json", AnyRole, async || ([(header::CONTENT_TYPE, "application/json")], OPENAPI)),
-    route!(post "/v1/acquire", Client, acquire::acquire),
-    route!(post "/v1/try", Client, acquire::try_acquire),
-    route!(post "/v1/give-back", Client, permit::give_back),
-    // The deprecated name of `/v1/give-back`.
-    route!(post "/v1/release", Client, permit::give_back),
-    route!(post "/v1/reconcile", Client, permit::reconcile),
-    route!(get "/v1/explain", Client, acquire::explain),
-    route!(get "/v1/cluster", Reader, cluster::status),
-    route!(get "/v1/limits", Reader, limits::list),
-    route!(get "/v1/limits/*/*", Reader, limits::get),
-    route!(put "/v1/limits/*/*", Operator, limits::set),
-    route!(delete "/v1/limits/*/*", Operator, limits::delete),
-    route!(get "/v1/upstreams", Reader, upstreams::list),
-    route!(get "/v1/upstreams/*", Reader, upstreams::get),
-    route!(put "/v1/upstreams/*", Operator, upstreams::set),
-    route!(delete "/v1/upstreams/*", Operator, upstreams::delete),
-    route!(get "/v1/connections", Reader, connections::busiest),
-    route!(get "/v1/connections/*/*", Reader, connections::one),
-    route!(post "/v1/connections/*/*/pause", Operator, connections::pause),
-    route!(post "/v1/connections/*/*/resume", Operator, connections::resume),
-    route!(post "/v1/connections/*/*/reset", Operator, connections::reset),
-    // Clients hear first that a platform refuses requests.
-    route!(post "/v1/connections/*/*/penalize", Client, connections::penalize),
-    route!(get "/v1/resources", Reader, allocations::list),
-    route!(get "/v1/resources/*/*", Reader, allocations::get),
-    route!(put "/v1/resources/*/*", Operator, allocations::set),
-    route!(delete "/v1/resources/*/*", Operator, allocations::delete),
-    route!(put "/v1/clients/*", Client, allocations::register),
-    route!(delete "/v1/clients/*", Client, allocations::unregister),
-    route!(post "/v1/clients/*/heartbeat", Client, allocations::heartbeat),
-    route!(get "/v1/allocations/*/*", Client, allocations::allocation),
-    forwarded(route!(any "/proxy/**", Client, gateway::forward)),
-    route!(post "/register/*", Operator, batching_proxy::register),
-    route!(get "/unregister/*", Operator, batching_proxy::unregister),
-    route!(delete "/unregister/*", Operator, batching_proxy::unregister),
-    forwarded(route!(post "/*/query", Client, batching_proxy::query)),
-    forwarded(route!(get "/*/meta_knowledge_graph", Client, batching_proxy::meta_knowledge_graph)),
-];
+pub(super) use route;
 
 /// Builds the routes that `is_served` selects by their rules.
 pub(super) fn router(gate: &Arc<Gate>, is_served: fn(&AccessRule) -> bool) -> Router<HttpState> {
-    let served = ROUTES.iter().filter(|route| is_served(&route.rule));
-    served.fold(Router::new(), |router, Route { rule, is_forwarded, handler }| {
-        router.route(&pattern(rule.path), gate.guard(handler(), rule.needs, *is_forwarded))
+    let served = ROUTES.iter().copied().flatten().filter(|route| is_served(&route.rule));
+    served.fold(Router::new(), |router, route| {
+        let guarded = gate.guard((route.handler)(), route.rule.needs, route.is_forwarded);
+        router.route(&pattern(route.rule.path), guarded)
     })
 }
 

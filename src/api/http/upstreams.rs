@@ -7,6 +7,7 @@ use axum::http::StatusCode;
 use super::HttpState;
 use super::body::JsonBody;
 use super::query::{PathSegments, Query};
+use super::routes::{Route, route};
 use crate::engine::ledger::UpstreamName;
 use crate::gateway::{
     JsonNamedUpstream, JsonUpstream, JsonUpstreamSet, JsonUpstreams, encode_upstream, json_field,
@@ -14,7 +15,43 @@ use crate::gateway::{
 use crate::serving::{HttpError, Problem};
 use crate::wire::fields::BadField;
 
-pub(super) async fn list(
+pub(super) const ROUTES: &[Route] = &[
+    route! {
+        /// List the platforms to which the gateway forwards requests, ordered by name.
+        get "/v1/upstreams", Reader, list;
+        id: "listUpstreams", tag: "gateway",
+        success: "All upstreams.",
+        errors: [Unavailable],
+    },
+    route! {
+        /// Show an upstream.
+        get "/v1/upstreams/*", Reader, get;
+        id: "getUpstream", tag: "gateway",
+        parameters: { name: Upstream },
+        success: "The upstream. Fields with their default are left out.",
+        errors: [NotFound, Unavailable],
+    },
+    route! {
+        /// Register an upstream, or replace its definition.
+        ///
+        /// All nodes forward requests from `/proxy/NAME/` to it, from now on.
+        put "/v1/upstreams/*", Operator, set;
+        id: "setUpstream", tag: "gateway",
+        parameters: { name: Upstream },
+        success: "The upstream is registered.",
+        errors: [BoundReached, Unavailable],
+    },
+    route! {
+        /// Delete an upstream.
+        delete "/v1/upstreams/*", Operator, delete;
+        id: "deleteUpstream", tag: "gateway",
+        parameters: { name: Upstream },
+        success: "The upstream is deleted.",
+        errors: [NotFound, Unavailable],
+    },
+];
+
+async fn list(
     State(shared): State<HttpState>,
     query: Query,
 ) -> Result<Json<JsonUpstreams>, HttpError> {
@@ -24,7 +61,7 @@ pub(super) async fn list(
     Ok(Json(JsonUpstreams { upstreams: upstreams.collect() }))
 }
 
-pub(super) async fn get(
+async fn get(
     State(shared): State<HttpState>,
     PathSegments([name]): PathSegments<1>,
 ) -> Result<Json<JsonNamedUpstream>, HttpError> {
@@ -34,7 +71,7 @@ pub(super) async fn get(
     Ok(Json(JsonNamedUpstream::new(&name, &upstream)))
 }
 
-pub(super) async fn set(
+async fn set(
     State(shared): State<HttpState>,
     PathSegments([name]): PathSegments<1>,
     JsonBody(body): JsonBody<JsonUpstream>,
@@ -46,7 +83,7 @@ pub(super) async fn set(
     Ok(Json(JsonUpstreamSet { has_replaced }))
 }
 
-pub(super) async fn delete(
+async fn delete(
     State(shared): State<HttpState>,
     PathSegments([name]): PathSegments<1>,
 ) -> Result<StatusCode, HttpError> {

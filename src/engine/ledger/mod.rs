@@ -45,6 +45,8 @@ pub use self::restore::Restore;
 pub use self::setting::{Fingerprint, Setting, Subject};
 pub use self::snapshot::{LedgerSnapshot, SnapshotChunk};
 pub use self::steps::EntrySteps;
+#[cfg(all(test, feature = "openapi"))]
+pub(crate) use self::upstreams::MAX_NAME_BYTES;
 pub use self::upstreams::{
     CredentialKey, DefinitionTooLong, InvalidUpstreamName, MAX_UPSTREAMS, RegisteredUpstream,
     RegisteredUpstreams, UpstreamChanges, UpstreamDefinition, UpstreamName,

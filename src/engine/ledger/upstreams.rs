@@ -19,7 +19,7 @@ pub const MAX_UPSTREAMS: usize = 1_000;
 /// between nodes.
 pub(super) const MAX_DEFINITION_BYTES: usize = 16 * 1024;
 
-const MAX_NAME_BYTES: usize = 63;
+pub(crate) const MAX_NAME_BYTES: usize = 63;
 
 /// The name of an upstream, as in the paths of the gateway.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -19,7 +19,10 @@ pub(crate) trait Declared: Clone + Default + PartialEq + 'static {
 
 /// One field of the message `M`.
 #[derive(Debug)]
-#[cfg_attr(not(test), allow(dead_code, reason = "flags and references each use a part"))]
+#[cfg_attr(
+    not(all(test, feature = "openapi")),
+    allow(dead_code, reason = "flags and references each use a part")
+)]
 pub(crate) struct Field<M> {
     /// The name in the message and in the settings file. The other names follow from it.
     pub key: &'static str,
@@ -61,7 +64,10 @@ pub(crate) struct Bounded<T> {
 
 /// What a text, or each text of a list, looks like. The parser of the definition enforces it.
 #[derive(Debug, Clone, Copy)]
-#[cfg_attr(not(test), allow(dead_code, reason = "flags and references each use a part"))]
+#[cfg_attr(
+    not(all(test, feature = "openapi")),
+    allow(dead_code, reason = "flags and references each use a part")
+)]
 pub(crate) enum Shape {
     Any,
     OneOf(&'static [&'static str]),

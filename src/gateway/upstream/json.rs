@@ -33,13 +33,18 @@ pub(crate) struct JsonNamedUpstream {
 
 /// All upstreams, in the order of their names.
 #[derive(Debug, Serialize)]
+#[cfg_attr(all(test, feature = "openapi"), derive(schemars::JsonSchema))]
+#[cfg_attr(all(test, feature = "openapi"), schemars(rename = "UpstreamList"))]
 pub(crate) struct JsonUpstreams {
+    /// The upstreams with their definitions.
     pub(crate) upstreams: Vec<JsonNamedUpstream>,
 }
 
 /// The result of registering an upstream.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
+#[cfg_attr(all(test, feature = "openapi"), derive(schemars::JsonSchema))]
+#[cfg_attr(all(test, feature = "openapi"), schemars(rename = "UpstreamSet"))]
 pub(crate) struct JsonUpstreamSet {
     /// Whether it was registered before.
     pub(crate) has_replaced: bool,

@@ -7,7 +7,7 @@ pub(super) mod field;
 pub(super) mod fields;
 pub(super) mod json;
 pub(super) mod registry;
-#[cfg(test)]
+#[cfg(all(test, feature = "openapi"))]
 pub(super) mod schema;
 pub(super) mod target;
 

@@ -32,7 +32,10 @@ fn property<M: Declared>(field: &Field<M>) -> Value {
     let reference = |name: &str| json!({ "$ref": format!("#/components/schemas/{name}") });
     let list =
         |items, max| json!({ "type": "array", "items": items, "maxItems": max, "default": [] });
-    let ranged = |kind: &str, [min, max, default]: [Value; 3]| json!({ "type": kind, "minimum": min, "maximum": max, "default": default });
+    let ranged = |kind: &str, [min, max, default]: [Value; 3]| {
+        let number = json!({ "type": kind, "minimum": min, "maximum": max });
+        with(number, "default", default)
+    };
     let schema = field.inspect(|place| match place {
         Place::Required(_) | Place::Text(_) | Place::List(_) => match field.shape {
             Shape::Any => json!({ "type": "string" }),

@@ -13,32 +13,43 @@ use crate::wire::allocation::to_rate;
 
 /// The busiest connections.
 #[derive(Debug, Default, Serialize)]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "ConnectionList"))]
 pub(crate) struct JsonConnections {
+    /// The connections, the busiest first.
     connections: Vec<JsonConnection>,
-    /// Ids of the owners that did not answer in time.
+    /// Ids of the nodes that did not answer in time. Their connections are missing from the list.
     missing: Vec<String>,
 }
 
 /// The state of one connection.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "Connection"))]
 pub(crate) struct JsonConnection {
+    /// Name of the platform.
     platform: String,
+    /// Name of the connection.
     connection: String,
+    /// Id of the node that owns the connection.
     owner: String,
+    /// Total number of waiting requests.
     waiters: usize,
+    /// Number of waiting requests, by niceness.
     waiting: Vec<WaitingCount>,
+    /// The limits in force, each with its use.
     limits: Vec<LimitFill>,
-    /// Whether it is paused, for some time or until it is resumed.
+    /// True if the connection is paused, for some time or until it is resumed.
     is_paused: bool,
-    /// `None` also while it is paused until it is resumed.
+    /// Remaining time of the pause. `null` if the connection is not paused, or is paused until it
+    /// is resumed.
     paused_for_seconds: Option<f64>,
+    /// Time that the longest-waiting request has waited. `null` if no request waits.
     longest_wait_seconds: Option<f64>,
-    /// The number of clients that share the limits. 0 in lists.
+    /// Number of clients that share the limits of the connection. 0 in lists.
     client_count: usize,
-    /// The largest shares first.
+    /// The largest shares of these clients, at most 100, in descending order.
     shares: Vec<JsonClientShare>,
-    /// The operator's limits that apply. Only set in the response about a single connection.
+    /// The operator's limits that apply. Not set if there are none, and in lists.
     #[serde(skip_serializing_if = "Option::is_none")]
     policy: Option<JsonPolicy>,
     #[serde(flatten)]
@@ -48,35 +59,54 @@ pub(crate) struct JsonConnection {
 /// What a client may use.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(inline))]
 struct JsonClientShare {
+    /// Id of the client.
     client_id: String,
+    /// Requests per second. 0 while the client waits for a share.
     rate: f64,
+    /// Requests that can be saved up and made at once.
     burst: f64,
 }
 
 /// The number of requests of one niceness.
 #[derive(Debug, Serialize)]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(inline))]
 struct WaitingCount {
+    /// Niceness of the requests.
     niceness: u32,
+    /// Number of requests.
     count: usize,
 }
 
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(inline))]
 struct LimitFill {
+    /// One limit of the connection.
     rate_limit: JsonLimit,
+    /// Number of units or tokens that count now.
     used: u64,
 }
 
 /// The queue position and estimated wait of a request.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "Explained"))]
 pub(crate) struct JsonExplanation {
+    /// Position in the queue; 1 is served next.
     position: usize,
+    /// Number of requests ahead, by niceness.
     ahead: Vec<WaitingCount>,
-    /// `None` while the connection is paused until it is resumed, or if the request never fits.
+    /// Lower bound of the remaining wait. `null` while the connection is paused until it is
+    /// resumed, or if the request no longer fits a limit.
     estimated_wait_seconds: Option<f64>,
+    /// Time that the request has waited so far.
     waited_seconds: f64,
+    /// Number of deferred requests ahead. They are not in `position` and `ahead`, because they are
+    /// skipped while they are away.
+    // Not required, because former nodes do not send it. schemars does not call the function.
+    #[cfg_attr(feature = "openapi", schemars(skip_serializing_if = "is_former_node"))]
     deferred_ahead: usize,
 }
 

@@ -11,17 +11,27 @@ use crate::wire::v1;
 /// A slot that was granted.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "Granted"))]
 pub(crate) struct JsonGrant {
+    /// Distinguishes a grant from a refusal, in which this field is false.
+    #[cfg_attr(feature = "openapi", schemars(extend("const" = true)))]
     granted: bool,
-    /// Opaque token, in URL-safe base64.
+    /// Opaque token for `/v1/give-back` and `/v1/reconcile`, in URL-safe base64.
     pub(crate) permit: String,
+    /// Id of the request as it was sent, or the UUID that the server generated.
     pub(crate) request_id: String,
+    /// Time that the request waited.
     pub(crate) waited_seconds: f64,
-    /// `None` when the limits accept any jitter.
+    /// Time within which the caller must start its request, counted from the sending of this
+    /// response. `null` if the limits have no delivery bound.
     pub(crate) start_within_seconds: Option<f64>,
+    /// Sequence number of the request's arrival at the owner of the connection.
     arrival: u64,
+    /// Sequence number of this grant, from the same counter as `arrival`.
     grant_number: u64,
-    /// Hexadecimal text, because JSON numbers hold only 53 bits.
+    /// Random id of the owner generation that issued the sequence numbers. Numbers of different
+    /// generations do not compare. It is text of 16 hexadecimal digits, because JSON numbers hold
+    /// only 53 bits.
     owner_generation: String,
     #[serde(flatten)]
     former: FormerGrantFields,

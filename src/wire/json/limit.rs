@@ -4,6 +4,8 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+#[cfg(feature = "openapi")]
+use super::schema;
 use super::value::{
     optional, optional_object, optional_seconds, parse_seconds, positive, seconds, whole,
 };
@@ -18,27 +20,43 @@ use crate::wire::throttle::MAX_WAIT;
 /// One limit of a connection.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "RateLimit"))]
 pub(crate) struct JsonLimit {
+    /// Maximum number of units or tokens per window; the capacity of a bucket.
     #[serde(deserialize_with = "positive")]
+    #[cfg_attr(feature = "openapi", schemars(range(min = 1)))]
     request_count: u32,
+    /// Length of the rolling window, or the time in which an empty bucket refills; 1 ms to 7 days.
     #[serde(deserialize_with = "seconds")]
+    #[cfg_attr(feature = "openapi", schemars(with = "schema::Window"))]
     window_seconds: f64,
+    /// Quantity that is counted.
     #[serde(default, deserialize_with = "optional", skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schemars(with = "schema::DimensionName"))]
     dimension: Option<String>,
+    /// Algorithm by which the limit counts.
     #[serde(default, deserialize_with = "optional", skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schemars(with = "schema::AlgorithmName"))]
     algorithm: Option<String>,
+    /// Maximum age of a grant when its request starts; 0 means no bound. Default: 5 % of the
+    /// window, at least 100 ms and at most 5 s.
     #[serde(
         default,
         deserialize_with = "optional_seconds",
         skip_serializing_if = "Option::is_none"
     )]
+    #[cfg_attr(feature = "openapi", schemars(with = "schema::Margin"))]
     delivery_bound_seconds: Option<f64>,
+    /// Time reserved for network latency between the worker and the platform. Default: 0.5 % of the
+    /// window, at least 10 ms and at most 100 ms, plus 1/2000 of the window for clock drift.
     #[serde(
         default,
         deserialize_with = "optional_seconds",
         skip_serializing_if = "Option::is_none"
     )]
+    #[cfg_attr(feature = "openapi", schemars(with = "schema::Margin"))]
     guard_seconds: Option<f64>,
+    /// Room that is kept for urgent requests. Default: none.
     #[serde(
         default,
         deserialize_with = "optional_object",
@@ -50,29 +68,42 @@ pub(crate) struct JsonLimit {
 /// The room that a limit keeps for urgent requests.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase", deny_unknown_fields)]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(inline))]
 struct JsonHeadroom {
+    /// Units or tokens that must stay free after a request that is not urgent; less than
+    /// `requestCount`.
     #[serde(deserialize_with = "whole")]
+    #[cfg_attr(feature = "openapi", schemars(range(max = crate::engine::headroom::MAX_RESERVE)))]
     reserve: u32,
+    /// Highest niceness that is urgent.
     #[serde(deserialize_with = "whole")]
     up_to_niceness: u32,
+    /// Whether requests that are not urgent go no faster than `requestCount` per window.
     pace: bool,
 }
 
 /// The limits of the connections that a pattern matches.
 #[derive(Debug, Clone, Serialize)]
 #[serde(rename_all = "camelCase")]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "LimitPolicy"))]
 pub(crate) struct JsonPolicy {
+    /// Name of the platform.
     platform: String,
+    /// Name of the connection. A trailing `*` matches every name that starts with the text before
+    /// it.
     connection: String,
+    /// The limits of each connection that matches.
     rate_limits: Vec<JsonLimit>,
 }
 
 /// One page of policies.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "LimitList"))]
 pub(crate) struct JsonPolicies {
+    /// The policies, ordered by pattern.
     pub(crate) limits: Vec<JsonPolicy>,
-    /// `None` on the last page.
+    /// Token for the next page. Not set on the last page.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) next_page_token: Option<String>,
 }
@@ -80,8 +111,9 @@ pub(crate) struct JsonPolicies {
 /// The result of setting a policy.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "LimitsSet"))]
 pub(crate) struct JsonPolicySet {
-    /// Whether the pattern had other limits before.
+    /// True if the pattern had other limits before.
     pub(crate) has_replaced: bool,
 }
 

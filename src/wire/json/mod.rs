@@ -2,11 +2,15 @@
 //!
 //! Names are in camel case. A duration is a number of seconds, and its name ends in `Seconds`. A
 //! measured value that does not exist now is `null`. A setting that has its default is left out.
+//!
+//! The doc comments of the objects and their fields are their descriptions in `openapi.json`.
 
 mod connection;
 mod deprecated;
 mod grant;
 mod limit;
+#[cfg(feature = "openapi")]
+pub(crate) mod schema;
 mod status;
 pub(crate) mod value;
 

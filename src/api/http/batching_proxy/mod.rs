@@ -24,12 +24,38 @@ use self::registration::{Registration, field_name};
 use super::HttpState;
 use super::body::JsonBody;
 use super::gateway::forward;
+use super::routes::{Route, route};
 use crate::admin::AdminError;
 use crate::clock;
 use crate::engine::ledger::UpstreamName;
 use crate::gateway::{ANSWER_WITHIN, PREFIX, encode_upstream, header_seconds};
 use crate::serving::{HttpError, Problem};
 use crate::wire::fields::BadField;
+
+pub(super) const ROUTES: &[Route] = &[
+    route! {
+        /// Register an upstream of the batching proxy.
+        post "/register/*", Operator, register
+    },
+    route! {
+        /// Delete an upstream of the batching proxy.
+        get "/unregister/*", Operator, unregister
+    },
+    route! {
+        /// Delete an upstream of the batching proxy.
+        delete "/unregister/*", Operator, unregister
+    },
+    route! {
+        /// Send a query through the batching proxy.
+        post "/*/query", Client, query
+    }
+    .forwarded(),
+    route! {
+        /// Forward a request for an upstream's meta knowledge graph.
+        get "/*/meta_knowledge_graph", Client, meta_knowledge_graph
+    }
+    .forwarded(),
+];
 
 /// How long a caller waits for its answer, unless it says otherwise.
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -63,7 +89,7 @@ impl<S: Send + Sync> FromRequestParts<S> for Name {
     }
 }
 
-pub(super) async fn register(
+async fn register(
     State(proxy): State<HttpState>,
     Name(name): Name,
     body: Result<JsonBody<Registration>, HttpError>,
@@ -88,7 +114,7 @@ pub(super) async fn register(
     }
 }
 
-pub(super) async fn unregister(
+async fn unregister(
     State(proxy): State<HttpState>,
     Name(name): Name,
 ) -> Result<Json<Value>, HttpError> {
@@ -101,7 +127,7 @@ pub(super) async fn unregister(
     }
 }
 
-pub(super) async fn query(
+async fn query(
     State(proxy): State<HttpState>,
     Name(name): Name,
     request: Request,
@@ -111,7 +137,7 @@ pub(super) async fn query(
     proxy.forward(&name, &batching.path, request).await
 }
 
-pub(super) async fn meta_knowledge_graph(
+async fn meta_knowledge_graph(
     State(proxy): State<HttpState>,
     Name(name): Name,
     request: Request,
