@@ -10,35 +10,13 @@ use crate::api::status::to_status;
 use crate::serving::HttpError;
 use crate::wire::json::JsonStatus;
 
-pub(super) const ROUTES: &[Route] = &[
-    route! {
-        /// Show the cluster as the node that answers sees it.
-        get "/v1/cluster", Reader, status;
-        id: "getCluster", tag: "operations",
-        success: "The status of the node and its cluster.",
-        errors: [],
-    },
-    route! {
-        /// Show the leader that this node knows.
-        get "/v1/leader", Reader, leader;
-        id: "getLeader", tag: "operations",
-        success: "The leader, if there is one.",
-        errors: [],
-    },
-];
-
-/// The leader of a cluster.
-#[derive(Debug, serde::Serialize)]
-#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema))]
-struct Leader {
-    /// Id of the leader. `null` if this node knows no leader.
-    node: Option<String>,
-}
-
-async fn leader(State(shared): State<HttpState>, query: Query) -> Result<Json<Leader>, HttpError> {
-    query.allow_only(&[])?;
-    Ok(Json(Leader { node: to_status(shared.admin.status().await).leader }))
-}
+pub(super) const ROUTES: &[Route] = &[route! {
+    /// Show the cluster as the node that answers sees it.
+    get "/v1/cluster", Reader, status;
+    id: "getCluster", tag: "operations",
+    success: "The status of the node and its cluster.",
+    errors: [],
+}];
 
 async fn status(
     State(shared): State<HttpState>,

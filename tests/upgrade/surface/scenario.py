@@ -159,7 +159,6 @@ def _operator_calls(scenario: Scenario) -> None:
         "POST /v1/connections/p/idle/resume",
         "POST /v1/connections/p/idle/reset",
         "GET /v1/cluster",
-        "GET /v1/leader",
         "GET /livez",
         "GET /startz",
         "GET /readyz",
