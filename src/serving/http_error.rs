@@ -104,7 +104,9 @@ struct JsonBlocker {
     /// Origin of the limit: declared by the request itself, declared by another caller, or set by
     /// an operator.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(feature = "openapi", schemars(extend("enum" = ["request", "otherCaller", "operator"])))]
+    #[cfg_attr(feature = "openapi", schemars(
+        extend("enum" = ["request", "otherCaller", "operator"])
+    ))]
     origin: Option<&'static str>,
 }
 

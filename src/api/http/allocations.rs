@@ -206,7 +206,9 @@ struct JsonResourceLimit {
     rate_limits: Vec<JsonLimit>,
     /// How the limit is divided.
     #[serde(default, deserialize_with = "optional", skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(feature = "openapi", schemars(extend("enum" = SHARING.map(|(name, _)| name), "default" = SHARING[0].0)))]
+    #[cfg_attr(feature = "openapi", schemars(
+        extend("enum" = SHARING.map(|(name, _)| name), "default" = SHARING[0].0)
+    ))]
     sharing: Option<String>,
     /// The most that one client gets with the policy `static`.
     #[serde(default, deserialize_with = "optional", skip_serializing_if = "Option::is_none")]

@@ -42,7 +42,8 @@ pub(super) const ROUTES: &[Route] = &[
         get "/v1/connections/*/*", Reader, one;
         id: "getConnection", tag: "operations",
         parameters: { platform: Platform, connection: Connection },
-        success: "The state of the connection. A connection that is not in use has an empty report.",
+        success: "The state of the connection. A connection that is not in use has an empty \
+            report.",
         errors: [Unavailable],
     },
     route! {

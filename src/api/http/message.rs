@@ -28,7 +28,9 @@ use crate::wire::throttle::{ClientRequestId, MAX_WAIT, ParsedAcquire};
 /// The limits of a connection: either one as `rateLimit`, or several as `rateLimits`.
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "Limits", extend("oneOf" = schema::exactly_one_of("rateLimit", "rateLimits"))))]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(
+    rename = "Limits", extend("oneOf" = schema::exactly_one_of("rateLimit", "rateLimits"))
+))]
 pub(super) struct LimitsBody {
     /// The only limit of the connection.
     #[serde(default, deserialize_with = "optional")]
@@ -44,7 +46,9 @@ pub(super) struct LimitsBody {
 /// `rateLimits`.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "Acquire", extend("oneOf" = schema::exactly_one_of("rateLimit", "rateLimits"))))]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(
+    rename = "Acquire", extend("oneOf" = schema::exactly_one_of("rateLimit", "rateLimits"))
+))]
 #[cfg_attr(feature = "openapi", schemars(example = serde_json::json!({
     "platform": "slack", "connection": "acme", "niceness": 0, "cost": 1, "timeoutSeconds": 30,
     "rateLimit": { "requestCount": 3, "windowSeconds": 60 },
