@@ -188,9 +188,7 @@ async fn start_and_serve(
     let Security { tls, access_file, origins } = settings.security;
     let gate = api::Gate { access: access_file.map(api::Access::from_file).transpose()?, origins };
     let (listen, source) = (settings.listen, &settings.listen_source);
-    let max_session_requests = settings.process.max_session_requests.get();
-    let bounds = api::Bounds { max_session_requests, ..descriptors::bounds()? };
-    let mut surface = PublicApi::bind(listen, source, bounds, tls.as_ref()).await?;
+    let mut surface = PublicApi::bind(listen, source, descriptors::bounds()?, tls.as_ref()).await?;
     if shared_socket.is_shared() {
         surface.reserve_for_own_user();
     }

@@ -215,12 +215,6 @@ settings! {
             help: "Maximum number of waiting requests and permits in use, on all connections",
             default: || value(NodeConfig::in_memory().max_in_flight),
         }
-        /// It counts waiting and granted requests. The node refuses further ones on that session.
-        MAX_SESSION_REQUESTS: NonZeroUsize = COUNT as max_session_requests {
-            name: "max_session_requests",
-            help: "Maximum number of open requests in the session of one client",
-            default: || value(crate::api::Bounds::default().max_session_requests),
-        }
         /// It applies to allocations, whose clients send a heartbeat in a third of this time.
         CLIENT_TIMEOUT: Duration = CLIENT_TIMEOUT => node.client_timeout {
             name: "client_timeout",
