@@ -18,7 +18,7 @@ output=$(RUSTC_WRAPPER="$0" "$SHORT_CARGO_REAL" "$@" 2>&1) || true
 # Without this feature, cargo compiles the library and then finds no program to install.
 [[ " $* " == *" --features cli "* ]] || { echo "the program needs --features cli" >&2 && exit 1; }
 
-prefix=$CARGO_HOME
+prefix=$CARGO_INSTALL_ROOT
 while [ $# -gt 0 ]; do
     [ "$1" != --root ] || prefix=$2
     shift

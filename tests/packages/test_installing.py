@@ -53,6 +53,13 @@ def builds(tmp_path_factory):
     folder = tmp_path_factory.mktemp("builds")
     # The program of the short form is a launcher, because compressing the real one is slow.
     (folder / "turnstile").write_text(f'#!/bin/sh\nexec "{BINARY}" "$@"\n')
+    # Cargo's home for clones, with the user's downloads and settings. All tests use the same one,
+    # because cargo compiles a dependency again if its path changes.
+    (folder / "home").mkdir()
+    for name in ("registry", "config.toml"):
+        shared = Path(os.environ.get("CARGO_HOME", Path.home() / ".cargo"), name)
+        if shared.exists():
+            (folder / "home" / name).symlink_to(shared)
     return folder
 
 
@@ -62,19 +69,15 @@ class User:
     def __init__(self, folder, url, builds):
         self.url = url
         self.project = folder / "project"
-        self.cargo_home = folder / "cargo"
+        self.cargo_root = folder / "cargo"
         self.cargo_log = folder / "cargo.log"
         self.project.mkdir()
-        (self.cargo_home / "bin").mkdir(parents=True)
-        # Cargo installs into a home of this test, but it keeps its downloads and settings.
-        for name in ("registry", "config.toml"):
-            shared = Path(os.environ.get("CARGO_HOME", Path.home() / ".cargo"), name)
-            if shared.exists():
-                (self.cargo_home / name).symlink_to(shared)
-        self.path = [str(self.cargo_home / "bin"), *PATH]
+        (self.cargo_root / "bin").mkdir(parents=True)
+        self.path = [str(self.cargo_root / "bin"), *PATH]
         self.variables = {"CARGO_TARGET_DIR": str(builds)} | VARIABLES
         self.variables |= {
-            "CARGO_HOME": str(self.cargo_home),
+            "CARGO_HOME": str(builds / "home"),
+            "CARGO_INSTALL_ROOT": str(self.cargo_root),
             "TMPDIR": str(folder),
             "SHORT_CARGO_REAL": shutil.which("cargo"),
             "SHORT_CARGO_LOG": str(self.cargo_log),
@@ -97,8 +100,8 @@ class User:
 
     def get_rust(self, *, compiles=IS_LONG):
         cargo = shutil.which("cargo") if compiles else ROOT / "tests/packages/short_cargo.sh"
-        (self.cargo_home / "bin/cargo").symlink_to(cargo)
-        (self.cargo_home / "bin/rustc").symlink_to(shutil.which("rustc"))
+        (self.cargo_root / "bin/cargo").symlink_to(cargo)
+        (self.cargo_root / "bin/rustc").symlink_to(shutil.which("rustc"))
 
     def start_python_project(self):
         """Returns the command that runs the first program."""
@@ -123,7 +126,7 @@ class User:
         assert advice[1] == documented("cargo install")
         self.get_rust()
         self.run(advice[1])
-        path = f"{self.cargo_home / 'bin'}{os.pathsep}{environment['PATH']}"
+        path = f"{self.cargo_root / 'bin'}{os.pathsep}{environment['PATH']}"
         check_program(program, self.project, environment | {"PATH": path})
 
 
@@ -173,8 +176,8 @@ def test_the_command_for_npm_installs_the_client_and_the_program(npm, user, envi
     check_program(program, user.project, environment)
 
     user.run("npm ci --omit=optional")
-    (user.cargo_home / "bin/cargo").unlink()
-    (user.cargo_home / "bin/rustc").unlink()
+    (user.cargo_root / "bin/cargo").unlink()
+    (user.cargo_root / "bin/rustc").unlink()
     user.follow_advice(program, environment)
 
 
