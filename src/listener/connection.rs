@@ -20,7 +20,7 @@ use tokio::net::TcpStream;
 use tokio::sync::watch;
 
 use super::protocol::{Detected, DetectionError, Protocol, detect_protocol};
-use super::same_user::is_same_user;
+use super::same_user::SOCKETS;
 use super::{
     ActiveServices, Arrival, Entrance, HttpBounds, QuotaGuard, RemoteAddress, ReservedConnection,
     Services, wait_for_drain,
@@ -138,7 +138,7 @@ pub(super) async fn serve(
 
 async fn is_own_user(from: SocketAddr, stream: &TcpStream) -> bool {
     let Ok(to) = stream.local_addr() else { return false };
-    tokio::task::spawn_blocking(move || is_same_user(from, to)).await.unwrap_or(false)
+    SOCKETS.is_same_user(from, to).await
 }
 
 /// Detects the protocol. A reserved connection has less time than `timeout`, above all while its

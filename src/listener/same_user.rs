@@ -3,41 +3,101 @@
 //! TCP has no credentials, but Linux lists every socket with its user. So clients need no token,
 //! and those of former releases keep working.
 
+use std::collections::HashMap;
 use std::fs::File;
 use std::io::{BufRead as _, BufReader};
 use std::net::{IpAddr, SocketAddr};
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use rustix::process::geteuid;
+use tokio::sync::Mutex;
 
 /// The kernel writes its lists in parts, and may skip a socket if others open or close meanwhile.
 const ATTEMPTS: usize = 3;
 
-/// Whether the socket at `from` that is connected to `to` belongs to this user, or to root, who
-/// could read this user's files anyway. Blocks.
-pub(super) fn is_same_user(from: SocketAddr, to: SocketAddr) -> bool {
-    let user = (0..ATTEMPTS).find_map(|_| user_of(from, Some(to)));
-    user.is_some_and(|user| user == geteuid().as_raw() || user == 0)
+/// The sockets of this machine, for all listeners of this process.
+pub(super) static SOCKETS: Sockets = Sockets::new();
+
+/// Reads the kernel's lists for many connections together.
+///
+/// Reading them takes longer with every socket. With one reading for each connection, a burst of
+/// clients would time out and connect again, faster than the readings end.
+#[derive(Debug)]
+pub(super) struct Sockets {
+    /// The number of readings that have begun.
+    begun: AtomicU64,
+    /// The lock is held during a reading, so that the connections behind it share the next one.
+    latest: Mutex<Option<Reading>>,
+}
+
+#[derive(Debug)]
+struct Reading {
+    number: u64,
+    /// The user of each socket, by its own address and that of its peer on loopback.
+    users: HashMap<(SocketAddr, SocketAddr), u32>,
+}
+
+/// One line of a list.
+#[derive(Debug, PartialEq, Eq)]
+struct Socket {
+    local: SocketAddr,
+    remote: SocketAddr,
+    user: u32,
+}
+
+impl Sockets {
+    const fn new() -> Self {
+        Self { begun: AtomicU64::new(0), latest: Mutex::const_new(None) }
+    }
+
+    /// Whether the socket at `from` that is connected to `to` belongs to this user, or to root, who
+    /// could read this user's files anyway.
+    pub(super) async fn is_same_user(&self, from: SocketAddr, to: SocketAddr) -> bool {
+        // An earlier reading may show another socket that had the same addresses.
+        let mut too_old = self.begun.load(Ordering::SeqCst);
+        for _ in 0..ATTEMPTS {
+            let mut latest = self.latest.lock().await;
+            let reading = match &mut *latest {
+                Some(reading) if reading.number > too_old => reading,
+                outdated => outdated.insert(self.read().await),
+            };
+            if let Some(&user) = reading.users.get(&(from, to)) {
+                return user == geteuid().as_raw() || user == 0;
+            }
+            too_old = reading.number;
+        }
+        false
+    }
+
+    async fn read(&self) -> Reading {
+        let number = self.begun.fetch_add(1, Ordering::SeqCst) + 1;
+        let users = tokio::task::spawn_blocking(|| {
+            let on_loopback = listed().filter(|socket| socket.remote.ip().is_loopback());
+            on_loopback.map(|Socket { local, remote, user }| ((local, remote), user)).collect()
+        });
+        Reading { number, users: users.await.unwrap_or_default() }
+    }
 }
 
 /// Whether this system lists the socket that listens at `address`. Blocks.
 pub(super) fn is_listed(address: SocketAddr) -> bool {
-    (0..ATTEMPTS).any(|_| user_of(address, None).is_some())
+    (0..ATTEMPTS).any(|_| listed().any(|socket| socket.local == address))
 }
 
-fn user_of(local: SocketAddr, remote: Option<SocketAddr>) -> Option<u32> {
+fn listed() -> impl Iterator<Item = Socket> {
     // A client with one socket type for both families is in the second list.
     let lists =
         ["/proc/net/tcp", "/proc/net/tcp6"].into_iter().filter_map(|it| File::open(it).ok());
-    let mut lines = lists.flat_map(|list| BufReader::new(list).lines().map_while(Result::ok));
-    lines.find_map(|line| user_in(&line, local, remote))
+    let lines = lists.flat_map(|list| BufReader::new(list).lines().map_while(Result::ok));
+    lines.filter_map(|line| socket_in(&line))
 }
 
-fn user_in(line: &str, local: SocketAddr, remote: Option<SocketAddr>) -> Option<u32> {
+fn socket_in(line: &str) -> Option<Socket> {
     let columns: Vec<&str> = line.split_ascii_whitespace().take(10).collect();
-    let [_, own, other, _, _, _, _, user, _, inode] = *columns else { return None };
-    let is_it = parse(own)? == local && remote.is_none_or(|remote| parse(other) == Some(remote));
+    let [_, local, remote, _, _, _, _, user, _, inode] = *columns else { return None };
     // A socket that was closed has no inode, and is listed as root's.
-    user.parse().ok().filter(|_| is_it && inode != "0")
+    let user = user.parse().ok().filter(|_| inode != "0")?;
+    Some(Socket { local: parse(local)?, remote: parse(remote)?, user })
 }
 
 /// Parses `0100007F:1EC6`: words in the machine's byte order, and a port.
@@ -57,12 +117,29 @@ mod tests {
 
     #[test]
     fn a_socket_is_found_in_both_lists_unless_it_was_closed() {
-        let (from, to) = ("127.0.0.1:258".parse().unwrap(), "127.0.0.1:1".parse().ok());
+        let [local, remote] = ["127.0.0.1:258", "127.0.0.1:1"].map(|it| it.parse().unwrap());
+        let open = Some(Socket { local, remote, user: 1000 });
         let line =
             |ip: &str, inode| format!("3: {ip}:0102 {ip}:0001 01 0:0 0:0 0 1000 0 {inode} 1");
-        assert_eq!(user_in(&line("0100007F", 7), from, to), Some(1000));
-        assert_eq!(user_in(&line("0000000000000000FFFF00000100007F", 7), from, to), Some(1000));
-        assert_eq!(user_in(&line("0100007F", 0), from, to), None);
-        assert_eq!(user_in(&line("0200007F", 7), from, to), None);
+        assert_eq!(socket_in(&line("0100007F", 7)), open);
+        assert_eq!(socket_in(&line("0000000000000000FFFF00000100007F", 7)), open);
+        assert_eq!(socket_in(&line("0100007F", 0)), None);
+    }
+
+    /// With a reading for each connection, fifty starting programs could keep 512 threads busy.
+    #[tokio::test]
+    async fn connections_that_arrive_together_share_their_readings() {
+        let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let to = listener.local_addr().unwrap();
+        let mut clients: Vec<_> =
+            (0..100).map(|_| std::net::TcpStream::connect(to).unwrap()).collect();
+        let addresses: Vec<_> = clients.iter().map(|client| client.local_addr().unwrap()).collect();
+        clients.truncate(50);
+        let sockets = Sockets::new();
+        let checks = addresses.iter().map(|from| sockets.is_same_user(*from, to));
+        let are_own = futures_util::future::join_all(checks).await;
+        assert_eq!(are_own, [[true; 50], [false; 50]].concat());
+        let readings = sockets.begun.load(Ordering::SeqCst);
+        assert!(readings <= 20, "{readings}");
     }
 }
