@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use super::Limiter;
+use super::{LimitEntry, Limiter};
 use crate::engine::grant::Charge;
 use crate::engine::rate::RateLimit;
 use crate::engine::time::LedgerTime;
@@ -47,13 +47,16 @@ impl Limiter {
     /// must not: a bucket does not refill until it knows the start.
     #[must_use]
     pub fn report_within(&self) -> Duration {
-        if self.limits().any(|limit| limit.algorithm().is_bucket()) {
-            return Duration::ZERO;
+        let (mut longest, mut shortest_window) = (Duration::ZERO, Duration::MAX);
+        for LimitEntry { limit, .. } in &self.entries {
+            if limit.algorithm().is_bucket() {
+                return Duration::ZERO;
+            }
+            longest = longest.max(limit.longest_guard());
+            shortest_window = shortest_window.min(limit.window());
         }
-        let longest = self.limits().map(|limit| limit.longest_guard()).max();
         // The report must arrive while the charge still counts in the shortest window.
-        let in_time = self.limits().map(|limit| limit.window() / 2).min();
-        longest.min(in_time).unwrap_or_default()
+        longest.min(shortest_window / 2)
     }
 }
 

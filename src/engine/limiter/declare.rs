@@ -19,7 +19,9 @@ impl Limiter {
     /// expire, and changes nothing.
     pub fn declare_limits(&mut self, limits: &Limits, now: LedgerTime) -> Result<(), LedgerTime> {
         self.declare_provisionally(limits, now)?;
-        for entry in self.entries.iter_mut().filter(|entry| limits.contains(&entry.limit)) {
+        // Each of the limits has an entry now, and usually there is no other.
+        let are_all = self.entries.len() == limits.iter().len();
+        for entry in self.entries.iter_mut().filter(|it| are_all || limits.contains(&it.limit)) {
             (entry.declared_at, entry.is_provisional) = (now, false);
         }
         Ok(())

@@ -122,7 +122,8 @@ impl Limiter {
     /// Whether these are exactly the limits that apply.
     #[must_use]
     pub fn has_exactly(&self, limits: &Limits) -> bool {
-        self.limits().eq(limits.iter().copied())
+        let is_equal = |(entry, limit): (&LimitEntry, &RateLimit)| entry.limit == *limit;
+        self.entries.len() == limits.iter().len() && self.entries.iter().zip(limits).all(is_equal)
     }
 
     /// A limit that `cost` alone exceeds, even for an urgent request.

@@ -152,7 +152,9 @@ impl<T> Queue<T> {
     /// The waiter that is served next.
     #[must_use]
     pub fn first(&self) -> Option<&Waiter<T>> {
-        self.waiter(self.lanes.values().find_map(Lane::first)?)
+        // Each grant asks several times, and an iterator over the lanes is slow to set up.
+        let of_first_lane = self.lanes.first_key_value()?.1.first();
+        self.waiter(of_first_lane.or_else(|| self.lanes.values().find_map(Lane::first))?)
     }
 
     /// Removes and returns the first waiter if `is_served` returns `true` for it.

@@ -130,6 +130,13 @@ impl<T> Admission<'_, T> {
             return Err(Refusal::CostOverLimit { cost, limit });
         }
         let differs = !self.supply.limiter().has_exactly(&limits);
+        let too_many = |until: LedgerTime| Refusal::TooManyLimits {
+            retry_after: until.saturating_since(now.ledger),
+        };
+        // The usual request changes no limit, and needs no estimate of its wait.
+        if !differs && !matches!(acquire.patience, Patience::Never | Patience::MaxWait(_)) {
+            return self.supply.mirror_mut().declare_limits(&limits, now.ledger).map_err(too_many);
+        }
         let replaces = differs && self.supply.limiter().has_outdated(&limits);
         if replaces {
             self.supply.limits_replaced();
@@ -144,9 +151,6 @@ impl<T> Admission<'_, T> {
         // During a deployment, callers may state two different sets of limits in turn. Only the
         // first request with a new limit affects the others.
         let is_new = differs && limits.iter().any(|limit| !limiter.is_declared(limit));
-        let too_many = |until: LedgerTime| Refusal::TooManyLimits {
-            retry_after: until.saturating_since(now.ledger),
-        };
         self.supply.mirror_mut().declare_provisionally(&limits, now.ledger).map_err(too_many)?;
         if let Some(limit) = self.supply.limiter().exceeded_for(cost, niceness) {
             return Err(Refusal::CostOverLimit { cost, limit });

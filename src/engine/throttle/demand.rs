@@ -36,7 +36,9 @@ pub(super) fn next_demand<T>(
     {
         line.suspend_absent(mirror.delivery_bound(slowest), is_present);
         // Another waiter may be first now.
-        line.refuse_oversized_head(mirror.limiter(), effects);
+        if line.queue().has_suspended() {
+            line.refuse_oversized_head(mirror.limiter(), effects);
+        }
     }
     let (mut demand, served) = match batch_waiters(now, slowest, line, mirror) {
         Some((demand, served)) => (Some(demand), served),
