@@ -29,10 +29,7 @@ pub struct Permit {
 
 /// What a permit knows of its grant, wherever the connection's owner is.
 #[derive(Debug, Clone, Copy)]
-#[cfg_attr(
-    not(any(feature = "client", feature = "server")),
-    expect(dead_code, reason = "only a permit's way between processes needs all of it")
-)]
+#[cfg_attr(not(feature = "client"), expect(dead_code, reason = "only a session needs all of it"))]
 pub(super) struct GrantSummary {
     pub(super) request: RequestId,
     pub(super) owner_generation: OwnerGeneration,
