@@ -1,6 +1,6 @@
 //! Limits such as `3/60s`, `100/min`, `90000/1m:tokens:token_bucket` or `5000/h:reserve=100:pace`.
 
-use super::duration;
+use super::{duration, switch};
 use crate::engine::algorithm::Algorithm;
 use crate::engine::cost::Dimension;
 use crate::engine::headroom::Headroom;
@@ -31,12 +31,12 @@ pub(crate) fn limit(text: &str) -> Result<RateLimit, String> {
     let limit = RateLimit::new(count, window).map_err(|invalid| invalid.to_string())?;
     let mut found = Suffixes::default();
     for suffix in suffixes.into_iter().flat_map(|suffixes| suffixes.split(':')) {
-        found.add(&suffix.trim().to_ascii_lowercase().replace('-', "_"))?;
+        found.add(suffix.trim())?;
     }
     let headroom = Headroom {
         reserve: found.reserve.unwrap_or_default(),
         up_to_niceness: Niceness::new(found.up_to_niceness.unwrap_or_default()),
-        pace: found.pace.is_some(),
+        pace: found.pace.unwrap_or_default(),
     };
     let limit = limit.counting(found.dimension.unwrap_or_default());
     let limit = limit.with_algorithm(found.algorithm.unwrap_or_default());
@@ -50,30 +50,34 @@ struct Suffixes {
     algorithm: Option<Algorithm>,
     reserve: Option<u32>,
     up_to_niceness: Option<u32>,
-    pace: Option<()>,
+    pace: Option<bool>,
 }
 
 impl Suffixes {
     fn add(&mut self, suffix: &str) -> Result<(), String> {
+        let invalid = |rule: &str| format!("the suffix is {suffix:?}: its value must be {rule}");
         let number = |text: &str| {
-            // A minus sign has become an underscore, which may only stand between digits.
-            let digits = Some(text.trim()).filter(|text| !text.starts_with('_'));
-            let number = digits.and_then(|digits| digits.replace('_', "").parse().ok());
-            number.ok_or_else(|| {
-                format!("the suffix is {suffix:?}: its value must be a whole number, such as 100")
-            })
+            let number = text.trim().replace('_', "").parse();
+            number.map_err(|_| invalid("a whole number, such as 100"))
         };
-        let is_repeated = match suffix.split_once('=').map(|(name, value)| (name.trim(), value)) {
-            Some(("reserve", value)) => self.reserve.replace(number(value)?).is_some(),
-            Some(("up_to_niceness" | "uptoniceness", value)) => {
+        let (name, value) = suffix.split_once('=').map_or((suffix, None), |(a, b)| (a, Some(b)));
+        let is_repeated = match (name.trim().to_ascii_lowercase().replace('-', "_").as_str(), value)
+        {
+            ("reserve", Some(value)) => self.reserve.replace(number(value)?).is_some(),
+            ("up_to_niceness" | "uptoniceness", Some(value)) => {
                 self.up_to_niceness.replace(number(value)?).is_some()
             }
-            None if suffix == "pace" => self.pace.replace(()).is_some(),
-            Some(_) | None => match (Dimension::from_name(suffix), suffix.parse::<Algorithm>()) {
+            ("pace", value) => {
+                let is_on =
+                    value.map_or(Some(true), switch).ok_or_else(|| invalid("true or false"))?;
+                self.pace.replace(is_on).is_some()
+            }
+            (name, None) => match (Dimension::from_name(name), name.parse::<Algorithm>()) {
                 (Some(named), _) => self.dimension.replace(named).is_some(),
                 (None, Ok(named)) => self.algorithm.replace(named).is_some(),
                 (None, Err(_)) => return Err(unknown_suffix(suffix)),
             },
+            (_, Some(_)) => return Err(unknown_suffix(suffix)),
         };
         if is_repeated {
             return Err(format!(
@@ -140,6 +144,8 @@ mod tests {
         for (text, headroom) in [
             ("5000/h:reserve=100", Headroom::reserving(100)),
             ("5000/h:pace", Headroom::NONE.paced()),
+            ("5000/h:pace=yes", Headroom::NONE.paced()),
+            ("5000/h:reserve=100:pace=false", Headroom::reserving(100)),
             ("5000/h: Pace : up-to-niceness = 2 :reserve=1_000", for_two.paced()),
             ("5000/h:reserve=1000:upToNiceness=2", for_two),
         ] {
@@ -168,7 +174,8 @@ mod tests {
             ("3/169h", "window is 608400s: must be 1ms to 7 days"),
             ("3/60s:reserve=3", "reserve is 3: must be less than the request count of 3"),
             ("3/60s:reserve=2%", "the suffix is \"reserve=2%\": its value must be a whole number"),
-            ("3/60s:reserve=-1", "the suffix is"),
+            ("3/60s:reserve=-1", "the suffix is \"reserve=-1\""),
+            ("3/60s:pace=often", "the suffix is \"pace=often\": its value must be true or false"),
             ("3/60s:pace:pace", "extra suffix \"pace\""),
             ("3/60s:", "unknown suffix \"\""),
             (
