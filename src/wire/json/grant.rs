@@ -23,7 +23,8 @@ pub(crate) struct JsonGrant {
     /// Time that the request waited.
     pub(crate) waited_seconds: f64,
     /// Time within which the caller must start its request, counted from the sending of this
-    /// response. `null` if the limits have no delivery bound.
+    /// response. It is at most 1 % of the window (20 to 100 ms), also if the delivery bound is
+    /// longer, because an HTTP caller reports no start. `null` if the limits have no delivery bound.
     pub(crate) start_within_seconds: Option<f64>,
     /// Sequence number of the request's arrival at the owner of the connection.
     arrival: u64,
