@@ -110,7 +110,7 @@ fn dependencies(features: &str) -> BTreeSet<String> {
 fn a_client_does_not_depend_on_the_crates_of_a_node() {
     for (features, absent) in [
         ("client,tower,reqwest-middleware", "openraft ractor axum clap hickory_resolver bincode"),
-        ("server", "clap indicatif tikv_jemallocator hdrhistogram"),
+        ("server", "clap_complete indicatif tikv_jemallocator hdrhistogram"),
         ("cli", "schemars"),
     ] {
         let dependencies = dependencies(features);

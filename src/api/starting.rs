@@ -27,7 +27,7 @@ use crate::security::{SecurityError, TlsFiles, TlsServer};
 /// let mut starting = StartingApi::new(listener);
 /// let start = turnstile::Node::start(turnstile::NodeConfig::in_memory());
 /// let node = starting.serve_while(start).await?;
-/// let services = ApiServices::new(node.slots(), node.admin());
+/// let services = ApiServices::new(node.throttler(), node.admin());
 /// starting.serve(services, async { drop(node.stopped().await) }).await;
 /// # Ok(())
 /// # }

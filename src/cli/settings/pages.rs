@@ -92,7 +92,8 @@ fn generated_example_of_a_settings_file_is_current() {
         let mark = if SET_IN_FILE.contains(key) { "" } else { "# " };
         file += &format!("\n{comment}{mark}{} = {}\n", key.name, key.example);
     }
-    let stored = include_str!("../../../deploy/turnstile.toml");
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/deploy/turnstile.toml");
+    let stored = std::fs::read_to_string(path).unwrap();
     file += &stored[stored.find(FILE_TABLES).expect("the tables have their comment")..];
     compare_or_write("deploy/turnstile.toml", &file);
 }
