@@ -65,9 +65,9 @@ def path(tmp_path: Path) -> str:
 README = (PROJECT / "README.md").read_text()
 
 
-def programs() -> dict[str, str]:
-    """The programs of the README, by the file name in their first line."""
-    return dict(re.findall(r"```python\n# (\w+\.py)\n(.*?)```", README, re.DOTALL))
+def programs(text: str = README) -> dict[str, str]:
+    """The programs of a page, by the file name in their first line."""
+    return dict(re.findall(r"```python\n# (\w+\.py)\n(.*?)```", text, re.DOTALL))
 
 
 def commands(text: str) -> list[str]:
