@@ -70,7 +70,10 @@ class Program:
 
             def is_complete() -> bool:
                 views = [call(line["listening"], "GET", "/v1/cluster").body for line in lines]
-                return all(len(view["members"]) == len(view["voters"]) == 3 for view in views)
+                has_all = all(len(view["members"]) == len(view["voters"]) == 3 for view in views)
+                # A new node gets ready only after it has heard from all voters itself.
+                answers = (call(line["listening"], "GET", "/readyz") for line in lines)
+                return has_all and all(answer.status == 200 for answer in answers)
 
             wait_until(is_complete, TIMEOUT_SECONDS, "a cluster of three owners")
             yield lines
