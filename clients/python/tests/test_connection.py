@@ -102,7 +102,11 @@ def test_several_limits_are_given_as_a_list() -> None:
             InvalidInput,
         ),
         (
-            {"rateLimit": {**LIMIT, "windowSeconds": 604_801}, "platform": "a", "connection": "b"},
+            {
+                "rateLimit": {**LIMIT, "windowSeconds": 31_622_401},
+                "platform": "a",
+                "connection": "b",
+            },
             "rateLimit.windowSeconds",
             InvalidInput,
         ),
@@ -142,8 +146,8 @@ def test_an_error_names_the_field_of_the_mapping(
 @pytest.mark.parametrize(
     ("arguments", "message"),
     [
-        ((3, "1s"), "window_seconds: is '1s': must be 0.001 to 604800 seconds"),
-        ((3, 0), "window_seconds: is 0: must be 0.001 to 604800 seconds"),
+        ((3, "1s"), "window_seconds: is '1s': must be 0.001 to 31622400 seconds"),
+        ((3, 0), "window_seconds: is 0: must be 0.001 to 31622400 seconds"),
         ((0, 1), "request_count: is 0: must be a whole number from 1 to 4294967295"),
     ],
 )

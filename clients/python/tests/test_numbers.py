@@ -82,7 +82,7 @@ def test_a_value_that_is_not_a_whole_number_is_refused(value: Any) -> None:
 @pytest.mark.parametrize("value", [True, np.True_, "3", np.array([3, 4]), Decimal(3)], ids=repr)
 def test_a_value_that_is_not_a_number_is_refused_as_a_time(value: Any) -> None:
     with pytest.raises(
-        WrongType, match=r"^window_seconds: is .*: must be 0\.001 to 604800 seconds$"
+        WrongType, match=r"^window_seconds: is .*: must be 0\.001 to 31622400 seconds$"
     ):
         RateLimit(1, value)
 

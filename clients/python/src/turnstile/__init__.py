@@ -16,6 +16,7 @@ from .connection import (
     ConnectionLike,
     Dimension,
     Headroom,
+    Period,
     RateLimit,
     RateLimitLike,
     Scope,
@@ -30,6 +31,7 @@ from .errors import (
     CostOverLimit,
     DeadlineExceeded,
     Deferred,
+    HoldLost,
     InvalidInput,
     LimitsDiffer,
     NotNow,
@@ -41,6 +43,7 @@ from .errors import (
     Unavailable,
     WrongType,
 )
+from .hold import Hold, current_hold
 from .permit import AsyncPermit, Permit, Reconciled, TokenCount
 from .throttling import AsyncThrottling, BlockingThrottling, OnUnreachable
 
@@ -63,12 +66,15 @@ __all__ = [
     "Deferred",
     "Dimension",
     "Headroom",
+    "Hold",
+    "HoldLost",
     "InvalidInput",
     "LimitsDiffer",
     "Logger",
     "NotNow",
     "NotOpen",
     "OnUnreachable",
+    "Period",
     "Permit",
     "RateLimit",
     "RateLimitLike",
@@ -83,6 +89,7 @@ __all__ = [
     "TurnstileError",
     "Unavailable",
     "WrongType",
+    "current_hold",
     "default_client",
     "throttle",
 ]

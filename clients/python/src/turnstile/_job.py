@@ -23,17 +23,19 @@ import concurrent.futures
 import json
 import random
 import re
+import weakref
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from contextvars import ContextVar
 from dataclasses import dataclass
 from functools import partial
+from typing import TypeVar
 
 from ._pending import PendingAcquire
 from ._scoping import JobScoping, combine
 from .connection import Connection, ConnectionLike, ScopeLike
 from .errors import BoundReached, Deferred, InvalidInput, NotNow, TurnstileError, Unavailable
-from .permit import Slot
+from .permit import BasePermit, Slot
 
 _EARLY_SECONDS = 1.0
 """A job returns this much before its turn, and waits the rest in the queue."""
@@ -46,6 +48,8 @@ _MAX_CAUSES = 8
 
 _TICKET = re.compile(r"[!-~]{1,128}")
 
+P = TypeVar("P", bound=BasePermit)
+
 _current: ContextVar[Job | None] = ContextVar("turnstile_job", default=None)
 
 
@@ -53,6 +57,13 @@ def current_job() -> Job | None:
     """The running job of the caller. A task that outlives its job has none."""
     job = _current.get()
     return job if job is not None and job.is_running else None
+
+
+def adopt(permit: P) -> P:
+    """Makes the end of the running job end the hold of a permit, if nothing else will."""
+    if permit._lease is not None and (job := current_job()) is not None:
+        job._holders[id(permit)] = permit
+    return permit
 
 
 def niceness_for(connection: Connection, niceness: int | None) -> int | None:
@@ -104,6 +115,7 @@ class Job:
         self._deferrals: list[Deferral] = []
         self._waiting: set[_Request] = set()
         self._interruption: BaseException | None = None
+        self._holders: weakref.WeakValueDictionary[int, BasePermit] = weakref.WeakValueDictionary()
 
     def defer_after(self) -> float | None:
         """How long a request that begins now may wait, in seconds; ``None`` means without end."""
@@ -125,6 +137,15 @@ class Job:
         finally:
             self.is_running = False
             _current.reset(token)
+            self._end_holds()
+
+    def _end_holds(self) -> None:
+        # Frameworks keep the tracebacks of failed jobs, and with them the permits in their frames.
+        for reference in self._holders.valuerefs():
+            permit = reference()
+            # A call that outlives the job ends its hold itself.
+            if permit is not None and not (permit._is_in_block or permit._is_whole_call):
+                permit.done()
 
     def deferral_of(self, error: BaseException | None) -> Deferral | None:
         """The deferral that made the job raise ``error``, or ``None`` if the job has failed.

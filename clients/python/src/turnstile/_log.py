@@ -16,7 +16,7 @@ from .errors import WrongType
 
 LONG_WAIT_SECONDS = 10.0
 
-_QUIET_SECONDS = {"failover": 10.0, "lost": 10.0, "not ready": 60.0, "wait": 60.0}
+_QUIET_SECONDS = {"failover": 10.0, "hold": 10.0, "lost": 10.0, "not ready": 60.0, "wait": 60.0}
 """The shortest time between two warnings of each kind."""
 
 

@@ -12,6 +12,7 @@ from google.rpc import error_details_pb2, status_pb2
 from . import errors
 from ._check import NANOS, to_nanos
 from ._grpc import UNAVAILABLE, UNKNOWN, Ended, NodeFailed, NodeFault
+from ._lease import LOST_AFTER
 from .connection import Connection, RateLimit
 from .v1 import throttle_pb2 as v1
 
@@ -46,12 +47,25 @@ def _duration_nanos(duration: Duration) -> int:
 
 def to_limit(limit: RateLimit) -> v1.RateLimit:
     """Converts a limit. Fields that are ``None`` stay unset, and get the defaults of the nodes."""
-    message = v1.RateLimit(
-        request_count=limit.request_count,
-        window=to_duration(to_nanos(limit.window_seconds)),
-        dimension=f"DIMENSION_{limit.dimension.upper()}",
-        algorithm=f"ALGORITHM_{limit.algorithm.upper()}",
-    )
+    # The fields of the other kinds stay unset, so that a former release refuses a new kind.
+    if limit.max_concurrent is not None:
+        message = v1.RateLimit(max_concurrent=limit.max_concurrent)
+        if limit.lease_seconds is not None:
+            message.lease.CopyFrom(to_duration(to_nanos(limit.lease_seconds)))
+    elif limit.per is not None:
+        message = v1.RateLimit(
+            request_count=limit.request_count,
+            per=f"PERIOD_{limit.per.upper()}",
+            time_zone=limit.time_zone,
+            dimension=f"DIMENSION_{limit.dimension.upper()}",
+        )
+    else:
+        message = v1.RateLimit(
+            request_count=limit.request_count,
+            window=to_duration(to_nanos(limit.window_seconds)),
+            dimension=f"DIMENSION_{limit.dimension.upper()}",
+            algorithm=f"ALGORITHM_{limit.algorithm.upper()}",
+        )
     if limit.delivery_bound_seconds is not None:
         message.delivery_bound.CopyFrom(to_duration(to_nanos(limit.delivery_bound_seconds)))
     if limit.guard_seconds is not None:
@@ -103,6 +117,8 @@ class Grant:
     """The id of the node that owns the connection; 0 if it is the node of the session."""
     report_within_nanos: int = 0
     """How long the report of the start may wait for the call to return; 0 if it must not wait."""
+    lease_nanos: int = 0
+    """The lease of its hold, which begins at ``granted_at``; 0 if it has no hold."""
 
     @classmethod
     def of(cls, message: v1.Granted) -> Grant:
@@ -129,6 +145,7 @@ class Grant:
             report_within_nanos=(
                 _duration_nanos(message.report_within) if message.HasField("report_within") else 0
             ),
+            lease_nanos=_duration_nanos(grant.lease) if grant.HasField("lease") else 0,
         )
 
     def age_nanos(self) -> int:
@@ -145,7 +162,11 @@ class Grant:
 
     @property
     def is_stale(self) -> bool:
-        """Whether the grant may be older than its delivery bound. Its call must not start then."""
+        """Whether the grant may be older than its delivery bound, or its hold is already lost. Its
+        call must not start then.
+        """
+        if self.lease_nanos and self.age_nanos() >= self.lease_nanos * LOST_AFTER:
+            return True
         remaining = self.remaining_nanos()
         return remaining is not None and remaining < 0
 
@@ -155,6 +176,8 @@ _COUNTED = {
     v1.DIMENSION_INPUT_TOKENS: " input tokens",
     v1.DIMENSION_OUTPUT_TOKENS: " output tokens",
 }
+
+_PERIODS = {v1.PERIOD_HOUR: "hour", v1.PERIOD_DAY: "day", v1.PERIOD_MONTH: "month"}
 
 _ORIGINS = {
     v1.LIMIT_ORIGIN_OTHER_CALLER: ", which another caller declared,",
@@ -170,10 +193,18 @@ def describe_blocker(blocked_by: v1.Blocker) -> str:
     where = f" in {scope}" if scope else ""
     if not blocked_by.HasField("limit"):
         return f"other requests are served first{where}"
-    limit = blocked_by.limit
-    counted = _COUNTED.get(limit.dimension, "")
-    size = f"{limit.request_count}{counted} per {to_seconds(limit.window):g} s"
+    size = _describe_limit(blocked_by.limit)
     return f"the limit of {size}{_ORIGINS.get(blocked_by.origin, '')} has no room{where}"
+
+
+def _describe_limit(limit: v1.RateLimit) -> str:
+    # Nodes fill in the count and the window of every kind, for former clients.
+    if limit.HasField("max_concurrent"):
+        return f"{limit.max_concurrent} concurrent call{'' if limit.max_concurrent == 1 else 's'}"
+    count = f"{limit.request_count}{_COUNTED.get(limit.dimension, '')}"
+    if limit.per in _PERIODS:
+        return f"{count} per calendar {_PERIODS[limit.per]} ({limit.time_zone or 'UTC'})"
+    return f"{count} per {to_seconds(limit.window):.12g} s"
 
 
 def to_not_now(throttled: v1.Throttled) -> errors.NotNow:
@@ -212,6 +243,13 @@ def _reason_of(status_details: bytes) -> str:
     except DecodeError:
         pass
     return str(info.reason)
+
+
+def is_not_found(error: errors.TurnstileError) -> bool:
+    """Whether :func:`to_error` has made this error of the code NOT_FOUND."""
+    if isinstance(error, errors.Refused):
+        return error.reason == f"gRPC code {NOT_FOUND}"
+    return isinstance(error, (errors.HoldLost, errors.NotOpen))
 
 
 def to_error(code: int, message: str, status_details: bytes) -> errors.TurnstileError:
@@ -253,6 +291,8 @@ def to_error(code: int, message: str, status_details: bytes) -> errors.Turnstile
             return errors.Superseded(message)
         case "NOT_OPEN" | "UNKNOWN_REQUEST":
             return errors.NotOpen(message)
+        case "NOT_HELD":
+            return errors.HoldLost(message)
         case reason if code == UNAVAILABLE:
             return errors.Unavailable(f"{message} ({reason})", retry_after or 1.0)
         case reason:

@@ -4,11 +4,14 @@ from __future__ import annotations
 
 import atexit
 import logging
+import sys
 from collections.abc import Sequence
+from concurrent.futures import wait
 from dataclasses import dataclass, field
 from typing import TypeAlias
 
 from . import _check
+from ._hold_calls import FLUSH_SECONDS
 from ._link import split_address
 from ._locks import after_fork, new_lock
 from ._log import ClientLog, Logger, check_logger
@@ -34,6 +37,7 @@ class _SessionRegistry:
 
     sessions: dict[_Target, tuple[OwnerSessions, int]] = field(default_factory=dict)
     """The sessions of each target, and the number of clients that use them."""
+    has_finalizer: bool = False
 
 
 _registry = _SessionRegistry()
@@ -90,6 +94,7 @@ class SessionHandle:
             if self._is_closed:
                 raise Closed("the client was closed")
             if self._sessions is None or self._registry is not _registry:
+                _flush_at_end_of_worker()
                 sessions, users = _registry.sessions.get(self._target, (None, 0))
                 sessions = sessions or OwnerSessions(*self._target[:2], ClientLog(self._logger))
                 _registry.sessions[self._target] = (sessions, users + 1)
@@ -158,6 +163,24 @@ def check_nodes(nodes: Sequence[str] | None) -> tuple[str, ...]:
         except ValueError as error:
             raise InvalidInput(f"{field_name}[{index}]", str(error)) from error
     return tuple(nodes)
+
+
+def flush_holds() -> None:
+    """Waits briefly until the nodes have the ends of all holds. It is for processes that end with
+    ``os._exit``, and so close no client.
+    """
+    with _lock():
+        sessions = [session for session, _ in _registry.sessions.values()]
+    wait([session.first.flush() for session in sessions], FLUSH_SECONDS)
+
+
+def _flush_at_end_of_worker() -> None:
+    """A forked process of ``multiprocessing`` runs its finalizers, but not those of ``atexit``."""
+    util = sys.modules.get("multiprocessing.util")
+    if util is not None and not _registry.has_finalizer:
+        _registry.has_finalizer = True
+        if sys.modules["multiprocessing"].parent_process() is not None:
+            util.Finalize(None, flush_holds, exitpriority=0)
 
 
 def _close_all() -> None:

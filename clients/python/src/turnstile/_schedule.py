@@ -17,7 +17,7 @@ _DELIVERY_FRACTION = 0.05
 """The delivery bound, as a fraction of the period."""
 
 _MAX_DELIVERY_SECONDS = 5
-_SHORTEST_SECONDS, _LONGEST_SECONDS = 1, 7 * 24 * 3600
+_SHORTEST_SECONDS, _LONGEST_SECONDS = 1, 366 * 24 * 3600
 _UNITS = {"ms": 0.001, "s": 1, "m": 60, "h": 3600, "d": 24 * 3600}
 
 
@@ -30,7 +30,7 @@ def once_every(period: object) -> RateLimit:
     """
     seconds = _seconds(period)
     if not _SHORTEST_SECONDS <= seconds <= _LONGEST_SECONDS:
-        raise InvalidInput("every", f"is {period!r}: must be 1 second to 7 days")
+        raise InvalidInput("every", f"is {period!r}: must be 1 second to 366 days")
     delivery = min(seconds * _DELIVERY_FRACTION, _MAX_DELIVERY_SECONDS)
     return RateLimit(1, seconds * _WINDOW_FRACTION, delivery_bound_seconds=delivery)
 

@@ -2,7 +2,8 @@
 
 ```text
 callers ── commands ──► Session (its thread) ──► Link ──► a node
-        ◄── futures ───┘  └─ SessionProtocol: pending requests
+        ◄── futures ───┘  ├─ SessionProtocol: pending requests
+                          └─ HoldKeeper: leases
 ```
 
 No locks, and nothing is shared with a forked child: the child abandons the session and starts its
@@ -26,6 +27,8 @@ from random import randrange
 from ._calls import fail
 from ._faults import to_failure
 from ._grpc import NodeFailed
+from ._hold_calls import FLUSH_SECONDS, Renewed
+from ._hold_keeper import HoldKeeper, NodeLease
 from ._interrupt import InterruptWatch
 from ._link import ANSWER_TIMEOUT_SECONDS, Link, connect, connect_timeout
 from ._locks import park
@@ -64,6 +67,7 @@ class Session:
         self.nodes = tuple(nodes)
         self._credentials = credentials
         self._protocol = SessionProtocol(len(self.nodes))
+        self._holds = HoldKeeper(self._protocol.call, log)
         self._interrupts = InterruptWatch()
         self._timer_at = math.inf
         self._stalls = StallWatch(self.nodes, credentials, log)
@@ -151,9 +155,31 @@ class Session:
         self._post(partial(self._protocol.call, call), partial(fail, call.future))
         return call.future
 
+    def keep_hold(self, permit: bytes, lease: Renewed) -> NodeLease:
+        """Renews a hold until its lease is finished or lost."""
+        kept = NodeLease(permit, lease.seconds, lease.since, self.release_hold)
+        self._post(partial(self._holds.add, kept), lambda error: kept.lose(str(error)))
+        return kept
+
+    def release_hold(self, lease: NodeLease, ends_hold: bool) -> None:
+        """Stops renewing a hold, and ends it if ``ends_hold`` is set."""
+        self._post(partial(self._holds.release, lease, ends_hold))
+
+    def take_over(self, permit: bytes) -> Future[Renewed]:
+        """Renews a hold of another client once."""
+        taken: Future[Renewed] = Future()
+        self._post(partial(self._holds.calls.take_over, permit, taken), partial(fail, taken))
+        return taken
+
+    def flush(self) -> Future[None]:
+        """Returns a future that is done when the ends of holds have their answers."""
+        flushed: Future[None] = Future()
+        self._post(partial(self._holds.calls.flush, flushed), partial(fail, flushed))
+        return flushed
+
     def close(self, *, is_exiting: bool = False) -> None:
         """Ends the session. The node gets at most a second to read what was sent, and pending
-        requests fail with :class:`Closed`.
+        requests fail with :class:`Closed`. Before that, the ends of holds get two seconds.
 
         If the process ``is_exiting``, pending requests do not fail: only daemon threads wait for
         them, and these end with the process.
@@ -165,7 +191,7 @@ class Session:
     def wait_closed(self) -> None:
         """Waits for the end of the thread, after :meth:`close`."""
         if self._thread.is_alive() and self._thread is not threading.current_thread():
-            self._thread.join(2 * ANSWER_TIMEOUT_SECONDS)
+            self._thread.join(FLUSH_SECONDS + 2 * ANSWER_TIMEOUT_SECONDS)
 
     def abandon(self) -> None:
         """Releases the sockets of a session that has no thread in this process: in a forked child,
@@ -218,6 +244,7 @@ class Session:
             self._error = error
             if not (self._is_exiting or self._is_abandoned):
                 self._protocol.fail_all(error)
+                self._holds.fail_all(error)
                 self._refuse_commands(error)
             for resource in (self._link, self._wake_receiver, self._wake_sender, self._selector):
                 if resource is not None:
@@ -235,7 +262,7 @@ class Session:
         if self._protocol.has_pending_acquires and self._interrupts.is_interrupted(now):
             self._protocol.interrupt()
         check_at = self._stalls.poll(now, self.address, self._protocol)
-        next_at = min(until, check_at, self._protocol.poll(now))
+        next_at = min(until, check_at, self._protocol.poll(now), self._holds.poll(now))
         if not self._protocol.is_idle:
             self._used_at = now
         elif now - self._used_at >= self._idle_seconds:
@@ -405,6 +432,9 @@ class Session:
         its way to the node would be lost.
         """
         self._run_commands()
+        ends_at = time.monotonic() + FLUSH_SECONDS
+        while self._holds.calls.has_pending_ends and time.monotonic() < ends_at:
+            self._run_once(ends_at)
         ends_at = time.monotonic() + ANSWER_TIMEOUT_SECONDS
         # These may need a new connection first.
         while self._protocol.has_pending_releases and time.monotonic() < ends_at:

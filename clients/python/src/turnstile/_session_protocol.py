@@ -175,14 +175,14 @@ class SessionProtocol:
             self._start_reports.add(slot)
 
     def done(self, slot: HeldSlot) -> None:
-        """Ends a granted request. The slot stays used.
+        """Ends a granted request. The slot stays used, and its hold goes on.
 
         A request of an earlier session has ended with that session.
         """
         if slot.session_number == self._session_number:
             self._held_ids.discard(slot.request_id)
             self._start_reports.discard(slot)
-            done = v1.Done(request_id=slot.request_id)
+            done = v1.Done(request_id=slot.request_id, keeps_hold=slot.grant.lease_nanos > 0)
             if slot.started_age is not None and not slot.is_reported:
                 done.started_age.CopyFrom(to_duration(slot.started_age))
                 if slot.duration is not None:

@@ -5,14 +5,17 @@ from __future__ import annotations
 import asyncio
 import time
 from concurrent.futures import Future
+from functools import partial
 
 from google.protobuf.message import DecodeError
 
 from ._check import NANOS
 from ._grpc import PROTOCOL_ERROR
+from ._hold_calls import Renewed
+from ._hold_keeper import NodeLease
 from ._pending import UNFINISHED_NANOS, HeldSlot, UnaryCall
 from ._session import Session
-from .errors import Refused
+from .errors import NotOpen, Refused
 from .permit import Reconciled, TokenCount, Usage
 from .v1 import throttle_pb2 as v1
 
@@ -22,12 +25,23 @@ _RECONCILE_TIMEOUT_SECONDS = 10.0
 class SessionSlot:
     """Implements :class:`~turnstile.permit.Slot` for a slot of a session."""
 
-    def __init__(self, session: Session, held: HeldSlot, waited: float) -> None:
+    def __init__(self, session: Session, held: HeldSlot, waited: float, keeper: Session) -> None:
+        """``keeper`` is the session that renews all holds of the process."""
+        self._keeper = keeper
+        self._lease: NodeLease | None = None
         self._session = session
         self._held = held
         self.request_id = held.request_id
         self.grant = held.grant
         self.waited = waited
+
+    def keep_hold(self) -> NodeLease | None:
+        """Begins to renew the hold, if the grant has one."""
+        grant = self.grant
+        if grant.lease_nanos:
+            lease = Renewed(grant.lease_nanos / NANOS, grant.granted_at / NANOS)
+            self._lease = self._keeper.keep_hold(grant.permit, lease)
+        return self._lease
 
     def start(self) -> None:
         """Records the start of the call, and reports it if other requests wait."""
@@ -66,6 +80,10 @@ class SessionSlot:
             held.started_age = age if age < self.grant.delivery_nanos else None
         self._session.done(held)
 
+    def hand_on(self) -> None:
+        """Ends the request, whose call may still start within the delivery bound."""
+        self._session.done(self._held)
+
     def give_back(self) -> None:
         """Returns the slot, which was not used."""
         self._session.give_back(self._held)
@@ -87,7 +105,14 @@ class SessionSlot:
         self.done()
         # A unary call, because it can be sent again to another node if this one fails.
         expires_at = time.monotonic() + _RECONCILE_TIMEOUT_SECONDS
-        return self._session.call(UnaryCall("Reconcile", message.SerializeToString(), expires_at))
+        call = UnaryCall("Reconcile", message.SerializeToString(), expires_at)
+        if self._lease is not None:
+            call.future.add_done_callback(partial(self._end_hold_unless_answered, self._lease))
+        return self._session.call(call)
+
+    def _end_hold_unless_answered(self, lease: NodeLease, answer: Future[bytes]) -> None:
+        if answer.cancelled() or not isinstance(answer.exception(), (NotOpen, type(None))):
+            self._keeper.release_hold(lease, True)
 
 
 def _to_reconciled(response: bytes) -> Reconciled:

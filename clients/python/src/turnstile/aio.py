@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from types import TracebackType
 
 from ._check import NANOS
+from ._lease import Lease
 from ._log import Logger
 from ._penalty import Penalty
 from ._pending import PendingAcquire
@@ -48,7 +49,7 @@ class AsyncTurnstile(AsyncThrottling):
 
     async def close(self) -> None:
         """Closes the client. Its pending requests fail with :class:`~turnstile.Closed`, unless
-        another client of the process uses the same nodes.
+        another client of the process uses the same nodes. Holds that have not ended are then lost.
         """
         await asyncio.to_thread(self._handle.close)
 
@@ -75,6 +76,10 @@ class AsyncTurnstile(AsyncThrottling):
         penalty = Penalty.of(connection, seconds, scope, whole_connection)
         await asyncio.to_thread(self._handle.penalize, penalty)
 
+    async def _take_over(self, permit: bytes) -> Lease:
+        session = self._handle.sessions.first
+        return session.keep_hold(permit, await asyncio.wrap_future(session.take_over(permit)))
+
     async def _acquire(self, pending: PendingAcquire) -> Slot:
         sessions = self._handle.sessions
         session = sessions.session_for(pending)
@@ -90,4 +95,4 @@ class AsyncTurnstile(AsyncThrottling):
             # Also returns a slot that was granted just before the task was cancelled.
             session.cancel(pending)
             raise
-        return SessionSlot(session, held, pending.waited_nanos() / NANOS)
+        return SessionSlot(session, held, pending.waited_nanos() / NANOS, sessions.first)

@@ -19,6 +19,7 @@ from typing import Any
 
 from . import _check
 from ._job import Deferral, Job, current_job
+from ._process import flush_holds
 from ._scoping import JobScoping
 from .errors import Deferred
 
@@ -36,6 +37,7 @@ if not _OLDEST_VERSION <= _version < _FIRST_UNSUPPORTED_VERSION:
     raise ImportError(f"{_REQUIREMENT}, but {celery.__version__} is installed: {_REMEDY}")
 
 from celery.exceptions import Reject, Retry  # noqa: E402
+from celery.signals import worker_process_shutdown  # noqa: E402
 
 __all__ = ["TurnstileTask"]
 
@@ -58,6 +60,14 @@ _NEXT_CALL_WAIT_SECONDS = 1.0
 
 _DEFAULT_VISIBILITY_SECONDS = 1800
 """The default of Celery for SQS, and RabbitMQ's time for an acknowledgement. Redis has 3,600."""
+
+
+def _flush_holds(**_: object) -> None:
+    """A process of the pool ends with ``os._exit``, which would drop the end of its last hold."""
+    flush_holds()
+
+
+worker_process_shutdown.connect(_flush_holds)
 
 
 class TurnstileTask(celery.Task):  # type: ignore[misc]

@@ -11,6 +11,7 @@ from ._check import NANOS
 from ._default_handle import add_embedded
 from ._embedded_node import EmbeddedNode
 from ._interrupt import blocks_exit
+from ._lease import Lease
 from ._log import ClientLog, Logger
 from ._penalty import Penalty
 from ._pending import PendingAcquire
@@ -132,7 +133,7 @@ class Turnstile(BlockingThrottling):
 
     def close(self) -> None:
         """Closes the client. Its pending requests fail with :class:`~turnstile.Closed`, unless
-        another client of the process uses the same nodes.
+        another client of the process uses the same nodes. Holds that have not ended are then lost.
         """
         self._handle.close()
 
@@ -158,6 +159,10 @@ class Turnstile(BlockingThrottling):
         """See :meth:`BlockingThrottling.penalize`."""
         self._handle.penalize(Penalty.of(connection, seconds, scope, whole_connection))
 
+    def _take_over(self, permit: bytes) -> Lease:
+        session = self._handle.sessions.first
+        return session.keep_hold(permit, session.take_over(permit).result())
+
     def _acquire(self, pending: PendingAcquire) -> Slot:
         sessions = self._handle.sessions
         session = sessions.session_for(pending)
@@ -174,4 +179,4 @@ class Turnstile(BlockingThrottling):
             # Also when a signal handler interrupts the wait.
             session.cancel(pending)
             raise
-        return SessionSlot(session, held, pending.waited_nanos() / NANOS)
+        return SessionSlot(session, held, pending.waited_nanos() / NANOS, sessions.first)

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, fields
+from functools import partial
 from itertools import zip_longest
 from typing import Literal, TypeAlias, cast
 
@@ -20,6 +21,10 @@ Algorithm = Literal[
 window. The others are buckets: the count at once, then one per window / count.
 """
 
+Period = Literal["hour", "day", "month"]
+"""A period of the calendar, at whose end the count of a quota returns to zero."""
+
+PERIODS: tuple[Period, ...] = ("hour", "day", "month")
 DIMENSIONS: tuple[Dimension, ...] = ("units", "tokens", "input_tokens", "output_tokens")
 ALGORITHMS: tuple[Algorithm, ...] = (
     "sliding_window",
@@ -33,6 +38,36 @@ _MAX_LIMITS = 8
 _MAX_SCOPES = 4
 _MAX_WEIGHT = 1_000_000
 _MAX_MARGIN_SECONDS = 60
+_MAX_WINDOW_SECONDS = 366 * 24 * 3600
+_MAX_LEASE_SECONDS = 3600
+_DEFAULT_LEASE_SECONDS = 30
+
+_LIMIT_KEYS = {
+    "request_count": "requestCount",
+    "window_seconds": "windowSeconds",
+    "delivery_bound_seconds": "deliveryBoundSeconds",
+    "guard_seconds": "guardSeconds",
+    "dimension": "dimension",
+    "algorithm": "algorithm",
+    "headroom": "headroom",
+    "max_concurrent": "maxConcurrent",
+    "lease_seconds": "leaseSeconds",
+    "per": "per",
+    "time_zone": "timeZone",
+}
+"""The names of a limit's fields in a mapping."""
+
+_ARGUMENTS = {name: name for name in _LIMIT_KEYS}
+
+_FORMER_FIELDS = 7
+"""The number of fields that a limit with a window needs."""
+
+
+class _Unset(int):
+    """The default of the numbers that only some kinds of limits have. They are 0 in the others."""
+
+
+_UNSET = _Unset()
 
 TENANT_KEYS = ("fairnessKey", "fairnessWeight")
 """The names of a tenant's fields in a mapping."""
@@ -82,17 +117,23 @@ class Headroom:
 
 @dataclass(frozen=True, slots=True)
 class RateLimit:
-    """A limit of a connection: ``request_count`` units or tokens per window.
+    """A limit of a connection or a scope, of one of three kinds.
+
+    >>> per_minute = RateLimit(100, 60)
+    >>> per_day = RateLimit(10_000, per="day", time_zone="America/Los_Angeles")
+    >>> in_flight = RateLimit(max_concurrent=5, lease_seconds=60)
 
     Raises :class:`~turnstile.InvalidInput`, which names the field, for a wrong value, and its
     subclass :class:`~turnstile.WrongType` for a wrong type.
     """
 
-    request_count: int
-    """Units or tokens per window, 1 to 2**32 - 1; the capacity of a bucket."""
-    window_seconds: float
-    """The length of the window, or the time in which an empty bucket refills: 0.001 to 604,800 (7
-    days).
+    request_count: int = _UNSET
+    """Units or tokens per window or period, 1 to 2**32 - 1; the capacity of a bucket. It is 0 in a
+    limit on concurrent calls.
+    """
+    window_seconds: float = _UNSET
+    """The length of the window, or the time in which an empty bucket refills: 0.001 to 31,622,400
+    (366 days). It is 0 in the other kinds of limits.
     """
     dimension: Dimension = "units"
     """The quantity that is counted."""
@@ -100,7 +141,7 @@ class RateLimit:
     """The algorithm."""
     delivery_bound_seconds: float | None = None
     """How late a call may start after its grant, 0 to 60; 0 means any time. Default: 5 % of the
-    window, at least 0.1 and at most 5.
+    window, at least 0.1 and at most 5; 1 for a calendar quota.
     """
     guard_seconds: float | None = None
     """The time reserved for the way to the platform, 0 to 60. Default: 0.5 % of the window, at
@@ -110,62 +151,76 @@ class RateLimit:
     """
     headroom: Headroom | None = None
     """The room that is kept for urgent requests. Default: none."""
+    max_concurrent: int | None = None
+    """The most calls in flight, 1 to 2**32 - 1. Each takes one place, whatever its cost. Only
+    ``lease_seconds`` and ``headroom`` without ``pace`` may be set beside it.
+    """
+    lease_seconds: float | None = None
+    """With ``max_concurrent``: the time after which the place of a dead holder is free, 1 to 3,600.
+    Default: 30.
+    """
+    per: Period | None = None
+    """The period of a calendar quota, instead of ``window_seconds`` and ``algorithm``."""
+    time_zone: str | None = None
+    """With ``per``: the name of the time zone, such as ``America/Los_Angeles``, which the nodes
+    check. Default: UTC.
+    """
 
     def __post_init__(self) -> None:
-        self._check(
-            "", ("request_count", "window_seconds", "delivery_bound_seconds", "guard_seconds")
-        )
+        stated = [name for name, default in _DEFAULTS.items() if not _is(self, name, default)]
+        self._check("", _ARGUMENTS, stated)
 
-    def _check(self, path: str, names: tuple[str, str, str, str]) -> None:
-        count, window, delivery, guard = (path + name for name in names)
-        checked = {
-            "request_count": _check.integer(count, self.request_count, 1),
-            "window_seconds": _check.seconds(window, self.window_seconds, 0.001, 604_800),
-            "dimension": _check.one_of(path + "dimension", self.dimension, DIMENSIONS),
-            "algorithm": _check.one_of(path + "algorithm", self.algorithm, ALGORITHMS),
-            "delivery_bound_seconds": _check.optional_seconds(
-                delivery, self.delivery_bound_seconds, 0, _MAX_MARGIN_SECONDS
-            ),
-            "guard_seconds": _check.optional_seconds(
-                guard, self.guard_seconds, 0, _MAX_MARGIN_SECONDS
-            ),
-        }
-        for name, value in checked.items():
-            object.__setattr__(self, name, value)
+    def _check(self, path: str, names: Mapping[str, str], stated: Sequence[str]) -> None:
+        """``names`` has the name of each field in errors. ``stated`` are the fields that are set."""
+        _check_kind(path, names, stated)
+        is_concurrent = "max_concurrent" in stated
+        required = ["max_concurrent"] if is_concurrent else ["request_count"]
+        if not (is_concurrent or "per" in stated):
+            required.append("window_seconds")
+        for name in ("request_count", "window_seconds"):
+            if name not in required:
+                object.__setattr__(self, name, 0)
+            elif getattr(self, name) is _UNSET:
+                other = names["per" if name == "window_seconds" else "max_concurrent"]
+                kind = InvalidInput if path else WrongType
+                raise kind(path + names[name], f"is required, but not set: set it, or {other}")
+        for name, check in _CHECKS.items():
+            if name in required or name in stated:
+                object.__setattr__(self, name, check(path + names[name], getattr(self, name)))
         if self.headroom is not None:
-            headroom = Headroom.of(self.headroom, path + "headroom")
-            if headroom.reserve >= self.request_count:
-                raise InvalidInput(
-                    path + "headroom.reserve",
-                    f"is {headroom.reserve}: must be less than {self.request_count}, "
-                    "the count of the limit",
-                )
-            object.__setattr__(self, "headroom", headroom)
+            self._check_headroom(path + "headroom", self.headroom, names["max_concurrent"])
+
+    def _check_headroom(self, field: str, stated: Headroom, max_concurrent: str) -> None:
+        headroom, count = Headroom.of(stated, field), self.max_concurrent or self.request_count
+        if headroom.reserve >= count:
+            raise InvalidInput(
+                f"{field}.reserve",
+                f"is {headroom.reserve}: must be less than {count}, the count of the limit",
+            )
+        if headroom.pace and self.max_concurrent:
+            rule = f"is set together with {max_concurrent}, which has no window to pace"
+            raise InvalidInput(f"{field}.pace", rule)
+        object.__setattr__(self, "headroom", headroom)
 
     @classmethod
     def of(cls, value: RateLimitLike, field: str = "rateLimit") -> RateLimit:
-        """Converts a mapping such as ``{"requestCount": 3, "windowSeconds": 60}``. ``field`` is its
-        name in errors.
+        """Converts a mapping such as ``{"requestCount": 3, "windowSeconds": 60}``,
+        ``{"requestCount": 3, "per": "day", "timeZone": "Europe/Paris"}`` or ``{"maxConcurrent": 5,
+        "leaseSeconds": 30}``. ``field`` is its name in errors.
         """
         if isinstance(value, RateLimit):
             return value
-        names = ("requestCount", "windowSeconds", "deliveryBoundSeconds", "guardSeconds")
-        mapping = _check.mapping(
-            field, value, "RateLimit", (*names, "dimension", "algorithm", "headroom")
-        )
+        mapping = _check.mapping(field, value, "RateLimit", _LIMIT_KEYS.values())
         limit = object.__new__(cls)
-        for attribute, content in (
-            ("request_count", _check.required(field, mapping, "requestCount")),
-            ("window_seconds", _check.required(field, mapping, "windowSeconds")),
-            ("dimension", mapping.get("dimension", "units")),
-            ("algorithm", mapping.get("algorithm", "sliding_window")),
-            ("delivery_bound_seconds", mapping.get("deliveryBoundSeconds")),
-            ("guard_seconds", mapping.get("guardSeconds")),
-            ("headroom", mapping.get("headroom")),
-        ):
-            object.__setattr__(limit, attribute, content)
+        for name, key in _LIMIT_KEYS.items():
+            object.__setattr__(limit, name, mapping.get(key, _DEFAULTS[name]))
+        stated = [
+            name
+            for name, key in _LIMIT_KEYS.items()
+            if key in mapping and not (mapping[key] is None and _DEFAULTS[name] is None)
+        ]
         # Errors use the names of the mapping.
-        limit._check(f"{field}.", names)
+        limit._check(f"{field}.", _LIMIT_KEYS, stated)
         return limit
 
     @property
@@ -173,16 +228,67 @@ class RateLimit:
         """How late a call may start after its grant, in seconds, with the default applied."""
         if self.delivery_bound_seconds is not None:
             return self.delivery_bound_seconds
-        return min(max(self.window_seconds / 20, 0.1), 5)
+        if self.per is not None:
+            return 1
+        return min(max((self.window_seconds or lease_of(self)) / 20, 0.1), 5)
+
+
+def lease_of(limit: RateLimit) -> float:
+    """The lease of a limit on concurrent calls, in seconds, with the default applied."""
+    return limit.lease_seconds or _DEFAULT_LEASE_SECONDS
+
+
+_DEFAULTS = {field.name: field.default for field in fields(RateLimit)}
+
+_CHECKS: dict[str, Callable[[str, object], object]] = {
+    "request_count": partial(_check.integer, minimum=1),
+    "window_seconds": partial(_check.seconds, minimum=0.001, maximum=_MAX_WINDOW_SECONDS),
+    "dimension": partial(_check.one_of, choices=DIMENSIONS),
+    "algorithm": partial(_check.one_of, choices=ALGORITHMS),
+    "delivery_bound_seconds": partial(_check.seconds, minimum=0, maximum=_MAX_MARGIN_SECONDS),
+    "guard_seconds": partial(_check.seconds, minimum=0, maximum=_MAX_MARGIN_SECONDS),
+    "max_concurrent": partial(_check.integer, minimum=1),
+    "lease_seconds": partial(_check.seconds, minimum=1, maximum=_MAX_LEASE_SECONDS),
+    "per": partial(_check.one_of, choices=PERIODS),
+    "time_zone": _check.name,
+}
+
+
+def _is(limit: RateLimit, name: str, default: object) -> bool:
+    """Whether a field has its default. ``dataclasses.replace`` passes defaults as arguments."""
+    value = getattr(limit, name)
+    return value is default or (type(value) in (int, str) and value == default)
+
+
+def _check_kind(path: str, names: Mapping[str, str], stated: Sequence[str]) -> None:
+    """Checks that the fields that are set belong to one kind of limit."""
+    for name, needed in (("lease_seconds", "max_concurrent"), ("time_zone", "per")):
+        if name in stated and needed not in stated:
+            rule = f"is set, but {names[needed]} is not: set both or neither"
+            raise InvalidInput(path + names[name], rule)
+    for name in stated:
+        if "max_concurrent" in stated:
+            if name not in ("max_concurrent", "lease_seconds", "headroom"):
+                rule = f"is set together with {names['max_concurrent']}: state it in another limit"
+                raise InvalidInput(path + names[name], rule)
+        elif "per" in stated and name in ("window_seconds", "algorithm"):
+            raise InvalidInput(path + names[name], "is set together with per: set one of them")
+
+
+def _limit_state(limit: RateLimit) -> list[object]:
+    """Pickles a limit. A former release can read one with a window."""
+    state = [getattr(limit, field.name) for field in fields(limit)]
+    return state[:_FORMER_FIELDS] if limit.window_seconds else state
 
 
 def _restore_limit(limit: RateLimit, state: list[object]) -> None:
-    """Unpickles a limit. One from a former release, such as in a queued task, has no headroom."""
+    """Unpickles a limit. One from a former release, such as in a queued task, has fewer fields."""
     for field, value in zip_longest(fields(limit), state):
         object.__setattr__(limit, field.name, value)
 
 
-# Before Python 3.11.4, `dataclass` replaces a method of this name in the class.
+# Before Python 3.11.4, `dataclass` replaces methods of these names in the class.
+RateLimit.__getstate__ = _limit_state  # type: ignore[attr-defined]
 RateLimit.__setstate__ = _restore_limit  # type: ignore[attr-defined]
 
 RateLimitLike: TypeAlias = "RateLimit | Mapping[str, object]"

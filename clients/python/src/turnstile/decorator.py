@@ -26,7 +26,7 @@ from .connection import (
     rate_limits,
 )
 from .errors import InvalidInput, Unavailable, WrongType
-from .permit import BasePermit, report_start
+from .permit import BasePermit, calling, calling_async
 from .throttling import AsyncThrottling, BlockingThrottling, OnUnreachable, fails_open
 
 P = ParamSpec("P")
@@ -169,13 +169,16 @@ def throttle(
     the start of the function, however long it runs. The function may be ``async``. Put
     ``@classmethod`` and ``@staticmethod`` above this decorator.
 
+    With ``max_concurrent``, the function has a hold while it runs. If that is lost, an ``async``
+    function is cancelled, and raises :class:`~turnstile.HoldLost`.
+
     :param name: name of the limit. Default: the function's module and qualified name.
     :param rate: one limit or several.
     :param every: instead of ``rate``, the period of a function that a scheduler starts: a string
-        such as ``"15m"`` or ``"1d"``, a ``timedelta``, or a number of seconds, from 1 second to 7
-        days. The function runs once per period. The next start is allowed after 90 % of the period,
-        so that a start that is a little early still runs. With a ``rate`` of the same length, every
-        second start would come too early.
+        such as ``"15m"`` or ``"1d"``, a ``timedelta``, or a number of seconds, from 1 second to
+        366 days. The function runs once per period. The next start is allowed after 90 % of the
+        period, so that a start that is a little early still runs. With a ``rate`` of the same
+        length, every second start would come too early.
     :param key: instead of ``name``, a function that returns the name for the arguments of a call.
     :param platform: platform of the connection that has the limit. The name is its connection.
     :param on_throttled: result of a call without a slot, or a function that gets the same arguments
@@ -269,8 +272,8 @@ class _ThrottleDecorator:
                 return self._throttled_result(args, kwargs)
             with permit:
                 try:
-                    report_start(permit)
-                    return function(*args, **kwargs)
+                    with calling(permit):
+                        return function(*args, **kwargs)
                 except Exception:
                     self._give_back_after_error(permit)
                     raise
@@ -289,8 +292,8 @@ class _ThrottleDecorator:
                 return await result if inspect.isawaitable(result) else result
             async with permit:
                 try:
-                    report_start(permit)
-                    return await function(*args, **kwargs)
+                    with calling_async(permit):
+                        return await function(*args, **kwargs)
                 except Exception:
                     self._give_back_after_error(permit)
                     raise
@@ -324,7 +327,10 @@ class _ThrottleDecorator:
 
     def _give_back_after_error(self, permit: object) -> None:
         if self.give_back_on_error and isinstance(permit, BasePermit):
-            permit.give_back()
+            hold = permit.hold
+            # A call that was stopped for the loss of its hold may have sent something.
+            if hold is None or not hold.is_lost:
+                permit.give_back()
 
 
 def _is_async(function: object) -> bool:

@@ -106,7 +106,13 @@ class Superseded(TurnstileError):
 
 class NotOpen(TurnstileError):
     """The tokens can't be reconciled: the window of the grant has passed, the permit has ended, or
-    the limits count no tokens.
+    the limits count no tokens. A hold that has ended can't be handed on.
+    """
+
+
+class HoldLost(TurnstileError):
+    """The call no longer has its place in a limit on concurrent calls, or the hold to take over has
+    ended. The call may have reached the platform.
     """
 
 

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import weakref
+from collections.abc import Iterator
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from dataclasses import dataclass
 from types import TracebackType
 from typing import Protocol
@@ -9,8 +12,12 @@ from typing import Protocol
 from . import _check
 from ._check import NANOS
 from ._deprecated import PermitAliases, ReconciledAliases, overage_of
+from ._lease import CancelOnLoss, Lease
 from ._messages import Grant
 from .errors import InvalidInput, NotOpen
+from .hold import CurrentHold, Hold
+
+_NO_HOLD = nullcontext()
 
 
 @dataclass(frozen=True, slots=True)
@@ -65,6 +72,9 @@ class Slot(Protocol):
     waited: float
     """The time that the request waited, in seconds."""
 
+    def keep_hold(self) -> Lease | None:
+        """Begins to renew the hold, if the grant has one. The caller must finish the lease."""
+
     def start(self) -> None:
         """Records the start of the call."""
 
@@ -79,6 +89,9 @@ class Slot(Protocol):
     def done(self) -> None:
         """Ends the request. The slot stays used."""
 
+    def hand_on(self) -> None:
+        """Ends the request, whose call may start later. The slot stays used."""
+
     def give_back(self) -> None:
         """Returns the slot, which was not used."""
 
@@ -92,12 +105,18 @@ class Slot(Protocol):
 class BasePermit(PermitAliases):
     """The common part of :class:`Permit` and :class:`AsyncPermit`."""
 
+    _lease: Lease | None = None
+    _hold: weakref.ref[Hold] | None = None
+    """Weak, because the hold keeps its permit alive."""
+    _is_in_block = False
+
     def __init__(self, slot: Slot) -> None:
         self._slot = slot
         self._has_started = False
         self._has_ended = False
         self._is_whole_call = False
         """Whether the ``with`` block ends when the call does."""
+        self._lease = slot.keep_hold()
 
     @property
     def waited(self) -> float:
@@ -142,6 +161,29 @@ class BasePermit(PermitAliases):
         """An opaque token that identifies the slot at any node."""
         return self._slot.grant.permit
 
+    @property
+    def hold(self) -> Hold | None:
+        """The places of the call; ``None`` if no limit on concurrent calls applies. An operator may
+        have set such a limit. The hold ends with the permit.
+        """
+        if self._lease is None:
+            return None
+        hold = None if self._hold is None else self._hold()
+        if hold is None:
+            hold = Hold(self._lease, self)
+            self._hold = weakref.ref(hold)
+        return hold
+
+    def hand_on(self) -> str | None:
+        """Ends the permit but not its hold, and returns the text for ``take_over``. Another client
+        must take the hold over before its lease ends. Without a hold, it returns ``None`` and
+        changes nothing.
+
+        Raises :class:`~turnstile.NotOpen` if the hold has ended or was handed on.
+        """
+        hold = self.hold
+        return None if hold is None else hold.hand_on()
+
     def start(self) -> None:
         """Reports that the request starts now. Call it right before a long request.
 
@@ -154,11 +196,12 @@ class BasePermit(PermitAliases):
             self._slot.start()
 
     def done(self) -> None:
-        """Ends the request. The slot stays used. Leaving the ``with`` block and deleting the permit
-        do the same.
+        """Ends the request and its hold. The slot stays used. Leaving the ``with`` block and
+        deleting the permit do the same.
         """
         if self._end():
             self._slot.done()
+        self._finish_hold(ends_hold=True)
 
     def give_back(self) -> None:
         """Returns the slot, so that another request gets it. The call must not have started, and
@@ -167,6 +210,7 @@ class BasePermit(PermitAliases):
         Does not block. Does nothing if the permit has ended.
         """
         if self._end():
+            self._finish_hold(ends_hold=False)
             self._slot.give_back()
 
     def _start_call(self) -> None:
@@ -178,6 +222,24 @@ class BasePermit(PermitAliases):
             self.done()
         elif self._end():
             self._slot.end_call(has_returned=error is None)
+            self._finish_hold(ends_hold=True)
+
+    def _end_early(self) -> None:
+        """Ends the request of a call that may still be on its way."""
+        if self._is_whole_call and self._end():
+            self._slot.end_call(has_returned=False)
+        self.done()
+
+    def _end_handed_on(self) -> None:
+        if self._has_started:
+            self._end_early()
+        elif self._end():
+            self._slot.hand_on()
+
+    def _finish_hold(self, *, ends_hold: bool) -> None:
+        """Without ``ends_hold``, the node ends the hold as a part of another message."""
+        if self._lease is not None:
+            self._lease.finish(ends_hold=ends_hold)
 
     def _end_with_usage(
         self, tokens: int | None, input_tokens: int | None, output_tokens: int | None
@@ -186,6 +248,7 @@ class BasePermit(PermitAliases):
         usage = Usage(tokens, input_tokens, output_tokens)
         if not self._end():
             raise NotOpen("the permit has ended: reconcile it inside the with block")
+        self._finish_hold(ends_hold=False)
         return usage
 
     def _end(self) -> bool:
@@ -205,6 +268,28 @@ def report_start(permit: object) -> None:
         permit._start_call()
 
 
+def calling(permit: object) -> AbstractContextManager[object]:
+    """Surrounds a function that is the whole call: reports its start, and makes its hold the
+    current one.
+    """
+    report_start(permit)
+    hold = permit.hold if isinstance(permit, BasePermit) else None
+    return _NO_HOLD if hold is None else CurrentHold(hold)
+
+
+def calling_async(permit: object) -> AbstractContextManager[object]:
+    """Same as :func:`calling`, but it cancels the call if the hold is lost."""
+    current = calling(permit)
+    lease = permit._lease if isinstance(permit, BasePermit) else None
+    return current if lease is None else _cancelled_on_loss(current, lease)
+
+
+@contextmanager
+def _cancelled_on_loss(current: AbstractContextManager[object], lease: Lease) -> Iterator[None]:
+    with current, CancelOnLoss(lease):
+        yield
+
+
 class Permit(BasePermit):
     """The right to make one request, inside its ``with`` block.
 
@@ -218,7 +303,8 @@ class Permit(BasePermit):
         input_tokens: int | None = None,
         output_tokens: int | None = None,
     ) -> Reconciled:
-        """Replaces the estimated tokens by the tokens that the call used, and ends the permit.
+        """Replaces the estimated tokens by the tokens that the call used, and ends the permit
+        and its hold.
 
         Unused tokens are free again. Excess tokens count from now on. If a node fails, the report
         is sent to another one, and still counts once.
@@ -230,6 +316,7 @@ class Permit(BasePermit):
         return self._slot.reconcile(usage)
 
     def __enter__(self) -> Permit:
+        self._is_in_block = True
         return self
 
     def __exit__(
@@ -259,6 +346,7 @@ class AsyncPermit(BasePermit):
         return await self._slot.reconcile_async(usage)
 
     async def __aenter__(self) -> AsyncPermit:
+        self._is_in_block = True
         return self
 
     async def __aexit__(

@@ -87,6 +87,12 @@ class _FakeSlot:
     grant: Grant
     waited: float
 
+    def keep_hold(self) -> None:
+        """Does nothing."""
+
+    def hand_on(self) -> None:
+        """Does nothing: the charge stays."""
+
     def start(self) -> None:
         """Moves the charge to the start of the call."""
         with self.fake._lock:

@@ -12,11 +12,13 @@ from typing import Any, Literal, TypeVar
 
 from . import _check
 from ._deprecated import FormerRequestId
-from ._job import current_job, niceness_for, scoped
+from ._job import adopt, current_job, niceness_for, scoped
+from ._lease import Lease, from_text
 from ._pending import PendingAcquire
 from .connection import ConnectionLike, ScopeLike
 from .errors import NotNow, Unavailable
-from .permit import AsyncPermit, Permit, Slot, report_start
+from .hold import Hold
+from .permit import AsyncPermit, Permit, Slot, calling, calling_async
 
 T = TypeVar("T")
 
@@ -49,6 +51,19 @@ class BlockingThrottling(ABC):
         """Waits for a slot. A try does not wait, and raises :class:`~turnstile.NotNow` if no slot
         is free.
         """
+
+    def _take_over(self, permit: bytes) -> Lease:
+        """Renews a hold, and goes on renewing it."""
+        raise NotImplementedError(f"{type(self).__name__} has no holds")
+
+    def take_over(self, permit: str) -> Hold:
+        """Takes over a hold by the text of :meth:`Permit.hand_on() <turnstile.Permit.hand_on>`, or
+        by the permit of the HTTP API or the commands: ``with client.take_over(text) as hold:``.
+
+        Raises :class:`~turnstile.HoldLost` if the hold has ended, and
+        :class:`~turnstile.Unavailable` if no node renews it within 10 s.
+        """
+        return Hold(self._take_over(from_text(permit)))
 
     @abstractmethod
     def penalize(
@@ -132,7 +147,7 @@ class BlockingThrottling(ABC):
         )
         job = current_job()
         slot = self._acquire(create()) if job is None else job.acquire(create, self._acquire)
-        return Permit(slot)
+        return adopt(Permit(slot))
 
     def try_acquire(
         self,
@@ -165,7 +180,7 @@ class BlockingThrottling(ABC):
             request_id=request_id,
         )
         try:
-            return Permit(self._acquire(pending))
+            return adopt(Permit(self._acquire(pending)))
         except NotNow:
             return None
 
@@ -188,20 +203,25 @@ class BlockingThrottling(ABC):
     ) -> T:
         """Waits for a slot, calls ``fn`` once and returns its result. If ``fn`` raises, the slot
         stays used.
+
+        A hold ends when ``fn`` does. A thread can't be cancelled, so a long ``fn`` should check
+        :func:`~turnstile.current_hold` for its loss.
         """
         _check.blocking_function("fn", fn)
-        with self.acquire(
-            scoped(connection, scopes, fairness_key, fairness_weight),
-            timeout=timeout,
-            max_wait=max_wait,
-            niceness=niceness,
-            cost=cost,
-            tokens=tokens,
-            request_id=request_id,
-            defer_after=defer_after,
-            ticket=ticket,
-        ) as permit:
-            report_start(permit)
+        with (
+            self.acquire(
+                scoped(connection, scopes, fairness_key, fairness_weight),
+                timeout=timeout,
+                max_wait=max_wait,
+                niceness=niceness,
+                cost=cost,
+                tokens=tokens,
+                request_id=request_id,
+                defer_after=defer_after,
+                ticket=ticket,
+            ) as permit,
+            calling(permit),
+        ):
             return fn()
 
     def try_throttle(
@@ -231,8 +251,7 @@ class BlockingThrottling(ABC):
             permit = unthrottled
         if permit is None:
             return None
-        with permit:
-            report_start(permit)
+        with permit, calling(permit):
             return fn()
 
 
@@ -245,6 +264,16 @@ class AsyncThrottling(ABC):
     @abstractmethod
     async def _acquire(self, pending: PendingAcquire) -> Slot:
         """Same as in :class:`BlockingThrottling`."""
+
+    async def _take_over(self, permit: bytes) -> Lease:
+        """Same as in :class:`BlockingThrottling`."""
+        raise NotImplementedError(f"{type(self).__name__} has no holds")
+
+    async def take_over(self, permit: str) -> Hold:
+        """Same as :meth:`BlockingThrottling.take_over`: ``async with await client.take_over(text)
+        as hold:``.
+        """
+        return Hold(await self._take_over(from_text(permit)))
 
     @abstractmethod
     async def penalize(
@@ -296,7 +325,7 @@ class AsyncThrottling(ABC):
         async def acquire() -> AsyncPermit:
             job = current_job()
             if job is not None:
-                return AsyncPermit(await job.acquire_async(create, self._acquire))
+                return adopt(AsyncPermit(await job.acquire_async(create, self._acquire)))
             return AsyncPermit(await self._acquire(create()))
 
         return Acquiring(acquire())
@@ -328,7 +357,7 @@ class AsyncThrottling(ABC):
             request_id=request_id,
         )
         try:
-            return AsyncPermit(await self._acquire(pending))
+            return adopt(AsyncPermit(await self._acquire(pending)))
         except NotNow:
             return None
 
@@ -351,6 +380,9 @@ class AsyncThrottling(ABC):
     ) -> T:
         """Waits for a slot, awaits ``fn()`` once and returns its result. If it raises, the slot
         stays used.
+
+        A hold ends when the call does. If it is lost, the call is cancelled, and
+        :class:`~turnstile.HoldLost` is raised.
         """
         _check.function("fn", fn)
         async with self.acquire(
@@ -364,8 +396,8 @@ class AsyncThrottling(ABC):
             defer_after=defer_after,
             ticket=ticket,
         ) as permit:
-            report_start(permit)
-            return await _await_result(fn())
+            with calling_async(permit):
+                return await _await_result(fn())
 
     async def try_throttle(
         self,
@@ -392,8 +424,8 @@ class AsyncThrottling(ABC):
         if permit is None:
             return None
         async with permit:
-            report_start(permit)
-            return await _await_result(fn())
+            with calling_async(permit):
+                return await _await_result(fn())
 
 
 async def _await_result(returned: Awaitable[T] | T) -> T:
@@ -429,7 +461,7 @@ class Acquiring(Coroutine[Any, Any, AsyncPermit]):
 
     async def __aenter__(self) -> AsyncPermit:
         self._permit = await self._acquiring
-        return self._permit
+        return await self._permit.__aenter__()
 
     async def __aexit__(
         self,

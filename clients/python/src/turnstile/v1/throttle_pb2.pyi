@@ -27,6 +27,13 @@ class Algorithm(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     ALGORITHM_GCRA_VIRTUAL: _ClassVar[Algorithm]
     ALGORITHM_GCRA_CONTINUOUS: _ClassVar[Algorithm]
 
+class Period(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = ()
+    PERIOD_UNSPECIFIED: _ClassVar[Period]
+    PERIOD_HOUR: _ClassVar[Period]
+    PERIOD_DAY: _ClassVar[Period]
+    PERIOD_MONTH: _ClassVar[Period]
+
 class LimitOrigin(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = ()
     LIMIT_ORIGIN_UNSPECIFIED: _ClassVar[LimitOrigin]
@@ -40,6 +47,13 @@ class Outcome(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     OUTCOME_GRANTED: _ClassVar[Outcome]
     OUTCOME_THROTTLED: _ClassVar[Outcome]
     OUTCOME_DEFERRED: _ClassVar[Outcome]
+
+class RenewalOutcome(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = ()
+    RENEWAL_OUTCOME_UNSPECIFIED: _ClassVar[RenewalOutcome]
+    RENEWAL_OUTCOME_RENEWED: _ClassVar[RenewalOutcome]
+    RENEWAL_OUTCOME_NOT_HELD: _ClassVar[RenewalOutcome]
+    RENEWAL_OUTCOME_UNANSWERED: _ClassVar[RenewalOutcome]
 DIMENSION_UNSPECIFIED: Dimension
 DIMENSION_UNITS: Dimension
 DIMENSION_TOKENS: Dimension
@@ -51,6 +65,10 @@ ALGORITHM_TOKEN_BUCKET: Algorithm
 ALGORITHM_LEAKY_BUCKET: Algorithm
 ALGORITHM_GCRA_VIRTUAL: Algorithm
 ALGORITHM_GCRA_CONTINUOUS: Algorithm
+PERIOD_UNSPECIFIED: Period
+PERIOD_HOUR: Period
+PERIOD_DAY: Period
+PERIOD_MONTH: Period
 LIMIT_ORIGIN_UNSPECIFIED: LimitOrigin
 LIMIT_ORIGIN_REQUEST: LimitOrigin
 LIMIT_ORIGIN_OTHER_CALLER: LimitOrigin
@@ -59,6 +77,10 @@ OUTCOME_UNSPECIFIED: Outcome
 OUTCOME_GRANTED: Outcome
 OUTCOME_THROTTLED: Outcome
 OUTCOME_DEFERRED: Outcome
+RENEWAL_OUTCOME_UNSPECIFIED: RenewalOutcome
+RENEWAL_OUTCOME_RENEWED: RenewalOutcome
+RENEWAL_OUTCOME_NOT_HELD: RenewalOutcome
+RENEWAL_OUTCOME_UNANSWERED: RenewalOutcome
 
 class ConnectionKey(_message.Message):
     __slots__ = ("platform", "connection", "scope")
@@ -81,7 +103,7 @@ class Scope(_message.Message):
     def __init__(self, name: _Optional[str] = ..., limits: _Optional[_Iterable[_Union[RateLimit, _Mapping]]] = ..., cost: _Optional[int] = ...) -> None: ...
 
 class RateLimit(_message.Message):
-    __slots__ = ("request_count", "window", "dimension", "delivery_bound", "guard", "algorithm", "headroom")
+    __slots__ = ("request_count", "window", "dimension", "delivery_bound", "guard", "algorithm", "headroom", "max_concurrent", "lease", "per", "time_zone")
     REQUEST_COUNT_FIELD_NUMBER: _ClassVar[int]
     WINDOW_FIELD_NUMBER: _ClassVar[int]
     DIMENSION_FIELD_NUMBER: _ClassVar[int]
@@ -89,6 +111,10 @@ class RateLimit(_message.Message):
     GUARD_FIELD_NUMBER: _ClassVar[int]
     ALGORITHM_FIELD_NUMBER: _ClassVar[int]
     HEADROOM_FIELD_NUMBER: _ClassVar[int]
+    MAX_CONCURRENT_FIELD_NUMBER: _ClassVar[int]
+    LEASE_FIELD_NUMBER: _ClassVar[int]
+    PER_FIELD_NUMBER: _ClassVar[int]
+    TIME_ZONE_FIELD_NUMBER: _ClassVar[int]
     request_count: int
     window: _duration_pb2.Duration
     dimension: Dimension
@@ -96,7 +122,11 @@ class RateLimit(_message.Message):
     guard: _duration_pb2.Duration
     algorithm: Algorithm
     headroom: Headroom
-    def __init__(self, request_count: _Optional[int] = ..., window: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., dimension: _Optional[_Union[Dimension, str]] = ..., delivery_bound: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., guard: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., algorithm: _Optional[_Union[Algorithm, str]] = ..., headroom: _Optional[_Union[Headroom, _Mapping]] = ...) -> None: ...
+    max_concurrent: int
+    lease: _duration_pb2.Duration
+    per: Period
+    time_zone: str
+    def __init__(self, request_count: _Optional[int] = ..., window: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., dimension: _Optional[_Union[Dimension, str]] = ..., delivery_bound: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., guard: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., algorithm: _Optional[_Union[Algorithm, str]] = ..., headroom: _Optional[_Union[Headroom, _Mapping]] = ..., max_concurrent: _Optional[int] = ..., lease: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., per: _Optional[_Union[Period, str]] = ..., time_zone: _Optional[str] = ...) -> None: ...
 
 class Headroom(_message.Message):
     __slots__ = ("reserve", "up_to_niceness", "pace")
@@ -155,7 +185,7 @@ class Margin(_message.Message):
     def __init__(self, delivery: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., guard: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ...) -> None: ...
 
 class Grant(_message.Message):
-    __slots__ = ("request_id", "arrival", "grant_number", "waited", "start_within", "margin", "owner_generation", "requeued_at", "permit", "is_scoped")
+    __slots__ = ("request_id", "arrival", "grant_number", "waited", "start_within", "margin", "owner_generation", "requeued_at", "permit", "is_scoped", "lease")
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
     ARRIVAL_FIELD_NUMBER: _ClassVar[int]
     GRANT_NUMBER_FIELD_NUMBER: _ClassVar[int]
@@ -166,6 +196,7 @@ class Grant(_message.Message):
     REQUEUED_AT_FIELD_NUMBER: _ClassVar[int]
     PERMIT_FIELD_NUMBER: _ClassVar[int]
     IS_SCOPED_FIELD_NUMBER: _ClassVar[int]
+    LEASE_FIELD_NUMBER: _ClassVar[int]
     request_id: str
     arrival: int
     grant_number: int
@@ -176,7 +207,8 @@ class Grant(_message.Message):
     requeued_at: int
     permit: bytes
     is_scoped: bool
-    def __init__(self, request_id: _Optional[str] = ..., arrival: _Optional[int] = ..., grant_number: _Optional[int] = ..., waited: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., start_within: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., margin: _Optional[_Union[Margin, _Mapping]] = ..., owner_generation: _Optional[int] = ..., requeued_at: _Optional[int] = ..., permit: _Optional[bytes] = ..., is_scoped: bool = ...) -> None: ...
+    lease: _duration_pb2.Duration
+    def __init__(self, request_id: _Optional[str] = ..., arrival: _Optional[int] = ..., grant_number: _Optional[int] = ..., waited: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., start_within: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., margin: _Optional[_Union[Margin, _Mapping]] = ..., owner_generation: _Optional[int] = ..., requeued_at: _Optional[int] = ..., permit: _Optional[bytes] = ..., is_scoped: bool = ..., lease: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ...) -> None: ...
 
 class Blocker(_message.Message):
     __slots__ = ("limit", "origin", "is_paused", "scope")
@@ -237,6 +269,36 @@ class GiveBackRequest(_message.Message):
 class GiveBackResponse(_message.Message):
     __slots__ = ()
     def __init__(self) -> None: ...
+
+class EndHoldRequest(_message.Message):
+    __slots__ = ("permit",)
+    PERMIT_FIELD_NUMBER: _ClassVar[int]
+    permit: bytes
+    def __init__(self, permit: _Optional[bytes] = ...) -> None: ...
+
+class EndHoldResponse(_message.Message):
+    __slots__ = ()
+    def __init__(self) -> None: ...
+
+class RenewRequest(_message.Message):
+    __slots__ = ("permits",)
+    PERMITS_FIELD_NUMBER: _ClassVar[int]
+    permits: _containers.RepeatedScalarFieldContainer[bytes]
+    def __init__(self, permits: _Optional[_Iterable[bytes]] = ...) -> None: ...
+
+class RenewResponse(_message.Message):
+    __slots__ = ("renewals",)
+    RENEWALS_FIELD_NUMBER: _ClassVar[int]
+    renewals: _containers.RepeatedCompositeFieldContainer[Renewal]
+    def __init__(self, renewals: _Optional[_Iterable[_Union[Renewal, _Mapping]]] = ...) -> None: ...
+
+class Renewal(_message.Message):
+    __slots__ = ("outcome", "lease")
+    OUTCOME_FIELD_NUMBER: _ClassVar[int]
+    LEASE_FIELD_NUMBER: _ClassVar[int]
+    outcome: RenewalOutcome
+    lease: _duration_pb2.Duration
+    def __init__(self, outcome: _Optional[_Union[RenewalOutcome, str]] = ..., lease: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ...) -> None: ...
 
 class ReleaseRequest(_message.Message):
     __slots__ = ("permit",)
@@ -359,14 +421,16 @@ class Cancel(_message.Message):
     def __init__(self, request_id: _Optional[str] = ...) -> None: ...
 
 class Done(_message.Message):
-    __slots__ = ("request_id", "started_age", "duration")
+    __slots__ = ("request_id", "started_age", "duration", "keeps_hold")
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
     STARTED_AGE_FIELD_NUMBER: _ClassVar[int]
     DURATION_FIELD_NUMBER: _ClassVar[int]
+    KEEPS_HOLD_FIELD_NUMBER: _ClassVar[int]
     request_id: str
     started_age: _duration_pb2.Duration
     duration: _duration_pb2.Duration
-    def __init__(self, request_id: _Optional[str] = ..., started_age: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., duration: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ...) -> None: ...
+    keeps_hold: bool
+    def __init__(self, request_id: _Optional[str] = ..., started_age: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., duration: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., keeps_hold: bool = ...) -> None: ...
 
 class GiveBack(_message.Message):
     __slots__ = ("request_id",)
