@@ -86,7 +86,7 @@ def test_a_period_is_a_string_a_timedelta_or_a_number_of_seconds(every: Any) -> 
             f"every: is True: {RULE}",
             WrongType,
         ),
-        ({"every": "367d"}, "every: is '8d': must be 1 second to 366 days", InvalidInput),
+        ({"every": "367d"}, "every: is '367d': must be 1 second to 366 days", InvalidInput),
         (
             {"every": timedelta(milliseconds=999)},
             "every: is datetime.timedelta(microseconds=999000): must be 1 second to 366 days",

@@ -87,6 +87,27 @@ async def test_activities_have_the_tenant_and_the_scopes_of_the_memo(rig: Rig) -
     assert raised.value.cause.cause.type == "TurnstileBadScoping"
 
 
+@with_both_kinds
+async def test_activities_end_their_holds_also_if_they_fail(rig: Rig) -> None:
+    rig.limit = RateLimit(max_concurrent=1, lease_seconds=600)
+    left_open = []
+
+    def on_start(name: str, attempt: int) -> None:
+        if (name, attempt) == ("leaves", 1):
+            left_open.append(rig.turnstile.acquire(rig.connection()))
+            raise ConnectionError("no answer")
+
+    def on_call(name: str) -> None:
+        if rig.calls.count("fails") == 1 and name == "fails":
+            raise ConnectionError("no answer")
+
+    rig.on_start, rig.on_call = on_start, on_call
+    async with rig.worker():
+        await (await rig.start(Work("leaves"), Work("fails"), Work("returns"))).result()
+    assert sorted(rig.calls) == ["fails", "fails", "leaves", "returns"]
+    (await rig.turnstile.aio.acquire(rig.connection(), timeout=20)).done()
+
+
 @with_rig
 async def test_activities_that_do_not_wait_are_bounded_by_the_slots(rig: Rig) -> None:
     rig.pause()

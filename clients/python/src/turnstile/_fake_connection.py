@@ -10,7 +10,9 @@ from dataclasses import dataclass, field, replace
 from typing import TypeVar
 
 from ._check import NANOS, to_nanos
-from .connection import Headroom, RateLimit
+from ._fake_calendar import LONGEST_NANOS, Calendar
+from ._fake_holds import NEVER, Place
+from .connection import Headroom, RateLimit, lease_of
 from .errors import AlreadyGranted, CostOverLimit, InvalidInput, RequestIdReused
 
 _MAX_HOLD_NANOS = 5 * NANOS
@@ -37,9 +39,34 @@ class Charge:
     request_id: str = ""
     arguments: object = None
     """What a retry with the same request id must repeat."""
+    places: int = 0
+    """The number of calls in flight that it stands for."""
+    place: Place | None = None
+    """Its hold, once it is granted."""
+
+    @property
+    def free_at(self) -> int:
+        """When its places are free."""
+        if not self.places:
+            return 0
+        return NEVER if self.place is None else self.place.free_at
+
+    def counts_after(self, at: int) -> bool:
+        """Whether any limit may still count it."""
+        return self.until > at or self.free_at > at
+
+    def leaves_at(self, limit: RateLimit, calendar: Calendar) -> int:
+        """When this limit no longer counts it."""
+        if limit.max_concurrent is not None:
+            return self.free_at
+        if limit.per is None:
+            return self.at + to_nanos(limit.window_seconds)
+        return NEVER if self.at >= NEVER else calendar.end_of_period(limit, limit.per, self.at)
 
     def of(self, limit: RateLimit) -> int:
         """The amount that this limit counts."""
+        if limit.max_concurrent is not None:
+            return self.places
         amount: int = getattr(self, limit.dimension)
         return amount
 
@@ -55,6 +82,7 @@ class Request:
     limits: tuple[RateLimit, ...]
     charge: Charge
     arrival: int
+    calendar: Calendar
     tenant: str | None = None
     weight: int = 1
 
@@ -62,7 +90,7 @@ class Request:
         """Raises :class:`~turnstile.CostOverLimit` if no wait is long enough."""
         for limit in self.limits:
             amount, reserve = self.charge.of(limit), _headroom(limit, self.charge).reserve
-            if amount > (room := limit.request_count - reserve):
+            if amount > (room := _count_of(limit) - reserve):
                 less = f" less its reserve of {reserve}" if reserve else ""
                 less += f" in the scope {scope!r}" if scope else ""
                 cost_field = "scopes" if scope else "cost"
@@ -115,14 +143,14 @@ class FakeConnection:
     def check_id(self, charge: Charge, now: int) -> None:
         """Raises the error of a node if a request with this id got a slot within its window."""
         for past in self.charges:
-            if past.request_id == charge.request_id and past.until > now:
+            if past.request_id == charge.request_id and past.counts_after(now):
                 if past.arguments == charge.arguments:
                     raise AlreadyGranted("a request with this id was already granted")
                 raise RequestIdReused("the request id was used before with other arguments")
 
     def defer(self, request: Request, due_at: int, ticket: str, blocker: FakeConnection) -> None:
         """Keeps the place of a request at what blocks it, for the holder of this ticket."""
-        holds = (to_nanos(limit.window_seconds) // 20 for limit in request.limits)
+        holds = (span_of(limit) // 20 for limit in request.limits)
         kept = _Ticket(request, due_at, due_at + min([_MAX_HOLD_NANOS, *holds]), blocker)
         self._issued[ticket] = blocker._absent[request.arrival] = kept
 
@@ -157,7 +185,7 @@ class FakeConnection:
         charges, at = self.charges, now
         for kept in self._ahead_of(request, now):
             at = self.room_at(charges, kept.request, at)
-            charges = [past for past in charges if past.until > at]
+            charges = [past for past in charges if past.counts_after(at)]
             charges.append(kept.request.charge.moved_to(at))
         return self.room_at(charges, request, at)
 
@@ -181,7 +209,7 @@ class FakeConnection:
         """Charges a request, and counts the turn of its tenant."""
         turns = self._turns.setdefault(request.charge.niceness, _Turns())
         turns.now = turns.add(request, turns.ends)
-        self.charges[:] = [past for past in self.charges if past.until > now]
+        self.charges[:] = [past for past in self.charges if past.counts_after(now)]
         self.charges.append(request.charge.moved_to(now))
         return self.charges[-1]
 
@@ -198,6 +226,17 @@ class FakeConnection:
         return max(now, self.paused_until, *times)
 
 
+def span_of(limit: RateLimit) -> int:
+    """The window of a limit, its longest period, or its lease."""
+    if limit.per is not None:
+        return LONGEST_NANOS[limit.per]
+    return to_nanos(limit.window_seconds or lease_of(limit))
+
+
+def _count_of(limit: RateLimit) -> int:
+    return limit.max_concurrent or limit.request_count
+
+
 def _headroom(limit: RateLimit, charge: Charge) -> Headroom:
     """The headroom that applies to a charge. An urgent one has none."""
     headroom = limit.headroom or _NO_HEADROOM
@@ -206,17 +245,26 @@ def _headroom(limit: RateLimit, charge: Charge) -> Headroom:
 
 def _limit_room_at(charges: Sequence[Charge], request: Request, limit: RateLimit, now: int) -> int:
     """The first time from ``now`` at which the limit has room."""
-    headroom, window = _headroom(limit, request.charge), to_nanos(limit.window_seconds)
+    headroom = _headroom(limit, request.charge)
+    ends = ((past.leaves_at(limit, request.calendar), past) for past in charges)
     # A charge that is exactly one window old no longer counts.
-    live = [past for past in charges if past.at + window > now]
-    needed = sum(past.of(limit) for past in live) + request.charge.of(limit) + headroom.reserve
+    live = sorted((entry for entry in ends if entry[0] > now), key=lambda entry: entry[0])
+    needed = sum(past.of(limit) for _, past in live) + request.charge.of(limit) + headroom.reserve
     at = now
-    for past in sorted(live, key=lambda past: past.at):
-        if needed <= limit.request_count:
+    for leaves_at, past in live:
+        if needed <= _count_of(limit):
             break
-        needed, at = needed - past.of(limit), past.at + window
-    if headroom.pace:
-        for past in live:
-            if _headroom(limit, past).pace:
-                at = max(at, past.at + past.of(limit) * window // limit.request_count)
+        needed, at = needed - past.of(limit), leaves_at
+    return max(at, _paced_at(live, limit, headroom)) if headroom.pace else at
+
+
+def _paced_at(live: Sequence[tuple[int, Charge]], limit: RateLimit, headroom: Headroom) -> int:
+    """When the pauses after paced charges end. A quota spreads what is left over the time left."""
+    at, left = 0, limit.request_count - headroom.reserve
+    for leaves_at, past in live:
+        if _headroom(limit, past).pace:
+            amount = past.of(limit)
+            count = limit.request_count if limit.per is None else max(left, amount, 1)
+            at = max(at, past.at + amount * (leaves_at - past.at) // count)
+        left -= past.of(limit)
     return at

@@ -14,7 +14,7 @@ from dataclasses import dataclass, field, replace
 from graphlib import CycleError, TopologicalSorter
 from itertools import pairwise
 
-from ._check import NANOS
+from ._check import NANOS, to_nanos
 from ._fake_connection import Charge, FakeConnection, Request
 from ._pending import PendingAcquire
 from .errors import InvalidInput
@@ -35,6 +35,26 @@ class Waiter:
     def connection(self) -> FakeConnection:
         """The state of its connection."""
         return next(reversed(self.parts))
+
+    @property
+    def gives_up_at(self) -> int | None:
+        """When its caller stops waiting for a place, whose time is not known."""
+        it = self.pending
+        waits = (0 if it.is_try else it.max_wait_seconds, it.defer_after_seconds)
+        return min(
+            (self.began_at + to_nanos(wait) for wait in waits if wait is not None), default=None
+        )
+
+    @property
+    def deadline(self) -> int | None:
+        """When its timeout has passed."""
+        timeout = self.pending.timeout_seconds
+        return None if timeout is None else self.began_at + to_nanos(timeout)
+
+    @property
+    def waits_until(self) -> int | None:
+        """The earlier of :attr:`gives_up_at` and :attr:`deadline`."""
+        return min((it for it in (self.gives_up_at, self.deadline) if it is not None), default=None)
 
     def start_alone(self, now: int) -> tuple[int, FakeConnection]:
         """When it gets its slot if no other request waits, and what is the last to have room."""
@@ -59,7 +79,7 @@ class Blocked:
             start = self.state.room_at(charges, request, at)
             yield waiter, start
             if not waiter.pending.future.done():
-                charges, at = [past for past in charges if past.until > start], start
+                charges, at = [past for past in charges if past.counts_after(start)], start
                 charges.append(request.charge.moved_to(start))
 
 
@@ -126,6 +146,7 @@ def _sum(charge: Charge, other: Charge | None) -> Charge:
     return replace(
         charge,
         units=charge.units + other.units,
+        places=charge.places + other.places,
         tokens=charge.tokens + other.tokens,
         input_tokens=charge.input_tokens + other.input_tokens,
         output_tokens=charge.output_tokens + other.output_tokens,

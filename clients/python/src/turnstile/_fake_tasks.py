@@ -1,15 +1,18 @@
 """Serves the tasks of one event loop that wait together at the fake.
 
 Promises: the clock advances only when no request can be granted, and after the tasks that got a
-slot have had time to make their next request.
+slot have had time to make their next request. If all requests wait for the places of living
+holders, these first get real time to end their calls.
 """
 
 from __future__ import annotations
 
 import asyncio
+from contextlib import suppress
 from typing import TYPE_CHECKING
 
-from ._check import to_nanos
+from ._check import NANOS
+from ._fake_holds import NEVER, PATIENCE_SECONDS
 from ._fake_line import Blocked, Waiter, line_up
 from .errors import DeadlineExceeded, RequestIdReused, Superseded, TurnstileError
 from .permit import Slot
@@ -24,8 +27,10 @@ _IDLE_TURNS = 8
 class WaitingTasks:
     """The waiting requests of one event loop."""
 
-    def __init__(self, fake: FakeTurnstile) -> None:
+    def __init__(self, fake: FakeTurnstile, loop: asyncio.AbstractEventLoop) -> None:
         self._fake = fake
+        self._loop = loop
+        self._patience: asyncio.TimerHandle | None = None
         self.answers: dict[Waiter, asyncio.Future[Slot]] = {}
         self._is_serving = False
         self._idle_turns = 0
@@ -33,20 +38,33 @@ class WaitingTasks:
     async def acquire(self, waiter: Waiter) -> Slot:
         """Waits for the slot of a request."""
         self._supersede(waiter)
-        loop = asyncio.get_running_loop()
-        answer: asyncio.Future[Slot] = loop.create_future()
+        answer: asyncio.Future[Slot] = self._loop.create_future()
         self.answers[waiter] = answer
-        self._idle_turns = 0
-        if not self._is_serving:
-            self._is_serving = True
-            loop.call_soon(self._serve)
+        self._resume()
         try:
             return await answer
         except asyncio.CancelledError:
             self.answers.pop(waiter, None)
+            self.wake()
             if not answer.cancelled() and answer.exception() is None:
                 answer.result().give_back()
             raise
+
+    def wake(self) -> None:
+        """Serves the requests again, because there may be room. Any thread may call this."""
+        if self.answers or self._patience is not None:
+            # The event loop may be closed.
+            with suppress(RuntimeError):
+                self._loop.call_soon_threadsafe(self._resume)
+
+    def _resume(self) -> None:
+        if self._patience is not None:
+            self._patience.cancel()
+            self._patience = None
+        self._idle_turns = 0
+        if not self._is_serving:
+            self._is_serving = True
+            self._loop.call_soon(self._serve)
 
     def _supersede(self, retry: Waiter) -> None:
         identity = retry.connection, retry.pending.request_id
@@ -68,7 +86,8 @@ class WaitingTasks:
                 self._step()
         else:
             self._idle_turns += 1
-        asyncio.get_running_loop().call_soon(self._serve)
+        if self._is_serving:
+            self._loop.call_soon(self._serve)
 
     def _step(self) -> None:
         now, waiting = self._fake.clock.nanos, len(self.answers)
@@ -82,9 +101,23 @@ class WaitingTasks:
         elif self._idle_turns < _IDLE_TURNS:
             self._idle_turns += 1
         else:
-            times = [next(line.estimates(now))[1] for line in blocked]
-            times += filter(None, map(_deadline, self.answers))
-            self._fake.clock._nanos, self._idle_turns = min(times), 0
+            self._let_time_pass(blocked, now)
+
+    def _let_time_pass(self, blocked: list[Blocked], now: int) -> None:
+        room_at = min(next(line.estimates(now))[1] for line in blocked)
+        limits = (waiter.waits_until for waiter in self.answers)
+        until = min([room_at, *(it for it in limits if it is not None and it > now)])
+        if room_at < NEVER:
+            self._advance_to(until)
+            return
+        self._is_serving = False
+        if until < NEVER:
+            seconds = min((until - now) / NANOS, PATIENCE_SECONDS)
+            self._patience = self._loop.call_later(seconds, self._advance_to, until)
+
+    def _advance_to(self, nanos: int) -> None:
+        self._fake.clock._advance_to(nanos)
+        self._resume()
 
     def _end_long_waits(self, line: Blocked, now: int) -> None:
         if any(map(_may_be_refused, line.waiters)):
@@ -93,7 +126,7 @@ class WaitingTasks:
                 if error := self._fake._refusal(waiter, *latest):
                     self._fail(waiter, error)
         for waiter in line.waiters:
-            deadline = _deadline(waiter)
+            deadline = waiter.deadline
             if waiter in self.answers and deadline is not None and deadline <= now:
                 self._fail(waiter, timed_out(waiter))
 
@@ -107,11 +140,6 @@ class WaitingTasks:
 def timed_out(waiter: Waiter) -> DeadlineExceeded:
     """The error of a request whose timeout has passed."""
     return DeadlineExceeded(f"no slot within the timeout of {waiter.pending.timeout_seconds:g} s")
-
-
-def _deadline(waiter: Waiter) -> int | None:
-    timeout = waiter.pending.timeout_seconds
-    return None if timeout is None else waiter.began_at + to_nanos(timeout)
 
 
 def _may_be_refused(waiter: Waiter) -> bool:

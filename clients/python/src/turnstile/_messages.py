@@ -203,7 +203,7 @@ def _describe_limit(limit: v1.RateLimit) -> str:
         return f"{limit.max_concurrent} concurrent call{'' if limit.max_concurrent == 1 else 's'}"
     count = f"{limit.request_count}{_COUNTED.get(limit.dimension, '')}"
     if limit.per in _PERIODS:
-        return f"{count} per calendar {_PERIODS[limit.per]} ({limit.time_zone or 'UTC'})"
+        return f"{count} per calendar {_PERIODS[limit.per]} in {limit.time_zone or 'UTC'}"
     return f"{count} per {to_seconds(limit.window):.12g} s"
 
 

@@ -171,7 +171,7 @@ class RateLimit:
         self._check("", _ARGUMENTS, stated)
 
     def _check(self, path: str, names: Mapping[str, str], stated: Sequence[str]) -> None:
-        """``names`` has the name of each field in errors. ``stated`` are the fields that are set."""
+        """``names`` has each field's name in errors. ``stated`` are the fields that are set."""
         _check_kind(path, names, stated)
         is_concurrent = "max_concurrent" in stated
         required = ["max_concurrent"] if is_concurrent else ["request_count"]

@@ -1,4 +1,4 @@
-"""A fake client for tests: it needs no nodes, and never blocks.
+"""A fake client for tests: it needs no nodes, and advances its clock instead of waiting.
 
 >>> from turnstile import Connection, RateLimit
 >>> fake = FakeTurnstile()
@@ -13,23 +13,27 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
+from datetime import datetime, timedelta, timezone
 from itertools import count
 from threading import RLock
 
 from . import _check
-from ._check import to_nanos
-from ._fake_connection import Charge, FakeConnection, Request
+from ._check import NANOS, to_nanos
+from ._fake_calendar import Calendar, find_zone
+from ._fake_connection import Charge, FakeConnection, Request, span_of
+from ._fake_holds import NEVER, PATIENCE_SECONDS, FakeHolds, FakeLease
 from ._fake_line import ScopeOrders, Waiter
 from ._fake_tasks import WaitingTasks, timed_out
+from ._lease import Lease
 from ._messages import Grant, describe_blocker, to_limit
 from ._penalty import Penalty
 from ._pending import PendingAcquire
-from .connection import Connection, ConnectionLike, RateLimit
+from .connection import Connection, ConnectionLike, RateLimit, all_limits
 from .decorator import replace_default_client
-from .errors import Deferred, NotNow, NotOpen, Unavailable
+from .errors import DeadlineExceeded, Deferred, NotNow, NotOpen, Unavailable, WrongType
 from .permit import Reconciled, Slot, TokenCount, Usage
 from .throttling import AsyncThrottling, BlockingThrottling
 from .v1 import throttle_pb2 as v1
@@ -40,12 +44,27 @@ _MAX_ADVANCE_SECONDS = 100 * 365 * 24 * 3600
 
 _TOKENS = ("tokens", "input_tokens", "output_tokens")
 
+_EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
+
+_PLACE_RETRY_NANOS = NANOS
+"""When to retry a request that has found no place. The end of a call is not known."""
+
 
 class ManualClock:
     """A clock that advances only by :meth:`advance`."""
 
-    def __init__(self) -> None:
+    def __init__(self, starts_at: datetime = _EPOCH) -> None:
+        """``starts_at`` is its first date, for calendar quotas. Default: 1 January 1970 in UTC."""
+        if not isinstance(starts_at, datetime) or starts_at.utcoffset() is None:
+            raise WrongType("starts_at", f"is {starts_at!r}: must be a datetime with a time zone")
         self._nanos = 0
+        self._calendar = Calendar((starts_at - _EPOCH) // timedelta(microseconds=1) * 1000)
+        self._listeners: list[Callable[[], None]] = []
+
+    @property
+    def date(self) -> datetime:
+        """The date and time in UTC, by which the periods of calendar quotas end."""
+        return _EPOCH + timedelta(microseconds=(self._calendar.origin + self._nanos) // 1000)
 
     @property
     def now(self) -> float:
@@ -59,7 +78,14 @@ class ManualClock:
 
     def advance(self, seconds: float) -> None:
         """Advances the clock by 0 or more seconds."""
-        self._nanos += to_nanos(_check.seconds("seconds", seconds, 0, _MAX_ADVANCE_SECONDS))
+        nanos = to_nanos(_check.seconds("seconds", seconds, 0, _MAX_ADVANCE_SECONDS))
+        self._advance_to(self._nanos + nanos)
+
+    def _advance_to(self, nanos: int) -> None:
+        if nanos > self._nanos:
+            self._nanos = nanos
+            for listener in self._listeners:
+                listener()
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,9 +96,9 @@ class _Charged:
     charges: list[Charge]
     charge: Charge
 
-    def counted(self, now: int) -> set[str]:
+    def counted(self, now: int, calendar: Calendar) -> set[str]:
         """The dimensions of tokens in which the charge still counts."""
-        live = (it for it in self.limits if self.charge.at + to_nanos(it.window_seconds) > now)
+        live = (it for it in self.limits if self.charge.leaves_at(it, calendar) > now)
         return {limit.dimension for limit in live if limit.dimension in _TOKENS}
 
 
@@ -86,9 +112,11 @@ class _FakeSlot:
     request_id: str
     grant: Grant
     waited: float
+    lease: FakeLease | None
 
-    def keep_hold(self) -> None:
-        """Does nothing."""
+    def keep_hold(self) -> Lease | None:
+        """The hold, which the fake renews whenever its clock advances."""
+        return self.lease
 
     def hand_on(self) -> None:
         """Does nothing: the charge stays."""
@@ -111,18 +139,22 @@ class _FakeSlot:
         """Does nothing: the charge stays."""
 
     def give_back(self) -> None:
-        """Removes the charge."""
+        """Removes the charge, and ends the hold."""
         with self.fake._lock:
+            self._end_hold()
             for part in self.parts:
                 if part.charge in part.charges:
                     part.charges.remove(part.charge)
 
     def reconcile(self, usage: Usage) -> Reconciled:
-        """Refunds unused tokens, and adds a charge for excess tokens."""
+        """Refunds unused tokens, and adds a charge for excess tokens. Ends the hold."""
         with self.fake._lock:
+            self._end_hold()
             self.fake._check_reachable()
             now = self.fake.clock.nanos
-            counted = set().union(*(part.counted(now) for part in self.parts))
+            counted = set().union(
+                *(part.counted(now, self.fake.clock._calendar) for part in self.parts)
+            )
             if not counted:
                 raise NotOpen("no limit counts tokens, or the window of the grant has passed")
             if (
@@ -150,35 +182,59 @@ class _FakeSlot:
                         setattr(part.charge, dimension, min(estimated, used))
             for part in self.parts if any(overage.values()) else ():
                 until = now + part.charge.until - part.charge.at
-                part.charges.append(Charge(now, until, units=0, request_id="", **overage))
+                tokens, input_tokens, output_tokens = (overage[name] for name in _TOKENS)
+                part.charges.append(Charge(now, until, 0, tokens, input_tokens, output_tokens))
             return Reconciled(refunded=TokenCount(**refunded), overage=TokenCount(**overage))
 
     async def reconcile_async(self, usage: Usage) -> Reconciled:
         """Same as :meth:`reconcile`."""
         return self.reconcile(usage)
 
+    def _end_hold(self) -> None:
+        if self.lease is not None:
+            self.fake._holds.release(self.lease, ends_hold=True)
+
 
 @dataclass(slots=True, eq=False)
 class FakeTurnstile(BlockingThrottling):
     """A client that counts limits itself, in this process and by :attr:`clock`.
 
-    A call that would wait advances the clock instead. All limits count by a rolling window without
-    margins, whatever their algorithm. Headroom, tickets and request ids work as with nodes.
+    A call that would wait advances the clock instead. Limits have no margins, and windows roll
+    whatever their algorithm. Headroom, tickets and request ids work as with nodes.
 
-    Tasks of :attr:`aio` that use scopes or fairness keys wait together, and are served in the order
-    of a node. The clock advances when none of them has room.
+    Tasks of :attr:`aio` that use scopes, fairness keys or limits on concurrent calls wait together,
+    and are served in the order of a node. The clock advances when none of them has room.
+
+    No advance of the clock frees the place of a living holder, so a call waits for it in real time.
+    If no hold ends for a second, the clock advances to the call's ``timeout``, ``max_wait`` or
+    ``defer_after``. A thread that only waits for itself gets :class:`~turnstile.DeadlineExceeded`.
     """
 
     clock: ManualClock = field(default_factory=ManualClock)
     """The clock of this fake."""
     is_reachable: bool = True
-    """Set this to ``False`` to make every call raise :class:`~turnstile.Unavailable`."""
+    """Set this to ``False`` to make every call raise :class:`~turnstile.Unavailable`. Holds are
+    then lost when the clock has advanced by 90 % of their lease.
+    """
     _states: dict[tuple[str, str, str | None], FakeConnection] = field(default_factory=dict)
     """By platform, connection and scope."""
     _orders: ScopeOrders = field(default_factory=ScopeOrders)
     _tasks: dict[asyncio.AbstractEventLoop, WaitingTasks] = field(default_factory=dict)
     _numbers: count[int] = field(default_factory=lambda: count(1))
     _lock: RLock = field(default_factory=RLock)
+    _holds: FakeHolds = field(init=False)
+
+    def __post_init__(self) -> None:
+        self._holds = FakeHolds(self._lock, self._wake_tasks)
+
+    @property
+    def in_flight(self) -> int:
+        """The number of holds that have their places."""
+        return len(self._holds)
+
+    def lose_holds(self) -> None:
+        """Ends all holds as if their leases had run out, to test how calls handle the loss."""
+        self._holds.lose_all()
 
     @property
     def aio(self) -> FakeAsyncTurnstile:
@@ -203,16 +259,42 @@ class FakeTurnstile(BlockingThrottling):
 
     def _acquire(self, pending: PendingAcquire) -> Slot:
         with self._lock:
-            waiter, now = self._admit(pending), self.clock.nanos
-            start, blocker = waiter.start_alone(now)
-            if error := self._refusal(waiter, start, blocker):
-                raise error
-            wait, timeout = (start - now) / 1e9, pending.timeout_seconds
-            if timeout is not None and wait > timeout:
-                self.clock.advance(timeout)
+            waiter = self._admit(pending)
+            while True:
+                now, deadline = self.clock.nanos, waiter.deadline
+                start, blocker = waiter.start_alone(now)
+                if error := self._refusal(waiter, start, blocker):
+                    raise error
+                if start < NEVER or (deadline is not None and deadline <= now):
+                    break
+                self._wait_for_place(waiter)
+            if deadline is not None and start > max(deadline, now):
+                self.clock._advance_to(deadline)
                 raise timed_out(waiter)
-            self.clock.advance(wait)
+            self.clock._advance_to(start)
             return self._grant(waiter)
+
+    def _wait_for_place(self, waiter: Waiter) -> None:
+        until, has_others = waiter.waits_until, self._holds.has_other_threads
+        if until is not None:
+            seconds = min((until - self.clock.nanos) / NANOS, PATIENCE_SECONDS)
+            if not self._holds.wait(seconds if has_others else 0):
+                self.clock._advance_to(until)
+        # This thread may have passed its permits to others.
+        elif not self._holds.wait(None if has_others else PATIENCE_SECONDS):
+            raise DeadlineExceeded("the wait would never end: this thread holds all places")
+
+    def _take_over(self, permit: bytes) -> Lease:
+        with self._lock:
+            self._check_reachable()
+            return self._holds.take_over(permit, self.clock.nanos)
+
+    def _on_advance(self) -> None:
+        self._holds.pass_time(self.clock.nanos, is_reachable=self.is_reachable)
+
+    def _wake_tasks(self) -> None:
+        for tasks in list(self._tasks.values()):
+            tasks.wake()
 
     def _state_of(self, connection: Connection, scope: str | None) -> FakeConnection:
         key = connection.platform, connection.connection, scope
@@ -223,19 +305,22 @@ class FakeTurnstile(BlockingThrottling):
     def _tasks_of(self, loop: asyncio.AbstractEventLoop) -> WaitingTasks:
         with self._lock:
             self._tasks = {it: tasks for it, tasks in self._tasks.items() if not it.is_closed()}
-            return self._tasks.setdefault(loop, WaitingTasks(self))
+            return self._tasks.setdefault(loop, WaitingTasks(self, loop))
 
     def _admit(self, pending: PendingAcquire) -> Waiter:
         """Gives a request its place, or raises the error with which a node refuses it."""
         self._check_reachable()
         connection, ticket, now = pending.connection, pending.message.ticket, self.clock.nanos
+        for limit in all_limits(connection):
+            find_zone(limit.time_zone)
         state = self._state_of(connection, None)
         arrival = state.redeem(ticket, now) if ticket else next(self._numbers)
 
         def part(limits: tuple[RateLimit, ...], cost: int | None) -> Request:
             charge = _create_charge(pending, limits, cost or pending.message.cost)
             weight = connection.fairness_weight or 1
-            return Request(limits, charge, arrival, connection.fairness_key, weight)
+            calendar = self.clock._calendar
+            return Request(limits, charge, arrival, calendar, connection.fairness_key, weight)
 
         whole, parts = part(connection.rate_limits, None), {}
         state.check_id(whole.charge, now)
@@ -256,22 +341,37 @@ class FakeTurnstile(BlockingThrottling):
             _Charged(part.limits, state.charges, state.grant(part, now))
             for state, part in waiter.parts.items()
         ]
+        lease = self._begin_hold(waiter.pending.connection)
+        for part in parts:
+            part.charge.place = None if lease is None else lease.place
         grant = Grant(
             owner_generation=1,
             arrival=waiter.parts[waiter.connection].arrival,
             grant_number=next(self._numbers),
-            permit=b"fake",
+            permit=b"fake" if lease is None else lease.permit,
             delivery_nanos=0,
             granted_at=0,
         )
         waited = (now - waiter.began_at) / 1e9
-        return _FakeSlot(self, parts, waiter.pending.request_id, grant, waited)
+        return _FakeSlot(self, parts, waiter.pending.request_id, grant, waited, lease)
+
+    def _begin_hold(self, connection: Connection) -> FakeLease | None:
+        leases = [span_of(limit) for limit in all_limits(connection) if limit.max_concurrent]
+        if not leases:
+            return None
+        if self._on_advance not in self.clock._listeners:
+            self.clock._listeners.append(self._on_advance)
+        return self._holds.begin(min(leases), self.clock.nanos)
 
     def _refusal(self, waiter: Waiter, start: int, blocker: FakeConnection) -> NotNow | None:
         """The error of a request whose caller does not wait until ``start``."""
         pending, request, now = waiter.pending, waiter.parts[blocker], self.clock.nanos
         if start <= now:
             return None
+        if start >= NEVER:
+            if waiter.gives_up_at is None or now < waiter.gives_up_at:
+                return None
+            start = now + _PLACE_RETRY_NANOS
         limit = blocker.blocking_limit(request, now)
         cause = describe_blocker(
             v1.Blocker(
@@ -285,7 +385,8 @@ class FakeTurnstile(BlockingThrottling):
             return NotNow((start - now) / 1e9, cause, blocker.scope)
         timeout, defer_after = pending.timeout_seconds, pending.defer_after_seconds
         if defer_after is not None and (timeout is None or defer_after <= timeout):
-            due_at = max(start, blocker.turn_of(request, now))
+            turn = blocker.turn_of(request, now)
+            due_at = max(start, turn) if turn < NEVER else start
             if due_at > waiter.began_at + to_nanos(defer_after):
                 ticket = f"fake-{next(self._numbers)}"
                 waiter.connection.defer(request, due_at, ticket, blocker)
@@ -314,14 +415,18 @@ class FakeAsyncTurnstile(AsyncThrottling):
         """Same as :meth:`FakeTurnstile.penalize`."""
         self._fake.penalize(connection, seconds, scope=scope, whole_connection=whole_connection)
 
+    async def _take_over(self, permit: bytes) -> Lease:
+        return self._fake._take_over(permit)
+
     async def _acquire(self, pending: PendingAcquire) -> Slot:
         fake = self._fake
+        needs_line = pending.is_scoped or _has_places(pending.connection.rate_limits)
         tasks = fake._tasks_of(asyncio.get_running_loop())
-        if not (pending.is_scoped or tasks.answers):
+        if not (needs_line or tasks.answers):
             # Lets other tasks run, as a real call does.
             await asyncio.sleep(0)
         with fake._lock:
-            if not (pending.is_scoped or tasks.answers):
+            if not (needs_line or tasks.answers):
                 return fake._acquire(pending)
             waiter = fake._admit(pending)
         return await tasks.acquire(waiter)
@@ -338,6 +443,10 @@ def installed(fake: FakeTurnstile | None = None) -> Iterator[FakeTurnstile]:
         replace_default_client(former)
 
 
+def _has_places(limits: tuple[RateLimit, ...]) -> bool:
+    return any(limit.max_concurrent for limit in limits)
+
+
 def _create_charge(pending: PendingAcquire, limits: tuple[RateLimit, ...], units: int) -> Charge:
     message = pending.message
     estimates: dict[str, int] = {
@@ -346,7 +455,8 @@ def _create_charge(pending: PendingAcquire, limits: tuple[RateLimit, ...], units
     # The defaults of the nodes: `tokens` is the sum of the other two, and 1 without any estimate.
     if estimates:
         estimates.setdefault("tokens", message.input_tokens + message.output_tokens)
-    window = max((to_nanos(limit.window_seconds) for limit in limits), default=0)
+    window = max(map(span_of, limits), default=0)
     tokens, input_tokens, output_tokens = (estimates.get(name, 1) for name in _TOKENS)
     charge = Charge(0, window, units, tokens, input_tokens, output_tokens, message.niceness)
+    charge.places = int(_has_places(limits))
     return replace(charge, request_id=pending.request_id, arguments=pending.arguments)

@@ -1,4 +1,4 @@
-"""One request of an HTTP library at its connection: its slots, its tokens and its refusal.
+"""One request of an HTTP library at its connection: its slots, hold, tokens and refusal.
 
 Must not: know a library.
 """
@@ -15,6 +15,7 @@ from typing import Any, TypeAlias, TypeVar
 
 from .. import _check
 from .._job import scoped
+from .._lease import CancelOnLoss, Lease
 from .._penalty import MAX_PAUSE_SECONDS
 from ..connection import Connection, ConnectionLike
 from ..errors import DeadlineExceeded, NotNow, NotOpen, TurnstileError
@@ -97,16 +98,40 @@ class _BaseCall:
                 self._estimate = estimate(request.path, request.body, options.tokens, connection)
                 self.meter = Meter(self._estimate, options.tokens)
 
+    @property
+    def has_hold(self) -> bool:
+        """Whether the open attempt has a hold, which lasts until the end of its response's body."""
+        return self._lease is not None
+
+    def check_hold(self) -> None:
+        """Raises :class:`~turnstile.HoldLost` if the open attempt has lost its hold."""
+        lease = self._lease
+        if lease is not None and lease.is_lost:
+            raise lease.error()
+
+    def end_hold(self) -> None:
+        """Frees the places, because the body has ended, has failed or is closed."""
+        lease = self._lease
+        if lease is not None and self.meter is None:
+            self._end(None)
+        elif lease is not None:
+            lease.finish(ends_hold=True)
+
+    @property
+    def _lease(self) -> Lease | None:
+        lease = None if self._permit is None else self._permit._lease
+        return None if lease is None or lease.is_over else lease
+
     def on_error(self, error: BaseException) -> None:
         """Ends an attempt that got no response. It may have reached the platform."""
         self._end(error)
 
     def on_response(self, status: int, headers: Mapping[str, str]) -> None:
-        """Ends an attempt that got a response. With a meter, only ``settle`` ends it."""
-        if self.meter is None:
-            self._end(None)
-        else:
+        """Ends an attempt that got a response. With a meter or a hold, its body ends it."""
+        if self.meter is not None:
             self.meter.begin(status, headers.get("content-type", ""))
+        elif not self.has_hold:
+            self._end(None)
 
     def _end(self, error: BaseException | None) -> None:
         permit, self._permit = self._permit, None
@@ -220,12 +245,19 @@ class AsyncCall(_BaseCall):
     ) -> None:
         super().__init__(options, connection, request)
         self._client = client
+        self._guard = CancelOnLoss(None)
+
+    def cancel_on_loss(self) -> CancelOnLoss:
+        """Surrounds a wait for the platform, which the loss of the hold cancels."""
+        self._guard = CancelOnLoss(self._lease)
+        return self._guard
 
     async def wait(self) -> None:
         """Same as :meth:`Call.wait`."""
         self._end_unanswered()
         with self._waiting() as options:
             self._permit = await self._client.acquire(self._connection, **options)
+        self._guard.follow(self._lease)
         report_start(self._permit)
 
     async def pause_if_refused(self, status: int, headers: Mapping[str, str], body: bytes) -> None:

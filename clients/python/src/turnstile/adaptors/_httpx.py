@@ -97,7 +97,7 @@ class Transport(Proxied, Generic[Request, Response, Inner]):
         if response.is_closed:
             call.pause_if_refused(status, headers, _loaded(response, call))
             call.settle()
-        elif may_refuse or call.meter is not None:
+        elif may_refuse or call.meter is not None or call.has_hold:
             body_class = as_stream(Body, self._library.SyncByteStream)
             response.stream = body = body_class(self._library, response, call)
             if may_refuse:
@@ -139,7 +139,7 @@ class AsyncTransport(Proxied, Generic[Request, Response, Inner]):
         attempts = _Attempts(request, call)
         await call.wait()
         try:
-            with extended(request, {"trace": attempts.trace_async}):
+            with extended(request, {"trace": attempts.trace_async}), call.cancel_on_loss():
                 response = await sender.handle_async_request(request)
         except BaseException as error:
             call.on_error(error)
@@ -165,7 +165,7 @@ class AsyncTransport(Proxied, Generic[Request, Response, Inner]):
         if response.is_closed:
             await call.pause_if_refused(status, headers, _loaded(response, call))
             await call.settle()
-        elif may_refuse or call.meter is not None:
+        elif may_refuse or call.meter is not None or call.has_hold:
             body_class = as_stream(AsyncBody, self._library.AsyncByteStream)
             response.stream = body = body_class(self._library, response, call)
             if may_refuse:

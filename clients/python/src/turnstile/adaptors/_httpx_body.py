@@ -8,6 +8,7 @@ import zlib
 from collections.abc import AsyncGenerator, AsyncIterator, Iterator
 from typing import Any
 
+from ..errors import HoldLost
 from ._call import AsyncCall, Call
 from ._refusal import BODY_TIMEOUT_SECONDS, MAX_BODY_BYTES
 
@@ -67,12 +68,12 @@ class _BaseBody:
 
 
 class Body(_BaseBody):
-    """The body of a response of a ``Client``. Closing it settles the tokens of its call."""
+    """The body of a response of a ``Client``. Closing it ends its call."""
 
     def __init__(self, library: Any, response: Any, call: Call) -> None:
         super().__init__(library, response, call)
         self._call = call
-        self._chunks = iter(self._stream)
+        self._chunks = _held(self._stream, call) if call.has_hold else iter(self._stream)
 
     def read_ahead(self) -> bytes:
         """Returns the decompressed beginning."""
@@ -106,7 +107,7 @@ class AsyncBody(_BaseBody):
     def __init__(self, library: Any, response: Any, call: AsyncCall) -> None:
         super().__init__(library, response, call)
         self._call = call
-        self._chunks = aiter(self._stream)
+        self._chunks = _held_async(self._stream, call) if call.has_hold else aiter(self._stream)
         self._is_iterated = False
 
     async def read_ahead(self) -> bytes:
@@ -144,6 +145,38 @@ class AsyncBody(_BaseBody):
     async def _close_chunks(self) -> None:
         if isinstance(self._chunks, AsyncGenerator):
             await self._chunks.aclose()
+
+
+def _held(stream: Any, call: Call) -> Iterator[bytes]:
+    """The chunks of a stream while the call has its hold. Their end or failure ends the hold."""
+    try:
+        for chunk in stream:
+            yield chunk
+            call.check_hold()
+    except HoldLost:
+        stream.close()
+        raise
+    finally:
+        call.end_hold()
+
+
+async def _held_async(stream: Any, call: AsyncCall) -> AsyncIterator[bytes]:
+    """Same as :func:`_held`, but the loss also ends the wait for a chunk."""
+    chunks = aiter(stream)
+    try:
+        while True:
+            with call.cancel_on_loss():
+                chunk = await anext(chunks, None)
+            if chunk is None:
+                return
+            yield chunk
+    except HoldLost:
+        await stream.aclose()
+        raise
+    finally:
+        call.end_hold()
+        if isinstance(chunks, AsyncGenerator):
+            await chunks.aclose()
 
 
 @functools.cache

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import copy
+import functools
 import io
 import time
 from collections.abc import Iterator
@@ -11,6 +12,7 @@ from typing import Any
 from urllib3 import HTTPResponse, Retry
 from urllib3.exceptions import HTTPError, MaxRetryError
 
+from ..errors import HoldLost
 from ._call import Call, needs_body
 from ._refusal import BODY_TIMEOUT_SECONDS, MAX_BODY_BYTES
 
@@ -57,6 +59,8 @@ def _read_discarded(response: Any, call: Call) -> None:
     call.on_response(response.status, response.headers)
     if needs_body(response.status, response.headers):
         call.pause_if_refused(response.status, response.headers, ReadAhead(response).decoded())
+    if call.has_hold:
+        response.drain_conn()
     call.settle()
 
 
@@ -129,6 +133,56 @@ class ReadAhead(io.RawIOBase):
         buffer[:size] = self._ahead[:size]
         del self._ahead[:size]
         return size
+
+
+def hold_until_end(response: Any, call: Call) -> None:
+    """Ends the call's hold when the body has arrived, has failed or is closed. After the loss of
+    the hold, reading raises :class:`~turnstile.HoldLost`.
+    """
+    if response.length_remaining == 0 or response.isclosed():
+        call.end_hold()
+        return
+    # Replacing methods of the instance would make a cycle, and a dropped response would keep its
+    # places until the next garbage collection.
+    response._turnstile_call = call
+    response.__class__ = _holding(response.__class__)
+
+
+@functools.cache
+def _holding(base: Any) -> type:
+    def check(response: Any) -> None:
+        try:
+            response._turnstile_call.check_hold()
+        except HoldLost:
+            response.close()
+            response.release_conn()
+            raise
+
+    def reading(name: str) -> Any:
+        def read(response: Any, *args: Any, **options: Any) -> Any:
+            check(response)
+            return getattr(base, name)(response, *args, **options)
+
+        return read
+
+    def read_chunked(response: Any, *args: Any, **options: Any) -> Iterator[bytes]:
+        for chunk in base.read_chunked(response, *args, **options):
+            yield chunk
+            check(response)
+
+    def ending(name: str) -> Any:
+        def end(response: Any) -> None:
+            try:
+                getattr(base, name)(response)
+            finally:
+                response._turnstile_call.end_hold()
+
+        return end
+
+    # urllib3 releases the network connection at the end of a body, and after an error.
+    methods = {name: ending(name) for name in ("close", "release_conn")}
+    methods |= {name: reading(name) for name in ("read", "read1") if hasattr(base, name)}
+    return type(base.__name__, (base,), {**methods, "read_chunked": read_chunked})
 
 
 def meter_stream(response: Any, call: Call) -> None:

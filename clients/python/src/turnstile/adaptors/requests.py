@@ -30,7 +30,7 @@ from ._call import (
     needs_body,
 )
 from ._tokens import Accounting
-from ._urllib3 import ReadAhead, WaitFailed, meter_stream, retry_with_slots
+from ._urllib3 import ReadAhead, WaitFailed, hold_until_end, meter_stream, retry_with_slots
 
 _sending: ContextVar[tuple[ThrottlingAdapter, Retry] | None] = ContextVar("sending", default=None)
 """The adapter that sends a request in this thread, and the retries of that request."""
@@ -131,11 +131,14 @@ def _read(response: Response, call: Call, method: str | None) -> None:
         call.pause_if_refused(status, headers, response.content or b"")
         call.settle()
         return
+    if call.has_hold:
+        hold_until_end(response.raw, call)
     if needs_body(status, headers):
         ahead = ReadAhead(response.raw)
         response.raw = ahead.unread_response(method)
         call.pause_if_refused(status, headers, ahead.decoded())
-    if call.meter is not None and call.meter.needs_body:
+    # Settling would end the hold.
+    if call.meter is not None and (call.meter.needs_body or call.has_hold):
         meter_stream(response.raw, call)
-    else:
+    elif not call.has_hold:
         call.settle()

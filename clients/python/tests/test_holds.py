@@ -1,0 +1,285 @@
+"""Holds at real nodes: their ends, renewals, losses and transfers."""
+
+from __future__ import annotations
+
+import asyncio
+import multiprocessing
+import subprocess
+import sys
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from turnstile import (
+    Connection,
+    DeadlineExceeded,
+    HoldLost,
+    InvalidInput,
+    NotNow,
+    NotOpen,
+    RateLimit,
+    Scope,
+    Turnstile,
+    current_hold,
+    throttle,
+)
+from turnstile._lease import to_text
+
+from .support import MEASUREMENTS, environment
+from .test_fork import exit_code, fork
+
+
+def places(name, count=1, lease=600):
+    """By default, no lease runs out during a test."""
+    return Connection("test", name, rate_limit=RateLimit(max_concurrent=count, lease_seconds=lease))
+
+
+def check_free(client, connection):
+    client.acquire(connection, timeout=20).done()
+
+
+def check_taken(client, connection, seconds=0.2):
+    with pytest.raises(DeadlineExceeded):
+        client.acquire(connection, timeout=seconds)
+
+
+def end_from_outside(client, permit):
+    client.take_over(to_text(permit)).end()
+
+
+def test_no_more_calls_run_than_there_are_places(client, name):
+    running, counts, together = set(), [], threading.Barrier(3)
+
+    def call():
+        running.add(threading.get_ident())
+        counts.append(len(running))
+        together.wait(20)
+        running.remove(threading.get_ident())
+
+    with ThreadPoolExecutor(30) as pool:
+        list(pool.map(lambda _: client.throttle(places(name, 3), call, cost=7), range(30)))
+    assert max(counts) == 3
+
+
+def test_a_full_limit_is_named(client, name):
+    mailbox = Scope("mailbox", RateLimit(max_concurrent=1))
+    connection = Connection("test", name, rate_limit=RateLimit(100, 1), scopes=[mailbox])
+    with client.acquire(connection), pytest.raises(NotNow, match="1 concurrent call has") as raised:
+        client.acquire(connection, max_wait=0)
+    assert raised.value.scope == "mailbox"
+
+
+@pytest.mark.parametrize("end", ["done", "give_back", "reconcile", "hold", "delete"])
+def test_each_end_of_a_permit_frees_the_place(client, name, end):
+    permit = client.acquire(places(name))
+    check_taken(client, places(name))
+    if end == "reconcile":
+        with pytest.raises(NotOpen):
+            permit.reconcile(1)
+    elif end == "hold":
+        permit.hold.end()
+    elif end == "delete":
+        hold = permit.hold
+        del permit
+        check_taken(client, places(name))
+        del hold
+    else:
+        getattr(permit, end)()
+    check_free(client, places(name))
+
+
+def test_an_error_and_a_cancellation_free_the_place(client, name):
+    with pytest.raises(ZeroDivisionError) as kept:
+        client.throttle(places(name), lambda: 1 / 0)
+
+    async def cancel():
+        started = asyncio.Event()
+
+        async def call():
+            started.set()
+            await asyncio.Event().wait()
+
+        task = asyncio.create_task(client.aio.throttle(places(name), call, timeout=20))
+        await asyncio.wait_for(started.wait(), 20)
+        task.cancel()
+        with pytest.raises(asyncio.CancelledError):
+            await task
+        await asyncio.to_thread(check_free, client, places(name))
+
+    asyncio.run(cancel())
+    assert kept.traceback
+
+
+def test_a_slow_call_keeps_its_place_beyond_its_lease(client, name):
+    def call():
+        check_taken(client, places(name, lease=2), 4.5)
+        return current_hold().is_lost
+
+    assert client.throttle(places(name, lease=2), call) is False
+    assert current_hold() is None
+
+
+def test_a_holder_learns_that_its_hold_was_ended_elsewhere(client, name):
+    with client.acquire(places(name, lease=6)) as permit:
+        assert not permit.hold.wait_lost(0)
+        end_from_outside(client, permit.permit)
+        assert permit.hold.wait_lost(20)
+        with pytest.raises(HoldLost, match="it has ended"):
+            permit.hold.check()
+
+
+def test_a_holder_without_a_node_is_told_before_its_lease_ends(node, name):
+    with Turnstile([node.address]) as client, client.acquire(places(name, lease=4)) as permit:
+        node.pause()
+        paused_at = time.monotonic()
+        assert permit.hold.wait_lost(20)
+        assert 2 < time.monotonic() - paused_at < 4
+        node.resume()
+
+
+@pytest.mark.parametrize("way", ["throttle", "try_throttle", "decorator"])
+def test_a_loss_cancels_an_async_call(node, name, way):
+    connection, seen = places(name, lease=1), []
+
+    async def call():
+        node.pause()
+        try:
+            await asyncio.Event().wait()
+        except asyncio.CancelledError:
+            seen.append(current_hold().is_lost)
+            raise
+        finally:
+            node.resume()
+
+    async def main(client):
+        await client.throttle(places("warm-up"), lambda: None)
+        decorated = throttle(name, rate=connection.rate_limits, client=client)(call)
+        with pytest.raises(HoldLost, match="no node has renewed it"):
+            await (decorated() if way == "decorator" else getattr(client, way)(connection, call))
+        # The task is not cancelled.
+        await client.throttle(connection, lambda: None, timeout=20)
+
+    with Turnstile([node.address]) as client:
+        asyncio.run(main(client.aio))
+    assert seen == [True]
+
+
+def test_another_client_takes_over_a_hold(shared_node, client, name):
+    connection = places(name, lease=3)
+    with Turnstile([shared_node.address] * 2) as first:
+        text = first.throttle(connection, lambda: current_hold().hand_on())
+
+    async def take_over():
+        async with await client.aio.take_over(text) as hold:
+            await asyncio.to_thread(check_taken, client, connection, 4)
+            assert not hold.is_lost
+        with pytest.raises(NotOpen):
+            hold.hand_on()
+
+    asyncio.run(take_over())
+    check_free(client, connection)
+    with pytest.raises(HoldLost):
+        client.take_over(text)
+
+
+def test_a_hold_that_is_not_taken_over_ends_with_its_lease(client, name):
+    began_at = time.monotonic()
+    with client.acquire(places(name, lease=1)) as permit:
+        permit.hand_on()
+    check_free(client, places(name, lease=1))
+    assert time.monotonic() - began_at >= 1
+
+
+@pytest.mark.parametrize("text", ["", "not a permit", "A", "AAAA", b"AAAA", None])
+def test_a_damaged_permit_cannot_be_taken_over(client, text):
+    with pytest.raises((InvalidInput, HoldLost)):
+        client.take_over(text)
+
+
+def test_closing_delivers_the_ends_and_loses_the_other_holds(shared_node, client, name):
+    with Turnstile([shared_node.address] * 2) as other:
+        running, *ended = (other.acquire(places(name, 100)) for _ in range(100))
+        for permit in ended:
+            permit.done()
+    assert running.hold.is_lost
+    permits = [client.acquire(places(name, 100), timeout=20) for _ in ended]
+    check_taken(client, places(name, 100))
+    assert len(permits) == 99
+
+
+def test_the_end_of_a_program_delivers_its_ends(shared_node, client, name):
+    program = f"""
+from turnstile import *
+client = Turnstile([{shared_node.address!r}])
+limit = RateLimit(max_concurrent=1, lease_seconds=600)
+client.throttle(Connection("test", {name!r}, rate_limit=limit), lambda: None)
+"""
+    subprocess.run([sys.executable, "-c", program], check=True, env=environment(), timeout=60)
+    check_free(client, places(name))
+
+
+def test_the_end_of_a_forked_worker_delivers_its_ends(client, name):
+    worker = multiprocessing.get_context("fork").Process(
+        target=client.throttle, args=(places(name), int)
+    )
+    worker.start()
+    worker.join(30)
+    assert worker.exitcode == 0
+    check_free(client, places(name))
+
+
+def test_a_forked_child_does_not_end_a_hold_of_its_parent(client, name):
+    def child():
+        permit.done()
+        check_free(client, places(name + "-child"))
+        client.close()
+
+    with client.acquire(places(name)) as permit:
+        assert exit_code(fork(child)) == 0
+        check_taken(client, places(name))
+
+
+def test_a_forked_child_does_not_renew_a_hold_of_its_parent(client, name):
+    with client.acquire(places(name, lease=2)) as permit:
+        child = fork(lambda: check_free(client, places(name, lease=2)))
+        permit.hand_on()
+    assert exit_code(child, 30) == 0
+
+
+def test_a_hold_outlives_the_node_of_its_session_and_its_owner(cluster, name):
+    connection, owner = places(name, lease=12), cluster.owner("test", name)
+    with Turnstile(sorted(cluster.addresses, key=lambda it: it != owner)) as client:
+        with client.acquire(connection) as permit:
+            cluster.node_at(owner).kill()
+            check_taken(client, connection, 14)
+            assert not permit.hold.is_lost
+        began_at = time.monotonic()
+        check_free(client, connection)
+        assert time.monotonic() - began_at < 6
+
+
+def test_ten_thousand_holds_need_no_threads_and_little_time(node, name):
+    count, lease = 10_000, 15
+
+    async def acquire_all(client):
+        permits = []
+        for _ in range(count // 200):
+            batch = (client.acquire(places(name, count, lease)) for _ in range(200))
+            permits += await asyncio.gather(*batch)
+        return permits
+
+    with Turnstile([node.address]) as client:
+        check_free(client, places("warm-up"))
+        threads = threading.active_count()
+        permits = asyncio.run(acquire_all(client.aio))
+        assert threading.active_count() <= threads
+        used = time.process_time()
+        assert not permits[0].hold.wait_lost(lease)
+        share = (time.process_time() - used) / lease
+        assert not any(permit.hold.is_lost for permit in permits)
+        for permit in permits:
+            permit.hand_on()
+    MEASUREMENTS.append(f"{count} holds with a lease of {lease} s: {share:.1%} of a core")
+    assert share < 0.1
