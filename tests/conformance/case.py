@@ -10,32 +10,36 @@ from typing import Any
 import yaml
 
 from cluster import BEHAVIOURS
+from hold import OUTCOMES
 
 PARTS = {
     *("errors", "deadlines", "tries", "tickets", "request-ids", "start-reports"),
-    *("tokens", "late-returns", "owners", "closing", "scopes"),
+    *("tokens", "late-returns", "owners", "closing", "scopes", "holds", "calendar-quotas"),
 }
 
 SCOPING = "scopes fairness_key fairness_weight"
-REQUEST = f"connection limit window token_limit niceness cost tokens request_id {SCOPING}"
+REQUEST = f"connection limit limits window token_limit niceness cost tokens request_id {SCOPING}"
 WAIT = f"{REQUEST} timeout max_wait defer_after ticket ticket_of"
 ERROR = "code reason message metadata field details_hex"
 ALTERED = "without unknown_fields"
 
 STEPS = {
     "program": {
-        **{"acquire": WAIT, "throttle": WAIT, "try": f"{REQUEST} fail_open"},
-        **dict.fromkeys(("cancel", "start", "done", "fail", "give_back", "close"), ""),
+        **{"acquire": WAIT, "throttle": f"{WAIT} report_return"},
+        **{"try": f"{REQUEST} fail_open", "hand_on": "", "take_over": "permit permit_of"},
+        **dict.fromkeys(("cancel", "start", "done", "fail", "give_back", "open", "close"), ""),
         **{"reconcile": "tokens", "repeat": "until batch pause timeout new_clients"},
     },
     "client": {
         "acquire": "waited at place_of attempt_of new_id request_id",
         **{"cancel": "", "give_back": "", "reconcile": "tokens"},
-        **{"started": "duration", "done": "started_age duration"},
+        **{"started": "duration", "done": "started_age duration keeps_hold"},
+        **{"renew": "at pause split", "end_hold": ""},
         **{"stamps": "count", "close": "", "pauses": ""},
     },
     "node": {
-        "granted": f"age delivery report_start report_within split {ALTERED}",
+        "granted": f"age delivery report_start report_within split lease permit_bytes {ALTERED}",
+        "renewal": "outcome lease delay",
         "throttled": f"retry_after blocked_by ticket {ALTERED}",
         **{"failed": ERROR, "ended": "", "unknown_message": "", "end": ERROR},
         **{"message": "hex", "body": "hex", "bytes": "hex"},
@@ -44,7 +48,8 @@ STEPS = {
     "nodes": {"become": ""},
     "owner": {"become": ""},
     "result": {
-        **dict.fromkeys(("granted", "ran", "skipped"), ""),
+        **dict.fromkeys(("granted", "ran", "skipped", "returned", "handed_on", "held"), ""),
+        "lost": "by_clock",
         **{"error": "reason message retry_after ticket scope", "reconciled": "refunded overage"},
     },
     "expect": {"nothing": ""},
@@ -109,6 +114,9 @@ def _step(fields: dict[str, Any]) -> Step:
     _check_known(f"option of {verb}", set(dict(options)), set(STEPS[actor][verb].split()))
     if verb == "become":
         _check_known("behaviour", set(words), BEHAVIOURS)
+    if verb == "renewal":
+        outcome = dict(options).get("outcome", "renewed")
+        _check_known("outcome", {outcome}, {*OUTCOMES, "missing", "error"})
     names = [name for word in words for name in _expand(word)]
     text = ", ".join(f"{key}: {value}" for key, value in fields.items())
     return Step(actor, verb, names, dict(options), sentence.startswith("may "), text)

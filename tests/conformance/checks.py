@@ -1,18 +1,20 @@
 """Compares what a client has sent or returned with what a step expects.
 
-No check depends on speed. A client reads its clock after the runner has caused a message, and
-before the message arrives. So the runner's own clock gives two bounds for each time that the client
-reports, and a slow machine only widens them.
+A client reads its clock after the runner has caused a message, and before the message arrives. So
+the runner's own clock gives two bounds for each time that the client reports, and a slow machine
+only widens them. Only `loss` depends on speed, because the end of a lease is a real deadline.
 """
 
 from __future__ import annotations
 
+import base64
 import math
 from collections.abc import Iterable
 from typing import Any
 
 from turnstile.v1 import throttle_pb2 as v1
 
+from hold import LOST_AT
 from journal import require
 from messages import Options, seconds_of
 from program import Call
@@ -22,6 +24,8 @@ TOLERANCE_SECONDS = 0.02
 """For clocks that count in milliseconds, or at a slightly different rate."""
 
 UNFINISHED_SECONDS = 60
+
+LIMIT_DEFAULTS = {"dimension": "units", "lease": 30, "time_zone": "UTC"}
 
 
 def within(name: str, value: float, least: float, most: float) -> None:
@@ -76,18 +80,31 @@ def _same_scoping(message: v1.Acquire, given: Options) -> None:
 
 
 def _same_limits(sent: Iterable[v1.RateLimit], given: list[dict[str, Any]]) -> None:
-    limits = [_limit(limit) for limit in sent]
-    is_same = len(limits) == len(given) and all(it in limits for it in given)
-    require(is_same, f"the limits are {limits}: must be {given}")
+    limits, stated = [_limit(it) for it in sent], [_without_defaults(it) for it in given]
+    is_same = len(limits) == len(stated) and all(it in limits for it in stated)
+    require(is_same, f"the limits are {limits}: must be {stated}")
 
 
 def _limit(limit: v1.RateLimit) -> dict[str, Any]:
+    """Has the fields of all kinds, because a former node would misread a mix of them."""
     dimension = v1.Dimension.Name(limit.dimension or v1.DIMENSION_UNITS)
-    return {
-        "count": limit.request_count,
-        "window": seconds_of(limit.window),
+    fields = {
+        "count": limit.request_count or None,
+        "window": seconds_of(limit.window) if limit.HasField("window") else None,
         "dimension": dimension.removeprefix("DIMENSION_").lower(),
+        "max_concurrent": limit.max_concurrent if limit.HasField("max_concurrent") else None,
+        "lease": seconds_of(limit.lease) if limit.HasField("lease") else None,
+        "per": v1.Period.Name(limit.per).removeprefix("PERIOD_").lower() if limit.per else None,
+        "time_zone": limit.time_zone or None,
     }
+    require(limit.HasField("window") or not limit.algorithm, "an algorithm needs a window")
+    require(fields["max_concurrent"] or not fields["lease"], "a lease needs max_concurrent")
+    require(limit.per or not limit.time_zone, "a time zone needs a period")
+    return _without_defaults(fields)
+
+
+def _without_defaults(limit: dict[str, Any]) -> dict[str, Any]:
+    return {key: it for key, it in limit.items() if it not in (None, LIMIT_DEFAULTS.get(key))}
 
 
 def time_waited(call: Call, request: Request) -> tuple[float, float]:
@@ -132,6 +149,8 @@ def report(call: Call, sent: Sent, options: Options) -> None:
     request, message = sent.request, sent.message
     name = "age" if sent.kind == "started" else "started_age"
     expected = {name: name == "age" or options.get(name), "duration": options.get("duration")}
+    if "keeps_hold" in options:
+        require(message.keeps_hold == options["keeps_hold"], f"keeps_hold is {message.keeps_hold}")
     for each, value in expected.items():
         if value is not None:
             rule = f"{each} must {'' if value else 'not '}be set"
@@ -149,6 +168,20 @@ def report(call: Call, sent: Sent, options: Options) -> None:
     elif options.get("duration") == "measured":
         ended = base + call.commanded_at["done"] - request.arrived_at
         within("duration", duration, ended - age, sent.at - call.began_at)
+
+
+def permit_text(call: Call) -> None:
+    """A permit that is handed on is in URL-safe base64 without padding."""
+    text = base64.urlsafe_b64encode(call.requests[-1].padded_permit).decode().rstrip("=")
+    require(call.permit == text, f"the permit of {call.name} is {call.permit!r}: must be {text!r}")
+
+
+def loss(call: Call, options: Options) -> None:
+    """A holder learns of a loss before its lease ends, and does not give up early."""
+    hold = call.hold
+    earliest = hold.earliest + hold.lease * LOST_AT if options.get("by_clock") else call.began_at
+    bounds = (earliest - call.began_at, hold.latest + hold.lease - call.began_at)
+    within(f"the time until {call.name} was lost", (call.lost_at or 0) - call.began_at, *bounds)
 
 
 def result(name: str, found: dict[str, Any], verb: str, options: Options) -> None:

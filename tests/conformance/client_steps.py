@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import time
 
 import checks
@@ -22,6 +23,7 @@ class ClientSteps:
         self._checks_starts = checks_starts
         self._clock = checks.ClientClock()
         self._allowed: list[tuple[str, Call]] = []
+        self._seen_renews = 0
 
     async def play(self, step: Step) -> None:
         if step.is_optional:
@@ -41,6 +43,8 @@ class ClientSteps:
             require(opened <= most, f"the client has opened {opened} sessions in {elapsed:.1f} s")
         elif step.verb == "acquire":
             await self._expect_acquires(step)
+        elif step.verb == "renew":
+            await self._expect_renew(step)
         else:
             for call in (self._calls[name] for name in step.names):
                 sent = await self._take(step.verb, call)
@@ -90,6 +94,26 @@ class ClientSteps:
                 ages = [each.message.waited.ToNanoseconds() for each in (before, request)]
                 require(ages[0] >= ages[1], f"{call.name} has waited longer than an older request")
             call.requests.append(before := request)
+
+    async def _expect_renew(self, step: Step) -> None:
+        """Waits for a message with exactly these holds, and skips the messages before it."""
+        renews, wanted = self._records.renews, {self._calls[it].requests[-1] for it in step.names}
+        at = step.options.get("at")
+        require(at in (None, "another node"), f"the case has the unknown place {at!r}")
+        avoided = {request.session.node_id for request in wanted if at}
+
+        def find() -> int | None:
+            renewed: set[Request] = set()
+            for number, renew in enumerate(renews[self._seen_renews :], self._seen_renews + 1):
+                renewed = {*renew.requests, *(renewed if step.options.get("split") else ())}
+                if renewed == wanted and renew.node_id not in avoided:
+                    return number
+            return None
+
+        seen = self._seen_renews = await self._journal.until(find, f"a renewal of {step.names}")
+        if "pause" in step.options:
+            pause = renews[seen - 1].at - renews[seen - 2].at
+            checks.within("the pause between two attempts", pause, step.options["pause"], math.inf)
 
     def _check_place(self, call: Call, request: Request, options: Options) -> None:
         message = request.message

@@ -9,9 +9,10 @@ from google.protobuf.message import DecodeError
 from turnstile.v1 import throttle_pb2 as v1
 
 import messages
-from journal import Journal
-from session import Records, Session, reconciled
-from transport import Peer, Stream, frame
+import unary
+from journal import CaseFailed, Journal
+from session import Records, Session
+from transport import Peer, Stream
 
 REFUSALS = {
     "draining": {"code": "UNAVAILABLE", "reason": "DRAINING"},
@@ -100,9 +101,11 @@ class Node:
             if stream in self._sessions:
                 self._sessions[stream].on_message(v1.SessionRequest.FromString(message))
             elif self.behaviour in SERVING:
-                self._on_call(stream, message)
+                unary.on_call(self._records, self.id, stream, message)
         except DecodeError:
             self._records.journal.fail(f"a malformed message in {stream.method}: {message.hex()}")
+        except CaseFailed as violation:
+            self._records.journal.fail(str(violation))
         self._records.journal.wake()
 
     def on_half_close(self, stream: Stream) -> None:
@@ -114,17 +117,3 @@ class Node:
         if stream in self._sessions:
             self._sessions.pop(stream).on_lost()
             self._records.journal.note(f"the session at node {self.id} is lost")
-
-    def _on_call(self, stream: Stream, encoded: bytes) -> None:
-        is_return = stream.method in ("GiveBack", "Release")
-        message = (v1.GiveBackRequest if is_return else v1.ReconcileRequest).FromString(encoded)
-        request = self._records.requests.get(message.permit)
-        if request is None or not (is_return or stream.method == "Reconcile"):
-            self._records.journal.fail(f"{stream.method} is not a call about a granted permit")
-            return
-        request.unary_call = stream
-        self._records.add("give_back" if is_return else "reconcile", request, message)
-        if self._records.is_confirming:
-            answer = v1.GiveBackResponse() if is_return else reconciled(request, message.usage)
-            stream.write(frame(answer.SerializeToString()))
-            stream.finish()

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import signal
 import time
+from typing import Any
 
 import checks
 from adapter import Adapter
@@ -14,7 +15,7 @@ from cluster import Cluster
 from journal import Journal, require
 from messages import seconds_of
 from node_steps import NodeSteps
-from program import Program
+from program import Call, Program
 
 
 class Conversation:
@@ -59,7 +60,7 @@ class Conversation:
             case "result":
                 for name in step.names:
                     results = await self.journal.until(self._calls[name].results.copy, name)
-                    checks.result(name, results[0], step.verb, step.options)
+                    self._check_result(self._calls[name], results[0], step)
                     self._calls[name].results.pop(0)
             case "expect":
                 await self._expect_nothing()
@@ -71,9 +72,21 @@ class Conversation:
                 self._program.is_suspended = step.verb == "suspend"
                 self._adapter.signal(signal.SIGSTOP if step.verb == "suspend" else signal.SIGCONT)
 
+    def _check_result(self, call: Call, found: dict[str, Any], step: Step) -> None:
+        fields = {key: value for key, value in step.options.items() if key != "by_clock"}
+        checks.result(call.name, found, step.verb, fields)
+        if self._is_scripted and step.verb == "handed_on":
+            checks.permit_text(call)
+        elif self._is_scripted and step.verb == "lost":
+            checks.loss(call, step.options)
+
     async def _call(self, step: Step) -> None:
         if step.verb in ("acquire", "throttle", "try"):
             await self._program.begin(step.verb, step.names, step.options)
+        elif step.verb == "take_over":
+            await self._program.take_over(step.names[0], step.options)
+        elif step.verb == "open":
+            await self._program.open(self._addresses)
         elif step.verb == "close":
             await self._program.close()
         elif step.verb == "repeat":

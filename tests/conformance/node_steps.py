@@ -9,6 +9,7 @@ from turnstile.v1 import throttle_pb2 as v1
 import messages
 from case import Step
 from cluster import Cluster
+from hold import Hold
 from journal import require
 from program import Call
 from session import Request, Session
@@ -35,6 +36,9 @@ class NodeSteps:
             self._cluster.node_of(self._session).become(step.names[0])
         elif step.verb == "name_owner":
             self._records.owner_node = self._session.node_id % self._records.nodes + 1
+        elif step.verb == "renewal":
+            for name in step.names:
+                self._calls[name].hold.answer = step.options
         elif step.names:
             for name in step.names:
                 self._answer(step, name)
@@ -53,6 +57,10 @@ class NodeSteps:
         response = v1.SessionResponse(request_id=request_id)
         if step.verb == "granted":
             response = session.grant(request, step.options)
+            if "lease" in step.options:
+                # The grant has the timestamp of its acquire, so its age counts from there.
+                age, began_at = step.options.get("age", 0), self._calls[name].began_at
+                request.hold = Hold(step.options["lease"], began_at - age, request.arrived_at - age)
         elif step.verb == "throttled":
             response = messages.throttled(request_id, step.options)
         elif step.verb == "failed":

@@ -8,7 +8,8 @@ from itertools import count
 from typing import Any
 
 from adapter import Adapter
-from journal import Journal, require
+from hold import Hold
+from journal import CaseFailed, Journal, require
 from messages import Options
 from session import FREE, FREE_LIMIT, Request
 
@@ -29,10 +30,19 @@ class Call:
     results: list[dict[str, Any]] = field(default_factory=list)
     """Those that no step has expected yet."""
     ticket: str | None = None
+    permit: str | None = None
+    """The text with which its hold was handed on."""
+    lost_at: float | None = None
 
     @property
     def began_at(self) -> float:
         return self.commanded_at[self.verb]
+
+    @property
+    def hold(self) -> Hold:
+        if not self.requests or self.requests[-1].hold is None:
+            raise CaseFailed(f"the case has granted no lease to {self.name}")
+        return self.requests[-1].hold
 
 
 class Program:
@@ -67,6 +77,15 @@ class Program:
             self.calls[name] = Call(name, verb, self._arguments(name, options))
         await self._command(verb, {name: self.calls[name].arguments for name in names})
         return [self.calls[name] for name in names]
+
+    async def take_over(self, name: str, options: Options) -> None:
+        """Begins a call that continues the hold of another, or has a permit of the case."""
+        giver = self.calls[options["permit_of"]] if "permit_of" in options else None
+        arguments = {"permit": giver.permit if giver else options["permit"]}
+        self.calls[name] = Call(name, "take_over", arguments)
+        if giver and giver.requests:
+            self.calls[name].requests, giver.hold.is_handed_on = giver.requests, True
+        await self._command("take_over", {name: arguments})
 
     async def command(self, verb: str, names: list[str], options: Options) -> None:
         """Sends a command about calls that have begun."""
@@ -104,7 +123,7 @@ class Program:
         arguments["platform"] = f"conformance{self._suffix}"
         if "request_id" in arguments:
             arguments["request_id"] += self._suffix
-        arguments = _with_limits({"limit": 10, **arguments})
+        arguments = _with_limits({"limit": 0 if "limits" in options else 10, **arguments})
         if "scopes" in arguments:
             arguments["scopes"] = [_with_limits(scope) for scope in options["scopes"]]
         if "ticket_of" in arguments:
@@ -117,6 +136,9 @@ class Program:
         if not (was_ended and result["result"] == "error"):
             call.results.append(result)
             call.ticket = result.get("ticket")
+            call.permit = result.get("permit", call.permit)
+        if result["result"] == "lost":
+            call.lost_at = time.monotonic()
         if name.startswith(FREE):
             self._journal.wake()
         else:
@@ -124,7 +146,7 @@ class Program:
 
 
 def _with_limits(options: Options) -> dict[str, Any]:
-    """Replaces the short forms of a connection's or a scope's limits by `limits`."""
+    """Moves the short forms of a connection's or a scope's limits into `limits`."""
     fields = dict(options)
     counts = {"units": fields.pop("limit", 0), "tokens": fields.pop("token_limit", 0)}
     window = fields.pop("window", WINDOW_SECONDS)
@@ -132,5 +154,5 @@ def _with_limits(options: Options) -> dict[str, Any]:
         {"count": limit, "window": window, "dimension": dimension}
         for dimension, limit in counts.items()
         if limit
-    ]
+    ] + options.get("limits", [])
     return fields

@@ -12,6 +12,7 @@ from typing import Any
 from turnstile.v1 import throttle_pb2 as v1
 
 import messages
+from hold import Hold
 from journal import Journal
 from transport import Stream, frame
 
@@ -37,11 +38,19 @@ class Request:
     """When it was answered or cancelled, or its session was lost."""
     granted_age: float | None = None
     unary_call: Stream | None = None
-    """The last call about its permit."""
+    """The last call about its permit, other than a renewal."""
+    hold: Hold | None = None
+    permit_bytes: int = 0
 
     @property
     def permit(self) -> bytes:
-        return f"permit-{self.number}".encode()
+        # The first bytes differ between the two alphabets of base64.
+        return b"\xfb\xef\xff" + f"permit-{self.number}".encode()
+
+    @property
+    def padded_permit(self) -> bytes:
+        """The permit as the client gets it."""
+        return self.permit.ljust(self.permit_bytes, b"\0")
 
     @property
     def is_free(self) -> bool:
@@ -59,6 +68,15 @@ class Sent:
     at: float = field(default_factory=time.monotonic)
 
 
+@dataclass(eq=False)
+class Renew:
+    """One call of `Renew`."""
+
+    requests: list[Request]
+    node_id: int
+    at: float = field(default_factory=time.monotonic)
+
+
 @dataclass
 class Records:
     """What all nodes of a case share."""
@@ -69,6 +87,8 @@ class Records:
     """The messages that no step has expected yet."""
     requests: dict[bytes, Request] = field(default_factory=dict)
     """By permit."""
+    renews: list[Renew] = field(default_factory=list)
+    """A client renews by its own clock, so these need no step that expects them."""
     sessions: list[Session] = field(default_factory=list)
     is_confirming: bool = True
     owner_node: int = 0
@@ -102,7 +122,8 @@ class Session:
     def grant(self, request: Request, options: messages.Options) -> v1.SessionResponse:
         """Makes the request a held one, and returns the answer."""
         request.granted_age, request.left_at = options.get("age", 0), time.monotonic()
-        return messages.granted(request.message, request.permit, request.stamp, options)
+        request.permit_bytes = options.get("permit_bytes", 0)
+        return messages.granted(request.message, request.padded_permit, request.stamp, options)
 
     def close(self, request: Request) -> None:
         request.left_at = request.left_at or time.monotonic()
@@ -170,6 +191,8 @@ class Session:
     def _on_end(self, kind: str, message: Any) -> None:
         if (request := self._held(kind, message.request_id)) is None:
             return
+        if kind == "done" and message.keeps_hold and request.hold is None:
+            self._records.journal.fail("done has keeps_hold for a grant without a lease")
         self._records.add(kind, request, message)
         self.close(request)
         if kind == "give_back":

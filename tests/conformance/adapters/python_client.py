@@ -15,7 +15,7 @@ from turnstile.testing import FakeTurnstile
 
 PARTS = [
     *("errors", "deadlines", "tries", "tickets", "request-ids", "start-reports"),
-    *("tokens", "late-returns", "owners", "closing", "scopes"),
+    *("tokens", "late-returns", "owners", "closing", "scopes", "holds", "calendar-quotas"),
 ]
 REASONS = {
     turnstile.InvalidInput: "BAD_INPUT",
@@ -29,6 +29,7 @@ REASONS = {
     turnstile.AlreadyGranted: "ALREADY_GRANTED",
     turnstile.Superseded: "SUPERSEDED",
     turnstile.NotOpen: "NOT_OPEN",
+    turnstile.HoldLost: "NOT_HELD",
     turnstile.Unavailable: "UNAVAILABLE",
     turnstile.Refused: "REFUSED",
 }
@@ -36,9 +37,14 @@ OPTIONS = (
     *("cost", "tokens", "request_id", "timeout", "max_wait", "defer_after", "ticket"),
     *("fairness_key", "fairness_weight"),
 )
+LIMIT_FIELDS = {"count": "request_count", "window": "window_seconds", "lease": "lease_seconds"}
 IS_FAKE = sys.argv[1:] == ["fake"]
 
 Command = dict[str, Any]
+
+
+class CallFailed(Exception):
+    """What the function of a `throttle` raises on the command `fail`."""
 
 
 @dataclass
@@ -47,11 +53,20 @@ class Call:
     task: asyncio.Task[None] | None = None
     permit: turnstile.AsyncPermit | None = None
     returned: asyncio.Future[None] = field(default_factory=asyncio.Future)
-    """Ends the function of a `throttle`."""
+    """Ends the function of a `throttle`, or a hold that was taken over."""
+    watcher: asyncio.Task[None] | None = None
     is_reconciling: bool = False
 
     def report(self, result: str, **fields: Any) -> None:
         write(call=self.name, result=result, **fields)
+
+    def watch(self, hold: turnstile.Hold | None) -> None:
+        async def report_loss(hold: turnstile.Hold) -> None:
+            await hold.lost()
+            self.report("lost")
+
+        if hold is not None:
+            self.watcher = asyncio.create_task(report_loss(hold))
 
     def run(self, work: Awaitable[None]) -> None:
         async def report_errors() -> None:
@@ -78,7 +93,7 @@ def write(**fields: Any) -> None:
 
 def limits_of(fields: Command) -> list[turnstile.RateLimit]:
     return [
-        turnstile.RateLimit(limit["count"], limit["window"], dimension=limit["dimension"])
+        turnstile.RateLimit(**{LIMIT_FIELDS.get(name, name): it for name, it in limit.items()})
         for limit in fields["limits"]
     ]
 
@@ -101,12 +116,28 @@ async def request(call: Call, client: Any, command: Command) -> None:
     if command["do"] == "acquire":
         call.permit = await client.acquire(connection, **options)
         call.report("granted")
+        call.watch(call.permit.hold)
     elif command["do"] == "throttle":
-        await client.throttle(connection, function, **options)
+        try:
+            await client.throttle(connection, function, **options)
+        except turnstile.HoldLost:
+            call.report("lost")
+        except CallFailed:
+            pass
+        else:
+            if command.get("report_return"):
+                call.report("returned")
     else:
         mode = "open" if command.get("fail_open") else "closed"
         ran = await client.try_throttle(connection, lambda: True, on_unreachable=mode, **options)
         call.report("ran" if ran else "skipped")
+
+
+async def take_over(call: Call, client: Any, command: Command) -> None:
+    async with await client.take_over(command["permit"]) as hold:
+        call.report("held")
+        call.watch(hold)
+        await call.returned
 
 
 async def reconcile(call: Call, permit: turnstile.AsyncPermit, tokens: int) -> None:
@@ -118,7 +149,11 @@ def handle_call(call: Call, command: Command) -> None:
     match command["do"], call.permit:
         case "done", None:
             call.returned.set_result(None)
-        case "cancel" | "fail", permit if call.task and (permit is None or call.is_reconciling):
+        case "fail", None:
+            call.returned.set_exception(CallFailed())
+        case "hand_on", permit if permit is not None:
+            call.report("handed_on", permit=permit.hand_on())
+        case "cancel", permit if call.task and (permit is None or call.is_reconciling):
             call.task.cancel()
         case "reconcile", permit if permit is not None:
             call.is_reconciling = True
@@ -140,9 +175,10 @@ def handle(command: Command) -> None:
                 closings.append(asyncio.create_task(client.aio.close()))
         case "advance":
             clients[command["client"]].clock.advance(command["seconds"])
-        case "acquire" | "throttle" | "try":
+        case "acquire" | "throttle" | "try" | "take_over":
             call = calls[command["call"]] = Call(command["call"])
-            call.run(request(call, clients[command["client"]].aio, command))
+            work = take_over if command["do"] == "take_over" else request
+            call.run(work(call, clients[command["client"]].aio, command))
         case _:
             handle_call(calls[command["call"]], command)
 

@@ -15,12 +15,13 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
-use turnstile::client::{InvalidInput, OnUnreachable, ReconcileError};
+use turnstile::client::{OnUnreachable, ReconcileError};
 use turnstile::{
-    AcquireError, Connection, Dimension, Niceness, Permit, RateLimit, Request, Scope, Throttler,
+    AcquireError, Connection, Dimension, Hold, Niceness, Permit, RateLimit, Request, Scope,
+    Throttler, TimeZone,
 };
 
-const PARTS: [&str; 11] = [
+const PARTS: [&str; 13] = [
     "errors",
     "deadlines",
     "tries",
@@ -32,7 +33,11 @@ const PARTS: [&str; 11] = [
     "owners",
     "closing",
     "scopes",
+    "holds",
+    "calendar-quotas",
 ];
+
+type BadInput = Box<dyn std::error::Error + Send + Sync>;
 
 /// A client, and the tasks of its calls.
 struct Client {
@@ -44,6 +49,7 @@ struct Client {
 struct Call {
     command: Value,
     commands: mpsc::UnboundedReceiver<Value>,
+    has_reported_loss: bool,
 }
 
 #[tokio::main(flavor = "current_thread")]
@@ -68,10 +74,11 @@ async fn main() {
                 clients.insert(client, Client { throttler, tasks: Vec::new() });
             }
             "close" => clients.remove(&client).unwrap().tasks.iter().for_each(JoinHandle::abort),
-            "acquire" | "throttle" | "try" => {
+            "acquire" | "throttle" | "try" | "take_over" => {
                 let (sender, commands) = mpsc::unbounded_channel();
                 let Client { throttler, tasks } = clients.get_mut(&client).unwrap();
-                tasks.push(tokio::spawn(Call { command, commands }.run(throttler.clone())));
+                let begun = Call { command, commands, has_reported_loss: false };
+                tasks.push(tokio::spawn(begun.run(throttler.clone())));
                 calls.insert(call, sender);
             }
             // The call may have ended with an error.
@@ -86,9 +93,18 @@ async fn main() {
 impl Call {
     async fn run(mut self, throttler: Throttler) {
         let command = self.command.clone();
+        if command["do"] == "take_over" {
+            if let Err(error) = self.take_over(&throttler).await {
+                report(&command, "error", describe(&error));
+            }
+            return;
+        }
         let connection = match connection_of(&command) {
             Ok(connection) => connection,
-            Err(invalid) => return report(&command, "error", describe(&invalid.into())),
+            Err(invalid) => {
+                let fields = json!({ "reason": "BAD_INPUT", "message": invalid.to_string() });
+                return report(&command, "error", fields);
+            }
         };
         let ticket = command["ticket"].as_str().map(|ticket| ticket.parse().unwrap());
         let mut request = with_options(throttler.request(&connection), &command);
@@ -102,8 +118,10 @@ impl Call {
                 report(&command, if ran.is_some() { "ran" } else { "skipped" }, json!({}));
             }),
         };
-        if let Err(error) = outcome {
-            report(&command, "error", describe(&error));
+        match outcome {
+            Ok(()) => {}
+            Err(AcquireError::HoldLost) => report(&command, "lost", json!({})),
+            Err(error) => report(&command, "error", describe(&error)),
         }
     }
 
@@ -116,18 +134,41 @@ impl Call {
         };
         report(&self.command, "granted", json!({}));
         loop {
-            let command = self.commands.recv().await.unwrap();
+            let command = self.next_command(permit.hold()).await;
             match text(&command["do"]) {
                 "start" => {
                     permit.start();
                     continue;
                 }
                 "done" => permit.done(),
+                "hand_on" => {
+                    report(&self.command, "handed_on", json!({ "permit": permit.hand_on() }))
+                }
                 "reconcile" => self.reconcile(permit, number(&command["tokens"])).await?,
                 _ => permit.give_back(),
             }
             return Ok(());
         }
+    }
+
+    async fn take_over(&mut self, throttler: &Throttler) -> Result<(), AcquireError> {
+        let hold = throttler.take_over(text(&self.command["permit"])).await?;
+        report(&self.command, "held", json!({}));
+        // The only command for such a hold is `done`.
+        self.next_command(Some(&hold)).await;
+        hold.end().await.map(drop)
+    }
+
+    /// Meanwhile, it reports the loss of the hold.
+    async fn next_command(&mut self, hold: Option<&Hold>) -> Value {
+        if let Some(hold) = hold.filter(|_| !self.has_reported_loss) {
+            tokio::select! {
+                command = self.commands.recv() => return command.unwrap(),
+                () = hold.lost() => report(&self.command, "lost", json!({})),
+            }
+            self.has_reported_loss = true;
+        }
+        self.commands.recv().await.unwrap()
     }
 
     async fn reconcile(&mut self, permit: Permit, tokens: u32) -> Result<(), AcquireError> {
@@ -162,18 +203,21 @@ impl Call {
         if command["do"] == "done" {
             returns.send(()).unwrap();
             call.await?.unwrap();
+            if self.command.get("report_return").is_some() {
+                report(&self.command, "returned", json!({}));
+            }
         }
         Ok(())
     }
 }
 
-fn connection_of(command: &Value) -> Result<Connection, InvalidInput> {
-    let mut limits = limits_of(command);
+fn connection_of(command: &Value) -> Result<Connection, BadInput> {
+    let mut limits = limits_of(command)?.into_iter();
     let (platform, name) = (text(&command["platform"]), text(&command["connection"]));
     let first = Connection::new(platform, name, limits.next().unwrap())?;
     let mut connection = limits.try_fold(first, Connection::and_limit)?;
     for given in command["scopes"].as_array().into_iter().flatten() {
-        let scope = Scope::new(text(&given["name"]), limits_of(given))?;
+        let scope = Scope::new(text(&given["name"]), limits_of(given)?)?;
         let cost = given.get("cost").filter(|cost| !cost.is_null()).map(number);
         connection = connection.and_scope(cost.into_iter().try_fold(scope, Scope::with_cost)?)?;
     }
@@ -181,16 +225,28 @@ fn connection_of(command: &Value) -> Result<Connection, InvalidInput> {
         connection = connection.with_fairness_key(key)?;
     }
     let weight = command.get("fairness_weight").map(number);
-    weight.into_iter().try_fold(connection, Connection::with_fairness_weight)
+    Ok(weight.into_iter().try_fold(connection, Connection::with_fairness_weight)?)
 }
 
 /// The limits of a command, or of one of its scopes.
-fn limits_of(owner: &Value) -> impl Iterator<Item = RateLimit> {
-    owner["limits"].as_array().unwrap().iter().map(|limit| {
-        let counted = RateLimit::new(number(&limit["count"]), seconds(&limit["window"]).unwrap());
-        let is_tokens = limit["dimension"] == "tokens";
-        counted.unwrap().counting(if is_tokens { Dimension::Tokens } else { Dimension::Units })
-    })
+fn limits_of(owner: &Value) -> Result<Vec<RateLimit>, BadInput> {
+    owner["limits"].as_array().unwrap().iter().map(limit_of).collect()
+}
+
+fn limit_of(fields: &Value) -> Result<RateLimit, BadInput> {
+    let window = seconds(&fields["window"]);
+    let limit = match (window, fields["per"].as_str(), fields.get("max_concurrent")) {
+        (Some(window), None, None) => RateLimit::new(number(&fields["count"]), window)?,
+        (None, Some(period), None) => {
+            let zone = fields["time_zone"].as_str().map_or(Ok(TimeZone::UTC), TimeZone::named)?;
+            RateLimit::per(number(&fields["count"]), period.parse()?, zone)?
+        }
+        (None, None, Some(max)) => RateLimit::concurrent(number(max))?,
+        _ => return Err("no constructor mixes the kinds of limits".into()),
+    };
+    let limit = seconds(&fields["lease"]).into_iter().try_fold(limit, RateLimit::with_lease)?;
+    let is_tokens = fields["dimension"] == "tokens";
+    Ok(limit.counting(if is_tokens { Dimension::Tokens } else { Dimension::Units }))
 }
 
 fn with_options<'a>(request: Request<'a>, command: &Value) -> Request<'a> {
@@ -230,6 +286,7 @@ fn describe(error: &AcquireError) -> Value {
         AcquireError::RequestIdReused => "REQUEST_ID_REUSED",
         AcquireError::AlreadyGranted => "ALREADY_GRANTED",
         AcquireError::Superseded => "SUPERSEDED",
+        AcquireError::HoldLost => "NOT_HELD",
         AcquireError::Unavailable { .. } | AcquireError::Unreachable { .. } => "UNAVAILABLE",
         AcquireError::UpgradeNeeded { .. } => "UPGRADE_NEEDED",
         AcquireError::Refused { .. } => "REFUSED",

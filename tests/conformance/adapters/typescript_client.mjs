@@ -13,7 +13,7 @@ const { FakeTurnstile } = load(resolve(folder, "testing/index.js"));
 
 const PARTS = [
   ...["errors", "deadlines", "tries", "tickets", "request-ids", "start-reports"],
-  ...["tokens", "late-returns", "owners", "closing", "scopes"],
+  ...["tokens", "late-returns", "owners", "closing", "scopes", "holds", "calendar-quotas"],
 ];
 const REASONS = {
   NotNowError: "NOT_NOW",
@@ -30,6 +30,7 @@ const REASONS = {
   TypeError: "BAD_INPUT",
   RangeError: "BAD_INPUT",
 };
+const NAMED_REASONS = ["UPGRADE_NEEDED", "NOT_HELD"];
 const OPTIONS = {
   cost: "cost",
   tokens: "tokens",
@@ -41,7 +42,7 @@ const OPTIONS = {
   fairness_key: "fairnessKey",
   fairness_weight: "fairnessWeight",
 };
-/** What the function of a `throttle` throws on the command `fail`. */
+/** What the function of a `throttle` throws on the commands `fail` and `cancel`. */
 const FAILURE = new Error("the call has failed");
 
 const clients = new Map();
@@ -58,20 +59,30 @@ function report(call, result, fields = {}) {
 function reportErrors(call, work) {
   work.catch((error) => {
     if (error === FAILURE) return;
+    if (error instanceof library.HoldLostError) return report(call, "lost");
     const { name, message, retryAfterSeconds, ticket, scope } = error;
     const isNamed =
-      error instanceof library.InvalidRequestError || error.reason === "UPGRADE_NEEDED";
+      error instanceof library.InvalidRequestError || NAMED_REASONS.includes(error.reason);
     const reason = isNamed ? error.reason : REASONS[name];
     report(call, "error", { reason, message, retry_after: retryAfterSeconds, ticket, scope });
   });
 }
 
 function limitsOf({ limits }) {
-  return limits.map(({ count, window, dimension }) => ({
-    requestCount: count,
-    windowSeconds: window,
-    dimension,
+  return limits.map((limit) => ({
+    requestCount: limit.count,
+    windowSeconds: limit.window,
+    dimension: limit.dimension,
+    maxConcurrent: limit.max_concurrent,
+    leaseSeconds: limit.lease,
+    per: limit.per,
+    timeZone: limit.time_zone,
   }));
+}
+
+function reportLoss(call, hold) {
+  if (hold?.signal.aborted) report(call, "lost");
+  else hold?.signal.addEventListener("abort", () => report(call, "lost"));
 }
 
 async function request(call, client, command) {
@@ -90,13 +101,19 @@ async function request(call, client, command) {
   if (command.do === "acquire") {
     call.permit = await client.acquire(connection, options);
     report(call, "granted");
+    reportLoss(call, call.permit.hold);
     if (options.signal.aborted) await call.permit.giveBack();
   } else if (command.do === "throttle") {
-    const running = (returns, throws) => {
-      Object.assign(call, { returns, throws });
-      report(call, "granted");
-    };
-    await client.throttle(connection, () => new Promise(running), options);
+    const running = (_, lost) =>
+      new Promise((returns, throws) => {
+        Object.assign(call, { returns, throws });
+        for (const signal of [options.signal, lost]) {
+          signal?.addEventListener("abort", () => throws(FAILURE));
+        }
+        report(call, "granted");
+      });
+    await client.throttle(connection, running, options);
+    if (command.report_return) report(call, "returned");
   } else {
     const onUnreachable = command.fail_open ? "open" : "closed";
     const ran = await client.tryThrottle(connection, () => true, { ...options, onUnreachable });
@@ -112,10 +129,18 @@ async function reconcile(call, tokens) {
   report(call, "reconciled", { refunded: exact(refunded), overage: exact(overage) });
 }
 
+async function takeOver(call, client, { permit }) {
+  const hold = await client.takeOver(permit);
+  call.returns = () => void hold.end();
+  report(call, "held");
+  reportLoss(call, hold);
+}
+
 function begin(command) {
   const call = { name: command.call, abort: new globalThis.AbortController() };
   calls.set(call.name, call);
-  reportErrors(call, request(call, clients.get(command.client), command));
+  const work = command.do === "take_over" ? takeOver : request;
+  reportErrors(call, work(call, clients.get(command.client), command));
 }
 
 const COMMANDS = {
@@ -131,6 +156,8 @@ const COMMANDS = {
   acquire: begin,
   throttle: begin,
   try: begin,
+  take_over: begin,
+  hand_on: (_, call) => report(call, "handed_on", { permit: call.permit.handOn() }),
   cancel(command, call) {
     if (call.permit === undefined) call.abort.abort();
     else if (!call.isReconciling) COMMANDS.give_back(command, call);
