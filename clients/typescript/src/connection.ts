@@ -9,7 +9,7 @@ export type Algorithm =
 export interface RateLimit {
   /** Units or tokens per window, 1 to 4,294,967,295. For a bucket, its capacity. */
   requestCount: number;
-  /** Length of the window in seconds, 0.001 to 604,800 (7 days). */
+  /** Length of the window in seconds, 0.001 to 31,622,400 (366 days). */
   windowSeconds: number;
   /** Quantity that the limit counts. Default: `"units"`. */
   dimension?: Dimension | undefined;
@@ -32,10 +32,50 @@ export interface RateLimit {
   headroom?: Headroom | undefined;
 }
 
+/** A limit on the calls in flight. Each call takes one place, whatever its cost. */
+export interface ConcurrencyLimit {
+  /** Number of places, 1 to 4,294,967,295. */
+  maxConcurrent: number;
+  /**
+   * Time after which the place of a holder that no longer renews it is free, in seconds, 1 to
+   * 3,600. A call may take longer, because the client renews its lease. Default: 30.
+   */
+  leaseSeconds?: number | undefined;
+  /** Places that are kept for urgent requests. Default: none. */
+  headroom?: Omit<Headroom, "pace"> | undefined;
+  /** Not allowed together with `maxConcurrent`. */
+  requestCount?: undefined;
+  /** Not allowed together with `maxConcurrent`. */
+  windowSeconds?: undefined;
+}
+
+/** A period of the calendar. */
+export type Period = "hour" | "day" | "month";
+
+/** A quota: at most `requestCount` in each hour, day or month of the calendar. */
+export interface CalendarQuota extends Pick<
+  RateLimit,
+  "dimension" | "deliveryBoundSeconds" | "guardSeconds" | "headroom"
+> {
+  /** Units or tokens per period, 1 to 4,294,967,295. */
+  requestCount: number;
+  /** Period at whose end the count returns to zero. */
+  per: Period;
+  /** Name of the time zone, such as `"America/Los_Angeles"`. Default: `"UTC"`. */
+  timeZone?: string | undefined;
+  /** Not allowed together with `per`. */
+  windowSeconds?: undefined;
+  /** Not allowed together with `per`. */
+  algorithm?: undefined;
+}
+
+/** A limit of any kind. */
+export type AnyLimit = RateLimit | ConcurrencyLimit | CalendarQuota;
+
 /** Room that a limit keeps for urgent requests: those with a niceness of at most `upToNiceness`. */
 export interface Headroom {
   /**
-   * Units or tokens that must stay free after any other request; less than `requestCount`.
+   * Units, tokens or places that must stay free after any other request; less than the limit.
    * Default: 0.
    */
   reserve?: number | undefined;
@@ -43,7 +83,7 @@ export interface Headroom {
   upToNiceness?: number | undefined;
   /**
    * Whether other requests are spread evenly: no faster than `requestCount` per `windowSeconds`.
-   * Default: `false`.
+   * A calendar quota spreads what is left over the time that is left. Default: `false`.
    */
   pace?: boolean | undefined;
 }
@@ -53,12 +93,12 @@ export interface Scope {
   /** Name within the connection, such as `"site/acme"`; 1 to 256 bytes of UTF-8 without NUL. */
   name: string;
   /** The limit of the scope. Not allowed together with `rateLimits`. */
-  rateLimit?: RateLimit | undefined;
+  rateLimit?: AnyLimit | undefined;
   /**
    * The limits of the scope, at most 8. Without any, a call waits only for the pauses of the scope,
    * and for limits that an operator has set for it.
    */
-  rateLimits?: readonly RateLimit[] | undefined;
+  rateLimits?: readonly AnyLimit[] | undefined;
   /** Units that a call uses in this scope, at least 1. Default: the cost of the call. */
   cost?: number | undefined;
 }
@@ -114,22 +154,25 @@ interface ConnectionBase extends Scoping {
 }
 
 /** A connection with one limit. */
-export interface ConnectionWithLimit extends ConnectionBase {
+export interface ConnectionWithLimit<L extends AnyLimit = RateLimit> extends ConnectionBase {
   /** The limit of the connection. */
-  rateLimit: RateLimit;
+  rateLimit: L;
   /** Not allowed together with `rateLimit`. */
   rateLimits?: undefined;
 }
 
 /** A connection with several limits. Each slot needs room in all of them, and is charged to all. */
-export interface ConnectionWithLimits extends ConnectionBase {
+export interface ConnectionWithLimits<L extends AnyLimit = RateLimit> extends ConnectionBase {
   /** The limits of the connection, 1 to 8. */
-  rateLimits: readonly RateLimit[];
+  rateLimits: readonly L[];
   /** Not allowed together with `rateLimits`. */
   rateLimit?: undefined;
 }
 
 /** An account at a platform with its limits, and the priority of a request. */
+export type AnyConnection = ConnectionWithLimit<AnyLimit> | ConnectionWithLimits<AnyLimit>;
+
+/** A connection whose own limits all have `requestCount` and `windowSeconds`. */
 export type Connection = ConnectionWithLimit | ConnectionWithLimits;
 
 /** The options of a request that never waits. */

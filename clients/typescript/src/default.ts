@@ -1,5 +1,6 @@
 /** The plain functions. They share one client, which the first call creates. */
-import type { AcquireOptions, Connection, TryOptions } from "./connection.js";
+import type { AcquireOptions, AnyConnection, TryOptions } from "./connection.js";
+import type { Hold } from "./hold.js";
 import type { Permit } from "./permit.js";
 import { parseFunction } from "./request.js";
 import { parseAddresses } from "./session/node_list.js";
@@ -42,8 +43,8 @@ export function replaceInstalled(throttler: Throttler | undefined): Throttler | 
 
 /** Calls `Turnstile.throttle` of the shared client. */
 export async function throttle<T>(
-  connection: Connection,
-  fn: (permit: Permit) => T,
+  connection: AnyConnection,
+  fn: (permit: Permit, signal?: AbortSignal) => T,
   options?: AcquireOptions,
 ): Promise<Awaited<T>> {
   return await defaultTurnstile().throttle(connection, fn, options);
@@ -51,8 +52,8 @@ export async function throttle<T>(
 
 /** Calls `Turnstile.tryThrottle` of the shared client. */
 export async function tryThrottle<T>(
-  connection: Connection,
-  fn: (permit: Permit | null) => T,
+  connection: AnyConnection,
+  fn: (permit: Permit | null, signal?: AbortSignal) => T,
   options?: TryThrottleOptions,
 ): Promise<Awaited<T> | null> {
   return await defaultTurnstile().tryThrottle(connection, fn, options);
@@ -63,7 +64,7 @@ export async function tryThrottle<T>(
  * call of the wrapped function, so a module can wrap before its program sets `TURNSTILE_NODES`.
  */
 export function wrap<This, A extends unknown[], T>(
-  connection: Connection | ((...args: A) => Connection),
+  connection: AnyConnection | ((...args: A) => AnyConnection),
   fn: (this: This, ...args: A) => T,
   options?: AcquireOptions,
 ): (this: This, ...args: A) => Promise<Awaited<T>> {
@@ -74,16 +75,24 @@ export function wrap<This, A extends unknown[], T>(
 }
 
 /** Calls `Turnstile.acquire` of the shared client. */
-export async function acquire(connection: Connection, options?: AcquireOptions): Promise<Permit> {
+export async function acquire(
+  connection: AnyConnection,
+  options?: AcquireOptions,
+): Promise<Permit> {
   return await defaultTurnstile().acquire(connection, options);
 }
 
 /** Calls `Turnstile.tryAcquire` of the shared client. */
 export async function tryAcquire(
-  connection: Connection,
+  connection: AnyConnection,
   options?: TryOptions,
 ): Promise<Permit | null> {
   return await defaultTurnstile().tryAcquire(connection, options);
+}
+
+/** Calls `Turnstile.takeOver` of the shared client. */
+export async function takeOver(permit: string): Promise<Hold> {
+  return await defaultTurnstile().takeOver(permit);
 }
 
 /** Closes the shared client. The next call of a plain function creates a new one. */

@@ -13,27 +13,7 @@ export interface PermitAliases {
   release(): void;
 }
 
-const warnOfRelease = deprecate(() => undefined, "Permit.release is deprecated: use done");
-
-/** The base of this package's permits, which gives them their former method. */
-export abstract class OwnPermit implements PermitAliases {
-  abstract done(): void;
-
-  release(): void {
-    warnOfRelease();
-    this.done();
-  }
-}
-
-/**
- * Ends a used permit. A subclass of `Throttler` can supply permits of its own, and the interface
- * requires only `release` of them.
- */
-export function endPermit(permit: PermitAliases): void {
-  if (permit instanceof OwnPermit) permit.done();
-  // eslint-disable-next-line @typescript-eslint/no-deprecated -- see above
-  else permit.release();
-}
+export const warnOfRelease = deprecate(() => undefined, "Permit.release is deprecated: use done");
 
 export interface PermitOrderAliases {
   /** @deprecated Use `ownerGeneration`. */

@@ -127,7 +127,7 @@ export class SupersededError extends ThrottleError {}
 
 /**
  * The permit cannot be given back or reconciled: its window has passed, it has ended, or no limit
- * counts tokens.
+ * counts tokens. With the reason `NOT_HELD`, it has no hold to hand on or take over.
  */
 export class NotOpenError extends ThrottleError {}
 
@@ -136,6 +136,13 @@ export class NotOpenError extends ThrottleError {}
  */
 export class UnavailableError extends ThrottleError {}
 
+/** The hold of a call is lost, so another call may get its places. The call may have had effects. */
+export class HoldLostError extends ThrottleError {
+  constructor(why = "it was not renewed") {
+    super(`the hold is lost: ${why}`, { code: "ABORTED", reason: "HOLD_LOST" });
+  }
+}
+
 /** The client is closed. */
 export class ClosedError extends ThrottleError {
   constructor() {
@@ -143,9 +150,9 @@ export class ClosedError extends ThrottleError {
   }
 }
 
-/** Creates the error for a node that does not know scopes and fairness keys. */
-export function upgradeNeeded(): ThrottleError {
-  const message = "the node runs a release without scopes and fairness keys: upgrade all nodes";
+/** Creates the error for a node that does not know a feature. */
+export function upgradeNeeded(feature = "scopes and fairness keys"): ThrottleError {
+  const message = `the node runs a release without ${feature}: upgrade all nodes`;
   return throttleError(message, { code: "FAILED_PRECONDITION", reason: "UPGRADE_NEEDED" });
 }
 

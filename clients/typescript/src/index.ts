@@ -5,6 +5,10 @@ export { Allocation, AllocationClient, type AllocationClientOptions } from "./al
 export type {
   AcquireOptions,
   Algorithm,
+  AnyConnection,
+  AnyLimit,
+  CalendarQuota,
+  ConcurrencyLimit,
   Connection,
   ConnectionWithLimit,
   ConnectionWithLimits,
@@ -13,6 +17,7 @@ export type {
   JobScoping,
   OnUnreachable,
   PenalizeOptions,
+  Period,
   RateLimit,
   Scope,
   Scoping,
@@ -25,6 +30,7 @@ export {
   acquire,
   close,
   defaultTurnstile,
+  takeOver,
   throttle,
   tryAcquire,
   tryThrottle,
@@ -36,6 +42,7 @@ export {
   ClosedError,
   DeadlineExceededError,
   DeferredError,
+  HoldLostError,
   InvalidRequestError,
   LimitsDifferError,
   NotNowError,
@@ -47,6 +54,7 @@ export {
   type ThrottleErrorCode,
   type ThrottleErrorDetails,
 } from "./errors.js";
+export type { Hold } from "./hold.js";
 export type { Logger } from "./log.js";
 export type { Permit, PermitOrder, Reconciled, TokenCount } from "./permit.js";
 export { Throttler, type TryThrottleOptions } from "./throttler.js";

@@ -6,8 +6,9 @@
  */
 import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
 
-import type { AcquireOptions, Connection, TryOptions } from "./connection.js";
+import type { AcquireOptions, AnyConnection, TryOptions } from "./connection.js";
 import { BoundReachedError, InvalidRequestError, NotNowError, UnavailableError } from "./errors.js";
+import { OwnHold, type Hold } from "./hold.js";
 import type { Permit } from "./permit.js";
 import { parseRequest, type ConnectionKey, type ParsedRequest } from "./request.js";
 import type { ParsedJobScoping } from "./scoping.js";
@@ -19,6 +20,7 @@ const EARLY_SECONDS = 1;
 const BLIND_RETRY_SECONDS = 2;
 /** Bounds the search in a chain of causes, which may be a cycle. */
 const MAX_CAUSES = 8;
+const JOB_HAS_ENDED = "its job has ended without ending it or handing it on";
 
 /** One ticket for each connection. An integration stores this object as JSON between two runs. */
 export type Tickets = Readonly<Record<string, string>>;
@@ -59,11 +61,17 @@ export function currentJob(): Job | undefined {
   return job?.isRunning === true ? job : undefined;
 }
 
+/** Calls `fn` without a job. The sockets and timers that it creates would keep the job in memory. */
+export function outsideJob<R>(fn: () => R): R {
+  return storage.run(undefined, fn);
+}
+
 /** One run of a job. */
 export class Job {
   readonly #options: JobOptions;
   readonly #tickets: Map<string, string>;
   readonly #deferrals = new WeakMap<Error, Deferral>();
+  readonly #holds: OwnHold[] = [];
   #waiting = 0;
   #isRunning = false;
   #calls = 0;
@@ -103,7 +111,18 @@ export class Job {
       return await storage.run(this, fn);
     } finally {
       this.#isRunning = false;
+      for (const hold of this.#holds.splice(0)) hold.lose(JOB_HAS_ENDED);
     }
+  }
+
+  /**
+   * Adds a hold that the job's code must end or hand on. Otherwise it is lost when the job ends. Its
+   * places are not freed before its end or that of its lease, because its call may still run.
+   */
+  own(hold: Hold): void {
+    if (!(hold instanceof OwnHold)) return;
+    if (this.#isRunning) this.#holds.push(hold);
+    else hold.lose(JOB_HAS_ENDED);
   }
 
   /**
@@ -121,7 +140,7 @@ export class Job {
 
   /** Sends a waiting request of the job through `enter`, the method of a client. */
   async wait<T>(
-    connection: Connection,
+    connection: AnyConnection,
     options: AcquireOptions,
     start: Start<T>,
     enter: (request: ParsedRequest, start: Start<T>) => Promise<Awaited<T>>,
@@ -162,7 +181,7 @@ export class Job {
   }
 
   /** Returns the niceness of the call, or else of its connection, or else of the job. */
-  nicenessOf(connection: Connection, options: TryOptions): number | undefined {
+  nicenessOf(connection: AnyConnection, options: TryOptions): number | undefined {
     return options.niceness ?? connection.niceness ?? this.#options.niceness;
   }
 
@@ -174,7 +193,7 @@ export class Job {
     return storage.run(undefined, enter, AsyncResource.bind(start));
   }
 
-  #fill(connection: Connection, options: AcquireOptions, ticket: string | undefined) {
+  #fill(connection: AnyConnection, options: AcquireOptions, ticket: string | undefined) {
     const own: AcquireOptions & { deferAfterSeconds?: number | undefined } = options;
     const { signal, deferAfterSeconds } = this.#options;
     const mayDefer = own.maxWaitSeconds === undefined && own.deferAfterSeconds === undefined;

@@ -1,6 +1,7 @@
 /// <reference types="node" preserve="true" />
 import type { Usage } from "./connection.js";
 import type { PermitAliases, PermitOrderAliases, ReconciledAliases } from "./deprecated.js";
+import type { Hold } from "./hold.js";
 
 /**
  * The position of a permit in the order of its connection. The numbers share one counter, so they
@@ -40,7 +41,8 @@ export interface Reconciled extends ReconciledAliases {
 
 /**
  * The right to make one call now. It ends by `done`, `giveBack` or `reconcile`, or at the end of
- * an `await using` block. A permit that is never ended only costs its slot.
+ * an `await using` block. A permit that is never ended costs its slot. If it has a hold, it also
+ * keeps its places while the process runs.
  */
 export interface Permit extends AsyncDisposable, PermitAliases {
   /** Id of the request: the caller's own, or a random UUID. */
@@ -51,6 +53,11 @@ export interface Permit extends AsyncDisposable, PermitAliases {
   readonly order: PermitOrder;
   /** Time left to start the call, in seconds. `Infinity` if no limit has a delivery bound. */
   readonly startWithinSeconds: number;
+  /**
+   * The places of the call, if a limit on concurrent calls applies to it. An operator may have set
+   * that limit. The hold ends with the permit.
+   */
+  readonly hold?: Hold | undefined;
   /**
    * Reports that the call starts now. The slot counts against the limit from this moment; without
    * the report it counts from the latest possible start. `throttle` does this by itself. A second
@@ -68,10 +75,18 @@ export interface Permit extends AsyncDisposable, PermitAliases {
   // eslint-disable-next-line @typescript-eslint/no-explicit-any -- see above
   done?: any;
   /**
+   * Ends the permit but not its hold, for work that outlives the call. Returns the text for
+   * `takeOver`, or `undefined` if the permit has no hold. It throws as `Hold.handOn` does.
+   *
+   * It is `() => string | undefined`, and is declared as `done` is, for the same reason.
+   */
+  // eslint-disable-next-line @typescript-eslint/no-explicit-any -- see above
+  handOn?: any;
+  /**
    * Returns the slot of a call that was not made and will not be made. The next request can use it.
    * Does nothing if the slot's window has passed.
    *
-   * @throws NotOpenError if `done` or `reconcile` has ended the permit.
+   * @throws NotOpenError if `done`, `handOn` or `reconcile` has ended the permit.
    * @throws UnavailableError if no node answered in time. The slot then stays used, unless another
    * `giveBack` succeeds.
    */
@@ -82,7 +97,7 @@ export interface Permit extends AsyncDisposable, PermitAliases {
    * also allowed after `done`.
    *
    * @throws NotOpenError if there is no estimate to correct: its window has passed, the permit was
-   * given back, or no limit counts tokens.
+   * given back or handed on, or no limit counts tokens.
    * @throws UnavailableError if no node answered in time.
    */
   reconcile(usage: Usage): Promise<Reconciled>;

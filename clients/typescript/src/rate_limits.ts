@@ -1,10 +1,21 @@
 /** Parses the limits of connections and scopes. */
-import type { Algorithm, Dimension, Headroom, RateLimit } from "./connection.js";
-import { duration, integer, object, oneOf, optional, refuseUnknown, show } from "./values.js";
+import type {
+  Algorithm,
+  CalendarQuota,
+  ConcurrencyLimit,
+  Dimension,
+  Headroom,
+  Period,
+  RateLimit,
+} from "./connection.js";
+import { nanosOf } from "./duration.js";
+import { duration, integer, name, object, oneOf, optional, refuseUnknown, show } from "./values.js";
 
 const MAX_LIMITS = 8;
 const MAX_MARGIN_SECONDS = 60;
-const MAX_WINDOW_SECONDS = 7 * 24 * 3600;
+const MAX_WINDOW_SECONDS = 366 * 24 * 3600;
+const DEFAULT_LEASE_SECONDS = 30;
+const MAX_LEASE_SECONDS = 3600;
 const MILLISECOND = 1_000_000n;
 
 const DIMENSIONS: readonly Dimension[] = ["units", "tokens", "input_tokens", "output_tokens"];
@@ -16,7 +27,14 @@ const ALGORITHMS: readonly Algorithm[] = [
   "gcra_continuous",
 ];
 
-const LIMIT_FIELDS: readonly (keyof RateLimit)[] = [
+const PERIODS: readonly Period[] = ["hour", "day", "month"];
+const PERIOD_SECONDS: Readonly<Record<Period, number>> = {
+  hour: 3600,
+  day: 24 * 3600,
+  month: 31 * 24 * 3600,
+};
+
+const WINDOW_FIELDS: readonly (keyof RateLimit)[] = [
   "requestCount",
   "windowSeconds",
   "dimension",
@@ -25,17 +43,45 @@ const LIMIT_FIELDS: readonly (keyof RateLimit)[] = [
   "guardSeconds",
   "headroom",
 ];
+const CALENDAR_FIELDS: readonly (keyof CalendarQuota)[] = [
+  "requestCount",
+  "per",
+  "timeZone",
+  "dimension",
+  "deliveryBoundSeconds",
+  "guardSeconds",
+  "headroom",
+];
+const CONCURRENCY_FIELDS: readonly (keyof ConcurrencyLimit)[] = [
+  "maxConcurrent",
+  "leaseSeconds",
+  "headroom",
+];
+const LIMIT_FIELDS = [...new Set([...WINDOW_FIELDS, ...CALENDAR_FIELDS, ...CONCURRENCY_FIELDS])];
 const HEADROOM_FIELDS: readonly (keyof Headroom)[] = ["reserve", "upToNiceness", "pace"];
+
+type Fields = Record<string, unknown>;
 
 /** A valid limit. */
 export interface ParsedLimit {
   readonly count: number;
+  /** The window, the usual length of the calendar period, or the lease. */
   readonly windowNanos: bigint;
   readonly dimension: Dimension;
   readonly algorithm: Algorithm;
   readonly deliveryBoundNanos: bigint | undefined;
   readonly guardNanos: bigint | undefined;
   readonly headroom: ParsedHeadroom | undefined;
+  /** Set for a calendar quota. */
+  readonly calendar?: ParsedCalendar;
+  /** Set for a limit on concurrent calls. It has the lease if the caller has stated one. */
+  readonly concurrency?: { readonly leaseNanos: bigint | undefined };
+}
+
+/** The period of a calendar quota. Only a node knows whether the zone exists. */
+export interface ParsedCalendar {
+  readonly per: Period;
+  readonly timeZone: string | undefined;
 }
 
 /** Valid headroom: its reserve is less than the count of its limit. */
@@ -57,7 +103,7 @@ export function deliveryBoundOf(limit: ParsedLimit): bigint {
 }
 
 /** Parses `rateLimit` or `rateLimits` of a connection, or of the scope whose field is `scope`. */
-export function parseLimits(fields: Record<string, unknown>, scope?: string): ParsedLimit[] {
+export function parseLimits(fields: Fields, scope?: string): ParsedLimit[] {
   const { rateLimit: one, rateLimits: several } = fields;
   const path = scope === undefined ? "" : `${scope}.`;
   const min = scope === undefined ? 1 : 0;
@@ -82,33 +128,95 @@ export function parseLimits(fields: Record<string, unknown>, scope?: string): Pa
 function limit(field: string, value: unknown): ParsedLimit {
   const fields = object(field, value);
   refuseUnknown(field, fields, LIMIT_FIELDS);
+  if (fields["maxConcurrent"] !== undefined) return concurrencyLimit(field, fields);
+  if (fields["per"] !== undefined) return calendarQuota(field, fields);
+  refuseWithout(field, fields, "leaseSeconds", "maxConcurrent");
+  refuseWithout(field, fields, "timeZone", "per");
+  const count = integer(`${field}.requestCount`, fields["requestCount"], 1);
+  const window = duration(
+    `${field}.windowSeconds`,
+    fields["windowSeconds"],
+    0.001,
+    MAX_WINDOW_SECONDS,
+  );
+  return counting(field, fields, count, window);
+}
+
+function concurrencyLimit(field: string, fields: Fields): ParsedLimit {
+  refuseBeside(field, fields, "maxConcurrent", CONCURRENCY_FIELDS);
+  const count = integer(`${field}.maxConcurrent`, fields["maxConcurrent"], 1);
+  const leaseNanos = optional(fields["leaseSeconds"], (value) =>
+    duration(`${field}.leaseSeconds`, value, 1, MAX_LEASE_SECONDS),
+  );
+  const parsed = counting(field, fields, count, leaseNanos ?? nanosOf(DEFAULT_LEASE_SECONDS));
+  if (parsed.headroom?.pace === true) {
+    throw new TypeError(
+      `${field}.headroom.pace is not allowed with maxConcurrent: places have no rate to spread`,
+    );
+  }
+  return { ...parsed, concurrency: { leaseNanos } };
+}
+
+function calendarQuota(field: string, fields: Fields): ParsedLimit {
+  refuseBeside(field, fields, "per", CALENDAR_FIELDS);
+  const count = integer(`${field}.requestCount`, fields["requestCount"], 1);
+  const per = oneOf(`${field}.per`, fields["per"], PERIODS);
+  const timeZone = optional(fields["timeZone"], (value) => name(`${field}.timeZone`, value));
+  const parsed = counting(field, fields, count, nanosOf(PERIOD_SECONDS[per]));
+  return { ...parsed, calendar: { per, timeZone } };
+}
+
+/** Parses the fields that have a default in each kind of limit. */
+function counting(field: string, fields: Fields, count: number, windowNanos: bigint): ParsedLimit {
   const path = (part: keyof RateLimit) => `${field}.${part}`;
   const margin = (part: "deliveryBoundSeconds" | "guardSeconds") =>
     optional(fields[part], (value) => duration(path(part), value, 0, MAX_MARGIN_SECONDS));
-  const count = integer(path("requestCount"), fields["requestCount"], 1);
+  const countField = fields["maxConcurrent"] === undefined ? "requestCount" : "maxConcurrent";
   return {
     count,
-    windowNanos: duration(
-      path("windowSeconds"),
-      fields["windowSeconds"],
-      0.001,
-      MAX_WINDOW_SECONDS,
-    ),
+    windowNanos,
     dimension: oneOf(path("dimension"), fields["dimension"] ?? "units", DIMENSIONS),
     algorithm: oneOf(path("algorithm"), fields["algorithm"] ?? "sliding_window", ALGORITHMS),
     deliveryBoundNanos: margin("deliveryBoundSeconds"),
     guardNanos: margin("guardSeconds"),
-    headroom: optional(fields["headroom"], (value) => headroom(path("headroom"), value, count)),
+    headroom: optional(fields["headroom"], (value) =>
+      headroom(path("headroom"), value, countField, count),
+    ),
   };
 }
 
-function headroom(field: string, value: unknown, count: number): ParsedHeadroom {
+/** Refuses the fields of the other kinds of limit. `kind` is the field that selects this kind. */
+function refuseBeside(
+  field: string,
+  fields: Fields,
+  kind: string,
+  allowed: readonly string[],
+): void {
+  const other = LIMIT_FIELDS.find((it) => fields[it] !== undefined && !allowed.includes(it));
+  if (other === undefined) return;
+  throw new TypeError(
+    `${field}.${other} is not allowed with ${kind}: such a limit has only ${allowed.join(", ")}. ` +
+      "To combine limits, list them in rateLimits",
+  );
+}
+
+function refuseWithout(field: string, fields: Fields, part: string, needed: string): void {
+  if (fields[part] === undefined) return;
+  throw new TypeError(`${field}.${part} is set, but ${needed} is not: it needs ${needed}`);
+}
+
+function headroom(
+  field: string,
+  value: unknown,
+  countField: string,
+  count: number,
+): ParsedHeadroom {
   const fields = object(field, value);
   refuseUnknown(field, fields, HEADROOM_FIELDS);
   const reserve = integer(`${field}.reserve`, fields["reserve"] ?? 0, 0);
   if (reserve >= count) {
     throw new RangeError(
-      `${field}.reserve is ${reserve}: it must be less than requestCount, which is ${count}`,
+      `${field}.reserve is ${reserve}: it must be less than ${countField}, which is ${count}`,
     );
   }
   const upToNiceness = integer(`${field}.upToNiceness`, fields["upToNiceness"] ?? 0, 0);

@@ -4,7 +4,13 @@
  */
 import { randomUUID } from "node:crypto";
 
-import type { AcquireOptions, Connection, OnUnreachable, TryOptions, Usage } from "./connection.js";
+import type {
+  AcquireOptions,
+  AnyConnection,
+  OnUnreachable,
+  TryOptions,
+  Usage,
+} from "./connection.js";
 import { InvalidRequestError } from "./errors.js";
 import { warnOfNearMisses } from "./near_misses.js";
 import { parseLimits, type ParsedLimit } from "./rate_limits.js";
@@ -75,7 +81,7 @@ export interface ParsedRequest {
 
 /** Parses the arguments of a request that waits in the queue. */
 export function parseRequest(
-  connection: Connection,
+  connection: AnyConnection,
   options: AcquireOptions = {},
   job?: ParsedJobScoping,
 ): ParsedRequest {
@@ -84,7 +90,7 @@ export function parseRequest(
 
 /** Parses the arguments of a request that never waits. */
 export function parseTry(
-  connection: Connection,
+  connection: AnyConnection,
   options: TryOptions = {},
   job?: ParsedJobScoping,
 ): ParsedRequest {
@@ -143,7 +149,7 @@ export function parseDeferAfter(value: unknown): bigint {
 
 /** Parses the arguments of `tryThrottle`. */
 export function parseTryThrottle(
-  connection: Connection,
+  connection: AnyConnection,
   options: unknown,
   job?: ParsedJobScoping,
 ): { request: ParsedRequest; onUnreachable: OnUnreachable } {
@@ -182,7 +188,7 @@ export interface ConnectionKey {
 
 /** Parses the arguments of `penalize`. */
 export function parsePenalty(
-  connection: Connection,
+  connection: AnyConnection,
   seconds: number,
   options: unknown = {},
   job?: ParsedJobScoping,

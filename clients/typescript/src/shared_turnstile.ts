@@ -1,6 +1,7 @@
 /* eslint "@typescript-eslint/dot-notation": ["error", { allowProtectedClassPropertyAccess: true }]
    -- Only an index reaches the protected methods of another client. */
 import { ClosedError } from "./errors.js";
+import type { Hold } from "./hold.js";
 import type { Permit } from "./permit.js";
 import type { ConnectionKey, ParsedRequest } from "./request.js";
 import { embeddedNode, followers, type Follower } from "./started/embedded_nodes.js";
@@ -52,6 +53,10 @@ export class SharedTurnstile extends Turnstile {
 
   protected override async pause(key: ConnectionKey, seconds: number): Promise<void> {
     await this.#target()["pause"](key, seconds);
+  }
+
+  protected override async adoptHold(token: Uint8Array): Promise<Hold> {
+    return await this.#target()["adoptHold"](token);
   }
 
   protected override async enter<T>(

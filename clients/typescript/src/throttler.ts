@@ -1,12 +1,15 @@
+import { onAbort } from "./abort.js";
 import type {
   AcquireOptions,
-  Connection,
+  AnyConnection,
   OnUnreachable,
   PenalizeOptions,
   TryOptions,
 } from "./connection.js";
-import { endPermit } from "./deprecated.js";
-import { currentJob } from "./job.js";
+import { throttleError } from "./errors.js";
+import { parsePermitText, type Hold } from "./hold.js";
+import { currentJob, outsideJob } from "./job.js";
+import { endPermit } from "./own_permit.js";
 import type { Permit } from "./permit.js";
 import {
   parseFunction,
@@ -49,14 +52,37 @@ export abstract class Throttler implements AsyncDisposable {
   ): Promise<{ started: Awaited<T> } | { noSlot: NoSlot }>;
 
   /**
-   * Ends waiting calls with `ClosedError`. Permits stay valid. Resolves when the nodes have
-   * received everything that was sent before, such as returned slots, or after a second. The
-   * process can exit then.
+   * Ends waiting calls with `ClosedError`. Permits stay valid, and their holds are renewed until
+   * they end. Resolves when the nodes have received everything that was sent before, such as
+   * returned slots, or after a second; for the ends of holds, after 2 s. The process can exit then.
    */
   abstract close(): Promise<void>;
 
   /** Pauses a connection, or the scope in `key`, for all processes. */
   protected abstract pause(key: ConnectionKey, seconds: number): Promise<void>;
+
+  /** Renews the hold of a permit, and keeps renewing it. */
+  // eslint-disable-next-line @typescript-eslint/no-unused-vars -- only subclasses have holds
+  protected adoptHold(_token: Uint8Array): Promise<Hold> {
+    const details = { code: "UNIMPLEMENTED", reason: "UNIMPLEMENTED" } as const;
+    return Promise.reject(throttleError("this client cannot take holds over", details));
+  }
+
+  /**
+   * Takes over a hold by the text that `handOn` has returned, in any process. The client renews it
+   * immediately, and from then on until it ends.
+   *
+   * @throws TypeError or RangeError if the text is malformed.
+   * @throws NotOpenError if the hold has ended, or its lease has run out. The reason is `NOT_HELD`.
+   * @throws UnavailableError if no node answered in time.
+   */
+  async takeOver(permit: string): Promise<Hold> {
+    const token = parsePermitText(permit);
+    const job = currentJob();
+    const hold = await outsideJob(() => this.adoptHold(token));
+    job?.own(hold);
+    return hold;
+  }
 
   /**
    * Makes all processes wait with further calls, because the platform has refused one with 429 and
@@ -67,7 +93,7 @@ export abstract class Throttler implements AsyncDisposable {
    * @throws UnavailableError if no node answers.
    */
   async penalize(
-    connection: Connection,
+    connection: AnyConnection,
     seconds: number,
     options: PenalizeOptions = {},
   ): Promise<void> {
@@ -80,12 +106,16 @@ export abstract class Throttler implements AsyncDisposable {
    * slot, because the call may have reached the platform. `fn` gets the permit. It can `reconcile`
    * tokens, or `giveBack` a slot that it does not use.
    *
+   * Under a limit on concurrent calls, the call keeps its places until `fn` has returned or thrown.
+   * `fn` then also gets the `signal` of the permit's hold, and must stop when that is aborted.
+   *
    * @throws TypeError or RangeError if an argument is wrong. The message names it.
    * @throws ThrottleError if the request gets no slot. `fn` does not run then.
+   * @throws HoldLostError as soon as the hold is lost, even if `fn` still runs.
    */
   async throttle<T>(
-    connection: Connection,
-    fn: (permit: Permit) => T,
+    connection: AnyConnection,
+    fn: (permit: Permit, signal?: AbortSignal) => T,
     options: AcquireOptions = {},
   ): Promise<Awaited<T>> {
     parseFunction(fn);
@@ -99,8 +129,8 @@ export abstract class Throttler implements AsyncDisposable {
    * @throws TypeError, RangeError or ThrottleError as `throttle` does.
    */
   async tryThrottle<T>(
-    connection: Connection,
-    fn: (permit: Permit | null) => T,
+    connection: AnyConnection,
+    fn: (permit: Permit | null, signal?: AbortSignal) => T,
     options: TryThrottleOptions = {},
   ): Promise<Awaited<T> | null> {
     parseFunction(fn);
@@ -119,12 +149,12 @@ export abstract class Throttler implements AsyncDisposable {
    * @throws TypeError if `fn` is not a function. Calls reject as `throttle` does.
    */
   wrap<This, A extends unknown[], T>(
-    connection: Connection | ((...args: A) => Connection),
+    connection: AnyConnection | ((...args: A) => AnyConnection),
     fn: (this: This, ...args: A) => T,
     options: AcquireOptions = {},
   ): (this: This, ...args: A) => Promise<Awaited<T>> {
     parseFunction(fn);
-    const throttle = async (one: Connection, call: () => T) =>
+    const throttle = async (one: AnyConnection, call: () => T) =>
       await this.throttle(one, call, options);
     return async function (this: This, ...args: A): Promise<Awaited<T>> {
       const one = typeof connection === "function" ? connection(...args) : connection;
@@ -139,8 +169,8 @@ export abstract class Throttler implements AsyncDisposable {
    *
    * @throws TypeError, RangeError or ThrottleError as `throttle` does.
    */
-  async acquire(connection: Connection, options: AcquireOptions = {}): Promise<Permit> {
-    return await this.enterInJob(connection, options, (permit) => permit);
+  async acquire(connection: AnyConnection, options: AcquireOptions = {}): Promise<Permit> {
+    return await this.enterInJob(connection, options, ownedByJob);
   }
 
   /**
@@ -149,9 +179,9 @@ export abstract class Throttler implements AsyncDisposable {
    *
    * @throws TypeError, RangeError or ThrottleError as `throttle` does.
    */
-  async tryAcquire(connection: Connection, options: TryOptions = {}): Promise<Permit | null> {
+  async tryAcquire(connection: AnyConnection, options: TryOptions = {}): Promise<Permit | null> {
     const request = parseTry(connection, options, currentJob()?.scoping);
-    const tried = await this.tryEnterInJob(request, connection, options, (permit) => permit);
+    const tried = await this.tryEnterInJob(request, connection, options, ownedByJob);
     return "noSlot" in tried ? null : tried.started;
   }
 
@@ -161,7 +191,7 @@ export abstract class Throttler implements AsyncDisposable {
   }
 
   private enterInJob<T>(
-    connection: Connection,
+    connection: AnyConnection,
     options: AcquireOptions,
     start: (permit: Permit) => T,
   ): Promise<Awaited<T>> {
@@ -172,7 +202,7 @@ export abstract class Throttler implements AsyncDisposable {
 
   private tryEnterInJob<T>(
     request: ParsedRequest,
-    connection: Connection,
+    connection: AnyConnection,
     options: TryOptions,
     start: (permit: Permit) => T,
   ): Promise<{ started: Awaited<T> } | { noSlot: NoSlot }> {
@@ -183,8 +213,32 @@ export abstract class Throttler implements AsyncDisposable {
   }
 }
 
-/** Makes the call of a permit. A permit of a node also learns how long the call takes. */
-async function run<T>(permit: Permit, fn: (permit: Permit) => T): Promise<Awaited<T>> {
+/** The caller ends this permit itself. If it is a job, the job must not leave a hold behind. */
+function ownedByJob(permit: Permit): Permit {
+  if (permit.hold !== undefined) currentJob()?.own(permit.hold);
+  return permit;
+}
+
+/** Makes the call of a permit, and rejects as soon as its hold is lost. */
+function run<T>(
+  permit: Permit,
+  fn: (permit: Permit, signal?: AbortSignal) => T,
+): Promise<Awaited<T>> {
+  const signal = permit.hold?.signal;
+  if (signal === undefined) return call(permit, fn);
+  return new Promise((resolve, reject) => {
+    const removeCallback = onAbort(signal, () => {
+      reject(signal.reason as Error);
+    });
+    // A function that ignores the signal keeps its places for as long as the nodes allow.
+    call(permit, () => fn(permit, signal))
+      .finally(removeCallback)
+      .then(resolve, reject);
+  });
+}
+
+/** Calls `fn` and ends its permit. A permit of a node also learns how long the call takes. */
+async function call<T>(permit: Permit, fn: (permit: Permit) => T): Promise<Awaited<T>> {
   const timed = permit instanceof SessionPermit ? permit : undefined;
   let outcome: SessionPermit["outcome"] = "failed";
   try {

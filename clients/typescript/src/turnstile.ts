@@ -4,6 +4,7 @@ import { onAbort } from "./abort.js";
 import { Identity, type Credentials } from "./credentials.js";
 import { secondsOf } from "./duration.js";
 import { DeferredError, throttleError, UnavailableError, type ThrottleError } from "./errors.js";
+import type { Hold } from "./hold.js";
 import { ClientLog, type Logger } from "./log.js";
 import type { Permit } from "./permit.js";
 import { pauseConnection } from "./pause.js";
@@ -146,6 +147,10 @@ export class Turnstile extends Throttler {
 
   protected override async pause(key: ConnectionKey, seconds: number): Promise<void> {
     await pauseConnection(this.#addresses, this.#identity, key, seconds);
+  }
+
+  protected override async adoptHold(token: Uint8Array): Promise<Hold> {
+    return await this.#sessions.takeOver(token);
   }
 
   protected override async enter<T>(

@@ -1,7 +1,9 @@
 /** The adaptor for axios. */
 import { AsyncResource } from "node:async_hooks";
+import { finished, Readable } from "node:stream";
 
-import type { Connection } from "../connection.js";
+import { onAbort } from "../abort.js";
+import type { AnyConnection } from "../connection.js";
 import { DeadlineExceededError } from "../errors.js";
 import { MAX_WAIT_SECONDS, parseFunction, parseOptions } from "../request.js";
 import type { Throttler } from "../throttler.js";
@@ -15,7 +17,7 @@ import {
   type AdaptorOptions,
   type ConnectionOf,
 } from "./limit.js";
-import { forwardAbort } from "./signal.js";
+import { either, forwardAbort } from "./signal.js";
 
 /** Tells the client that a call has failed, so that its slot counts for longer. */
 const UNANSWERED = new Error("the request got no response");
@@ -83,14 +85,16 @@ export function throttledAdapter<C extends { signal?: unknown }, R extends Axios
 class AxiosCall {
   readonly #settings: Settings;
   readonly #config: Config;
-  readonly #first: Connection | null;
+  readonly #first: AnyConnection | null;
   readonly #beganAt = performance.now();
   readonly #waits = new AbortController();
   #attempt: Attempt;
   /** Reports that the request on the wire has ended, and whether it was answered. */
   #endAttempt: ((isAnswered: boolean) => void) | undefined;
-  /** Why a redirect got no slot. axios reports that as an error of the network. */
+  /** A redirect got no slot, or a hold was lost. axios reports other errors for these. */
   #failure: { readonly error: unknown } | undefined;
+  /** Set if the inner adapter has a signal of ours. It detaches that from the caller's. */
+  #detachSignal: (() => void) | undefined;
 
   constructor(settings: Settings, config: Config) {
     this.#settings = settings;
@@ -113,8 +117,8 @@ class AxiosCall {
     let response: AxiosAnswer | undefined;
     try {
       response = await new Promise<AxiosAnswer>((resolve, reject) => {
-        this.#inTurn(method, url, () => {
-          resolve(this.#settings.adapter(this.#configOfRest(beforeRedirect)));
+        this.#inTurn(method, url, (lost) => {
+          resolve(this.#settings.adapter(this.#configOfRest(beforeRedirect, lost)));
         }).catch(reject);
       });
       return response;
@@ -129,20 +133,36 @@ class AxiosCall {
       this.#waits.abort();
       this.#endAttempt?.(response !== undefined);
       this.#restoreConfig(response);
-      if (response !== undefined) await readResponse(response, this.#attempt);
+      await this.#read(response);
+    }
+  }
+
+  /** Shows the response to the last attempt, which keeps its hold until a stream has ended. */
+  async #read(response: (AxiosAnswer & { data?: unknown }) | undefined): Promise<void> {
+    const detach = this.#detachSignal;
+    // The stream may be that of a redirect without a hold, and the caller can still abort it.
+    if (detach && response?.data instanceof Readable) finished(response.data, detach);
+    else if (detach) this.#attempt.afterHold(detach);
+    try {
+      if (response === undefined) this.#attempt.end();
+      else await readResponse(response, this.#attempt);
+    } catch (error) {
+      this.#attempt.end();
+      throw error;
     }
   }
 
   /** Calls `send` when the current attempt has its slot. Rejects only if nothing was sent. */
-  async #inTurn(method: string, url: string, send: () => void): Promise<void> {
+  async #inTurn(method: string, url: string, send: (lost?: AbortSignal) => void): Promise<void> {
     const left = this.#millisecondsLeft();
     const timeoutSeconds = left === undefined ? undefined : Math.min(left / 1e3, MAX_WAIT_SECONDS);
     const { signal } = this.#waits;
     const outgoing = { method, url, body: () => this.#config.data, signal, timeoutSeconds };
     try {
-      await this.#attempt.send(outgoing, async () => {
+      await this.#attempt.send(outgoing, async (lost) => {
         const ended = new Promise<boolean>((resolve) => (this.#endAttempt = resolve));
-        send();
+        if (lost) onAbort(lost, () => (this.#failure ??= { error: lost.reason }));
+        send(lost);
         if (!(await ended)) throw UNANSWERED;
       });
     } catch (error) {
@@ -170,11 +190,16 @@ class AxiosCall {
   }
 
   /** The configuration with which the inner adapter does the rest. */
-  #configOfRest(beforeRedirect: NonNullable<Config["beforeRedirect"]>): Config {
+  #configOfRest(
+    beforeRedirect: NonNullable<Config["beforeRedirect"]>,
+    lost: AbortSignal | undefined,
+  ): Config {
     const timeout = this.#millisecondsLeft();
     const copy = Object.create(Object.getPrototypeOf(this.#config) as object | null) as Config;
     const rest = timeout && { timeout, timeoutErrorMessage: this.#timeoutMessage() };
-    return Object.assign(copy, this.#config, { beforeRedirect }, rest);
+    const [signal, detach] = lost === undefined ? [] : either(this.#config.signal, lost);
+    this.#detachSignal = detach;
+    return Object.assign(copy, this.#config, { beforeRedirect }, rest, signal && { signal });
   }
 
   /** Interceptors repeat a request with the configuration in its response or error. */

@@ -8,6 +8,8 @@ export interface Source {
   /** Returns the next chunk, or `undefined` at the end. */
   read(): Promise<Uint8Array | undefined>;
   cancel(reason: unknown): Promise<void>;
+  /** Reports a failure of the stream, such as an abort, also while nothing is being read. */
+  readonly onError?: (listener: (error: unknown) => void) => void;
 }
 
 /** Returns the beginning of a body, and a source that still has all of it with its errors. */
@@ -28,7 +30,7 @@ export async function readAhead(source: Source): Promise<[Uint8Array, Source]> {
   }
   clearTimeout(timer);
   const read = async () => await (reads.shift() ?? source.read());
-  return [Buffer.concat(chunks), { read, cancel: (reason) => source.cancel(reason) }];
+  return [Buffer.concat(chunks), { ...source, read }];
 }
 
 /** Returns a source that shows each chunk to `onChunk`, and calls `onEnd` however it ends. */
@@ -59,6 +61,7 @@ export function fromWebStream(stream: ReadableStream<Uint8Array>): Source {
   return {
     read: async () => (await reader.read()).value,
     cancel: (reason) => reader.cancel(reason),
+    onError: (listener) => void reader.closed.catch(listener),
   };
 }
 
@@ -81,6 +84,7 @@ export function fromNodeStream(stream: Readable): Source {
       stream.destroy();
       return Promise.resolve();
     },
+    onError: (listener) => stream.on("error", listener),
   };
 }
 

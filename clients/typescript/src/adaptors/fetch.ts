@@ -11,9 +11,11 @@ import {
   type AdaptorOptions,
   type ConnectionOf,
 } from "./limit.js";
-import { forwardAbort } from "./signal.js";
+import { either, forwardAbort } from "./signal.js";
 
 type Fetch = typeof globalThis.fetch;
+
+const MAX_STATUS = 599;
 
 /** The options of `throttledFetch`. */
 export interface FetchOptions extends AdaptorOptions {
@@ -50,14 +52,30 @@ export function throttledFetch(
         const attempt = new Attempt(limit, one);
         const { method, url } = request;
         const outgoing = { method, url, body: () => request.body(), signal: waits.signal };
-        const response = await attempt.send(outgoing, () => request.send(send));
-        if (!request.follows(response)) return await read(response, attempt, request.redirects > 0);
+        const response = await attempt.send(outgoing, sender(request, attempt, send));
+        try {
+          if (!request.follows(response))
+            return await read(response, attempt, request.redirects > 0);
+        } catch (error) {
+          attempt.end();
+          throw error;
+        }
         attempt.redirected();
         request = await request.redirected(response);
       }
     } finally {
       stopForwarding();
     }
+  };
+}
+
+/** Returns the function that sends a request. The loss of its hold aborts it. */
+function sender(request: FetchRequest, attempt: Attempt, send: Fetch) {
+  return async (lost?: AbortSignal) => {
+    if (lost === undefined) return await request.send(send);
+    const [signal, stopForwarding] = either(request.signal, lost);
+    attempt.afterHold(stopForwarding);
+    return await request.send(send, signal);
   };
 }
 
@@ -74,8 +92,15 @@ async function read(response: Response, attempt: Attempt, redirected: boolean): 
   if (source === undefined) return redirected ? having(response, { redirected }) : response;
   // A clone would be simpler, but it keeps the network connection when the caller cancels the body.
   const { status, statusText } = response;
-  const copy = new Response(toWebStream(source), { status, statusText, headers });
-  return having(copy, { url, type, redirected: redirected || response.redirected });
+  // The constructor refuses a status such as 999, which some platforms send.
+  const init = { status: Math.min(status, MAX_STATUS), statusText, headers };
+  const copy = new Response(toWebStream(source), init);
+  return having(copy, {
+    ...(status > MAX_STATUS && { status }),
+    url,
+    type,
+    redirected: redirected || response.redirected,
+  });
 }
 
 function headOf({ status, headers }: Response) {

@@ -56,13 +56,18 @@ export class FetchRequest {
     return await (this.#spare ?? this.#request?.clone())?.arrayBuffer();
   }
 
-  async send(send: Fetch): Promise<Response> {
-    if (!this.#followsRedirects) return await send(this.#input, this.#init);
-    if (this.#hasBodyOfRequest()) this.#spare = this.#request?.clone();
+  /** `signal` replaces that of the request. */
+  async send(send: Fetch, signal?: AbortSignal): Promise<Response> {
+    if (!this.#followsRedirects && signal === undefined) return await send(this.#input, this.#init);
+    if (this.#followsRedirects && this.#hasBodyOfRequest()) this.#spare = this.#request?.clone();
     // Any option resets the referrer of a `Request`.
     const { referrer = "about:client", referrerPolicy = "" } = this.#request ?? {};
     const kept = referrer === "about:client" ? {} : { referrer, referrerPolicy };
-    return await send(this.#input, { ...kept, ...this.#init, redirect: "manual" });
+    const own = {
+      ...(this.#followsRedirects && { redirect: "manual" as const }),
+      ...(signal && { signal }),
+    };
+    return await send(this.#input, { ...kept, ...this.#init, ...own });
   }
 
   /** Whether the response is a redirect that this request follows. */

@@ -1,17 +1,20 @@
 /**
- * What all adaptors do for a request: take its slot, count its tokens, and pause its scope or
- * its connection after a refusal.
+ * What all adaptors do for a request: take its slot, keep its hold until its body has ended, count
+ * its tokens, and pause its scope or its connection after a refusal.
  *
  * Must not: know a library.
  */
-import type { Connection, PenalizeOptions } from "../connection.js";
+import type { AnyConnection, PenalizeOptions } from "../connection.js";
 import { NotOpenError, ThrottleError } from "../errors.js";
+import type { Hold } from "../hold.js";
 import { currentJob } from "../job.js";
+import { OwnPermit } from "../own_permit.js";
 import type { Permit, TokenCount } from "../permit.js";
 import { MAX_PAUSE_SECONDS, MAX_WAIT_SECONDS, allLimits, parseRequest } from "../request.js";
 import type { Throttler } from "../throttler.js";
 import { duration, oneOf } from "../values.js";
 import { readAhead, watched, type Source } from "./body.js";
+import { held } from "./held_body.js";
 import { mayRefuse, readRefusal, type Head, type Refusal } from "./refusal.js";
 import { ACCOUNTINGS, Meter, NO_TOKENS, estimate, usesTokens, type Accounting } from "./tokens.js";
 
@@ -41,16 +44,16 @@ export const OPTIONS: readonly (keyof AdaptorOptions)[] = [
  * The connection of all requests, or a function that returns that of a request. For `null`, the
  * request is sent immediately.
  */
-export type ConnectionOf<R> = Connection | ((request: R) => Connection | null);
+export type ConnectionOf<R> = AnyConnection | ((request: R) => AnyConnection | null);
 
 /** The connection of a request, or of a redirect of the request that has the connection `first`. */
 export function connectionFor<R>(
   connectionOf: ConnectionOf<R>,
   request: R,
-  first?: Connection | null,
-): Connection | null {
+  first?: AnyConnection | null,
+): AnyConnection | null {
   if (typeof connectionOf !== "function") return connectionOf;
-  const connection = connectionOf(request) as Connection | null | undefined;
+  const connection = connectionOf(request) as AnyConnection | null | undefined;
   // A function that looks up its own hosts finds nothing for the target of a redirect.
   if (connection === undefined && first !== undefined) return first;
   if (connection === undefined) {
@@ -91,17 +94,23 @@ export class Limit {
 /** One request on the wire. Each redirect is an attempt of its own. */
 export class Attempt {
   readonly #limit: Limit;
-  readonly #connection: Connection | null;
+  readonly #connection: AnyConnection | null;
   #meter: Meter | undefined;
   #permit: Permit | undefined;
+  /** Set until the response has ended. */
+  #hold: Hold | undefined;
+  #cleanUp: (() => void) | undefined;
 
-  constructor(limit: Limit, connection: Connection | null) {
+  constructor(limit: Limit, connection: AnyConnection | null) {
     this.#limit = limit;
     this.#connection = connection;
   }
 
-  /** Waits for a slot and calls `send`, which resolves when the platform has answered. */
-  async send<T>(request: Outgoing, send: () => Promise<T>): Promise<T> {
+  /**
+   * Waits for a slot and calls `send`, which resolves when the platform has answered. If the request
+   * has a hold, `send` gets the signal of its loss, and the hold goes on until `end`.
+   */
+  async send<T>(request: Outgoing, send: (lost?: AbortSignal) => Promise<T>): Promise<T> {
     const { throttler, maxWaitSeconds, tokens } = this.#limit;
     const connection = this.#connection;
     if (connection === null) return await send();
@@ -118,11 +127,31 @@ export class Attempt {
     }
     const start = async (permit: Permit) => {
       this.#permit = permit;
-      return await send();
+      this.#hold = permit.hold;
+      if (permit instanceof OwnPermit) permit.keepsHold = true;
+      try {
+        return await send(permit.hold?.signal);
+      } catch (error) {
+        this.end();
+        throw error;
+      }
     };
     const { signal, timeoutSeconds } = request;
     const options = { ...counts, signal, timeoutSeconds, maxWaitSeconds };
     return await throttler.throttle(connection, start, options);
+  }
+
+  /** Calls `cleanUp` when the hold ends, or immediately if there is none. */
+  afterHold(cleanUp: () => void): void {
+    if (this.#hold === undefined) cleanUp();
+    else this.#cleanUp = cleanUp;
+  }
+
+  /** Ends the hold, because the request is no longer on the wire. A second call does nothing. */
+  end(): void {
+    void this.#hold?.end();
+    this.#cleanUp?.();
+    this.#hold = this.#cleanUp = undefined;
   }
 
   /** Reads a response whose body is in memory. `body` returns it decompressed. */
@@ -132,7 +161,7 @@ export class Attempt {
     const bytes = isMetered || isSuspect ? await body() : undefined;
     if (bytes !== undefined && isSuspect) await this.#pauseIfRefused(head, bytes);
     if (bytes !== undefined) this.#meter?.push(bytes);
-    this.#settle();
+    this.#finish();
   }
 
   /**
@@ -151,18 +180,28 @@ export class Attempt {
       await this.#pauseIfRefused(head, decompress(beginning));
     }
     const meter = this.#meter;
-    if (meter?.begin(head) === true) {
-      return watched(source ?? open(), meter.push.bind(meter), this.#settle.bind(this));
+    const isMetered = meter?.begin(head) === true;
+    // After the pause, because places and tokens that come back let waiting requests start.
+    if (this.#hold !== undefined) {
+      // A reconcile would end the hold, so it waits for the end of the body, too.
+      const onEnd = isMetered ? this.end.bind(this) : this.#finish.bind(this);
+      source = held(source ?? open(), this.#hold.signal, onEnd);
+    } else if (!isMetered) {
+      this.#settle();
     }
-    // After the pause, because tokens that come back let waiting requests start.
-    this.#settle();
-    return source;
+    if (!isMetered) return source;
+    return watched(source ?? open(), meter.push.bind(meter), this.#finish.bind(this));
   }
 
   /** Ends an attempt that was redirected, which uses no tokens. */
   redirected(): void {
     this.#meter?.begin({ status: 302, header: () => undefined });
+    this.#finish();
+  }
+
+  #finish(): void {
     this.#settle();
+    this.end();
   }
 
   #mayRefuse(head: Head): boolean {
@@ -211,7 +250,7 @@ export class Attempt {
 
 /** A refusal pauses the narrowest scope, unless the platform states that it concerns more. */
 function pausedFor(
-  connection: Connection,
+  connection: AnyConnection,
   callers: Refusal["callers"] | undefined,
 ): PenalizeOptions {
   if (callers !== "account") return { wholeConnection: callers === "app" };

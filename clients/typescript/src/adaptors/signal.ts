@@ -8,6 +8,16 @@ interface SignalLike {
   removeEventListener?(type: "abort", listener: () => void): void;
 }
 
+/** Returns a signal that is aborted with the first of two signals, and a function that ends that. */
+export function either(one: unknown, other: unknown): [AbortSignal, () => void] {
+  const controller = new AbortController();
+  const stops = [forwardAbort(one, controller), forwardAbort(other, controller)];
+  const stopAll = () => {
+    for (const stop of stops) stop();
+  };
+  return [controller.signal, stopAll];
+}
+
 /** Aborts `controller` when `signal`, if any, is aborted. The returned function ends that. */
 export function forwardAbort(signal: unknown, controller: AbortController): () => void {
   const source = (signal ?? {}) as SignalLike;

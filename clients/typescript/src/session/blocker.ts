@@ -2,6 +2,7 @@ import { fromDuration, secondsOf } from "../duration.js";
 import {
   Dimension,
   LimitOrigin,
+  Period,
   type Blocker,
   type RateLimit,
 } from "../gen/turnstile/v1/throttle_pb.js";
@@ -17,6 +18,12 @@ const ORIGINS: Partial<Record<LimitOrigin, string>> = {
   [LimitOrigin.OPERATOR]: ", set by an operator,",
 };
 
+const PERIODS: Partial<Record<Period, string>> = {
+  [Period.HOUR]: "hour",
+  [Period.DAY]: "day",
+  [Period.MONTH]: "month",
+};
+
 /** Describes the limit or pause that blocks a request. */
 export function describeBlocker({ limit, origin, isPaused, scope }: Blocker): string {
   const blocker = scope === "" ? "the connection" : `the scope ${JSON.stringify(scope)}`;
@@ -26,7 +33,14 @@ export function describeBlocker({ limit, origin, isPaused, scope }: Blocker): st
   return `the limit of ${describeLimit(limit)}${ORIGINS[origin] ?? ""} has no room${where}`;
 }
 
-function describeLimit({ requestCount, dimension, window }: RateLimit): string {
+function describeLimit(limit: RateLimit): string {
+  const { maxConcurrent, requestCount, dimension, window, per, timeZone } = limit;
+  if (maxConcurrent !== undefined)
+    return `${maxConcurrent} concurrent call${maxConcurrent === 1 ? "" : "s"}`;
+  const count = `${requestCount}${COUNTED[dimension] ?? ""}`;
+  const period = PERIODS[per];
+  if (period !== undefined)
+    return `${count} per calendar ${period} in ${timeZone === "" ? "UTC" : timeZone}`;
   const seconds = window === undefined ? 0 : secondsOf(fromDuration(window));
-  return `${requestCount}${COUNTED[dimension] ?? ""} per ${seconds} s`;
+  return `${count} per ${seconds} s`;
 }

@@ -2,6 +2,7 @@ import type { Duration } from "@bufbuild/protobuf/wkt";
 
 import { fromDuration } from "../duration.js";
 import type { Granted } from "../gen/turnstile/v1/throttle_pb.js";
+import { msOf, type Lease } from "../holds/leased_hold.js";
 import type { PermitOrder } from "../permit.js";
 
 /** A grant of a node. Times are in nanoseconds, by this process's monotonic clock. */
@@ -20,6 +21,8 @@ export interface ParsedGrant {
   readonly reportWithin: bigint | undefined;
   /** Id of the node that owns the connection; 0 if it is the node of the session. */
   readonly ownerNode: bigint;
+  /** Set if the grant has a hold. */
+  readonly lease: Lease | undefined;
 }
 
 /** Returns nanoseconds, or `undefined` if the duration is missing or negative. */
@@ -34,6 +37,9 @@ export function parseGranted(message: Granted): ParsedGrant | undefined {
   const [age, delivery] = [parseDuration(message.age), parseDuration(grant?.margin?.delivery)];
   const isComplete = grant !== undefined && delivery !== undefined && age !== undefined;
   if (!isComplete || stampNanos === undefined) return undefined;
+  const lease = parseDuration(grant.lease);
+  if (lease === undefined && grant.lease !== undefined) return undefined;
+  const earliestAt = stampNanos - age;
   return {
     token: grant.permit,
     order: {
@@ -43,12 +49,23 @@ export function parseGranted(message: Granted): ParsedGrant | undefined {
       grantNumber: grant.grantNumber,
     },
     waitedNanos: grant.waited === undefined ? 0n : fromDuration(grant.waited),
-    earliestAt: stampNanos - age,
+    earliestAt,
     deliveryBound: delivery,
     reportsStart: reportStart,
     reportWithin: parseDuration(reportWithin),
     ownerNode,
+    lease: lease === undefined ? undefined : { fromMs: msOf(earliestAt), lengthMs: msOf(lease) },
   };
+}
+
+/**
+ * Whether no call may start with this grant: it is older than its delivery bound, or its hold could
+ * be lost before its first renewal.
+ */
+export function isExpired(grant: ParsedGrant, now: bigint): boolean {
+  const { lease } = grant;
+  if (lease !== undefined && msOf(now) > lease.fromMs + lease.lengthMs / 2) return true;
+  return (timeToStart(grant, now) ?? 0n) < 0n;
 }
 
 /**

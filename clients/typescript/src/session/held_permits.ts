@@ -53,7 +53,7 @@ export class HeldPermits implements PermitListener {
     this.#ids.delete(permit.requestId);
     const started = this.#starts.end(permit);
     this.#link.send((writer) => {
-      writeDone(writer, permit.requestId, started);
+      writeDone(writer, permit.requestId, started, { keepsHold: permit.hold !== undefined });
     });
   }
 

@@ -3,13 +3,18 @@ import { create, toBinary } from "@bufbuild/protobuf";
 import type { Identity } from "../credentials.js";
 import { NodeFault } from "../faults.js";
 import {
+  EndHoldRequestSchema,
   ReconcileRequestSchema,
   ReconcileResponseSchema,
   ReleaseRequestSchema,
+  RenewRequestSchema,
+  RenewResponseSchema,
   type ReconcileResponse,
+  type Renewal,
   type Usage,
 } from "../gen/turnstile/v1/throttle_pb.js";
 import { GrpcConnection, type GrpcStream, type StreamListener } from "../grpc/connection.js";
+import { GrpcError, STATUS_NAMES } from "../grpc/status.js";
 import { decode } from "./decode.js";
 
 const SERVICE = "/turnstile.v1.ThrottleService";
@@ -45,6 +50,25 @@ export class NodeChannel {
     );
     if (response === undefined) throw new NodeFault("the node sent a malformed message");
     return response;
+  }
+
+  /** Returns one result for each permit. */
+  async renew(permits: Uint8Array[], withinMs: number): Promise<Renewal[]> {
+    const bytes = toBinary(RenewRequestSchema, create(RenewRequestSchema, { permits }));
+    const response = decode(RenewResponseSchema, await this.#call("Renew", bytes, withinMs));
+    if (response?.renewals.length !== permits.length)
+      throw new NodeFault("the node sent a malformed message");
+    return response.renewals;
+  }
+
+  /** Ends the hold of a permit. It also resolves if the permit has no hold any more. */
+  async endHold(permit: Uint8Array, withinMs: number): Promise<void> {
+    const request = create(EndHoldRequestSchema, { permit });
+    try {
+      await this.#call("EndHold", toBinary(EndHoldRequestSchema, request), withinMs);
+    } catch (error) {
+      if (!(error instanceof GrpcError && STATUS_NAMES[error.code] === "NOT_FOUND")) throw error;
+    }
   }
 
   /** Closes the connection when its running calls have ended. */

@@ -1,4 +1,7 @@
 import type { Identity } from "../credentials.js";
+import type { Hold } from "../hold.js";
+import { HoldNodes } from "../holds/hold_nodes.js";
+import { Holds } from "../holds/holds.js";
 import type { ClientLog } from "../log.js";
 import { ReadinessWatch } from "../readiness.js";
 import type { ParsedRequest } from "../request.js";
@@ -55,6 +58,7 @@ export class OwnerSessions {
           if (log.mayWarn("TURNSTILE_LONG_WAIT")) this.#reportLongestWait();
         },
       }),
+      holds: new Holds(new HoldNodes(addresses, identity, () => this.#first.address)),
       sender: new AcquireSender(),
       unconfirmed: new UnconfirmedSends(),
       onDetour: (request, owner) => {
@@ -77,9 +81,14 @@ export class OwnerSessions {
     return session?.isOpen === true ? session : this.#first;
   }
 
+  async takeOver(token: Uint8Array): Promise<Hold> {
+    return await this.#first.takeOver(token);
+  }
+
   async close(): Promise<void> {
     this.#context.readiness.stop();
-    await Promise.all([...this.#all].map((session) => session.close()));
+    const sessions = [...this.#all].map((session) => session.close());
+    await Promise.all([...sessions, this.#context.holds.close()]);
   }
 
   #reportLongestWait(): void {

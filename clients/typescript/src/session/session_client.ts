@@ -16,6 +16,8 @@ import {
   type Granted,
   type SessionResponse,
 } from "../gen/turnstile/v1/throttle_pb.js";
+import type { Hold } from "../hold.js";
+import type { Holds } from "../holds/holds.js";
 import type { ClientLog } from "../log.js";
 import { random } from "../random.js";
 import type { ReadinessWatch } from "../readiness.js";
@@ -24,7 +26,8 @@ import type { AcquireSender, SendAcquire } from "./acquire_sender.js";
 import { describeBlocker } from "./blocker.js";
 import { decode } from "./decode.js";
 import { EndedRequests } from "./ended_requests.js";
-import { parseDuration, parseGranted, timeToStart } from "./grant.js";
+import { isExpired, parseDuration, parseGranted } from "./grant.js";
+import { explainRefusal } from "./former_node.js";
 import { HeldPermits } from "./held_permits.js";
 import { enqueue } from "./inbox.js";
 import { NodeCalls } from "./node_calls.js";
@@ -50,6 +53,7 @@ export interface SessionContext {
   readonly identity: Identity;
   readonly log: ClientLog;
   readonly readiness: ReadinessWatch;
+  readonly holds: Holds;
   readonly sender: AcquireSender;
   readonly unconfirmed: UnconfirmedSends;
   /** Called with each grant of another node than that of its session. */
@@ -128,6 +132,12 @@ export class SessionClient implements LinkListener {
     if (this.#link.isOpen && pending.isSent) this.#sendEnd("cancel", pending.id);
     this.#unanswered.add(pending);
     this.#forget(pending);
+  }
+
+  /** Takes over the hold of a permit, through the node of this session. */
+  async takeOver(token: Uint8Array): Promise<Hold> {
+    if (this.isClosed) throw new ClosedError();
+    return await this.#context.holds.takeOver(token, this.#calls);
   }
 
   /** Id of the node that accepted the last session, unless it has failed. */
@@ -367,20 +377,21 @@ export class SessionClient implements LinkListener {
       pending.listener.failed(upgradeNeeded());
       return undefined;
     }
-    const left = timeToStart(grant, process.hrtime.bigint());
-    if (left !== undefined && left < 0n) {
+    if (isExpired(grant, process.hrtime.bigint())) {
       this.#requeue(pending, grant.deliveryBound);
       return undefined;
     }
     this.#onAnswer(pending);
     if (grant.ownerNode !== 0n) this.#context.onDetour(pending.request, grant.ownerNode);
     const { id, request } = pending;
+    const hold = grant.lease && this.#context.holds.add(grant.token, grant.lease);
     const permit = new SessionPermit(
       this.#permits,
       this.#link.session,
       id,
       grant,
       allLimits(request),
+      hold,
     );
     if (request.hasCallerId) this.#permits.hold(id);
     return () => {
@@ -423,6 +434,10 @@ export class SessionClient implements LinkListener {
       return;
     }
     // No other request with this id waits in this process, so the id belongs to a granted request.
-    pending.listener.failed(error.reason === "REQUEST_ID_IN_USE" ? alreadyGranted() : error);
+    pending.listener.failed(
+      error.reason === "REQUEST_ID_IN_USE"
+        ? alreadyGranted()
+        : explainRefusal(error, pending.request),
+    );
   }
 }

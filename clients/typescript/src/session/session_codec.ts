@@ -8,7 +8,7 @@
 import type { DescMessage } from "@bufbuild/protobuf";
 import { WireType, type BinaryWriter } from "@bufbuild/protobuf/wire";
 
-import type { Algorithm, Dimension } from "../connection.js";
+import type { Algorithm, Dimension, Period } from "../connection.js";
 import {
   AcquireSchema,
   Algorithm as WireAlgorithm,
@@ -16,6 +16,7 @@ import {
   Dimension as WireDimension,
   DoneSchema,
   HeadroomSchema,
+  Period as WirePeriod,
   RateLimitSchema,
   ScopeSchema,
   SessionRequestSchema,
@@ -45,6 +46,12 @@ const ALGORITHMS: Readonly<Record<Algorithm, WireAlgorithm>> = {
   leaky_bucket: WireAlgorithm.LEAKY_BUCKET,
   gcra_virtual: WireAlgorithm.GCRA_VIRTUAL,
   gcra_continuous: WireAlgorithm.GCRA_CONTINUOUS,
+};
+
+const PERIODS: Readonly<Record<Period, WirePeriod>> = {
+  hour: WirePeriod.HOUR,
+  day: WirePeriod.DAY,
+  month: WirePeriod.MONTH,
 };
 
 const REQUEST = fieldNumbers(SessionRequestSchema);
@@ -116,11 +123,17 @@ export function writeEnd(writer: BinaryWriter, end: "cancel" | "giveBack", id: s
 }
 
 /** Encodes the end of a call. `started` is needed if its start was not reported. */
-export function writeDone(writer: BinaryWriter, id: string, started?: StartedCall): void {
+export function writeDone(
+  writer: BinaryWriter,
+  id: string,
+  started?: StartedCall,
+  { keepsHold = false } = {},
+): void {
   writer.tag(REQUEST.done, LengthDelimited).fork();
   writer.tag(DONE.requestId, LengthDelimited).string(id);
   if (started !== undefined) writeDuration(writer, DONE.startedAge, started.age);
   if (started?.duration !== undefined) writeDuration(writer, DONE.duration, started.duration);
+  if (keepsHold) writer.tag(DONE.keepsHold, Varint).bool(true);
   writer.join();
 }
 
@@ -151,10 +164,7 @@ function writeScoping(writer: BinaryWriter, { scopes, tenant }: ParsedScoping): 
 
 function writeLimit(writer: BinaryWriter, field: number, limit: ParsedLimit): void {
   writer.tag(field, LengthDelimited).fork();
-  writer.tag(LIMIT.requestCount, Varint).uint32(limit.count);
-  writeDuration(writer, LIMIT.window, limit.windowNanos);
-  writer.tag(LIMIT.dimension, Varint).int32(DIMENSIONS[limit.dimension]);
-  writer.tag(LIMIT.algorithm, Varint).int32(ALGORITHMS[limit.algorithm]);
+  writeKind(writer, limit);
   if (limit.deliveryBoundNanos !== undefined) {
     writeDuration(writer, LIMIT.deliveryBound, limit.deliveryBoundNanos);
   }
@@ -167,6 +177,27 @@ function writeLimit(writer: BinaryWriter, field: number, limit: ParsedLimit): vo
     writer.tag(HEADROOM.pace, Varint).bool(pace).join();
   }
   writer.join();
+}
+
+/** Leaves out the fields of the other kinds, so that a former node refuses a newer kind. */
+function writeKind(writer: BinaryWriter, limit: ParsedLimit): void {
+  const { concurrency, calendar } = limit;
+  if (concurrency !== undefined) {
+    writer.tag(LIMIT.maxConcurrent, Varint).uint32(limit.count);
+    if (concurrency.leaseNanos !== undefined)
+      writeDuration(writer, LIMIT.lease, concurrency.leaseNanos);
+    return;
+  }
+  writer.tag(LIMIT.requestCount, Varint).uint32(limit.count);
+  writer.tag(LIMIT.dimension, Varint).int32(DIMENSIONS[limit.dimension]);
+  if (calendar === undefined) {
+    writeDuration(writer, LIMIT.window, limit.windowNanos);
+    writer.tag(LIMIT.algorithm, Varint).int32(ALGORITHMS[limit.algorithm]);
+    return;
+  }
+  writer.tag(LIMIT.per, Varint).int32(PERIODS[calendar.per]);
+  if (calendar.timeZone !== undefined)
+    writer.tag(LIMIT.timeZone, LengthDelimited).string(calendar.timeZone);
 }
 
 /** Encodes a `google.protobuf.Duration`: seconds in field 1, nanoseconds in field 2. */

@@ -1,7 +1,8 @@
 import type { Usage } from "../connection.js";
-import { OwnPermit, withOrderAliases } from "../deprecated.js";
+import { withOrderAliases } from "../deprecated.js";
 import { secondsOf } from "../duration.js";
-import { NotOpenError } from "../errors.js";
+import type { OwnHold } from "../hold.js";
+import { notOpen, OwnPermit } from "../own_permit.js";
 import type { Permit, PermitOrder, Reconciled } from "../permit.js";
 import type { ParsedLimit } from "../rate_limits.js";
 import { parseUsage } from "../request.js";
@@ -44,8 +45,9 @@ export class SessionPermit extends OwnPermit implements Permit {
     readonly requestId: string,
     readonly grant: ParsedGrant,
     limits: readonly ParsedLimit[],
+    hold: OwnHold | undefined,
   ) {
-    super();
+    super(hold);
     this.#listener = listener;
     this.#limits = limits;
   }
@@ -73,11 +75,12 @@ export class SessionPermit extends OwnPermit implements Permit {
    * guard. It is at most half a window, so that the report arrives while the slot still counts.
    */
   get usefulWithin(): bigint {
-    const longest = this.#limits.map(
+    const limits = this.#limits.filter(({ concurrency }) => concurrency === undefined);
+    const longest = limits.map(
       ({ guardNanos, windowNanos }) => guardNanos ?? min(windowNanos / 6n, MAX_DEFAULT_GUARD_NANOS),
     );
     const guard = longest.reduce((a, b) => (a > b ? a : b), 0n);
-    return this.#limits.map(({ windowNanos }) => windowNanos / 2n).reduce(min, guard);
+    return limits.map(({ windowNanos }) => windowNanos / 2n).reduce(min, guard);
   }
 
   start(): void {
@@ -86,44 +89,44 @@ export class SessionPermit extends OwnPermit implements Permit {
     this.#listener.start(this);
   }
 
-  done(): void {
-    if (this.#state !== "held") return;
+  protected override finish(): boolean {
+    if (this.#state !== "held") return false;
     this.#state = "done";
     this.#listener.done(this);
+    return true;
   }
 
   async giveBack(): Promise<void> {
+    this.checkNotHandedOn();
     if (this.#state === "done") throw notOpen("the permit has ended: its slot stays used");
     this.#state = "given back";
-    this.#givenBack ??= this.#listener.giveBack(this).catch((error: unknown) => {
-      this.#givenBack = undefined;
-      throw error;
-    });
+    this.#givenBack ??= this.#endHoldBy(() => this.#listener.giveBack(this)).catch(
+      (error: unknown) => {
+        this.#givenBack = undefined;
+        throw error;
+      },
+    );
     await this.#givenBack;
   }
 
   async reconcile(usage: Usage): Promise<Reconciled> {
     const parsed = parseUsage(usage);
+    this.checkNotHandedOn();
     if (this.#state === "given back") {
       throw notOpen("the permit was given back: it has no tokens to reconcile");
     }
-    const reconciled = this.#listener.reconcile(this, parsed);
+    const reconciled = this.#endHoldBy(() => this.#listener.reconcile(this, parsed));
     // A caller that knows the used tokens has the answer of its platform.
     this.outcome = "returned";
     this.done();
     return await reconciled;
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    this.done();
-    await Promise.resolve();
+  #endHoldBy<T>(request: () => Promise<T>): Promise<T> {
+    return this.hold?.endBy(request) ?? request();
   }
 }
 
 function min(a: bigint, b: bigint): bigint {
   return a < b ? a : b;
-}
-
-function notOpen(message: string): NotOpenError {
-  return new NotOpenError(message, { code: "NOT_FOUND", reason: "NOT_OPEN" });
 }

@@ -1,6 +1,7 @@
 /** The charges, the pause and the turns of one fake connection, or of one of its scopes. */
 import type { ParsedRequest } from "../request.js";
-import { chargeOf, readyAt, type Charge, type Demand } from "./charges.js";
+import type { Calendar } from "./calendar.js";
+import { chargeOf, placeAt, readyAt, type Charge, type Demand } from "./charges.js";
 import type { Place } from "./tickets.js";
 
 /** The turns of the tenants of one niceness. Time counts in units over weight. */
@@ -15,7 +16,10 @@ export class Account {
   #pausedUntil = 0n;
   readonly #turns = new Map<number, Turns>();
 
-  constructor(readonly scope?: string) {}
+  constructor(
+    readonly calendar: Calendar,
+    readonly scope?: string,
+  ) {}
 
   /** Returns the limits and the cost that a request has here. */
   demandOf(request: ParsedRequest): Demand {
@@ -36,7 +40,16 @@ export class Account {
 
   /** The earliest time, from `now` on, at which a request has room beside `charges`. */
   readyAt(request: ParsedRequest, now: bigint, charges: readonly Charge[] = this.charges): bigint {
-    return readyAt(this.demandOf(request), charges, this.openFrom(now));
+    return placeAt(this.demandOf(request), charges, this.earliestAt(request, now, charges));
+  }
+
+  /** As `readyAt`, if the holds end in time. A hold can end at any moment. */
+  earliestAt(
+    request: ParsedRequest,
+    now: bigint,
+    charges: readonly Charge[] = this.charges,
+  ): bigint {
+    return readyAt(this.demandOf(request), charges, this.openFrom(now), this.calendar);
   }
 
   /** Sorts requests by niceness, by the turns of their tenants, and by arrival. */

@@ -4,6 +4,10 @@ import { withReconciledAliases } from "../deprecated.js";
 import type { Reconciled } from "../permit.js";
 import type { ParsedLimit } from "../rate_limits.js";
 import type { ParsedCost, ParsedRequest } from "../request.js";
+import type { Bounds, Calendar } from "./calendar.js";
+
+/** The time at which a request has room if it waits for the end of a hold. No clock reaches it. */
+const NEVER = 1n << 100n;
 
 /** A request as one connection or scope counts it. */
 export type Demand = Pick<ParsedRequest, "limits" | "niceness" | "cost">;
@@ -14,6 +18,8 @@ export interface Charge {
   readonly at: bigint;
   readonly niceness: number;
   amounts: Record<Dimension, number>;
+  /** The places that it takes in limits on concurrent calls. 0 after the end of its hold. */
+  places: number;
 }
 
 /** Returns the cost of a request in each dimension. Token counts that are not set count as 1. */
@@ -41,8 +47,9 @@ export function estimateLifetime(limits: readonly ParsedLimit[]): bigint {
 }
 
 /** Returns the charge of a request that is granted at the time `at`. */
-export function chargeOf({ cost, niceness }: Demand, at: bigint): Charge {
-  return { at, niceness, amounts: amountsOf(cost) };
+export function chargeOf({ cost, niceness, limits }: Demand, at: bigint): Charge {
+  const places = limits.some(({ concurrency }) => concurrency !== undefined) ? 1 : 0;
+  return { at, niceness, amounts: amountsOf(cost), places };
 }
 
 /** Returns the part of a limit that a request of this niceness must leave free. */
@@ -50,14 +57,36 @@ export function reserveFor({ headroom }: ParsedLimit, niceness: number): number 
   return headroom !== undefined && niceness > headroom.upToNiceness ? headroom.reserve : 0;
 }
 
-/** Returns the earliest time, from `now` on, at which all limits of a request have room for it. */
-export function readyAt(request: Demand, charges: readonly Charge[], now: bigint): bigint {
+/** Returns `now` if a request finds a place in each limit on concurrent calls, or else `NEVER`. */
+export function placeAt(
+  { limits, niceness }: Demand,
+  charges: readonly Charge[],
+  now: bigint,
+): bigint {
+  const taken = () => charges.reduce((sum, { places }) => sum + places, 0);
+  const isFull = (limit: ParsedLimit) =>
+    limit.concurrency !== undefined && taken() + reserveFor(limit, niceness) >= limit.count;
+  return limits.some(isFull) ? NEVER : now;
+}
+
+/** Returns the earliest time, from `now` on, at which all windows and quotas have room for it. */
+export function readyAt(
+  request: Demand,
+  charges: readonly Charge[],
+  now: bigint,
+  calendar: Calendar,
+): bigint {
   const { limits, niceness, cost } = request;
   const amounts = amountsOf(cost);
   // A limit with room keeps it while nothing is charged, so all have room at the latest time.
   return limits
     .flatMap((limit) => {
+      if (limit.concurrency !== undefined) return [];
       const amount = amounts[limit.dimension] + reserveFor(limit, niceness);
+      if (limit.calendar !== undefined) {
+        const period = calendar.periodAt(limit.calendar, now);
+        return [quotaReadyAt(limit, period, charges, amount, niceness)];
+      }
       const roomAt = limit.algorithm === "sliding_window" ? windowReadyAt : bucketReadyAt;
       return [roomAt(limit, charges, amount, now), paceReadyAt(limit, charges, niceness)];
     })
@@ -65,12 +94,13 @@ export function readyAt(request: Demand, charges: readonly Charge[], now: bigint
 }
 
 /** Appends a charge, as a part of the last one if that has the same time and niceness. */
-export function append(charges: Charge[], { at, niceness, amounts }: Charge): void {
+export function append(charges: Charge[], { at, niceness, amounts, places }: Charge): void {
   const last = charges.at(-1);
   if (last?.at !== at || last.niceness !== niceness) {
-    charges.push({ at, niceness, amounts: { ...amounts } });
+    charges.push({ at, niceness, amounts: { ...amounts }, places });
     return;
   }
+  last.places += places;
   for (const dimension of Object.keys(amounts) as Dimension[])
     last.amounts[dimension] += amounts[dimension];
 }
@@ -82,6 +112,32 @@ function paceReadyAt(limit: ParsedLimit, charges: readonly Charge[], niceness: n
   const last = charges.filter((charge) => charge.niceness > headroom.upToNiceness).at(-1);
   if (last === undefined) return 0n;
   return last.at + (BigInt(last.amounts[dimension]) * windowNanos) / BigInt(count);
+}
+
+/**
+ * A quota has room again when its period ends. With `pace`, each request that is not urgent delays
+ * the next by its share of what was left of the quota, and of the period.
+ */
+function quotaReadyAt(
+  { count, dimension, headroom }: ParsedLimit,
+  { start, end }: Bounds,
+  charges: readonly Charge[],
+  amount: number,
+  niceness: number,
+): bigint {
+  const isPaced = (other: number) => headroom?.pace === true && other > headroom.upToNiceness;
+  let used = 0;
+  let pacedUntil = start;
+  for (const charge of charges.filter(({ at }) => at >= start)) {
+    const own = charge.amounts[dimension];
+    if (isPaced(charge.niceness)) {
+      const left = Math.max(count - (headroom?.reserve ?? 0) - used, own, 1);
+      pacedUntil = charge.at + ((end - charge.at) * BigInt(own)) / BigInt(left);
+    }
+    used += own;
+  }
+  if (used + amount > count) return end;
+  return isPaced(niceness) ? pacedUntil : start;
 }
 
 /** The window is half-open: a charge that is exactly one window old does not count. */
@@ -152,7 +208,7 @@ export function reconcile(
     refunded[dimension] = Math.max(0, estimated - actual);
     charge.amounts[dimension] = Math.min(estimated, actual);
   }
-  charges.push({ at: now, niceness: 0, amounts: overage });
+  charges.push({ at: now, niceness: 0, amounts: overage, places: 0 });
   return withReconciledAliases({ refunded: toTokens(refunded), overage: toTokens(overage) });
 }
 

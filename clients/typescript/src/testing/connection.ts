@@ -5,8 +5,9 @@
  * passed, and holds up only the requests behind it at the first one without room.
  */
 import { throttleError } from "../errors.js";
-import type { ParsedRequest } from "../request.js";
+import { allLimits, type ParsedRequest } from "../request.js";
 import { Account } from "./account.js";
+import type { Calendar } from "./calendar.js";
 import { amountsOf, append, chargeOf, reserveFor, type Charge } from "./charges.js";
 import type { Place } from "./tickets.js";
 
@@ -27,16 +28,22 @@ export interface Estimate {
 }
 
 export class FakeConnection {
-  readonly whole = new Account();
+  readonly whole: Account;
   /** Whether it had a request with scopes or a tenant. It then keeps no room for tickets. */
   isScoped = false;
+  /** Whether it had a request with a limit on concurrent calls. Its waits are then not all known. */
+  hasPlaces = false;
   readonly #scopes = new Map<string, Account>();
   /** The recent requests with several scopes. */
   #recent: { readonly request: ParsedRequest; readonly at: bigint }[] = [];
 
+  constructor(calendar: Calendar) {
+    this.whole = new Account(calendar);
+  }
+
   accountOf(scope: string | undefined): Account {
     if (scope === undefined) return this.whole;
-    const account = this.#scopes.get(scope) ?? new Account(scope);
+    const account = this.#scopes.get(scope) ?? new Account(this.whole.calendar, scope);
     this.#scopes.set(scope, account);
     return account;
   }
@@ -46,10 +53,16 @@ export class FakeConnection {
     return [...(scoping?.scopes ?? []).map(({ name }) => this.accountOf(name)), this.whole];
   }
 
-  /** @throws InvalidRequestError if the request can never fit, or has its scopes out of order. */
+  /**
+   * @throws InvalidRequestError if the request can never fit, has an unknown time zone, or has its
+   * scopes out of order.
+   */
   admit(request: ParsedRequest, waiting: readonly Place[], now: bigint): void {
     const path = this.pathOf(request);
-    for (const account of path) checkCost(account, request);
+    for (const [index, account] of path.entries()) {
+      checkZones(account === this.whole ? "" : `scopes[${index}].`, account, request, now);
+      checkCost(account, request);
+    }
     if (path.length > 2) {
       this.#recent = this.#recent.filter(({ at }) => now < at + ORDER_LASTS);
       if (this.#narrowToWide([{ request }, ...this.#recent, ...waiting]).hasCycle)
@@ -57,6 +70,7 @@ export class FakeConnection {
       this.#recent.push({ request, at: now });
     }
     this.isScoped ||= request.scoping !== undefined;
+    this.hasPlaces ||= allLimits(request).some(({ concurrency }) => concurrency !== undefined);
   }
 
   /** Returns the lines at the scopes without room, and then the line at the connection. */
@@ -90,11 +104,11 @@ export class FakeConnection {
       const charges = [...line.charges];
       let at = now;
       for (const place of line.places) {
-        at = account.readyAt(place.request, at, charges);
+        at = account.earliestAt(place.request, at, charges);
         charges.push(chargeOf(account.demandOf(place.request), at));
         const others = this.pathOf(place.request)
           .filter((other) => other !== account)
-          .map((other) => ({ at: other.readyAt(place.request, now), scope: other.scope }));
+          .map((other) => ({ at: other.earliestAt(place.request, now), scope: other.scope }));
         const own = { at, scope: account.scope };
         estimates.set(
           place,
@@ -146,10 +160,20 @@ export function pass<P extends Place>(
   return { account, charges, places: [] };
 }
 
+function checkZones(path: string, account: Account, request: ParsedRequest, now: bigint): void {
+  for (const [index, { calendar }] of account.demandOf(request).limits.entries()) {
+    if (calendar !== undefined)
+      account.calendar.check(`${path}rateLimits[${index}]`, calendar, now);
+  }
+}
+
 function checkCost(account: Account, request: ParsedRequest): void {
   const { limits, niceness, cost } = account.demandOf(request);
   const amounts = amountsOf(cost);
-  const limit = limits.find((it) => amounts[it.dimension] + reserveFor(it, niceness) > it.count);
+  const limit = limits.find(
+    (it) =>
+      it.concurrency === undefined && amounts[it.dimension] + reserveFor(it, niceness) > it.count,
+  );
   if (limit === undefined) return;
   const { dimension, count } = limit;
   const { scope } = account;

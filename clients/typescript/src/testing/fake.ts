@@ -1,19 +1,41 @@
 /** A client for tests. It needs no nodes, and its clock stands still until a test advances it. */
+import { isDate } from "node:util/types";
+
 import { onAbort } from "../abort.js";
 import { withOrderAliases } from "../deprecated.js";
 import { nanosOf, secondsOf } from "../duration.js";
 import { ClosedError, DeferredError, throttleError } from "../errors.js";
+import type { Hold } from "../hold.js";
 import type { Permit } from "../permit.js";
-import { allLimits, patienceOption, type ConnectionKey, type ParsedRequest } from "../request.js";
+import {
+  allLimits,
+  parseOptions,
+  patienceOption,
+  type ConnectionKey,
+  type ParsedRequest,
+} from "../request.js";
+import { noNode } from "../session/node_calls.js";
 import { alreadyGranted, checkRetry, superseded } from "../session/request_ids.js";
 import { Throttler, type NoSlot } from "../throttler.js";
+import { show } from "../values.js";
+import { Calendar } from "./calendar.js";
 import { chargeOf, estimateLifetime, reconcile } from "./charges.js";
 import { FakeConnection, pass } from "./connection.js";
-import { FakePermit } from "./permit.js";
+import { FakeHolds } from "./holds.js";
+import { FakePermit, type FakePermitEffects } from "./permit.js";
 import { byPlace, FakeTickets, type Place } from "./tickets.js";
 
 /** The real `setImmediate`, because a test may install fake timers later. */
 const nextTurn = setImmediate;
+
+/** The time to retry of a request that has found no place. The end of a hold is not known. */
+const PLACE_RETRY_NANOS = 1_000_000_000n;
+
+/** The options of a fake client. */
+export interface FakeOptions {
+  /** Date at which the fake clock starts, for calendar quotas. Default: 1970-01-01T00:00:00Z. */
+  startsAt?: Date | undefined;
+}
 
 /** A request that got its slot. */
 export interface FakeGrant {
@@ -51,7 +73,7 @@ interface Waiter extends Place {
  * A client that grants slots as a cluster does: lowest niceness first, then by the turns of the
  * tenants, then in order of arrival. A request that does not fit blocks the requests behind it, at
  * its scope or its connection. Limits have no margins, and only the limits of the request itself
- * apply to it. A ticket is valid only for the fake that issued it.
+ * apply to it. A ticket, or the text of a hold, is valid only for the fake that issued it.
  */
 export class FakeTurnstile extends Throttler {
   #now = 0n;
@@ -64,6 +86,27 @@ export class FakeTurnstile extends Throttler {
   /** The last grant of each chosen id of each connection. */
   readonly #granted = new Map<string, { request: ParsedRequest; at: bigint }>();
   readonly #grants: FakeGrant[] = [];
+  readonly #holds = new FakeHolds(() => this.#now);
+  readonly #calendar: Calendar;
+
+  /** @throws TypeError if an option is not valid. */
+  constructor(options: FakeOptions = {}) {
+    super();
+    const { startsAt = new Date(0) } = parseOptions(options, ["startsAt"]);
+    if (!isDate(startsAt) || Number.isNaN(startsAt.getTime()))
+      throw new TypeError(`startsAt is ${show(startsAt)}: it must be a valid Date`);
+    this.#calendar = new Calendar(startsAt);
+  }
+
+  /** Date of the fake clock, by which the periods of calendar quotas end. */
+  get date(): Date {
+    return this.#calendar.dateAt(this.#now);
+  }
+
+  /** Number of calls that have places in limits on concurrent calls. */
+  get inFlight(): number {
+    return this.#holds.size;
+  }
 
   /** Time of the fake clock in seconds. It starts at 0. */
   get nowSeconds(): number {
@@ -83,8 +126,8 @@ export class FakeTurnstile extends Throttler {
   }
 
   /**
-   * Advances the clock by `seconds`. It stops at each grant and timeout on the way, until the code
-   * that they resume waits again.
+   * Advances the clock by `seconds`. It stops at each grant, timeout and lost hold on the way,
+   * until the code that they resume waits again.
    */
   async advance(seconds: number): Promise<void> {
     if (!(seconds >= 0)) throw new RangeError(`seconds is ${seconds}: it must be at least 0`);
@@ -96,15 +139,20 @@ export class FakeTurnstile extends Throttler {
       next = this.#nextEventAt()
     ) {
       if (next > this.#now) this.#now = next;
+      this.#holds.expire();
       this.#serveAll();
       await settled();
     }
     this.#now = until;
   }
 
-  /** Sets whether the cluster answers. If it does not, requests wait, and tries get no slot. */
+  /**
+   * Sets whether the cluster answers. If it does not, requests wait, tries get no slot, and holds
+   * are lost after 90 % of their lease.
+   */
   setReachable(isReachable: boolean): void {
     this.#isReachable = isReachable;
+    this.#holds.setReachable(isReachable);
     this.#serveAll();
   }
 
@@ -121,6 +169,12 @@ export class FakeTurnstile extends Throttler {
       .accountOf(key.scope)
       .pause(this.#now + nanosOf(seconds));
     await Promise.resolve();
+  }
+
+  protected override async adoptHold(token: Uint8Array): Promise<Hold> {
+    if (this.#isClosed) throw new ClosedError();
+    if (!this.#isReachable) throw noNode("no node answered");
+    return await Promise.resolve(this.#holds.takeOver(token));
   }
 
   protected override async enter<T>(
@@ -165,7 +219,7 @@ export class FakeTurnstile extends Throttler {
   }
 
   #connectionOf(key: string): FakeConnection {
-    const connection = this.#connections.get(key) ?? new FakeConnection();
+    const connection = this.#connections.get(key) ?? new FakeConnection(this.#calendar);
     this.#connections.set(key, connection);
     return connection;
   }
@@ -301,8 +355,12 @@ export class FakeTurnstile extends Throttler {
       absent.length === 0 ? present : connection.estimate([...queue, ...absent], this.#now);
     for (const [index, waiter] of queue.entries()) {
       const mayDefer = waiter.request.deferAfterNanos !== undefined;
-      const { at: ready = this.#now, scope } = (mayDefer ? all : present).get(waiter) ?? {};
-      if (ready <= (latestGrantOf(waiter) ?? ready)) continue;
+      const { at = this.#now, scope } = (mayDefer ? all : present).get(waiter) ?? {};
+      const latest = latestGrantOf(waiter);
+      if (latest === undefined) continue;
+      const foundNoPlace = connection.hasPlaces && at <= latest && latest <= this.#now;
+      const ready = foundNoPlace ? this.#now + PLACE_RETRY_NANOS : at;
+      if (ready <= latest) continue;
       queue.splice(index, 1);
       const retryAfterSeconds = secondsOf(ready - this.#now);
       waiter.fail(
@@ -329,7 +387,13 @@ export class FakeTurnstile extends Throttler {
       requeuedAt: arrival,
       grantNumber: this.#sequence,
     });
-    return new FakePermit(request.requestId, secondsOf(this.#now - beganAt), order, {
+    const lease = leaseOf(request);
+    const free = () => {
+      for (const { charge } of parts) charge.places = 0;
+      this.#serve(key);
+    };
+    const hold = lease === undefined ? undefined : this.#holds.add(lease, free);
+    const effects: FakePermitEffects = {
       giveBack: () => {
         for (const { charges, charge } of parts) charges.splice(charges.indexOf(charge), 1);
         this.#granted.delete(idOf(request));
@@ -344,12 +408,13 @@ export class FakeTurnstile extends Throttler {
         this.#serve(key);
         return reconciled;
       },
-    });
+    };
+    return new FakePermit(request.requestId, secondsOf(at - beganAt), order, effects, hold);
   }
 
-  /** Returns the time of the next grant or timeout if no new request arrives. */
+  /** Returns the time of the next grant, timeout or lost hold if no new request arrives. */
   #nextEventAt(): bigint | undefined {
-    let next: bigint | undefined;
+    let next = this.#holds.nextEventAt();
     const consider = (time: bigint | undefined) => {
       if (time !== undefined && (next === undefined || time < next)) next = time;
     };
@@ -366,7 +431,8 @@ export class FakeTurnstile extends Throttler {
       }
       for (const waiter of queue) {
         consider(deadlineOf(waiter));
-        if (!this.#isReachable) consider(latestGrantOf(waiter));
+        if (!this.#isReachable || this.#connectionOf(key).hasPlaces)
+          consider(latestGrantOf(waiter));
       }
     }
     return next;
@@ -392,6 +458,12 @@ function keyOf({ platform, connection }: ConnectionKey): string {
 
 function idOf(request: ParsedRequest): string {
   return keyOf(request) + request.requestId;
+}
+
+/** The shortest lease of a request's limits on concurrent calls, if it has any. */
+function leaseOf(request: ParsedRequest): bigint | undefined {
+  const leases = allLimits(request).flatMap((it) => (it.concurrency ? [it.windowNanos] : []));
+  return leases.length === 0 ? undefined : leases.reduce((a, b) => (a < b ? a : b));
 }
 
 function deadlineOf({ request, beganAt }: Waiter): bigint | undefined {

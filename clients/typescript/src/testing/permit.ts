@@ -1,6 +1,6 @@
 import type { Usage } from "../connection.js";
-import { OwnPermit } from "../deprecated.js";
-import { NotOpenError } from "../errors.js";
+import type { OwnHold } from "../hold.js";
+import { notOpen, OwnPermit } from "../own_permit.js";
 import type { Permit, PermitOrder, Reconciled } from "../permit.js";
 import { parseUsage } from "../request.js";
 
@@ -23,48 +23,46 @@ export class FakePermit extends OwnPermit implements Permit {
     readonly waitedSeconds: number,
     readonly order: PermitOrder,
     readonly effects: FakePermitEffects,
+    hold: OwnHold | undefined,
   ) {
-    super();
+    super(hold);
   }
 
   start(): void {
     // Fake slots count from their grants, because no time passes between grant and start.
   }
 
-  done(): void {
-    if (this.#state === "held") this.#state = "done";
+  protected override finish(): boolean {
+    if (this.#state !== "held") return false;
+    this.#state = "done";
+    return true;
   }
 
   async giveBack(): Promise<void> {
+    this.checkNotHandedOn();
     if (this.#state === "done") throw notOpen("the permit has ended: its slot stays used");
     if (this.#state === "held") {
       this.#state = "given back";
       this.effects.giveBack();
     }
-    await Promise.resolve();
+    await this.hold?.end();
   }
 
   async reconcile(usage: Usage): Promise<Reconciled> {
     const parsed = parseUsage(usage);
+    this.checkNotHandedOn();
     if (this.#state === "given back")
       throw notOpen("the permit was given back: it has no tokens to reconcile");
-    this.done();
-    if (!this.effects.isEstimateOpen()) {
+    this.finish();
+    const isEstimateOpen = this.effects.isEstimateOpen();
+    // Only the first call counts.
+    if (isEstimateOpen) this.#reconciled ??= this.effects.reconcile(parsed);
+    await this.hold?.end();
+    if (!isEstimateOpen || this.#reconciled === undefined) {
       throw notOpen(
         "the permit has no estimate: no limit counts tokens, or the estimate's window has passed",
       );
     }
-    // Only the first call counts.
-    this.#reconciled ??= this.effects.reconcile(parsed);
-    return await Promise.resolve(this.#reconciled);
+    return this.#reconciled;
   }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    this.done();
-    await Promise.resolve();
-  }
-}
-
-function notOpen(message: string): NotOpenError {
-  return new NotOpenError(message, { code: "NOT_FOUND", reason: "NOT_OPEN" });
 }

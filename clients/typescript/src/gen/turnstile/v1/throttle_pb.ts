@@ -14,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file turnstile/v1/throttle.proto.
  */
 export const file_turnstile_v1_throttle: GenFile = /*@__PURE__*/
-  fileDesc("Cht0dXJuc3RpbGUvdjEvdGhyb3R0bGUucHJvdG8SDHR1cm5zdGlsZS52MSJECg1Db25uZWN0aW9uS2V5EhAKCHBsYXRmb3JtGAEgASgJEhIKCmNvbm5lY3Rpb24YAiABKAkSDQoFc2NvcGUYAyABKAkiWgoFU2NvcGUSDAoEbmFtZRgBIAEoCRInCgZsaW1pdHMYAiADKAsyFy50dXJuc3RpbGUudjEuUmF0ZUxpbWl0EhEKBGNvc3QYAyABKA1IAIgBAUIHCgVfY29zdCKsAgoJUmF0ZUxpbWl0EhUKDXJlcXVlc3RfY291bnQYASABKA0SKQoGd2luZG93GAIgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEioKCWRpbWVuc2lvbhgDIAEoDjIXLnR1cm5zdGlsZS52MS5EaW1lbnNpb24SMQoOZGVsaXZlcnlfYm91bmQYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKAoFZ3VhcmQYBSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKgoJYWxnb3JpdGhtGAYgASgOMhcudHVybnN0aWxlLnYxLkFsZ29yaXRobRIoCghoZWFkcm9vbRgHIAEoCzIWLnR1cm5zdGlsZS52MS5IZWFkcm9vbSJBCghIZWFkcm9vbRIPCgdyZXNlcnZlGAEgASgNEhYKDnVwX3RvX25pY2VuZXNzGAIgASgNEgwKBHBhY2UYAyABKAgi2gQKB0FjcXVpcmUSEgoKcmVxdWVzdF9pZBgBIAEoCRIoCgNrZXkYAiABKAsyGy50dXJuc3RpbGUudjEuQ29ubmVjdGlvbktleRInCgZsaW1pdHMYAyADKAsyFy50dXJuc3RpbGUudjEuUmF0ZUxpbWl0EhAKCG5pY2VuZXNzGAQgASgNEhEKBGNvc3QYBSABKA1IAIgBARITCgZ0b2tlbnMYBiABKA1IAYgBARIZCgxpbnB1dF90b2tlbnMYCiABKA1IAogBARIaCg1vdXRwdXRfdG9rZW5zGAsgASgNSAOIAQESKgoHdGltZW91dBgHIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIrCghtYXhfd2FpdBgIIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIpCgZ3YWl0ZWQYCSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDwoHYXR0ZW1wdBgMIAEoBhIuCgtkZWZlcl9hZnRlchgNIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIOCgZ0aWNrZXQYDiABKAkSIwoGc2NvcGVzGA8gAygLMhMudHVybnN0aWxlLnYxLlNjb3BlEhQKDGZhaXJuZXNzX2tleRgQIAEoCRIcCg9mYWlybmVzc193ZWlnaHQYESABKA1IBIgBAUIHCgVfY29zdEIJCgdfdG9rZW5zQg8KDV9pbnB1dF90b2tlbnNCEAoOX291dHB1dF90b2tlbnNCEgoQX2ZhaXJuZXNzX3dlaWdodCJfCgZNYXJnaW4SKwoIZGVsaXZlcnkYASABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKAoFZ3VhcmQYAiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24ilgIKBUdyYW50EhIKCnJlcXVlc3RfaWQYASABKAkSDwoHYXJyaXZhbBgCIAEoBBIUCgxncmFudF9udW1iZXIYAyABKAQSKQoGd2FpdGVkGAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi8KDHN0YXJ0X3dpdGhpbhgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIkCgZtYXJnaW4YBiABKAsyFC50dXJuc3RpbGUudjEuTWFyZ2luEhgKEG93bmVyX2dlbmVyYXRpb24YByABKAYSEwoLcmVxdWV1ZWRfYXQYCCABKAQSDgoGcGVybWl0GAkgASgMEhEKCWlzX3Njb3BlZBgKIAEoCCJ+CgdCbG9ja2VyEiYKBWxpbWl0GAEgASgLMhcudHVybnN0aWxlLnYxLlJhdGVMaW1pdBIpCgZvcmlnaW4YAiABKA4yGS50dXJuc3RpbGUudjEuTGltaXRPcmlnaW4SEQoJaXNfcGF1c2VkGAMgASgIEg0KBXNjb3BlGAQgASgJIjgKDkFjcXVpcmVSZXF1ZXN0EiYKB2FjcXVpcmUYASABKAsyFS50dXJuc3RpbGUudjEuQWNxdWlyZSLIAQoPQWNxdWlyZVJlc3BvbnNlEiYKB291dGNvbWUYASABKA4yFS50dXJuc3RpbGUudjEuT3V0Y29tZRIiCgVncmFudBgCIAEoCzITLnR1cm5zdGlsZS52MS5HcmFudBIuCgtyZXRyeV9hZnRlchgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIpCgpibG9ja2VkX2J5GAQgASgLMhUudHVybnN0aWxlLnYxLkJsb2NrZXISDgoGdGlja2V0GAUgASgJIjsKEVRyeUFjcXVpcmVSZXF1ZXN0EiYKB2FjcXVpcmUYASABKAsyFS50dXJuc3RpbGUudjEuQWNxdWlyZSK7AQoSVHJ5QWNxdWlyZVJlc3BvbnNlEiYKB291dGNvbWUYASABKA4yFS50dXJuc3RpbGUudjEuT3V0Y29tZRIiCgVncmFudBgCIAEoCzITLnR1cm5zdGlsZS52MS5HcmFudBIuCgtyZXRyeV9hZnRlchgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIpCgpibG9ja2VkX2J5GAQgASgLMhUudHVybnN0aWxlLnYxLkJsb2NrZXIiIQoPR2l2ZUJhY2tSZXF1ZXN0Eg4KBnBlcm1pdBgBIAEoDCISChBHaXZlQmFja1Jlc3BvbnNlIiAKDlJlbGVhc2VSZXF1ZXN0Eg4KBnBlcm1pdBgBIAEoDCIRCg9SZWxlYXNlUmVzcG9uc2UiRgoQUmVjb25jaWxlUmVxdWVzdBIOCgZwZXJtaXQYASABKAwSIgoFdXNhZ2UYAiABKAsyEy50dXJuc3RpbGUudjEuVXNhZ2UigQEKBVVzYWdlEhMKBnRva2VucxgBIAEoDUgAiAEBEhkKDGlucHV0X3Rva2VucxgCIAEoDUgBiAEBEhoKDW91dHB1dF90b2tlbnMYAyABKA1IAogBAUIJCgdfdG9rZW5zQg8KDV9pbnB1dF90b2tlbnNCEAoOX291dHB1dF90b2tlbnMiSQoKVG9rZW5Db3VudBIOCgZ0b2tlbnMYASABKAQSFAoMaW5wdXRfdG9rZW5zGAIgASgEEhUKDW91dHB1dF90b2tlbnMYAyABKAQiagoRUmVjb25jaWxlUmVzcG9uc2USKgoIcmVmdW5kZWQYASABKAsyGC50dXJuc3RpbGUudjEuVG9rZW5Db3VudBIpCgdvdmVyYWdlGAIgASgLMhgudHVybnN0aWxlLnYxLlRva2VuQ291bnQiTgoORXhwbGFpblJlcXVlc3QSKAoDa2V5GAEgASgLMhsudHVybnN0aWxlLnYxLkNvbm5lY3Rpb25LZXkSEgoKcmVxdWVzdF9pZBgCIAEoCSLvAQoPRXhwbGFpblJlc3BvbnNlEhAKCHBvc2l0aW9uGAEgASgEEikKBWFoZWFkGAIgAygLMhoudHVybnN0aWxlLnYxLldhaXRpbmdDb3VudBIxCg5lc3RpbWF0ZWRfd2FpdBgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIpCgZ3YWl0ZWQYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SFgoOZGVmZXJyZWRfYWhlYWQYBSABKAQSKQoKYmxvY2tlZF9ieRgGIAEoCzIVLnR1cm5zdGlsZS52MS5CbG9ja2VyIi8KDFdhaXRpbmdDb3VudBIQCghuaWNlbmVzcxgBIAEoDRINCgVjb3VudBgCIAEoBCLuAgoOU2Vzc2lvblJlcXVlc3QSGAoLc3RhbXBfbmFub3MYASABKARIAYgBARIoCgdhY3F1aXJlGAIgASgLMhUudHVybnN0aWxlLnYxLkFjcXVpcmVIABIsCgt0cnlfYWNxdWlyZRgDIAEoCzIVLnR1cm5zdGlsZS52MS5BY3F1aXJlSAASJgoGY2FuY2VsGAQgASgLMhQudHVybnN0aWxlLnYxLkNhbmNlbEgAEiIKBGRvbmUYBSABKAsyEi50dXJuc3RpbGUudjEuRG9uZUgAEisKCWdpdmVfYmFjaxgGIAEoCzIWLnR1cm5zdGlsZS52MS5HaXZlQmFja0gAEiwKCXJlY29uY2lsZRgHIAEoCzIXLnR1cm5zdGlsZS52MS5SZWNvbmNpbGVIABIoCgdzdGFydGVkGAggASgLMhUudHVybnN0aWxlLnYxLlN0YXJ0ZWRIAEIJCgdtZXNzYWdlQg4KDF9zdGFtcF9uYW5vcyIzCgdTdGFydGVkEigKBWNhbGxzGAEgAygLMhkudHVybnN0aWxlLnYxLlN0YXJ0ZWRDYWxsInYKC1N0YXJ0ZWRDYWxsEhIKCnJlcXVlc3RfaWQYASABKAkSJgoDYWdlGAIgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEisKCGR1cmF0aW9uGAMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIhwKBkNhbmNlbBISCgpyZXF1ZXN0X2lkGAEgASgJIncKBERvbmUSEgoKcmVxdWVzdF9pZBgBIAEoCRIuCgtzdGFydGVkX2FnZRgCIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIrCghkdXJhdGlvbhgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiIeCghHaXZlQmFjaxISCgpyZXF1ZXN0X2lkGAEgASgJIqABCglSZWNvbmNpbGUSEgoKcmVxdWVzdF9pZBgBIAEoCRIiCgV1c2FnZRgCIAEoCzITLnR1cm5zdGlsZS52MS5Vc2FnZRIuCgtzdGFydGVkX2FnZRgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIrCghkdXJhdGlvbhgEIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiKNAgoPU2Vzc2lvblJlc3BvbnNlEhIKCnJlcXVlc3RfaWQYASABKAkSKAoHZ3JhbnRlZBgCIAEoCzIVLnR1cm5zdGlsZS52MS5HcmFudGVkSAASLAoJdGhyb3R0bGVkGAMgASgLMhcudHVybnN0aWxlLnYxLlRocm90dGxlZEgAEiYKBmZhaWxlZBgEIAEoCzIULnR1cm5zdGlsZS52MS5GYWlsZWRIABIkCgVlbmRlZBgFIAEoCzITLnR1cm5zdGlsZS52MS5FbmRlZEgAEjUKCnJlY29uY2lsZWQYBiABKAsyHy50dXJuc3RpbGUudjEuUmVjb25jaWxlUmVzcG9uc2VIAEIJCgdtZXNzYWdlItsBCgdHcmFudGVkEiIKBWdyYW50GAEgASgLMhMudHVybnN0aWxlLnYxLkdyYW50EhgKC3N0YW1wX25hbm9zGAIgASgESACIAQESJgoDYWdlGAMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhQKDHJlcG9ydF9zdGFydBgEIAEoCBISCgpvd25lcl9ub2RlGAUgASgGEjAKDXJlcG9ydF93aXRoaW4YBiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb25CDgoMX3N0YW1wX25hbm9zInYKCVRocm90dGxlZBIuCgtyZXRyeV9hZnRlchgBIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIpCgpibG9ja2VkX2J5GAIgASgLMhUudHVybnN0aWxlLnYxLkJsb2NrZXISDgoGdGlja2V0GAMgASgJIj8KBkZhaWxlZBIMCgRjb2RlGAEgASgFEg8KB21lc3NhZ2UYAiABKAkSFgoOc3RhdHVzX2RldGFpbHMYAyABKAwiBwoFRW5kZWQqigEKCURpbWVuc2lvbhIZChVESU1FTlNJT05fVU5TUEVDSUZJRUQQABITCg9ESU1FTlNJT05fVU5JVFMQARIUChBESU1FTlNJT05fVE9LRU5TEAISGgoWRElNRU5TSU9OX0lOUFVUX1RPS0VOUxADEhsKF0RJTUVOU0lPTl9PVVRQVVRfVE9LRU5TEAQqtwEKCUFsZ29yaXRobRIZChVBTEdPUklUSE1fVU5TUEVDSUZJRUQQABIcChhBTEdPUklUSE1fU0xJRElOR19XSU5ET1cQARIaChZBTEdPUklUSE1fVE9LRU5fQlVDS0VUEAISGgoWQUxHT1JJVEhNX0xFQUtZX0JVQ0tFVBADEhoKFkFMR09SSVRITV9HQ1JBX1ZJUlRVQUwQBBIdChlBTEdPUklUSE1fR0NSQV9DT05USU5VT1VTEAUqfwoLTGltaXRPcmlnaW4SHAoYTElNSVRfT1JJR0lOX1VOU1BFQ0lGSUVEEAASGAoUTElNSVRfT1JJR0lOX1JFUVVFU1QQARIdChlMSU1JVF9PUklHSU5fT1RIRVJfQ0FMTEVSEAISGQoVTElNSVRfT1JJR0lOX09QRVJBVE9SEAMqZAoHT3V0Y29tZRIXChNPVVRDT01FX1VOU1BFQ0lGSUVEEAASEwoPT1VUQ09NRV9HUkFOVEVEEAESFQoRT1VUQ09NRV9USFJPVFRMRUQQAhIUChBPVVRDT01FX0RFRkVSUkVEEAMypAQKD1Rocm90dGxlU2VydmljZRJGCgdBY3F1aXJlEhwudHVybnN0aWxlLnYxLkFjcXVpcmVSZXF1ZXN0Gh0udHVybnN0aWxlLnYxLkFjcXVpcmVSZXNwb25zZRJPCgpUcnlBY3F1aXJlEh8udHVybnN0aWxlLnYxLlRyeUFjcXVpcmVSZXF1ZXN0GiAudHVybnN0aWxlLnYxLlRyeUFjcXVpcmVSZXNwb25zZRJJCghHaXZlQmFjaxIdLnR1cm5zdGlsZS52MS5HaXZlQmFja1JlcXVlc3QaHi50dXJuc3RpbGUudjEuR2l2ZUJhY2tSZXNwb25zZRJLCgdSZWxlYXNlEhwudHVybnN0aWxlLnYxLlJlbGVhc2VSZXF1ZXN0Gh0udHVybnN0aWxlLnYxLlJlbGVhc2VSZXNwb25zZSIDiAIBEkwKCVJlY29uY2lsZRIeLnR1cm5zdGlsZS52MS5SZWNvbmNpbGVSZXF1ZXN0Gh8udHVybnN0aWxlLnYxLlJlY29uY2lsZVJlc3BvbnNlEkYKB0V4cGxhaW4SHC50dXJuc3RpbGUudjEuRXhwbGFpblJlcXVlc3QaHS50dXJuc3RpbGUudjEuRXhwbGFpblJlc3BvbnNlEkoKB1Nlc3Npb24SHC50dXJuc3RpbGUudjEuU2Vzc2lvblJlcXVlc3QaHS50dXJuc3RpbGUudjEuU2Vzc2lvblJlc3BvbnNlKAEwAWIGcHJvdG8z", [file_google_protobuf_duration]);
+  fileDesc("Cht0dXJuc3RpbGUvdjEvdGhyb3R0bGUucHJvdG8SDHR1cm5zdGlsZS52MSJECg1Db25uZWN0aW9uS2V5EhAKCHBsYXRmb3JtGAEgASgJEhIKCmNvbm5lY3Rpb24YAiABKAkSDQoFc2NvcGUYAyABKAkiWgoFU2NvcGUSDAoEbmFtZRgBIAEoCRInCgZsaW1pdHMYAiADKAsyFy50dXJuc3RpbGUudjEuUmF0ZUxpbWl0EhEKBGNvc3QYAyABKA1IAIgBAUIHCgVfY29zdCK8AwoJUmF0ZUxpbWl0EhUKDXJlcXVlc3RfY291bnQYASABKA0SKQoGd2luZG93GAIgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEioKCWRpbWVuc2lvbhgDIAEoDjIXLnR1cm5zdGlsZS52MS5EaW1lbnNpb24SMQoOZGVsaXZlcnlfYm91bmQYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKAoFZ3VhcmQYBSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKgoJYWxnb3JpdGhtGAYgASgOMhcudHVybnN0aWxlLnYxLkFsZ29yaXRobRIoCghoZWFkcm9vbRgHIAEoCzIWLnR1cm5zdGlsZS52MS5IZWFkcm9vbRIbCg5tYXhfY29uY3VycmVudBgIIAEoDUgAiAEBEigKBWxlYXNlGAkgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEiEKA3BlchgKIAEoDjIULnR1cm5zdGlsZS52MS5QZXJpb2QSEQoJdGltZV96b25lGAsgASgJQhEKD19tYXhfY29uY3VycmVudCJBCghIZWFkcm9vbRIPCgdyZXNlcnZlGAEgASgNEhYKDnVwX3RvX25pY2VuZXNzGAIgASgNEgwKBHBhY2UYAyABKAgi2gQKB0FjcXVpcmUSEgoKcmVxdWVzdF9pZBgBIAEoCRIoCgNrZXkYAiABKAsyGy50dXJuc3RpbGUudjEuQ29ubmVjdGlvbktleRInCgZsaW1pdHMYAyADKAsyFy50dXJuc3RpbGUudjEuUmF0ZUxpbWl0EhAKCG5pY2VuZXNzGAQgASgNEhEKBGNvc3QYBSABKA1IAIgBARITCgZ0b2tlbnMYBiABKA1IAYgBARIZCgxpbnB1dF90b2tlbnMYCiABKA1IAogBARIaCg1vdXRwdXRfdG9rZW5zGAsgASgNSAOIAQESKgoHdGltZW91dBgHIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIrCghtYXhfd2FpdBgIIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIpCgZ3YWl0ZWQYCSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDwoHYXR0ZW1wdBgMIAEoBhIuCgtkZWZlcl9hZnRlchgNIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIOCgZ0aWNrZXQYDiABKAkSIwoGc2NvcGVzGA8gAygLMhMudHVybnN0aWxlLnYxLlNjb3BlEhQKDGZhaXJuZXNzX2tleRgQIAEoCRIcCg9mYWlybmVzc193ZWlnaHQYESABKA1IBIgBAUIHCgVfY29zdEIJCgdfdG9rZW5zQg8KDV9pbnB1dF90b2tlbnNCEAoOX291dHB1dF90b2tlbnNCEgoQX2ZhaXJuZXNzX3dlaWdodCJfCgZNYXJnaW4SKwoIZGVsaXZlcnkYASABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKAoFZ3VhcmQYAiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24iwAIKBUdyYW50EhIKCnJlcXVlc3RfaWQYASABKAkSDwoHYXJyaXZhbBgCIAEoBBIUCgxncmFudF9udW1iZXIYAyABKAQSKQoGd2FpdGVkGAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi8KDHN0YXJ0X3dpdGhpbhgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIkCgZtYXJnaW4YBiABKAsyFC50dXJuc3RpbGUudjEuTWFyZ2luEhgKEG93bmVyX2dlbmVyYXRpb24YByABKAYSEwoLcmVxdWV1ZWRfYXQYCCABKAQSDgoGcGVybWl0GAkgASgMEhEKCWlzX3Njb3BlZBgKIAEoCBIoCgVsZWFzZRgLIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiJ+CgdCbG9ja2VyEiYKBWxpbWl0GAEgASgLMhcudHVybnN0aWxlLnYxLlJhdGVMaW1pdBIpCgZvcmlnaW4YAiABKA4yGS50dXJuc3RpbGUudjEuTGltaXRPcmlnaW4SEQoJaXNfcGF1c2VkGAMgASgIEg0KBXNjb3BlGAQgASgJIjgKDkFjcXVpcmVSZXF1ZXN0EiYKB2FjcXVpcmUYASABKAsyFS50dXJuc3RpbGUudjEuQWNxdWlyZSLIAQoPQWNxdWlyZVJlc3BvbnNlEiYKB291dGNvbWUYASABKA4yFS50dXJuc3RpbGUudjEuT3V0Y29tZRIiCgVncmFudBgCIAEoCzITLnR1cm5zdGlsZS52MS5HcmFudBIuCgtyZXRyeV9hZnRlchgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIpCgpibG9ja2VkX2J5GAQgASgLMhUudHVybnN0aWxlLnYxLkJsb2NrZXISDgoGdGlja2V0GAUgASgJIjsKEVRyeUFjcXVpcmVSZXF1ZXN0EiYKB2FjcXVpcmUYASABKAsyFS50dXJuc3RpbGUudjEuQWNxdWlyZSK7AQoSVHJ5QWNxdWlyZVJlc3BvbnNlEiYKB291dGNvbWUYASABKA4yFS50dXJuc3RpbGUudjEuT3V0Y29tZRIiCgVncmFudBgCIAEoCzITLnR1cm5zdGlsZS52MS5HcmFudBIuCgtyZXRyeV9hZnRlchgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIpCgpibG9ja2VkX2J5GAQgASgLMhUudHVybnN0aWxlLnYxLkJsb2NrZXIiIQoPR2l2ZUJhY2tSZXF1ZXN0Eg4KBnBlcm1pdBgBIAEoDCISChBHaXZlQmFja1Jlc3BvbnNlIiAKDkVuZEhvbGRSZXF1ZXN0Eg4KBnBlcm1pdBgBIAEoDCIRCg9FbmRIb2xkUmVzcG9uc2UiHwoMUmVuZXdSZXF1ZXN0Eg8KB3Blcm1pdHMYASADKAwiOAoNUmVuZXdSZXNwb25zZRInCghyZW5ld2FscxgBIAMoCzIVLnR1cm5zdGlsZS52MS5SZW5ld2FsImIKB1JlbmV3YWwSLQoHb3V0Y29tZRgBIAEoDjIcLnR1cm5zdGlsZS52MS5SZW5ld2FsT3V0Y29tZRIoCgVsZWFzZRgCIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiIgCg5SZWxlYXNlUmVxdWVzdBIOCgZwZXJtaXQYASABKAwiEQoPUmVsZWFzZVJlc3BvbnNlIkYKEFJlY29uY2lsZVJlcXVlc3QSDgoGcGVybWl0GAEgASgMEiIKBXVzYWdlGAIgASgLMhMudHVybnN0aWxlLnYxLlVzYWdlIoEBCgVVc2FnZRITCgZ0b2tlbnMYASABKA1IAIgBARIZCgxpbnB1dF90b2tlbnMYAiABKA1IAYgBARIaCg1vdXRwdXRfdG9rZW5zGAMgASgNSAKIAQFCCQoHX3Rva2Vuc0IPCg1faW5wdXRfdG9rZW5zQhAKDl9vdXRwdXRfdG9rZW5zIkkKClRva2VuQ291bnQSDgoGdG9rZW5zGAEgASgEEhQKDGlucHV0X3Rva2VucxgCIAEoBBIVCg1vdXRwdXRfdG9rZW5zGAMgASgEImoKEVJlY29uY2lsZVJlc3BvbnNlEioKCHJlZnVuZGVkGAEgASgLMhgudHVybnN0aWxlLnYxLlRva2VuQ291bnQSKQoHb3ZlcmFnZRgCIAEoCzIYLnR1cm5zdGlsZS52MS5Ub2tlbkNvdW50Ik4KDkV4cGxhaW5SZXF1ZXN0EigKA2tleRgBIAEoCzIbLnR1cm5zdGlsZS52MS5Db25uZWN0aW9uS2V5EhIKCnJlcXVlc3RfaWQYAiABKAki7wEKD0V4cGxhaW5SZXNwb25zZRIQCghwb3NpdGlvbhgBIAEoBBIpCgVhaGVhZBgCIAMoCzIaLnR1cm5zdGlsZS52MS5XYWl0aW5nQ291bnQSMQoOZXN0aW1hdGVkX3dhaXQYAyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKQoGd2FpdGVkGAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhYKDmRlZmVycmVkX2FoZWFkGAUgASgEEikKCmJsb2NrZWRfYnkYBiABKAsyFS50dXJuc3RpbGUudjEuQmxvY2tlciIvCgxXYWl0aW5nQ291bnQSEAoIbmljZW5lc3MYASABKA0SDQoFY291bnQYAiABKAQi7gIKDlNlc3Npb25SZXF1ZXN0EhgKC3N0YW1wX25hbm9zGAEgASgESAGIAQESKAoHYWNxdWlyZRgCIAEoCzIVLnR1cm5zdGlsZS52MS5BY3F1aXJlSAASLAoLdHJ5X2FjcXVpcmUYAyABKAsyFS50dXJuc3RpbGUudjEuQWNxdWlyZUgAEiYKBmNhbmNlbBgEIAEoCzIULnR1cm5zdGlsZS52MS5DYW5jZWxIABIiCgRkb25lGAUgASgLMhIudHVybnN0aWxlLnYxLkRvbmVIABIrCglnaXZlX2JhY2sYBiABKAsyFi50dXJuc3RpbGUudjEuR2l2ZUJhY2tIABIsCglyZWNvbmNpbGUYByABKAsyFy50dXJuc3RpbGUudjEuUmVjb25jaWxlSAASKAoHc3RhcnRlZBgIIAEoCzIVLnR1cm5zdGlsZS52MS5TdGFydGVkSABCCQoHbWVzc2FnZUIOCgxfc3RhbXBfbmFub3MiMwoHU3RhcnRlZBIoCgVjYWxscxgBIAMoCzIZLnR1cm5zdGlsZS52MS5TdGFydGVkQ2FsbCJ2CgtTdGFydGVkQ2FsbBISCgpyZXF1ZXN0X2lkGAEgASgJEiYKA2FnZRgCIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIrCghkdXJhdGlvbhgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiIcCgZDYW5jZWwSEgoKcmVxdWVzdF9pZBgBIAEoCSKLAQoERG9uZRISCgpyZXF1ZXN0X2lkGAEgASgJEi4KC3N0YXJ0ZWRfYWdlGAIgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEisKCGR1cmF0aW9uGAMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhIKCmtlZXBzX2hvbGQYBCABKAgiHgoIR2l2ZUJhY2sSEgoKcmVxdWVzdF9pZBgBIAEoCSKgAQoJUmVjb25jaWxlEhIKCnJlcXVlc3RfaWQYASABKAkSIgoFdXNhZ2UYAiABKAsyEy50dXJuc3RpbGUudjEuVXNhZ2USLgoLc3RhcnRlZF9hZ2UYAyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKwoIZHVyYXRpb24YBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24ijQIKD1Nlc3Npb25SZXNwb25zZRISCgpyZXF1ZXN0X2lkGAEgASgJEigKB2dyYW50ZWQYAiABKAsyFS50dXJuc3RpbGUudjEuR3JhbnRlZEgAEiwKCXRocm90dGxlZBgDIAEoCzIXLnR1cm5zdGlsZS52MS5UaHJvdHRsZWRIABImCgZmYWlsZWQYBCABKAsyFC50dXJuc3RpbGUudjEuRmFpbGVkSAASJAoFZW5kZWQYBSABKAsyEy50dXJuc3RpbGUudjEuRW5kZWRIABI1CgpyZWNvbmNpbGVkGAYgASgLMh8udHVybnN0aWxlLnYxLlJlY29uY2lsZVJlc3BvbnNlSABCCQoHbWVzc2FnZSLbAQoHR3JhbnRlZBIiCgVncmFudBgBIAEoCzITLnR1cm5zdGlsZS52MS5HcmFudBIYCgtzdGFtcF9uYW5vcxgCIAEoBEgAiAEBEiYKA2FnZRgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIUCgxyZXBvcnRfc3RhcnQYBCABKAgSEgoKb3duZXJfbm9kZRgFIAEoBhIwCg1yZXBvcnRfd2l0aGluGAYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uQg4KDF9zdGFtcF9uYW5vcyJ2CglUaHJvdHRsZWQSLgoLcmV0cnlfYWZ0ZXIYASABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKQoKYmxvY2tlZF9ieRgCIAEoCzIVLnR1cm5zdGlsZS52MS5CbG9ja2VyEg4KBnRpY2tldBgDIAEoCSI/CgZGYWlsZWQSDAoEY29kZRgBIAEoBRIPCgdtZXNzYWdlGAIgASgJEhYKDnN0YXR1c19kZXRhaWxzGAMgASgMIgcKBUVuZGVkKooBCglEaW1lbnNpb24SGQoVRElNRU5TSU9OX1VOU1BFQ0lGSUVEEAASEwoPRElNRU5TSU9OX1VOSVRTEAESFAoQRElNRU5TSU9OX1RPS0VOUxACEhoKFkRJTUVOU0lPTl9JTlBVVF9UT0tFTlMQAxIbChdESU1FTlNJT05fT1VUUFVUX1RPS0VOUxAEKrcBCglBbGdvcml0aG0SGQoVQUxHT1JJVEhNX1VOU1BFQ0lGSUVEEAASHAoYQUxHT1JJVEhNX1NMSURJTkdfV0lORE9XEAESGgoWQUxHT1JJVEhNX1RPS0VOX0JVQ0tFVBACEhoKFkFMR09SSVRITV9MRUFLWV9CVUNLRVQQAxIaChZBTEdPUklUSE1fR0NSQV9WSVJUVUFMEAQSHQoZQUxHT1JJVEhNX0dDUkFfQ09OVElOVU9VUxAFKlMKBlBlcmlvZBIWChJQRVJJT0RfVU5TUEVDSUZJRUQQABIPCgtQRVJJT0RfSE9VUhABEg4KClBFUklPRF9EQVkQAhIQCgxQRVJJT0RfTU9OVEgQAyp/CgtMaW1pdE9yaWdpbhIcChhMSU1JVF9PUklHSU5fVU5TUEVDSUZJRUQQABIYChRMSU1JVF9PUklHSU5fUkVRVUVTVBABEh0KGUxJTUlUX09SSUdJTl9PVEhFUl9DQUxMRVIQAhIZChVMSU1JVF9PUklHSU5fT1BFUkFUT1IQAypkCgdPdXRjb21lEhcKE09VVENPTUVfVU5TUEVDSUZJRUQQABITCg9PVVRDT01FX0dSQU5URUQQARIVChFPVVRDT01FX1RIUk9UVExFRBACEhQKEE9VVENPTUVfREVGRVJSRUQQAyqMAQoOUmVuZXdhbE91dGNvbWUSHwobUkVORVdBTF9PVVRDT01FX1VOU1BFQ0lGSUVEEAASGwoXUkVORVdBTF9PVVRDT01FX1JFTkVXRUQQARIcChhSRU5FV0FMX09VVENPTUVfTk9UX0hFTEQQAhIeChpSRU5FV0FMX09VVENPTUVfVU5BTlNXRVJFRBADMq4FCg9UaHJvdHRsZVNlcnZpY2USRgoHQWNxdWlyZRIcLnR1cm5zdGlsZS52MS5BY3F1aXJlUmVxdWVzdBodLnR1cm5zdGlsZS52MS5BY3F1aXJlUmVzcG9uc2USTwoKVHJ5QWNxdWlyZRIfLnR1cm5zdGlsZS52MS5UcnlBY3F1aXJlUmVxdWVzdBogLnR1cm5zdGlsZS52MS5UcnlBY3F1aXJlUmVzcG9uc2USSQoIR2l2ZUJhY2sSHS50dXJuc3RpbGUudjEuR2l2ZUJhY2tSZXF1ZXN0Gh4udHVybnN0aWxlLnYxLkdpdmVCYWNrUmVzcG9uc2USSwoHUmVsZWFzZRIcLnR1cm5zdGlsZS52MS5SZWxlYXNlUmVxdWVzdBodLnR1cm5zdGlsZS52MS5SZWxlYXNlUmVzcG9uc2UiA4gCARJMCglSZWNvbmNpbGUSHi50dXJuc3RpbGUudjEuUmVjb25jaWxlUmVxdWVzdBofLnR1cm5zdGlsZS52MS5SZWNvbmNpbGVSZXNwb25zZRJGCgdFbmRIb2xkEhwudHVybnN0aWxlLnYxLkVuZEhvbGRSZXF1ZXN0Gh0udHVybnN0aWxlLnYxLkVuZEhvbGRSZXNwb25zZRJACgVSZW5ldxIaLnR1cm5zdGlsZS52MS5SZW5ld1JlcXVlc3QaGy50dXJuc3RpbGUudjEuUmVuZXdSZXNwb25zZRJGCgdFeHBsYWluEhwudHVybnN0aWxlLnYxLkV4cGxhaW5SZXF1ZXN0Gh0udHVybnN0aWxlLnYxLkV4cGxhaW5SZXNwb25zZRJKCgdTZXNzaW9uEhwudHVybnN0aWxlLnYxLlNlc3Npb25SZXF1ZXN0Gh0udHVybnN0aWxlLnYxLlNlc3Npb25SZXNwb25zZSgBMAFiBnByb3RvMw", [file_google_protobuf_duration]);
 
 /**
  * The identity of a connection: the platform account that has the limits. Names are UTF-8 without
@@ -90,20 +90,24 @@ export const ScopeSchema: GenMessage<Scope> = /*@__PURE__*/
   messageDesc(file_turnstile_v1_throttle, 1);
 
 /**
- * One limit of a connection: `request_count` units or tokens per `window`.
+ * One limit of a connection, of one of three kinds: `request_count` per `window`, `request_count`
+ * per calendar period `per`, or `max_concurrent` calls at once.
+ *
+ * A request leaves the fields of the other kinds unset, so that a former release refuses a kind
+ * that it does not know. A response fills in `request_count` and `window` for former clients.
  *
  * @generated from message turnstile.v1.RateLimit
  */
 export type RateLimit = Message<"turnstile.v1.RateLimit"> & {
   /**
-   * Maximum number of units or tokens per window, at least 1; the capacity of a bucket.
+   * Maximum number of units or tokens per window or period, at least 1; the capacity of a bucket.
    *
    * @generated from field: uint32 request_count = 1;
    */
   requestCount: number;
 
   /**
-   * Length of the rolling window, or the time in which an empty bucket refills; 1 ms to 7 days.
+   * Length of the rolling window, or the time in which an empty bucket refills; 1 ms to 366 days.
    *
    * @generated from field: google.protobuf.Duration window = 2;
    */
@@ -148,6 +152,36 @@ export type RateLimit = Message<"turnstile.v1.RateLimit"> & {
    * @generated from field: turnstile.v1.Headroom headroom = 7;
    */
   headroom?: Headroom | undefined;
+
+  /**
+   * Maximum number of calls in flight, at least 1. Each call takes one place, whatever its cost.
+   * Only `lease` and the reserve of `headroom` may be set beside it.
+   *
+   * @generated from field: optional uint32 max_concurrent = 8;
+   */
+  maxConcurrent?: number | undefined;
+
+  /**
+   * With `max_concurrent`: time after which the place of a hold is free unless the hold is renewed,
+   * 1 s to 3,600 s. Default: 30 s.
+   *
+   * @generated from field: google.protobuf.Duration lease = 9;
+   */
+  lease?: Duration | undefined;
+
+  /**
+   * Period at whose end the count returns to zero. Not allowed with `window` or `algorithm`.
+   *
+   * @generated from field: turnstile.v1.Period per = 10;
+   */
+  per: Period;
+
+  /**
+   * With `per`: name of the time zone, such as "America/Los_Angeles". Default: "UTC".
+   *
+   * @generated from field: string time_zone = 11;
+   */
+  timeZone: string;
 };
 
 /**
@@ -445,7 +479,7 @@ export type Grant = Message<"turnstile.v1.Grant"> & {
   requeuedAt: bigint;
 
   /**
-   * Opaque token for GiveBack and Reconcile, at most 1 KB, or 2 KB with scopes.
+   * Opaque token for GiveBack, Reconcile, EndHold and Renew, at most 1 KB, or 2 KB with scopes.
    *
    * @generated from field: bytes permit = 9;
    */
@@ -458,6 +492,14 @@ export type Grant = Message<"turnstile.v1.Grant"> & {
    * @generated from field: bool is_scoped = 10;
    */
   isScoped: boolean;
+
+  /**
+   * Set if the grant has a hold: it takes a place of a limit on concurrent calls until its end, or
+   * until this lease runs out. The lease begins when the age of the grant is zero.
+   *
+   * @generated from field: google.protobuf.Duration lease = 11;
+   */
+  lease?: Duration | undefined;
 };
 
 /**
@@ -683,6 +725,112 @@ export const GiveBackResponseSchema: GenMessage<GiveBackResponse> = /*@__PURE__*
   messageDesc(file_turnstile_v1_throttle, 13);
 
 /**
+ * Request of ThrottleService.EndHold.
+ *
+ * @generated from message turnstile.v1.EndHoldRequest
+ */
+export type EndHoldRequest = Message<"turnstile.v1.EndHoldRequest"> & {
+  /**
+   * `permit` of the grant whose call has ended. Required.
+   *
+   * @generated from field: bytes permit = 1;
+   */
+  permit: Uint8Array;
+};
+
+/**
+ * Describes the message turnstile.v1.EndHoldRequest.
+ * Use `create(EndHoldRequestSchema)` to create a new message.
+ */
+export const EndHoldRequestSchema: GenMessage<EndHoldRequest> = /*@__PURE__*/
+  messageDesc(file_turnstile_v1_throttle, 14);
+
+/**
+ * Response of ThrottleService.EndHold: the places are free.
+ *
+ * @generated from message turnstile.v1.EndHoldResponse
+ */
+export type EndHoldResponse = Message<"turnstile.v1.EndHoldResponse"> & {
+};
+
+/**
+ * Describes the message turnstile.v1.EndHoldResponse.
+ * Use `create(EndHoldResponseSchema)` to create a new message.
+ */
+export const EndHoldResponseSchema: GenMessage<EndHoldResponse> = /*@__PURE__*/
+  messageDesc(file_turnstile_v1_throttle, 15);
+
+/**
+ * Request of ThrottleService.Renew.
+ *
+ * @generated from message turnstile.v1.RenewRequest
+ */
+export type RenewRequest = Message<"turnstile.v1.RenewRequest"> & {
+  /**
+   * `permit` of each grant, at least one. The message may have 64 KiB.
+   *
+   * @generated from field: repeated bytes permits = 1;
+   */
+  permits: Uint8Array[];
+};
+
+/**
+ * Describes the message turnstile.v1.RenewRequest.
+ * Use `create(RenewRequestSchema)` to create a new message.
+ */
+export const RenewRequestSchema: GenMessage<RenewRequest> = /*@__PURE__*/
+  messageDesc(file_turnstile_v1_throttle, 16);
+
+/**
+ * Response of ThrottleService.Renew.
+ *
+ * @generated from message turnstile.v1.RenewResponse
+ */
+export type RenewResponse = Message<"turnstile.v1.RenewResponse"> & {
+  /**
+   * One result for each permit, in the order of the request.
+   *
+   * @generated from field: repeated turnstile.v1.Renewal renewals = 1;
+   */
+  renewals: Renewal[];
+};
+
+/**
+ * Describes the message turnstile.v1.RenewResponse.
+ * Use `create(RenewResponseSchema)` to create a new message.
+ */
+export const RenewResponseSchema: GenMessage<RenewResponse> = /*@__PURE__*/
+  messageDesc(file_turnstile_v1_throttle, 17);
+
+/**
+ * The result of renewing one hold.
+ *
+ * @generated from message turnstile.v1.Renewal
+ */
+export type Renewal = Message<"turnstile.v1.Renewal"> & {
+  /**
+   * What has become of the hold.
+   *
+   * @generated from field: turnstile.v1.RenewalOutcome outcome = 1;
+   */
+  outcome: RenewalOutcome;
+
+  /**
+   * Time for which the hold lasts at least, counted from the sending of the request. Set if RENEWED.
+   *
+   * @generated from field: google.protobuf.Duration lease = 2;
+   */
+  lease?: Duration | undefined;
+};
+
+/**
+ * Describes the message turnstile.v1.Renewal.
+ * Use `create(RenewalSchema)` to create a new message.
+ */
+export const RenewalSchema: GenMessage<Renewal> = /*@__PURE__*/
+  messageDesc(file_turnstile_v1_throttle, 18);
+
+/**
  * Request of ThrottleService.Release.
  *
  * @generated from message turnstile.v1.ReleaseRequest
@@ -701,7 +849,7 @@ export type ReleaseRequest = Message<"turnstile.v1.ReleaseRequest"> & {
  * Use `create(ReleaseRequestSchema)` to create a new message.
  */
 export const ReleaseRequestSchema: GenMessage<ReleaseRequest> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 14);
+  messageDesc(file_turnstile_v1_throttle, 19);
 
 /**
  * Response of ThrottleService.Release: the slot is free again.
@@ -716,7 +864,7 @@ export type ReleaseResponse = Message<"turnstile.v1.ReleaseResponse"> & {
  * Use `create(ReleaseResponseSchema)` to create a new message.
  */
 export const ReleaseResponseSchema: GenMessage<ReleaseResponse> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 15);
+  messageDesc(file_turnstile_v1_throttle, 20);
 
 /**
  * Request of ThrottleService.Reconcile.
@@ -744,7 +892,7 @@ export type ReconcileRequest = Message<"turnstile.v1.ReconcileRequest"> & {
  * Use `create(ReconcileRequestSchema)` to create a new message.
  */
 export const ReconcileRequestSchema: GenMessage<ReconcileRequest> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 16);
+  messageDesc(file_turnstile_v1_throttle, 21);
 
 /**
  * The tokens that a request used. At least one field must be set.
@@ -780,7 +928,7 @@ export type Usage = Message<"turnstile.v1.Usage"> & {
  * Use `create(UsageSchema)` to create a new message.
  */
 export const UsageSchema: GenMessage<Usage> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 17);
+  messageDesc(file_turnstile_v1_throttle, 22);
 
 /**
  * Numbers of tokens, by the dimension that counts them.
@@ -815,7 +963,7 @@ export type TokenCount = Message<"turnstile.v1.TokenCount"> & {
  * Use `create(TokenCountSchema)` to create a new message.
  */
 export const TokenCountSchema: GenMessage<TokenCount> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 18);
+  messageDesc(file_turnstile_v1_throttle, 23);
 
 /**
  * Response of ThrottleService.Reconcile.
@@ -843,7 +991,7 @@ export type ReconcileResponse = Message<"turnstile.v1.ReconcileResponse"> & {
  * Use `create(ReconcileResponseSchema)` to create a new message.
  */
 export const ReconcileResponseSchema: GenMessage<ReconcileResponse> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 19);
+  messageDesc(file_turnstile_v1_throttle, 24);
 
 /**
  * Request of ThrottleService.Explain.
@@ -871,7 +1019,7 @@ export type ExplainRequest = Message<"turnstile.v1.ExplainRequest"> & {
  * Use `create(ExplainRequestSchema)` to create a new message.
  */
 export const ExplainRequestSchema: GenMessage<ExplainRequest> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 20);
+  messageDesc(file_turnstile_v1_throttle, 25);
 
 /**
  * Response of ThrottleService.Explain.
@@ -930,7 +1078,7 @@ export type ExplainResponse = Message<"turnstile.v1.ExplainResponse"> & {
  * Use `create(ExplainResponseSchema)` to create a new message.
  */
 export const ExplainResponseSchema: GenMessage<ExplainResponse> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 21);
+  messageDesc(file_turnstile_v1_throttle, 26);
 
 /**
  * The number of waiting requests of one niceness.
@@ -958,7 +1106,7 @@ export type WaitingCount = Message<"turnstile.v1.WaitingCount"> & {
  * Use `create(WaitingCountSchema)` to create a new message.
  */
 export const WaitingCountSchema: GenMessage<WaitingCount> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 22);
+  messageDesc(file_turnstile_v1_throttle, 27);
 
 /**
  * A message from the client in a session. Without `message` it only carries the timestamp.
@@ -1044,7 +1192,7 @@ export type SessionRequest = Message<"turnstile.v1.SessionRequest"> & {
  * Use `create(SessionRequestSchema)` to create a new message.
  */
 export const SessionRequestSchema: GenMessage<SessionRequest> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 23);
+  messageDesc(file_turnstile_v1_throttle, 28);
 
 /**
  * Reports that granted requests have started. A slot counts against its limit from the start of its
@@ -1067,7 +1215,7 @@ export type Started = Message<"turnstile.v1.Started"> & {
  * Use `create(StartedSchema)` to create a new message.
  */
 export const StartedSchema: GenMessage<Started> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 24);
+  messageDesc(file_turnstile_v1_throttle, 29);
 
 /**
  * The start of one granted request.
@@ -1102,7 +1250,7 @@ export type StartedCall = Message<"turnstile.v1.StartedCall"> & {
  * Use `create(StartedCallSchema)` to create a new message.
  */
 export const StartedCallSchema: GenMessage<StartedCall> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 25);
+  messageDesc(file_turnstile_v1_throttle, 30);
 
 /**
  * Removes a request from the queue. A grant that is already on its way is returned, so the client
@@ -1124,10 +1272,11 @@ export type Cancel = Message<"turnstile.v1.Cancel"> & {
  * Use `create(CancelSchema)` to create a new message.
  */
 export const CancelSchema: GenMessage<Cancel> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 26);
+  messageDesc(file_turnstile_v1_throttle, 31);
 
 /**
- * Ends a granted request that is complete. Its slot stays used. The server answers only errors.
+ * Ends a granted request that is complete, and its hold. Its slot stays used. The server answers
+ * only errors.
  *
  * @generated from message turnstile.v1.Done
  */
@@ -1153,6 +1302,14 @@ export type Done = Message<"turnstile.v1.Done"> & {
    * @generated from field: google.protobuf.Duration duration = 3;
    */
   duration?: Duration | undefined;
+
+  /**
+   * True if the hold of the grant goes on. It is then ended by EndHold, which has an answer, or
+   * when its lease runs out.
+   *
+   * @generated from field: bool keeps_hold = 4;
+   */
+  keepsHold: boolean;
 };
 
 /**
@@ -1160,7 +1317,7 @@ export type Done = Message<"turnstile.v1.Done"> & {
  * Use `create(DoneSchema)` to create a new message.
  */
 export const DoneSchema: GenMessage<Done> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 27);
+  messageDesc(file_turnstile_v1_throttle, 32);
 
 /**
  * Returns the slot of a granted request that was not started and will not be. Answered by `ended`.
@@ -1181,12 +1338,12 @@ export type GiveBack = Message<"turnstile.v1.GiveBack"> & {
  * Use `create(GiveBackSchema)` to create a new message.
  */
 export const GiveBackSchema: GenMessage<GiveBack> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 28);
+  messageDesc(file_turnstile_v1_throttle, 33);
 
 /**
- * Ends a granted request that is complete, and reports the tokens that it used. Answered by
- * `reconciled` or `failed`. The request is over in both cases, except after INVALID_ARGUMENT, which
- * changes nothing.
+ * Ends a granted request that is complete and its hold, and reports the tokens that it used.
+ * Answered by `reconciled` or `failed`. The request is over in both cases, except after
+ * INVALID_ARGUMENT, which changes nothing.
  *
  * @generated from message turnstile.v1.Reconcile
  */
@@ -1225,7 +1382,7 @@ export type Reconcile = Message<"turnstile.v1.Reconcile"> & {
  * Use `create(ReconcileSchema)` to create a new message.
  */
 export const ReconcileSchema: GenMessage<Reconcile> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 29);
+  messageDesc(file_turnstile_v1_throttle, 34);
 
 /**
  * A message from the server in a session, about one request.
@@ -1294,7 +1451,7 @@ export type SessionResponse = Message<"turnstile.v1.SessionResponse"> & {
  * Use `create(SessionResponseSchema)` to create a new message.
  */
 export const SessionResponseSchema: GenMessage<SessionResponse> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 30);
+  messageDesc(file_turnstile_v1_throttle, 35);
 
 /**
  * A slot that was granted in a session.
@@ -1359,7 +1516,7 @@ export type Granted = Message<"turnstile.v1.Granted"> & {
  * Use `create(GrantedSchema)` to create a new message.
  */
 export const GrantedSchema: GenMessage<Granted> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 31);
+  messageDesc(file_turnstile_v1_throttle, 36);
 
 /**
  * The answer to an acquire that got no slot.
@@ -1395,7 +1552,7 @@ export type Throttled = Message<"turnstile.v1.Throttled"> & {
  * Use `create(ThrottledSchema)` to create a new message.
  */
 export const ThrottledSchema: GenMessage<Throttled> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 32);
+  messageDesc(file_turnstile_v1_throttle, 37);
 
 /**
  * The error with which a unary call would have failed.
@@ -1430,7 +1587,7 @@ export type Failed = Message<"turnstile.v1.Failed"> & {
  * Use `create(FailedSchema)` to create a new message.
  */
 export const FailedSchema: GenMessage<Failed> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 33);
+  messageDesc(file_turnstile_v1_throttle, 38);
 
 /**
  * The request is over, and holds no slot.
@@ -1445,7 +1602,7 @@ export type Ended = Message<"turnstile.v1.Ended"> & {
  * Use `create(EndedSchema)` to create a new message.
  */
 export const EndedSchema: GenMessage<Ended> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 34);
+  messageDesc(file_turnstile_v1_throttle, 39);
 
 /**
  * The quantity that a limit counts.
@@ -1552,6 +1709,47 @@ export const AlgorithmSchema: GenEnum<Algorithm> = /*@__PURE__*/
   enumDesc(file_turnstile_v1_throttle, 1);
 
 /**
+ * A period of the calendar.
+ *
+ * @generated from enum turnstile.v1.Period
+ */
+export enum Period {
+  /**
+   * The limit is no calendar quota.
+   *
+   * @generated from enum value: PERIOD_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED = 0,
+
+  /**
+   * From one full hour to the next.
+   *
+   * @generated from enum value: PERIOD_HOUR = 1;
+   */
+  HOUR = 1,
+
+  /**
+   * From midnight to midnight.
+   *
+   * @generated from enum value: PERIOD_DAY = 2;
+   */
+  DAY = 2,
+
+  /**
+   * From the first day of a month to that of the next.
+   *
+   * @generated from enum value: PERIOD_MONTH = 3;
+   */
+  MONTH = 3,
+}
+
+/**
+ * Describes the enum turnstile.v1.Period.
+ */
+export const PeriodSchema: GenEnum<Period> = /*@__PURE__*/
+  enumDesc(file_turnstile_v1_throttle, 2);
+
+/**
  * The origin of a limit.
  *
  * @generated from enum turnstile.v1.LimitOrigin
@@ -1590,7 +1788,7 @@ export enum LimitOrigin {
  * Describes the enum turnstile.v1.LimitOrigin.
  */
 export const LimitOriginSchema: GenEnum<LimitOrigin> = /*@__PURE__*/
-  enumDesc(file_turnstile_v1_throttle, 2);
+  enumDesc(file_turnstile_v1_throttle, 3);
 
 /**
  * The result of an acquire that did not fail.
@@ -1631,7 +1829,48 @@ export enum Outcome {
  * Describes the enum turnstile.v1.Outcome.
  */
 export const OutcomeSchema: GenEnum<Outcome> = /*@__PURE__*/
-  enumDesc(file_turnstile_v1_throttle, 3);
+  enumDesc(file_turnstile_v1_throttle, 4);
+
+/**
+ * What has become of one hold.
+ *
+ * @generated from enum turnstile.v1.RenewalOutcome
+ */
+export enum RenewalOutcome {
+  /**
+   * Never sent.
+   *
+   * @generated from enum value: RENEWAL_OUTCOME_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED = 0,
+
+  /**
+   * The lease has begun anew.
+   *
+   * @generated from enum value: RENEWAL_OUTCOME_RENEWED = 1;
+   */
+  RENEWED = 1,
+
+  /**
+   * The permit has no hold: it never had one, the hold has ended, or its lease has run out.
+   *
+   * @generated from enum value: RENEWAL_OUTCOME_NOT_HELD = 2;
+   */
+  NOT_HELD = 2,
+
+  /**
+   * The owner of the connection has not answered in time. The former lease applies; try again.
+   *
+   * @generated from enum value: RENEWAL_OUTCOME_UNANSWERED = 3;
+   */
+  UNANSWERED = 3,
+}
+
+/**
+ * Describes the enum turnstile.v1.RenewalOutcome.
+ */
+export const RenewalOutcomeSchema: GenEnum<RenewalOutcome> = /*@__PURE__*/
+  enumDesc(file_turnstile_v1_throttle, 5);
 
 /**
  * Grants slots of rate-limited connections to waiting requests: lower niceness first, then in order
@@ -1693,7 +1932,8 @@ export const ThrottleService: GenService<{
   /**
    * Replaces the estimated tokens of a grant by the tokens that its request used. Unused tokens are
    * free again; excess tokens count from now on and delay later requests. Idempotent. NOT_FOUND if
-   * the grant's window has passed, the slot was given back, or its limits count no tokens.
+   * the grant's window has passed, the slot was given back, or its limits count no tokens. The
+   * hold of the grant ends in any case.
    *
    * @generated from rpc turnstile.v1.ThrottleService.Reconcile
    */
@@ -1701,6 +1941,27 @@ export const ThrottleService: GenService<{
     methodKind: "unary";
     input: typeof ReconcileRequestSchema;
     output: typeof ReconcileResponseSchema;
+  },
+  /**
+   * Ends the hold of a grant, so that its places are free. NOT_FOUND, and nothing changes, if the
+   * permit has no hold: it never had one, the hold has ended, or its lease has run out.
+   *
+   * @generated from rpc turnstile.v1.ThrottleService.EndHold
+   */
+  endHold: {
+    methodKind: "unary";
+    input: typeof EndHoldRequestSchema;
+    output: typeof EndHoldResponseSchema;
+  },
+  /**
+   * Begins the leases of holds anew. Each hold gets its own result.
+   *
+   * @generated from rpc turnstile.v1.ThrottleService.Renew
+   */
+  renew: {
+    methodKind: "unary";
+    input: typeof RenewRequestSchema;
+    output: typeof RenewResponseSchema;
   },
   /**
    * Returns the queue position and estimated wait of a waiting request. NOT_FOUND if the request is
@@ -1716,9 +1977,9 @@ export const ThrottleService: GenService<{
   /**
    * Carries many acquires over one stream. Each acquire gets one answer with its request id, in any
    * order. A granted request stays open until the client sends `done`, `give_back` or `reconcile`.
-   * When the stream ends, waiting requests leave the queue, and granted slots count as used. When
-   * the client closes only its sending side, the server answers the waiting requests, then ends the
-   * stream.
+   * When the stream ends, waiting requests leave the queue, granted slots count as used, and holds
+   * go on. When the client closes only its sending side, the server answers the waiting requests,
+   * then ends the stream.
    *
    * @generated from rpc turnstile.v1.ThrottleService.Session
    */

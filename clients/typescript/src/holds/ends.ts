@@ -1,0 +1,113 @@
+/**
+ * Ends holds in the background.
+ *
+ * Promises: each end is repeated until a node answers or the lease is over. It keeps the process
+ * alive for about `FLUSH_MS`, so that a script which ends by itself frees its places.
+ */
+import type { HoldNodes } from "./hold_nodes.js";
+import { nowMs, type LeasedHold } from "./leased_hold.js";
+
+/** Time for which a holder, `close` or the end of the process waits for an end. */
+export const FLUSH_MS = 2000;
+
+const CALL_TIMEOUT_MS = 1000;
+const RETRY_DELAY_MS = 100;
+
+/** Further calls would time out while they wait for a stream of the connection. */
+const MAX_CALLS = 128;
+
+interface End {
+  readonly hold: LeasedHold;
+  readonly awaitedUntilMs: number;
+  readonly resolve: () => void;
+}
+
+export class Ends {
+  readonly #nodes: HoldNodes;
+  readonly #onIdle: () => void;
+  /** The ends that wait for a call, and those whose last call has failed. */
+  readonly #queue = new Set<End>();
+  readonly #failed = new Set<End>();
+  #calls = 0;
+  /** The failed ends that are queued or on their way again. */
+  readonly #retried = new Set<End>();
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(nodes: HoldNodes, onIdle: () => void) {
+    this.#nodes = nodes;
+    this.#onIdle = onIdle;
+  }
+
+  get isEmpty(): boolean {
+    return this.#calls + this.#queue.size + this.#failed.size === 0;
+  }
+
+  /** Resolves when a node has answered, or at the first failure after `FLUSH_MS`. */
+  async add(hold: LeasedHold): Promise<void> {
+    await new Promise<void>((resolve) => {
+      this.#queue.add({ hold, awaitedUntilMs: nowMs() + FLUSH_MS, resolve });
+      this.#send();
+    });
+  }
+
+  #send(): void {
+    for (const end of this.#queue) {
+      if (this.#calls === MAX_CALLS) return;
+      this.#queue.delete(end);
+      void this.#call(end);
+    }
+  }
+
+  async #call(end: End): Promise<void> {
+    this.#calls += 1;
+    try {
+      await this.#nodes.call((node) => node.endHold(end.hold.token, CALL_TIMEOUT_MS));
+      end.resolve();
+      // The nodes answer again, so the others need not wait for their round.
+      if (this.#retried.has(end)) this.#retry(1);
+    } catch {
+      this.#failed.add(end);
+      // The queued ends would time out one after another, and keep the process alive.
+      for (const queued of this.#queue) this.#failed.add(queued);
+      for (const queued of this.#queue) this.#retried.delete(queued);
+      this.#queue.clear();
+    }
+    this.#calls -= 1;
+    this.#retried.delete(end);
+    this.#send();
+    if (this.#retried.size === 0 && this.#failed.size > 0) this.#pause();
+    if (this.isEmpty) this.#onIdle();
+  }
+
+  /** Drops the ends whose lease is over, and starts the next round of retries after a delay. */
+  #pause(): void {
+    if (this.#timer !== undefined) {
+      this.#timer.ref();
+      return;
+    }
+    const now = nowMs();
+    let isAwaited = false;
+    for (const end of this.#failed) {
+      const isOver = now >= end.hold.msAt(1);
+      if (isOver) this.#failed.delete(end);
+      if (isOver || now >= end.awaitedUntilMs) end.resolve();
+      else isAwaited = true;
+    }
+    this.#timer = setTimeout(() => {
+      this.#timer = undefined;
+      this.#retry(MAX_CALLS);
+      this.#send();
+    }, RETRY_DELAY_MS);
+    if (!isAwaited) this.#timer.unref();
+  }
+
+  #retry(count: number): void {
+    let left = count;
+    for (const end of this.#failed) {
+      if (left-- === 0) return;
+      this.#failed.delete(end);
+      this.#retried.add(end);
+      this.#queue.add(end);
+    }
+  }
+}

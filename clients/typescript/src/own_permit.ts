@@ -1,0 +1,54 @@
+import { warnOfRelease, type PermitAliases } from "./deprecated.js";
+import { NotOpenError } from "./errors.js";
+import type { OwnHold } from "./hold.js";
+
+/** The base of this package's permits, which ties the end of a hold to that of its permit. */
+export abstract class OwnPermit implements PermitAliases {
+  /** Set by an adaptor, which ends the hold itself when the body of the response has ended. */
+  keepsHold = false;
+
+  constructor(readonly hold: OwnHold | undefined) {}
+
+  /** Ends the permit without its hold. Returns whether the permit was open. */
+  protected abstract finish(): boolean;
+
+  done(): void {
+    if (this.finish() && !this.keepsHold) void this.hold?.end();
+  }
+
+  handOn(): string | undefined {
+    const text = this.hold?.handOn();
+    this.finish();
+    return text;
+  }
+
+  release(): void {
+    warnOfRelease();
+    this.done();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.done();
+    await Promise.resolve();
+  }
+
+  /** A give-back or a reconcile would free the places of the next holder. */
+  protected checkNotHandedOn(): void {
+    if (this.hold?.isHandedOn === true) throw notOpen("the hold of the permit was handed on");
+  }
+}
+
+/**
+ * Ends a used permit. A subclass of `Throttler` can supply permits of its own, and the interface
+ * requires only `release` of them.
+ */
+export function endPermit(permit: PermitAliases): void {
+  if (permit instanceof OwnPermit) permit.done();
+  // eslint-disable-next-line @typescript-eslint/no-deprecated -- see above
+  else permit.release();
+}
+
+/** Creates the error for a permit that cannot be given back or reconciled. */
+export function notOpen(message: string): NotOpenError {
+  return new NotOpenError(message, { code: "NOT_FOUND", reason: "NOT_OPEN" });
+}
