@@ -25,9 +25,11 @@ _RECONCILE_TIMEOUT_SECONDS = 10.0
 class SessionSlot:
     """Implements :class:`~turnstile.permit.Slot` for a slot of a session."""
 
-    def __init__(self, session: Session, held: HeldSlot, waited: float, keeper: Session) -> None:
-        """``keeper`` is the session that renews all holds of the process."""
-        self._keeper = keeper
+    def __init__(
+        self, session: Session, held: HeldSlot, waited: float, keeper: Session | None = None
+    ) -> None:
+        """``keeper`` is the session that renews all holds of the process. Default: ``session``."""
+        self._keeper = keeper or session
         self._lease: NodeLease | None = None
         self._session = session
         self._held = held
