@@ -11,6 +11,8 @@ use std::time::{Duration, Instant};
 use futures_util::FutureExt as _;
 use rustix::time::{ClockId, clock_gettime};
 
+#[cfg(feature = "node")]
+use crate::engine::calendar::{Reading, SteadyClock};
 use crate::engine::time::Timestamp;
 
 /// How long before the process start its time line begins. Waiters from other nodes have timestamps
@@ -95,6 +97,18 @@ pub(crate) fn machine_now() -> Duration {
 #[cfg(any(feature = "node", feature = "reqwest-middleware"))]
 pub(crate) fn wall_now() -> Duration {
     Duration::from_nanos(read(ClockId::Realtime))
+}
+
+/// The wall clock for calendar quotas, with and without its jumps since the first reading.
+#[cfg(feature = "node")]
+#[expect(clippy::disallowed_methods, reason = "this is where the clock is read")]
+pub(crate) fn wall_reading() -> Reading {
+    static STEADY: parking_lot::Mutex<Option<SteadyClock>> = parking_lot::Mutex::new(None);
+    let mut steady = STEADY.lock();
+    let shown =
+        std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
+    let now = Timestamp::ZERO + machine_now();
+    steady.get_or_insert(SteadyClock::starting(now, shown)).read(now, shown)
 }
 
 /// Reads a clock, in nanoseconds since the machine's start. An `u64` holds 584 years.

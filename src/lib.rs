@@ -125,12 +125,13 @@ pub mod telemetry;
 mod wire;
 
 #[cfg(any(feature = "client", feature = "node"))]
-pub use client::{AcquireError, Connection, OnUnreachable, Permit, Request, Throttler};
+pub use client::{AcquireError, Connection, Hold, OnUnreachable, Permit, Request, Throttler};
 #[cfg(feature = "node")]
 pub use config::{CannotHeal, ClusterConfig, NodeConfig, Storage};
 #[doc(hidden)]
 pub use deprecated::*;
 pub use engine::algorithm::Algorithm;
+pub use engine::calendar::{Period, TimeZone};
 pub use engine::cost::Dimension;
 pub use engine::grant::RequestId;
 pub use engine::headroom::Headroom;

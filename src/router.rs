@@ -188,8 +188,8 @@ impl Router {
     ) -> impl Future<Output = Result<RoutedGrant, RouteError>> + Send + 'a {
         async move {
             let mut ticket = self.admit()?;
-            if request.scoping.is_some() && !self.has_scopes() {
-                Box::pin(self.require_scopes(&request.key)).await?;
+            if let Some(needed) = level::needed_by(request).filter(|it| !self.has_level(*it)) {
+                Box::pin(self.require_level(&request.key, needed)).await?;
             }
             let mut route = self.route();
             let mut target = Target::Owner(match route.reachable_owner(&request.key) {

@@ -63,6 +63,8 @@ const RESULT: MetricLabel = MetricLabel {
     name: "result",
     values: &["granted", "throttled", "deadline", "refused", "unavailable", "cancelled"],
 };
+const HOLD_RESULT: MetricLabel =
+    MetricLabel { name: "result", values: &["ended", "renewed", "not_held", "unanswered"] };
 /// There are four billion priorities, so they are grouped into three bands.
 const NICENESS_BAND: MetricLabel =
     MetricLabel { name: "niceness_band", values: &["0", "1-9", "10+"] };
@@ -130,6 +132,9 @@ pub(crate) const GRANTS: Metric = counter(
     "turnstile_grants_total",
     "slots that the owners on this node granted to waiting requests",
 );
+pub(crate) const HOLDS: Metric =
+    counter("turnstile_holds_total", "ends and renewals of holds at this node, by result")
+        .with_label(HOLD_RESULT);
 pub(crate) const STALE_GRANTS: Metric = counter(
     "turnstile_stale_grants_total",
     "grants that reached this node after their delivery bound; their requests were queued again",
@@ -210,6 +215,7 @@ pub const METRICS: &[Metric] = &[
     GRANTS,
     STALE_GRANTS,
     RETURNED_SLOTS,
+    HOLDS,
     LIMIT_VIOLATIONS,
     EPOCH,
     HANDOVERS,

@@ -18,8 +18,8 @@ pub struct ThrottleLayer<C> {
     connection_of: C,
 }
 
-/// A service whose requests wait for a slot of their connection. The permit is held until the
-/// response has arrived.
+/// A service whose requests wait for a slot of their connection. The permit and its hold last until
+/// the response has arrived. Put a service that reads the body inside, if that must count too.
 ///
 /// `connection_of` returns the connection of a request, or `None` to send it at once. While a
 /// request waits, it occupies the capacity that the inner service reserved in `poll_ready`.
@@ -39,6 +39,8 @@ pub enum ThrottledError<E> {
     NotGranted(AcquireError),
     /// The error of the inner service.
     Service(E),
+    /// The [hold](crate::Hold) of the request was lost, and its response future was dropped.
+    HoldLost,
 }
 
 impl<C> ThrottleLayer<C> {
@@ -90,7 +92,9 @@ where
             };
             let call = ready.call(request);
             let called = match permit {
-                Some(permit) => permit.run(call, Result::is_ok).await,
+                Some(permit) => {
+                    permit.run(call, Result::is_ok).await.map_err(|_| ThrottledError::HoldLost)?
+                }
                 None => call.await,
             };
             called.map_err(ThrottledError::Service)
@@ -115,6 +119,7 @@ impl<E: fmt::Display> fmt::Display for ThrottledError<E> {
         match self {
             Self::NotGranted(error) => write!(f, "the request was not sent: {error}"),
             Self::Service(error) => error.fmt(f),
+            Self::HoldLost => fmt::Display::fmt(&AcquireError::HoldLost, f),
         }
     }
 }
@@ -124,6 +129,7 @@ impl<E: Error + 'static> Error for ThrottledError<E> {
         match self {
             Self::NotGranted(error) => Some(error),
             Self::Service(error) => error.source(),
+            Self::HoldLost => None,
         }
     }
 }

@@ -23,14 +23,15 @@ impl Admin {
     /// still count. Returns whether this has replaced other limits of the same pattern.
     ///
     /// # Errors
-    /// When there are too many patterns, the cluster does not answer, or the node has stopped. For
-    /// a pattern of scopes, also when a node runs a release without scopes.
+    /// When there are too many patterns, the cluster does not answer, or the node has stopped. Also
+    /// when a node runs a release that lacks scopes or the kind of a limit, and they are used.
     pub async fn set_limits(
         &self,
         pattern: LimitPattern,
         limits: Limits,
     ) -> Result<bool, AdminError> {
         self.require_level_for(pattern.borrow()).await?;
+        self.require_level(Level::of_limits(&limits)).await?;
         match self.commit_for(Audience::Replicas, &Command::SetLimits { pattern, limits }).await? {
             (CommandOutcome::LimitsSet { has_replaced }, _) => Ok(has_replaced),
             (CommandOutcome::TooManyPolicies { max }, _) => {

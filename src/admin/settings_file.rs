@@ -2,8 +2,11 @@
 
 use super::{Admin, AdminError, CLUSTER_TIMEOUT};
 use crate::engine::format::Format;
-use crate::engine::ledger::{Command, FileReport, FilesStatus, Fingerprint, Level, Merged};
+use crate::engine::ledger::{
+    Command, FileReport, FilesStatus, Fingerprint, Level, Merged, Setting,
+};
 use crate::owner::{AdminQuery, AdminReply};
+use crate::wire::level;
 
 /// The first format with settings files in the ledger.
 const FORMAT: Format = Format::new(10);
@@ -14,9 +17,9 @@ impl Admin {
         self.parts().submitter.level() >= Level::of(FORMAT)
     }
 
-    /// Whether all nodes run a release that has scopes.
-    pub(crate) fn has_scopes(&self) -> bool {
-        self.parts().submitter.level() >= Level::of_scopes()
+    /// Whether all nodes run a release that understands a setting.
+    pub(crate) fn understands(&self, setting: &Setting) -> bool {
+        self.parts().submitter.level() >= level::of_setting(setting)
     }
 
     /// Whether the ledger has a version of the settings file, and how many it has.
@@ -38,6 +41,11 @@ impl Admin {
     /// # Errors
     /// When a node runs a former release, the cluster does not answer, or the node has stopped.
     pub(crate) async fn report_file(&self, report: FileReport) -> Result<Merged, AdminError> {
+        let settings = report.settings.iter().flat_map(|settings| settings.iter());
+        if let Some(needed) = settings.map(level::of_setting).max() {
+            // The ledger does not look into an upstream, so its format does not show the level.
+            self.parts().submitter.level().require(needed)?;
+        }
         self.merge(&Command::Declare(report)).await
     }
 }

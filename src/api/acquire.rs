@@ -3,14 +3,13 @@
 use std::future::Future;
 use std::time::Duration;
 
-use crate::client::{AcquireError, PermitRef};
+use crate::client::AcquireError;
 use crate::engine::acquire_request::AcquireRequest;
 use crate::engine::grant::{Attempt, RequestId};
 use crate::engine::invalid::InvalidInput;
 use crate::engine::throttle::Patience;
 use crate::serving::{HeldPermit, Slots, Throttled};
 use crate::wire::fields::to_duration;
-use crate::wire::permit_token::to_permit_bytes;
 use crate::wire::throttle::{ClientRequestId, ParsedAcquire};
 use crate::wire::v1;
 
@@ -88,7 +87,7 @@ pub(super) fn to_grant(
     request_id: Option<&ClientRequestId>,
     start_within: Option<Duration>,
 ) -> v1::Grant {
-    let (grant, PermitRef { key, slot, scoping }) = (permit.grant(), permit.permit_ref());
+    let (grant, reference) = (permit.grant(), permit.permit_ref());
     v1::Grant {
         request_id: request_id.map_or_else(|| permit.request().to_text(), ClientRequestId::to_text),
         owner_generation: grant.owner_generation.get(),
@@ -101,8 +100,9 @@ pub(super) fn to_grant(
             delivery: Some(to_duration(grant.charge.delivery)),
             guard: Some(to_duration(grant.guard)),
         }),
-        permit: to_permit_bytes(&key, &slot, scoping.as_ref()),
-        is_scoped: scoping.is_some(),
+        permit: reference.to_bytes(),
+        is_scoped: reference.scoping.is_some(),
+        lease: grant.hold.map(|terms| to_duration(terms.lease())),
     }
 }
 

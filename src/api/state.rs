@@ -7,7 +7,7 @@ use prost::Message as _;
 use super::access::AuthorizedCaller;
 use crate::admin::{Admin, AdminError};
 use crate::engine::ledger::{
-    ExportRequest, Import, Level, MAX_POLICIES, MAX_UPSTREAMS, Setting, StateEntry,
+    ExportRequest, Import, MAX_POLICIES, MAX_UPSTREAMS, Setting, StateEntry,
 };
 use crate::gateway::{GatewayConfig, encode_upstream};
 use crate::serving::Problem;
@@ -65,8 +65,8 @@ pub(super) async fn import(
         parsed.map_err(|bad| bad.within_item("entries", index))
     });
     let mut entries = entries.collect::<Result<Vec<_>, _>>()?;
-    if entries.iter().any(StateEntry::has_scope) {
-        admin.require_level(Level::of_scopes()).await.map_err(failed)?;
+    if let Some(needed) = entries.iter().map(crate::wire::level::of_entry).max() {
+        admin.require_level(needed).await.map_err(failed)?;
     }
     if request.validate_only {
         return Ok(v1::ImportStateResponse { skipped: 0 });

@@ -7,7 +7,7 @@ use clap::Command;
 /// The groups in display order. Other subcommands go into the last group, [`OTHERS`].
 const GROUPS: [(&str, &[&str]); 4] = [
     ("Run a node", &["node", "local", "proxy", "config", "force-new-cluster"]),
-    ("Get slots", &["acquire", "try", "exec", "explain"]),
+    ("Get slots", &["acquire", "try", "exec", "renew", "done", "explain"]),
     (
         "Operate a cluster",
         &[

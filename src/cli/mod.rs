@@ -79,6 +79,10 @@ enum Command {
     Try(client::TryArgs),
     /// Wait for a slot, then run a command and exit with its code
     Exec(client::ExecArgs),
+    /// Renew the hold of a permit; exit code 1 if it has none
+    Renew(client::HoldArgs),
+    /// End the hold of a permit; exit code 1 if it has none
+    Done(client::HoldArgs),
     /// Show a waiting request's position and estimated wait
     Explain(client::ExplainArgs),
     /// Show the state of each node; exit code 1 if one is unreachable or there is no leader
@@ -265,6 +269,8 @@ fn dispatch(cli: Cli) -> Result<ExitCode, CliError> {
         Command::Acquire(args) => return Ok(runtime()?.block_on(client::acquire(args))?),
         Command::Try(args) => return Ok(runtime()?.block_on(client::try_acquire(args))?),
         Command::Exec(args) => return Ok(runtime()?.block_on(client::exec(args))?),
+        Command::Renew(args) => runtime()?.block_on(client::renew(args))?,
+        Command::Done(args) => runtime()?.block_on(client::done(args))?,
         Command::Explain(args) => runtime()?.block_on(client::explain(args))?,
         Command::Top(args) => runtime()?.block_on(operate::top(args))?,
         Command::Connections(args) => return Ok(runtime()?.block_on(operate::connections(args))?),

@@ -9,6 +9,7 @@ use tokio::runtime::Handle;
 
 #[cfg(feature = "node")]
 use super::PermitRef;
+use super::hold::Renewal;
 #[cfg(feature = "node")]
 use super::permit::{GrantSummary, PermitMargin};
 #[cfg(feature = "client")]
@@ -111,6 +112,34 @@ impl Backend {
         }
     }
 
+    /// Renews the holds of these permits. Those without an answer `within` this time are unanswered.
+    pub(super) async fn renew(
+        &self,
+        permits: Vec<Vec<u8>>,
+        within: Duration,
+    ) -> Result<Vec<Renewal>, AcquireError> {
+        match self {
+            #[cfg(feature = "node")]
+            Self::Embedded(router) => {
+                let permits = permits.iter().map(|bytes| own_permit(bytes));
+                let permits: Vec<_> = permits.collect::<Result<_, _>>()?;
+                Ok(PermitRef::renew_all(&permits, router, within).await)
+            }
+            #[cfg(feature = "client")]
+            Self::Remote(remote) => remote.calls().renew(permits, within).await,
+        }
+    }
+
+    /// Ends the hold of a permit. Returns whether it had one.
+    pub(super) async fn end_hold(&self, permit: &[u8]) -> Result<bool, AcquireError> {
+        match self {
+            #[cfg(feature = "node")]
+            Self::Embedded(router) => own_permit(permit)?.end_hold(router).await,
+            #[cfg(feature = "client")]
+            Self::Remote(remote) => remote.calls().end_hold(permit.to_vec()).await,
+        }
+    }
+
     /// Returns the position and the estimated wait of a waiting request.
     pub(super) async fn explain(
         &self,
@@ -124,6 +153,12 @@ impl Backend {
             Self::Remote(remote) => remote.calls().explain(key, request).await,
         }
     }
+}
+
+#[cfg(feature = "node")]
+fn own_permit(bytes: &[u8]) -> Result<PermitRef, super::InvalidInput> {
+    PermitRef::parse("permit", bytes)
+        .map_err(|_| super::InvalidInput::DamagedPermit { bytes: bytes.len() })
 }
 
 /// The slot of a [`Permit`], which can be returned to its owner.
@@ -152,6 +187,16 @@ impl Slot {
             Self::Embedded { slot, .. } => slot.report_start(report),
             #[cfg(feature = "client")]
             Self::Remote(slot) => slot.report_start(report),
+        }
+    }
+
+    /// The bytes that identify it at any node.
+    pub(super) fn token(&self) -> Vec<u8> {
+        match self {
+            #[cfg(feature = "node")]
+            Self::Embedded { slot, .. } => PermitRef::of(slot).to_bytes(),
+            #[cfg(feature = "client")]
+            Self::Remote(slot) => slot.token().to_vec(),
         }
     }
 
@@ -199,6 +244,7 @@ impl Permit {
             waited,
             others_wait: grant.start_report == StartReport::AtStart,
             report_within: grant.report_within,
+            lease: grant.hold.map(crate::engine::hold::HoldTerms::lease),
         };
         let clock = router.clock();
         Self::new(summary, Slot::Embedded { slot, router, _ticket: ticket }, clock)

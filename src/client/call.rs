@@ -8,7 +8,9 @@ use std::pin::{Pin, pin};
 use std::task::Poll;
 use std::time::Duration;
 
-use super::Permit;
+use futures_util::future::{Either, select};
+
+use super::{AcquireError, Permit};
 use crate::clock;
 use crate::engine::grant::CallReport;
 
@@ -41,16 +43,33 @@ impl Drop for Running<'_> {
 impl Permit {
     /// Runs the call. Its start is the end of the first poll, when it has usually been written to
     /// the socket. `has_arrived` tells from its output whether the platform has answered.
+    ///
+    /// # Errors
+    /// [`AcquireError::HoldLost`]. The call is not polled any more.
     pub(crate) async fn run<F: Future>(
         mut self,
         call: F,
         has_arrived: impl FnOnce(&F::Output) -> bool,
-    ) -> F::Output {
+    ) -> Result<F::Output, AcquireError> {
         self.run_held(pin!(call), has_arrived).await
     }
 
     /// As [`Permit::run`], for a caller that needs the permit afterwards.
     pub(crate) async fn run_held<F: Future>(
+        &mut self,
+        call: Pin<&mut F>,
+        has_arrived: impl FnOnce(&F::Output) -> bool,
+    ) -> Result<F::Output, AcquireError> {
+        let lost = self.hold().map(|hold| Box::pin(hold.lost()));
+        let call = pin!(self.run_reporting(call, has_arrived));
+        let Some(lost) = lost else { return Ok(call.await) };
+        match select(call, lost).await {
+            Either::Left((output, _)) => Ok(output),
+            Either::Right(_) => Err(AcquireError::HoldLost),
+        }
+    }
+
+    async fn run_reporting<F: Future>(
         &mut self,
         mut call: Pin<&mut F>,
         has_arrived: impl FnOnce(&F::Output) -> bool,

@@ -133,7 +133,7 @@ impl Connect {
     /// # Errors
     /// [`ConnectError`] if an address is not valid.
     pub fn lazy(self) -> Result<Throttler, ConnectError> {
-        self.start().map(|remote| Throttler { backend: Backend::Remote(remote) })
+        self.start().map(|remote| Throttler::of(Backend::Remote(remote)))
     }
 
     fn start(self) -> Result<Arc<Remote>, ConnectError> {
@@ -165,7 +165,7 @@ impl IntoFuture for Connect {
             let timeout = self.timeout;
             let remote = self.start()?;
             remote.calls().connected(timeout).await?;
-            Ok(Throttler { backend: Backend::Remote(remote) })
+            Ok(Throttler::of(Backend::Remote(remote)))
         })
     }
 }

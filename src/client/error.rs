@@ -127,7 +127,10 @@ pub enum AcquireError {
         /// [`CostOverLimit`](Self::CostOverLimit) or [`LimitsDiffer`](Self::LimitsDiffer).
         error: Box<AcquireError>,
     },
-    /// The request has scopes or a fairness key, and not all nodes run a release that knows them.
+    /// The place of a call in flight could not be renewed, or had lapsed when it was taken over.
+    #[error("the hold of the call is lost: its lease has run out, or could not be renewed")]
+    HoldLost,
+    /// The request has scopes, a fairness key or a kind of limit that not all nodes know.
     /// No call fails open with this error.
     #[error("{message}")]
     #[non_exhaustive]
@@ -207,6 +210,7 @@ impl AcquireError {
             | Self::RequestIdReused
             | Self::AlreadyGranted
             | Self::Superseded
+            | Self::HoldLost
             | Self::InScope { .. }
             | Self::UpgradeNeeded { .. }
             | Self::Refused { .. } => false,

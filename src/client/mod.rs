@@ -12,6 +12,7 @@ mod connection;
 mod credentials;
 mod error;
 mod explanation;
+mod hold;
 #[cfg(feature = "client")]
 mod log;
 mod many;
@@ -45,6 +46,10 @@ pub use self::credentials::Credentials;
 pub(crate) use self::error::describe_blocker;
 pub use self::error::{AcquireError, Bound};
 pub use self::explanation::FullExplanation;
+pub use self::hold::Hold;
+use self::hold::Keeper;
+#[cfg(feature = "server")]
+pub(crate) use self::hold::Renewal;
 pub use self::many::Permits;
 pub use self::permit::{Permit, PermitMargin};
 #[cfg(feature = "node")]
@@ -76,12 +81,17 @@ pub(crate) const MAX_PAUSE: Duration = Duration::from_secs(7 * 24 * 3600);
 #[derive(Debug, Clone)]
 pub struct Throttler {
     backend: Backend,
+    keeper: Keeper,
 }
 
 impl Throttler {
     #[cfg(feature = "node")]
-    pub(crate) const fn new(router: Arc<Router>) -> Self {
-        Self { backend: Backend::Embedded(router) }
+    pub(crate) fn new(router: Arc<Router>) -> Self {
+        Self::of(Backend::Embedded(router))
+    }
+
+    fn of(backend: Backend) -> Self {
+        Self { backend, keeper: Keeper::default() }
     }
 
     /// The router of the node in this process. `None` if the nodes are in other processes.
@@ -100,7 +110,8 @@ impl Throttler {
     /// the platform. Dropping the future before `call` runs leaves the queue.
     ///
     /// # Errors
-    /// [`AcquireError`] if there is no slot; `call` has not run.
+    /// [`AcquireError`] if there is no slot; `call` has not run. After [`AcquireError::HoldLost`],
+    /// it has begun and was dropped.
     pub async fn throttle<F, C>(
         &self,
         connection: &Connection,

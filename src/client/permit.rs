@@ -5,6 +5,7 @@ use std::time::Duration;
 use tokio::runtime::Handle;
 
 use super::backend::Slot;
+use super::{Hold, Throttler};
 use crate::clock::Clock;
 use crate::engine::cost::Cost;
 use crate::engine::grant::{ArrivalNumber, CallReport, GrantNumber, OwnerGeneration, RequestId};
@@ -19,12 +20,16 @@ use crate::engine::time::Timestamp;
 /// The slot counts against its limit from the start of the request, which [`Permit::start`]
 /// reports. Without a report, it counts from the drop of the permit or from the latest allowed
 /// start, whichever is earlier.
+///
+/// Under a limit on concurrent calls, the permit has a [`Hold`], which ends with it.
 #[derive(Debug)]
 #[must_use = "dropping a permit uses up its slot"]
 pub struct Permit {
     grant: GrantSummary,
     slot: Slot,
     clock: Clock,
+    /// Boxed, because few permits have one.
+    hold: Option<Box<Hold>>,
 }
 
 /// What a permit knows of its grant, wherever the connection's owner is.
@@ -47,6 +52,8 @@ pub(super) struct GrantSummary {
     pub(super) others_wait: bool,
     /// How long that report may wait for the call to return. Zero if its duration has no use.
     pub(super) report_within: Duration,
+    /// Set if the grant has a hold.
+    pub(super) lease: Option<Duration>,
 }
 
 impl GrantSummary {
@@ -69,7 +76,40 @@ pub struct PermitMargin {
 
 impl Permit {
     pub(super) const fn new(grant: GrantSummary, slot: Slot, clock: Clock) -> Self {
-        Self { grant, slot, clock }
+        Self { grant, slot, clock, hold: None }
+    }
+
+    /// Has the throttler renew the hold of the grant, if it has one.
+    #[inline]
+    pub(super) fn kept_by(mut self, throttler: &Throttler) -> Self {
+        if let Some(lease) = self.grant.lease {
+            let hold = Hold::new(throttler, self.slot.token(), lease, self.grant.proposed_at);
+            self.hold = Some(Box::new(hold));
+        }
+        self
+    }
+
+    /// The place of the call, if a limit counts concurrent calls.
+    #[must_use]
+    pub fn hold(&self) -> Option<&Hold> {
+        self.hold.as_deref()
+    }
+
+    /// Takes the hold out of the permit, so that it can outlast it.
+    pub fn take_hold(&mut self) -> Option<Hold> {
+        self.hold.take().map(|hold| *hold)
+    }
+
+    /// Ends the request, but not its hold. See [`Hold::hand_on`].
+    #[must_use]
+    pub fn hand_on(mut self) -> Option<String> {
+        self.take_hold().map(Hold::hand_on)
+    }
+
+    /// The lease of the grant's hold, whether or not this permit keeps it.
+    #[cfg(feature = "cli")]
+    pub(crate) const fn lease(&self) -> Option<Duration> {
+        self.grant.lease
     }
 
     /// Ends the request after its call, as dropping the permit does. The slot stays used, whether

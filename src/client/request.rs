@@ -163,7 +163,7 @@ impl<'a> Request<'a> {
     /// [`AcquireError`] if there is no slot.
     pub async fn acquire(self) -> Result<Permit, AcquireError> {
         let (throttler, request) = (self.throttler, self.prepare(self.patience()?)?);
-        throttler.backend().acquire(&request).await
+        Ok(throttler.backend().acquire(&request).await?.kept_by(throttler))
     }
 
     /// Takes a slot if there is one now. Otherwise returns `None` at once.
@@ -173,7 +173,7 @@ impl<'a> Request<'a> {
     pub async fn try_acquire(self) -> Result<Option<Permit>, AcquireError> {
         let (throttler, request) = (self.throttler, self.prepare(Patience::Never)?);
         match throttler.backend().acquire(&request).await {
-            Ok(permit) => Ok(Some(permit)),
+            Ok(permit) => Ok(Some(permit.kept_by(throttler))),
             Err(error) if matches!(error.without_scope(), AcquireError::NotNow { .. }) => Ok(None),
             Err(error) => Err(error),
         }
@@ -183,14 +183,15 @@ impl<'a> Request<'a> {
     /// does not release the slot.
     ///
     /// # Errors
-    /// [`AcquireError`] if there is no slot; `call` has not run.
+    /// [`AcquireError`] if there is no slot; `call` has not run. After [`AcquireError::HoldLost`],
+    /// it has begun and was dropped.
     pub async fn throttle<F, C>(self, call: C) -> Result<F::Output, AcquireError>
     where
         C: FnOnce() -> F,
         F: Future,
     {
         let permit = self.acquire().await?;
-        Ok(permit.run(call(), |_| true).await)
+        permit.run(call(), |_| true).await
     }
 
     /// Runs `call` once if there is a slot now. Otherwise returns `None` at once. If the
@@ -206,7 +207,7 @@ impl<'a> Request<'a> {
     {
         let on_unreachable = self.on_unreachable;
         match self.try_acquire().await {
-            Ok(Some(permit)) => Ok(Some(permit.run(call(), |_| true).await)),
+            Ok(Some(permit)) => permit.run(call(), |_| true).await.map(Some),
             Ok(None) => Ok(None),
             Err(error) if on_unreachable == OnUnreachable::Open && error.is_unreachable() => {
                 Ok(Some(call().await))

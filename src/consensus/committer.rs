@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 use thiserror::Error;
 use tokio::sync::{mpsc, oneshot};
 
+use super::calendar::CalendarWriter;
 use super::check_quorum::CheckQuorum;
 use super::mandate_gate::MandateGate;
 use super::state_machine::LedgerReader;
@@ -85,11 +86,13 @@ impl Committer {
         check_quorum: Arc<CheckQuorum>,
         mandate: Arc<MandateGate>,
         failure: StorageFailure,
+        calendar: CalendarWriter,
         clock: Clock,
     ) -> (Self, impl Future<Output = ()> + Send + 'static) {
         let (submissions, inbox) = mpsc::channel(QUEUE_LENGTH);
         let leader_clock = LeaderClock::default();
-        let writer = Writer { raft, ledger, check_quorum, mandate, failure, clock, leader_clock };
+        let writer =
+            Writer { raft, ledger, check_quorum, mandate, failure, calendar, clock, leader_clock };
         (Self { submissions }, writer.run(inbox))
     }
 
@@ -112,6 +115,7 @@ struct Writer {
     check_quorum: Arc<CheckQuorum>,
     mandate: Arc<MandateGate>,
     failure: StorageFailure,
+    calendar: CalendarWriter,
     clock: Clock,
     leader_clock: LeaderClock,
 }
@@ -138,8 +142,14 @@ impl Writer {
         }
     }
 
-    async fn write(&mut self, commands: Vec<Command>) -> Result<Vec<CommandOutcome>, CommitError> {
+    async fn write(
+        &mut self,
+        mut commands: Vec<Command>,
+    ) -> Result<Vec<CommandOutcome>, CommitError> {
         let (stamp, term) = self.stamp()?;
+        let calendar = self.calendar.command_before(&commands, (stamp, term), &self.raft);
+        let own = usize::from(calendar.is_some());
+        commands.splice(..0, calendar);
         let mut metrics = self.raft.metrics();
         let another_term = metrics
             .wait_for(|metrics| metrics.current_term != term || metrics.running_state.is_err());
@@ -150,7 +160,10 @@ impl Writer {
             _ = another_term => return Err(CommitError::NotLeader { leader: None }),
         };
         match written {
-            Ok(response) => Ok(response.data),
+            Ok(mut response) => {
+                response.data.drain(..own);
+                Ok(response.data)
+            }
             Err(RaftError::APIError(ClientWriteError::ForwardToLeader(forward))) => {
                 Err(CommitError::NotLeader { leader: forward.leader_id.map(NodeId::new) })
             }

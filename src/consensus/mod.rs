@@ -6,6 +6,7 @@
 //! entries, and [`storage`] persists them. [`Consensus`] connects these parts for one node.
 
 mod append_calls;
+mod calendar;
 mod check_quorum;
 mod cluster_events;
 mod cluster_identity;
@@ -284,6 +285,7 @@ impl Consensus {
             Arc::clone(&self.check_quorum),
             Arc::clone(&self.mandate),
             self.failure.clone(),
+            calendar::CalendarWriter::new(self.ledger.policies(), &self.transport),
             self.clock,
         );
         (

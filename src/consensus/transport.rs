@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use thiserror::Error;
 
+use crate::engine::calendar::Reading;
 use crate::engine::grant::NodeId;
 use crate::engine::ledger::Level;
 
@@ -53,6 +54,11 @@ pub(crate) trait Transport: Debug + Send + Sync + 'static {
     /// The highest ledger level that peers of this cluster have reported.
     fn level(&self) -> Level {
         Level::FIRST
+    }
+
+    /// What the wall clock of a peer shows now, if it has answered lately.
+    fn wall_clock(&self, _node: NodeId) -> Option<Reading> {
+        None
     }
 }
 

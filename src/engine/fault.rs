@@ -50,11 +50,15 @@ pub enum Fault {
     PartialCharge,
     /// A request whose scope is full stays first at the connection, and holds up all others.
     BlockedScopeHoldsUp,
+    /// A renewal brings back a hold that has ended or lapsed.
+    RenewalRevives,
+    /// The second end of a hold frees the place of another one.
+    EndCountedTwice,
 }
 
 impl Fault {
     /// All faults.
-    pub const ALL: [Self; 21] = [
+    pub const ALL: [Self; 23] = [
         Self::GrantBeforeCommit,
         Self::IncarnationIgnored,
         Self::FailedOwnerRefunded,
@@ -76,6 +80,8 @@ impl Fault {
         Self::OldGenerationGrants,
         Self::PartialCharge,
         Self::BlockedScopeHoldsUp,
+        Self::RenewalRevives,
+        Self::EndCountedTwice,
     ];
 
     /// Whether this fault is planted.

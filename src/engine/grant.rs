@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use crate::engine::cost::Cost;
 use crate::engine::fault::Fault;
+use crate::engine::hold::HoldTerms;
 use crate::engine::rate::Niceness;
 use crate::engine::time::{LedgerTime, Timestamp};
 
@@ -192,7 +193,7 @@ impl ArrivalNumber {
 }
 
 /// The number of a grant in its owner's order of grants.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct GrantNumber(u64);
 
@@ -330,6 +331,8 @@ pub struct Grant {
     pub start_report: StartReport,
     /// How long that report may wait for the call to return. Zero if its duration has no use.
     pub report_within: Duration,
+    /// Set if the call takes a place of a limit on concurrent calls.
+    pub hold: Option<HoldTerms>,
 }
 
 /// What a caller reports about the call of a grant.

@@ -51,7 +51,7 @@ pub enum InvalidInput {
     #[error("request count is 0: must be at least 1")]
     ZeroCount,
     /// A window is outside its range.
-    #[error("window is {window:?}: must be 1ms to 7 days")]
+    #[error("window is {window:?}: must be 1ms to 366 days")]
     WindowOutOfRange {
         /// The given window.
         window: Duration,
@@ -168,5 +168,43 @@ pub enum InvalidInput {
     WeightWithoutKey {
         /// The given weight.
         weight: u32,
+    },
+    /// A limit on concurrent calls has no places.
+    #[error("maximum of concurrent calls is 0: must be at least 1; to stop all calls, pause")]
+    ZeroConcurrent,
+    /// A lease is outside its range.
+    #[error("lease is {lease:?}: must be 1s to 3600s")]
+    LeaseOutOfRange {
+        /// The given lease.
+        lease: Duration,
+    },
+    /// A limit has an option that belongs to another kind of limit.
+    #[error("{option} is set: {kind} has none, so leave it out")]
+    NotForKind {
+        /// The option, such as `pace`.
+        option: &'static str,
+        /// The kind of the limit, such as `a limit on concurrent calls`.
+        kind: &'static str,
+    },
+    /// There is no period with this name.
+    #[error("period is {name:?}: must be hour, day or month")]
+    UnknownPeriod {
+        /// The given name.
+        name: String,
+    },
+    /// There is no time zone with this name.
+    #[error(
+        "time zone is {name:?}: must be a name of the IANA database, such as UTC or \
+         America/Los_Angeles"
+    )]
+    UnknownTimeZone {
+        /// The first characters of the given name.
+        name: String,
+    },
+    /// A text is not a permit.
+    #[error("permit has {bytes} bytes and is damaged: must be the whole text of a permit")]
+    DamagedPermit {
+        /// The length of the text in bytes.
+        bytes: usize,
     },
 }

@@ -6,8 +6,8 @@
 //!
 //! There are two layers. The vocabulary defines types: [`key`], [`pattern`], [`time`], [`cost`],
 //! [`rate`], [`algorithm`], [`grant`], [`acquire_request`], [`remote_clock`],
-//! [`headroom`], [`scope`], [`ticket`], [`format`](mod@format) and [`invalid`]. The state machines
-//! use them:
+//! [`headroom`], [`hold`], [`scope`], [`ticket`], [`format`](mod@format) and [`invalid`]. The state
+//! machines use them:
 //!
 //! - [`limiter`] counts the charges of one connection.
 //! - [`queue`] orders its waiting requests.
@@ -17,6 +17,7 @@
 //! - [`session`] is what two nodes know of the acquires that one sends to the other.
 //! - [`proposals`] numbers the batches in which a node proposes charges.
 //! - [`ledger`] is the replicated state that decides every charge.
+//! - [`calendar`] puts the bounds of hours, days and months into ledger time.
 //! - [`allocation`] divides a limit among clients that call too often to ask each time.
 //! - [`ring`] maps connections to owners.
 //! - [`membership`] decides which nodes vote, and how a node leaves.
@@ -29,6 +30,7 @@ pub mod acquire_request;
 pub mod algorithm;
 pub mod allocation;
 pub mod attempts;
+pub mod calendar;
 pub mod cost;
 pub mod failure_detector;
 #[doc(hidden)]
@@ -39,6 +41,7 @@ pub mod grant;
 mod growth;
 pub mod headroom;
 pub mod healing;
+pub mod hold;
 pub mod invalid;
 pub mod key;
 mod key_map;

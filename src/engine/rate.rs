@@ -1,5 +1,7 @@
 //! Rate limits with their margins, and priorities.
 
+mod kind;
+
 use std::cmp::Ordering;
 use std::fmt;
 use std::hash::{Hash, Hasher};
@@ -7,6 +9,7 @@ use std::num::{NonZeroU16, NonZeroU32};
 use std::sync::Arc;
 use std::time::Duration;
 
+use self::kind::Kind;
 use crate::engine::algorithm::Algorithm;
 use crate::engine::cost::{Cost, Dimension};
 use crate::engine::fault::Fault;
@@ -21,7 +24,13 @@ pub const MAX_LIMITS: usize = 8;
 
 /// The allowed length of a window.
 pub(crate) const WINDOW_RANGE: std::ops::RangeInclusive<Duration> =
-    Duration::from_millis(1)..=Duration::from_secs(7 * 24 * 3600);
+    Duration::from_millis(1)..=Duration::from_hours(366 * 24);
+
+/// The longest window that release 0.1.0 accepts.
+pub(crate) const LONGEST_FORMER_WINDOW: Duration = Duration::from_hours(7 * 24);
+
+/// The delivery bound of a calendar quota. Calls count in two periods for this long, so it is short.
+const CALENDAR_DELIVERY: Duration = Duration::from_secs(1);
 
 /// The maximum of a configured delivery bound or guard.
 pub(crate) const MAX_MARGIN: Duration = Duration::from_secs(60);
@@ -48,7 +57,8 @@ impl Niceness {
     }
 }
 
-/// A limit of N units per window, counted by an [`Algorithm`].
+/// A limit of N units per window, counted by an [`Algorithm`]. [`RateLimit::per`] and
+/// [`RateLimit::concurrent`] make limits of other kinds.
 ///
 /// A grant takes time to reach the worker, and the call takes time to reach the platform. The limit
 /// keeps a margin for both: the delivery bound and the guard.
@@ -56,6 +66,7 @@ impl Niceness {
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct RateLimit {
     request_count: NonZeroU32,
+    #[cfg_attr(feature = "serde", serde(serialize_with = "kind::serialize_window"))]
     window: Nanos,
     dimension: Dimension,
     delivery: Option<Nanos>,
@@ -66,6 +77,8 @@ pub struct RateLimit {
     issuer: Option<Issuer>,
     #[cfg_attr(feature = "serde", serde(with = "Since::<11>"))]
     headroom: PackedHeadroom,
+    #[cfg_attr(feature = "serde", serde(with = "Since::<13>"))]
+    kind: Kind,
 }
 
 /// Stands for the upstream whose definition a limit comes from. The limits of callers apply beside
@@ -101,8 +114,8 @@ impl Hash for RateLimit {
 }
 
 impl RateLimit {
-    /// At most `request_count` units in any half-open rolling window of `window` (1 ms to 7 days).
-    /// [`RateLimit::with_algorithm`] selects another algorithm.
+    /// At most `request_count` units in any half-open rolling window of `window` (1 ms to 366
+    /// days). [`RateLimit::with_algorithm`] selects another algorithm.
     ///
     /// # Errors
     /// [`InvalidInput`] if the count is 0 or the window is outside its range.
@@ -121,6 +134,7 @@ impl RateLimit {
             algorithm,
             issuer: None,
             headroom: PackedHeadroom::default(),
+            kind: Kind::Window,
         })
     }
 
@@ -133,9 +147,10 @@ impl RateLimit {
             guard,
             algorithm,
             headroom,
+            kind,
             issuer: _,
         } = *self;
-        (request_count, window, dimension, delivery, guard, algorithm, headroom)
+        (request_count, window, dimension, delivery, guard, algorithm, headroom, kind)
     }
 
     /// The upstream that the limit comes from, if it does.
@@ -145,9 +160,10 @@ impl RateLimit {
 
     /// The same limit with another algorithm. For a bucket, the count is its capacity, which is
     /// also the largest burst. The window is the time in which an empty bucket is full again.
+    /// Calendar quotas and limits on concurrent calls have no algorithm, and stay as they are.
     #[must_use]
     pub const fn with_algorithm(self, algorithm: Algorithm) -> Self {
-        Self { algorithm, ..self }
+        if self.is_window() { Self { algorithm, ..self } } else { self }
     }
 
     /// The same limit for fewer or more requests.
@@ -156,10 +172,11 @@ impl RateLimit {
         Self { request_count, ..self }
     }
 
-    /// The same limit for another component of the cost, such as tokens.
+    /// The same limit for another component of the cost, such as tokens. A limit on concurrent
+    /// calls counts no cost, and stays as it is.
     #[must_use]
     pub const fn counting(self, dimension: Dimension) -> Self {
-        Self { dimension, ..self }
+        if self.is_concurrent() { self } else { Self { dimension, ..self } }
     }
 
     /// The same limit with its own delivery bound (0 to 60 s). If a grant reaches its worker later
@@ -168,7 +185,7 @@ impl RateLimit {
     /// # Errors
     /// [`InvalidInput::MarginOutOfRange`] if the bound is longer than 60 s.
     pub fn with_delivery_bound(self, delivery: Duration) -> Result<Self, InvalidInput> {
-        check_margin("delivery bound", delivery)?;
+        self.check_margin("delivery bound", delivery)?;
         Ok(Self { delivery: Some(delivery.into()), ..self })
     }
 
@@ -178,18 +195,33 @@ impl RateLimit {
     /// # Errors
     /// [`InvalidInput::MarginOutOfRange`] if the guard is longer than 60 s.
     pub fn with_guard(self, guard: Duration) -> Result<Self, InvalidInput> {
-        check_margin("guard", guard)?;
+        self.check_margin("guard", guard)?;
         Ok(Self { guard: Some(guard.into()), ..self })
+    }
+
+    fn check_margin(&self, name: &'static str, value: Duration) -> Result<(), InvalidInput> {
+        if self.is_concurrent() {
+            return Err(self.has_no(name));
+        }
+        if value > MAX_MARGIN {
+            Err(InvalidInput::MarginOutOfRange { name, value })
+        } else {
+            Ok(())
+        }
     }
 
     /// The same limit with room that is kept for urgent requests.
     ///
     /// # Errors
     /// [`InvalidInput::ReserveTooLarge`] if the reserve leaves nothing to other requests.
+    /// [`InvalidInput::NotForKind`] for a pace of concurrent calls.
     pub const fn with_headroom(self, headroom: Headroom) -> Result<Self, InvalidInput> {
         let (reserve, count) = (headroom.reserve, self.request_count.get());
         if reserve >= count || reserve > MAX_RESERVE {
             return Err(InvalidInput::ReserveTooLarge { reserve, count });
+        }
+        if headroom.pace && self.is_concurrent() {
+            return Err(self.has_no("pace"));
         }
         // A niceness alone has no effect, and must not make two limits differ.
         let headroom = if headroom.is_some() { headroom } else { Headroom::NONE };
@@ -203,11 +235,14 @@ impl RateLimit {
     }
 
     /// The units that clients may lease in all. Their calls have no niceness, so none are urgent.
+    /// A rate can keep only a window.
     pub(super) const fn leasable_count(&self) -> u32 {
-        self.request_count.get().saturating_sub(self.headroom().reserve)
+        let count = self.request_count.get().saturating_sub(self.headroom().reserve);
+        if self.is_window() { count } else { 0 }
     }
 
-    /// The maximum units in one window. For a bucket, its capacity.
+    /// The maximum units in one window or period, or of concurrent calls. For a bucket, its
+    /// capacity.
     #[must_use]
     pub const fn request_count(&self) -> NonZeroU32 {
         self.request_count
@@ -216,17 +251,18 @@ impl RateLimit {
     /// Whether a request of this cost can never be granted, even in an empty window.
     #[must_use]
     pub fn is_exceeded_by(&self, cost: Cost) -> bool {
-        cost.along(self.dimension) > u64::from(self.request_count.get())
+        self.amount_of(cost) > u64::from(self.request_count.get())
     }
 
     /// As [`RateLimit::is_exceeded_by`], for a request that may have to leave the reserve free.
     #[must_use]
     pub fn is_exceeded_for(&self, cost: Cost, niceness: Niceness) -> bool {
-        let needed = cost.along(self.dimension).saturating_add(self.headroom().kept_from(niceness));
+        let needed = self.amount_of(cost).saturating_add(self.headroom().kept_from(niceness));
         needed > u64::from(self.request_count.get())
     }
 
-    /// The length of the rolling window. For a bucket, the time in which it is refilled.
+    /// The length of the rolling window. For a bucket, the time in which it is refilled. For the
+    /// other kinds, the usual length of the period, or the lease.
     #[must_use]
     pub const fn window(&self) -> Duration {
         self.window.get()
@@ -263,19 +299,21 @@ impl RateLimit {
     #[must_use]
     pub fn delivery_bound(&self) -> Duration {
         self.configured_delivery_bound().unwrap_or_else(|| {
-            (self.window() / 20).clamp(Duration::from_millis(100), Duration::from_secs(5))
+            let longest =
+                if self.calendar().is_some() { CALENDAR_DELIVERY } else { Duration::from_secs(5) };
+            (self.window() / 20).clamp(Duration::from_millis(100), longest)
         })
     }
 
     /// For how long slots may be charged ahead: half of the window, at most 5 s. Zero if a delivery
     /// bound is configured: such slots count from later than it allows. Also zero with headroom,
-    /// because the niceness of later requests is not known.
+    /// because the niceness of later requests is not known, and for limits that are no windows.
     ///
     /// A bucket does not refill before its last charge counts, so it allows only a sixty-fourth of
     /// the window.
     #[must_use]
     pub fn charge_ahead_time(&self) -> Duration {
-        if self.delivery.is_some() || self.headroom().is_some() {
+        if self.delivery.is_some() || self.headroom().is_some() || !self.is_window() {
             return Duration::ZERO;
         }
         let parts = if self.algorithm.is_bucket() { 64 } else { 2 };
@@ -286,6 +324,9 @@ impl RateLimit {
     /// window, from 20 ms to 100 ms, but at most the configured delivery bound.
     #[must_use]
     pub fn start_allowance(&self) -> Duration {
+        if self.is_concurrent() {
+            return self.delivery_bound();
+        }
         let allowance =
             (self.window() / 100).clamp(Duration::from_millis(20), Duration::from_millis(100));
         self.configured_delivery_bound()
@@ -303,8 +344,14 @@ impl RateLimit {
     }
 
     pub(super) fn default_guard(&self) -> Duration {
-        (self.window() / 200).clamp(Duration::from_millis(10), Duration::from_millis(100))
-            + self.drift()
+        let latency =
+            (self.window() / 200).clamp(Duration::from_millis(10), Duration::from_millis(100));
+        match self.kind {
+            Kind::Window => latency + self.drift(),
+            // Its bounds follow the wall clock.
+            Kind::Calendar(_) => latency,
+            Kind::Concurrent => Duration::ZERO,
+        }
     }
 
     /// By how much clocks that run at different rates may differ after one window.
@@ -337,6 +384,9 @@ impl RateLimit {
     /// guard.
     #[must_use]
     pub fn span(&self) -> Duration {
+        if let Some((period, _)) = self.calendar() {
+            return period.longest() + self.drift() + self.guard();
+        }
         if Fault::MarginIgnored.is_planted() {
             return self.window();
         }
@@ -347,16 +397,19 @@ impl RateLimit {
 /// Written like `5 per 60s`, followed by the algorithm if it is a bucket, and by its headroom.
 impl fmt::Display for RateLimit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}{} per {:?}", self.request_count, self.dimension, self.window())?;
+        let (count, dimension) = (self.request_count, self.dimension);
+        match self.kind {
+            Kind::Window => write!(f, "{count}{dimension} per {:?}", self.window())?,
+            Kind::Calendar((period, zone)) => {
+                write!(f, "{count}{dimension} per calendar {period} in {zone}")?;
+            }
+            Kind::Concurrent => write!(f, "{count} at once (lease {:?})", self.window())?,
+        }
         if self.algorithm.is_bucket() {
             write!(f, " by {}", self.algorithm)?;
         }
         if self.headroom().is_some() { write!(f, " with {}", self.headroom()) } else { Ok(()) }
     }
-}
-
-fn check_margin(name: &'static str, value: Duration) -> Result<(), InvalidInput> {
-    if value > MAX_MARGIN { Err(InvalidInput::MarginOutOfRange { name, value }) } else { Ok(()) }
 }
 
 /// The limits of one connection: 1 to [`MAX_LIMITS`], sorted, without duplicates. All of them apply

@@ -51,6 +51,9 @@ pub enum LocalError {
         /// The timeout of the request.
         timeout: Duration,
     },
+    /// A limit is a calendar quota, or counts concurrent calls. Only a node keeps these.
+    #[error("a local limiter has only windows and buckets: use a node for this limit")]
+    NeedsNode,
 }
 
 /// Limits that the threads and tasks of one process share. Put it into an `Arc`, or into the
@@ -181,8 +184,11 @@ impl LocalLimiter {
         state.is_idle(now)
     }
 
-    /// Fails if the cost exceeds the capacity of a limit.
+    /// Fails if the cost exceeds the capacity of a limit, or a limit is no window.
     fn check(&self, cost: Cost) -> Result<(), LocalError> {
+        if !self.limits.iter().all(RateLimit::is_window) {
+            return Err(LocalError::NeedsNode);
+        }
         match self.limits.iter().find(|limit| limit.is_exceeded_by(cost)) {
             Some(limit) => {
                 let (amount, capacity) =

@@ -7,6 +7,8 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use crate::engine::ledger::Adjustment;
+
 /// Issues a limited number of tickets.
 #[derive(Debug)]
 pub(crate) struct Admission {
@@ -33,6 +35,16 @@ impl Admission {
         let ticket = Ticket { in_flight: Arc::clone(&self.in_flight) };
         let before = self.in_flight.fetch_add(1, Ordering::AcqRel);
         if before >= self.max_in_flight { Err(self.max_in_flight) } else { Ok(ticket) }
+    }
+
+    /// As [`Admission::admit`]. The end and the renewal of a hold always get a ticket, because a
+    /// backlog must not cost the calls in flight their places.
+    pub(crate) fn admit_adjustment(&self, adjustment: &Adjustment) -> Result<Ticket, usize> {
+        if !adjustment.is_of_hold() {
+            return self.admit();
+        }
+        self.in_flight.fetch_add(1, Ordering::AcqRel);
+        Ok(Ticket { in_flight: Arc::clone(&self.in_flight) })
     }
 }
 

@@ -80,6 +80,7 @@ mod tests {
             Incarnation { node: NodeId::new(node), run: NonZeroU64::new(run).unwrap() };
         let at = Timestamp::ZERO + Duration::from_millis(millis);
         PeerObservation {
+            wall_clock: None,
             incarnation,
             cluster: None,
             status: NodeStatus::default(),

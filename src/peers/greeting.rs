@@ -73,6 +73,7 @@ impl Peers {
             addresses,
             formats: Some(compatibility::own_formats()),
             healing: Some(healing::to_healing(self.healing_status())),
+            wall_clock: Some(node_status::to_wall_clock(crate::clock::wall_reading())),
         }
     }
 

@@ -14,6 +14,7 @@ use super::exchange::Exchange;
 use super::ping::ping;
 use super::router_session::RouterSession;
 use crate::clock;
+use crate::engine::calendar::Reading;
 use crate::engine::grant::{ClusterId, Incarnation, NodeId};
 use crate::engine::healing::{Answer, Contact};
 use crate::engine::membership::Role;
@@ -56,6 +57,8 @@ pub(super) struct PeerObservation {
     pub(super) at: Timestamp,
     /// How long the answer to the ping took.
     pub(super) round_trip: Duration,
+    /// When the answer arrived, and the peer's wall clock in it.
+    pub(super) wall_clock: Option<(Timestamp, Reading)>,
 }
 
 /// How a ping has ended.

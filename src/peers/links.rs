@@ -111,6 +111,7 @@ mod tests {
 
     fn observation(node: u64, run: u64) -> PeerObservation {
         PeerObservation {
+            wall_clock: None,
             incarnation: Incarnation {
                 node: NodeId::new(node),
                 run: NonZeroU64::new(run).unwrap(),

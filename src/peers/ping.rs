@@ -204,17 +204,19 @@ fn record_response(
     response: v1::GreetResponse,
     round_trip: Duration,
 ) -> Result<Incarnation, PingError> {
-    let v1::GreetResponse { sender, status, addresses, .. } = response;
+    let v1::GreetResponse { sender, status, addresses, wall_clock, .. } = response;
     let identity = peers.identify(sender.as_ref())?;
     let status = node_status::parse_node_status(status);
     peers.learn_from(&identity, &status);
     let PeerIdentity { incarnation, cluster, is_bound } = identity;
+    let at = peers.shared.clock.now();
     let peer = PeerObservation {
         incarnation,
         cluster: is_bound.then_some(cluster),
         status,
-        at: peers.shared.clock.now(),
+        at,
         round_trip,
+        wall_clock: wall_clock.map(|clock| (at, node_status::parse_wall_clock(clock))),
     };
     let former = peers.shared.links.record_observation(link, peer)?;
     peers.add_hints(addresses);

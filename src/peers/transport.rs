@@ -5,6 +5,7 @@ use std::time::Duration;
 use super::{Peers, exchange};
 use crate::clock;
 use crate::consensus::transport::{CallFuture, CallKind, Transport, Unreachable};
+use crate::engine::calendar::Reading;
 use crate::engine::grant::NodeId;
 use crate::engine::ledger::Level;
 use crate::owner::{AdminQuery, AdminReply};
@@ -13,6 +14,9 @@ use crate::wire::v1;
 
 /// How long a replica may take to answer an admin query.
 const ADMIN_QUERY_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// For how long the reading of a peer's wall clock is carried forward by this node's clock.
+const MAX_READING_AGE: Duration = Duration::from_secs(30);
 
 impl Peers {
     /// Sends an admin query to a replica.
@@ -81,5 +85,12 @@ impl Transport for Peers {
         let cluster = Some(self.shared.identity.cluster());
         let members = self.observations().filter(|peer| peer.cluster == cluster);
         members.map(|peer| peer.status.level).max().unwrap_or_default()
+    }
+
+    fn wall_clock(&self, node: NodeId) -> Option<Reading> {
+        let of_node = self.observations().filter(|peer| peer.incarnation.node == node);
+        let (at, reading) = of_node.filter_map(|peer| peer.wall_clock).max_by_key(|(at, _)| *at)?;
+        let age = self.shared.clock.now().saturating_since(at);
+        (age <= MAX_READING_AGE).then(|| reading.after(age))
     }
 }

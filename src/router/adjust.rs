@@ -1,4 +1,4 @@
-//! Sends adjustments (pauses, reconciled costs) to the connection's owner. An adjustment is
+//! Sends adjustments (pauses, costs, holds) to the connection's owner. An adjustment is
 //! repeated until the ledger has answered, and it is applied only once.
 
 use std::sync::Arc;
@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::pending_acquire::Owner;
 use super::{RouteError, Router};
 use crate::engine::key::ConnectionKey;
-use crate::engine::ledger::{Adjustment, AdjustmentOutcome};
+use crate::engine::ledger::{Adjustment, AdjustmentOutcome, Level};
 use crate::owner::{self, OwnerReply, Ticket};
 use crate::stop_reason::StopReason;
 
@@ -20,7 +20,10 @@ impl Router {
         key: &ConnectionKey,
         adjustment: Adjustment,
     ) -> Result<AdjustmentOutcome, RouteError> {
-        let ticket = Arc::new(self.admit()?);
+        let ticket = self.admission.admit_adjustment(&adjustment);
+        let ticket = Arc::new(
+            ticket.map_err(|max_in_flight| RouteError::TooManyInFlight { max_in_flight })?,
+        );
         let mut stopped = self.stopped.clone();
         let adjusted = tokio::select! {
             answer = self.attempt_adjust(key, adjustment, &ticket) => answer,
@@ -40,8 +43,10 @@ impl Router {
         adjustment: Adjustment,
         ticket: &Arc<Ticket>,
     ) -> Result<AdjustmentOutcome, RouteError> {
-        if key.scope().is_some() {
-            self.require_scopes(key).await?;
+        let of_scope = key.scope().map(|_| Level::of_scopes());
+        let needed = adjustment.is_of_hold().then(Level::of_limit_kinds).or(of_scope);
+        if let Some(needed) = needed.filter(|needed| !self.has_level(*needed)) {
+            Box::pin(self.require_level(key, needed)).await?;
         }
         let mut route = self.route();
         loop {

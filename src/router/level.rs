@@ -1,18 +1,32 @@
-//! Keeps scopes from a cluster in which a former release may run, because it would ignore them.
+//! Keeps scopes and new kinds of limits from a cluster in which a former release may run, because
+//! it would ignore or refuse them.
 
 use std::time::Duration;
 
 use super::{AcquireRequest, RouteError, Router};
 use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::{Level, UpgradeNeeded};
+use crate::engine::rate::{Limits, RateLimit};
+use crate::engine::scope::Scoping;
 
 /// A request that ends sooner may only have met a new cluster that is about to raise its level.
 const SHORTEST_WAIT_FOR_LEVEL: Duration = Duration::from_millis(500);
 
+/// The level that a request needs, unless all releases can serve it.
+#[inline]
+pub(super) fn needed_by(request: &AcquireRequest) -> Option<Level> {
+    let are_known = |limits: &Limits| limits.iter().all(RateLimit::is_known_to_former_releases);
+    let scopes = Scoping::scopes_of(request.scoping.as_ref());
+    if !are_known(&request.limits) || !scopes.iter().all(|scope| are_known(scope.limits())) {
+        return Some(Level::of_limit_kinds());
+    }
+    request.scoping.as_ref().map(|_| Level::of_scopes())
+}
+
 impl Router {
-    /// Whether the cluster is known to have the level for scopes.
-    pub(super) fn has_scopes(&self) -> bool {
-        self.route().level.get() >= Level::of_scopes()
+    /// Whether the cluster is known to have this level.
+    pub(super) fn has_level(&self, needed: Level) -> bool {
+        self.route().level.get() >= needed
     }
 
     /// The level for which a request has waited until its time ran out. It must not be reported as
@@ -22,17 +36,21 @@ impl Router {
         request: &AcquireRequest,
         waited: Duration,
     ) -> Option<UpgradeNeeded> {
-        request.scoping.as_ref().filter(|_| waited >= SHORTEST_WAIT_FOR_LEVEL)?;
+        let needed = needed_by(request).filter(|_| waited >= SHORTEST_WAIT_FOR_LEVEL)?;
         let route = self.route();
         route.reachable_owner(&request.key)?;
-        route.level.get().require(Level::of_scopes()).err()
+        route.level.get().require(needed).err()
     }
 
-    /// Checks that the cluster has the level for scopes.
-    pub(super) async fn require_scopes(&self, key: &ConnectionKey) -> Result<(), RouteError> {
+    /// Checks that the cluster has this level.
+    pub(super) async fn require_level(
+        &self,
+        key: &ConnectionKey,
+        needed: Level,
+    ) -> Result<(), RouteError> {
         let mut route = self.route();
         // A node that does not know the cluster yet does not know its level either.
         self.await_owner(&mut route, key).await;
-        route.level.require(Level::of_scopes()).await.map_err(RouteError::UpgradeNeeded)
+        route.level.require(needed).await.map_err(RouteError::UpgradeNeeded)
     }
 }

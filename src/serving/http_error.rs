@@ -280,6 +280,9 @@ fn rate_limit(limits: &Limits, retry_after: u64) -> [String; 2] {
         };
         let (limit_name, quota, window) =
             (name(index), limit.request_count(), whole_seconds(limit.window()));
+        if limit.is_concurrent() {
+            return format!("{limit_name};q={quota};qu=\"concurrent-requests\"");
+        }
         format!("{limit_name};q={quota};qu=\"{unit}\";w={window}")
     };
     let policies: Vec<String> = limits.iter().enumerate().map(policy).collect();

@@ -176,6 +176,7 @@ impl Problem {
             AcquireError::AlreadyGranted => {
                 Self::new(ProblemKind::AlreadyExists, "ALREADY_GRANTED", message)
             }
+            AcquireError::HoldLost => Self::not_held(),
             AcquireError::Superseded => Self::new(ProblemKind::Aborted, "SUPERSEDED", message),
             AcquireError::Unavailable { .. } => Self::unavailable("OWNER_UNAVAILABLE", message),
             AcquireError::Stopped { reason } => Self::stopped(reason, message),
@@ -265,6 +266,12 @@ impl Problem {
     pub(crate) fn not_open() -> Self {
         let message = "the permit cannot be returned: its window has passed, or it was reconciled";
         Self::not_found("NOT_OPEN", message)
+    }
+
+    pub(crate) fn not_held() -> Self {
+        let message = "the permit has no hold: it never had one, the hold has ended, or its lease \
+                       has run out";
+        Self::not_found("NOT_HELD", message)
     }
 
     pub(crate) fn no_limits() -> Self {
@@ -363,6 +370,11 @@ fn invalid_field(invalid: &InvalidInput) -> AcquireField {
         | InvalidInput::UnknownAlgorithm { .. }
         | InvalidInput::MarginOutOfRange { .. }
         | InvalidInput::ReserveTooLarge { .. }
+        | InvalidInput::ZeroConcurrent
+        | InvalidInput::LeaseOutOfRange { .. }
+        | InvalidInput::NotForKind { .. }
+        | InvalidInput::UnknownPeriod { .. }
+        | InvalidInput::UnknownTimeZone { .. }
         | InvalidInput::LimitCount { .. } => AcquireField::Limits,
         InvalidInput::DamagedTicket { .. }
         | InvalidInput::ForeignTicket
@@ -372,6 +384,7 @@ fn invalid_field(invalid: &InvalidInput) -> AcquireField {
         // Only calls within a process cause these errors.
         InvalidInput::EmptyRequestId
         | InvalidInput::OversizeRequestId { .. }
+        | InvalidInput::DamagedPermit { .. }
         | InvalidInput::InsideRuntime => AcquireField::Whole,
     }
 }

@@ -1,9 +1,12 @@
 //! The slots of all connections, as a node gets them for callers in other processes.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use super::HeldPermit;
-use crate::client::{AcquireError, PermitRef, ReconcileError, Reconciled, Throttler};
+use crate::client::{
+    AcquireError, Hold, PermitRef, ReconcileError, Reconciled, Renewal, Throttler,
+};
 use crate::engine::acquire_request::{AcquireRequest, WaitBounds};
 use crate::engine::cost::Cost;
 use crate::engine::grant::{NodeId, RequestId};
@@ -15,11 +18,18 @@ use crate::router::Router;
 
 /// The router of this node, with the errors that callers get. It is cheap to clone.
 #[derive(Debug, Clone)]
-pub(crate) struct Slots(Arc<Router>);
+pub(crate) struct Slots(Arc<Shared>);
+
+#[derive(Debug)]
+struct Shared {
+    router: Arc<Router>,
+    /// Keeps the holds of the gateway's calls.
+    throttler: Throttler,
+}
 
 impl Slots {
-    pub(crate) const fn new(router: Arc<Router>) -> Self {
-        Self(router)
+    pub(crate) fn new(router: Arc<Router>) -> Self {
+        Self(Arc::new(Shared { throttler: Throttler::new(Arc::clone(&router)), router }))
     }
 
     /// The patience of a request that arrives now.
@@ -30,7 +40,7 @@ impl Slots {
         if bounds.is_endless() {
             return Ok(Patience::Endless);
         }
-        bounds.patience(self.0.clock().now())
+        bounds.patience(self.0.router.clock().now())
     }
 
     /// Waits for a slot. Dropping the future leaves the queue.
@@ -42,7 +52,7 @@ impl Slots {
         &self,
         request: &AcquireRequest,
     ) -> impl Future<Output = Result<HeldPermit, AcquireError>> + Send {
-        async move { Ok(HeldPermit::new(self.0.acquire(request).await?, self.0.clock())) }
+        async move { Ok(HeldPermit::new(self.0.router.acquire(request).await?, self.0.router.clock())) }
     }
 
     /// Returns an unused slot to its limits. Returns `false` if the permit is no longer open. A
@@ -51,7 +61,7 @@ impl Slots {
     /// # Errors
     /// If the ledger is not reached.
     pub(crate) async fn give_back(&self, permit: &PermitRef) -> Result<bool, AcquireError> {
-        permit.give_back(&self.0).await
+        permit.give_back(&self.0.router).await
     }
 
     /// Replaces the estimated cost of a call by its actual cost.
@@ -63,7 +73,50 @@ impl Slots {
         permit: &PermitRef,
         actual: Cost,
     ) -> Result<Reconciled, ReconcileError> {
-        permit.reconcile(&self.0, actual).await
+        permit.reconcile(&self.0.router, actual).await
+    }
+
+    /// As [`Slots::reconcile`], for a call that is complete. Its hold ends in any case.
+    ///
+    /// # Errors
+    /// See [`ReconcileError`].
+    pub(crate) async fn reconcile_and_end(
+        &self,
+        permit: &PermitRef,
+        actual: Cost,
+    ) -> Result<Reconciled, ReconcileError> {
+        let (reconciled, ended) =
+            tokio::join!(self.reconcile(permit, actual), self.end_hold(permit));
+        ended?;
+        reconciled
+    }
+
+    /// Frees the places of a permit. Returns `false` if it has no hold.
+    ///
+    /// # Errors
+    /// If the ledger is not reached.
+    pub(crate) async fn end_hold(&self, permit: &PermitRef) -> Result<bool, AcquireError> {
+        permit.end_hold(&self.0.router).await
+    }
+
+    /// Frees the places of a permit in the background, if it has any.
+    #[inline]
+    pub(crate) fn end_hold_later(&self, permit: &HeldPermit) {
+        if let Some(terms) = permit.grant().hold {
+            self.0.throttler.end_hold_later(permit.permit_ref().to_bytes(), terms.lease());
+        }
+    }
+
+    /// Renews the hold of a call that this node makes itself, if the permit has one.
+    #[inline]
+    pub(crate) fn keep_hold(&self, permit: &HeldPermit) -> Option<Hold> {
+        let (lease, since) = (permit.grant().hold?.lease(), permit.grant().proposed_at);
+        Some(Hold::new(&self.0.throttler, permit.permit_ref().to_bytes(), lease, since))
+    }
+
+    /// Renews holds, and returns a result for each permit.
+    pub(crate) async fn renew(&self, permits: &[PermitRef], within: Duration) -> Vec<Renewal> {
+        PermitRef::renew_all(permits, &self.0.router, within).await
     }
 
     /// Forgets all charges of a connection. The cluster must have the level for it.
@@ -71,7 +124,7 @@ impl Slots {
     /// # Errors
     /// If the ledger is not reached.
     pub(crate) async fn reset(&self, key: &ConnectionKey) -> Result<(), AcquireError> {
-        self.0.adjust(key, Adjustment::Reset(())).await?;
+        self.0.router.adjust(key, Adjustment::Reset(())).await?;
         Ok(())
     }
 
@@ -84,20 +137,20 @@ impl Slots {
         key: &ConnectionKey,
         request: RequestId,
     ) -> Result<Option<Explained>, AcquireError> {
-        Ok(self.0.explain(key, request).await?)
+        Ok(self.0.router.explain(key, request).await?)
     }
 
     /// The library's interface to the same router, for pauses, whose rules are the same for all.
     pub(crate) fn throttler(&self) -> Throttler {
-        Throttler::new(Arc::clone(&self.0))
+        self.0.throttler.clone()
     }
 
     pub(crate) fn node(&self) -> NodeId {
-        self.0.owners().node()
+        self.0.router.owners().node()
     }
 
     /// Returns when the node has stopped. Cancel-safe.
     pub(crate) async fn stopped(&self) {
-        self.0.stopped().await;
+        self.0.router.stopped().await;
     }
 }

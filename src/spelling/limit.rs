@@ -1,46 +1,60 @@
-//! Limits such as `3/60s`, `100/min`, `90000/1m:tokens:token_bucket` or `5000/h:reserve=100:pace`.
+//! Limits such as `3/60s`, `90000/1m:tokens:token_bucket`, `5000/h:reserve=100:pace`,
+//! `10000/calendar-day:zone=Europe/Berlin` or `5:concurrent:lease=60s`.
+
+use std::time::Duration;
 
 use super::{duration, switch};
 use crate::engine::algorithm::Algorithm;
+use crate::engine::calendar::{Period, TimeZone};
 use crate::engine::cost::Dimension;
 use crate::engine::headroom::Headroom;
+use crate::engine::invalid::InvalidInput;
 use crate::engine::rate::{Niceness, RateLimit};
 
-/// Parses `COUNT/WINDOW`, followed by a dimension, an algorithm and headroom in any order. All are
-/// optional.
+const FORMS: &str = "it must be COUNT/WINDOW, such as 3/60s, 100/500ms or \
+                     90000/1m:tokens:token_bucket, or COUNT/calendar-day, or COUNT:concurrent";
+
+/// Parses `COUNT/WINDOW`, `COUNT/calendar-PERIOD` or `COUNT:concurrent`, followed by suffixes in any
+/// order.
 ///
 /// # Errors
 /// The invalid part, and the rule that it violates.
 pub(crate) fn limit(text: &str) -> Result<RateLimit, String> {
-    let (rate, suffixes) =
-        text.split_once(':').map_or((text, None), |(rate, suffixes)| (rate, Some(suffixes)));
-    let (count, window) = rate.split_once('/').or_else(|| rate.split_once(" per ")).ok_or(
-        "it must be COUNT/WINDOW, such as 3/60s, 100/500ms or 90000/1m:tokens:token_bucket",
-    )?;
-    let (count, window) = (count.trim(), window.trim());
+    let mut parts = text.split(':').map(str::trim);
+    let rate = parts.next().unwrap_or_default();
+    let (count, window) = match rate.split_once('/').or_else(|| rate.split_once(" per ")) {
+        Some((count, window)) => (count.trim(), Some(window.trim())),
+        None if parts.clone().any(|it| it.eq_ignore_ascii_case("concurrent")) => (rate, None),
+        None => return Err(FORMS.to_owned()),
+    };
     let count = count.replace('_', "").parse().map_err(|_| {
         format!(
             "the count is {count:?}: it must be a whole number from 1 to {}, such as 10000",
             u32::MAX
         )
     })?;
-    // `100/s` is 100 per one second.
-    let one = if window.starts_with(char::is_alphabetic) { "1" } else { "" };
-    let window = duration(&format!("{one}{window}"))
-        .map_err(|rule| format!("the window is {window:?}: {rule}"))?;
-    let limit = RateLimit::new(count, window).map_err(|invalid| invalid.to_string())?;
+    let window = window.map(parse_window).transpose()?;
     let mut found = Suffixes::default();
-    for suffix in suffixes.into_iter().flat_map(|suffixes| suffixes.split(':')) {
-        found.add(suffix.trim())?;
+    parts.try_for_each(|suffix| found.add(suffix))?;
+    found.limit(count, window).map_err(|invalid| invalid.to_string())
+}
+
+/// What follows the slash.
+#[derive(Clone, Copy)]
+enum Window {
+    Rolling(Duration),
+    Calendar(Period),
+}
+
+fn parse_window(text: &str) -> Result<Window, String> {
+    let bad = |rule: &dyn std::fmt::Display| format!("the window is {text:?}: {rule}");
+    if let Some(period) = text.to_ascii_lowercase().strip_prefix("calendar") {
+        let period = period.trim_start_matches(['-', '_', ' ']).parse::<Period>();
+        return period.map(Window::Calendar).map_err(|invalid| bad(&invalid));
     }
-    let headroom = Headroom {
-        reserve: found.reserve.unwrap_or_default(),
-        up_to_niceness: Niceness::new(found.up_to_niceness.unwrap_or_default()),
-        pace: found.pace.unwrap_or_default(),
-    };
-    let limit = limit.counting(found.dimension.unwrap_or_default());
-    let limit = limit.with_algorithm(found.algorithm.unwrap_or_default());
-    limit.with_headroom(headroom).map_err(|invalid| invalid.to_string())
+    // `100/s` is 100 per one second.
+    let one = if text.starts_with(char::is_alphabetic) { "1" } else { "" };
+    duration(&format!("{one}{text}")).map(Window::Rolling).map_err(|rule| bad(&rule))
 }
 
 /// What follows the window. Each may be given once.
@@ -51,9 +65,41 @@ struct Suffixes {
     reserve: Option<u32>,
     up_to_niceness: Option<u32>,
     pace: Option<bool>,
+    is_concurrent: bool,
+    lease: Option<Duration>,
+    zone: Option<TimeZone>,
 }
 
 impl Suffixes {
+    fn limit(self, count: u32, window: Option<Window>) -> Result<RateLimit, InvalidInput> {
+        let mut limit = match window {
+            Some(Window::Rolling(window)) => RateLimit::new(count, window)?,
+            Some(Window::Calendar(period)) => {
+                RateLimit::per(count, period, self.zone.unwrap_or(TimeZone::UTC))?
+            }
+            None => RateLimit::concurrent(count)?,
+        };
+        let misplaced = [
+            ("the suffix concurrent", self.is_concurrent && !limit.is_concurrent()),
+            ("a time zone", self.zone.is_some() && limit.calendar().is_none()),
+            ("an algorithm", self.algorithm.is_some() && !limit.is_window()),
+            ("a dimension", self.dimension.is_some() && limit.is_concurrent()),
+        ];
+        if let Some((option, _)) = misplaced.into_iter().find(|(_, is_misplaced)| *is_misplaced) {
+            return Err(limit.has_no(option));
+        }
+        if let Some(lease) = self.lease {
+            limit = limit.with_lease(lease)?;
+        }
+        let headroom = Headroom {
+            reserve: self.reserve.unwrap_or_default(),
+            up_to_niceness: Niceness::new(self.up_to_niceness.unwrap_or_default()),
+            pace: self.pace.unwrap_or_default(),
+        };
+        let limit = limit.counting(self.dimension.unwrap_or_default());
+        limit.with_algorithm(self.algorithm.unwrap_or_default()).with_headroom(headroom)
+    }
+
     fn add(&mut self, suffix: &str) -> Result<(), String> {
         let invalid = |rule: &str| format!("the suffix is {suffix:?}: its value must be {rule}");
         let number = |text: &str| {
@@ -66,6 +112,15 @@ impl Suffixes {
             ("reserve", Some(value)) => self.reserve.replace(number(value)?).is_some(),
             ("up_to_niceness" | "uptoniceness", Some(value)) => {
                 self.up_to_niceness.replace(number(value)?).is_some()
+            }
+            ("concurrent", None) => std::mem::replace(&mut self.is_concurrent, true),
+            ("lease", Some(value)) => {
+                let lease = duration(value).map_err(|_| invalid("a duration, such as 30s"))?;
+                self.lease.replace(lease).is_some()
+            }
+            ("zone" | "time_zone" | "timezone" | "tz", Some(value)) => {
+                let zone = TimeZone::named(value).map_err(|unknown| unknown.to_string())?;
+                self.zone.replace(zone).is_some()
             }
             ("pace", value) => {
                 let is_on =
@@ -94,7 +149,8 @@ fn unknown_suffix(suffix: &str) -> String {
     let algorithms = Algorithm::ALL.map(Algorithm::name).join(", ");
     format!(
         "unknown suffix {suffix:?}: it must be a dimension ({dimensions}) or an algorithm \
-         ({algorithms}), or reserve=COUNT, up_to_niceness=NUMBER or pace"
+         ({algorithms}), or reserve=COUNT, up_to_niceness=NUMBER or pace, or lease=DURATION or \
+         zone=NAME"
     )
 }
 
@@ -170,8 +226,8 @@ mod tests {
             ("3/-1s", "the window is \"-1s\": it must be a number of seconds"),
             ("3/60x", "the window is \"60x\": it must be a number of seconds"),
             ("3/60s/2", "the window is \"60s/2\""),
-            ("3/0s", "window is 0ns: must be 1ms to 7 days"),
-            ("3/169h", "window is 608400s: must be 1ms to 7 days"),
+            ("3/0s", "window is 0ns: must be 1ms to 366 days"),
+            ("3/367d", "window is 31708800s: must be 1ms to 366 days"),
             ("3/60s:reserve=3", "reserve is 3: must be less than the request count of 3"),
             ("3/60s:reserve=2%", "the suffix is \"reserve=2%\": its value must be a whole number"),
             ("3/60s:reserve=-1", "the suffix is \"reserve=-1\""),

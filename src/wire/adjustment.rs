@@ -3,10 +3,10 @@
 //! Every message from a peer is parsed here, once. An invalid message is rejected with the name of
 //! the field and the rule.
 
-use super::charge::{parse_charge, parse_cost, to_cost};
+use super::charge::{parse_charge, parse_cost, parse_hold_id, to_cost, to_hold_id};
 use super::fields::{
-    BadField, epoch, parse_duration, parse_request_id, parse_scoped_key, request_id_bytes,
-    to_duration, to_key,
+    BadField, epoch, parse_duration, parse_request_id, parse_required_duration, parse_scoped_key,
+    request_id_bytes, to_duration, to_key,
 };
 use super::permit_token::{parse_permit_token, to_permit_token};
 use super::v1;
@@ -32,6 +32,8 @@ pub(crate) fn to_adjustment(routed: &RoutedAdjustment) -> v1::RoutedAdjustment {
         Adjustment::Pause => Routed::Pause(v1::RoutedEnd {}),
         Adjustment::Resume => Routed::Resume(v1::RoutedEnd {}),
         Adjustment::Reset(()) => Routed::Reset(v1::RoutedEnd {}),
+        Adjustment::EndHold(id) => Routed::EndHold(to_hold_id(*id)),
+        Adjustment::Renew(id) => Routed::Renew(to_hold_id(*id)),
         Adjustment::Release(slot) => Routed::Release(to_permit_token(&routed.key, slot)),
         Adjustment::Reconcile(reconcile) => Routed::Reconcile(v1::RoutedReconcile {
             owner_generation: reconcile.permit.owner_generation.get(),
@@ -61,6 +63,8 @@ pub(crate) fn parse_adjustment(
         Routed::Pause(_) => Adjustment::Pause,
         Routed::Resume(_) => Adjustment::Resume,
         Routed::Reset(_) => Adjustment::Reset(()),
+        Routed::EndHold(id) => Adjustment::EndHold(parse_hold_id(id)),
+        Routed::Renew(id) => Adjustment::Renew(parse_hold_id(id)),
         Routed::Release(slot) => Adjustment::Release(parse_permit_token(slot)?.1),
         Routed::Reconcile(reconcile) => Adjustment::Reconcile(Reconcile {
             permit: PermitId {
@@ -100,6 +104,11 @@ pub(crate) fn to_adjusted(adjusted: &AdjustmentOutcome) -> v1::RoutedAdjusted {
             })
         }
         AdjustmentOutcome::Reset(()) => Outcome::Reset(v1::RoutedEnd {}),
+        AdjustmentOutcome::HoldEnded(id) => Outcome::HoldEnded(to_hold_id(*id)),
+        AdjustmentOutcome::Renewed((id, lease)) => Outcome::Renewed(v1::RoutedRenewed {
+            hold: Some(to_hold_id(*id)),
+            lease: Some(to_duration(*lease)),
+        }),
         AdjustmentOutcome::Duplicate => Outcome::Known(v1::RoutedEnd {}),
         AdjustmentOutcome::Unknown => Outcome::Unknown(v1::RoutedEnd {}),
     };
@@ -127,6 +136,11 @@ pub(super) fn parse_adjusted(message: v1::RoutedAdjusted) -> Result<AdjustmentOu
             refunded: parse_cost("refunded", released.refunded)?,
         },
         Outcome::Reset(_) => AdjustmentOutcome::Reset(()),
+        Outcome::HoldEnded(id) => AdjustmentOutcome::HoldEnded(parse_hold_id(id)),
+        Outcome::Renewed(v1::RoutedRenewed { hold, lease }) => AdjustmentOutcome::Renewed((
+            parse_hold_id(hold.ok_or_else(|| BadField::missing("hold"))?),
+            parse_required_duration("lease", lease)?,
+        )),
         Outcome::Known(_) => AdjustmentOutcome::Duplicate,
         Outcome::Unknown(_) => AdjustmentOutcome::Unknown,
     })

@@ -11,8 +11,9 @@ use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode
 use super::allocation::{parse_client_share, to_client_share};
 use super::fields::{
     BadField, parse_duration, parse_limit, parse_limits, parse_required_duration, parse_scoped_key,
-    to_duration, to_key, to_limit, to_limits,
+    to_duration, to_key,
 };
+use super::limit::to_shown_limit;
 use super::throttle::{parse_waiting_counts, to_waiting_counts};
 use super::v1;
 use crate::engine::allocation::ClientShares;
@@ -88,7 +89,10 @@ pub(crate) fn parse_policy(
 }
 
 pub(crate) fn to_policy((pattern, limits): (LimitPattern, Limits)) -> v1::LimitPolicy {
-    v1::LimitPolicy { pattern: Some(to_pattern(&pattern)), limits: to_limits(&limits) }
+    v1::LimitPolicy {
+        pattern: Some(to_pattern(&pattern)),
+        limits: limits.iter().map(to_shown_limit).collect(),
+    }
 }
 
 /// Parses the requested number of results: 1 to `max`, or `default` if it is 0 (not set).
@@ -115,7 +119,7 @@ pub(crate) fn to_connection_report(
         key: Some(to_key(&report.key)),
         owner: owner.to_string(),
         waiting: to_waiting_counts(&report.waiting),
-        limits: to_fills(&report.limits),
+        limits: to_fills(&report.limits, &report),
         paused_for: to_paused_for(report.pause),
         is_paused: report.pause.is_some(),
         longest_wait: report.longest_wait.map(to_duration),
@@ -123,22 +127,31 @@ pub(crate) fn to_connection_report(
         shares: report.clients.largest.iter().map(to_client_share).collect(),
         scope_count: u64::try_from(report.scopes().count).unwrap_or(u64::MAX),
         tenant_count: u64::try_from(report.scopes().tenants).unwrap_or(u64::MAX),
-        blocking_scopes: report.scopes().blocking.iter().map(to_scope_report).collect(),
+        blocking_scopes: report
+            .scopes()
+            .blocking
+            .iter()
+            .map(|it| to_scope_report(it, &report))
+            .collect(),
     }
 }
 
-fn to_scope_report(report: &ScopeReport) -> v1::ScopeReport {
+fn to_scope_report(report: &ScopeReport, whole: &ConnectionReport) -> v1::ScopeReport {
     v1::ScopeReport {
         name: report.name.to_string(),
         waiting: u64::try_from(report.waiting).unwrap_or(u64::MAX),
-        limits: to_fills(&report.limits),
+        limits: to_fills(&report.limits, whole),
         paused_for: to_paused_for(report.pause),
         is_paused: report.pause.is_some(),
     }
 }
 
-fn to_fills(limits: &[(RateLimit, u64)]) -> Vec<v1::LimitFill> {
-    let fill = |(limit, used): &_| v1::LimitFill { limit: Some(to_limit(limit)), used: *used };
+fn to_fills(limits: &[(RateLimit, u64)], whole: &ConnectionReport) -> Vec<v1::LimitFill> {
+    let fill = |(limit, used): &_| v1::LimitFill {
+        limit: Some(to_shown_limit(limit)),
+        used: *used,
+        resets_in: whole.resets_in(limit).map(to_duration),
+    };
     limits.iter().map(fill).collect()
 }
 
@@ -164,6 +177,11 @@ pub(crate) fn parse_connection_report(
     let blocking = message.blocking_scopes.iter().enumerate().map(|(index, scope)| {
         parse_scope_report(scope).map_err(|bad| bad.within_item("blocking_scopes", index))
     });
+    let fills = message.blocking_scopes.iter().flat_map(|scope| &scope.limits);
+    let resets_in = message.limits.iter().chain(fills).filter_map(|fill| {
+        let left = parse_duration("resets_in", fill.resets_in?).ok()?;
+        Some((parse_limit(fill.limit.as_ref()?).ok()?, left))
+    });
     let report = ConnectionReport {
         key: parse_scoped_key("key", message.key)?,
         waiting: parse_waiting_counts(&message.waiting),
@@ -177,6 +195,7 @@ pub(crate) fn parse_connection_report(
                 count: usize::try_from(message.scope_count).unwrap_or(usize::MAX),
                 tenants: usize::try_from(message.tenant_count).unwrap_or(usize::MAX),
                 blocking: blocking.collect::<Result<_, _>>()?,
+                resets_in: resets_in.collect(),
             },
         },
     };

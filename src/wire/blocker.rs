@@ -1,6 +1,7 @@
 //! The [`Blocker`] of a request as a message.
 
-use super::fields::{BadField, parse_limits, to_limit};
+use super::fields::{BadField, parse_limits};
+use super::limit::to_shown_limit;
 use super::scoping::{parse_scope_name, to_scope_name};
 use super::v1;
 use crate::engine::scope::ScopeName;
@@ -15,7 +16,7 @@ pub(crate) fn to_blocker(blocked_by: &Blocker, scope: Option<&ScopeName>) -> v1:
                 LimitOrigin::OtherCaller => v1::LimitOrigin::OtherCaller,
                 LimitOrigin::Operator => v1::LimitOrigin::Operator,
             };
-            v1::Blocker { limit: Some(to_limit(limit)), origin: origin.into(), ..queue }
+            v1::Blocker { limit: Some(to_shown_limit(limit)), origin: origin.into(), ..queue }
         }
         Blocker::Pause => v1::Blocker { is_paused: true, ..queue },
         Blocker::Queue => queue,

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use thiserror::Error;
 
+use super::limit::{parse_kind, to_kind};
 use super::scoping::parse_scope_name;
 use super::v1;
 use crate::engine::algorithm::Algorithm;
@@ -140,12 +141,7 @@ pub(crate) fn parse_limits(field: &str, messages: &[v1::RateLimit]) -> Result<Li
 /// # Errors
 /// Names the first invalid field.
 pub(crate) fn parse_limit(message: &v1::RateLimit) -> Result<RateLimit, BadField> {
-    let window = message.window.ok_or_else(|| BadField::missing("window"))?;
-    let window = parse_duration("window", window)?;
-    let limit = RateLimit::new(message.request_count, window).map_err(|invalid| {
-        let name = if message.request_count == 0 { "request_count" } else { "window" };
-        BadField::new(name, invalid)
-    })?;
+    let limit = parse_kind(message)?;
     let mut limit = match v1::Dimension::try_from(message.dimension) {
         Ok(v1::Dimension::Unspecified | v1::Dimension::Units) => limit.counting(Dimension::Units),
         Ok(v1::Dimension::Tokens) => limit.counting(Dimension::Tokens),
@@ -173,11 +169,15 @@ pub(crate) fn parse_limit(message: &v1::RateLimit) -> Result<RateLimit, BadField
     }
     if let Some(v1::Headroom { reserve, up_to_niceness, pace }) = message.headroom {
         let headroom = Headroom { reserve, up_to_niceness: Niceness::new(up_to_niceness), pace };
-        limit = limit
-            .with_headroom(headroom)
-            .map_err(|invalid| BadField::new("headroom.reserve", invalid))?;
+        limit = limit.with_headroom(headroom).map_err(bad_headroom)?;
     }
     Ok(limit)
+}
+
+/// Names the field of a headroom that an error is about.
+pub(crate) fn bad_headroom(invalid: InvalidInput) -> BadField {
+    let is_pace = matches!(invalid, InvalidInput::NotForKind { .. });
+    BadField::new(if is_pace { "headroom.pace" } else { "headroom.reserve" }, invalid)
 }
 
 /// Parses a ticket. An empty text is none.
@@ -280,8 +280,6 @@ pub(crate) fn to_limits<'a>(limits: impl IntoIterator<Item = &'a RateLimit>) -> 
 
 pub(crate) fn to_limit(limit: &RateLimit) -> v1::RateLimit {
     v1::RateLimit {
-        request_count: limit.request_count().get(),
-        window: Some(to_duration(limit.window())),
         dimension: match limit.dimension() {
             Dimension::Units => v1::Dimension::Units,
             Dimension::Tokens => v1::Dimension::Tokens,
@@ -306,6 +304,7 @@ pub(crate) fn to_limit(limit: &RateLimit) -> v1::RateLimit {
             Algorithm::GcraContinuous => v1::Algorithm::GcraContinuous,
         }
         .into(),
+        ..to_kind(limit)
     }
 }
 

@@ -5,7 +5,8 @@ use prost::Message as _;
 use prost_types::Any;
 use tonic::Status;
 
-use super::fields::{parse_limit, to_limit};
+use super::fields::parse_limit;
+use super::limit::to_shown_limit;
 use super::v1;
 use crate::engine::rate::RateLimit;
 
@@ -22,7 +23,7 @@ pub(crate) fn with_limits(status: &Status, limits: &[RateLimit]) -> Status {
     let mut details = decode(status);
     details.details.extend(limits.iter().map(|limit| Any {
         type_url: TYPE_URL.to_owned(),
-        value: to_limit(limit).encode_to_vec(),
+        value: to_shown_limit(limit).encode_to_vec(),
     }));
     Status::with_details(status.code(), status.message(), details.encode_to_vec().into())
 }

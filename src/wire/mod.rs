@@ -21,6 +21,9 @@ pub(crate) mod fields;
 pub(crate) mod healing;
 #[cfg(feature = "server")]
 pub(crate) mod json;
+#[cfg(feature = "server")]
+pub(crate) mod level;
+pub(crate) mod limit;
 #[cfg(any(feature = "client", feature = "server"))]
 pub(crate) mod limit_details;
 #[cfg(feature = "node")]

@@ -7,10 +7,12 @@ use std::collections::BTreeMap;
 
 use super::fields::{BadField, epoch};
 use super::v1;
+use crate::engine::calendar::{Reading, WallTime};
 use crate::engine::grant::{NodeId, ShardCount};
 use crate::engine::ledger::Level;
 use crate::engine::membership::{KnownReplicas, Replicas};
 use crate::engine::ring::Ring;
+use crate::engine::time::nanos_of;
 
 /// Maximum number of ring members in a message: far more than a cluster has replicas.
 const MAX_MEMBERS: usize = 1024;
@@ -89,6 +91,15 @@ pub(crate) fn parse_ring(message: &v1::Ring) -> Result<Ring, BadField> {
     let members: BTreeMap<NodeId, ShardCount> =
         message.members.iter().enumerate().map(member).collect::<Result<_, _>>()?;
     Ok(Ring::new(epoch(message.epoch), members))
+}
+
+pub(crate) fn to_wall_clock(Reading { shown, steady }: Reading) -> v1::WallClock {
+    v1::WallClock { shown_nanos: nanos_of(shown), steady_nanos: nanos_of(steady) }
+}
+
+pub(crate) fn parse_wall_clock(message: v1::WallClock) -> Reading {
+    let [shown, steady] = [message.shown_nanos, message.steady_nanos].map(WallTime::from_nanos);
+    Reading { shown, steady }
 }
 
 #[cfg(test)]

@@ -7,7 +7,7 @@ use std::num::NonZeroU16;
 
 use super::adjustment::{RoutedAdjustment, parse_adjusted, parse_adjustment};
 use super::blocker::{parse_blocker, to_blocker};
-use super::charge::{parse_cost, to_cost};
+use super::charge::{parse_cost, parse_hold_terms, to_cost, to_hold_terms};
 use super::explanation::{parse_explain_request, parse_explanation};
 use super::fields::{
     BadField, epoch, parse_call_report, parse_duration, parse_key, parse_limits,
@@ -180,6 +180,7 @@ pub(crate) fn to_grant(grant: &Grant, stamp_nanos: u64, now: Timestamp) -> Messa
         waited: Some(to_duration(grant.released_at.saturating_since(grant.arrived_at))),
         others_wait: grant.start_report == StartReport::AtStart,
         report_within: (!grant.report_within.is_zero()).then(|| to_duration(grant.report_within)),
+        hold: grant.hold.map(to_hold_terms),
     })
 }
 
@@ -287,6 +288,7 @@ fn parse_grant(
         start_report: if granted.others_wait { StartReport::AtStart } else { StartReport::AtEnd },
         report_within: parse_optional_duration("report_within", granted.report_within)?
             .unwrap_or_default(),
+        hold: parse_hold_terms(granted.hold)?,
     })
 }
 

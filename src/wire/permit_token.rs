@@ -1,32 +1,29 @@
-//! Permit tokens: what any node needs to release or reconcile a grant.
+//! Permit tokens: what any node needs to release, reconcile, renew or end a grant.
 //!
 //! Clients get the token as opaque bytes. Nodes send each other the same message. It is parsed
 //! here, once.
 
-#[cfg(feature = "server")]
 use prost::Message as _;
 
-use super::charge::{parse_charge, parse_cost, to_cost};
+use super::charge::{parse_charge, parse_cost, parse_hold_terms, to_cost, to_hold_terms};
 use super::fields::{BadField, parse_key, parse_request_id, request_id_bytes, to_duration};
-#[cfg(feature = "server")]
 use super::scoping::parse_scoping;
 use super::v1;
 use crate::engine::grant::{GrantNumber, OwnerGeneration};
+use crate::engine::hold::HoldTerms;
 use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::{PermitId, Release};
-#[cfg(feature = "server")]
 use crate::engine::scope::{Scope, Scoping};
 
 /// Maximum length of a token in bytes: six names of 256 bytes, and numbers.
-#[cfg(feature = "server")]
 pub(super) const MAX_TOKEN_BYTES: usize = 2048;
 
 /// Encodes the token of a grant for a client.
-#[cfg(feature = "server")]
 pub(crate) fn to_permit_bytes(
     key: &ConnectionKey,
     slot: &Release,
     scoping: Option<&Scoping>,
+    hold: Option<HoldTerms>,
 ) -> Vec<u8> {
     let to_scope = |scope: &Scope| v1::Scope {
         name: scope.name().to_string(),
@@ -34,18 +31,18 @@ pub(crate) fn to_permit_bytes(
         cost: scope.cost(),
     };
     let scopes = Scoping::scopes_of(scoping).iter().map(to_scope).collect();
-    v1::PermitToken { scopes, ..to_permit_token(key, slot) }.encode_to_vec()
+    v1::PermitToken { scopes, hold: hold.map(to_hold_terms), ..to_permit_token(key, slot) }
+        .encode_to_vec()
 }
 
 /// Parses the required token that a client has sent.
 ///
 /// # Errors
 /// If the bytes are not a valid token.
-#[cfg(feature = "server")]
 pub(crate) fn parse_permit_bytes(
     field: &str,
     bytes: &[u8],
-) -> Result<(ConnectionKey, Release, Option<Scoping>), BadField> {
+) -> Result<(ConnectionKey, Release, Option<Scoping>, Option<HoldTerms>), BadField> {
     let bad = || {
         BadField::new(
             field,
@@ -62,8 +59,9 @@ pub(crate) fn parse_permit_bytes(
         if bytes.len() > MAX_TOKEN_BYTES { None } else { v1::PermitToken::decode(bytes).ok() };
     let token = parsed.ok_or_else(bad)?;
     let scoping = parse_scoping(&token.scopes, "", None, None).map_err(|_| bad())?;
+    let hold = parse_hold_terms(token.hold).map_err(|_| bad())?;
     let (key, slot) = parse_permit_token(token).map_err(|_| bad())?;
-    Ok((key, slot, scoping))
+    Ok((key, slot, scoping, hold))
 }
 
 pub(super) fn to_permit_token(key: &ConnectionKey, slot: &Release) -> v1::PermitToken {
@@ -81,6 +79,7 @@ pub(super) fn to_permit_token(key: &ConnectionKey, slot: &Release) -> v1::Permit
         delivery: Some(to_duration(charge.delivery)),
         cost: Some(to_cost(*cost)),
         scopes: Vec::new(),
+        hold: None,
     }
 }
 
@@ -138,16 +137,17 @@ mod tests {
         let scope =
             |name: &str| Scope::new(&name.repeat(256), []).unwrap().with_cost(u32::MAX).unwrap();
         let scoping = Scoping::new(["a", "b", "c", "d"].map(scope).into(), None).unwrap();
-        assert!(to_permit_bytes(&key, &slot, None).len() <= 1024);
-        let bytes = to_permit_bytes(&key, &slot, scoping.as_ref());
+        assert!(to_permit_bytes(&key, &slot, None, None).len() <= 1024);
+        let hold = HoldTerms::new(Duration::from_secs(3600), 0b10101);
+        let bytes = to_permit_bytes(&key, &slot, scoping.as_ref(), hold);
         assert!(bytes.len() <= MAX_TOKEN_BYTES);
-        assert_eq!(parse_permit_bytes("permit", &bytes), Ok((key, slot, scoping)));
+        assert_eq!(parse_permit_bytes("permit", &bytes), Ok((key, slot, scoping, hold)));
     }
 
     #[test]
     fn invalid_tokens_are_rejected() {
         let (key, slot) = slot();
-        let whole = to_permit_bytes(&key, &slot, None);
+        let whole = to_permit_bytes(&key, &slot, None, None);
         for bytes in [&whole[..whole.len() - 3], b"\xff\xff\xff\xff", &[0; 3000], b"\x0a\x00"] {
             let error = parse_permit_bytes("permit", bytes)
                 .map_err(|error| error.to_string())

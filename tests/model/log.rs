@@ -63,10 +63,8 @@ impl Connection {
     ) -> Action {
         let delivery = duration(self.delivery);
         let charge = |stamp| Charge { stamp, delivery };
-        let returns = give_back
-            .map(|stamp| SlotReturn { charge: charge(stamp), cost: Cost::ONE })
-            .into_iter()
-            .collect();
+        let returns =
+            give_back.map(|stamp| SlotReturn::new(charge(stamp), Cost::ONE)).into_iter().collect();
         let demand = Demand {
             limits: self.limits.clone(),
             delivery,

@@ -1,5 +1,6 @@
 //! A middleware that throttles a reqwest client.
 
+mod held;
 mod peek;
 mod redirect;
 
@@ -21,9 +22,10 @@ use crate::refusal::{self, Callers, DEFAULT_MAX_PAUSE, Refusal, Wait};
 type TokensOf = fn(&Request) -> (u32, u32);
 
 /// Makes each request of a client wait for a slot of its connection. The permit is held until the
-/// head of the response has arrived. If the platform refuses the request for a time, no process
-/// calls the connection for this time, and the caller gets the response as it is. If the
-/// connection has scopes, only the narrowest one is paused, unless the refusal concerns more.
+/// head of the response has arrived, and its hold until the body has ended or is dropped. If the
+/// platform refuses the request for a time, no process calls the connection for this time, and the
+/// caller gets the response as it is. If the connection has scopes, only the narrowest one is
+/// paused, unless the refusal concerns more.
 ///
 /// `connection_of` returns the connection of a request, or `None` to send it at once. Add this
 /// middleware after a middleware that retries, so that each retry waits for its own slot. A request
@@ -105,7 +107,11 @@ where
         let mut permit =
             self.acquire(&connection, &mut request).await.map_err(Error::middleware)?;
         let url = request.url().clone();
-        let response = permit.run_held(pin!(next.run(request, extensions)), Result::is_ok).await?;
+        let response = permit
+            .run_held(pin!(next.run(request, extensions)), Result::is_ok)
+            .await
+            .map_err(Error::middleware)??;
+        let hold = permit.take_hold();
         let permit = self.tokens_of.map(|_| permit);
         if response.url().path() != url.path() || response.url().origin() != url.origin() {
             warn_of_redirects();
@@ -113,6 +119,9 @@ where
         let (mut response, refusal) = read_refusal(response).await;
         if let Some(refusal) = refusal {
             self.pause(&connection, refusal).await;
+        }
+        if let Some(hold) = hold {
+            response = held::until_last_byte(response, hold);
         }
         let Some(permit) = permit else { return Ok(response) };
         if response.status().is_client_error() || refusal.is_some_and(|it| !it.may_be_processed) {

@@ -9,10 +9,7 @@ use crate::refusal::{BODY_TIMEOUT, MAX_BODY_BYTES};
 
 /// Returns an equal response, and the beginning of its body.
 pub(super) async fn peek(response: Response) -> (Response, Vec<u8>) {
-    // Only a builder can give a response its URL.
-    let mut with_url = http::Response::builder().url(response.url().clone());
-    let (mut head, mut rest) = http::Response::<Body>::from(response).into_parts();
-    head.extensions.extend(with_url.extensions_mut().map(std::mem::take).unwrap_or_default());
+    let (head, mut rest) = into_parts(response);
     let (mut start, mut frames) = (Vec::new(), Vec::new());
     let reading = async {
         while start.len() < MAX_BODY_BYTES {
@@ -31,4 +28,13 @@ pub(super) async fn peek(response: Response) -> (Response, Vec<u8>) {
         Body::wrap(StreamBody::new(stream::iter(frames).chain(BodyStream::new(rest))))
     };
     (http::Response::from_parts(head, body).into(), start)
+}
+
+/// Takes a response apart, so that it has its URL again when it is put together.
+pub(super) fn into_parts(response: Response) -> (http::response::Parts, Body) {
+    // Only a builder can give a response its URL.
+    let mut with_url = http::Response::builder().url(response.url().clone());
+    let (mut head, body) = http::Response::<Body>::from(response).into_parts();
+    head.extensions.extend(with_url.extensions_mut().map(std::mem::take).unwrap_or_default());
+    (head, body)
 }

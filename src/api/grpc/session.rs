@@ -13,8 +13,9 @@
 //! - A rejected message is answered with its request id, and the stream continues.
 //! - When the stream is dropped, its waiting requests leave the queue.
 //!
-//! Must not: spawn tasks. The task that writes the stream polls everything. If the client stops
-//! reading, the server stops reading too, so buffers cannot grow.
+//! Must not: spawn tasks, except for the end of a hold, which must outlive the stream. The task that
+//! writes the stream polls everything else. If the client stops reading, the server stops reading
+//! too, so buffers cannot grow.
 
 mod granted;
 mod messages;
@@ -92,6 +93,8 @@ pub(super) struct Session {
     is_half_closed: bool,
     /// The stream has ended with an error.
     has_failed: bool,
+    /// Whether any grant has had a hold. It saves other sessions a look-up for each call.
+    has_holds: bool,
     _counted: GaugeGuard,
 }
 
@@ -119,6 +122,7 @@ impl Session {
             client_clock: None,
             is_half_closed: false,
             has_failed: false,
+            has_holds: false,
             _counted: GaugeGuard::of(&telemetry::SESSIONS),
         }
     }
@@ -202,10 +206,14 @@ impl Session {
             Message::Done(done) => {
                 let report = parse_report("done", done.started_age, done.duration);
                 report.and_then(|report| {
+                    if !done.keeps_hold {
+                        self.end_hold(id);
+                    }
                     self.end_held(id, |permit| end_permit(permit, report)).map(|()| None)
                 })
             }
             Message::GiveBack(_) => {
+                self.end_hold(id);
                 self.end_held(id, HeldPermit::give_back).map(|()| Some(Reply::Ended(v1::Ended {})))
             }
             Message::Reconcile(reconcile) => self.reconcile(&request_id, reconcile),
@@ -288,6 +296,7 @@ impl Session {
         let OpenRequest::Waiting { mode, attempt, .. } = *open.get() else { return None };
         let reply = match result {
             Ok(AcquireOutcome::Granted(permit)) => {
+                self.has_holds |= permit.grant().hold.is_some();
                 let now = self.clock.now();
                 let stamp = self.client_clock.map(|clock| clock.earliest_nanos(now));
                 let reply = Reply::Granted(granted(&permit, request_id, stamp));

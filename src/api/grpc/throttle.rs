@@ -19,14 +19,14 @@ use crate::admin::{Admin, NotReady};
 use crate::api::access::AuthorizedCaller;
 use crate::api::acquire::{AcquireMode, AcquireOutcome, run_acquire};
 use crate::api::within_quorum_timeout;
-use crate::api::{ApiServices, Bounds, wait_for_drain};
-use crate::client::{AcquireError, PermitRef};
+use crate::api::{ApiServices, Bounds, QUORUM_TIMEOUT, wait_for_drain};
+use crate::client::{AcquireError, PermitRef, Renewal};
 use crate::serving::{Problem, Slots, Throttled};
 use crate::wire::blocker::to_blocker;
 use crate::wire::fields::{self, BadField};
 use crate::wire::throttle::ParsedAcquire;
 use crate::wire::v1::throttle_service_server::ThrottleService;
-use crate::wire::{permit_token, throttle as wire, v1};
+use crate::wire::{throttle as wire, v1};
 
 /// Path of the acquire in the request messages.
 const ACQUIRE: &str = "acquire";
@@ -141,17 +141,44 @@ impl ThrottleService for ThrottleApi {
         request: Request<v1::GiveBackRequest>,
     ) -> Result<Response<v1::GiveBackResponse>, Status> {
         let caller = AuthorizedCaller::of(request.extensions())?;
-        let (key, slot, scoping) =
-            permit_token::parse_permit_bytes("permit", &request.into_inner().permit)
-                .map_err(Problem::from)?;
-        caller.check_platform(key.platform())?;
-        let claim = PermitRef { key, slot, scoping };
+        let claim = permit_of(&caller, "permit", &request.into_inner().permit)?;
         match within_quorum_timeout(self.slots.give_back(&claim)).await? {
             Ok(true) => {}
             Ok(false) => return Err(Problem::not_open().into()),
             Err(error) => return Err(acquire_problem("permit", &error).into()),
         }
         Ok(Response::new(v1::GiveBackResponse {}))
+    }
+
+    async fn end_hold(
+        &self,
+        request: Request<v1::EndHoldRequest>,
+    ) -> Result<Response<v1::EndHoldResponse>, Status> {
+        let caller = AuthorizedCaller::of(request.extensions())?;
+        let claim = permit_of(&caller, "permit", &request.into_inner().permit)?;
+        match within_quorum_timeout(self.slots.end_hold(&claim)).await? {
+            Ok(true) => Ok(Response::new(v1::EndHoldResponse {})),
+            Ok(false) => Err(Problem::not_held().into()),
+            Err(error) => Err(acquire_problem("permit", &error).into()),
+        }
+    }
+
+    async fn renew(
+        &self,
+        request: Request<v1::RenewRequest>,
+    ) -> Result<Response<v1::RenewResponse>, Status> {
+        let caller = AuthorizedCaller::of(request.extensions())?;
+        let permits = request.into_inner().permits;
+        if permits.is_empty() {
+            return Err(Problem::from(BadField::missing("permits")).into());
+        }
+        let parse =
+            |(index, it): (usize, &Vec<u8>)| permit_of(&caller, &format!("permits[{index}]"), it);
+        let claims: Vec<_> = permits.iter().enumerate().map(parse).collect::<Result<_, _>>()?;
+        let renewals = self.slots.renew(&claims, QUORUM_TIMEOUT).await;
+        Ok(Response::new(v1::RenewResponse {
+            renewals: renewals.into_iter().map(to_renewal).collect(),
+        }))
     }
 
     async fn release(
@@ -168,12 +195,10 @@ impl ThrottleService for ThrottleApi {
     ) -> Result<Response<v1::ReconcileResponse>, Status> {
         let caller = AuthorizedCaller::of(request.extensions())?;
         let v1::ReconcileRequest { permit, usage } = request.into_inner();
-        let (key, slot, scoping) =
-            permit_token::parse_permit_bytes("permit", &permit).map_err(Problem::from)?;
-        caller.check_platform(key.platform())?;
-        let actual = wire::parse_usage("usage", usage, slot.cost).map_err(Problem::from)?;
-        let claim = PermitRef { key, slot, scoping };
-        let reconciled = within_quorum_timeout(self.slots.reconcile(&claim, actual)).await?;
+        let claim = permit_of(&caller, "permit", &permit)?;
+        let actual = wire::parse_usage("usage", usage, claim.slot.cost).map_err(Problem::from)?;
+        let reconciled =
+            within_quorum_timeout(self.slots.reconcile_and_end(&claim, actual)).await?;
         Ok(Response::new(super::to_reconcile_response(
             &reconciled.map_err(|error| Problem::from_reconcile_error(&error))?,
         )))
@@ -218,6 +243,22 @@ impl ThrottleService for ThrottleApi {
         }
         Ok(response)
     }
+}
+
+/// Parses a permit of a platform that the caller may use.
+fn permit_of(caller: &AuthorizedCaller, field: &str, bytes: &[u8]) -> Result<PermitRef, Problem> {
+    let permit = PermitRef::parse(field, bytes)?;
+    caller.check_platform(permit.key.platform())?;
+    Ok(permit)
+}
+
+fn to_renewal(renewal: Renewal) -> v1::Renewal {
+    let (outcome, lease) = match renewal {
+        Renewal::Renewed(lease) => (v1::RenewalOutcome::Renewed, Some(fields::to_duration(lease))),
+        Renewal::NotHeld => (v1::RenewalOutcome::NotHeld, None),
+        Renewal::Unanswered => (v1::RenewalOutcome::Unanswered, None),
+    };
+    v1::Renewal { outcome: outcome.into(), lease }
 }
 
 /// Parses the deadline of the call from the `grpc-timeout` header: 1 to 8 digits and a unit.

@@ -25,7 +25,6 @@ use crate::wire::json::schema;
 use crate::wire::json::value::{
     JsonObject, WholeNumber, optional, optional_positive, optional_seconds, parse_seconds,
 };
-use crate::wire::permit_token;
 use crate::wire::throttle::{ClientRequestId, MAX_WAIT, ParsedAcquire};
 
 /// The limits of a connection: either one as `rateLimit`, or several as `rateLimits`.
@@ -295,6 +294,5 @@ pub(super) fn parse_permit(text: &str) -> Result<PermitRef, BadField> {
         )
     };
     let bytes = URL_SAFE_NO_PAD.decode(text).map_err(|_| rule())?;
-    let (key, slot, scoping) = permit_token::parse_permit_bytes("permit", &bytes)?;
-    Ok(PermitRef { key, slot, scoping })
+    PermitRef::parse("permit", &bytes)
 }

@@ -12,6 +12,7 @@ mod body;
 mod cluster;
 mod connections;
 mod gateway;
+mod holds;
 mod limits;
 mod message;
 #[cfg(test)]
@@ -49,6 +50,7 @@ use crate::serving::{HttpError, Problem, Slots};
 pub(super) const ROUTES: &[&[Route]] = &[
     acquire::ROUTES,
     permit::ROUTES,
+    holds::ROUTES,
     limits::ROUTES,
     connections::ROUTES,
     allocations::ROUTES,

@@ -42,7 +42,8 @@ pub(super) const ROUTES: &[Route] = &[
         /// Report the tokens that a request used.
         ///
         /// Replaces the estimate of the grant. Unused tokens are free again; excess tokens count
-        /// from now on and delay later requests. The call is idempotent.
+        /// from now on and delay later requests. The hold of the grant ends. The call is
+        /// idempotent.
         post "/v1/reconcile", Client, reconcile;
         id: "reconcile", tag: "slots",
         success: "The used tokens count instead of the estimate.",
@@ -164,7 +165,7 @@ async fn reconcile(
     let rule = "is not set: set tokens, inputTokens or outputTokens";
     let actual = parse_usage("tokens", Some(usage), claim.slot.cost)
         .map_err(|_| BadField::new("tokens", rule))?;
-    let reconciled = within_quorum_timeout(shared.slots.reconcile(&claim, actual))
+    let reconciled = within_quorum_timeout(shared.slots.reconcile_and_end(&claim, actual))
         .await?
         .map_err(|error| Problem::from_reconcile_error(&error))?;
     Ok(Json(ReconciledBody {

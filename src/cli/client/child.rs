@@ -4,11 +4,13 @@ use std::ffi::OsString;
 use std::io::{self, IsTerminal as _};
 use std::os::unix::process::ExitStatusExt as _;
 use std::process::{ExitCode, ExitStatus};
+use std::time::Duration;
 
 use rustix::process::{Pid, Signal, getpgrp, kill_process};
 use tokio::process::{Child, Command};
 
 use crate::cli::shutdown::Signals;
+use crate::clock;
 
 /// The exit codes of shells for commands that do not exist, and for commands that cannot be run.
 const NOT_FOUND: u8 = 127;
@@ -46,15 +48,24 @@ pub(super) fn spawn(command: &[OsString]) -> Result<Child, SpawnError> {
 /// Waits until the command has ended, and forwards signals to it. Returns the exit code of the
 /// command.
 pub(super) async fn wait_forwarding_signals(
-    mut child: Child,
+    child: &mut Child,
     signals: &mut Signals,
 ) -> io::Result<ExitCode> {
     loop {
         tokio::select! {
             // Cancel-safe: the exit status stays available.
             status = child.wait() => return status.map(exit_code),
-            signal = signals.next_signal() => forward(&child, signal),
+            signal = signals.next_signal() => forward(child, signal),
         }
+    }
+}
+
+/// Asks the command to end, and kills it if it has not ended `within` this time.
+pub(super) async fn stop(child: &mut Child, within: Duration) -> io::Result<()> {
+    forward(child, Signal::TERM);
+    match clock::timeout(within, child.wait()).await {
+        Ok(status) => status.map(drop),
+        Err(_) => child.kill().await,
     }
 }
 

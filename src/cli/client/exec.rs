@@ -1,11 +1,13 @@
 //! `turnstile exec`: waits for a slot and then runs a command.
 //!
-//! Promises: the command starts only with a slot. If it cannot be started, the slot is returned.
+//! Promises: the command starts only with a slot. If it cannot be started, the slot is returned. A
+//! hold is renewed while the command runs, and the command is stopped if the hold is lost.
 
 use std::ffi::OsString;
 use std::io;
 use std::ops::ControlFlow;
 use std::process::ExitCode;
+use std::time::Duration;
 
 use tokio::process::Child;
 
@@ -15,17 +17,22 @@ use super::grant::{json_line, not_now};
 use super::request::{SlotOutcome, SlotRequest};
 use crate::cli::admin::{CommandError, printable};
 use crate::cli::shutdown::Signals;
-use crate::client::OneShot;
+use crate::client::{AcquireError, Hold, OneShot};
+use crate::clock;
 
 /// The exit code if there was no slot in time: EX_TEMPFAIL of sysexits.h.
 const TEMPORARY_FAILURE: u8 = 75;
+
+/// How long the end of a hold may delay the exit.
+const END_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Flags of `turnstile exec`.
 #[derive(Debug, clap::Args)]
 #[command(after_long_help = "\
 Examples:
   turnstile exec --platform slack --connection acme --limit 3/60s -- ./sync.sh
-  turnstile exec --platform slack --connection acme --limit 3/60s --try -- ./sync.sh")]
+  turnstile exec --platform slack --connection acme --limit 3/60s --try -- ./sync.sh
+  turnstile exec zendesk/acme --limit 30:concurrent -- ./import.sh")]
 pub(crate) struct ExecArgs {
     #[command(flatten)]
     slot: SlotArgs,
@@ -80,8 +87,13 @@ pub(crate) async fn run(args: ExecArgs) -> Result<ExitCode, ExecError> {
     let mut signals = Signals::listen().map_err(|source| CommandError::Signals { source })?;
     let session = request.connect()?;
     match start(&request, &session, &mut signals, &args.command, args.json).await {
-        Ok(ControlFlow::Continue(child)) => {
-            let running = child::wait_forwarding_signals(child, &mut signals);
+        Ok(ControlFlow::Continue((child, Some(hold)))) => {
+            let code = hold_while_running(child, hold, &mut signals).await;
+            session.close().await;
+            code.map_err(|source| ExecError::Wait { source })
+        }
+        Ok(ControlFlow::Continue((mut child, None))) => {
+            let running = child::wait_forwarding_signals(&mut child, &mut signals);
             let (code, ()) = tokio::join!(running, session.close());
             code.map_err(|source| ExecError::Wait { source })
         }
@@ -96,6 +108,29 @@ pub(crate) async fn run(args: ExecArgs) -> Result<ExitCode, ExecError> {
     }
 }
 
+/// Waits for the command, and ends its hold. Stops the command if the hold is lost.
+async fn hold_while_running(
+    mut child: Child,
+    hold: Hold,
+    signals: &mut Signals,
+) -> io::Result<ExitCode> {
+    // Both arms are cancel-safe.
+    let code = tokio::select! {
+        biased;
+        code = child::wait_forwarding_signals(&mut child, signals) => code,
+        () = hold.lost() => {
+            eprintln!("turnstile: {}; stopping the command", AcquireError::HoldLost);
+            // A tenth of the lease is left.
+            let stopped = child::stop(&mut child, hold.lease() / 20).await;
+            stopped.map(|()| ExitCode::from(TEMPORARY_FAILURE))
+        }
+    };
+    if !matches!(clock::timeout(END_TIMEOUT, hold.end()).await, Ok(Ok(_))) {
+        eprintln!("turnstile: the hold could not be ended; its place is free after its lease");
+    }
+    code
+}
+
 /// Waits for a slot and starts the command. Breaks with the exit code if there is no slot.
 async fn start(
     request: &SlotRequest,
@@ -103,7 +138,7 @@ async fn start(
     signals: &mut Signals,
     command: &[OsString],
     is_json: bool,
-) -> Result<ControlFlow<ExitCode, Child>, ExecError> {
+) -> Result<ControlFlow<ExitCode, (Child, Option<Hold>)>, ExecError> {
     let outcome = tokio::select! {
         outcome = request.wait(session) => outcome?,
         // Dropping the wait leaves the queue.
@@ -125,9 +160,10 @@ async fn start(
     };
     let child = child::spawn(command);
     if child.is_err()
-        && let Err(error) = session.give_back(grant.permit).await
+        && let Err(error) = session.give_back(grant.permit.clone()).await
     {
         eprintln!("turnstile: the slot could not be returned: {}", printable(&error.to_string()));
     }
-    Ok(ControlFlow::Continue(child?))
+    let (child, lease) = (child?, grant.lease.and_then(|lease| lease.try_into().ok()));
+    Ok(ControlFlow::Continue((child, lease.map(|lease| session.keep(grant.permit, lease)))))
 }

@@ -55,7 +55,11 @@ fn page(Explained { explanation, deferred_ahead, blocked_by, scope }: &Explained
         .chain(deferred)
         .collect();
     let ahead = if ahead.is_empty() { "none".to_owned() } else { ahead.join(", ") };
+    let limit =
+        if let Some(Blocker::Limit { limit, .. }) = blocked_by { Some(limit) } else { None };
+    let waits_for_place = limit.is_some_and(|limit| limit.is_concurrent());
     let estimated = match estimated_wait {
+        Some(wait) if waits_for_place => format!("about {}", seconds(*wait)),
         Some(wait) => format!("at least {}", seconds(*wait)),
         None if scope.is_some() && *blocked_by == Some(Blocker::Pause) => {
             "until the scope is resumed".to_owned()
@@ -64,7 +68,7 @@ fn page(Explained { explanation, deferred_ahead, blocked_by, scope }: &Explained
     };
     let waited = seconds(*waited);
     let blocked = blocked_by
-        .filter(|_| scope.is_some())
+        .filter(|_| scope.is_some() || limit.is_some_and(|limit| !limit.is_window()))
         .map(|blocked_by| format!("blocked   {}\n", describe_blocker(&blocked_by, scope.as_ref())))
         .unwrap_or_default();
     format!(

@@ -25,10 +25,14 @@ pub(super) fn page(outcome: &SlotOutcome) -> String {
             let start = grant
                 .start_within_seconds
                 .map_or_else(|| "at any time".to_owned(), |within| format!("within {within:.3} s"));
-            let JsonGrant { waited_seconds, request_id, permit, .. } = grant;
+            let JsonGrant { waited_seconds, request_id, permit, lease_seconds, .. } = grant;
+            let lease = lease_seconds.map(|lease| {
+                format!("lease   {lease} s: keep it with `turnstile renew`, end it with `turnstile done`\n")
+            });
+            let lease = lease.unwrap_or_default();
             format!(
                 "granted after {waited_seconds:.3} s: start {start}\n\
-                 request {request_id}\npermit  {permit}\n"
+                 request {request_id}\npermit  {permit}\n{lease}"
             )
         }
         SlotOutcome::NotNow(throttled) => not_now(throttled) + "\n",

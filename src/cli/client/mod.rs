@@ -1,4 +1,5 @@
-//! The commands that request slots: `turnstile acquire`, `try`, `exec` and `explain`.
+//! The commands that request slots: `turnstile acquire`, `try`, `exec`, `renew`, `done` and
+//! `explain`.
 //!
 //! ```text
 //! flags ──► SlotRequest ──► session of the library ──► granted ──► print it, or run the command
@@ -13,10 +14,12 @@ mod exec;
 mod explain;
 mod flags;
 mod grant;
+mod hold;
 mod request;
 mod scopes;
 
 pub(crate) use self::acquire::{AcquireArgs, TryArgs, acquire, try_acquire};
 pub(crate) use self::exec::{ExecArgs, ExecError, run as exec};
 pub(crate) use self::explain::{ExplainArgs, run as explain};
+pub(crate) use self::hold::{HoldArgs, done, renew};
 pub(crate) use self::scopes::ScopingArgs;

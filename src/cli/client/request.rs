@@ -64,8 +64,8 @@ impl SlotRequest {
         throttled.map(SlotOutcome::NotNow)
     }
 
-    /// Ends the permit. The caller of a command cannot report the start of its call, so the slot
-    /// counts from the latest start that the grant allows, as over HTTP.
+    /// Ends the permit, but not its hold. The caller of a command cannot report the start of its
+    /// call, so the slot counts from the latest start that the grant allows, as over HTTP.
     fn to_grant(&self, mut permit: Permit) -> v1::Grant {
         let allowance = start_allowance(&self.request.limits, self.request.scoping.as_ref());
         let start_within = permit.start_within().map(|within| within.min(allowance));
@@ -77,7 +77,8 @@ impl SlotRequest {
             owner_generation: permit.owner_generation().get(),
             waited: Some(to_duration(permit.waited())),
             start_within: start_within.map(to_duration),
-            permit: OneShot::token_of(&permit).to_vec(),
+            permit: OneShot::token_of(&permit),
+            lease: permit.lease().map(to_duration),
             ..v1::Grant::default()
         }
     }

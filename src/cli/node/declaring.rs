@@ -97,11 +97,12 @@ impl Declarer {
 
     /// Whether the level of the cluster allows a report of this file.
     fn can_report(&self) -> bool {
-        self.admin.follows_files() && (self.admin.has_scopes() || self.scoped_entries() == 0)
+        self.admin.follows_files() && self.postponed_entries() == 0
     }
 
-    fn scoped_entries(&self) -> usize {
-        self.declaration.settings.iter().filter(|setting| setting.has_scope()).count()
+    /// The number of entries that a node of a former release would not understand.
+    fn postponed_entries(&self) -> usize {
+        self.declaration.settings.iter().filter(|setting| !self.admin.understands(setting)).count()
     }
 
     fn current(&self) -> (String, Fingerprint) {
@@ -170,12 +171,14 @@ impl Declarer {
     }
 
     /// Sets the entries as an operator would, while a former release keeps the ledger from
-    /// following files. Nothing is deleted. Entries for scopes wait for the report of the file.
+    /// following files. Nothing is deleted. Entries that need a later release wait for the report of
+    /// the file.
     async fn set_by_commands(&mut self) -> Result<(), AdminError> {
         let is_new = self.commanded != Some(self.current());
         let settings = Arc::clone(&self.declaration.settings);
         for setting in settings.iter().filter(|setting| !setting.has_scope()) {
             match setting {
+                Setting::Limits(..) if !self.admin.understands(setting) => {}
                 Setting::Pause(key, end) => {
                     let left =
                         end.map_or(RENEWED_PAUSE, |end| end.saturating_sub(wall_clock::now()));
@@ -191,7 +194,10 @@ impl Declarer {
                 Setting::Sharing(key, sharing) => {
                     // Its limits come earlier in the list, and the command needs them again.
                     let policy = self.limits_of(key);
-                    self.admin.set_resource(key.clone(), policy, Some(*sharing)).await?;
+                    match self.admin.set_resource(key.clone(), policy, Some(*sharing)).await {
+                        Err(AdminError::UpgradeNeeded(_)) => {}
+                        set => drop(set?),
+                    }
                 }
                 Setting::Upstream(name, upstream) => {
                     match self.admin.set_upstream(name.clone(), upstream.clone()).await {
@@ -210,11 +216,11 @@ impl Declarer {
                  that leaves the file stays in the cluster"
             );
         }
-        if is_new && let entries @ 1.. = self.scoped_entries() {
+        if is_new && let entries @ 1.. = self.postponed_entries() {
             tracing::warn!(
                 entries,
-                "the limits and pauses of scopes in the settings file do not apply yet; upgrade \
-                 all nodes"
+                "some entries of the settings file, such as those for scopes, concurrent calls or \
+                 calendar quotas, do not apply yet; upgrade all nodes"
             );
         }
         self.commanded = Some(self.current());

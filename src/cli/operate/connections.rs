@@ -225,7 +225,10 @@ fn details(
         None => "stated by its callers".to_owned(),
     };
     let mut lines = vec![("owner", format!("node {owner}")), ("limits", set)];
-    lines.extend(report.limits.iter().map(|(limit, used)| ("used", format!("{used} of {limit}"))));
+    lines.extend(report.limits.iter().map(|(limit, used)| {
+        let reset = report.resets_in(limit).map(|left| format!(", resets in {}", seconds(left)));
+        ("used", format!("{used} of {limit}{}", reset.unwrap_or_default()))
+    }));
     lines.push(("paused", report.pause.map_or_else(|| "no".to_owned(), pause)));
     lines.push((
         "waiting",
@@ -251,7 +254,9 @@ fn details(
 }
 
 /// How many tenants wait, how many scopes there are, and which of them block requests.
-fn scopes(ScopesReport { count, tenants, blocking }: &ScopesReport) -> Vec<(&'static str, String)> {
+fn scopes(
+    ScopesReport { count, tenants, blocking, .. }: &ScopesReport,
+) -> Vec<(&'static str, String)> {
     let blocker = |ScopeReport { name, waiting, limits, pause: paused }: &ScopeReport| {
         let usage = limits.iter().map(|(limit, used)| format!(", {used} of {limit}"));
         let paused = paused.map(|paused| format!(", paused {}", pause(paused)));

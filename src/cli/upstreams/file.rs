@@ -15,7 +15,8 @@ use crate::engine::headroom::Headroom;
 use crate::engine::rate::{Niceness, RateLimit};
 use crate::gateway::{Declared, Field, Notation, Object, Objects, Place};
 use crate::spelling::duration;
-use crate::wire::fields::{to_duration, to_limit};
+use crate::wire::fields::{BadField, to_duration, to_limit};
+use crate::wire::limit::KindFields;
 use crate::wire::v1;
 
 impl<'de> Deserialize<'de> for UpstreamFields {
@@ -81,9 +82,14 @@ struct Span(#[serde(deserialize_with = "required_span")] Duration);
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct FileLimit {
-    request_count: u32,
-    #[serde(deserialize_with = "required_span", alias = "window_seconds")]
-    window: Duration,
+    request_count: Option<u32>,
+    #[serde(default, deserialize_with = "optional_span", alias = "window_seconds")]
+    window: Option<Duration>,
+    per: Option<String>,
+    time_zone: Option<String>,
+    max_concurrent: Option<u32>,
+    #[serde(default, deserialize_with = "optional_span", alias = "lease_seconds")]
+    lease: Option<Duration>,
     dimension: Option<String>,
     #[serde(default, with = "by_name")]
     algorithm: Algorithm,
@@ -108,7 +114,20 @@ struct FileHeadroom {
 impl FileLimit {
     pub(crate) fn parse(&self) -> Result<RateLimit, String> {
         let text = |invalid: crate::engine::invalid::InvalidInput| invalid.to_string();
-        let mut limit = RateLimit::new(self.request_count, self.window).map_err(text)?;
+        let fields = KindFields {
+            request_count: self.request_count,
+            window: self.window,
+            per: self.per.as_deref().map(str::parse).transpose().map_err(text)?,
+            time_zone: self.time_zone.as_deref(),
+            max_concurrent: self.max_concurrent,
+            lease: self.lease,
+            has_algorithm: self.algorithm != Algorithm::default(),
+            has_dimension: self.dimension.is_some(),
+        };
+        // The other rules name their field themselves.
+        let mut limit = fields.parse().map_err(|BadField { field, rule }| {
+            if rule.starts_with("is ") { format!("{field} {rule}") } else { rule }
+        })?;
         if let Some(name) = &self.dimension {
             let names = Dimension::ALL.map(Dimension::name).join(", ");
             limit = limit.counting(

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use futures_util::future::try_join_all;
 use tokio::sync::watch;
 use tonic::{Code, Response, Status};
 
@@ -10,6 +11,7 @@ use super::failure::is_unreachable;
 use super::node::{NodeAddress, NodeState};
 use super::refusal::{invalid_answer, to_call_error};
 use crate::client::backend::PauseChange;
+use crate::client::hold::Renewal;
 use crate::client::target::NodeChannel;
 use crate::client::{AcquireError, ConnectError, ReconcileError, Reconciled};
 use crate::clock;
@@ -17,7 +19,7 @@ use crate::engine::cost::Cost;
 use crate::engine::grant::{NodeId, RequestId};
 use crate::engine::key::ConnectionKey;
 use crate::engine::throttle::Explained;
-use crate::wire::fields::{to_duration, to_key};
+use crate::wire::fields::{parse_required_duration, to_duration, to_key};
 use crate::wire::throttle::{parse_explain_response, parse_token_count, to_usage};
 use crate::wire::v1;
 use crate::wire::v1::admin_service_client::AdminServiceClient;
@@ -28,6 +30,9 @@ const COMMIT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The delay before a failed call is repeated.
 const RETRY_DELAY: Duration = Duration::from_millis(50);
+
+/// The most bytes of permits in one renewal. A node takes messages of 64 KiB.
+const MAX_RENEWAL_BYTES: usize = 60_000;
 
 /// Makes calls to the node of the session.
 #[derive(Debug, Clone)]
@@ -176,6 +181,65 @@ impl NodeCalls {
             Err(status) if status.code() == Code::NotFound => Ok(false),
             Err(status) => Err(to_call_error(&status)),
         }
+    }
+
+    /// Ends the hold of a grant. Returns `false` if it has none.
+    pub(in crate::client) async fn end_hold(&self, permit: Vec<u8>) -> Result<bool, AcquireError> {
+        let message = v1::EndHoldRequest { permit };
+        let ended = self.call(COMMIT_TIMEOUT, message, |channel, message| async move {
+            ThrottleServiceClient::new(channel).end_hold(message).await
+        });
+        match ended.await? {
+            Ok(v1::EndHoldResponse {}) => Ok(true),
+            Err(status) if status.code() == Code::NotFound => Ok(false),
+            Err(status) => Err(to_call_error(&status)),
+        }
+    }
+
+    /// Renews holds, in as few messages as their size allows.
+    pub(in crate::client) async fn renew(
+        &self,
+        permits: Vec<Vec<u8>>,
+        within: Duration,
+    ) -> Result<Vec<Renewal>, AcquireError> {
+        let (mut messages, mut bytes) = (Vec::<v1::RenewRequest>::new(), 0);
+        for permit in permits {
+            // Its tag and its length take three bytes.
+            bytes += permit.len() + 3;
+            match messages.last_mut().filter(|_| bytes <= MAX_RENEWAL_BYTES) {
+                Some(message) => message.permits.push(permit),
+                None => {
+                    bytes = permit.len() + 3;
+                    messages.push(v1::RenewRequest { permits: vec![permit] });
+                }
+            }
+        }
+        let mut all = Vec::new();
+        for message in messages {
+            all.push(self.renew_some(message, within));
+        }
+        Ok(try_join_all(all).await?.concat())
+    }
+
+    async fn renew_some(
+        &self,
+        message: v1::RenewRequest,
+        within: Duration,
+    ) -> Result<Vec<Renewal>, AcquireError> {
+        let count = message.permits.len();
+        let renewed = self.call(within, message, |channel, message| async move {
+            ThrottleServiceClient::new(channel).renew(message).await
+        });
+        let renewals = renewed.await?.map_err(|status| to_call_error(&status))?.renewals;
+        let parse = |renewal: &v1::Renewal| match renewal.outcome() {
+            v1::RenewalOutcome::Renewed => parse_required_duration("lease", renewal.lease)
+                .map_or(Renewal::Unanswered, Renewal::Renewed),
+            v1::RenewalOutcome::NotHeld => Renewal::NotHeld,
+            v1::RenewalOutcome::Unanswered | v1::RenewalOutcome::Unspecified => Renewal::Unanswered,
+        };
+        let mut renewals: Vec<_> = renewals.iter().map(parse).collect();
+        renewals.resize(count, Renewal::Unanswered);
+        Ok(renewals)
     }
 
     /// Makes a call until a node has answered it.

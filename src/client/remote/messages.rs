@@ -126,6 +126,7 @@ impl ReceivedGrant {
             others_wait: report_start,
             report_within: parse_optional_duration("granted.report_within", report_within)?
                 .unwrap_or_default(),
+            lease: parse_optional_duration("granted.grant.lease", grant.lease)?,
         };
         let owner = (owner_node != 0).then(|| NodeId::new(owner_node));
         let (attempt, queued_at) = (waiting.request.attempt, waiting.queued_at);

@@ -81,7 +81,7 @@ enum Command {
     /// A call has started. It is ignored if the session has changed.
     Started { session: u64, id: RequestId, report: CallReport },
     /// A call has ended. With the report of its start, if that was not sent before.
-    Done { session: u64, id: RequestId, report: Option<CallReport> },
+    Done { session: u64, id: RequestId, report: Option<CallReport>, keeps_hold: bool },
     /// Return the slot of a call that was not made. If the session has changed, another node takes
     /// the token.
     GiveBack { session: u64, id: RequestId, token: Vec<u8> },

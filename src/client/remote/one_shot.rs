@@ -9,8 +9,8 @@ use std::time::Duration;
 use tokio::runtime::Handle;
 
 use super::{NodeAddress, NodeFailure, Remote};
-use crate::client::backend::Slot;
-use crate::client::{AcquireError, ConnectError, Credentials, Permit};
+use crate::client::backend::Backend;
+use crate::client::{AcquireError, ConnectError, Credentials, Hold, Permit, Throttler};
 use crate::clock;
 use crate::engine::acquire_request::{AcquireRequest, WaitBounds};
 use crate::engine::throttle::Patience;
@@ -78,11 +78,14 @@ impl OneShot {
     }
 
     /// The bytes that identify the slot of a permit at any node.
-    pub(crate) fn token_of(permit: &Permit) -> &[u8] {
-        match permit.slot() {
-            Slot::Remote(slot) => slot.token(),
-            Slot::Embedded { .. } => &[],
-        }
+    pub(crate) fn token_of(permit: &Permit) -> Vec<u8> {
+        permit.slot().token()
+    }
+
+    /// Keeps the hold of a grant that has just arrived, so that at most half of its lease has passed.
+    pub(crate) fn keep(&self, token: Vec<u8>, lease: Duration) -> Hold {
+        let since = self.remote.clock.now().saturating_sub(lease / 2);
+        Hold::new(&Throttler::of(Backend::Remote(Arc::clone(&self.remote))), token, lease, since)
     }
 
     /// Returns a slot, and waits until the ledger has it.

@@ -22,6 +22,8 @@ pub(in crate::client) struct RemoteSlot {
     /// Identifies the slot at any node.
     token: Vec<u8>,
     others_wait: bool,
+    /// A hold is ended by a call of its own, which is repeated if the session breaks.
+    has_hold: bool,
     start: StartReport,
     has_ended: bool,
 }
@@ -45,13 +47,13 @@ impl RemoteSlot {
             id: grant.request,
             token,
             others_wait: grant.others_wait,
+            has_hold: grant.lease.is_some(),
             start: StartReport::None,
             has_ended: false,
         }
     }
 
-    #[cfg(feature = "cli")]
-    pub(super) fn token(&self) -> &[u8] {
+    pub(in crate::client) fn token(&self) -> &[u8] {
         &self.token
     }
 
@@ -86,7 +88,12 @@ impl RemoteSlot {
                 StartReport::AtEnd(report) => Some(report),
                 StartReport::None | StartReport::Sent => None,
             };
-            self.send(Command::Done { session: self.session, id: self.id, report });
+            self.send(Command::Done {
+                session: self.session,
+                id: self.id,
+                report,
+                keeps_hold: self.has_hold,
+            });
         }
     }
 

@@ -55,7 +55,7 @@ fn log() -> Vec<Entry<TypeConfig>> {
         let action = match index % 9 {
             8 => Action::Adjust(Adjustment::Penalize(Duration::from_millis(index))),
             _ => Action::Slots {
-                returns: vec![SlotReturn { charge: earlier, cost: Cost::ONE }],
+                returns: vec![SlotReturn::new(earlier, Cost::ONE)],
                 starts: Vec::new(),
                 demand: Some(demand),
             },

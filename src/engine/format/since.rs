@@ -49,9 +49,15 @@ impl<const FORMAT: u8> Since<FORMAT> {
         content: &T,
         serializer: S,
     ) -> Result<S::Ok, S::Error> {
+        Self::require();
+        Self::write(content, serializer)
+    }
+
+    /// Notes that the value which is being serialized needs the format `FORMAT`. For a value of a
+    /// former type that former releases would refuse.
+    pub fn require() {
         let (in_use, needed) = FORMATS.get();
         FORMATS.set((in_use, needed.max(Format(FORMAT))));
-        Self::write(content, serializer)
     }
 
     /// Deserializes a field or the content of a variant.

@@ -7,13 +7,35 @@ use super::command::{Adjustment, ChargeStart, Demand, Reconcile, Release, SlotRe
 use super::hold::Hold;
 use super::outcome::{AdjustmentOutcome, Verdict};
 use super::permits::{End, Permits};
+use super::policies::Policies;
 use crate::engine::allocation::{ClientId, LeaseRound, Leases, Token};
+use crate::engine::calendar::Calendar;
 use crate::engine::cost::{Cost, Dimension};
 use crate::engine::grant::{Charge, Incarnation};
 use crate::engine::key::ConnectionKey;
 use crate::engine::limiter::{Availability, Limiter, MAX_DELIVERY, RETRY_IF_IMPOSSIBLE};
 use crate::engine::rate::{Limits, Niceness};
 use crate::engine::time::LedgerTime;
+
+/// When a demand is to be repeated that waits for something other than time: for a place, for the
+/// bounds of a period, or for its owner to learn of a limit.
+pub(super) const RETRY_AFTER_EVENT: Duration = Duration::from_millis(100);
+
+/// What applies to a connection beside the limits that its callers state.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Rules<'a> {
+    /// Replaces the limits of callers.
+    pub(super) policy: Option<&'a Limits>,
+    pub(super) calendar: Option<&'a Calendar>,
+    pub(super) hold: Option<Hold>,
+}
+
+impl<'a> Rules<'a> {
+    pub(super) fn of(key: &ConnectionKey, policies: &'a Policies, hold: Option<Hold>) -> Self {
+        let policy = policies.effective_limits(key).map(|(_, limits)| limits);
+        Self { policy, calendar: policies.calendar().map(|calendar| &**calendar), hold }
+    }
+}
 
 /// The run of a node that charged the connection last.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -49,17 +71,20 @@ impl Account {
         &mut self,
         owner: Incarnation,
         demand: &Demand,
-        policy: Option<&Limits>,
+        rules: Rules<'_>,
         stamp: LedgerTime,
-        hold: Option<Hold>,
     ) -> Verdict {
-        if let Err(at) = self.prepare(&demand.limits, policy, stamp, hold) {
+        if let Err(at) = self.prepare(&demand.limits, rules, stamp) {
             return Verdict::NotBefore { stamp, at };
+        }
+        // Places are charged only for a list of calls. The owner sends one once it knows the limit.
+        if self.limiter.lease().is_some() {
+            return Verdict::NotBefore { stamp, at: stamp + RETRY_AFTER_EVENT };
         }
         if let Some(at) = self.room_at(stamp, demand.least, demand.class) {
             return Verdict::NotBefore { stamp, at };
         }
-        if policy.is_none()
+        if rules.policy.is_none()
             && let Err(at) = self.limiter.declare_limits(&demand.limits, stamp)
         {
             return Verdict::NotBefore { stamp, at };
@@ -75,9 +100,8 @@ impl Account {
     pub(super) fn prepare(
         &mut self,
         limits: &Limits,
-        policy: Option<&Limits>,
+        Rules { policy, calendar, hold }: Rules<'_>,
         stamp: LedgerTime,
-        hold: Option<Hold>,
     ) -> Result<(), LedgerTime> {
         if let Some(leases) = &mut self.leases {
             leases.end_expired(stamp, &mut self.limiter);
@@ -88,6 +112,10 @@ impl Account {
         }
         if let Some(hold) = hold {
             self.limiter.pause(hold.until(self.limiter.limits()));
+        }
+        calendar.inspect(|calendar| self.limiter.follow(calendar));
+        if self.limiter.lacks_period(stamp) {
+            return Err(stamp + RETRY_AFTER_EVENT);
         }
         // A stamp identifies one charge. An entry has two demands for a connection only if a shard
         // has crashed and its successor has proposed again.
@@ -170,6 +198,7 @@ impl Account {
 
     /// Takes slots back, if this owner charged them and no other run has charged since.
     pub(super) fn give_back(&mut self, owner: Incarnation, returned: &SlotReturn, now: LedgerTime) {
+        self.limiter.return_places(returned.charge.stamp, returned.places);
         let may_return = self.charger.is_some_and(|charger| {
             charger.owner == owner && charger.since <= returned.charge.stamp
         });
@@ -206,6 +235,14 @@ impl Account {
             }
             Adjustment::Release(release) => self.release(release, stamp),
             Adjustment::Reconcile(reconcile) => self.reconcile(reconcile, stamp),
+            Adjustment::EndHold(id) if self.limiter.end_hold(stamp, *id) => {
+                AdjustmentOutcome::HoldEnded(*id)
+            }
+            Adjustment::EndHold(_) => AdjustmentOutcome::Unknown,
+            Adjustment::Renew(id) => (self.limiter.renew(stamp, *id))
+                .map_or(AdjustmentOutcome::Unknown, |lease| {
+                    AdjustmentOutcome::Renewed((*id, lease))
+                }),
         }
     }
 

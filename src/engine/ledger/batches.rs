@@ -1,5 +1,6 @@
 //! Batches of proposals: checks their sender and number, and applies each proposal to its account.
 
+use super::account::Rules;
 use super::steps::BatchProgress;
 use super::{Action, Batch, CommandOutcome, Ledger, Proposal, Verdict};
 use crate::engine::fault::Fault;
@@ -49,15 +50,13 @@ impl Ledger {
         let verdict = match &proposal.action {
             Action::Slots { returns, starts, demand } => {
                 account.report(owner, returns, starts, stamp);
-                let policy = demand
-                    .as_ref()
-                    .and_then(|_| self.policies.effective_limits(&proposal.key))
-                    .map(|(_, limits)| limits);
                 demand.as_ref().map_or(Verdict::Done { stamp }, |demand| {
-                    account.charge(owner, demand, policy, stamp, hold)
+                    let rules = Rules::of(&proposal.key, &self.policies, hold);
+                    account.charge(owner, demand, rules, stamp)
                 })
             }
             Action::Adjust(adjustment) => {
+                self.policies.calendar().inspect(|calendar| account.limiter.follow(calendar));
                 Verdict::Adjusted { stamp, adjusted: account.adjust(adjustment, stamp) }
             }
             Action::Lease(round) => {

@@ -1,8 +1,10 @@
 //! The entries of the log: commands for the ledger.
 
+use std::collections::BTreeSet;
 use std::num::NonZeroU64;
 use std::time::Duration;
 
+use super::export::StateEntry;
 use super::files::FileReport;
 use super::import::Import;
 use super::level::{Level, UnknownLevel};
@@ -10,16 +12,18 @@ use super::restore::Restore;
 use super::scoped::ScopedSlots;
 use super::upstreams::{RegisteredUpstream, UpstreamName};
 use crate::engine::allocation::{LeaseRound, ResourceSettings};
+use crate::engine::calendar::{Calendar, Cycle};
 use crate::engine::cost::Cost;
 #[cfg(feature = "serde")]
 use crate::engine::format::Since;
 use crate::engine::grant::{
     Charge, Epoch, GrantNumber, Incarnation, OwnerGeneration, RequestId, ShardCount,
 };
+use crate::engine::hold::{HoldId, ReturnedPlaces};
 use crate::engine::key::ConnectionKey;
 use crate::engine::limiter::Returned;
 use crate::engine::pattern::LimitPattern;
-use crate::engine::rate::{Limits, Niceness};
+use crate::engine::rate::{Limits, Niceness, RateLimit};
 use crate::engine::time::LedgerTime;
 
 /// One entry of the log: commands that a leader collected under one stamp.
@@ -146,6 +150,39 @@ pub enum Command {
         )
     )]
     Import(Import),
+    /// Sets the bounds of calendar periods. The leader puts it before the commands that need it.
+    #[cfg_attr(
+        feature = "serde",
+        serde(
+            serialize_with = "Since::<13>::variant",
+            deserialize_with = "Since::<13>::deserialize"
+        )
+    )]
+    Calendar(Calendar),
+}
+
+impl Command {
+    /// Adds the cycles of the calendar quotas that it charges.
+    pub fn add_cycles(&self, cycles: &mut BTreeSet<Cycle>) {
+        let mut add = |limit: &RateLimit| cycles.extend(limit.calendar());
+        if let Self::Import(import) = self {
+            for entry in &import.entries {
+                if let StateEntry::Charges(_, charges) = entry {
+                    charges.iter().for_each(|charges| add(&charges.limit));
+                }
+            }
+        }
+        let Self::Propose(batch) = self else { return };
+        for Proposal { action, .. } in &batch.proposals {
+            let (demand, scopes) = match action {
+                Action::Slots { demand, .. } => (demand, &[][..]),
+                Action::Scoped(slots) => (&slots.demand, slots.scopes.as_slice()),
+                Action::Adjust(_) | Action::Lease(_) => continue,
+            };
+            demand.iter().flat_map(|demand| &demand.limits).for_each(&mut add);
+            scopes.iter().flat_map(|it| &it.demand).flat_map(|it| &it.0).for_each(&mut add);
+        }
+    }
 }
 
 /// The number of a batch in the order of its incarnation: 1, 2, 3, …
@@ -227,7 +264,7 @@ pub enum Adjustment {
     Reconcile(Reconcile),
     /// Gives back a slot whose call was not started. The connection may have a new owner by now.
     Release(Release),
-    /// Forgets all charges of the connection. Its pauses and leases stay.
+    /// Forgets all charges and holds of the connection. Its pauses and leases stay.
     #[cfg_attr(
         feature = "serde",
         serde(
@@ -236,6 +273,32 @@ pub enum Adjustment {
         )
     )]
     Reset(()),
+    /// Frees the place of a hold whose call has ended.
+    #[cfg_attr(
+        feature = "serde",
+        serde(
+            serialize_with = "Since::<13>::variant",
+            deserialize_with = "Since::<13>::deserialize"
+        )
+    )]
+    EndHold(HoldId),
+    /// Begins the lease of a hold anew.
+    #[cfg_attr(
+        feature = "serde",
+        serde(
+            serialize_with = "Since::<13>::variant",
+            deserialize_with = "Since::<13>::deserialize"
+        )
+    )]
+    Renew(HoldId),
+}
+
+impl Adjustment {
+    /// Whether it ends or renews a hold. Applying it twice does no harm.
+    #[must_use]
+    pub const fn is_of_hold(&self) -> bool {
+        matches!(self, Self::EndHold(_) | Self::Renew(_))
+    }
 }
 
 /// Gives the slot of a permit back.
@@ -284,6 +347,23 @@ pub struct SlotReturn {
     pub charge: Charge,
     /// The cost to give back.
     pub cost: Cost,
+    /// The places to give back.
+    #[cfg_attr(feature = "serde", serde(with = "Since::<13>"))]
+    pub places: ReturnedPlaces,
+}
+
+impl SlotReturn {
+    /// Slots without places.
+    #[must_use]
+    pub const fn new(charge: Charge, cost: Cost) -> Self {
+        Self { charge, cost, places: ReturnedPlaces::None }
+    }
+
+    /// Whether one return can stand for both.
+    #[must_use]
+    pub fn merges_with(&self, other: &Self) -> bool {
+        self.charge == other.charge && [self.places, other.places] == [ReturnedPlaces::None; 2]
+    }
 }
 
 /// Reports that all calls of a charge have started. Its slots count from the last start instead of

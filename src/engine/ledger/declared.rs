@@ -159,7 +159,11 @@ impl Ledger {
             Adjustment::Penalize(span) => Some(self.now + *span),
             Adjustment::Pause => Some(LedgerTime::END),
             Adjustment::Resume => None,
-            Adjustment::Reconcile(_) | Adjustment::Release(_) | Adjustment::Reset(()) => return,
+            Adjustment::Reconcile(_)
+            | Adjustment::Release(_)
+            | Adjustment::Reset(())
+            | Adjustment::EndHold(_)
+            | Adjustment::Renew(_) => return,
         };
         let Some(pause) = self.declared.pause(key) else { return };
         let pauses = &mut Arc::make_mut(&mut self.declared).pauses;

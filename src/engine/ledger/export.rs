@@ -4,6 +4,7 @@
 //! Promises: a page has a bounded size and takes bounded work. What the ledger has from the first
 //! page to the last is listed exactly once.
 
+use std::borrow::Cow;
 use std::time::Duration;
 
 use super::account::Account;
@@ -125,7 +126,12 @@ impl LedgerSnapshot {
     fn export_accounts(&self, after: Option<&ConnectionKey>, min_window: Duration) -> ExportPage {
         let (mut entries, mut bytes) = (Vec::new(), 0);
         for (visited, (key, account)) in (1..).zip(self.accounts.after(after)) {
-            let charges = account.limiter.export(self.head.now, min_window);
+            let mut limiter = Cow::Borrowed(&account.limiter);
+            let has_quota = |_: &_| account.limiter.limits().any(|it| it.calendar().is_some());
+            if let Some(calendar) = self.head.policies.calendar().filter(has_quota) {
+                limiter.to_mut().follow(calendar);
+            }
+            let charges = limiter.export(self.head.now, min_window);
             let charges = (!charges.is_empty()).then(|| StateEntry::Charges(key.clone(), charges));
             for entry in self.pauses(key, account).chain(charges) {
                 bytes += entry.bytes();

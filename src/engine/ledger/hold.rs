@@ -8,8 +8,7 @@ use std::time::Duration;
 use crate::engine::rate::RateLimit;
 use crate::engine::time::LedgerTime;
 
-/// An upper bound of the time that a charge counts: the longest window is 7 days, and its margins
-/// are minutes.
+/// The longest hold. It covers a window of 7 days with its margins.
 const MAX_HOLD: Duration = Duration::from_secs(8 * 24 * 3600);
 
 /// Holds each connection back for as long as a charge made at `since` would count there.

@@ -23,8 +23,8 @@ pub struct LeaderClock {
     stamped: Option<Stamped>,
 }
 
-/// Where the time of a new cluster begins. The longest window fits before it, so that imported
-/// charges keep their age.
+/// Where the time of a new cluster begins. Imported charges keep their age up to this much. Older
+/// ones count for longer than they must.
 const ORIGIN: Duration = Duration::from_secs(8 * 24 * 3600);
 
 /// How far a clock that stands still can get. Each stamp adds a nanosecond.

@@ -11,6 +11,7 @@ use std::fmt;
 use thiserror::Error;
 
 use crate::engine::format::{Format, RELEASE};
+use crate::engine::rate::RateLimit;
 
 /// The format of [`Level::FIRST`].
 const FIRST_FORMAT: Format = Format::new(8);
@@ -99,6 +100,21 @@ impl Level {
     #[must_use]
     pub fn of_scopes() -> Self {
         Self::of(Format::new(12))
+    }
+
+    /// The level from which there are limits on concurrent calls, calendar quotas, and windows of
+    /// more than 7 days.
+    #[must_use]
+    pub fn of_limit_kinds() -> Self {
+        Self::of(Format::new(13))
+    }
+
+    /// The first level at which all nodes understand these limits.
+    #[must_use]
+    #[inline]
+    pub fn of_limits<'a>(limits: impl IntoIterator<Item = &'a RateLimit>) -> Self {
+        let are_known = limits.into_iter().all(RateLimit::is_known_to_former_releases);
+        if are_known { Self::FIRST } else { Self::of_limit_kinds() }
     }
 
     /// The level with this number, but at least [`Level::FIRST`].

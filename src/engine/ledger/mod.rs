@@ -187,6 +187,10 @@ impl Ledger {
                 CommandOutcome::Ticked
             }
             Command::Declare(report) => CommandOutcome::Merged(self.declare(index, report)),
+            Command::Calendar(change) => {
+                self.policies.change_calendar(index, change);
+                CommandOutcome::Ticked
+            }
             Command::Import(import) => CommandOutcome::Merged(self.import(index, import)),
         })
     }
@@ -199,7 +203,9 @@ impl Ledger {
     ) -> T {
         let account = self.accounts.get_or_default(key);
         self.heap_bytes -= account.heap_bytes();
+        self.policies.calendar().inspect(|calendar| account.limiter.follow(calendar));
         let result = change(&mut account.limiter);
+        self.policies.calendar().inspect(|calendar| account.limiter.follow(calendar));
         account.list(key, self.now, &mut self.expiries);
         self.heap_bytes += account.heap_bytes();
         result
@@ -259,10 +265,13 @@ impl Ledger {
     /// A copy of a connection's limiter; `None` if the connection is not tracked.
     #[must_use]
     pub fn limiter(&self, key: &ConnectionKey) -> Option<Limiter> {
-        match self.before_entry.as_ref().and_then(|before| before.limiters.get(key)) {
-            Some(limiter) => limiter.clone(),
-            None => self.accounts.get(key).map(|account| account.limiter.clone()),
-        }
+        let mut copy = match self.before_entry.as_ref().and_then(|before| before.limiters.get(key))
+        {
+            Some(limiter) => limiter.clone()?,
+            None => self.accounts.get(key)?.limiter.clone(),
+        };
+        self.policies.calendar().inspect(|calendar| copy.follow(calendar));
+        Some(copy)
     }
 
     /// The run of a client that has the lease with this id.

@@ -1,11 +1,14 @@
 //! What the ledger answers to its commands.
 
+use std::time::Duration;
+
 use super::level::Level;
 use super::scoped::ScopedVerdict;
 use crate::engine::cost::Cost;
 #[cfg(feature = "serde")]
 use crate::engine::format::Since;
 use crate::engine::grant::{Charge, Epoch, LogIndex, RequestId};
+use crate::engine::hold::HoldId;
 use crate::engine::limiter::{Reservation, Share};
 use crate::engine::time::LedgerTime;
 
@@ -203,7 +206,7 @@ pub enum AdjustmentOutcome {
     Duplicate,
     /// No open permit matches, and nothing changed. The charge has left its windows, had no token
     /// limit, or the permit has ended otherwise: by a release instead of a reconcile, or the
-    /// reverse.
+    /// reverse. For a hold: it has ended, or its lease has run out.
     Unknown,
     /// No charge of the connection counts any more.
     #[cfg_attr(
@@ -214,4 +217,22 @@ pub enum AdjustmentOutcome {
         )
     )]
     Reset(()),
+    /// The place of this hold is free.
+    #[cfg_attr(
+        feature = "serde",
+        serde(
+            serialize_with = "Since::<13>::variant",
+            deserialize_with = "Since::<13>::deserialize"
+        )
+    )]
+    HoldEnded(HoldId),
+    /// A lease of this length has begun for this hold.
+    #[cfg_attr(
+        feature = "serde",
+        serde(
+            serialize_with = "Since::<13>::variant",
+            deserialize_with = "Since::<13>::deserialize"
+        )
+    )]
+    Renewed((HoldId, Duration)),
 }

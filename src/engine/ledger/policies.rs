@@ -1,11 +1,12 @@
 //! Policies: limits set by operators, which replace the limits that callers declare, and how
-//! clients share them.
+//! clients share them. The calendar is kept with them, because owners follow it in the same way.
 
 use std::borrow::Borrow;
 use std::sync::Arc;
 
 use super::{CommandOutcome, Ledger, Subject};
 use crate::engine::allocation::ResourceSettings;
+use crate::engine::calendar::Calendar;
 #[cfg(feature = "serde")]
 use crate::engine::format::Since;
 use crate::engine::grant::LogIndex;
@@ -24,14 +25,23 @@ pub const MAX_RESOURCES: usize = 10_000;
 /// since they last looked.
 const MAX_REPAUSED: usize = 20_000;
 
-type Stored =
-    (LogIndex, Vec<(LimitPattern, Limits)>, Vec<(ConnectionKey, ResourceSettings)>, Repaused);
+type Stored = (
+    LogIndex,
+    Vec<(LimitPattern, Limits)>,
+    Vec<(ConnectionKey, ResourceSettings)>,
+    Repaused,
+    Dated,
+);
 
 /// The stored form of [`Policies::repaused`].
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(transparent))]
 struct Repaused(
     #[cfg_attr(feature = "serde", serde(with = "Since::<10>"))] Vec<(ConnectionKey, LogIndex)>,
 );
+
+/// The stored form of [`Policies::calendar`].
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(transparent))]
+struct Dated(#[cfg_attr(feature = "serde", serde(with = "Since::<13>"))] Option<Arc<Calendar>>);
 
 /// All policies, by pattern. Clones share their memory.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -56,6 +66,8 @@ pub struct Policies {
     /// The connections whose pause a settings file or an import has changed, each with the log
     /// entry that did. Their owners learn of it from here, because they have not proposed it.
     repaused: PersistentMap<ConnectionKey, LogIndex>,
+    /// `None` until a calendar quota is used.
+    calendar: Option<Arc<Calendar>>,
 }
 
 impl Eq for Policies {}
@@ -99,6 +111,18 @@ impl Policies {
     /// All policies, in the order of their patterns.
     pub fn iter(&self) -> impl Iterator<Item = (&LimitPattern, &Limits)> {
         self.all.iter().map(|(pattern, limits)| (pattern, &**limits))
+    }
+
+    /// The bounds of calendar periods, if any quota was ever used.
+    #[must_use]
+    pub const fn calendar(&self) -> Option<&Arc<Calendar>> {
+        self.calendar.as_ref()
+    }
+
+    /// Changes the calendar, by the log entry `at`.
+    pub(super) fn change_calendar(&mut self, at: LogIndex, change: &Calendar) {
+        self.changed_at = at;
+        Arc::make_mut(self.calendar.get_or_insert_default()).apply(change);
     }
 
     /// How clients share a connection, if that is set.
@@ -276,8 +300,8 @@ impl Ledger {
 }
 
 impl From<Stored> for Policies {
-    fn from((changed_at, all, resources, Repaused(repaused)): Stored) -> Self {
-        let mut policies = Self { changed_at, ..Self::default() };
+    fn from((changed_at, all, resources, Repaused(repaused), Dated(calendar)): Stored) -> Self {
+        let mut policies = Self { changed_at, calendar, ..Self::default() };
         for (key, at) in repaused {
             policies.repaused.insert(key, at);
         }
@@ -297,7 +321,8 @@ impl From<Policies> for Stored {
         let all = policies.iter().map(|(pattern, limits)| (pattern.clone(), limits.clone()));
         let resources = policies.resources().map(|(key, settings)| (key.clone(), settings));
         let repaused = policies.repaused.iter().map(|(key, at)| (key.clone(), **at));
-        (policies.changed_at, all.collect(), resources.collect(), Repaused(repaused.collect()))
+        let (repaused, calendar) = (Repaused(repaused.collect()), Dated(policies.calendar.clone()));
+        (policies.changed_at, all.collect(), resources.collect(), repaused, calendar)
     }
 }
 

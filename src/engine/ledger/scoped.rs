@@ -3,11 +3,14 @@
 //! Promises: a call is charged to the connection and to all of its scopes, or to none. A scope
 //! without room refuses only its own calls, and none of them overtakes another.
 
-use super::account::Account;
+use super::account::{Account, RETRY_AFTER_EVENT, Rules};
 use super::{ChargeStart, Demand, Ledger, SlotReturn};
 use crate::engine::cost::{Cost, Dimension};
 use crate::engine::fault::Fault;
+#[cfg(feature = "serde")]
+use crate::engine::format::Since;
 use crate::engine::grant::{Charge, Incarnation};
+use crate::engine::hold::Places;
 use crate::engine::key::ConnectionKey;
 use crate::engine::rate::{Limits, Niceness};
 use crate::engine::scope::ScopeName;
@@ -73,6 +76,9 @@ pub struct Charged {
     pub cost: Cost,
     /// When the first call that it had no room for may fit.
     pub not_before: Option<LedgerTime>,
+    /// Set if the calls have taken places.
+    #[cfg_attr(feature = "serde", serde(with = "Since::<13>"))]
+    pub places: Option<Places>,
 }
 
 /// The room of one account while the calls are counted.
@@ -80,6 +86,8 @@ pub struct Charged {
 struct Tally {
     room: Cost,
     taken: Cost,
+    free_places: usize,
+    calls: usize,
     /// The cost of the first call that did not fit. No later one is counted.
     refused: Option<Cost>,
     /// Set if the account can't be charged, whatever its room.
@@ -88,10 +96,15 @@ struct Tally {
 
 impl Tally {
     fn has_room(&mut self, cost: Cost) -> bool {
-        if self.closed_until.is_some() || !(self.taken + cost).fits_in(self.room) {
+        let fits = self.calls < self.free_places && (self.taken + cost).fits_in(self.room);
+        if self.closed_until.is_some() || !fits {
             self.refused.get_or_insert(cost);
         }
         self.refused.is_none()
+    }
+
+    fn take(&mut self, cost: Cost) {
+        (self.taken, self.calls) = (self.taken + cost, self.calls + 1);
     }
 }
 
@@ -139,13 +152,14 @@ impl Ledger {
 
     /// Applies the returns and starts of an account, and finds its room.
     fn open(&mut self, owner: Incarnation, part: &Part<'_>) -> Tally {
-        let (stamp, hold) = (self.now, self.hold);
-        self.change_account(&part.key, |account, policy| {
+        let stamp = self.now;
+        self.change_account(&part.key, |account, rules| {
             account.report(owner, part.returns, part.starts, stamp);
             let Some((limits, class)) = part.demand else { return Tally::default() };
-            let closed_until = account.prepare(limits, policy, stamp, hold).err();
+            let closed_until = account.prepare(limits, rules, stamp).err();
             let room = account.limiter.available_for(stamp, class);
-            Tally { room, closed_until, ..Tally::default() }
+            let free_places = account.limiter.free_places(stamp, class);
+            Tally { room, free_places, closed_until, ..Tally::default() }
         })
     }
 
@@ -158,31 +172,36 @@ impl Ledger {
         charge: Charge,
     ) -> Charged {
         let Some((limits, class)) = part.demand else { return Charged::default() };
-        let (cost, mut is_violated) = (tally.taken, false);
-        let not_before = self.change_account(&part.key, |account, policy| {
+        let (cost, mut places, mut is_violated) = (tally.taken, None, false);
+        let not_before = self.change_account(&part.key, |account, Rules { policy, .. }| {
             if cost != Cost::ZERO {
                 // This can't fail: `prepare` has made room for these limits.
                 policy.is_none().then(|| account.limiter.declare_limits(limits, charge.stamp));
                 account.commit(owner, charge, cost);
+                let count = u32::try_from(tally.calls).unwrap_or(u32::MAX);
+                places = account.limiter.lease().map(|lease| Places { count, lease });
+                places.inspect(|places| account.limiter.take_places(charge.stamp, *places));
                 is_violated = account.limiter.is_violated_by(cost);
             }
             let refused = tally.refused?;
-            tally.closed_until.or_else(|| account.room_at(charge.stamp, refused, class))
+            let place =
+                (tally.calls >= tally.free_places).then(|| charge.stamp + RETRY_AFTER_EVENT);
+            tally.closed_until.or_else(|| account.room_at(charge.stamp, refused, class).max(place))
         });
         self.limit_violations += u64::from(is_violated);
-        Charged { cost, not_before }
+        Charged { cost, not_before, places }
     }
 
-    /// Changes an account. `change` also gets its policy.
+    /// Changes an account. `change` also gets its rules.
     fn change_account<T>(
         &mut self,
         key: &ConnectionKey,
-        change: impl FnOnce(&mut Account, Option<&Limits>) -> T,
+        change: impl FnOnce(&mut Account, Rules<'_>) -> T,
     ) -> T {
-        let policy = self.policies.effective_limits(key).map(|(_, limits)| limits);
+        let rules = Rules::of(key, &self.policies, self.hold);
         let account = self.accounts.get_or_default(key);
         self.heap_bytes -= account.heap_bytes();
-        let result = change(account, policy);
+        let result = change(account, rules);
         account.list(key, self.now, &mut self.expiries);
         self.heap_bytes += account.heap_bytes();
         result
@@ -202,10 +221,10 @@ fn count(calls: &[ScopedCall], connection: &mut Tally, scopes: &mut [Tally]) {
         if !connection.has_room(call.cost) {
             break;
         }
-        connection.taken = connection.taken + call.cost;
+        connection.take(call.cost);
         for &(position, units) in call.scopes.iter().filter(|_| is_allowed) {
             if let Some(tally) = scopes.get_mut(position) {
-                tally.taken = tally.taken + in_scope(units);
+                tally.take(in_scope(units));
             }
         }
     }

@@ -3,6 +3,7 @@
 //! Promises: the stamp of an entry becomes visible in the same step as all of its adjustments and
 //! leases. An owner relies on this when it copies a limiter: it adds those with a later stamp
 //! itself. Charges may be visible earlier. They are committed, and no owner adds them to a copy.
+//! So may the ends and renewals of holds, which change nothing when they are added again.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -134,6 +135,7 @@ impl Ledger {
     fn keep_for_readers(&mut self, Proposal { key, action, .. }: &Proposal) {
         if let Some(before) = &mut self.before_entry
             && !matches!(action, Action::Slots { .. } | Action::Scoped(_))
+            && !matches!(action, Action::Adjust(adjustment) if adjustment.is_of_hold())
         {
             let copy = || self.accounts.get(key).map(|account| account.limiter.clone());
             before.limiters.entry(key.clone()).or_insert_with(copy);

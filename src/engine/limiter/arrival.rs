@@ -48,7 +48,7 @@ impl Limiter {
     #[must_use]
     pub fn report_within(&self) -> Duration {
         let (mut longest, mut shortest_window) = (Duration::ZERO, Duration::MAX);
-        for LimitEntry { limit, .. } in &self.entries {
+        for LimitEntry { limit, .. } in self.entries.iter().filter(|it| it.limit.is_window()) {
             if limit.algorithm().is_bucket() {
                 return Duration::ZERO;
             }

@@ -96,9 +96,9 @@ impl Limiter {
         }
     }
 
-    /// Forgets all charges. Pauses and leases stay.
+    /// Forgets all charges and holds. Pauses and the leases of allocations stay.
     pub fn reset(&mut self) {
-        (self.entries, self.replaced) = Default::default();
+        (self.entries, self.replaced, self.holds) = Default::default();
     }
 
     /// Replaces all limits by `limits` at `now`. Earlier charges count against the new limits, and
@@ -139,6 +139,23 @@ impl Limiter {
     /// dimension.
     fn initial_state(&self, limit: &RateLimit, now: LedgerTime) -> LimitState<LedgerTimeLine> {
         let mut state = LimitState::new(limit);
+        if limit.is_concurrent() {
+            return state;
+        }
+        if let LimitState::Quota(quota) = &mut state {
+            let identity = |of: &RateLimit| (of.calendar(), of.dimension());
+            let mut same =
+                self.all().filter(|it| identity(&it.limit) == identity(limit)).peekable();
+            // Such a quota knows the count exactly. Other limits know only a bound of it.
+            if same.peek().is_some() {
+                for entry in same {
+                    if let LimitState::Quota(former) = &entry.state {
+                        quota.continue_from(former, now);
+                    }
+                }
+                return state;
+            }
+        }
         for are_buckets in [false, true] {
             let same_dimension =
                 self.all().filter(|entry| entry.limit.dimension() == limit.dimension());

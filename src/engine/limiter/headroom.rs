@@ -24,6 +24,9 @@ impl LimitEntry {
         niceness: Niceness,
     ) -> Option<LedgerTime> {
         let needed = self.needed_by(cost, niceness);
+        if self.limit.is_concurrent() {
+            return Some(start);
+        }
         if self.limit.is_exceeded_by(needed) {
             return None;
         }
@@ -80,17 +83,22 @@ impl Limiter {
             Availability::NotBefore(at) => Some((at, entry.limit)),
             Availability::Never => Some((LedgerTime::END, entry.limit)),
         };
-        self.entries.iter().filter_map(available_at).max().map(|(_, limit)| limit)
+        let place = self.expected_place(now, 0, niceness);
+        self.entries.iter().filter_map(available_at).chain(place).max().map(|(_, limit)| limit)
     }
 
     /// The most that may be charged for requests of this niceness at `now`, by dimension. Zero while
-    /// paused.
+    /// paused. Each call also needs one of the [`Limiter::free_places`].
     pub fn available_for(&mut self, now: LedgerTime, niceness: Niceness) -> Cost {
         if self.paused_until > now {
             return Cost::ZERO;
         }
         self.end_reservation(now);
-        self.entries.iter_mut().fold(Cost::MAX, |available, entry| {
+        if let Some(holds) = &mut self.holds {
+            holds.prune(now);
+        }
+        let counting = self.entries.iter_mut().filter(|entry| !entry.limit.is_concurrent());
+        counting.fold(Cost::MAX, |available, entry| {
             let (dimension, unreserved) = (entry.limit.dimension(), entry.unreserved());
             let free = unreserved.min(entry.state.available(now));
             let left = free.saturating_sub(entry.limit.headroom().kept_from(niceness));
@@ -98,7 +106,7 @@ impl Limiter {
         })
     }
 
-    /// Whether this request may be charged at `now`, or else when.
+    /// Whether this cost may be charged at `now`, or else when. See also [`Limiter::check_places`].
     #[must_use]
     pub fn check_for(
         &self,

@@ -1,4 +1,4 @@
-//! The state of one limit: a sliding window or a bucket behind one interface.
+//! The state of one limit: a sliding window, a bucket or a quota behind one interface.
 
 use std::time::Duration;
 
@@ -7,10 +7,13 @@ use super::bucket::Bucket;
 use super::fill_level::AlgorithmState;
 use super::gcra::{ContinuousBucket, VirtualScheduling};
 use super::leaky_bucket::LeakyBucket;
+use super::quota::Quota;
 use super::refill_rate::RefillRate;
 use super::sliding_window::SlidingWindow;
 use super::token_bucket::TokenBucket;
 use crate::engine::algorithm::Algorithm;
+#[cfg(feature = "serde")]
+use crate::engine::format::Since;
 use crate::engine::rate::RateLimit;
 use crate::engine::time::{Moment, TimeLine};
 
@@ -18,10 +21,19 @@ use crate::engine::time::{Moment, TimeLine};
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(bound = ""))]
 pub enum LimitState<L: TimeLine> {
-    /// The charges of a rolling window.
+    /// The charges of a rolling window. That of a limit on concurrent calls stays empty.
     Window(SlidingWindow<L>),
     /// The fill level of a bucket. Boxed because it is several times as large as an empty window.
     Bucket(Box<Bucket<L>>),
+    /// The count of a calendar period.
+    #[cfg_attr(
+        feature = "serde",
+        serde(
+            serialize_with = "Since::<13>::variant",
+            deserialize_with = "Since::<13>::deserialize"
+        )
+    )]
+    Quota(Box<Quota<L>>),
 }
 
 impl<L: TimeLine> LimitState<L> {
@@ -38,6 +50,10 @@ impl<L: TimeLine> LimitState<L> {
     }
 
     fn with(limit: &RateLimit, period: Duration, guard: Duration) -> Self {
+        if let Some((period, _)) = limit.calendar() {
+            let count = limit.request_count().get();
+            return Self::Quota(Box::new(Quota::new(count, period.shortest(), limit.guard())));
+        }
         let rate = RefillRate::new(limit.request_count(), period);
         let algorithm = match limit.algorithm() {
             Algorithm::SlidingWindow => {
@@ -63,6 +79,8 @@ impl<L: TimeLine> LimitState<L> {
     ///   this window, as one charge at the time of the last one.
     /// - Bucket from window: replays the charges at their original times.
     /// - Bucket from bucket: see [`super::bucket`].
+    /// - Window or bucket from quota: as a window from a bucket.
+    /// - Quota from any: counts all units that may be of the current period.
     ///
     /// So everything that `former` still counts is counted here for at least as long as if it had
     /// been charged here. Charges that `former` has dropped do not count.
@@ -80,13 +98,29 @@ impl<L: TimeLine> LimitState<L> {
                     u32::try_from(charged.saturating_sub(window.used())).unwrap_or(u32::MAX);
                 window.charge_nonrefundable(now, former.counts_from(), additional);
             }
+            (Self::Window(window), Self::Quota(former)) => {
+                let additional = former.used(now).saturating_sub(window.used());
+                let additional = u32::try_from(additional).unwrap_or(u32::MAX);
+                window.charge_nonrefundable(now, former.latest(), additional);
+            }
             (Self::Bucket(bucket), former) => {
-                let Self::Bucket(empty) = Self::new(limit) else { return };
+                let Self::Bucket(mut empty) = Self::new(limit) else { return };
                 bucket.merge(match former {
                     Self::Window(former) => empty.replaying_window(former),
                     Self::Bucket(former) => empty.replaying_bucket(former),
+                    Self::Quota(former) => {
+                        let used = u32::try_from(former.used(now)).unwrap_or(u32::MAX);
+                        let used = used.min(limit.request_count().get());
+                        empty.charge_nonrefundable(former.latest(), used);
+                        *empty
+                    }
                 });
             }
+            (Self::Quota(quota), Self::Window(former)) => {
+                let recent = former.runs().filter(|(from, _)| *from + limit.span() > now);
+                quota.inherit(recent.map(|(_, amount)| amount).sum(), now);
+            }
+            (Self::Quota(quota), former) => quota.inherit(former.used(now), now),
         }
     }
 
@@ -95,6 +129,7 @@ impl<L: TimeLine> LimitState<L> {
         match self {
             Self::Window(window) => window.available(now),
             Self::Bucket(bucket) => bucket.available(now),
+            Self::Quota(quota) => quota.available(now),
         }
     }
 
@@ -104,6 +139,7 @@ impl<L: TimeLine> LimitState<L> {
         match self {
             Self::Window(window) => window.check(now, amount),
             Self::Bucket(bucket) => bucket.check(now, amount),
+            Self::Quota(quota) => quota.check(now, amount),
         }
     }
 
@@ -114,6 +150,7 @@ impl<L: TimeLine> LimitState<L> {
         match self {
             Self::Window(window) => window.earliest(now, ahead, amount),
             Self::Bucket(bucket) => bucket.earliest(now, ahead, amount),
+            Self::Quota(quota) => quota.earliest(now, ahead, amount),
         }
     }
 
@@ -123,6 +160,7 @@ impl<L: TimeLine> LimitState<L> {
         match self {
             Self::Window(window) => window.charge(now, from, amount),
             Self::Bucket(bucket) => bucket.charge(now, from, amount),
+            Self::Quota(quota) => quota.charge(now, from, amount.into()),
         }
     }
 
@@ -131,6 +169,7 @@ impl<L: TimeLine> LimitState<L> {
         match self {
             Self::Window(window) => window.charge_nonrefundable(now, now, amount),
             Self::Bucket(bucket) => bucket.charge_nonrefundable(now, amount),
+            Self::Quota(quota) => quota.charge(now, now, amount.into()),
         }
     }
 
@@ -140,6 +179,7 @@ impl<L: TimeLine> LimitState<L> {
         match self {
             Self::Window(window) => window.record_start(charged_at, latest, from),
             Self::Bucket(bucket) => bucket.record_start(charged_at, from),
+            Self::Quota(_) => {}
         }
     }
 
@@ -167,6 +207,7 @@ impl<L: TimeLine> LimitState<L> {
         match self {
             Self::Window(window) => window.refund(now, charged_at, latest, amount),
             Self::Bucket(bucket) => bucket.refund(charged_at, amount),
+            Self::Quota(quota) => quota.refund(charged_at, amount),
         }
     }
 
@@ -176,6 +217,7 @@ impl<L: TimeLine> LimitState<L> {
         match self {
             Self::Window(window) => window.empty_at(),
             Self::Bucket(bucket) => bucket.empty_at(),
+            Self::Quota(quota) => quota.empty_at(),
         }
     }
 
@@ -184,6 +226,7 @@ impl<L: TimeLine> LimitState<L> {
         match self {
             Self::Window(window) => window.bytes(),
             Self::Bucket(bucket) => bucket.bytes(),
+            Self::Quota(_) => size_of::<Quota<L>>(),
         }
     }
 
@@ -194,6 +237,7 @@ impl<L: TimeLine> LimitState<L> {
         match self {
             Self::Window(window) => window.used() > count,
             Self::Bucket(bucket) => bucket.charged_since(bucket.counts_from()) > count,
+            Self::Quota(quota) => quota.used(Moment::ZERO) > count,
         }
     }
 
@@ -203,6 +247,7 @@ impl<L: TimeLine> LimitState<L> {
         match self {
             Self::Window(window) => window.used_at(now),
             Self::Bucket(bucket) => bucket.used(now),
+            Self::Quota(quota) => quota.used(now),
         }
     }
 }

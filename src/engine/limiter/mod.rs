@@ -12,8 +12,12 @@ mod fill_level;
 mod gcra;
 mod headroom;
 mod history;
+mod holds;
 mod leaky_bucket;
 mod limit_state;
+mod periods;
+mod places;
+mod quota;
 mod recent_charges;
 mod refill_rate;
 mod reservation;
@@ -29,13 +33,17 @@ use std::time::Duration;
 pub use self::arrival::Returned;
 pub use self::availability::Availability;
 pub use self::bucket::Bucket;
+use self::holds::Holds;
 pub use self::limit_state::LimitState;
+pub use self::quota::Quota;
 pub(in crate::engine) use self::reservation::delay_of;
 pub use self::reservation::{MILLION, Reservation, Share};
 pub use self::schedule::{ScheduleError, ScheduledCall, grant_times};
 pub use self::sliding_window::{MAX_RUNS, SlidingWindow};
 pub use self::transfer::{Counted, LimitCharges, MAX_COUNTED};
 use crate::engine::cost::Cost;
+#[cfg(feature = "serde")]
+use crate::engine::format::Since;
 use crate::engine::grant::Charge;
 use crate::engine::rate::{Limits, Niceness, RateLimit};
 use crate::engine::time::{LedgerTime, LedgerTimeLine};
@@ -68,7 +76,7 @@ impl LimitEntry {
     }
 
     fn amount(&self, cost: Cost) -> u64 {
-        cost.along(self.limit.dimension())
+        self.limit.amount_of(cost)
     }
 
     fn charged_amount(&self, cost: Cost) -> u32 {
@@ -92,6 +100,9 @@ pub struct Limiter {
     paused_until: LedgerTime,
     /// What the queue leaves to leases.
     reservation: Option<Box<Reservation>>,
+    /// `None` until a call takes a place.
+    #[cfg_attr(feature = "serde", serde(with = "Since::<13>"))]
+    holds: Option<Box<Holds>>,
 }
 
 impl Limiter {
@@ -241,17 +252,17 @@ impl Limiter {
         charge.counted_from() + longest
     }
 
-    /// When no charge counts and no pause is active.
+    /// When no charge counts, no place is held and no pause is active.
     #[must_use]
     pub fn empty_at(&self) -> LedgerTime {
         let longest = || self.all().map(|entry| entry.limit.span()).max().unwrap_or_default();
         let leased = self.reservation.as_ref().map(|reservation| reservation.until + longest());
-        let until = self.paused_until.max(leased.unwrap_or_default());
+        let until = self.paused_until.max(leased.unwrap_or_default()).max(self.held_until());
         self.all().map(|entry| entry.state.empty_at()).fold(until, LedgerTime::max)
     }
 
     /// The delivery bound for a new charge: the shortest bound of the limits, or `slowness` if
-    /// deliveries take longer.
+    /// deliveries take longer. A call must start in the first half of its lease.
     ///
     /// Zero if every limit has a bound of zero. Such a bound is not enforced.
     #[must_use]
@@ -261,7 +272,11 @@ impl Limiter {
             .iter()
             .map(|entry| entry.limit.delivery_bound())
             .filter(|bound| !bound.is_zero());
-        bounds.min().map_or(Duration::ZERO, |bound| bound.max(slowness).min(MAX_DELIVERY))
+        let Some(bound) = bounds.min() else { return Duration::ZERO };
+        if slowness <= bound {
+            return bound;
+        }
+        slowness.min(MAX_DELIVERY).min(self.lease().map_or(MAX_DELIVERY, |lease| lease / 2))
     }
 
     /// The longest guard of the limits.
@@ -274,7 +289,7 @@ impl Limiter {
     pub(super) fn bytes(&self) -> usize {
         let reservation = self.reservation.as_ref().map_or(0, |_| size_of::<Reservation>());
         let entries = self.all().map(|entry| size_of::<LimitEntry>() + entry.state.bytes());
-        reservation + entries.sum::<usize>()
+        reservation + entries.sum::<usize>() + self.holds.as_deref().map_or(0, Holds::bytes)
     }
 
     /// The used units of each limit at `now`, including all that leases allow.
@@ -282,6 +297,9 @@ impl Limiter {
         let leased = self.reservation.as_ref().filter(|leases| leases.until > now);
         let leased = leased.map_or(Share::ZERO, |leases| leases.leased);
         let used = move |entry: &LimitEntry| {
+            if entry.limit.is_concurrent() {
+                return self.held(now);
+            }
             entry.state.used(now).saturating_add(leased.units_of(&entry.limit))
         };
         self.entries.iter().map(move |entry| (entry.limit, used(entry)))

@@ -151,7 +151,7 @@ impl LimitEntry {
     fn reserve(&mut self, units: u64, at: LedgerTime) {
         let count = self.limit.request_count().get();
         let reserved = u32::try_from(units).unwrap_or(u32::MAX).min(count);
-        if reserved == self.reserved {
+        if reserved == self.reserved || !self.limit.is_window() {
             return;
         }
         self.reserved = reserved;

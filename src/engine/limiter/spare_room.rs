@@ -8,12 +8,12 @@ use crate::engine::cost::Cost;
 use crate::engine::time::LedgerTime;
 
 impl Limiter {
-    /// Whether less than a sixteenth of every limit is used at `now`.
+    /// Whether less than a sixteenth of every window is used at `now`.
     ///
     /// Call starts need not be reported then. Without a report, a charge counts up to a delivery
     /// bound too long, which wastes at most a sixteenth of each limit for that time.
     pub fn is_lightly_used(&mut self, now: LedgerTime) -> bool {
-        self.entries.iter_mut().all(|entry| {
+        self.entries.iter_mut().filter(|entry| entry.limit.is_window()).all(|entry| {
             let count = u64::from(entry.limit.request_count().get());
             entry.state.available(now) > count - count / 16
         })

@@ -6,6 +6,7 @@
 use std::time::Duration;
 
 use super::{LimitEntry, LimitState, Limiter};
+use crate::engine::hold::Places;
 use crate::engine::rate::{MAX_LIMITS, RateLimit};
 use crate::engine::time::{LedgerTime, LedgerTimeLine};
 
@@ -43,6 +44,11 @@ impl Limiter {
         let of_entry = |entry: &LimitEntry| {
             let limit = entry.limit;
             let mut counted = coarse(entry.state.counted(&limit, now), limit.span());
+            if limit.is_concurrent() {
+                let amount = u32::try_from(self.held(now)).unwrap_or(u32::MAX);
+                counted
+                    .push(Counted { amount, remaining: self.held_until().saturating_since(now) });
+            }
             if let Some(leases) = &self.reservation {
                 counted.push(Counted::new(
                     leases.leased.units_of(&limit),
@@ -89,6 +95,11 @@ impl Limiter {
         entries.sort_unstable_by_key(|entry| entry.limit);
         (self.entries, self.replaced) = (entries.into(), replaced.into());
         self.reserve_in_new_limits(now);
+        // Their holders can neither renew nor end them here, so they stay until their leases end.
+        let held = charges.iter().filter(|it| it.limit.is_concurrent()).flat_map(|it| &it.counted);
+        if let Some(held) = held.filter(|it| it.amount > 0).max_by_key(|it| it.amount) {
+            self.take_places(now, Places { count: held.amount, lease: held.remaining });
+        }
         for entry in self.all_mut() {
             let limit = entry.limit;
             match charges.iter().find(|charges| charges.limit == limit) {
@@ -122,7 +133,9 @@ impl Counted {
 impl LimitCharges {
     /// The time of the latest charge, but not after `now`.
     fn latest(&self, now: LedgerTime) -> LedgerTime {
-        let times = self.counted.iter().map(|units| units.counts_from(&self.limit, now));
+        // A quota's charges count in the period of the import, so its limit must last as long.
+        let counted = self.counted.iter().filter(|_| self.limit.calendar().is_none());
+        let times = counted.map(|units| units.counts_from(&self.limit, now));
         times.max().unwrap_or(now).min(now)
     }
 
@@ -151,15 +164,20 @@ impl LimitState<LedgerTimeLine> {
             Self::Bucket(bucket) => {
                 vec![Counted::new(bucket.used(now), bucket.counts_from().max(now), limit, now)]
             }
+            Self::Quota(quota) => {
+                let amount = u32::try_from(quota.used(now)).unwrap_or(u32::MAX);
+                vec![Counted { amount, remaining: quota.empty_at().saturating_since(now) }]
+            }
         }
     }
 
     fn add_counted(&mut self, limit: &RateLimit, counted: &[Counted], now: LedgerTime) {
-        for units in counted {
+        for units in counted.iter().filter(|_| !limit.is_concurrent()) {
             let from = units.counts_from(limit, now);
             match self {
                 Self::Window(window) => window.charge_nonrefundable(now, from, units.amount),
                 Self::Bucket(bucket) => bucket.charge(now, from, units.amount),
+                Self::Quota(quota) => quota.charge(now, now, units.amount.into()),
             }
         }
     }

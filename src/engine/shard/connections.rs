@@ -101,6 +101,7 @@ impl<T> LoadedConnection<T> {
             return;
         }
         self.policies_at = policies.changed_at();
+        self.throttle.set_calendar(policies.calendar());
         self.throttle.follow_scope_policies(key, policies);
         let policy = policies.effective_limits(key).map(|(_, limits)| limits);
         if self.throttle.policy() != policy {

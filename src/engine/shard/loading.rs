@@ -71,6 +71,7 @@ impl Loader {
             None => Throttle::new(limiter),
         }
         .with_policy(self.policy(key));
+        throttle.set_calendar(self.policies.calendar());
         self.missed(key, copied_at).for_each(|change| change.apply_to(&mut throttle, None));
         Some(LoadedConnection::new(throttle, copied_at, epoch, self.policies.changed_at()))
     }

@@ -296,6 +296,9 @@ impl<T: ReplyChannel> Shard<T> {
         policies
             .changed_since(&former)
             .for_each(|pattern| self.sweeps.policy_changed(&pattern.without_scope()));
+        if policies.calendar() != former.calendar() {
+            self.sweeps.calendar_changed(self.connections.waiting());
+        }
         let now = self.ledger_clock.now(local);
         let loaded = |key: &&ConnectionKey| self.connections.get(&key.without_scope()).is_some();
         let repaused: Vec<_> = policies.repaused_since(&former).filter(loaded).cloned().collect();

@@ -45,6 +45,9 @@ pub struct ScopesReport {
     pub tenants: usize,
     /// The scopes that block the most requests, at most 20, in descending order.
     pub blocking: Vec<ScopeReport>,
+    /// The time until each calendar quota of the connection and of these scopes resets.
+    #[cfg_attr(feature = "serde", serde(with = "crate::engine::format::Since::<13>"))]
+    pub resets_in: Vec<(RateLimit, Duration)>,
 }
 
 /// The state of a scope, as the owner of its connection sees it.
@@ -84,7 +87,12 @@ impl ConnectionReport {
             clients: ClientShares {
                 count: 0,
                 largest: Vec::new(),
-                scopes: ScopesReport { count: 0, tenants: 0, blocking: Vec::new() },
+                scopes: ScopesReport {
+                    count: 0,
+                    tenants: 0,
+                    blocking: Vec::new(),
+                    resets_in: Vec::new(),
+                },
             },
         }
     }
@@ -92,11 +100,19 @@ impl ConnectionReport {
     /// The report on a connection without waiting requests.
     #[must_use]
     pub fn resting(key: ConnectionKey, limiter: &Limiter, now: LedgerTime) -> Self {
-        Self {
+        let mut report = Self {
             limits: limiter.usage(now).collect(),
             pause: pause(limiter, now),
             ..Self::unused(key)
-        }
+        };
+        report.clients.scopes.resets_in.extend(limiter.resets_in(now));
+        report
+    }
+
+    /// The time until a calendar quota in this report returns to zero.
+    #[must_use]
+    pub fn resets_in(&self, limit: &RateLimit) -> Option<Duration> {
+        self.scopes().resets_in.iter().find(|(of, _)| of == limit).map(|(_, left)| *left)
     }
 
     /// Its scopes and tenants. Only set in the report on a single connection.
@@ -163,11 +179,14 @@ pub(super) fn report<T>(
     let blocking = throttle.blocking_scopes().take(MAX_BLOCKING).map(of_scope).collect();
     let (queue, count, tenants) =
         (throttle.queue(), throttle.scope_count(), throttle.tenant_count());
+    let of_scopes = throttle.blocking_scopes().take(MAX_BLOCKING).map(|(_, limiter, _)| limiter);
+    let limiters = [throttle.limiter()].into_iter().chain(of_scopes);
+    let resets_in = limiters.flat_map(|limiter| limiter.resets_in(now.ledger)).collect();
     Some(ConnectionReport {
         waiting: queue.all_depths(),
         longest_wait: queue.oldest_arrival().map(|at| now.local.saturating_since(at)),
         clients: ClientShares {
-            scopes: ScopesReport { count, tenants, blocking },
+            scopes: ScopesReport { count, tenants, blocking, resets_in },
             ..ClientShares::default()
         },
         ..ConnectionReport::resting(key.clone(), throttle.limiter(), now.ledger)

@@ -1,5 +1,5 @@
-//! Events that may concern any number of connections: a changed policy, or a session that responds
-//! again. The shard updates these connections in steps, between its other events.
+//! Events that may concern any number of connections: a changed policy or calendar, or a session
+//! that responds again. The shard updates these connections in steps, between its other events.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
@@ -13,6 +13,8 @@ use crate::engine::pattern::LimitPattern;
 pub(super) struct Sweeps {
     /// Through the waiting connections, for each pattern with a changed policy.
     policies: BTreeMap<LimitPattern, ConnectionKey>,
+    /// Through all waiting connections, because the calendar has changed.
+    calendar: Option<ConnectionKey>,
     /// Through the connections with suspended requests.
     suspended: Option<ConnectionKey>,
     /// Whether another sweep through those is needed. The current one ends first, or its last keys
@@ -22,18 +24,25 @@ pub(super) struct Sweeps {
 
 impl Sweeps {
     pub(super) fn are_running(&self) -> bool {
-        !self.policies.is_empty() || self.suspended.is_some() || self.has_session_returned
+        !self.policies.is_empty()
+            || self.calendar.is_some()
+            || self.suspended.is_some()
+            || self.has_session_returned
     }
 
     pub(super) fn policy_changed(&mut self, pattern: &LimitPattern) {
         self.policies.insert(pattern.clone(), pattern.range_start());
     }
 
+    pub(super) fn calendar_changed(&mut self, waiting: &BTreeSet<ConnectionKey>) {
+        self.calendar = waiting.first().cloned();
+    }
+
     pub(super) const fn session_returned(&mut self) {
         self.has_session_returned = true;
     }
 
-    /// The next waiting connections of one pattern with a changed policy. They are taken from the
+    /// The next waiting connections with a changed policy or calendar. They are taken from the
     /// number that is `left` for this step. `None` if none is left, or all patterns are done.
     pub(super) fn step_policies(
         &mut self,
@@ -42,6 +51,11 @@ impl Sweeps {
     ) -> Option<Vec<ConnectionKey>> {
         if *left == 0 {
             return None;
+        }
+        if let Some(first) = self.calendar.take() {
+            let (keys, next) = split_step(waiting.range(first..), *left);
+            (self.calendar, *left) = (next, *left - keys.len().max(1));
+            return Some(keys);
         }
         let (pattern, first) = self.policies.pop_first()?;
         let matching = waiting.range(first..).take_while(|key| pattern.matches(key));

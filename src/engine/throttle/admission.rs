@@ -76,6 +76,9 @@ impl<T> Admission<'_, T> {
         if !waited.is_zero() && old_position.is_none() {
             self.return_after_pause(&mut waiter, waited);
         }
+        if matches!(waiter.patience, Patience::Defer(_)) {
+            self.line.count_calls_for_places(self.supply);
+        }
         let max_waiters = config.max_waiters;
         if let Err((reply, refusal)) =
             self.line.queue_or_defer(now, waiter, was_due, max_waiters, self.supply, self.sequence)
@@ -137,7 +140,7 @@ impl<T> Admission<'_, T> {
             return Ok(None);
         };
         if state == SlotState::Granted {
-            let slot = SlotReturn { charge, cost: acquire.cost };
+            let slot = SlotReturn::new(charge, acquire.cost);
             self.line.give_back(
                 self.now,
                 self.supply,

@@ -61,7 +61,10 @@ impl<T> Assignment<'_, T> {
             Vec::new()
         };
         for waiter in recipients {
-            let granted = self.grant(&slots, waiter);
+            let mut granted = self.grant(&slots, waiter);
+            if let Effect::Grant { grant, scoping, .. } = &mut granted {
+                grant.hold = margins.hold_of(slots.places, scoping.as_ref());
+            }
             self.effects.push(granted);
         }
         self.supply.keep_or_return(now, slots);
@@ -131,7 +134,12 @@ impl<T> Assignment<'_, T> {
         self.supply.count_grant(now, waiter.cost, &waiter.limits);
         let limiter = self.supply.limiter();
         if slots.class > Niceness::URGENT {
-            self.line.pace_mut().count(limiter, now.ledger, waiter.cost, waiter.niceness);
+            self.line.pace_mut().count(
+                limiter,
+                now.ledger,
+                (waiter.cost, waiter.cost),
+                waiter.niceness,
+            );
         }
         if waiter.retryable {
             // The limiter may expire within less than a window if a bucket has drained.
@@ -154,6 +162,7 @@ impl<T> Assignment<'_, T> {
             released_at: now.local,
             start_report: StartReport::Unneeded,
             report_within: Duration::ZERO,
+            hold: None,
         };
         Effect::Grant { reply, request, grant, scoping: waiter.scoping }
     }

@@ -79,6 +79,9 @@ impl<T> Forecast<'_, T> {
         if let Some((first_end, _)) = self.deferrals.holds_end(limiter) {
             ready = ready.min(first_end.max(room_at(first.cost)));
         }
+        if let Availability::NotBefore(at) = limiter.check_places(now.ledger, 1, first.niceness) {
+            ready = ready.max(at);
+        }
         let turn = self.pace.turn(limiter, now.ledger, &|_| Cost::ZERO, first.niceness);
         let turn = turn.map(|(turn, _)| turn).unwrap_or_default();
         ready.max(turn).max(self.mirror.not_before_for(first.niceness))
@@ -99,8 +102,10 @@ impl<T> Forecast<'_, T> {
             LedgerTime::END => Some(start),
             _ => self.lower_bound(start, (wish.niceness, wish.place), wish.cost, false),
         };
+        let place = self.mirror.limiter().expected_place(self.now.ledger, 0, wish.niceness);
         Outlook {
             at,
+            place_at: place.map(|(at, _)| at).unwrap_or_default(),
             blocked_by: blocker_in(self.mirror, self.pace, self.now.ledger, wish),
             scope: None,
         }
@@ -115,7 +120,8 @@ impl<T> Forecast<'_, T> {
     pub(super) fn not_now(&self, outlook: Outlook) -> Refusal {
         let retry_after = match outlook.at {
             Some(LedgerTime::END) => RETRY_WHILE_PAUSED,
-            Some(_) | None => self.earliest_by(&outlook).saturating_since(self.now.local),
+            Some(_) | None => (self.earliest_by(&outlook).saturating_since(self.now.local))
+                .max(outlook.place_at.saturating_since(self.now.ledger)),
         };
         Refusal::NotNow { retry_after, blocked_by: outlook.blocked_by, scope: outlook.scope }
     }
@@ -130,7 +136,7 @@ impl<T> Forecast<'_, T> {
         let (now, index) = (self.now, self.queue.find(request)?);
         let waiter = self.queue.waiter(index)?;
         let rank = (waiter.niceness, waiter.place());
-        let (Outlook { at: earliest, blocked_by, scope }, ahead) = match self.scoped {
+        let (Outlook { at: earliest, blocked_by, scope, .. }, ahead) = match self.scoped {
             Some(scoped) => scoped.explain(self, index)?,
             None => {
                 let start = self.paused_until().unwrap_or(now.ledger);
@@ -140,7 +146,7 @@ impl<T> Forecast<'_, T> {
                 let blocked_by = blocker_in(self.mirror, self.pace, now.ledger, wish);
                 let ahead =
                     self.queue.ahead_of(waiter).map(|(niceness, count, _)| (niceness, count));
-                (Outlook { at, blocked_by, scope: None }, ahead.collect())
+                (Outlook { at, place_at: now.ledger, blocked_by, scope: None }, ahead.collect())
             }
         };
         let explanation = Explanation {

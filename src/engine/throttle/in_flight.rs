@@ -6,6 +6,7 @@ use super::Now;
 use super::mirror::Mirror;
 use crate::engine::cost::Cost;
 use crate::engine::grant::Charge;
+use crate::engine::hold::Places;
 use crate::engine::ledger::{ChargeStart, Demand, SlotReturn};
 use crate::engine::queue::Waiter;
 use crate::engine::rate::{Limits, Niceness};
@@ -23,6 +24,8 @@ pub(super) struct ChargedSlots {
     pub class: Niceness,
     /// Until when later requests may get them. `None` if they are for requests that wait already.
     pub spare_until: Option<Timestamp>,
+    /// Their places, if a limit counts concurrent calls.
+    pub places: Option<Places>,
 }
 
 impl ChargedSlots {
@@ -98,7 +101,7 @@ impl InFlight {
     pub(super) fn into_slots(self, stamp: LedgerTime, cost: Cost) -> Option<ChargedSlots> {
         let Demanded { limits, delivery, class, spare_until } = self.demanded?;
         let (proposed_at, charge) = (self.proposed_at, Charge { stamp, delivery });
-        Some(ChargedSlots { proposed_at, charge, cost, limits, class, spare_until })
+        Some(ChargedSlots { proposed_at, charge, cost, limits, class, spare_until, places: None })
     }
 
     /// What must be proposed again if the ledger has applied nothing.

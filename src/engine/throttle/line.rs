@@ -68,6 +68,15 @@ impl<T> Line<T> {
         })
     }
 
+    /// Uses the order of scopes if a limit counts concurrent calls, because it alone counts calls
+    /// beside their cost.
+    #[inline]
+    pub(super) fn count_calls_for_places(&mut self, supply: &mut Supply) {
+        if supply.limiter().lease().is_some() {
+            self.use_scopes(supply);
+        }
+    }
+
     /// Takes back a granted slot that was not used, in the connection and its scopes.
     pub(super) fn give_back(
         &mut self,
@@ -78,7 +87,7 @@ impl<T> Line<T> {
     ) {
         let start = supply.give_back(slot, number);
         if let Some(scoped) = &mut self.scoped {
-            scoped.give_back(now, scoping, slot);
+            scoped.give_back(now, scoping, (slot, number));
             start.iter().for_each(|start| scoped.started(start));
         }
     }

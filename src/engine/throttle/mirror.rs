@@ -5,10 +5,13 @@
 //! ledger room ends its last refusal, so that no waiter waits for an outdated answer. Must not:
 //! decide. The mirror only shows when a proposal is worthwhile.
 
+use std::sync::Arc;
 use std::time::Duration;
 
+use crate::engine::calendar::Calendar;
 use crate::engine::cost::Cost;
 use crate::engine::grant::Charge;
+use crate::engine::hold::Places;
 use crate::engine::ledger::{AdjustmentOutcome, ChargeStart, SlotReturn};
 use crate::engine::limiter::{Limiter, Reservation};
 use crate::engine::rate::{Limits, Niceness, RateLimit};
@@ -24,6 +27,8 @@ pub(super) struct Mirror {
     limiter: Limiter,
     /// Limits set by an operator.
     policy: Option<Limits>,
+    /// The ledger's calendar, if it has one.
+    calendar: Option<Arc<Calendar>>,
     /// The ledger has no room before this time, even if the limiter has.
     not_before: LedgerTime,
     /// The class of the demand that the ledger has answered with `not_before`.
@@ -39,6 +44,7 @@ impl Mirror {
         Self {
             limiter,
             policy: None,
+            calendar: None,
             not_before: LedgerTime::ZERO,
             refused_class: Niceness::URGENT,
             freed_at: None,
@@ -54,6 +60,10 @@ impl Mirror {
     #[inline]
     pub(super) const fn policy(&self) -> Option<&Limits> {
         self.policy.as_ref()
+    }
+
+    pub(super) const fn calendar(&self) -> Option<&Arc<Calendar>> {
+        self.calendar.as_ref()
     }
 
     pub(super) const fn freed_at(&self) -> Option<LedgerTime> {
@@ -88,12 +98,31 @@ impl Mirror {
         self.policy = policy;
     }
 
+    /// Takes the ledger's calendar. Returns whether it has changed.
+    pub(super) fn set_calendar(&mut self, calendar: Option<&Arc<Calendar>>) -> bool {
+        if self.calendar.as_ref().map(Arc::as_ptr) == calendar.map(Arc::as_ptr) {
+            return false;
+        }
+        self.calendar = calendar.cloned();
+        self.follow_calendar();
+        self.forget_refusal();
+        true
+    }
+
+    #[inline]
+    fn follow_calendar(&mut self) {
+        if let Some(calendar) = &self.calendar {
+            self.limiter.follow(calendar);
+        }
+    }
+
     /// Replaces the operator's limits, and applies them at once.
     pub(super) fn set_policy(&mut self, now: LedgerTime, policy: Option<Limits>) {
         if let Some(policy) = &policy {
             self.limiter.replace_limits(policy, now);
         }
         self.policy = policy;
+        self.follow_calendar();
         self.forget_refusal();
     }
 
@@ -125,12 +154,11 @@ impl Mirror {
         now: LedgerTime,
     ) -> Result<(), LedgerTime> {
         match &self.policy {
-            Some(policy) => {
-                self.limiter.replace_limits(policy, now);
-                Ok(())
-            }
-            None => self.limiter.declare_limits(limits, now),
+            Some(policy) => self.limiter.replace_limits(policy, now),
+            None => self.limiter.declare_limits(limits, now)?,
         }
+        self.follow_calendar();
+        Ok(())
     }
 
     /// Like [`Mirror::declare_limits`], for a request that may get no slot. Its limits apply to no
@@ -142,12 +170,11 @@ impl Mirror {
         now: LedgerTime,
     ) -> Result<(), LedgerTime> {
         match &self.policy {
-            Some(policy) => {
-                self.limiter.replace_limits(policy, now);
-                Ok(())
-            }
-            None => self.limiter.declare_provisionally(limits, now),
+            Some(policy) => self.limiter.replace_limits(policy, now),
+            None => self.limiter.declare_provisionally(limits, now)?,
         }
+        self.follow_calendar();
+        Ok(())
     }
 
     /// Counts a charge that the ledger has made under these limits.
@@ -159,9 +186,15 @@ impl Mirror {
         }
     }
 
+    /// Counts the places that the ledger has charged at `stamp`.
+    pub(super) fn took_places(&mut self, stamp: LedgerTime, places: Places) {
+        self.limiter.take_places(stamp, places);
+    }
+
     /// Counts a slot that is on its way back to the ledger.
     pub(super) fn refund(&mut self, now: LedgerTime, given_back: SlotReturn) {
         self.limiter.refund(now, given_back.charge, given_back.cost);
+        self.limiter.return_places(given_back.charge.stamp, given_back.places);
         self.has_room_since(now);
     }
 
@@ -204,6 +237,11 @@ impl Mirror {
                     self.has_room_since(stamp);
                 }
             }
+            AdjustmentOutcome::HoldEnded(id) => {
+                self.limiter.end_hold(stamp, id);
+                self.has_room_since(stamp);
+            }
+            AdjustmentOutcome::Renewed((id, lease)) => self.limiter.copy_renewal(stamp, id, lease),
             AdjustmentOutcome::Duplicate | AdjustmentOutcome::Unknown => {}
         }
     }
@@ -302,7 +340,7 @@ mod tests {
             change(&mut mirror);
             !mirror.is_refusing(at(2))
         };
-        assert!(ends_refusal(&|it| it.refund(at(2), SlotReturn { charge, cost: Cost::ONE })));
+        assert!(ends_refusal(&|it| it.refund(at(2), SlotReturn::new(charge, Cost::ONE))));
         assert!(ends_refusal(&|it| it.record_start(&start)));
         assert!(ends_refusal(&|it| it.reserve(at(2), None)));
         assert!(ends_refusal(&|it| it.set_policy(at(2), None)));

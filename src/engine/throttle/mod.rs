@@ -17,8 +17,8 @@
 //! The state has three owners: `line` has the waiting requests, `supply` the dealings with the
 //! ledger, and `recent_grants` what a retry must find. The steps that need several of them borrow
 //! them: `admission` checks new requests, `demand` asks for slots, `assignment` hands them out, and
-//! `forecast` estimates waits. While requests have scopes or tenants, `scoped` decides whose turn it
-//! is, and `scopes` has these steps.
+//! `forecast` estimates waits. While requests have scopes or tenants, or a limit counts concurrent
+//! calls, `scoped` decides whose turn it is, and `scopes` has these steps.
 
 mod admission;
 mod assignment;
@@ -42,6 +42,7 @@ mod spares;
 mod starts;
 mod supply;
 
+use std::sync::Arc;
 use std::time::Duration;
 
 pub use self::blocker::{Blocker, LimitOrigin};
@@ -55,6 +56,7 @@ use self::assignment::Assignment;
 use self::demand::next_demand;
 use self::line::Line;
 use self::supply::Supply;
+use crate::engine::calendar::Calendar;
 use crate::engine::fault::Fault;
 use crate::engine::grant::{CallReport, Charge, Grant, GrantNumber, RequestId, Sequence};
 use crate::engine::ledger::{Action, AdjustmentOutcome, SlotReturn, Verdict};
@@ -103,6 +105,11 @@ impl<T> Throttle<T> {
     pub fn with_policy(mut self, policy: Option<Limits>) -> Self {
         self.supply.mirror_mut().adopt_policy(policy);
         self
+    }
+
+    /// Takes the ledger's calendar. Call [`Throttle::poll`] next.
+    pub fn set_calendar(&mut self, calendar: Option<&Arc<Calendar>>) {
+        self.supply.mirror_mut().set_calendar(calendar);
     }
 
     /// Starts a failover grace, unless one is running. Call this when a waiter of another owner
@@ -155,6 +162,9 @@ impl<T> Throttle<T> {
             return None;
         }
         self.recent_grants.prune(now.ledger);
+        if !self.queue().is_empty() {
+            self.line.count_calls_for_places(&mut self.supply);
+        }
         if self.line.scoped().is_some() {
             return self.poll_scoped(now, slowest, sequence, effects, &is_present);
         }
@@ -208,7 +218,7 @@ impl<T> Throttle<T> {
     ) {
         if !self.recent_grants.was_reclaimed(grant) {
             self.recent_grants.mark_returned(request, grant.charge);
-            let slot = SlotReturn { charge: grant.charge, cost: grant.cost };
+            let slot = SlotReturn::new(grant.charge, grant.cost);
             self.line.give_back(now, &mut self.supply, (slot, grant.grant_number), scoping);
         }
     }

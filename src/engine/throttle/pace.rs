@@ -32,7 +32,8 @@ impl Pace {
         let turn_in = |limit: RateLimit| {
             let paced = ahead(niceness) - ahead(limit.headroom().up_to_niceness);
             let slack = (limit.window() / SLACKS_PER_WINDOW).min(LONGEST_SLACK);
-            let turn = self.next_of(&limit).max(now) + time_for(&limit, paced);
+            let next = self.next_of(&limit).max(now);
+            let turn = next + limiter.time_for(&limit, next, paced, Cost::ZERO);
             (turn.saturating_sub(slack), limit)
         };
         paced_limits(limiter, niceness).map(turn_in).max()
@@ -52,16 +53,17 @@ impl Pace {
             && self.turn(limiter, now, &ahead, class).is_some_and(|(turn, _)| turn > now)
     }
 
-    /// Counts a request that gets its slot at `now`.
+    /// Counts a request that gets its slot at `now`. `charged` is what the limiter counts of it.
     pub(super) fn count(
         &mut self,
         limiter: &Limiter,
         now: LedgerTime,
-        cost: Cost,
+        (cost, charged): (Cost, Cost),
         niceness: Niceness,
     ) {
         for limit in paced_limits(limiter, niceness) {
-            let next = self.next_of(&limit).max(now) + time_for(&limit, cost);
+            let turn = self.next_of(&limit).max(now);
+            let next = turn + limiter.time_for(&limit, turn, cost, charged);
             match self.0.iter_mut().find(|(known, _)| *known == limit) {
                 Some((_, turn)) => *turn = next,
                 None => {
@@ -84,11 +86,4 @@ impl Pace {
 
 fn paced_limits(limiter: &Limiter, niceness: Niceness) -> impl Iterator<Item = RateLimit> {
     limiter.limits().filter(move |limit| limit.headroom().pace && limit.headroom().binds(niceness))
-}
-
-/// The part of the window that `cost` is of the limit.
-pub(super) fn time_for(limit: &RateLimit, cost: Cost) -> Duration {
-    let nanos = limit.window().as_nanos() * u128::from(cost.along(limit.dimension()));
-    let nanos = nanos.div_ceil(limit.request_count().get().into());
-    Duration::from_nanos(u64::try_from(nanos).unwrap_or(u64::MAX))
 }

@@ -10,7 +10,7 @@ use crate::engine::time::LedgerTime;
 /// The slots that the next proposal returns.
 #[derive(Debug, Default)]
 pub(super) struct Returns {
-    /// At most one for each charge. The mirror still counts them as used.
+    /// At most one for each charge, and one for each hold. The mirror still counts them as used.
     new: Vec<SlotReturn>,
     /// Returns that the mirror has refunded, but the ledger has rejected because the ring had
     /// changed.
@@ -25,7 +25,7 @@ impl Returns {
 
     /// Adds a slot. Slots of the same charge are combined.
     pub(super) fn add(&mut self, given_back: SlotReturn) {
-        match self.new.iter_mut().find(|other| other.charge == given_back.charge) {
+        match self.new.iter_mut().find(|other| other.merges_with(&given_back)) {
             Some(other) => other.cost = other.cost + given_back.cost,
             None => self.new.push(given_back),
         }
@@ -68,12 +68,12 @@ mod tests {
         let limits = Limits::new([RateLimit::new(10, Duration::from_secs(60)).unwrap()]).unwrap();
         let (mut returns, mut mirror) = (Returns::default(), Mirror::new(Limiter::default()));
         mirror.charged(&limits, charge, Cost::of(10));
-        returns.add(SlotReturn { charge, cost: Cost::ONE });
-        returns.add(SlotReturn { charge, cost: Cost::of(2) });
+        returns.add(SlotReturn::new(charge, Cost::ONE));
+        returns.add(SlotReturn::new(charge, Cost::of(2)));
         for _ in 0..2 {
             assert!(!returns.is_empty());
             let proposed = returns.take(now, &mut mirror);
-            assert_eq!(proposed, [SlotReturn { charge, cost: Cost::of(3) }]);
+            assert_eq!(proposed, [SlotReturn::new(charge, Cost::of(3))]);
             assert_eq!(mirror.limiter().clone().available(now).units, 3);
             assert!(returns.is_empty());
             returns.propose_again(proposed);

@@ -66,7 +66,7 @@ impl Spares {
     /// Removes all slots, to return them.
     pub(super) fn take_all(&mut self) -> impl Iterator<Item = SlotReturn> + use<> {
         let all = std::mem::take(&mut self.slots).into_iter();
-        all.map(|ChargedSlots { charge, cost, .. }| SlotReturn { charge, cost })
+        all.map(|ChargedSlots { charge, cost, .. }| SlotReturn::new(charge, cost))
     }
 
     /// Drops all slots, because the ledger no longer has their charges.

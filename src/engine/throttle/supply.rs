@@ -20,6 +20,7 @@ use super::spares::Spares;
 use super::starts::Starts;
 use crate::engine::cost::Cost;
 use crate::engine::grant::{CallReport, Charge, GrantNumber};
+use crate::engine::hold::{HoldId, ReturnedPlaces};
 use crate::engine::ledger::{
     Action, AdjustmentOutcome, ChargeStart, Charged, Demand, SlotReturn, Verdict,
 };
@@ -133,13 +134,15 @@ impl Supply {
             }
             Verdict::NotBefore { stamp, at } => self.mirror.refused(stamp, at, in_flight.class()),
             Verdict::Scoped(ref scoped) => {
-                let (stamp, Charged { cost, not_before }) = (scoped.stamp, scoped.connection);
+                let (stamp, Charged { cost, not_before, places }) =
+                    (scoped.stamp, scoped.connection);
                 if let Some(at) = not_before {
                     self.mirror.refused(stamp, at, in_flight.class());
                 }
                 let slots = in_flight.into_slots(stamp, cost).filter(|_| cost != Cost::ZERO)?;
                 self.mirror.charged(&slots.limits, slots.charge, cost);
-                return Some(slots);
+                places.inspect(|places| self.mirror.took_places(stamp, *places));
+                return Some(ChargedSlots { places, ..slots });
             }
             Verdict::Moved { .. } => {
                 let (returns, starts) = in_flight.into_reports();
@@ -160,13 +163,14 @@ impl Supply {
     /// Keeps slots without a taker as spares while their time lasts, and returns all others.
     #[inline]
     pub(super) fn keep_or_return(&mut self, now: Now, slots: ChargedSlots) {
-        if slots.cost == Cost::ZERO {
+        let places = ReturnedPlaces::unused(slots.places);
+        if slots.cost == Cost::ZERO && places == ReturnedPlaces::None {
             return;
         }
         if slots.spare_until.is_some_and(|until| now.local < until) {
             self.spares.keep(slots);
         } else {
-            self.returns.add(SlotReturn { charge: slots.charge, cost: slots.cost });
+            self.returns.add(SlotReturn { charge: slots.charge, cost: slots.cost, places });
         }
     }
 
@@ -203,7 +207,8 @@ impl Supply {
         slot: SlotReturn,
         number: GrantNumber,
     ) -> Option<ChargeStart> {
-        self.returns.add(slot);
+        let places = self.limiter().place_of(HoldId { stamp: slot.charge.stamp, grant: number });
+        self.returns.add(SlotReturn { places, ..slot });
         self.slot_ended(slot.charge, number, None)
     }
 

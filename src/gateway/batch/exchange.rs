@@ -86,7 +86,8 @@ fn next_pause(gateway: &Gateway, key: &QueueKey, call: &Call) -> Duration {
         queue.refusals = queue.refusals.saturating_add(1);
         queue.refusals
     });
-    let interval = call.upstream.rate_limits.first().map_or(Duration::ZERO, |limit| limit.window());
+    let interval = call.upstream.rate_limits.iter().find(|limit| limit.is_window());
+    let interval = interval.map_or(Duration::ZERO, |limit| limit.window());
     let interval = interval.max(Duration::from_secs(1));
     let doubled = interval.saturating_mul(1 << refusals.unwrap_or(1).saturating_sub(1).min(16));
     doubled.min(MAX_PAUSE.max(interval))

@@ -66,6 +66,8 @@ impl Call {
             if !consequence.is_repeated || pause > self.turns.left || self.body.whole().is_none() {
                 return Ok(answer);
             }
+            // The next attempt needs the place. A refusal is short, and the platform is done with it.
+            answer.hold = None;
             if consequence.callers == Callers::Request && self.wait_alone(pause).await.is_err() {
                 return Ok(answer);
             }

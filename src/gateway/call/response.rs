@@ -13,6 +13,7 @@ use crate::gateway::record::Record;
 use crate::gateway::request::headers::clean_response;
 use crate::gateway::request::route::PREFIX;
 use crate::gateway::response::answer::Answer;
+use crate::gateway::response::held::HeldBody;
 use crate::gateway::response::links::Links;
 use crate::wire::throttle::ClientRequestId;
 
@@ -67,8 +68,13 @@ impl Call {
             || headers.contains_key(header::LOCATION)
             || headers.contains_key(header::LINK);
         add_own_headers(&mut headers, &self.request_id, self.turns.waited);
+        let hold = answer.hold.take();
         let body = answer.into_body(self.upstream.idle_timeout, record);
-        let response = response(status, headers, Body::new(body));
+        let body = match hold {
+            Some(hold) => Body::new(HeldBody::new(body, *hold, self.gateway.clock)),
+            None => Body::new(body),
+        };
+        let response = response(status, headers, body);
         if has_links { self.links().rewrite(response) } else { response }
     }
 }

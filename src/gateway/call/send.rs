@@ -5,9 +5,10 @@ use std::iter::successors;
 use std::time::Duration;
 
 use axum::extract::Request;
+use futures_util::future::OptionFuture;
 
 use super::Call;
-use crate::client::PermitRef;
+use crate::client::{AcquireError, PermitRef};
 use crate::clock;
 use crate::engine::ticket::Ticket;
 use crate::gateway::client::{Origin, PROXY_CREDENTIALS, PooledConnection, SendError, Unprocessed};
@@ -42,16 +43,28 @@ impl Call {
         let place = permit.as_ref().map(|permit| Ticket::of_grant(permit.grant()));
         let began_at = self.gateway.clock.now();
         let within = self.upstream.first_byte_timeout;
-        let sending = Box::pin(clock::timeout(within, connection.send(request)));
+        let hold = permit.as_ref().and_then(|it| self.gateway.queue.keep_hold(it)).map(Box::new);
+        let lost = OptionFuture::from(hold.as_ref().map(|hold| Box::pin(hold.lost())));
+        let sending = clock::timeout(within, connection.send(request));
+        let sending = Box::pin(async {
+            // The request is dropped with its connection, so it ends at the upstream, too.
+            tokio::select! {
+                biased;
+                sent = sending => sent.map_err(|_| GatewayError::FirstByteTimeout { within }),
+                Some(()) = lost => {
+                    Err(GatewayError::NoResponse { reason: AcquireError::HoldLost.to_string() })
+                }
+            }
+        });
         let sent = match permit {
             Some(permit) => permit.run(sending).await,
             None => sending.await,
         };
-        let response = match sent.map_err(|_| GatewayError::FirstByteTimeout { within })? {
+        let response = match sent? {
             Ok(response) => response,
             Err(SendError::Failed(error)) => return Err(send_error(&error)),
             Err(SendError::Unprocessed(cause)) => {
-                drop(connection);
+                drop((connection, hold));
                 Box::pin(self.prepare_resend(cause, used, place)).await?;
                 return Ok(None);
             }
@@ -63,7 +76,8 @@ impl Call {
             let reason = "has a protocol or a transfer coding that the request has not offered";
             return Err(GatewayError::BadResponse { reason });
         }
-        let answer = Answer::new(&self.method, head, body, connection);
+        let mut answer = Answer::new(&self.method, head, body, connection);
+        answer.hold = hold;
         Ok(Some(Sent { answer, began_after }))
     }
 

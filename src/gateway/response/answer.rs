@@ -15,6 +15,7 @@ use axum::http::response::Parts;
 use axum::http::{HeaderMap, Method, StatusCode, header};
 use hyper::body::{Body as HttpBody, Frame, Incoming, SizeHint};
 
+use crate::client::Hold;
 use crate::clock;
 use crate::gateway::client::PooledConnection;
 use crate::gateway::record::{Outcome, Record};
@@ -37,6 +38,8 @@ pub(in crate::gateway) struct Answer {
     /// The beginning of the body, if it was read.
     pub start: Bytes,
     rest: Rest,
+    /// The place of the call, if a limit counts concurrent calls. Boxed, because few have one.
+    pub hold: Option<Box<Hold>>,
 }
 
 /// The part of a body that was not read yet.
@@ -106,7 +109,7 @@ impl Answer {
         if method != Method::HEAD || head.headers.contains_key(header::TRANSFER_ENCODING) {
             head.headers.remove(header::CONTENT_LENGTH);
         }
-        Self { head, start: Bytes::new(), rest }
+        Self { head, start: Bytes::new(), rest, hold: None }
     }
 
     /// Reads the beginning of the body into [`Answer::start`]. If that fails, the client will
@@ -149,6 +152,9 @@ impl Answer {
 
         let mut body = Vec::from(self.start);
         while let Some(frame) = self.rest.frame().await {
+            if self.hold.as_ref().is_some_and(|hold| hold.is_lost()) {
+                return Err(io::Error::other("the call has lost its hold").into());
+            }
             let Ok(part) = frame?.into_data() else { continue };
             memory.grow(byte_count(&part)).map_err(|full| ReadError::TooLarge(full.to_string()))?;
             body.extend_from_slice(&part);

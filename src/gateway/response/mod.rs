@@ -2,6 +2,7 @@
 
 pub(super) mod answer;
 pub(super) mod early;
+pub(super) mod held;
 mod json_urls;
 pub(super) mod links;
 pub(super) mod retry;

@@ -14,7 +14,7 @@ use super::Wanted;
 use super::acquirer::{Acquirer, Acquiring, End};
 use super::places::{Identity, IssuedTicket, Place, Places};
 use super::room::Room;
-use crate::client::{AcquireError, PermitRef, ReconcileError};
+use crate::client::{AcquireError, Hold, PermitRef, ReconcileError};
 use crate::clock::{self, Clock};
 use crate::engine::cost::Cost;
 use crate::engine::grant::{Attempt, RequestId};
@@ -198,6 +198,11 @@ impl Queue {
         let pausing =
             Box::pin(async { self.acquirer.slots.throttler().penalize(key, pause).await });
         self.commit("pause a connection", key, pausing).await;
+    }
+
+    /// Renews the hold of a call that is about to be sent, if its permit has one.
+    pub(in crate::gateway) fn keep_hold(&self, permit: &HeldPermit) -> Option<Hold> {
+        self.acquirer.slots.keep_hold(permit)
     }
 
     /// Returns the slot of a request that was not sent.

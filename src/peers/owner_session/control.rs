@@ -12,7 +12,7 @@ use crate::wire::peer::RoutedRefusal;
 
 impl OwnerSession<'_> {
     pub(super) fn adjust(&mut self, number: u64, routed: RoutedAdjustment) {
-        let ticket = match self.admission.admit() {
+        let ticket = match self.admission.admit_adjustment(&routed.adjustment) {
             Ok(ticket) => Arc::new(ticket),
             Err(max_in_flight) => {
                 return self.refuse(number, &RoutedRefusal::TooManyInFlight(max_in_flight));

@@ -118,8 +118,11 @@ struct WaitingCount {
 struct LimitFill {
     /// One limit of the connection or scope.
     rate_limit: JsonLimit,
-    /// Number of units or tokens that count now.
+    /// Number of units or tokens that count now, or of calls in flight.
     used: u64,
+    /// For a calendar quota: time until its next period opens.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    resets_in_seconds: Option<f64>,
 }
 
 /// The queue position and estimated wait of a request.
@@ -164,12 +167,12 @@ impl JsonConnection {
     }
 }
 
-impl From<&ScopeReport> for JsonBlockingScope {
-    fn from(report: &ScopeReport) -> Self {
+impl JsonBlockingScope {
+    fn new(report: &ScopeReport, whole: &ConnectionReport) -> Self {
         Self {
             name: report.name.to_string(),
             waiters: report.waiting,
-            limits: fills(&report.limits),
+            limits: fills(&report.limits, whole),
             is_paused: report.pause.is_some(),
             paused_for_seconds: paused_for_seconds(report.pause),
         }
@@ -190,7 +193,7 @@ impl From<&(NodeId, ConnectionReport)> for JsonConnection {
             owner: owner.to_string(),
             waiters: report.waiters(),
             waiting: waiting_counts(&report.waiting),
-            limits: fills(&report.limits),
+            limits: fills(&report.limits, report),
             is_paused: report.pause.is_some(),
             paused_for_seconds: paused_for_seconds(report.pause),
             longest_wait_seconds: report.longest_wait.map(|span| span.as_secs_f64()),
@@ -198,7 +201,12 @@ impl From<&(NodeId, ConnectionReport)> for JsonConnection {
             shares: report.clients.largest.iter().map(share).collect(),
             scope_count: report.scopes().count,
             tenant_count: report.scopes().tenants,
-            blocking_scopes: report.scopes().blocking.iter().map(JsonBlockingScope::from).collect(),
+            blocking_scopes: report
+                .scopes()
+                .blocking
+                .iter()
+                .map(|it| JsonBlockingScope::new(it, report))
+                .collect(),
             policy: None,
             former: FormerConnectionFields::default(),
         }
@@ -218,8 +226,12 @@ impl From<&Explained> for JsonExplanation {
     }
 }
 
-fn fills(limits: &[(RateLimit, u64)]) -> Vec<LimitFill> {
-    let fill = |(limit, used): &_| LimitFill { rate_limit: JsonLimit::from(limit), used: *used };
+fn fills(limits: &[(RateLimit, u64)], whole: &ConnectionReport) -> Vec<LimitFill> {
+    let fill = |(limit, used): &_| LimitFill {
+        rate_limit: JsonLimit::from(limit),
+        used: *used,
+        resets_in_seconds: whole.resets_in(limit).map(|left| left.as_secs_f64()),
+    };
     limits.iter().map(fill).collect()
 }
 

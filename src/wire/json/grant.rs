@@ -16,7 +16,7 @@ pub(crate) struct JsonGrant {
     /// Distinguishes a grant from a refusal, in which this field is false.
     #[cfg_attr(feature = "openapi", schemars(extend("const" = true)))]
     granted: bool,
-    /// Opaque token for `/v1/give-back` and `/v1/reconcile`, in URL-safe base64.
+    /// Opaque token for later calls about this grant, in URL-safe base64.
     pub(crate) permit: String,
     /// Id of the request as it was sent, or the UUID that the server generated.
     pub(crate) request_id: String,
@@ -26,6 +26,11 @@ pub(crate) struct JsonGrant {
     /// response. It is at most 1 % of the window (20 to 100 ms), also if the delivery bound is
     /// longer, because an HTTP caller reports no start. `null` if the limits have no delivery bound.
     pub(crate) start_within_seconds: Option<f64>,
+    /// Set if the grant has a hold: it takes a place of a limit on concurrent calls until
+    /// `/v1/done`, or until its lease runs out. This is the length of the lease. Up to half of it may
+    /// have passed, so call `/v1/renew` every third of it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) lease_seconds: Option<f64>,
     /// Sequence number of the request's arrival at the owner of the connection.
     arrival: u64,
     /// Sequence number of this grant, from the same counter as `arrival`.
@@ -47,6 +52,7 @@ impl From<&v1::Grant> for JsonGrant {
             request_id: grant.request_id.clone(),
             waited_seconds: grant.waited.map(in_seconds).unwrap_or_default(),
             start_within_seconds: grant.start_within.map(in_seconds),
+            lease_seconds: grant.lease.map(in_seconds),
             arrival: grant.arrival,
             grant_number: grant.grant_number,
             owner_generation: owner_generation.clone(),

@@ -7,29 +7,69 @@ use serde::{Deserialize, Serialize};
 #[cfg(feature = "openapi")]
 use super::schema;
 use super::value::{
-    optional, optional_object, optional_seconds, parse_seconds, positive, seconds, whole,
+    optional, optional_object, optional_positive, optional_seconds, parse_seconds, whole,
 };
 use crate::engine::algorithm::Algorithm;
+use crate::engine::calendar::Period;
 use crate::engine::cost::Dimension;
 use crate::engine::headroom::Headroom;
 use crate::engine::pattern::LimitPattern;
 use crate::engine::rate::{Limits, Niceness, RateLimit};
-use crate::wire::fields::BadField;
+use crate::wire::fields::{BadField, bad_headroom};
+use crate::wire::limit::KindFields;
 use crate::wire::throttle::MAX_WAIT;
 
-/// One limit of a connection.
+/// One limit of a connection: `requestCount` per `windowSeconds`, `requestCount` `per` calendar
+/// period, or `maxConcurrent` calls at once.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "RateLimit"))]
+#[cfg_attr(feature = "openapi", schemars(extend("oneOf" = [
+    { "required": ["requestCount", "windowSeconds"] },
+    { "required": ["requestCount", "per"] },
+    { "required": ["maxConcurrent"] },
+])))]
 pub(crate) struct JsonLimit {
-    /// Maximum number of units or tokens per window; the capacity of a bucket.
-    #[serde(deserialize_with = "positive")]
-    #[cfg_attr(feature = "openapi", schemars(range(min = 1)))]
-    request_count: u32,
-    /// Length of the rolling window, or the time in which an empty bucket refills; 1 ms to 7 days.
-    #[serde(deserialize_with = "seconds")]
+    /// Maximum number of units or tokens per window or period; the capacity of a bucket.
+    #[serde(
+        default,
+        deserialize_with = "optional_positive",
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[cfg_attr(feature = "openapi", schemars(with = "u32", range(min = 1)))]
+    request_count: Option<u32>,
+    /// Length of the rolling window, or the time in which an empty bucket refills; 1 ms to 366 days.
+    #[serde(
+        default,
+        deserialize_with = "optional_seconds",
+        skip_serializing_if = "Option::is_none"
+    )]
     #[cfg_attr(feature = "openapi", schemars(with = "schema::Window"))]
-    window_seconds: f64,
+    window_seconds: Option<f64>,
+    /// Calendar period at whose end the count returns to zero.
+    #[serde(default, deserialize_with = "optional", skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schemars(with = "schema::PeriodName"))]
+    per: Option<String>,
+    /// With `per`: name of the time zone, such as `America/Los_Angeles`. Default: `UTC`.
+    #[serde(default, deserialize_with = "optional", skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schemars(with = "String"))]
+    time_zone: Option<String>,
+    /// Maximum number of calls in flight. Each call takes one place, whatever its cost.
+    #[serde(
+        default,
+        deserialize_with = "optional_positive",
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[cfg_attr(feature = "openapi", schemars(with = "u32", range(min = 1)))]
+    max_concurrent: Option<u32>,
+    /// With `maxConcurrent`: time after which a place is free unless its hold is renewed.
+    #[serde(
+        default,
+        deserialize_with = "optional_seconds",
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[cfg_attr(feature = "openapi", schemars(with = "schema::Lease"))]
+    lease_seconds: Option<f64>,
     /// Quantity that is counted.
     #[serde(default, deserialize_with = "optional", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schemars(with = "schema::DimensionName"))]
@@ -127,14 +167,7 @@ impl JsonLimit {
     /// # Errors
     /// Names the first invalid field.
     pub(crate) fn parse(&self) -> Result<RateLimit, BadField> {
-        let window = Duration::try_from_secs_f64(self.window_seconds).map_err(|_| {
-            BadField::new(
-                "windowSeconds",
-                format!("is {}: must be 0.001 to 604800 seconds", self.window_seconds),
-            )
-        })?;
-        let limit = RateLimit::new(self.request_count, window);
-        let mut limit = limit.map_err(|invalid| BadField::new("windowSeconds", invalid))?;
+        let mut limit = self.parse_kind()?;
         if let Some(name) = &self.dimension {
             let rule = || {
                 format!(
@@ -165,16 +198,50 @@ impl JsonLimit {
         }
         let JsonHeadroom { reserve, up_to_niceness, pace } = self.headroom.unwrap_or_default();
         let headroom = Headroom { reserve, up_to_niceness: Niceness::new(up_to_niceness), pace };
-        limit.with_headroom(headroom).map_err(|invalid| BadField::new("headroom.reserve", invalid))
+        limit.with_headroom(headroom).map_err(bad_headroom)
+    }
+
+    fn parse_kind(&self) -> Result<RateLimit, BadField> {
+        let span = |field: &str, seconds: Option<f64>, range: &str| {
+            let bad = |it| BadField::new(field, format!("is {it}: must be {range} seconds"));
+            seconds.map(|it| Duration::try_from_secs_f64(it).map_err(|_| bad(it))).transpose()
+        };
+        let per = self.per.as_deref().map(str::parse::<Period>).transpose();
+        let fields = KindFields {
+            request_count: self.request_count,
+            window: span("windowSeconds", self.window_seconds, "0.001 to 31622400")?,
+            per: per.map_err(|invalid| BadField::new("per", invalid))?,
+            time_zone: self.time_zone.as_deref(),
+            max_concurrent: self.max_concurrent,
+            lease: span("leaseSeconds", self.lease_seconds, "1 to 3600")?,
+            has_algorithm: self.algorithm.is_some(),
+            has_dimension: self.dimension.as_ref().is_some_and(|it| it != Dimension::Units.name()),
+        };
+        fields.parse().map_err(|BadField { field, rule }| {
+            let field = match field.as_str() {
+                "request_count" => "requestCount",
+                "window" => "windowSeconds",
+                "time_zone" => "timeZone",
+                "max_concurrent" => "maxConcurrent",
+                "lease" => "leaseSeconds",
+                same => same,
+            };
+            BadField::new(field, rule)
+        })
     }
 }
 
 impl From<&RateLimit> for JsonLimit {
     fn from(limit: &RateLimit) -> Self {
         let (dimension, algorithm) = (limit.dimension(), limit.algorithm());
+        let count = limit.request_count().get();
         Self {
-            request_count: limit.request_count().get(),
-            window_seconds: limit.window().as_secs_f64(),
+            request_count: (!limit.is_concurrent()).then_some(count),
+            window_seconds: limit.is_window().then(|| limit.window().as_secs_f64()),
+            per: limit.calendar().map(|(period, _)| period.to_string()),
+            time_zone: limit.calendar().map(|(_, zone)| zone.to_string()),
+            max_concurrent: limit.is_concurrent().then_some(count),
+            lease_seconds: limit.lease().map(|lease| lease.as_secs_f64()),
             dimension: (dimension != Dimension::Units).then(|| dimension.name().to_owned()),
             algorithm: (algorithm != Algorithm::default()).then(|| algorithm.to_string()),
             delivery_bound_seconds: limit

@@ -8,7 +8,9 @@ use serde_json::{Value, json};
 
 use super::value::{JsonObject, WholeNumber};
 use crate::engine::algorithm::Algorithm;
+use crate::engine::calendar::Period;
 use crate::engine::cost::Dimension;
+use crate::engine::hold::{DEFAULT_LEASE, LEASE_RANGE};
 use crate::engine::key::MAX_PART_BYTES;
 use crate::engine::rate::{MAX_MARGIN, WINDOW_RANGE};
 use crate::wire::allocation::MAX_RATE;
@@ -60,6 +62,12 @@ schemas! {
         "minimum": WINDOW_RANGE.start().as_secs_f64(),
         "maximum": WINDOW_RANGE.end().as_secs(),
     }
+    Lease = {
+        "type": "number",
+        "minimum": LEASE_RANGE.start().as_secs(), "maximum": LEASE_RANGE.end().as_secs(),
+        "default": DEFAULT_LEASE.as_secs(),
+    }
+    PeriodName = { "type": "string", "enum": Period::ALL.map(Period::name) }
     DimensionName = {
         "type": "string",
         "enum": Dimension::ALL.map(Dimension::name), "default": Dimension::Units.name(),

@@ -28,13 +28,17 @@ pub struct Scope {
     #[prost(uint32, optional, tag = "3")]
     pub cost: ::core::option::Option<u32>,
 }
-/// One limit of a connection: `request_count` units or tokens per `window`.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+/// One limit of a connection, of one of three kinds: `request_count` per `window`, `request_count`
+/// per calendar period `per`, or `max_concurrent` calls at once.
+///
+/// A request leaves the fields of the other kinds unset, so that a former release refuses a kind
+/// that it does not know. A response fills in `request_count` and `window` for former clients.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RateLimit {
-    /// Maximum number of units or tokens per window, at least 1; the capacity of a bucket.
+    /// Maximum number of units or tokens per window or period, at least 1; the capacity of a bucket.
     #[prost(uint32, tag = "1")]
     pub request_count: u32,
-    /// Length of the rolling window, or the time in which an empty bucket refills; 1 ms to 7 days.
+    /// Length of the rolling window, or the time in which an empty bucket refills; 1 ms to 366 days.
     #[prost(message, optional, tag = "2")]
     pub window: ::core::option::Option<::prost_types::Duration>,
     /// Quantity that is counted. Default: units.
@@ -57,6 +61,20 @@ pub struct RateLimit {
     /// Room that is kept for urgent requests. Default: none.
     #[prost(message, optional, tag = "7")]
     pub headroom: ::core::option::Option<Headroom>,
+    /// Maximum number of calls in flight, at least 1. Each call takes one place, whatever its cost.
+    /// Only `lease` and the reserve of `headroom` may be set beside it.
+    #[prost(uint32, optional, tag = "8")]
+    pub max_concurrent: ::core::option::Option<u32>,
+    /// With `max_concurrent`: time after which the place of a hold is free unless the hold is renewed,
+    /// 1 s to 3,600 s. Default: 30 s.
+    #[prost(message, optional, tag = "9")]
+    pub lease: ::core::option::Option<::prost_types::Duration>,
+    /// Period at whose end the count returns to zero. Not allowed with `window` or `algorithm`.
+    #[prost(enumeration = "Period", tag = "10")]
+    pub per: i32,
+    /// With `per`: name of the time zone, such as "America/Los_Angeles". Default: "UTC".
+    #[prost(string, tag = "11")]
+    pub time_zone: ::prost::alloc::string::String,
 }
 /// Room that a limit keeps for urgent requests: those with a niceness of at most `up_to_niceness`.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -192,13 +210,17 @@ pub struct Grant {
     /// number if a grant expired on its way or the session was silent for a while.
     #[prost(uint64, tag = "8")]
     pub requeued_at: u64,
-    /// Opaque token for GiveBack and Reconcile, at most 1 KB, or 2 KB with scopes.
+    /// Opaque token for GiveBack, Reconcile, EndHold and Renew, at most 1 KB, or 2 KB with scopes.
     #[prost(bytes = "vec", tag = "9")]
     pub permit: ::prost::alloc::vec::Vec<u8>,
     /// True if the acquire had `scopes` or a `fairness_key`. Former releases ignore both, so a caller
     /// that has sent one must give back a grant without this mark.
     #[prost(bool, tag = "10")]
     pub is_scoped: bool,
+    /// Set if the grant has a hold: it takes a place of a limit on concurrent calls until its end, or
+    /// until this lease runs out. The lease begins when the age of the grant is zero.
+    #[prost(message, optional, tag = "11")]
+    pub lease: ::core::option::Option<::prost_types::Duration>,
 }
 /// What blocks a request: a limit without room, a pause, or, if neither is set, requests that are
 /// served first.
@@ -279,6 +301,40 @@ pub struct GiveBackRequest {
 /// Response of ThrottleService.GiveBack: the slot is free again.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct GiveBackResponse {}
+/// Request of ThrottleService.EndHold.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct EndHoldRequest {
+    /// `permit` of the grant whose call has ended. Required.
+    #[prost(bytes = "vec", tag = "1")]
+    pub permit: ::prost::alloc::vec::Vec<u8>,
+}
+/// Response of ThrottleService.EndHold: the places are free.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct EndHoldResponse {}
+/// Request of ThrottleService.Renew.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RenewRequest {
+    /// `permit` of each grant, at least one. The message may have 64 KiB.
+    #[prost(bytes = "vec", repeated, tag = "1")]
+    pub permits: ::prost::alloc::vec::Vec<::prost::alloc::vec::Vec<u8>>,
+}
+/// Response of ThrottleService.Renew.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct RenewResponse {
+    /// One result for each permit, in the order of the request.
+    #[prost(message, repeated, tag = "1")]
+    pub renewals: ::prost::alloc::vec::Vec<Renewal>,
+}
+/// The result of renewing one hold.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Renewal {
+    /// What has become of the hold.
+    #[prost(enumeration = "RenewalOutcome", tag = "1")]
+    pub outcome: i32,
+    /// Time for which the hold lasts at least, from the sending of the request on. Set if RENEWED.
+    #[prost(message, optional, tag = "2")]
+    pub lease: ::core::option::Option<::prost_types::Duration>,
+}
 /// Request of ThrottleService.Release.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReleaseRequest {
@@ -451,7 +507,8 @@ pub struct Cancel {
     #[prost(string, tag = "1")]
     pub request_id: ::prost::alloc::string::String,
 }
-/// Ends a granted request that is complete. Its slot stays used. The server answers only errors.
+/// Ends a granted request that is complete, and its hold. Its slot stays used. The server answers
+/// only errors.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Done {
     /// Id of the request.
@@ -464,6 +521,10 @@ pub struct Done {
     /// it has failed, because it may still be on its way. Not set if the client does not see the call.
     #[prost(message, optional, tag = "3")]
     pub duration: ::core::option::Option<::prost_types::Duration>,
+    /// True if the hold of the grant goes on. It is then ended by EndHold, which has an answer, or
+    /// when its lease runs out.
+    #[prost(bool, tag = "4")]
+    pub keeps_hold: bool,
 }
 /// Returns the slot of a granted request that was not started and will not be. Answered by `ended`.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -472,9 +533,9 @@ pub struct GiveBack {
     #[prost(string, tag = "1")]
     pub request_id: ::prost::alloc::string::String,
 }
-/// Ends a granted request that is complete, and reports the tokens that it used. Answered by
-/// `reconciled` or `failed`. The request is over in both cases, except after INVALID_ARGUMENT, which
-/// changes nothing.
+/// Ends a granted request that is complete and its hold, and reports the tokens that it used.
+/// Answered by `reconciled` or `failed`. The request is over in both cases, except after
+/// INVALID_ARGUMENT, which changes nothing.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Reconcile {
     /// Id of the request.
@@ -671,6 +732,43 @@ impl Algorithm {
         }
     }
 }
+/// A period of the calendar.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum Period {
+    /// The limit is no calendar quota.
+    Unspecified = 0,
+    /// From one full hour to the next.
+    Hour = 1,
+    /// From midnight to midnight.
+    Day = 2,
+    /// From the first day of a month to that of the next.
+    Month = 3,
+}
+impl Period {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "PERIOD_UNSPECIFIED",
+            Self::Hour => "PERIOD_HOUR",
+            Self::Day => "PERIOD_DAY",
+            Self::Month => "PERIOD_MONTH",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "PERIOD_UNSPECIFIED" => Some(Self::Unspecified),
+            "PERIOD_HOUR" => Some(Self::Hour),
+            "PERIOD_DAY" => Some(Self::Day),
+            "PERIOD_MONTH" => Some(Self::Month),
+            _ => None,
+        }
+    }
+}
 /// The origin of a limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]
@@ -741,6 +839,43 @@ impl Outcome {
             "OUTCOME_GRANTED" => Some(Self::Granted),
             "OUTCOME_THROTTLED" => Some(Self::Throttled),
             "OUTCOME_DEFERRED" => Some(Self::Deferred),
+            _ => None,
+        }
+    }
+}
+/// What has become of one hold.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum RenewalOutcome {
+    /// Never sent.
+    Unspecified = 0,
+    /// The lease has begun anew.
+    Renewed = 1,
+    /// The permit has no hold: it never had one, the hold has ended, or its lease has run out.
+    NotHeld = 2,
+    /// The owner of the connection has not answered in time. The former lease applies; try again.
+    Unanswered = 3,
+}
+impl RenewalOutcome {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "RENEWAL_OUTCOME_UNSPECIFIED",
+            Self::Renewed => "RENEWAL_OUTCOME_RENEWED",
+            Self::NotHeld => "RENEWAL_OUTCOME_NOT_HELD",
+            Self::Unanswered => "RENEWAL_OUTCOME_UNANSWERED",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "RENEWAL_OUTCOME_UNSPECIFIED" => Some(Self::Unspecified),
+            "RENEWAL_OUTCOME_RENEWED" => Some(Self::Renewed),
+            "RENEWAL_OUTCOME_NOT_HELD" => Some(Self::NotHeld),
+            "RENEWAL_OUTCOME_UNANSWERED" => Some(Self::Unanswered),
             _ => None,
         }
     }
@@ -940,7 +1075,8 @@ pub mod throttle_service_client {
         }
         /// Replaces the estimated tokens of a grant by the tokens that its request used. Unused tokens are
         /// free again; excess tokens count from now on and delay later requests. Idempotent. NOT_FOUND if
-        /// the grant's window has passed, the slot was given back, or its limits count no tokens.
+        /// the grant's window has passed, the slot was given back, or its limits count no tokens. The
+        /// hold of the grant ends in any case.
         pub async fn reconcile(
             &mut self,
             request: impl tonic::IntoRequest<super::ReconcileRequest>,
@@ -963,6 +1099,54 @@ pub mod throttle_service_client {
             let mut req = request.into_request();
             req.extensions_mut()
                 .insert(GrpcMethod::new("turnstile.v1.ThrottleService", "Reconcile"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Ends the hold of a grant, so that its places are free. NOT_FOUND, and nothing changes, if the
+        /// permit has no hold: it never had one, the hold has ended, or its lease has run out.
+        pub async fn end_hold(
+            &mut self,
+            request: impl tonic::IntoRequest<super::EndHoldRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::EndHoldResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = crate::wire::protobuf::ProtobufCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/turnstile.v1.ThrottleService/EndHold",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("turnstile.v1.ThrottleService", "EndHold"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Begins the leases of holds anew. Each hold gets its own result.
+        pub async fn renew(
+            &mut self,
+            request: impl tonic::IntoRequest<super::RenewRequest>,
+        ) -> std::result::Result<tonic::Response<super::RenewResponse>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = crate::wire::protobuf::ProtobufCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/turnstile.v1.ThrottleService/Renew",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("turnstile.v1.ThrottleService", "Renew"));
             self.inner.unary(req, path, codec).await
         }
         /// Returns the queue position and estimated wait of a waiting request. NOT_FOUND if the request is
@@ -993,9 +1177,9 @@ pub mod throttle_service_client {
         }
         /// Carries many acquires over one stream. Each acquire gets one answer with its request id, in any
         /// order. A granted request stays open until the client sends `done`, `give_back` or `reconcile`.
-        /// When the stream ends, waiting requests leave the queue, and granted slots count as used. When
-        /// the client closes only its sending side, the server answers the waiting requests, then ends the
-        /// stream.
+        /// When the stream ends, waiting requests leave the queue, granted slots count as used, and holds
+        /// go on. When the client closes only its sending side, the server answers the waiting requests,
+        /// then ends the stream.
         pub async fn session(
             &mut self,
             request: impl tonic::IntoStreamingRequest<Message = super::SessionRequest>,
@@ -1072,7 +1256,8 @@ pub mod throttle_service_server {
         ) -> std::result::Result<tonic::Response<super::ReleaseResponse>, tonic::Status>;
         /// Replaces the estimated tokens of a grant by the tokens that its request used. Unused tokens are
         /// free again; excess tokens count from now on and delay later requests. Idempotent. NOT_FOUND if
-        /// the grant's window has passed, the slot was given back, or its limits count no tokens.
+        /// the grant's window has passed, the slot was given back, or its limits count no tokens. The
+        /// hold of the grant ends in any case.
         async fn reconcile(
             &self,
             request: tonic::Request<super::ReconcileRequest>,
@@ -1080,6 +1265,17 @@ pub mod throttle_service_server {
             tonic::Response<super::ReconcileResponse>,
             tonic::Status,
         >;
+        /// Ends the hold of a grant, so that its places are free. NOT_FOUND, and nothing changes, if the
+        /// permit has no hold: it never had one, the hold has ended, or its lease has run out.
+        async fn end_hold(
+            &self,
+            request: tonic::Request<super::EndHoldRequest>,
+        ) -> std::result::Result<tonic::Response<super::EndHoldResponse>, tonic::Status>;
+        /// Begins the leases of holds anew. Each hold gets its own result.
+        async fn renew(
+            &self,
+            request: tonic::Request<super::RenewRequest>,
+        ) -> std::result::Result<tonic::Response<super::RenewResponse>, tonic::Status>;
         /// Returns the queue position and estimated wait of a waiting request. NOT_FOUND if the request is
         /// not in the queue: it is unknown, was granted, or has ended.
         async fn explain(
@@ -1094,9 +1290,9 @@ pub mod throttle_service_server {
             + 'static;
         /// Carries many acquires over one stream. Each acquire gets one answer with its request id, in any
         /// order. A granted request stays open until the client sends `done`, `give_back` or `reconcile`.
-        /// When the stream ends, waiting requests leave the queue, and granted slots count as used. When
-        /// the client closes only its sending side, the server answers the waiting requests, then ends the
-        /// stream.
+        /// When the stream ends, waiting requests leave the queue, granted slots count as used, and holds
+        /// go on. When the client closes only its sending side, the server answers the waiting requests,
+        /// then ends the stream.
         async fn session(
             &self,
             request: tonic::Request<tonic::Streaming<super::SessionRequest>>,
@@ -1395,6 +1591,95 @@ pub mod throttle_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = ReconcileSvc(inner);
+                        let codec = crate::wire::protobuf::ProtobufCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/turnstile.v1.ThrottleService/EndHold" => {
+                    #[allow(non_camel_case_types)]
+                    struct EndHoldSvc<T: ThrottleService>(pub Arc<T>);
+                    impl<
+                        T: ThrottleService,
+                    > tonic::server::UnaryService<super::EndHoldRequest>
+                    for EndHoldSvc<T> {
+                        type Response = super::EndHoldResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::EndHoldRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ThrottleService>::end_hold(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = EndHoldSvc(inner);
+                        let codec = crate::wire::protobuf::ProtobufCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/turnstile.v1.ThrottleService/Renew" => {
+                    #[allow(non_camel_case_types)]
+                    struct RenewSvc<T: ThrottleService>(pub Arc<T>);
+                    impl<
+                        T: ThrottleService,
+                    > tonic::server::UnaryService<super::RenewRequest> for RenewSvc<T> {
+                        type Response = super::RenewResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::RenewRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ThrottleService>::renew(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = RenewSvc(inner);
                         let codec = crate::wire::protobuf::ProtobufCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(
@@ -1892,15 +2177,18 @@ pub struct ClientShare {
     pub burst: f64,
 }
 /// The utilization of one limit.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct LimitFill {
     /// The limit.
     #[prost(message, optional, tag = "1")]
     pub limit: ::core::option::Option<RateLimit>,
     /// Number of units or tokens that count now. Can exceed the limit, for example by tokens that
-    /// requests used beyond their estimates.
+    /// requests used beyond their estimates. For a limit on concurrent calls, the calls in flight.
     #[prost(uint64, tag = "2")]
     pub used: u64,
+    /// For a calendar quota: time until its next period opens.
+    #[prost(message, optional, tag = "3")]
+    pub resets_in: ::core::option::Option<::prost_types::Duration>,
 }
 /// Request of AdminService.GetConnection.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -6018,6 +6306,19 @@ pub struct GreetResponse {
     /// The sender's part in healing. Not set by release 0.1.0.
     #[prost(message, optional, tag = "5")]
     pub healing: ::core::option::Option<Healing>,
+    /// The sender's wall clock. Not set by release 0.1.0.
+    #[prost(message, optional, tag = "6")]
+    pub wall_clock: ::core::option::Option<WallClock>,
+}
+/// What a node knows of the time of day, in nanoseconds since the Unix epoch.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct WallClock {
+    /// What its wall clock shows.
+    #[prost(fixed64, tag = "1")]
+    pub shown_nanos: u64,
+    /// What that clock would show without its recent jumps.
+    #[prost(fixed64, tag = "2")]
+    pub steady_nanos: u64,
 }
 /// A node's part in replacing a cluster that has lost its majority.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -6357,7 +6658,7 @@ pub struct RoutedAdjustment {
     #[prost(fixed64, tag = "2")]
     pub epoch: u64,
     /// The change.
-    #[prost(oneof = "routed_adjustment::Adjustment", tags = "3, 4, 5, 6, 7, 8")]
+    #[prost(oneof = "routed_adjustment::Adjustment", tags = "3, 4, 5, 6, 7, 8, 9, 10")]
     pub adjustment: ::core::option::Option<routed_adjustment::Adjustment>,
 }
 /// Nested message and enum types in `RoutedAdjustment`.
@@ -6383,7 +6684,43 @@ pub mod routed_adjustment {
         /// Forgets all charges of the connection.
         #[prost(message, tag = "8")]
         Reset(super::RoutedEnd),
+        /// Frees the place of a hold.
+        #[prost(message, tag = "9")]
+        EndHold(super::RoutedHold),
+        /// Begins the lease of a hold anew.
+        #[prost(message, tag = "10")]
+        Renew(super::RoutedHold),
     }
+}
+/// The id of a hold.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RoutedHold {
+    /// Ledger time of the charge, in nanoseconds.
+    #[prost(uint64, tag = "1")]
+    pub charged_at_nanos: u64,
+    /// Sequence number of the grant.
+    #[prost(uint64, tag = "2")]
+    pub grant_number: u64,
+}
+/// A hold whose lease has begun anew.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RoutedRenewed {
+    /// The hold.
+    #[prost(message, optional, tag = "1")]
+    pub hold: ::core::option::Option<RoutedHold>,
+    /// Length of its lease.
+    #[prost(message, optional, tag = "2")]
+    pub lease: ::core::option::Option<::prost_types::Duration>,
+}
+/// The hold of a grant.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct HoldTerms {
+    /// The shortest of its leases.
+    #[prost(message, optional, tag = "1")]
+    pub lease: ::core::option::Option<::prost_types::Duration>,
+    /// Where it has places: bit 0 stands for the connection, and bit N for the Nth scope.
+    #[prost(uint32, tag = "2")]
+    pub accounts: u32,
 }
 /// The estimated and the actual cost of one grant.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -6516,6 +6853,9 @@ pub struct RoutedGrant {
     /// How long the report of the start may wait for the call to return. Not set if that has no use.
     #[prost(message, optional, tag = "12")]
     pub report_within: ::core::option::Option<::prost_types::Duration>,
+    /// Set if the grant has a hold.
+    #[prost(message, optional, tag = "13")]
+    pub hold: ::core::option::Option<HoldTerms>,
 }
 /// A question about a waiting request.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -6564,7 +6904,7 @@ pub struct RoutedAhead {
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RoutedAdjusted {
     /// The result.
-    #[prost(oneof = "routed_adjusted::Outcome", tags = "1, 2, 3, 4, 5, 6, 7")]
+    #[prost(oneof = "routed_adjusted::Outcome", tags = "1, 2, 3, 4, 5, 6, 7, 8, 9")]
     pub outcome: ::core::option::Option<routed_adjusted::Outcome>,
 }
 /// Nested message and enum types in `RoutedAdjusted`.
@@ -6593,6 +6933,12 @@ pub mod routed_adjusted {
         /// No charge counts any more.
         #[prost(message, tag = "7")]
         Reset(super::RoutedEnd),
+        /// The place of this hold is free.
+        #[prost(message, tag = "8")]
+        HoldEnded(super::RoutedHold),
+        /// The lease of a hold has begun anew.
+        #[prost(message, tag = "9")]
+        Renewed(super::RoutedRenewed),
     }
 }
 /// A slot that was returned.
@@ -6739,6 +7085,9 @@ pub struct PermitToken {
     /// Scopes that were charged too, without their limits.
     #[prost(message, repeated, tag = "8")]
     pub scopes: ::prost::alloc::vec::Vec<Scope>,
+    /// Set if the grant has a hold.
+    #[prost(message, optional, tag = "9")]
+    pub hold: ::core::option::Option<HoldTerms>,
 }
 /// Request of PeerService.Relay: a POST request to the gateway.
 #[derive(Clone, PartialEq, ::prost::Message)]

@@ -146,7 +146,7 @@ pub(super) fn action() -> impl Strategy<Value = (DraftAction, usize)> {
     // Lies between the stamps of charges, so that it matches none.
     let between = |millis| at(millis) + Duration::from_micros(500);
     let made_up = (0..40_u64, 0..6_u64, cost(4)).prop_map(move |(stamp, delivery, cost)| {
-        SlotReturn { charge: Charge { stamp: between(stamp), delivery: ms(delivery) }, cost }
+        SlotReturn::new(Charge { stamp: between(stamp), delivery: ms(delivery) }, cost)
     });
     let returned = prop_oneof![
         3 => (0..4_usize, cost(4)).prop_map(|(back, cost)| DraftReturn::Of(back, cost)),

@@ -175,7 +175,7 @@ impl Writer {
         match returned {
             DraftReturn::MadeUp(made_up) => Some(made_up),
             DraftReturn::Of(back, cost) => {
-                self.charge(key, back).map(|charge| SlotReturn { charge, cost })
+                self.charge(key, back).map(|charge| SlotReturn::new(charge, cost))
             }
         }
     }

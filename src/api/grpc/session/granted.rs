@@ -21,6 +21,16 @@ impl Session {
         Ok(Some(Reply::Ended(v1::Ended {})))
     }
 
+    /// Ends the hold of a granted request, at whichever node owns its connection by now.
+    #[inline]
+    pub(super) fn end_hold(&self, id: RequestId) {
+        if self.has_holds
+            && let Some(OpenRequest::Held { permit, .. }) = self.requests.get(&id)
+        {
+            self.slots.end_hold_later(permit);
+        }
+    }
+
     /// Ends a granted request by passing its permit to `end`.
     pub(super) fn end_held(
         &mut self,
@@ -79,6 +89,7 @@ impl Session {
         };
         let actual = wire::parse_usage("reconcile.usage", usage, permit.grant().cost)?;
         let report = parse_report("reconcile", started_age, duration)?;
+        self.end_hold(id);
         let (slots, used) = (self.slots.clone(), permit.permit_ref());
         let request_id = request_id.clone();
         let reconcile = async move { within_quorum_timeout(slots.reconcile(&used, actual)).await };

@@ -43,12 +43,17 @@ impl SessionClient {
                 }
             }
             // The permits of earlier sessions ended with them.
-            Command::Done { session, id, report } => {
+            Command::Done { session, id, report, keeps_hold } => {
                 if session == self.session {
                     self.chosen_ids.held.remove(&id);
                     let (request_id, (started_age, duration)) =
                         (id.to_string(), to_call_report(report));
-                    self.send(Some(Message::Done(v1::Done { request_id, started_age, duration })));
+                    self.send(Some(Message::Done(v1::Done {
+                        request_id,
+                        started_age,
+                        duration,
+                        keeps_hold,
+                    })));
                 }
             }
             Command::GiveBack { session, id, token } => {

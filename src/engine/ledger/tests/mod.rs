@@ -59,7 +59,7 @@ fn demand(units: u64, limits: &Limits) -> Action {
 fn give_back(stamp: LedgerTime, units: u64) -> Action {
     let charge = Charge { stamp, delivery: Duration::ZERO };
     Action::Slots {
-        returns: vec![SlotReturn { charge, cost: Cost::of(units) }],
+        returns: vec![SlotReturn::new(charge, Cost::of(units))],
         starts: Vec::new(),
         demand: None,
     }

@@ -51,14 +51,14 @@ fn a_return_without_a_matching_charge_gives_nothing_back() {
     // Another charge that would count from the same moment.
     let charge = Charge { stamp: at(5), delivery: Duration::from_millis(5) };
     let made_up = Action::Slots {
-        returns: vec![SlotReturn { charge, cost: Cost::of(3) }],
+        returns: vec![SlotReturn::new(charge, Cost::of(3))],
         starts: Vec::new(),
         demand: None,
     };
     log.propose(30, owner, "a", made_up);
     let charge = Charge { stamp: at(15), delivery: Duration::ZERO };
     let nothing = Action::Slots {
-        returns: vec![SlotReturn { charge, cost: Cost::of(3) }],
+        returns: vec![SlotReturn::new(charge, Cost::of(3))],
         starts: Vec::new(),
         demand: None,
     };
@@ -105,7 +105,7 @@ fn a_successor_cannot_return_slots_of_its_predecessor() {
     log.propose(110, run(NODE, 2), "a", delayed(2, 10));
     let charge = Charge { stamp: at(110), delivery: Duration::from_millis(10) };
     let too_much = Action::Slots {
-        returns: vec![SlotReturn { charge, cost: Cost::of(7) }],
+        returns: vec![SlotReturn::new(charge, Cost::of(7))],
         starts: Vec::new(),
         demand: None,
     };

@@ -11,15 +11,16 @@ use super::super::Now;
 use super::super::in_flight::ChargedSlots;
 use super::super::line::is_absent;
 use super::super::mirror::Mirror;
-use super::lines::{CONNECTION, GateId};
+use super::lines::{CONNECTION, GateId, Load};
 use super::passage::Entry;
 use super::proposal::Proposed;
 use super::{MAX_AT_ONCE, MAX_AWAITED, Scoped};
 use crate::engine::cost::Cost;
 use crate::engine::grant::Charge;
+use crate::engine::hold::{HoldTerms, Places, ReturnedPlaces};
 use crate::engine::ledger::{ScopedVerdict, SlotReturn, Verdict};
 use crate::engine::queue::{Queue, Waiter};
-use crate::engine::scope::{Scope, ScopeName};
+use crate::engine::scope::{Scope, ScopeName, Scoping};
 
 /// What the scopes of a charge add to its grants.
 #[derive(Debug, Default)]
@@ -29,6 +30,31 @@ pub(in crate::engine::throttle) struct Margins {
     /// Set if any of them is short of room: the least time for which a report may wait.
     pub report_within: Option<Duration>,
     scopes: Vec<ScopeName>,
+    /// The lease in each scope that has charged places.
+    leases: BTreeMap<ScopeName, Duration>,
+}
+
+impl Margins {
+    /// The hold of a grant with these scopes. `own` are the places of the connection.
+    pub(in crate::engine::throttle) fn hold_of(
+        &self,
+        own: Option<Places>,
+        scoping: Option<&Scoping>,
+    ) -> Option<HoldTerms> {
+        let scopes = Scoping::scopes_of(scoping).iter();
+        let of_scopes = scopes.map(|scope| self.leases.get(scope.name()).copied());
+        HoldTerms::of([own.map(|places| places.lease)].into_iter().chain(of_scopes))
+    }
+}
+
+/// How many calls can have a slot with these places.
+fn calls_for(places: Option<Places>) -> usize {
+    places.and_then(|places| places.count.try_into().ok()).unwrap_or(usize::MAX)
+}
+
+/// Takes the place of one call.
+fn take_one(places: &mut Option<Places>) {
+    places.iter_mut().for_each(|places| places.count = places.count.saturating_sub(1));
 }
 
 impl Scoped {
@@ -52,7 +78,8 @@ impl Scoped {
             else {
                 continue;
             };
-            proposed.slots = charged.cost;
+            (proposed.slots, proposed.places) = (charged.cost, charged.places);
+            charged.places.inspect(|places| gate.mirror.took_places(stamp, *places));
             if charged.cost != Cost::ZERO {
                 gate.mirror.charged(limits, Charge { stamp, delivery }, charged.cost);
             }
@@ -67,7 +94,8 @@ impl Scoped {
         let (mut margins, mut within, mut is_short) = (Margins::default(), Duration::MAX, false);
         for proposed in self.proposed.iter().filter(|proposed| proposed.slots != Cost::ZERO) {
             let Some(gate) = self.gates.get_mut(proposed.id) else { continue };
-            if gate.mirror.limiter().limits().next().is_some() {
+            margins.leases.extend(proposed.places.map(|it| (gate.name.clone(), it.lease)));
+            if gate.mirror.limiter().limits().any(|limit| limit.is_window()) {
                 is_short |= !gate.mirror.is_lightly_used(now.ledger);
                 margins.guard = margins.guard.max(gate.mirror.limiter().guard());
                 within = within.min(gate.mirror.limiter().report_within());
@@ -94,10 +122,12 @@ impl Scoped {
         is_present: &impl Fn(&T, Duration) -> bool,
     ) -> Vec<Waiter<T>> {
         let charged = self.proposed.iter().enumerate().filter(|(_, it)| it.demand.is_some());
-        let mut free: Free = charged.map(|(position, it)| (it.id, (position, it.slots))).collect();
-        let (mut left, mut budget) = (slots.cost, MAX_AT_ONCE);
+        let slots_of = |it: &Proposed| Load { count: calls_for(it.places), cost: it.slots };
+        let mut free: Free = charged.map(|(at, it)| (it.id, (at, slots_of(it)))).collect();
+        let mut left = Load { count: calls_for(slots.places), cost: slots.cost };
+        let mut budget = MAX_AT_ONCE;
         let (mut recipients, mut passed_over) = (Vec::new(), Vec::new());
-        while budget > 0 && left != Cost::ZERO {
+        while budget > 0 && left.cost != Cost::ZERO && left.count > 0 {
             if let Some(index) = queue.pop_change() {
                 budget -= usize::from(self.follow(now, index, queue));
                 continue;
@@ -115,10 +145,10 @@ impl Scoped {
                 budget -= 1;
                 continue;
             }
-            if !waiter.cost.fits_in(left) || !slots.may_go_to(waiter, mirror) {
+            if !waiter.cost.fits_in(left.cost) || !slots.may_go_to(waiter, mirror) {
                 break;
             }
-            left = left - entry.cost;
+            left = left - Load::of(entry.cost);
             self.set_aside(&mut free, &entry, entry.passed);
             let served = self.lines.serve(entry.member());
             if !is_covered {
@@ -126,10 +156,12 @@ impl Scoped {
                 continue;
             }
             slots.cost = slots.cost - entry.cost;
+            take_one(&mut slots.places);
             for (id, scope) in entry.scopes() {
                 if let Some(proposed) = free.get(&id).and_then(|(at, _)| self.proposed.get_mut(*at))
                 {
                     proposed.slots = proposed.slots - scope.cost_of(entry.cost);
+                    take_one(&mut proposed.places);
                 }
             }
             self.entries.remove(entry.index as usize);
@@ -147,14 +179,15 @@ impl Scoped {
         entry: &Entry,
         (id, scope): (GateId, &Scope),
         free: &Free,
-    ) -> Option<Cost> {
+    ) -> Option<Load> {
         let (&(position, slots), cost) = (free.get(&id)?, scope.cost_of(entry.cost));
         let (limits, class) = self.proposed.get(position)?.demand.as_ref()?;
         let mirror = &self.gates.get(id)?.mirror;
-        (cost.fits_in(slots)
+        (cost.fits_in(slots.cost)
+            && slots.count > 0
             && mirror.limiter().class_of(entry.niceness) <= *class
             && (mirror.policy().is_some() || limits.contains_all(scope.limits())))
-        .then(|| slots - cost)
+        .then(|| slots - Load::of(cost))
     }
 
     /// Keeps the cost of a request in its first `count` scopes from the requests behind it. Slots
@@ -178,9 +211,11 @@ impl Scoped {
 
     /// Returns the slots of the scopes that no request has got.
     pub(in crate::engine::throttle) fn close_proposal(&mut self, now: Now, charge: Option<Charge>) {
-        for Proposed { id, slots: cost, .. } in std::mem::take(&mut self.proposed) {
-            if let Some(charge) = charge.filter(|_| cost != Cost::ZERO) {
-                self.refund(now, id, SlotReturn { charge, cost });
+        for Proposed { id, slots: cost, places, .. } in std::mem::take(&mut self.proposed) {
+            let places = ReturnedPlaces::unused(places);
+            let is_left = cost != Cost::ZERO || places != ReturnedPlaces::None;
+            if let Some(charge) = charge.filter(|_| is_left) {
+                self.refund(now, id, SlotReturn { charge, cost, places });
             }
             self.gates.count_user(now.ledger, id, -1);
             self.stir(id);
@@ -190,4 +225,4 @@ impl Scoped {
 
 /// For each charged scope: its position in the proposal, and the slots that the next request may
 /// have.
-type Free = BTreeMap<GateId, (usize, Cost)>;
+type Free = BTreeMap<GateId, (usize, Load)>;

@@ -9,7 +9,7 @@ use std::time::Duration;
 use super::super::UNUSED_FOR;
 use super::super::mirror::Mirror;
 use super::super::pace::Pace;
-use super::lines::GateId;
+use super::lines::{GateId, Load};
 use crate::engine::cost::Cost;
 use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::{ChargeStart, SlotReturn};
@@ -49,7 +49,7 @@ pub(super) struct Gates {
     all: PagedSlab<Box<Gate>>,
     by_name: BTreeMap<ScopeName, GateId>,
     /// The room that is kept for requests that have passed, by their niceness.
-    kept: BTreeMap<(GateId, Niceness), Cost>,
+    kept: BTreeMap<(GateId, Niceness), Load>,
     /// When the first request of a scope may pass.
     wakes: BTreeSet<(LedgerTime, GateId)>,
     /// When to check whether a scope is still in use. One that has users then is checked again only
@@ -60,19 +60,21 @@ pub(super) struct Gates {
 }
 
 impl Gate {
-    /// When it may have room for this cost. `None` if only an event can make room.
+    /// When it may have room for these calls. `None` if only an event can make room.
     pub(super) fn room_at(
         &self,
         now: LedgerTime,
-        cost: Cost,
+        Load { count, cost }: Load,
         niceness: Niceness,
     ) -> Option<LedgerTime> {
         let limiter = self.mirror.limiter();
-        let at = match limiter.check_for(now, cost, niceness) {
-            Availability::Ready => now,
-            Availability::NotBefore(at) => at,
-            Availability::Never => return None,
+        let time_of = |availability| match availability {
+            Availability::Ready => Some(now),
+            Availability::NotBefore(at) => Some(at),
+            Availability::Never => None,
         };
+        let at = time_of(limiter.check_for(now, cost, niceness))?
+            .max(time_of(limiter.check_places(now, count, niceness))?);
         let turn = self.pace.turn(limiter, now, &|_| Cost::ZERO, niceness).map(|(turn, _)| turn);
         let at = at.max(turn.unwrap_or_default()).max(self.mirror.not_before_for(niceness));
         (at < LedgerTime::END).then(|| at.max(now + SHORTEST_WAIT))
@@ -84,19 +86,21 @@ impl Gate {
             || self.mirror.limiter().paused_until(now).is_some()
     }
 
-    /// Whether this cost fits now, under these limits too.
+    /// Whether these calls fit now, under these limits too.
     pub(super) fn has_room(
         &mut self,
         now: LedgerTime,
         limits: &Limits,
-        cost: Cost,
+        Load { count, cost }: Load,
         niceness: Niceness,
     ) -> bool {
         if let Err(until) = self.mirror.declare_provisionally(limits, now) {
             self.mirror.expect_refusal(until);
             return false;
         }
-        !self.is_closed(now, niceness) && cost.fits_in(self.mirror.available_for(now, niceness))
+        !self.is_closed(now, niceness)
+            && cost.fits_in(self.mirror.available_for(now, niceness))
+            && count <= self.mirror.limiter().free_places(now, niceness)
     }
 }
 
@@ -169,26 +173,26 @@ impl Gates {
 
     pub(super) fn keep(&mut self, id: GateId, niceness: Niceness, cost: Cost) {
         let kept = self.kept.entry((id, niceness)).or_default();
-        *kept = *kept + cost;
+        *kept = *kept + Load::of(cost);
     }
 
     pub(super) fn release(&mut self, id: GateId, niceness: Niceness, cost: Cost) {
         if let Some(kept) = self.kept.get_mut(&(id, niceness)) {
-            *kept = *kept - cost;
-            if *kept == Cost::ZERO {
+            *kept = *kept - Load::of(cost);
+            if kept.count == 0 {
                 self.kept.remove(&(id, niceness));
             }
         }
     }
 
     /// The room that a scope keeps for requests that are more urgent than this niceness.
-    pub(super) fn kept_before(&self, id: GateId, niceness: Niceness) -> Cost {
+    pub(super) fn kept_before(&self, id: GateId, niceness: Niceness) -> Load {
         let kept = self.kept.range((id, Niceness::URGENT)..(id, niceness));
-        kept.fold(Cost::ZERO, |sum, (_, cost)| sum + *cost)
+        kept.fold(Load::default(), |sum, (_, load)| sum + *load)
     }
 
     /// The room that a scope keeps against a later request of this niceness.
-    pub(super) fn kept_against(&self, id: GateId, niceness: Niceness) -> Cost {
+    pub(super) fn kept_against(&self, id: GateId, niceness: Niceness) -> Load {
         self.kept_before(id, niceness) + self.kept.get(&(id, niceness)).copied().unwrap_or_default()
     }
 

@@ -10,7 +10,7 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Add;
+use std::ops::{Add, Sub};
 
 use super::MAX_AT_ONCE;
 use crate::engine::cost::Cost;
@@ -58,6 +58,15 @@ impl Load {
     /// One call.
     pub(super) const fn of(cost: Cost) -> Self {
         Self { count: 1, cost }
+    }
+}
+
+/// Saturates at nothing.
+impl Sub for Load {
+    type Output = Self;
+
+    fn sub(self, other: Self) -> Self {
+        Self { count: self.count.saturating_sub(other.count), cost: self.cost - other.cost }
     }
 }
 

@@ -1,4 +1,4 @@
-//! Whose turn it is at a connection whose requests have scopes or tenants.
+//! Whose turn it is at a connection whose requests have scopes or tenants, or take places.
 //!
 //! ```text
 //! queue ──► line of the narrowest scope ──► … ──► line of the connection ──► proposal ──► grant
@@ -34,7 +34,7 @@ use std::collections::VecDeque;
 pub(super) use self::outlook::{Due, Outlook, Wish};
 pub(super) use self::proposal::Planning;
 
-use self::gates::Gates;
+use self::gates::{Gate, Gates};
 use self::lines::{GateId, Lines};
 use self::order::Order;
 use self::outlook::Horizons;
@@ -43,7 +43,8 @@ use self::proposal::Proposed;
 use self::tenants::Tenants;
 use super::mirror::Mirror;
 use super::{Now, UNUSED_FOR};
-use crate::engine::grant::{Charge, RequestId};
+use crate::engine::grant::{Charge, GrantNumber, RequestId};
+use crate::engine::hold::HoldId;
 use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::{ChargeStart, Policies, SlotReturn};
 use crate::engine::limiter::Limiter;
@@ -114,10 +115,18 @@ impl Scoped {
     }
 
     /// Takes back what a request was charged in its scopes.
-    pub(super) fn give_back(&mut self, now: Now, scoping: Option<&Scoping>, slot: SlotReturn) {
+    pub(super) fn give_back(
+        &mut self,
+        now: Now,
+        scoping: Option<&Scoping>,
+        (SlotReturn { charge, cost, .. }, grant): (SlotReturn, GrantNumber),
+    ) {
         for scope in Scoping::scopes_of(scoping) {
-            if let Some(id) = self.gates.find(scope.name()) {
-                self.refund(now, id, SlotReturn { cost: scope.cost_of(slot.cost), ..slot });
+            if let Some(id) = self.gates.find(scope.name())
+                && let Some(gate) = self.gates.get(id)
+            {
+                let places = gate.mirror.limiter().place_of(HoldId { stamp: charge.stamp, grant });
+                self.refund(now, id, SlotReturn { charge, cost: scope.cost_of(cost), places });
             }
         }
     }
@@ -125,7 +134,7 @@ impl Scoped {
     fn refund(&mut self, now: Now, id: GateId, slot: SlotReturn) {
         let Some(gate) = self.gates.for_report(id) else { return };
         gate.mirror.refund(now.ledger, slot);
-        match gate.returns.last_mut().filter(|last| last.charge == slot.charge) {
+        match gate.returns.last_mut().filter(|last| last.merges_with(&slot)) {
             Some(last) => last.cost = last.cost + slot.cost,
             None => gate.returns.push(slot),
         }
@@ -182,8 +191,13 @@ impl Scoped {
         let Some((key, policies, _)) = &self.sweep else { return };
         let Some(scope) = self.gates.key_of(id, key) else { return };
         let policy = policies.effective_limits(&scope).map(|(_, limits)| limits);
-        if let Some(gate) = self.gates.get_mut(id).filter(|it| it.mirror.policy() != policy) {
-            gate.mirror.set_policy(now, policy.cloned());
+        let Some(Gate { mirror, .. }) = self.gates.get_mut(id) else { return };
+        let (has_other_calendar, has_other_policy) =
+            (mirror.set_calendar(policies.calendar()), mirror.policy() != policy);
+        if has_other_policy {
+            mirror.set_policy(now, policy.cloned());
+        }
+        if has_other_calendar || has_other_policy {
             self.stir(id);
         }
     }

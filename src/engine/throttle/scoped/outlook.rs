@@ -4,14 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::super::forecast::{Forecast, RETRY_WHILE_PAUSED, blocker_in};
 use super::super::mirror::Mirror;
-use super::super::pace::{Pace, time_for};
+use super::super::pace::Pace;
 use super::super::{Acquire, Blocker};
 use super::Scoped;
 use super::lines::{CONNECTION, GateId, LaneId, Load};
 use super::tenants::{key_of, weight_of};
 use crate::engine::cost::Cost;
 use crate::engine::queue::{Place, SlabIndex, Waiter};
-use crate::engine::rate::{Limits, Niceness};
+use crate::engine::rate::{Limits, Niceness, RateLimit};
 use crate::engine::scope::{ScopeName, Scoping};
 use crate::engine::shedding::{shed_map, shed_set};
 use crate::engine::time::LedgerTime;
@@ -49,6 +49,8 @@ impl<'a> Wish<'a> {
 pub(in crate::engine::throttle) struct Outlook {
     /// [`LedgerTime::END`] during a pause without an end, `None` if it never fits.
     pub at: Option<LedgerTime>,
+    /// When it may expect a place. It can get one earlier, so this is no reason to refuse it.
+    pub place_at: LedgerTime,
     pub blocked_by: Blocker,
     pub scope: Option<ScopeName>,
 }
@@ -125,18 +127,23 @@ impl Scoped {
         wish: Wish<'_>,
     ) -> Outlook {
         let now = of.now.ledger;
+        let mut bound = Some(now);
         let outlooks = self.stages(of, wish).map(|stage| {
             let at = self.ready_at(now, &stage, wish, false);
-            (at.unwrap_or(LedgerTime::END), self.lines.len(stage.gate) > 0, at, stage)
+            let place_at = self.place_at(now, &stage, wish);
+            bound = bound.zip(at).map(|(bound, at)| bound.max(at));
+            let expected = at.unwrap_or(LedgerTime::END).max(place_at);
+            (expected, self.lines.len(stage.gate) > 0, place_at, stage)
         });
         // The narrowest of those that take longest, or else the first with a line, or the connection.
         let longest = outlooks.reduce(|one, next| {
             if one.0 > next.0 || one.0 == next.0 && (one.0 > now || one.1) { one } else { next }
         });
-        let Some((.., at, stage)) = longest else {
-            return Outlook { at: None, blocked_by: Blocker::Queue, scope: None };
+        let Some((.., place_at, stage)) = longest else {
+            return Outlook { at: None, place_at: now, blocked_by: Blocker::Queue, scope: None };
         };
-        Outlook { at, blocked_by: stage.blocker(now, wish), scope: stage.name.cloned() }
+        let (blocked_by, scope) = (stage.blocker(now, wish), stage.name.cloned());
+        Outlook { at: bound, place_at, blocked_by, scope }
     }
 
     /// The outlook of a waiter in the line where it waits, and the requests ahead of it there. With
@@ -156,8 +163,8 @@ impl Scoped {
         let urgent = self.lines.levels(stage.gate).take_while(|(of, _)| *of < wish.niceness);
         let own = (wish.niceness, self.equals_ahead(&stage, wish, true));
         let ahead = urgent.chain([own]).map(|(of, load)| (of, load.count));
-        let outlook =
-            Outlook { at, blocked_by: stage.blocker(now, wish), scope: stage.name.cloned() };
+        let (blocked_by, scope) = (stage.blocker(now, wish), stage.name.cloned());
+        let outlook = Outlook { at, place_at: now, blocked_by, scope };
         Some((outlook, ahead.filter(|(_, count)| *count > 0).collect()))
     }
 
@@ -181,7 +188,11 @@ impl Scoped {
                 at = at.max(self.horizons.by_key.get(&key).copied().unwrap_or_default());
             }
             if is_new && at > now {
-                let times = stage.mirror.limiter().limits().map(|it| time_for(&it, stage.cost));
+                let limiter = stage.mirror.limiter();
+                let time_in = |limit| limiter.time_for(&limit, at, stage.cost, Cost::ZERO);
+                // A quota without a pace lets all that is left of it pass at once.
+                let is_even = |it: &RateLimit| it.calendar().is_none() || it.headroom().pace;
+                let times = limiter.limits().filter(is_even).map(time_in);
                 due.horizons.push((key, at + times.max().unwrap_or_default()));
             }
             due.at = due.at.max(at);
@@ -244,11 +255,25 @@ impl Scoped {
             urgent.fold(own, |sum, (_, load)| sum + load.cost)
         };
         let ahead =
-            |up_to| waiting(up_to) + self.gates.kept_against(stage.gate, up_to.min(niceness));
+            |up_to| waiting(up_to) + self.gates.kept_against(stage.gate, up_to.min(niceness)).cost;
         let start = start.max(stage.mirror.not_before_for(niceness));
         let ready = limiter.earliest_for(start, &ahead, stage.cost, niceness)?;
         let turn = stage.pace.turn(limiter, start, &waiting, niceness);
-        Some(turn.map_or(ready, |(turn, _)| turn.max(ready)))
+        let place_at = if estimates { self.place_at(now, stage, wish) } else { now };
+        Some(turn.map_or(ready, |(turn, _)| turn.max(ready)).max(place_at))
+    }
+
+    /// When a request may expect a place in one line. `now` if it needs none, or one is free.
+    fn place_at(&self, now: LedgerTime, stage: &Stage<'_>, wish: Wish<'_>) -> LedgerTime {
+        let (limiter, niceness) = (stage.mirror.limiter(), wish.niceness);
+        if limiter.lease().is_none() {
+            return now;
+        }
+        let urgent = self.lines.levels(stage.gate).take_while(|(of, _)| *of < niceness);
+        let own =
+            self.equals_ahead(stage, wish, true) + self.gates.kept_against(stage.gate, niceness);
+        let ahead = urgent.fold(own, |sum, (_, load)| sum + load);
+        limiter.expected_place(now, ahead.count, niceness).map_or(now, |(at, _)| at)
     }
 }
 

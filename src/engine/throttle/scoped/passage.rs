@@ -1,7 +1,7 @@
 //! The way of a request through its scopes, from the narrowest to the line of the connection.
 
 use super::super::{Effect, Now, Patience, Refusal};
-use super::lines::{CONNECTION, GateId, Lines, Member, TenantId};
+use super::lines::{CONNECTION, GateId, Lines, Load, Member, TenantId};
 use super::tenants::{key_of, weight_of};
 use super::{MAX_AT_ONCE, Scoped};
 use crate::engine::cost::Cost;
@@ -226,7 +226,7 @@ impl Scoped {
     fn pass(&mut self, now: Now, entry: &Entry) -> Result<(), Option<LedgerTime>> {
         let ((id, scope), niceness, now) = (entry.scope().ok_or(None)?, entry.niceness, now.ledger);
         let cost = scope.cost_of(entry.cost);
-        let needed = cost + self.gates.kept_against(id, niceness);
+        let needed = Load::of(cost) + self.gates.kept_against(id, niceness);
         let gate = self.gates.get_mut(id).ok_or(None)?;
         let has_room = gate.has_room(now, scope.limits(), needed, niceness);
         let limiter = gate.mirror.limiter();
@@ -238,7 +238,7 @@ impl Scoped {
                 .room_at(now, needed, niceness)
                 .or_else(|| lapses_at().filter(|_| !is_paused)));
         }
-        gate.pace.count(limiter, now, cost, niceness);
+        gate.pace.count(limiter, now, (cost, Cost::ZERO), niceness);
         self.gates.keep(id, niceness, cost);
         Ok(())
     }

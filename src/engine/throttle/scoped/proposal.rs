@@ -8,12 +8,13 @@ use super::super::line::is_absent;
 use super::super::mirror::Mirror;
 use super::super::pace::Pace;
 use super::super::{Effect, Now, Refusal};
-use super::lines::{CONNECTION, GateId};
+use super::lines::{CONNECTION, GateId, Load};
 use super::passage::Entry;
 use super::{MAX_AT_ONCE, Scoped};
 use crate::engine::cost::Cost;
 use crate::engine::fault::Fault;
 use crate::engine::grant::RequestId;
+use crate::engine::hold::Places;
 use crate::engine::ledger::{
     Action, ChargeStart, Demand, ScopeSlots, ScopedCall, ScopedSlots, SlotReturn,
 };
@@ -34,12 +35,15 @@ pub(super) struct Proposed {
     pub starts: Vec<ChargeStart>,
     /// What the ledger has charged, and no request has got yet.
     pub slots: Cost,
+    pub places: Option<Places>,
 }
 
 /// The calls of the next proposal.
 #[derive(Debug, Default)]
 pub(in crate::engine::throttle) struct Plan {
     pub demand: Option<Demand>,
+    /// Whether the connection counts concurrent calls, so that the ledger needs their list.
+    pub takes_places: bool,
     calls: Vec<ScopedCall>,
     requests: Vec<RequestId>,
     /// Whether one proposal can take no more calls.
@@ -60,7 +64,7 @@ struct Planned {
     /// The niceness of its last call, and what the calls of that niceness take. The room of more
     /// urgent calls is known as kept room.
     niceness: Niceness,
-    taken: Cost,
+    taken: Load,
 }
 
 /// What a plan needs of the connection itself.
@@ -136,7 +140,7 @@ impl Scoped {
                 }
                 Err(None) => break,
             };
-            let Some(mut demand) = with_call(step, plan.demand.as_ref(), entry.index) else {
+            let Some(mut demand) = with_call(step, &plan, entry.index) else {
                 break;
             };
             let gates = entry.scopes().filter_map(|(id, _)| self.gates.get(id));
@@ -194,7 +198,7 @@ impl Scoped {
                 None => scope.limits().clone(),
             };
             let taken = planned.filter(|it| it.niceness == niceness).map(|it| it.taken);
-            let needed = scope.cost_of(entry.cost)
+            let needed = Load::of(scope.cost_of(entry.cost))
                 + taken.unwrap_or_default()
                 + self.gates.kept_before(id, niceness);
             if self.lines.has_before((id, niceness, entry.tenant), entry.place) {
@@ -222,7 +226,7 @@ impl Scoped {
         plan: Plan,
         own: Action,
     ) -> Action {
-        let Plan { calls, scopes, .. } = plan;
+        let Plan { calls, scopes, takes_places, .. } = plan;
         let mut planned: Vec<_> = scopes.into_iter().collect();
         planned.sort_unstable_by_key(|(_, planned)| planned.position);
         let mut scopes = Vec::with_capacity(planned.len());
@@ -236,7 +240,7 @@ impl Scoped {
                 scopes.extend(self.include(now, id, None));
             }
         }
-        if scopes.is_empty() {
+        if scopes.is_empty() && !takes_places {
             return own;
         }
         let Action::Slots { returns, starts, demand } = own else { return own };
@@ -265,6 +269,7 @@ impl Scoped {
             returns: returns.clone(),
             starts: starts.clone(),
             slots: Cost::ZERO,
+            places: None,
         });
         Some(ScopeSlots { name: gate.name.clone(), returns, starts, demand })
     }
@@ -278,7 +283,7 @@ impl Plan {
             let former = self.scopes.get(&id);
             let position = former.map_or(next, |former| former.position);
             let taken = former.filter(|it| it.niceness == niceness).map(|it| it.taken);
-            let taken = taken.unwrap_or_default() + cost;
+            let taken = taken.unwrap_or_default() + Load::of(cost);
             let niceness = former.map_or(niceness, |former| former.niceness.max(niceness));
             self.scopes.insert(id, Planned { position, limits, niceness, taken });
             (position, cost.units)
@@ -291,11 +296,8 @@ impl Plan {
 
 /// The demand with one more waiter. `None` if the connection has no room for it, or if it needs a
 /// proposal of its own.
-fn with_call<T>(
-    step: &mut Planning<'_, T>,
-    former: Option<&Demand>,
-    index: SlabIndex,
-) -> Option<Demand> {
+fn with_call<T>(step: &mut Planning<'_, T>, plan: &Plan, index: SlabIndex) -> Option<Demand> {
+    let former = plan.demand.as_ref();
     let (now, waiter, mirror) = (step.now.ledger, step.queue.waiter(index)?, &mut *step.mirror);
     if mirror.not_before_for(waiter.niceness) > now {
         return None;
@@ -319,6 +321,7 @@ fn with_call<T>(
     };
     let most = ahead + waiter.cost;
     (most.fits_in(mirror.available_for(now, class))
+        && plan.calls.len() < mirror.limiter().free_places(now, class)
         && !step.pace.holds_back(mirror.limiter(), now, class, ahead))
     .then_some(Demand { limits, delivery, least, most, class })
 }

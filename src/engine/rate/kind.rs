@@ -1,0 +1,124 @@
+//! The kinds of limits beside windows: calendar quotas, and limits on concurrent calls.
+
+use std::time::Duration;
+
+use super::{LONGEST_FORMER_WINDOW, RateLimit};
+use crate::engine::calendar::{Cycle, Period, TimeZone};
+use crate::engine::cost::Cost;
+use crate::engine::hold::{DEFAULT_LEASE, LEASE_RANGE};
+use crate::engine::invalid::InvalidInput;
+
+/// When what a limit has counted stops counting.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+pub(super) enum Kind {
+    /// One window after the call.
+    #[default]
+    Window,
+    /// At the end of the period.
+    Calendar(Cycle),
+    /// At the end of the call. The limit's window is the lease.
+    Concurrent,
+}
+
+impl RateLimit {
+    /// A calendar quota: at most `request_count` units in each hour, day or month of a time zone.
+    ///
+    /// ```
+    /// use turnstile::{Period, RateLimit, TimeZone};
+    ///
+    /// let daily = RateLimit::per(10_000, Period::Day, TimeZone::named("America/Los_Angeles")?)?;
+    /// assert_eq!(daily.to_string(), "10000 per calendar day in America/Los_Angeles");
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    ///
+    /// # Errors
+    /// [`InvalidInput::ZeroCount`] if the count is 0.
+    pub fn per(request_count: u32, period: Period, zone: TimeZone) -> Result<Self, InvalidInput> {
+        let kind = Kind::Calendar((period, zone));
+        Ok(Self { kind, ..Self::new(request_count, period.length())? })
+    }
+
+    /// At most `max` calls in flight. Each call takes one place, whatever its cost, from its grant
+    /// until its end. The lease is 30 s.
+    ///
+    /// # Errors
+    /// [`InvalidInput::ZeroConcurrent`] if `max` is 0.
+    pub fn concurrent(max: u32) -> Result<Self, InvalidInput> {
+        let limit = Self::new(max, DEFAULT_LEASE).map_err(|_| InvalidInput::ZeroConcurrent)?;
+        Ok(Self { kind: Kind::Concurrent, ..limit })
+    }
+
+    /// The same limit on concurrent calls with another lease (1 s to 3,600 s): the time after which
+    /// the place of a holder is free unless the holder renews it.
+    ///
+    /// # Errors
+    /// [`InvalidInput`] if the lease is outside its range, or the limit is of another kind.
+    pub fn with_lease(self, lease: Duration) -> Result<Self, InvalidInput> {
+        if !self.is_concurrent() {
+            return Err(self.has_no("lease"));
+        }
+        if !LEASE_RANGE.contains(&lease) {
+            return Err(InvalidInput::LeaseOutOfRange { lease });
+        }
+        Ok(Self { window: lease.into(), ..self })
+    }
+
+    /// The period and the time zone, if this is a calendar quota.
+    #[must_use]
+    pub const fn calendar(&self) -> Option<(Period, TimeZone)> {
+        if let Kind::Calendar(cycle) = self.kind { Some(cycle) } else { None }
+    }
+
+    /// The lease, if this is a limit on concurrent calls.
+    #[must_use]
+    pub const fn lease(&self) -> Option<Duration> {
+        if self.is_concurrent() { Some(self.window()) } else { None }
+    }
+
+    /// Whether this is a limit on concurrent calls.
+    #[must_use]
+    pub const fn is_concurrent(&self) -> bool {
+        matches!(self.kind, Kind::Concurrent)
+    }
+
+    /// Whether this is a rolling window or a bucket.
+    #[must_use]
+    pub const fn is_window(&self) -> bool {
+        matches!(self.kind, Kind::Window)
+    }
+
+    /// Whether release 0.1.0 has limits like this one.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_known_to_former_releases(&self) -> bool {
+        self.is_window() && self.window() <= LONGEST_FORMER_WINDOW
+    }
+
+    /// The part of a cost that it counts. Concurrent calls are counted by their holds instead.
+    pub(in crate::engine) const fn amount_of(&self, cost: Cost) -> u64 {
+        if self.is_concurrent() { 0 } else { cost.along(self.dimension) }
+    }
+
+    /// The error for an option that belongs to another kind of limit.
+    pub(crate) const fn has_no(&self, option: &'static str) -> InvalidInput {
+        let kind = match self.kind {
+            Kind::Window => "a window",
+            Kind::Calendar(_) => "a calendar quota",
+            Kind::Concurrent => "a limit on concurrent calls",
+        };
+        InvalidInput::NotForKind { option, kind }
+    }
+}
+
+/// Keeps a long window from a cluster in which a former release may run.
+#[cfg(feature = "serde")]
+pub(super) fn serialize_window<S: serde::Serializer>(
+    window: &crate::engine::time::Nanos,
+    serializer: S,
+) -> Result<S::Ok, S::Error> {
+    if window.get() > LONGEST_FORMER_WINDOW {
+        crate::engine::format::Since::<13>::require();
+    }
+    serde::Serialize::serialize(window, serializer)
+}
