@@ -9,10 +9,12 @@ import { fileURLToPath } from "node:url";
 
 import type { Job } from "bullmq";
 
+import type { Hold } from "../src/index.js";
 import { withTurnstile } from "../src/bullmq/index.js";
 import bullmq from "../src/bullmq/version.cjs";
 import { FakeTurnstile } from "../src/testing/index.js";
 import { startJobs, WITH_REDIS } from "./support/bullmq.js";
+import { gate, holdOf, places } from "./support/holds.js";
 import { until } from "./support/processes.js";
 
 const HOUR = 3600;
@@ -237,4 +239,28 @@ test("the code on the page about BullMQ is from the example", async () => {
   const [, code] = page.split(/^```\w*\n/m);
   assert.ok(code !== undefined);
   for (const part of code.split("\n\n")) assert.ok(example.includes(part), part);
+});
+
+test("a job frees its place when it fails, and leaves no hold behind", WITH_REDIS, async (t) => {
+  const [fake, one, { opened }] = [new FakeTurnstile(), places(1, 10), gate()];
+  const { queue, work, reach } = await startJobs(t);
+  let forgotten: Hold | undefined;
+  const processor = async ({ name }: Job) => {
+    if (name === "forgets") forgotten = holdOf(await fake.acquire(one));
+    else await fake.throttle(one, () => (name === "fails" ? assert.fail("refused") : opened));
+  };
+  work(withTurnstile(processor));
+  await queue.add("fails", {});
+  await queue.add("forgets", {});
+  await reach("completed", 1);
+  assert.match(String(forgotten?.signal.reason), /its job has ended/);
+  await fake.advance(10);
+  assert.equal(fake.inFlight, 0);
+
+  const { id = "" } = await queue.add("loses", {});
+  await until("the job has its place", () => fake.inFlight === 1);
+  fake.setReachable(false);
+  await fake.advance(9);
+  await reach("failed", 2);
+  assert.match((await queue.getJob(id))?.failedReason ?? "", /the hold is lost/);
 });

@@ -170,6 +170,13 @@ test("the package installs into an empty project, and the READMEs' programs run"
     assert.equal(stdout, "export 1\nuser\nexport 2\n");
   });
 
+  await t.test("the README's program with places", async () => {
+    await writeFile(join(project, "places.mjs"), await example("places.mjs"));
+    const env = environment({ TURNSTILE_NODES: (await startNode(t)).address });
+    const { stdout } = await run(process.execPath, ["places.mjs"], { cwd: project, env });
+    assert.equal(stdout, "at most 2 in flight\n");
+  });
+
   await t.test("a process exits when no call waits, even with an open permit", async () => {
     const node = await startNode(t);
     // This server accepts connections and never reads from them.

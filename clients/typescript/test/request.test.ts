@@ -77,7 +77,7 @@ const invalidArguments: [string, unknown, unknown, typeof TypeError | typeof Ran
   ],
   [
     "rateLimit.windowSeconds",
-    { ...good, rateLimit: { ...rateLimit, windowSeconds: 604_801 } },
+    { ...good, rateLimit: { ...rateLimit, windowSeconds: 31_622_401 } },
     {},
     RangeError,
   ],

@@ -13,6 +13,7 @@ import type { ParsedRequest } from "../src/request.js";
 import { withTurnstile } from "../src/temporal/index.js";
 import sdk from "../src/temporal/sdk.cjs";
 import { FakeTurnstile } from "../src/testing/index.js";
+import { freed, holdOf, isFull, places } from "./support/holds.js";
 import { startNode, until, waitersOf } from "./support/processes.js";
 import { skip, startTemporal, workflowsPath } from "./support/temporal.js";
 
@@ -56,6 +57,27 @@ test("activities of Temporal", { skip, concurrency: 6, timeout: 240_000 }, async
     await permit.giveBack();
     await Promise.all([slow.result(), urgent.result()]);
     assert.deepEqual(order, ["idle", "urgent", ...garbage]);
+  });
+
+  it("free their places when they are cancelled, and can hand them on", async (t) => {
+    const [one, queue] = [places(1), taskQueue(t)];
+    const work = async (name: string) => {
+      if (name === "starts") return holdOf(await turnstile.acquire(one)).handOn();
+      return await turnstile.throttle(one, async () => {
+        for (;;) {
+          heartbeat();
+          await Context.current().sleep(50);
+        }
+      });
+    };
+    await queue.work(work, {}, { heartbeatSeconds: 0.1 });
+    const running = await queue.start(["runs"]);
+    await until("the activity has the place", () => isFull(turnstile, one));
+    await running.cancel();
+    await freed(turnstile, one);
+    const [text = ""] = (await (await queue.start(["starts"])).result()) as string[];
+    await using hold = await turnstile.takeOver(text);
+    assert.ok(!hold.isLost && (await isFull(turnstile, one)));
   });
 
   it("have the tenant and the scopes of the memo", async (t) => {

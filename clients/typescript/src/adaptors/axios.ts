@@ -199,7 +199,7 @@ class AxiosCall {
     const rest = timeout && { timeout, timeoutErrorMessage: this.#timeoutMessage() };
     const [signal, detach] = lost === undefined ? [] : either(this.#config.signal, lost);
     this.#detachSignal = detach;
-    return Object.assign(copy, this.#config, { beforeRedirect }, rest, signal && { signal });
+    return Object.assign(copy, this.#config, { beforeRedirect, ...(signal && { signal }) }, rest);
   }
 
   /** Interceptors repeat a request with the configuration in its response or error. */

@@ -29,6 +29,7 @@ export function held(source: Source, lost: AbortSignal, onEnd: () => void): Sour
 
 class HeldBody implements Source {
   readonly #source: Source;
+  readonly #lost: AbortSignal;
   readonly #chunks: Uint8Array[] = [];
   #bytes = 0;
   #failure: { readonly error: unknown } | undefined;
@@ -39,6 +40,7 @@ class HeldBody implements Source {
 
   constructor(source: Source, lost: AbortSignal, onEnd: () => void) {
     this.#source = source;
+    this.#lost = lost;
     const stop = () => void this.cancel(lost.reason);
     const removeCallback = onAbort(lost, stop);
     this.#onEnd = () => {
@@ -95,7 +97,8 @@ class HeldBody implements Source {
   /** An error drops the unread chunks, as it does in the streams of Node and of the web. */
   #fail(error: unknown): void {
     if (this.#onEnd === undefined) return;
-    this.#failure = { error };
+    // A library may report the abort of a lost request as a cancellation.
+    this.#failure = { error: this.#lost.aborted ? this.#lost.reason : error };
     this.#chunks.length = 0;
     this.#end();
   }

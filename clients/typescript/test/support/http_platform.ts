@@ -14,7 +14,7 @@ import {
   throttledAdapter,
   throttledFetch,
   type AdaptorOptions,
-  type Connection,
+  type AnyConnection,
   type ConnectionWithLimit,
   type Throttler,
 } from "../../src/index.js";
@@ -83,7 +83,7 @@ export function events(...data: (Record<string, unknown> | string)[]): Answer {
 /** Makes a GET, or a POST if there is a body. */
 export type Call = (url: string, body?: string) => Promise<{ status: number; body: Buffer }>;
 
-type Library = (throttler: Throttler, to: Connection, options?: AdaptorOptions) => Call;
+type Library = (throttler: Throttler, to: AnyConnection, options?: AdaptorOptions) => Call;
 
 function byAxios(responseType: "text" | "arraybuffer" | "stream", name = "http"): Library {
   return (throttler, to, options) => async (url, data) => {
@@ -131,7 +131,10 @@ export async function checkUsed(throttler: Throttler, one: ConnectionWithLimit, 
 }
 
 /** For how many more seconds a connection with room is paused. */
-export async function pauseOf(throttler: Throttler, one: Connection): Promise<number | undefined> {
+export async function pauseOf(
+  throttler: Throttler,
+  one: AnyConnection,
+): Promise<number | undefined> {
   try {
     return await throttler.throttle(one, () => 0, { maxWaitSeconds: 0 });
   } catch (error) {

@@ -816,7 +816,7 @@ export type Renewal = Message<"turnstile.v1.Renewal"> & {
   outcome: RenewalOutcome;
 
   /**
-   * Time for which the hold lasts at least, counted from the sending of the request. Set if RENEWED.
+   * Time for which the hold lasts at least, from the sending of the request on. Set if RENEWED.
    *
    * @generated from field: google.protobuf.Duration lease = 2;
    */
