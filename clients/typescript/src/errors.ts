@@ -136,7 +136,7 @@ export class NotOpenError extends ThrottleError {}
  */
 export class UnavailableError extends ThrottleError {}
 
-/** The hold of a call is lost, so another call may get its places. The call may have had effects. */
+/** The hold of a running call is lost, so another call may get its places. */
 export class HoldLostError extends ThrottleError {
   constructor(why = "it was not renewed") {
     super(`the hold is lost: ${why}`, { code: "ABORTED", reason: "HOLD_LOST" });

@@ -15,7 +15,7 @@ export interface Hold extends AsyncDisposable {
    * lease has passed without a renewal. Stop the call then, because another one gets its places.
    */
   readonly signal: AbortSignal;
-  /** Whether the hold is lost. Unlike `signal`, it is up to date while the event loop is blocked. */
+  /** Whether the hold is lost. Unlike `signal`, it is up to date in a blocked event loop. */
   readonly isLost: boolean;
   /**
    * Frees the places. Resolves when a node has confirmed that, or after about 2 s. The client then

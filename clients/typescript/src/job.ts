@@ -61,7 +61,7 @@ export function currentJob(): Job | undefined {
   return job?.isRunning === true ? job : undefined;
 }
 
-/** Calls `fn` without a job. The sockets and timers that it creates would keep the job in memory. */
+/** Calls `fn` without a job. Its sockets and timers would otherwise keep the job in memory. */
 export function outsideJob<R>(fn: () => R): R {
   return storage.run(undefined, fn);
 }
@@ -116,8 +116,8 @@ export class Job {
   }
 
   /**
-   * Adds a hold that the job's code must end or hand on. Otherwise it is lost when the job ends. Its
-   * places are not freed before its end or that of its lease, because its call may still run.
+   * Adds a hold that the job's code must end or hand on. Otherwise it is lost when the job ends.
+   * Its places are not freed before its end or that of its lease, because its call may still run.
    */
   own(hold: Hold): void {
     if (!(hold instanceof OwnHold)) return;

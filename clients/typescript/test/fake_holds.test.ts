@@ -55,7 +55,7 @@ test("a request waits for a place until its patience ends", async () => {
   assert.equal((await patient).waitedSeconds, 9);
 });
 
-test("in an outage, a hold is lost at 90 % of its lease, and its place is free at 100 %", async () => {
+test("in an outage, a hold is lost at 90 % of its lease, and freed at 100 %", async () => {
   const [fake, one] = [new FakeTurnstile(), places(1, 10)];
   const lost = assert.rejects(
     fake.throttle(one, () => gate().opened),

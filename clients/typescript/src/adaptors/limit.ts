@@ -107,8 +107,8 @@ export class Attempt {
   }
 
   /**
-   * Waits for a slot and calls `send`, which resolves when the platform has answered. If the request
-   * has a hold, `send` gets the signal of its loss, and the hold goes on until `end`.
+   * Waits for a slot and calls `send`, which resolves when the platform has answered. If the
+   * request has a hold, `send` gets the signal of its loss, and the hold goes on until `end`.
    */
   async send<T>(request: Outgoing, send: (lost?: AbortSignal) => Promise<T>): Promise<T> {
     const { throttler, maxWaitSeconds, tokens } = this.#limit;

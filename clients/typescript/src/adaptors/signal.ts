@@ -8,7 +8,7 @@ interface SignalLike {
   removeEventListener?(type: "abort", listener: () => void): void;
 }
 
-/** Returns a signal that is aborted with the first of two signals, and a function that ends that. */
+/** Returns a signal that is aborted with either of two signals, and a function to detach it. */
 export function either(one: unknown, other: unknown): [AbortSignal, () => void] {
   const controller = new AbortController();
   const stops = [forwardAbort(one, controller), forwardAbort(other, controller)];

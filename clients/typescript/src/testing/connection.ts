@@ -31,7 +31,7 @@ export class FakeConnection {
   readonly whole: Account;
   /** Whether it had a request with scopes or a tenant. It then keeps no room for tickets. */
   isScoped = false;
-  /** Whether it had a request with a limit on concurrent calls. Its waits are then not all known. */
+  /** Whether it had a request with a limit on concurrent calls. Some waits are then unknown. */
   hasPlaces = false;
   readonly #scopes = new Map<string, Account>();
   /** The recent requests with several scopes. */
