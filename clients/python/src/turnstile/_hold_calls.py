@@ -19,7 +19,7 @@ from google.protobuf.message import DecodeError
 from ._calls import fail
 from ._grpc import PROTOCOL_ERROR
 from ._lease import LOST_AFTER, NOT_HELD, hold_lost
-from ._messages import is_not_found, to_seconds
+from ._messages import UNIMPLEMENTED, is_not_found, to_seconds, upgrade_needed
 from ._pending import NO_ANSWER, UnaryCall
 from .errors import InvalidInput, Refused, TurnstileError, Unavailable
 from .v1 import throttle_pb2 as v1
@@ -142,6 +142,8 @@ class HoldCalls:
             if isinstance(error, Unavailable) or (is_end and not is_not_found(error)):
                 errand.error = error
                 self._retries.append((time.monotonic() + RETRY_SECONDS, errand))
+            elif isinstance(error, Refused) and error.reason == f"gRPC code {UNIMPLEMENTED}":
+                self._finish(errand, upgrade_needed("holds"))
             else:
                 self._finish(errand, error)
 

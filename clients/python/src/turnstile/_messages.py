@@ -19,6 +19,7 @@ from .v1 import throttle_pb2 as v1
 NOT_FOUND = 5
 ALREADY_EXISTS = 6
 ABORTED = 10
+UNIMPLEMENTED = 12
 
 _LOST_CODES = (1, 4, UNAVAILABLE)
 """CANCELLED, DEADLINE_EXCEEDED and UNAVAILABLE: a session was cut off, or its node can't serve."""
@@ -93,10 +94,25 @@ def to_acquire(connection: Connection) -> v1.Acquire:
     return message
 
 
-def upgrade_needed() -> errors.Refused:
-    """The error for a node that does not know scopes and fairness keys."""
-    message = "the node runs a release without scopes and fairness keys: upgrade all nodes"
+def upgrade_needed(feature: str = "scopes and fairness keys") -> errors.Refused:
+    """The error for a node that does not know a feature."""
+    message = f"the node runs a release without {feature}: upgrade all nodes"
     return errors.Refused(message, "UPGRADE_NEEDED")
+
+
+def explain_refusal(error: errors.TurnstileError, connection: Connection) -> errors.TurnstileError:
+    """A former release refuses a newer kind of limit for its missing window. Returns an error with
+    the real cause in that case, and otherwise the node's own.
+    """
+    if not isinstance(error, errors.InvalidInput):
+        return error
+    stated = [("", connection.rate_limits)]
+    stated += [(f"scopes[{at}].", scope.rate_limits) for at, scope in enumerate(connection.scopes)]
+    for path, limits in stated:
+        for index, limit in enumerate(limits):
+            if error.field == f"{path}limits[{index}].window" and not limit.window_seconds:
+                return upgrade_needed("calendar quotas" if limit.per else "concurrency limits")
+    return error
 
 
 @dataclass(frozen=True, slots=True)

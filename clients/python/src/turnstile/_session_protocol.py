@@ -24,6 +24,7 @@ from ._messages import (
     ALREADY_EXISTS,
     NOT_FOUND,
     Grant,
+    explain_refusal,
     is_out_of_service,
     to_duration,
     to_error,
@@ -517,4 +518,5 @@ class SessionProtocol:
             self._add(pending)
             self._send_acquire(pending, with_age=True)
         else:
-            fail(pending.future, to_error(failed.code, failed.message, failed.status_details))
+            error = to_error(failed.code, failed.message, failed.status_details)
+            fail(pending.future, explain_refusal(error, pending.connection))

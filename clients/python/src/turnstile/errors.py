@@ -136,8 +136,8 @@ class Refused(TurnstileError):
     def __init__(self, message: str, reason: str) -> None:
         super().__init__(message, reason)
         self.reason = reason
-        """The reason that the node sent, or ``PROTOCOL_ERROR``. It is ``UPGRADE_NEEDED`` for scopes
-        and fairness keys while a node runs a release without them.
+        """The reason that the node sent, or ``PROTOCOL_ERROR``. It is ``UPGRADE_NEEDED`` while a
+        node runs a release without scopes, fairness keys or the kind of a limit.
         """
 
     def __str__(self) -> str:
