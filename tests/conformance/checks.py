@@ -97,7 +97,8 @@ def _limit(limit: v1.RateLimit) -> dict[str, Any]:
         "per": v1.Period.Name(limit.per).removeprefix("PERIOD_").lower() if limit.per else None,
         "time_zone": limit.time_zone or None,
     }
-    require(limit.HasField("window") or not limit.algorithm, "an algorithm needs a window")
+    has_algorithm = limit.algorithm not in (v1.ALGORITHM_UNSPECIFIED, v1.ALGORITHM_SLIDING_WINDOW)
+    require(limit.HasField("window") or not has_algorithm, "an algorithm needs a window")
     require(fields["max_concurrent"] or not fields["lease"], "a lease needs max_concurrent")
     require(limit.per or not limit.time_zone, "a time zone needs a period")
     return _without_defaults(fields)
