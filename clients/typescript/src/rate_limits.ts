@@ -98,7 +98,7 @@ export interface ParsedHeadroom {
 export function deliveryBoundOf(limit: ParsedLimit): bigint {
   const part = limit.windowNanos / 20n;
   const min = 100n * MILLISECOND;
-  const max = 5000n * MILLISECOND;
+  const max = (limit.calendar === undefined ? 5000n : 1000n) * MILLISECOND;
   return limit.deliveryBoundNanos ?? (part < min ? min : part > max ? max : part);
 }
 
