@@ -119,7 +119,7 @@ schemathesis:
 CLIENT_TESTS_BIN = $(abspath $(or $(TURNSTILE_BIN),target/debug/turnstile))
 
 .PHONY: test-clients
-test-clients: test-clients-python test-clients-typescript test-conformance test-connectors-worker lint-scripts test-sdks test-packages ## Test the clients in other languages with a binary that is built (TURNSTILE_BIN=target/debug/turnstile)
+test-clients: test-clients-python test-clients-typescript test-conformance test-connectors-worker lint-scripts test-sdks test-platforms test-holders test-packages ## Test the clients in other languages with a binary that is built (TURNSTILE_BIN=target/debug/turnstile)
 
 .PHONY: test-clients-binary
 test-clients-binary:
@@ -214,6 +214,16 @@ sdks: $(SDKS)/installed
 test-sdks: test-clients-binary sdks ## Test the gateway with the real clients of platforms (TURNSTILE_TEST_LONG=1)
 	cd tests/sdks && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" $(abspath $(SDKS))/bin/pytest
 
+PLATFORM_TESTS = cd tests/platforms && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" $(PYTHON_TOOLS)/pytest
+
+.PHONY: test-platforms
+test-platforms: test-clients-binary clients/python/.venv/installed ## Run the short form of platforms
+	$(PLATFORM_TESTS) --ignore test_holders.py
+
+.PHONY: test-holders
+test-holders: test-clients-binary clients/python/.venv/installed ## Run the short form of holders
+	$(PLATFORM_TESTS) test_holders.py
+
 .PHONY: test-packages
 test-packages: test-clients-binary $(SDKS)/installed ## Install the packages of a release, and from a git URL without compiling; run the first programs
 	cd tests/packages && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" $(abspath $(SDKS))/bin/pytest
@@ -282,6 +292,14 @@ chaos: toolchain ## Do things to clusters under load, one by one, and have what 
 fleet: toolchain ## Kill the majority of a fleet 20 times in three ways, and replace all its pods 200 times (RUNS=…)
 	@TURNSTILE_TEST_RUNS="$(RUNS)" cargo test -q $(CARGO_FLAGS) --test cluster -- --ignored --nocapture --test-threads 1 \
 		every_fleet_heals no_fleet_stays_down
+
+.PHONY: platforms
+platforms: $(if $(TURNSTILE_BIN),,binary) clients/python/.venv/installed ## Run the statements of docs/platforms.md against emulators of 16 platforms, and kill nodes (needs libfaketime)
+	@export TURNSTILE_TEST_LONG=1 && $(PLATFORM_TESTS) -q --ignore test_holders.py
+
+.PHONY: holders
+holders: $(if $(TURNSTILE_BIN),,binary) clients/python/.venv/installed ## Share 5 places among 8 workers, and kill workers and owners
+	@export TURNSTILE_TEST_LONG=1 && $(PLATFORM_TESTS) -q test_holders.py
 
 .PHONY: margins
 margins: toolchain ## Measure what guards and headroom cost, for five minutes

@@ -1,0 +1,52 @@
+"""The terms in which vendors describe their limits."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field
+from typing import Any, Literal
+
+MINUTE, HOUR, DAY = 60, 3600, 86_400
+
+Span = float | Literal["hour", "day", "month", "concurrent"]
+"""What a count applies to: a window in seconds, a period of the calendar, or calls in flight."""
+
+Figure = tuple[int, Span]
+"""The size of a limit."""
+
+
+@dataclass(frozen=True)
+class Call:
+    """A request to a platform."""
+
+    operation: str
+    fields: Mapping[str, Any] = field(default_factory=dict)
+    """Whom and what the call concerns, and how large it is."""
+    seconds: float = 0
+    """How long the platform takes to answer."""
+    job_seconds: float = 0
+    """How long the platform goes on working after its answer."""
+
+
+@dataclass(frozen=True)
+class Rule:
+    """A limit of a platform. Windows roll, which is stricter than any fixed window."""
+
+    name: str
+    count: int
+    span: Span
+    on: str = ".*"
+    """A regular expression for the operations that count."""
+    per: tuple[str, ...] = ()
+    """Calls share a budget if these fields are equal."""
+    cost: Callable[[Call], int] = lambda _: 1
+    is_bucket: bool = False
+    """Whether the budget refills continuously, within the span."""
+    refund: Callable[[Call], int] = lambda _: 0
+    """What returns to a bucket when a call ends."""
+    zone: str = "UTC"
+    """The time zone of a period."""
+
+    @property
+    def figure(self) -> Figure:
+        return self.count, self.span

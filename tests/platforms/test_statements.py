@@ -1,0 +1,48 @@
+"""The page states the vendors' figures, and everything on it runs."""
+
+from __future__ import annotations
+
+import pytest
+from turnstile import Connection
+
+from backlogs import BACKLOGS
+from statements import figure_of, limits_of, statements
+from vendors import VENDORS
+
+OUT_OF_REACH = {"intercom": {"workspace"}}
+"""The rules that one integration cannot reach, and therefore does not state."""
+CHOSEN = {"slack": {(300, 60)}, "airtable": {(10_000, 1)}}
+"""The figures of connections for which the vendor has none."""
+
+
+def reachable_rules(platform: str) -> list:
+    return [rule for rule in VENDORS[platform] if rule.name not in OUT_OF_REACH.get(platform, ())]
+
+
+def test_the_page_has_the_16_platforms_of_the_emulator() -> None:
+    assert list(statements()) == list(VENDORS)
+    assert len(VENDORS) == 16
+
+
+@pytest.mark.parametrize("platform", VENDORS)
+def test_the_page_states_the_figures_of_the_vendor(platform: str) -> None:
+    stated = {
+        (figure_of(limit), limit.get("timeZone", "UTC"))
+        for statement in statements()[platform].values()
+        for limit in limits_of(statement)
+        if figure_of(limit) not in CHOSEN.get(platform, ())
+    }
+    assert stated == {(rule.figure, rule.zone) for rule in reachable_rules(platform)}
+
+
+@pytest.mark.parametrize("platform", VENDORS)
+def test_every_statement_is_valid_without_scaling(platform: str) -> None:
+    for statement in statements()[platform].values():
+        Connection.of(statement)
+
+
+@pytest.mark.parametrize("platform", VENDORS)
+def test_every_statement_runs_and_every_rule_binds(platform: str) -> None:
+    backlogs = [backlog for backlog in BACKLOGS if backlog.platform == platform]
+    assert {job.kind for one in backlogs for job in one.jobs} == set(statements()[platform])
+    assert [backlog.rule for backlog in backlogs] == reachable_rules(platform)
