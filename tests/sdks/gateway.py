@@ -67,5 +67,6 @@ def limit(count: int, seconds: float, **fields: object) -> dict[str, object]:
 def _scaled(part: dict[str, Any], scale: Scale) -> dict[str, Any]:
     if "requestCount" in part:
         part["requestCount"] = scale.count(part["requestCount"])
+    if "windowSeconds" in part:
         part["windowSeconds"] = scale.seconds(part["windowSeconds"])
     return part
