@@ -150,12 +150,8 @@ async fn measure_stream(mut client: Client, in_flight: usize) -> f64 {
         let answer = answers.message().await.unwrap().expect("the session is open");
         if let Some(Response::Granted(_)) = answer.message {
             granted += u64::from(Instant::now() >= counted_from);
-            send(Message::Done(v1::Done {
-                request_id: answer.request_id,
-                started_age: None,
-                duration: None,
-            }))
-            .await;
+            send(Message::Done(v1::Done { request_id: answer.request_id, ..Default::default() }))
+                .await;
             send(next(&mut number)).await;
         }
     }

@@ -123,9 +123,8 @@ impl Session {
         match answer.message {
             Some(Answer::Granted(_)) => {
                 self.send(Message::Done(v1::Done {
-                    duration: None,
                     request_id: answer.request_id,
-                    started_age: None,
+                    ..Default::default()
                 }))
                 .await;
                 Ok(())

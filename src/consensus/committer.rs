@@ -217,6 +217,7 @@ mod tests {
     use crate::consensus::network::Network;
     use crate::consensus::state_machine::StateMachine;
     use crate::consensus::storage::{LogStore, SnapshotStore};
+    use crate::consensus::transport::{NoTransport, Transport};
 
     #[tokio::test]
     async fn a_leader_stamps_after_applying_an_entry_of_its_own_term() {
@@ -225,7 +226,8 @@ mod tests {
         let ledger = machine.reader();
         let config = Arc::new(openraft::Config::default().validate().unwrap());
         let check_quorum = Arc::new(CheckQuorum::new(Duration::from_millis(200)));
-        let transport = Arc::new(crate::consensus::transport::NoTransport);
+        let transport: Arc<dyn Transport> = Arc::new(NoTransport);
+        let calendar = CalendarWriter::new(ledger.policies(), &transport);
         let network = Network { transport, check_quorum: Arc::clone(&check_quorum), clock };
         let log = LogStore::in_memory();
         let failure = StorageFailure([log.failure(), machine.failure()]);
@@ -236,6 +238,7 @@ mod tests {
             check_quorum,
             mandate: Arc::default(),
             failure,
+            calendar,
             clock,
             leader_clock: LeaderClock::default(),
         };

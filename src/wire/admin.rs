@@ -347,6 +347,7 @@ mod tests {
                         limits: vec![(limit, 1)],
                         pause: Some(PauseStatus::For(Duration::from_secs(4))),
                     }],
+                    resets_in: Vec::new(),
                 },
             },
         };
@@ -357,7 +358,9 @@ mod tests {
             assert_eq!(parse_connection_report(message), Ok(expected));
         }
         let mut broken = to_connection_report((NodeId::new(1), report));
-        broken.limits.push(v1::LimitFill { limit: Some(v1::RateLimit::default()), used: 0 });
+        broken
+            .limits
+            .push(v1::LimitFill { limit: Some(v1::RateLimit::default()), ..Default::default() });
         let bad = parse_connection_report(broken).unwrap_err();
         assert_eq!(bad.field, "limits[1].limit.window");
     }

@@ -8,6 +8,7 @@
     reason = "tests may panic and read the clock"
 )]
 
+mod holds;
 mod reqwest_client;
 
 use std::convert::Infallible;

@@ -17,6 +17,7 @@ mod declared;
 mod export;
 mod force_new_cluster;
 mod help;
+mod holds;
 mod invalid_settings;
 mod load;
 mod local;

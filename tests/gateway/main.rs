@@ -20,6 +20,7 @@ mod bodies;
 mod cluster;
 mod forwarding;
 mod framing;
+mod holds;
 mod http2;
 mod leaving;
 mod merging;

@@ -55,7 +55,7 @@ const INVALID_ACQUIRES: &[(Mutation, &str, &str)] = &[
         "connection has 0 limits: must have 1 to 8",
     ),
     (
-        |acquire| acquire.limits = vec![acquire.limits[0]; 9],
+        |acquire| acquire.limits = vec![acquire.limits[0].clone(); 9],
         "acquire.limits",
         "connection has 9 limits: must have 1 to 8",
     ),

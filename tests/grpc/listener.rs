@@ -33,7 +33,7 @@ async fn an_oversized_message_is_refused_and_the_connection_stays_open() {
     let server = Server::start().await;
     let mut client = server.client().await;
     let mut large = acquire("any", 1, HOUR);
-    large.limits = vec![large.limits[0]; 100_000];
+    large.limits = vec![large.limits[0].clone(); 100_000];
     let error = soon(client.acquire(acquire_request(large))).await.unwrap_err();
     assert_eq!(error.code(), Code::ResourceExhausted, "{error}");
     let violations = error.get_details_quota_failure().unwrap().violations;

@@ -24,6 +24,7 @@ mod permits;
 mod relay;
 mod request_ids;
 mod rust_client;
+mod rust_holds;
 mod rust_scopes;
 mod scopes;
 mod scripted_node;

@@ -29,7 +29,7 @@ fn scoped(count: u32, scopes: impl IntoIterator<Item = Scope>) -> Connection {
 }
 
 /// Runs a test with the throttler of a new node, and with one that is connected to another.
-async fn embedded_and_remote(config: NodeConfig, test: impl AsyncFn(&Throttler, &Node)) {
+pub(crate) async fn embedded_and_remote(config: NodeConfig, test: impl AsyncFn(&Throttler, &Node)) {
     for is_remote in [false, true] {
         let node = Node::start(config.clone()).await.unwrap();
         let front = Front::of(&node).await;

@@ -36,7 +36,7 @@ fn cancel(number: u128) -> Message {
 }
 
 fn done(number: u128) -> Message {
-    Message::Done(v1::Done { request_id: id(number), started_age: None, duration: None })
+    Message::Done(v1::Done { request_id: id(number), ..Default::default() })
 }
 
 fn give_back(number: u128) -> Message {

@@ -15,6 +15,7 @@ mod allocations;
 mod bad_input;
 mod cluster;
 mod commands;
+mod holds;
 mod jobs;
 mod many_clients;
 mod nodes;

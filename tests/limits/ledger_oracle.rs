@@ -118,6 +118,7 @@ impl Oracle {
             }
             Command::Propose(batch) => self.check_batch(batch, outcome),
             Command::SetResource { .. } => panic!("no client shares a connection here"),
+            Command::Calendar(_) => panic!("no limit is a quota here"),
             Command::Restore(_) => panic!("nothing is migrated here"),
             Command::Declare(_) | Command::Import(_) => panic!("no file is read here"),
             Command::SetLimits { pattern, limits } => {
@@ -305,6 +306,7 @@ fn adjust(
         }
         Adjustment::Penalize(pause) => now + *pause,
         Adjustment::Pause => LedgerTime::END,
+        Adjustment::EndHold(_) | Adjustment::Renew(_) => panic!("no call has a hold here"),
     };
     connection.pause(pauses_until);
     assert_eq!(*result, AdjustmentOutcome::Paused { until: pauses_until });

@@ -18,6 +18,7 @@
 //! - `trace` prints counterexamples.
 //! - `founding` is a separate model: how nodes form a cluster.
 //! - `healing` is another one: how a cluster that has lost its majority is replaced.
+//! - `holds` and `calendar` are models of concurrent calls, and of the clocks behind a quota.
 //!
 //! # Abstractions
 //!
@@ -50,9 +51,11 @@
 )]
 
 mod audit;
+mod calendar;
 mod cluster;
 mod founding;
 mod healing;
+mod holds;
 mod log;
 mod node;
 mod reachability;

@@ -18,6 +18,7 @@ use turnstile::engine::time::Timestamp;
 
 use crate::clock::{MILLISECOND, Moment, SECOND};
 use crate::scopes::{BLOCKED_FOR, draw_scoping, is_blocked};
+use crate::wall_clocks::has_quota;
 use crate::world::{Event, World};
 
 /// Where a call waits.
@@ -121,6 +122,9 @@ impl World {
         let patience = match self.random.random_range(0..20) {
             // Otherwise the run would last one long window for each of these calls.
             _ if is_blocked(scoping.as_ref()) => PatienceLeft::Deadline(BLOCKED_FOR),
+            5.. if has_quota(described) => {
+                PatienceLeft::Deadline(millis(&mut self.random, 0..9_000))
+            }
             0 | 1 => PatienceLeft::Deadline(millis(&mut self.random, 200..5_000)),
             2 => PatienceLeft::MaxWait(millis(&mut self.random, 0..3_000)),
             3 | 4 => PatienceLeft::Never,

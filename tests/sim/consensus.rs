@@ -11,6 +11,7 @@ use turnstile::engine::proposals::{PendingProposal, Progress, RETRY_AFTER, resul
 use crate::clock::{MILLISECOND, Moment, nanos};
 use crate::configuration::Configuration;
 use crate::faults::Repair;
+use crate::holders::ADJUSTER;
 use crate::log::Body;
 use crate::node::PendingEntry;
 use crate::proposer::Inbox;
@@ -180,6 +181,11 @@ impl World {
             requests.push((from, request));
             commands.push(command);
         }
+        if let Some(command) = self.calendar_command(n, stamp, &commands) {
+            requests.insert(0, (n, 0));
+            commands.insert(0, command);
+        }
+        let node = &mut self.nodes[n];
         let index = node.log.append(Body::Commands(Rc::new(LedgerEntry { stamp, commands })));
         node.writing = Some(PendingEntry { index, term, requests });
         self.broadcast(n);
@@ -285,12 +291,15 @@ impl World {
         batch: Vec<PendingProposal<Inbox>>,
         verdicts: Vec<Verdict>,
     ) {
-        let (rounds, by_shard): (Vec<_>, Vec<_>) =
+        let (others, by_shard): (Vec<_>, Vec<_>) =
             results_by_inbox(batch, verdicts, |one, other| one == other)
                 .into_iter()
-                .partition(|((shard, _), _)| *shard == ALLOCATOR);
-        for ((_, number), results) in rounds {
-            self.end_round(n, number, results);
+                .partition(|((shard, _), _)| [ALLOCATOR, ADJUSTER].contains(shard));
+        for ((inbox, number), results) in others {
+            match inbox {
+                ALLOCATOR => self.end_round(n, number, results),
+                _ => self.end_adjustment(n, number, results),
+            }
         }
         // A shard that crashed since cannot grant the slots. They expire with their window.
         let is_same_run = |&((shard, crashes), _): &((usize, u64), _)| {

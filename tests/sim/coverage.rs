@@ -46,6 +46,17 @@ pub struct Coverage {
     pub returned_to_scopes: u64,
     /// Proposals that a scope had less room for than their owner believed.
     pub refused_by_scopes: u64,
+    /// Holds that were renewed, that were lost for lack of a renewal, and whose holder crashed.
+    pub renewed_holds: u64,
+    pub lost_holds: u64,
+    pub crashed_holders: u64,
+    /// Renewals and ends in the log, of holds that were over.
+    pub late_renewals: u64,
+    pub repeated_ends: u64,
+    /// Jumps of wall clocks.
+    pub clock_jumps: u64,
+    /// Runs in which a quota was used up in both hours.
+    pub full_hours: u64,
     /// Faults of each kind: see `faults`.
     pub faults: [u64; 14],
 }
@@ -75,6 +86,13 @@ impl Coverage {
             &mut self.in_several_scopes,
             &mut self.returned_to_scopes,
             &mut self.refused_by_scopes,
+            &mut self.renewed_holds,
+            &mut self.lost_holds,
+            &mut self.crashed_holders,
+            &mut self.late_renewals,
+            &mut self.repeated_ends,
+            &mut self.clock_jumps,
+            &mut self.full_hours,
         ];
         events.into_iter().chain(&mut self.faults)
     }

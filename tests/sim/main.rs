@@ -37,6 +37,7 @@ mod drain;
 mod elections;
 mod faults;
 mod healing;
+mod holders;
 mod invariants;
 mod log;
 mod membership_history;
@@ -59,6 +60,7 @@ mod sharing;
 mod shrink;
 mod story;
 mod streams;
+mod wall_clocks;
 mod world;
 
 use configuration::QuorumRule;

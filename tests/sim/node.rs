@@ -5,6 +5,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use turnstile::engine::allocation::Allocator;
+use turnstile::engine::calendar::Timekeeper;
 use turnstile::engine::failure_detector::FailureDetector;
 use turnstile::engine::grant::NodeId;
 use turnstile::engine::leadership::LeadershipTransfer;
@@ -21,6 +22,7 @@ use crate::node_status::{NodeStatus, PeerObservation};
 use crate::observers::FollowedReplica;
 use crate::proposer::Proposer;
 use crate::session::Reply;
+use crate::wall_clocks::WallClock;
 use crate::world::Event;
 
 /// The entry that a leader is writing, and the submitters of its commands.
@@ -49,6 +51,9 @@ pub struct Node {
     pub applied: usize,
     pub applied_term: u64,
     pub applied_at: Timestamp,
+    pub wall_clock: WallClock,
+    /// Its timekeeper as a leader, with the term.
+    pub timekeeper: (u64, Timekeeper),
     pub leader_clock: LeaderClock,
     pub inbox: VecDeque<(usize, u64, Command)>,
     pub writing: Option<PendingEntry>,

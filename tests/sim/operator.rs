@@ -53,6 +53,12 @@ impl World {
         }
         let halved = |limit: &RateLimit| {
             let count = NonZeroU32::new(limit.request_count().get() / 2).unwrap_or(NonZeroU32::MIN);
+            if let Some(lease) = limit.lease() {
+                return RateLimit::concurrent(count.get()).unwrap().with_lease(lease).unwrap();
+            }
+            if let Some((period, zone)) = limit.calendar() {
+                return RateLimit::per(count.get(), period, zone).unwrap();
+            }
             let mut halved = RateLimit::new(count.get(), limit.window()).unwrap();
             if let Some(guard) = limit.configured_guard() {
                 halved = halved.with_guard(guard).unwrap();
@@ -75,7 +81,8 @@ impl World {
 
     /// The node has applied other policies.
     pub fn policies_changed(&mut self, n: usize) {
-        self.recorder.coverage.policies_changed += 1;
+        let has_limits = self.nodes[n].ledger.policies().iter().next().is_some();
+        self.recorder.coverage.policies_changed += u64::from(has_limits);
         for shard in 0..self.nodes[n].shards.len() {
             self.with_shard(n, shard, |shard, local, view| shard.policies_changed(local, view));
         }

@@ -20,7 +20,7 @@ use crate::call::Call;
 use crate::clock::Moment;
 use crate::configuration::Configuration;
 use crate::coverage::Coverage;
-use crate::invariants::is_all_or_nothing;
+use crate::invariants::{HoldHistory, is_all_or_nothing};
 use crate::log::{Body, Entry};
 use crate::membership_history::MembershipHistory;
 use crate::scenario::{Connection, Scenario};
@@ -108,6 +108,7 @@ pub struct Recorder {
     pub granted_to_silent: Option<String>,
     /// The first verdict that charged a call to only some of its accounts.
     pub partial_charge: Option<String>,
+    pub holds: HoldHistory,
 }
 
 impl Recorder {
@@ -136,6 +137,7 @@ impl Recorder {
             superseded: 0,
             granted_to_silent: None,
             partial_charge: None,
+            holds: HoldHistory::default(),
         }
     }
 
@@ -276,6 +278,9 @@ impl Recorder {
             }
             (Action::Slots { returns, .. }, _) => {
                 self.record_slots(owner, &proposal.key, returns, None)
+            }
+            (&Action::Adjust(adjustment), &Verdict::Adjusted { adjusted, .. }) => {
+                self.holds.record(&proposal.key, (adjustment, adjusted), &mut self.coverage);
             }
             (Action::Scoped(slots), Verdict::Scoped(verdict)) => {
                 self.coverage.refused_by_scopes +=

@@ -283,6 +283,7 @@ impl World {
             .unwrap_or_default();
         let latency = self.random.random_range(0..=u64::try_from(guard.as_nanos()).unwrap());
         self.recorder.record_start(call, grant, self.now + latency);
+        self.begin_hold(number, grant);
         Some(latency)
     }
 }

@@ -11,6 +11,7 @@ use crate::node::Node;
 use crate::scenario::Scenario;
 use crate::shrink::Size;
 use crate::story::Story;
+use crate::wall_clocks::has_quota;
 use crate::world::{Event, World};
 
 /// Within this time after the faults every call must be answered and all state must be released.
@@ -61,6 +62,9 @@ pub fn run(seed: u64, rule: QuorumRule, size: Size, story: Story) -> Report {
     if seed.is_multiple_of(3) {
         world.schedule(2 * SECOND, Event::OperatorAction);
     }
+    if world.scenario.connections.iter().any(has_quota) && seed % 20 < 10 {
+        world.schedule(seed % 13 * SECOND, Event::JumpClocks);
+    }
     while world.now < fault_period && world.step() {}
     world.network.lost_per_mille = 0;
     world.network.duplicated_per_mille = 0;
@@ -70,6 +74,7 @@ pub fn run(seed: u64, rule: QuorumRule, size: Size, story: Story) -> Report {
     while !is_done && world.now < deadline && world.step() {
         if world.now >= next_check {
             next_check = world.now + SECOND / 2;
+            world.reset_quota();
             is_done = world.is_done();
         }
     }
@@ -89,6 +94,8 @@ pub fn run(seed: u64, rule: QuorumRule, size: Size, story: Story) -> Report {
         disruptions: world.recorder.disruptions,
         coverage: Coverage {
             cut_off: world.nodes.iter().map(|node| node.log.cut_off as u64).sum(),
+            full_hours: invariants::units_by_hour(&world)
+                .map_or(0, |(units, quota)| u64::from(units == [quota; 2])),
             ..world.recorder.coverage
         },
         duration: world.now,

@@ -12,8 +12,10 @@ use turnstile::engine::rate::{Limits, Niceness, RateLimit};
 
 use crate::clock::{MILLISECOND, Moment, SECOND};
 use crate::configuration::QuorumRule;
+use crate::holders::with_places;
 use crate::scopes::{add_scopes, with_blocked_scope};
 use crate::shrink::Size;
+use crate::wall_clocks::with_quota;
 
 /// A connection and its load.
 #[derive(Debug, Clone)]
@@ -113,6 +115,10 @@ impl Scenario {
             scenario.connections.iter_mut().for_each(|it| add_headroom_and_guard(&mut random, it));
         }
         scenario.connections.extend(has_scopes.then(with_blocked_scope));
+        if matches!(seed % 10, 3 | 6 | 7) {
+            scenario.connections.truncate(2);
+            scenario.connections.extend([with_places(&mut random), with_quota(&mut random)]);
+        }
         let varied = StdRng::seed_from_u64(seed.rotate_left(32) ^ size.variant);
         (scenario, if size.variant == 0 { random } else { varied })
     }

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use rand::RngExt as _;
 use rand::rngs::StdRng;
+use turnstile::engine::calendar::Timekeeper;
 use turnstile::engine::failure_detector::FailureDetector;
 use turnstile::engine::grant::{Epoch, Incarnation, NodeId, ShardCount};
 use turnstile::engine::ledger::{Command, CommandOutcome, LeaderClock, Ledger};
@@ -20,6 +21,7 @@ use crate::churn::ChurnEvent;
 use crate::clock::{Clock, MILLISECOND, Moment, SECOND};
 use crate::configuration::Configuration;
 use crate::faults::Repair;
+use crate::holders::{HoldEvent, Holders};
 use crate::log::{Append, Appended, Log};
 use crate::network::Network;
 use crate::node::Node;
@@ -30,6 +32,7 @@ use crate::scenario::Scenario;
 use crate::session::{Frame, LostReplies, Session};
 use crate::sharing::{self, ClientEvent, Sharing};
 use crate::story::Story;
+use crate::wall_clocks::WallClock;
 
 /// How often a node does what is not urgent, during the faults and after them.
 const UPKEEP_INTERVAL: Moment = 20 * MILLISECOND;
@@ -76,6 +79,8 @@ pub enum Event {
     Repair(Repair),
     Churn(ChurnEvent),
     Client(ClientEvent),
+    Hold(HoldEvent),
+    JumpClocks,
 }
 
 #[derive(Debug)]
@@ -93,6 +98,7 @@ pub struct World {
     pub last_request: u64,
     pub calls: Vec<Call>,
     pub sharing: Sharing,
+    pub holders: Holders,
     /// The number of nodes that are still to join or leave.
     pub pending_churn: usize,
     /// The number of faults, and of nodes that join or leave, so far.
@@ -121,6 +127,7 @@ impl World {
             last_request: 0,
             calls: Vec::new(),
             sharing: Sharing::default(),
+            holders: Holders::default(),
             pending_churn: 0,
             faults: 0,
             changes: 0,
@@ -167,6 +174,8 @@ impl World {
             applied: 0,
             applied_term: 0,
             applied_at: clock.at(self.now),
+            wall_clock: WallClock::starting(self.now, clock.at(self.now)),
+            timekeeper: (0, Timekeeper::default()),
             leader_clock: LeaderClock::default(),
             inbox: VecDeque::new(),
             writing: None,
@@ -273,6 +282,8 @@ impl World {
             Event::Repair(repair) => self.repair(repair),
             Event::Churn(event) => self.apply_churn(event),
             Event::Client(event) => self.on_client_event(event),
+            Event::Hold(event) => self.on_hold_event(event),
+            Event::JumpClocks => self.jump_clocks(),
             Event::Datagram { .. } | Event::Timer(..) | Event::Wake(..) | Event::Synced(..) => {}
         }
         true
@@ -295,7 +306,7 @@ impl World {
                 Frame::ToRouter(_) => session.router,
             }),
             Event::Timer(n, _) | Event::Wake(n, _) | Event::Synced(n, _) => Some(*n),
-            Event::Started(n, ..) => Some(*n),
+            Event::Started(n, ..) | Event::Hold(HoldEvent::Arrives(n, _)) => Some(*n),
             Event::Call(call) | Event::CancelCall(call) | Event::EndCall(call) => {
                 Some(self.calls[*call].node)
             }
@@ -306,6 +317,8 @@ impl World {
             | Event::OperatorAction
             | Event::Repair(_)
             | Event::Churn(_)
+            | Event::Hold(_)
+            | Event::JumpClocks
             | Event::Client(_) => None,
         }
     }

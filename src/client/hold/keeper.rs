@@ -26,10 +26,16 @@ const LONGEST_ATTEMPT: Duration = Duration::from_secs(5);
 pub(super) struct Kept {
     number: u64,
     permit: Vec<u8>,
-    /// `None` once it is lost.
-    since: Mutex<Option<Timestamp>>,
-    lease: Duration,
+    term: Mutex<Term>,
     loss: Notify,
+}
+
+/// The current lease of a hold.
+#[derive(Debug, Clone, Copy)]
+struct Term {
+    /// `None` once the hold is lost.
+    since: Option<Timestamp>,
+    lease: Duration,
 }
 
 impl Kept {
@@ -37,13 +43,14 @@ impl Kept {
         &self.permit
     }
 
-    pub(super) const fn lease(&self) -> Duration {
-        self.lease
+    pub(super) fn lease(&self) -> Duration {
+        self.term.lock().lease
     }
 
     /// When so many thirtieths of its lease have passed. `None` if it is lost.
     fn after(&self, thirtieths: u32) -> Option<Timestamp> {
-        self.since.lock().map(|since| since + self.lease * thirtieths / 30)
+        let Term { since, lease } = *self.term.lock();
+        since.map(|since| since + lease * thirtieths / 30)
     }
 
     /// A renewal is due after a third of the lease, and takes along all holds past a sixth.
@@ -63,20 +70,27 @@ impl Kept {
         if self.lost_at().is_some_and(|at| at <= now) {
             self.lose();
         }
-        self.since.lock().is_none()
+        self.term.lock().since.is_none()
     }
 
     pub(super) async fn lost(&self) {
         // It is notified from its creation on, so no loss slips through.
         let loss = self.loss.notified();
-        if self.since.lock().is_some() {
+        if self.term.lock().since.is_some() {
             loss.await;
         }
     }
 
+    /// A lost hold stays lost, because its holder has been told.
+    fn renewed(&self, sent_at: Timestamp, lease: Duration) {
+        let mut term = self.term.lock();
+        *term = Term { since: term.since.and(Some(sent_at)), lease };
+    }
+
     fn lose(&self) {
-        if self.since.lock().take().is_some() {
-            tracing::warn!(lease = ?self.lease, "a hold could not be renewed; its call must stop");
+        let was_held = self.term.lock().since.take().is_some();
+        if was_held {
+            tracing::warn!(lease = ?self.lease(), "a hold could not be renewed; its call must stop");
             self.loss.notify_waiters();
         }
     }
@@ -112,8 +126,8 @@ impl Keeper {
     ) -> Arc<Kept> {
         let mut registry = self.0.registry.lock();
         registry.last_number += 1;
-        let (number, since, loss) = (registry.last_number, Mutex::new(Some(since)), Notify::new());
-        let kept = Arc::new(Kept { number, permit, since, lease, loss });
+        let (number, term) = (registry.last_number, Mutex::new(Term { since: Some(since), lease }));
+        let kept = Arc::new(Kept { number, permit, term, loss: Notify::new() });
         registry.holds.insert(number, Arc::clone(&kept));
         let (due_at, former) = (kept.due_at(), registry.wakes_at);
         if former.is_none() || due_at < former {
@@ -170,10 +184,15 @@ pub(super) async fn end(
     let ending = async {
         loop {
             match backend.end_hold(permit).await {
-                Err(AcquireError::Unavailable { .. } | AcquireError::Unreachable { .. }) => {
-                    clock::sleep(RETRY_DELAY).await;
+                answer @ (Ok(_)
+                | Err(
+                    AcquireError::Invalid(_)
+                    | AcquireError::Stopped { .. }
+                    | AcquireError::Disconnected,
+                )) => {
+                    return answer;
                 }
-                answer => return answer,
+                Err(_) => clock::sleep(RETRY_DELAY).await,
             }
         }
     };
@@ -249,7 +268,7 @@ impl Registry {
 /// One attempt to renew these holds.
 fn renew(backend: Backend, holds: Vec<Arc<Kept>>, sent_at: Timestamp) -> BoxFuture<'static, ()> {
     async move {
-        let within = holds.iter().map(|kept| kept.lease / 3).fold(LONGEST_ATTEMPT, Duration::min);
+        let within = holds.iter().map(|kept| kept.lease() / 3).fold(LONGEST_ATTEMPT, Duration::min);
         let permits = holds.iter().map(|kept| kept.permit.clone()).collect();
         let renewals = backend.renew(permits, within).await.unwrap_or_else(|error| {
             tracing::debug!(%error, "could not renew holds; retrying");
@@ -257,7 +276,7 @@ fn renew(backend: Backend, holds: Vec<Arc<Kept>>, sent_at: Timestamp) -> BoxFutu
         });
         for (kept, renewal) in holds.iter().zip(renewals) {
             match renewal {
-                Renewal::Renewed(_) => kept.since.lock().iter_mut().for_each(|it| *it = sent_at),
+                Renewal::Renewed(lease) => kept.renewed(sent_at, lease),
                 // One that has ended meanwhile has no holder to tell.
                 Renewal::NotHeld if Arc::strong_count(kept) > 1 => kept.lose(),
                 Renewal::NotHeld | Renewal::Unanswered => {}

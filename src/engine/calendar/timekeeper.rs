@@ -33,7 +33,7 @@ pub struct Voters {
 }
 
 /// The state of one leader in one term.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub struct Timekeeper {
     due_at: LedgerTime,
     /// Since when the majority is behind the time that ledger time has reached.

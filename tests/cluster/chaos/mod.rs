@@ -9,10 +9,13 @@
 //!  │
 //! report     the verdict of `turnstile check`, and the time limits
 //! ```
+//!
+//! `holds` has callers and faults of its own, for concurrent calls and calendar quotas.
 
 pub(crate) mod callers;
 mod client;
 pub(crate) mod commands;
+mod holds;
 mod injection;
 mod nemesis;
 mod overload;
@@ -33,6 +36,10 @@ const LOAD_DURATION: Duration = Duration::from_secs(12);
 const LONG_DURATION: Duration = Duration::from_secs(24);
 const MIXED_DURATION: Duration = Duration::from_secs(32);
 
+fn seed() -> u64 {
+    std::env::var("TURNSTILE_TEST_SEED").map_or(1, |seed| seed.parse().expect("a number"))
+}
+
 /// This also covers the start of the cluster. A new replica that pings others too seldom is marked
 /// down by mistake, and its requests are granted twice.
 #[test]
@@ -44,8 +51,7 @@ fn a_killed_owner_breaks_no_promise_under_load() {
 #[test]
 #[ignore = "takes minutes: `make chaos`"]
 fn no_fault_breaks_a_promise() {
-    let seed =
-        std::env::var("TURNSTILE_TEST_SEED").map_or(1, |seed| seed.parse().expect("a number"));
+    let seed = seed();
     let name_part = std::env::var("TURNSTILE_TEST_NEMESIS").unwrap_or_default();
     let chosen: Vec<Nemesis> =
         ALL.into_iter().filter(|nemesis| format!("{nemesis:?}").contains(&name_part)).collect();
@@ -53,8 +59,8 @@ fn no_fault_breaks_a_promise() {
         let of_fleets = crate::fleet::faults::ALL;
         let is_known = of_fleets.iter().any(|fault| format!("{fault:?}").contains(&name_part));
         assert!(
-            is_known,
-            "no fault name contains {name_part:?}: choose from {ALL:?}, {of_fleets:?}"
+            is_known || "Holds".contains(&name_part),
+            "no fault name contains {name_part:?}: choose from {ALL:?}, {of_fleets:?}, Holds"
         );
         return;
     }

@@ -40,7 +40,7 @@ fn over(history: &ConnectionHistory) -> Option<String> {
         })
         .collect();
     kept.sort_unstable();
-    limits.iter().find_map(|limit| {
+    limits.iter().filter(|limit| limit.is_window()).find_map(|limit| {
         overfull(&kept, limit).map(|(_, at)| {
             format!("{}: over {limit} at {at} ns in ledger time", history.connection.key)
         })

@@ -16,7 +16,7 @@ pub fn check(world: &World) -> Option<String> {
             .map(|started| (started.reaches_at, started.grant.cost.units))
             .collect();
         arrivals.sort_unstable();
-        limits.iter().find_map(|limit| {
+        limits.iter().filter(|limit| limit.is_window()).find_map(|limit| {
             let (begin, end) = overfull(&arrivals, limit)?;
             let starts: Vec<_> = history
                 .starts

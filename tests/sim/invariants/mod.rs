@@ -10,8 +10,10 @@ mod membership;
 mod once;
 mod order;
 mod place;
+mod places;
 mod presence;
 mod priority;
+mod quota;
 mod replicas;
 mod reserve;
 mod shares;
@@ -19,16 +21,20 @@ mod waste;
 mod whole_charge;
 
 use crate::world::World;
+pub use places::HoldHistory;
+pub use quota::units_by_hour;
 pub use whole_charge::is_all_or_nothing;
 
 /// Returns a description of the violation, if there is one.
 type Invariant = fn(&World) -> Option<String>;
 
 /// Each invariant with its name.
-pub const ALL: [(&str, Invariant); 17] = [
+pub const ALL: [(&str, Invariant); 19] = [
     ("I1 at the ledger", limit_at_ledger::check),
     ("I1 at the worker", limit_at_worker::check),
     ("I1 of shares", shares::check),
+    ("concurrent calls", places::check),
+    ("a calendar quota", quota::check),
     ("I2", priority::check),
     ("I3", order::check),
     ("all scopes or none", whole_charge::check),

@@ -13,7 +13,7 @@ pub fn check(world: &World) -> Option<String> {
 
 fn taken(history: &ConnectionHistory) -> Option<String> {
     let [limits] = history.connection.limits.as_slice() else { return None };
-    let windows = limits.iter().filter(|limit| !limit.algorithm().is_bucket());
+    let windows = limits.iter().filter(|limit| limit.is_window() && !limit.algorithm().is_bucket());
     windows.into_iter().find_map(|limit| {
         let bound = history.grants.iter().filter(|it| limit.headroom().binds(it.grant.niceness));
         bound.into_iter().find_map(|granted| {

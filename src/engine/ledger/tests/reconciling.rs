@@ -143,10 +143,10 @@ fn reconciling_an_unknown_permit_changes_nothing() {
     }
     assert_eq!(log.ledger.limiter(&key("a")), before);
     // The owner gives back 20 of 60, which therefore can't be reconciled any more.
-    let returned = SlotReturn {
-        charge: Charge { stamp: at(10), delivery: Duration::ZERO },
-        cost: Cost::ZERO.with_tokens(20),
-    };
+    let returned = SlotReturn::new(
+        Charge { stamp: at(10), delivery: Duration::ZERO },
+        Cost::ZERO.with_tokens(20),
+    );
     log.propose(
         30,
         owner,

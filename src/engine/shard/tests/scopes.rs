@@ -48,7 +48,7 @@ impl Owner {
     /// Charges all calls of the proposal in flight.
     fn commit(&mut self) {
         let ScopedSlots { scopes, calls, .. } = self.in_flight.take().unwrap();
-        let charged = |calls: usize| Charged { cost: Cost::of(calls as u64), not_before: None };
+        let charged = |calls: usize| Charged { cost: Cost::of(calls as u64), ..Charged::default() };
         let calls_of = |scope| calls.iter().filter(|call| call.scopes[0].0 == scope).count();
         self.stamps += 1;
         let verdict = Verdict::Scoped(Box::new(ScopedVerdict {

@@ -1,0 +1,87 @@
+//! Limits on concurrent calls and calendar quotas in the commands.
+
+use std::fs;
+
+use crate::support::RunningNode;
+
+fn args<'a>(command: &'a str, limit: &'a str, more: &[&'a str]) -> Vec<&'a str> {
+    [&[command, "test/app", "--limit", limit], more].concat()
+}
+
+#[test]
+fn exec_holds_a_place_while_its_command_runs() {
+    let (node, limit) = (RunningNode::in_memory(), "1:concurrent:lease=1h");
+    let script = ["--", "sh", "-c", "echo running; exec sleep 600"];
+    let mut running = node.start_command(&args("exec", limit, &script));
+    assert_eq!(running.next_line().trim(), "running");
+    let refused = node.run(&args("try", limit, &[]));
+    assert!(refused.code == Some(1) && refused.stdout.contains("concurrent"), "{}", refused.stdout);
+    running.signal("TERM");
+    running.wait();
+    for (program, code) in [("false", 1), ("/no/such/program", 127), ("true", 0)] {
+        assert_eq!(
+            node.run(&args("exec", limit, &["--timeout", "15", "--", program])).code,
+            Some(code)
+        );
+    }
+}
+
+#[test]
+fn exec_stops_its_command_if_the_hold_cannot_be_renewed() {
+    let node = RunningNode::in_memory();
+    let script = ["--", "sh", "-c", "echo running; exec sleep 600"];
+    let mut running = node.start_command(&args("exec", "1:concurrent:lease=2s", &script));
+    running.next_line();
+    node.signal("KILL");
+    let stopped = running.wait();
+    assert!(stopped.code == Some(75) && stopped.stderr.contains("is lost"), "{}", stopped.stderr);
+}
+
+#[test]
+fn a_script_renews_and_ends_the_hold_of_a_permit() {
+    let (node, limit) = (RunningNode::in_memory(), "1:concurrent");
+    let grant = node.json(&args("acquire", limit, &["--json"]));
+    let permit = grant["permit"].as_str().unwrap();
+    assert_eq!(grant["leaseSeconds"], 30.0);
+    assert!(node.succeed(&format!("renew {permit}")).starts_with("renewed for 30"));
+    let _waiting = node.start_command(&args("acquire", limit, &["--request-id", "next"]));
+    node.wait_for_waiters("app", 1);
+    let page = node.succeed("explain test/app --request-id next");
+    assert!(page.contains("1 concurrent"), "{page}");
+    node.succeed(&format!("done {permit}"));
+    node.wait_for_waiters("app", 0);
+    for command in ["done", "renew"] {
+        let refused = node.run(&[command, permit]);
+        assert!(refused.code == Some(1) && refused.stderr.contains("hold"), "{}", refused.stderr);
+    }
+}
+
+#[test]
+fn an_export_carries_quotas_and_places_to_another_cluster() {
+    let (former, next) = (RunningNode::in_memory(), RunningNode::in_memory());
+    let (quota, places) = ("3/calendar-month:zone=asia/tokyo", "1:concurrent:lease=1h");
+    former.succeed(&format!("limits set test/quota {quota}"));
+    former.succeed(&format!("acquire test/quota --limit {quota} --cost 2"));
+    former.succeed(&format!("acquire test/app --limit {places}"));
+    let file = tempfile::NamedTempFile::new().unwrap();
+    fs::write(&file, former.succeed("export")).unwrap();
+    next.succeed(&format!("import {}", file.path().display()));
+    let page = next.succeed("connections show test/quota");
+    assert!(page.contains("2 of 3 per calendar month in Asia/Tokyo, resets in"), "{page}");
+    assert_eq!(next.run(&args("try", places, &[])).code, Some(1));
+}
+
+#[test]
+fn a_bad_limit_is_refused_with_value_and_rule() {
+    let node = RunningNode::in_memory();
+    for (limit, rule) in [
+        ("0:concurrent", "at least 1"),
+        ("5:concurrent:lease=2h", "3600"),
+        ("5:concurrent:pace", "concurrent"),
+        ("5/calendar-day:zone=Mars", "\"Mars\""),
+        ("5/calendar-week", "month"),
+        ("5/1h:zone=UTC", "zone"),
+    ] {
+        node.run(&args("try", limit, &[])).check_refused(&[limit, rule]);
+    }
+}

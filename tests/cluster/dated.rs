@@ -1,0 +1,86 @@
+//! Nodes whose wall clocks show a chosen date.
+
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+use std::process::Stdio;
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use serde_json::Value;
+use tempfile::TempDir;
+
+use crate::support::{ServerProcess, Tool, cluster_node, free_addresses, send_request};
+use crate::tools::set_clock_offset;
+
+pub(crate) const JSON: &str = "Content-Type: application/json";
+
+pub(crate) struct DatedCluster {
+    pub(crate) nodes: Vec<Option<ServerProcess>>,
+    /// Where each node serves clients, also after a restart.
+    pub(crate) addresses: Vec<SocketAddr>,
+    peers: Vec<SocketAddr>,
+    tools: Vec<Tool>,
+    /// How many seconds the chosen date is ahead of the real one.
+    pub(crate) offset: i64,
+    home: TempDir,
+}
+
+impl DatedCluster {
+    /// Starts `count` nodes at a time in seconds since 1970. `None` without libfaketime.
+    pub(crate) fn start(count: usize, at: i64) -> Option<Self> {
+        let home = tempfile::tempdir().unwrap();
+        let tools = (0..count).map(|index| Tool::adjustable_clock(&clock(home.path(), index)));
+        let (tools, mut peers) = (tools.collect::<Option<_>>()?, free_addresses(2 * count));
+        let addresses = peers.split_off(count);
+        let mut cluster = Self { nodes: Vec::new(), addresses, peers, tools, offset: 0, home };
+        cluster.restart_at(at);
+        Some(cluster)
+    }
+
+    /// Kills all nodes, and starts them again at this time.
+    pub(crate) fn restart_at(&mut self, at: i64) {
+        self.nodes.clear();
+        self.offset = at - date(0) as i64;
+        let children: Vec<_> = (0..self.peers.len()).map(|index| self.spawn(index)).collect();
+        self.nodes = children.into_iter().map(ServerProcess::wait_until_ready).map(Some).collect();
+    }
+
+    /// Kills a node, and starts it again with the right time.
+    pub(crate) fn restart(&mut self, index: usize) {
+        self.nodes[index] = None;
+        self.nodes[index] = Some(ServerProcess::wait_until_ready(self.spawn(index)));
+    }
+
+    fn spawn(&self, index: usize) -> std::process::Child {
+        self.set_error(index, 0);
+        let (data, listen) = (self.home.path().join(index.to_string()), self.addresses[index]);
+        let node = cluster_node(&data, &listen.to_string(), &self.peers, index);
+        let mut command = self.tools[index].command(Path::new(node.get_program()));
+        for (name, _) in node.get_envs() {
+            command.env_remove(name);
+        }
+        command.args(node.get_args()).args(["--log", "error"]);
+        command.stdin(Stdio::null()).stdout(Stdio::piped()).spawn().unwrap()
+    }
+
+    /// Makes the clock of a node wrong by so many seconds.
+    pub(crate) fn set_error(&self, index: usize, seconds: i64) {
+        set_clock_offset(&clock(self.home.path(), index), &format!("{:+}", self.offset + seconds));
+    }
+
+    /// Returns the status and the body of the answer.
+    pub(crate) async fn post(&self, index: usize, path: &str, body: &Value) -> (u16, Value) {
+        let body = body.to_string();
+        let answer = send_request(self.addresses[index], "POST", path, &[JSON], body.as_bytes());
+        let answer = answer.await;
+        (answer.status, answer.json())
+    }
+}
+
+/// The seconds since 1970 on a clock that is ahead by `offset`.
+pub(crate) fn date(offset: i64) -> f64 {
+    SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_secs_f64() + offset as f64
+}
+
+fn clock(home: &Path, index: usize) -> PathBuf {
+    home.join(format!("clock-{index}"))
+}

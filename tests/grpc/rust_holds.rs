@@ -1,0 +1,93 @@
+//! Holds in the Rust API, with a node in this process and in another.
+
+use std::future::pending;
+use std::time::{Duration, Instant};
+
+use futures_util::FutureExt as _;
+use turnstile::{AcquireError, Connection, Node, NodeConfig, RateLimit, Throttler};
+
+use crate::rust_client::Front;
+use crate::rust_scopes::embedded_and_remote;
+use crate::support::{HOUR, SECOND, soon};
+
+fn one_place(lease: Duration) -> Connection {
+    let limit = RateLimit::concurrent(1).unwrap().with_lease(lease).unwrap();
+    Connection::new("test", "places", limit).unwrap()
+}
+
+async fn is_full(throttler: &Throttler, connection: &Connection) -> bool {
+    throttler.try_throttle(connection, || async {}).await.unwrap().is_none()
+}
+
+#[tokio::test]
+async fn a_hold_ends_with_its_call_also_on_an_error_a_panic_or_a_cancellation() {
+    embedded_and_remote(NodeConfig::in_memory(), async |throttler, _| {
+        // Each call gets the place only if the one before has freed it.
+        let connection = one_place(HOUR);
+        let failing = throttler.throttle(&connection, || async { Err::<(), _>("failed") });
+        assert_eq!(failing.await, Ok(Err("failed")));
+        let panicking = throttler.throttle(&connection, || async { panic!("in the call") });
+        assert!(std::panic::AssertUnwindSafe(panicking).catch_unwind().await.is_err());
+        let (started, start) = tokio::sync::oneshot::channel();
+        let endless = throttler.throttle(&connection, || async {
+            started.send(is_full(throttler, &connection).await).unwrap();
+            pending::<()>().await;
+        });
+        tokio::select! {
+            was_full = start => assert!(was_full.unwrap()),
+            ended = endless => panic!("{ended:?}"),
+        }
+        throttler.acquire(&connection).await.unwrap().give_back();
+        assert_eq!(throttler.throttle(&connection, || async { 1 }).await, Ok(1));
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_slow_call_keeps_its_place_beyond_the_lease() {
+    embedded_and_remote(NodeConfig::in_memory(), async |throttler, _| {
+        let connection = one_place(2 * SECOND);
+        let other = || throttler.request(&connection).timeout(3 * SECOND).acquire();
+        let waited = throttler.throttle(&connection, other).await.unwrap();
+        assert!(matches!(waited, Err(AcquireError::DeadlineExceeded { .. })), "{waited:?}");
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_hold_is_handed_on_by_its_permit() {
+    embedded_and_remote(NodeConfig::in_memory(), async |throttler, node| {
+        let connection = one_place(HOUR);
+        let permit = throttler.acquire(&connection).await.unwrap().hand_on().unwrap();
+        throttler.flush().await;
+        assert!(is_full(throttler, &connection).await);
+        let hold = node.throttler().take_over(&permit).await.unwrap();
+        assert_eq!((hold.lease(), hold.end().await), (HOUR, Ok(true)));
+        assert_eq!(throttler.take_over(&permit).await.unwrap_err(), AcquireError::HoldLost);
+        assert!(matches!(throttler.take_over("no permit").await, Err(AcquireError::Invalid(_))));
+        drop(throttler.acquire(&connection).await.unwrap());
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_call_that_cannot_renew_is_stopped_before_its_place_goes_to_another() {
+    let node = Node::start(NodeConfig::in_memory()).await.unwrap();
+    let (front, connection) = (Front::of(&node).await, one_place(4 * SECOND));
+    let (remote, own) = (Throttler::connect([front.address.to_string()]).lazy(), node.throttler());
+    let (remote, (started, start)) = (remote.unwrap(), tokio::sync::oneshot::channel());
+    let cut_off = remote.throttle(&connection, || async {
+        started.send(()).unwrap();
+        pending::<()>().await;
+    });
+    let next = async {
+        start.await.unwrap();
+        tokio::spawn(front.stop());
+        own.throttle(&connection, || async { Instant::now() }).await.unwrap()
+    };
+    let cut_off = cut_off.map(|result| (result, Instant::now()));
+    let ((result, stopped_at), next_at) = soon(async { tokio::join!(cut_off, next) }).await;
+    assert_eq!(result, Err(AcquireError::HoldLost));
+    assert!(stopped_at <= next_at);
+    node.shutdown().await;
+}

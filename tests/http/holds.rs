@@ -1,0 +1,196 @@
+//! Limits on concurrent calls over HTTP, and the fields of all kinds of limits.
+
+use std::time::{Duration, Instant};
+
+use serde_json::{Value, json};
+
+use crate::support::{
+    JSON, Server, eventually, get, hourly, post, read_response, send_request, soon, start_acquire,
+    start_cluster, with_fields,
+};
+
+fn limited(limits: &Value) -> Value {
+    json!({ "platform": "test", "connection": "c", "rateLimits": limits })
+}
+
+fn places(count: u32, lease: u32) -> Value {
+    limited(&json!([{ "maxConcurrent": count, "leaseSeconds": lease }]))
+}
+
+async fn hold(server: &Server, acquire: &Value) -> Value {
+    json!({ "permit": server.post("/v1/acquire", acquire).await.granted()["permit"] })
+}
+
+async fn used(server: &Server) -> Vec<u64> {
+    let report = server.get("/v1/connections/test/c").await.json();
+    report["limits"].as_array().unwrap().iter().map(|it| it["used"].as_u64().unwrap()).collect()
+}
+
+#[tokio::test]
+async fn a_place_goes_to_the_most_urgent_waiter_when_its_call_is_done() {
+    let (server, acquire) = (Server::start().await, places(1, 600));
+    let first = hold(&server, &acquire).await;
+    let refused = server.post("/v1/try", &acquire).await;
+    assert_eq!(refused.json()["blockedBy"]["rateLimit"]["maxConcurrent"], 1, "{refused:?}");
+    let mut waiting = Vec::new();
+    for niceness in [5, 5, 0] {
+        let body = with_fields(acquire.clone(), &json!({ "niceness": niceness }));
+        waiting.push(Some(start_acquire(server.address, &body).await));
+        server.wait_for_waiters(waiting.len()).await;
+    }
+    let mut permit = first;
+    for (done, next) in [2, 0, 1].into_iter().enumerate() {
+        assert_eq!(server.post("/v1/done", &permit).await.status, 204);
+        let grant = soon(read_response(waiting[next].take().unwrap())).await.granted();
+        assert_eq!(grant["leaseSeconds"], 600.0);
+        server.wait_for_waiters(2 - done).await;
+        permit = json!({ "permit": grant["permit"] });
+    }
+    server.stop().await;
+}
+
+#[tokio::test]
+async fn a_hold_that_has_ended_or_is_foreign_is_reported_and_changes_nothing() {
+    let (server, other, acquire) = (Server::start().await, Server::start().await, places(2, 600));
+    let (ended, living) = (hold(&server, &acquire).await, hold(&server, &acquire).await);
+    let (foreign, plain) = (hold(&other, &acquire).await, hold(&server, &hourly("w", 1)).await);
+    assert_eq!(server.post("/v1/done", &ended).await.status, 204);
+    for permit in [&ended, &foreign, &plain] {
+        for path in ["/v1/done", "/v1/renew"] {
+            let (status, reason, _) = server.post(path, permit).await.problem();
+            assert_eq!((status, reason.as_str()), (404, "NOT_HELD"));
+        }
+    }
+    assert_eq!(server.post("/v1/done", &json!({ "permit": "AAAA" })).await.problem().2, "permit");
+    let both = json!({ "permits": [ended["permit"], living["permit"]] });
+    let outcomes =
+        json!([{ "outcome": "not_held" }, { "outcome": "renewed", "leaseSeconds": 600.0 }]);
+    assert_eq!(server.post("/v1/renew", &both).await.json()["renewals"], outcomes);
+    assert_eq!(used(&server).await, [1]);
+    tokio::join!(server.stop(), other.stop());
+}
+
+#[tokio::test]
+async fn a_renewed_hold_outlasts_its_lease_and_a_silent_one_does_not() {
+    let (server, acquire) = (Server::start().await, places(2, 2));
+    let began = Instant::now();
+    let (renewed, silent) = (hold(&server, &acquire).await, hold(&server, &acquire).await);
+    let renewing = async {
+        let mut interval = tokio::time::interval(Duration::from_millis(200));
+        while server.post("/v1/renew", &renewed).await.status == 200 {
+            interval.tick().await;
+        }
+    };
+    tokio::select! {
+        _ = hold(&server, &acquire) => assert!(began.elapsed() >= Duration::from_secs(2)),
+        () = renewing => panic!("the renewed hold was lost"),
+    }
+    assert_eq!(server.post("/v1/renew", &silent).await.status, 404);
+    assert_eq!(server.post("/v1/done", &renewed).await.status, 204);
+    server.stop().await;
+}
+
+#[tokio::test]
+async fn a_request_takes_nothing_while_it_waits_for_a_place() {
+    let server = Server::start().await;
+    let mailbox = json!({ "scopes": [{ "name": "mailbox", "rateLimit": { "maxConcurrent": 1 } }] });
+    let open = limited(&json!([{ "requestCount": 9, "windowSeconds": 3600 }]));
+    let scoped = with_fields(open.clone(), &mailbox);
+    let first = hold(&server, &scoped).await;
+    let waiting = start_acquire(server.address, &scoped).await;
+    server.wait_for_waiters(1).await;
+    assert!(server.post("/v1/acquire", &open).await.granted()["leaseSeconds"].is_null());
+    assert_eq!(used(&server).await, [2]);
+    assert_eq!(server.post("/v1/give-back", &first).await.status / 100, 2);
+    assert_eq!(soon(read_response(waiting)).await.granted()["leaseSeconds"], 30.0);
+    assert_eq!(used(&server).await, [2]);
+    server.stop().await;
+}
+
+#[tokio::test]
+async fn only_urgent_requests_get_the_reserved_place() {
+    let server = Server::start().await;
+    let acquire = limited(&json!([{ "maxConcurrent": 2, "headroom": { "reserve": 1 } }]));
+    let of = |niceness: u32| with_fields(acquire.clone(), &json!({ "niceness": niceness }));
+    hold(&server, &of(5)).await;
+    assert_eq!(server.post("/v1/try", &of(5)).await.status, 429);
+    hold(&server, &of(0)).await;
+    assert_eq!(server.post("/v1/try", &of(0)).await.status, 429);
+    server.stop().await;
+}
+
+#[tokio::test]
+async fn a_lowered_limit_takes_nothing_away_and_lets_nothing_start_until_it_fits() {
+    let (server, acquire) = (Server::start().await, places(3, 600));
+    let mut permits = Vec::new();
+    for _ in 0..3 {
+        permits.push(hold(&server, &acquire).await);
+    }
+    let lowered = json!({ "rateLimits": [{ "maxConcurrent": 1 }] }).to_string();
+    let set = send_request(server.address, "PUT", "/v1/limits/test/c", &[JSON], lowered.as_bytes());
+    assert_eq!(set.await.status / 100, 2);
+    for permit in &permits {
+        assert_eq!(server.post("/v1/renew", permit).await.status, 200);
+        assert_eq!(server.post("/v1/try", &acquire).await.status, 429);
+        assert_eq!(server.post("/v1/done", permit).await.status, 204);
+    }
+    hold(&server, &acquire).await;
+    assert_eq!(server.post("/v1/try", &acquire).await.status, 429);
+    server.stop().await;
+}
+
+#[tokio::test]
+async fn a_paced_quota_spreads_what_is_left_over_the_time_that_is_left() {
+    let server = Server::start().await;
+    let quota = json!([{ "requestCount": 5, "per": "month", "headroom": { "pace": true } }]);
+    let acquire = with_fields(limited(&quota), &json!({ "niceness": 1 }));
+    hold(&server, &acquire).await;
+    let next = server.post("/v1/try", &acquire).await.json()["retryAfterSeconds"].as_f64().unwrap();
+    let report = server.get("/v1/connections/test/c").await.json();
+    let left = report["limits"][0]["resetsInSeconds"].as_f64().unwrap();
+    assert!((next - left / 5.0).abs() < 30.0, "{next} s of {left} s");
+    server.stop().await;
+}
+
+#[tokio::test]
+async fn a_bad_limit_of_any_kind_is_refused_with_field_and_rule() {
+    let server = Server::start().await;
+    for (limit, field, rule) in [
+        (json!({ "maxConcurrent": 0 }), "maxConcurrent", "1 to"),
+        (json!({ "maxConcurrent": 1, "leaseSeconds": 0.5 }), "leaseSeconds", "3600"),
+        (json!({ "maxConcurrent": 1, "leaseSeconds": 3601 }), "leaseSeconds", "3600"),
+        (json!({ "maxConcurrent": 1, "requestCount": 1 }), "requestCount", "concurrent"),
+        (json!({ "maxConcurrent": 1, "headroom": { "pace": true } }), "pace", "concurrent"),
+        (json!({ "requestCount": 1, "per": "day", "windowSeconds": 9 }), "windowSeconds", "per"),
+        (json!({ "requestCount": 1, "per": "week" }), "per", "month"),
+        (json!({ "requestCount": 1, "per": "day", "timeZone": "Mars" }), "timeZone", "\"Mars\""),
+        (json!({ "requestCount": 1, "windowSeconds": 9, "timeZone": "UTC" }), "timeZone", "per"),
+        (json!({ "requestCount": 1, "windowSeconds": 367 * 86_400 }), "windowSeconds", "366 days"),
+    ] {
+        let refused = server.post("/v1/acquire", &limited(&json!([limit]))).await;
+        let (status, _, named) = refused.problem();
+        assert!(status == 400 && named.ends_with(field), "{refused:?}");
+        assert!(refused.json()["detail"].as_str().unwrap().contains(rule), "{refused:?}");
+    }
+    hold(&server, &limited(&json!([{ "requestCount": 1, "windowSeconds": 366 * 86_400 }]))).await;
+    server.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_death_of_an_owner_neither_frees_nor_doubles_a_place() {
+    let home = tempfile::tempdir().unwrap();
+    let (mut nodes, acquire) = (start_cluster(home.path(), 3, &[]), places(2, 600));
+    let mut permits = Vec::new();
+    for node in &nodes[..2] {
+        let grant = post(node.address(), "/v1/acquire", &acquire).await.granted();
+        permits.push(json!({ "permit": grant["permit"] }));
+    }
+    let owner = get(nodes[0].address(), "/v1/connections/test/c").await.json()["owner"].clone();
+    nodes.retain(|node| node.ready["node"] != owner);
+    let [one, other] = [nodes[0].address(), nodes[1].address()];
+    eventually("a renewal", async || post(one, "/v1/renew", &permits[0]).await.status == 200).await;
+    assert_eq!(post(other, "/v1/try", &acquire).await.status, 429);
+    assert_eq!(post(other, "/v1/done", &permits[1]).await.status, 204);
+    post(one, "/v1/acquire", &acquire).await.granted();
+    assert_eq!(post(other, "/v1/try", &acquire).await.status, 429);
+}

@@ -1,0 +1,216 @@
+//! Calls that take places of a limit on concurrent calls. A holder is a program outside the nodes.
+//! It renews its hold, ends it, or crashes. Its messages are lost, repeated and seconds late.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use rand::RngExt as _;
+use rand::rngs::StdRng;
+use turnstile::engine::grant::Grant;
+use turnstile::engine::headroom::Headroom;
+use turnstile::engine::hold::HoldId;
+use turnstile::engine::key::ConnectionKey;
+use turnstile::engine::ledger::{Action, Adjustment, AdjustmentOutcome, Proposal, Verdict};
+use turnstile::engine::proposals::PendingProposal;
+use turnstile::engine::rate::{Limits, RateLimit};
+use turnstile::engine::scope::{ScopeName, Scoping};
+use turnstile::engine::shard::ProposalResult;
+
+use crate::clock::{MILLISECOND, Moment, SECOND, nanos};
+use crate::scenario::Connection;
+use crate::world::{Event, World};
+
+/// Stands for the shard in the inbox of an adjustment.
+pub const ADJUSTER: usize = usize::MAX - 1;
+
+const RETRY_INTERVAL: Moment = 200 * MILLISECOND;
+
+/// A connection with few places, in itself and in its two scopes.
+pub fn with_places(random: &mut StdRng) -> Connection {
+    let mut account = |key, most: u32| {
+        let (count, lease) = (random.random_range(1..=most), random.random_range(1..=4));
+        let places = RateLimit::concurrent(count).unwrap();
+        let places = places.with_lease(Duration::from_secs(lease)).unwrap();
+        let reserve = u32::from(count > 1 && random.random_ratio(1, 4));
+        let places = places.with_headroom(Headroom::reserving(reserve)).unwrap();
+        let window = RateLimit::new(random.random_range(3..12), Duration::from_secs(1)).unwrap();
+        let limits = [&[places][..], &[places, window], &[window]];
+        let limits = limits[random.random_range(0..5_usize).saturating_sub(2)];
+        Connection {
+            key,
+            limits: vec![Limits::new(limits.iter().copied()).unwrap()],
+            units: count.into(),
+            costly_one_in: 5,
+            calls: 60,
+            call_interval: 300 * MILLISECOND,
+            scopes: Vec::new(),
+        }
+    };
+    let key = ConnectionKey::new("sim", "few places").unwrap();
+    let scope = |name| key.with_scope(&ScopeName::new(name).unwrap());
+    let scopes = vec![account(scope("mailbox"), 2), account(scope("site"), 3)];
+    Connection { scopes, ..account(key, 5) }
+}
+
+#[derive(Debug)]
+pub struct Holder {
+    pub id: HoldId,
+    /// The connection and the scopes in which it has a place.
+    pub accounts: Vec<ConnectionKey>,
+    pub began: Moment,
+    /// When its call ends or its program crashes, unless it loses its hold before.
+    leaves_at: Moment,
+    crashes: bool,
+    lease: Moment,
+    /// From when it counts its lease.
+    since: Moment,
+    /// When each renewal was sent, with the accounts that have confirmed it.
+    confirmed: BTreeSet<(Moment, ConnectionKey)>,
+    is_ended: bool,
+}
+
+impl Holder {
+    /// When its call stops. A client stops a call at nine tenths of the lease.
+    pub fn stops_at(&self) -> Moment {
+        self.leaves_at.min(self.since + self.lease / 10 * 9)
+    }
+}
+
+/// An adjustment on its way to an owner. Those of an operator have no holder.
+#[derive(Debug, Clone)]
+pub struct Sent {
+    pub holder: Option<usize>,
+    pub key: ConnectionKey,
+    pub adjustment: Adjustment,
+    pub at: Moment,
+}
+
+#[derive(Debug)]
+pub enum HoldEvent {
+    /// A holder sends what is due.
+    Wake(usize),
+    Arrives(usize, Sent),
+    Answered(Sent, AdjustmentOutcome),
+}
+
+#[derive(Debug, Default)]
+pub struct Holders {
+    pub all: Vec<Holder>,
+    proposed: Vec<Sent>,
+}
+
+impl World {
+    /// A call has started at its node with this grant.
+    pub fn begin_hold(&mut self, call: usize, grant: &Grant) {
+        let Some(terms) = grant.hold else { return };
+        let (request, local) = (&self.calls[call].request, self.local(self.calls[call].node));
+        let scopes = Scoping::scopes_of(request.scoping.as_ref()).iter();
+        let keys = scopes.map(|scope| request.key.with_scope(scope.name()));
+        let longest = if self.random.random_ratio(1, 5) { 8 * SECOND } else { SECOND };
+        self.holders.all.push(Holder {
+            id: HoldId { stamp: grant.charge.stamp, grant: grant.grant_number },
+            accounts: terms.select([request.key.clone()].into_iter().chain(keys)).collect(),
+            began: self.now,
+            leaves_at: self.now + self.random.random_range(10 * MILLISECOND..longest),
+            crashes: self.random.random_ratio(1, 8),
+            lease: nanos(terms.lease()),
+            since: self.now.saturating_sub(nanos(local.saturating_since(grant.proposed_at))),
+            confirmed: BTreeSet::new(),
+            is_ended: false,
+        });
+        self.schedule(0, Event::Hold(HoldEvent::Wake(self.holders.all.len() - 1)));
+    }
+
+    pub fn on_hold_event(&mut self, event: HoldEvent) {
+        match event {
+            HoldEvent::Wake(holder) => self.wake_holder(holder),
+            HoldEvent::Arrives(n, sent) => self.propose_adjustment(n, sent),
+            HoldEvent::Answered(sent, outcome) => self.on_answer(sent, outcome),
+        }
+    }
+
+    fn wake_holder(&mut self, number: usize) {
+        let (now, holder) = (self.now, &self.holders.all[number]);
+        let (id, stops_at, due_at) =
+            (holder.id, holder.stops_at(), holder.since + holder.lease / 3);
+        let (adjustment, next) = if now < stops_at {
+            let next = if now < due_at { due_at } else { now + RETRY_INTERVAL };
+            ((now >= due_at).then_some(Adjustment::Renew(id)), next.min(stops_at))
+        } else if holder.crashes || holder.is_ended || now > stops_at + holder.lease {
+            self.recorder.coverage.crashed_holders += u64::from(holder.crashes);
+            self.recorder.coverage.lost_holds += u64::from(stops_at < holder.leaves_at);
+            return;
+        } else {
+            (Some(Adjustment::EndHold(id)), now + RETRY_INTERVAL)
+        };
+        for (adjustment, key) in adjustment.into_iter().cycle().zip(holder.accounts.clone()) {
+            self.send_adjustment(&Sent { holder: Some(number), key, adjustment, at: now });
+        }
+        self.schedule(next - now, Event::Hold(HoldEvent::Wake(number)));
+    }
+
+    /// Sends an adjustment through any node, to the owner by the ring of that node.
+    pub fn send_adjustment(&mut self, sent: &Sent) {
+        let living: Vec<usize> = self.living().collect();
+        let through = living[self.random.random_range(0..living.len())];
+        let ring = self.nodes[through].serves().then(|| &self.nodes[through].ring);
+        let Some(owner) = ring.and_then(|ring| ring.owner(&sent.key)) else { return };
+        let owner = self.index_of(owner.node);
+        let mut delays = self.network.delivery_delays(&mut self.random, through, owner);
+        if self.random.random_ratio(1, 6) {
+            delays.push(self.random.random_range(0..3 * SECOND));
+        }
+        for delay in delays {
+            self.schedule(delay, Event::Hold(HoldEvent::Arrives(owner, sent.clone())));
+        }
+    }
+
+    fn propose_adjustment(&mut self, n: usize, sent: Sent) {
+        if !self.nodes[n].is_up || self.shard_of(n, &sent.key).is_none() {
+            return;
+        }
+        let (key, action) = (sent.key.clone(), Action::Adjust(sent.adjustment));
+        let (proposal, proposed_at) =
+            (Proposal { epoch: self.epoch(n), key, action }, self.local(n));
+        let inbox = (ADJUSTER, self.holders.proposed.len() as u64);
+        self.holders.proposed.push(sent);
+        self.nodes[n].proposer.queue.push(PendingProposal { proposal, proposed_at, inbox });
+        self.perform_effects(n);
+    }
+
+    /// Passes the ledger's answer to the owner and to the holder.
+    pub fn end_adjustment(&mut self, n: usize, number: u64, results: Vec<ProposalResult>) {
+        for ProposalResult { key, verdict, .. } in results {
+            let Verdict::Adjusted { stamp, adjusted } = verdict else { continue };
+            if let Some(shard) = self.shard_of(n, &key) {
+                self.with_shard(n, shard, |shard, local, view| {
+                    shard.adjusted(local, key, (stamp, adjusted), view);
+                });
+            }
+            let sent = self.holders.proposed[usize::try_from(number).unwrap()].clone();
+            let delay = self.network.delay(&mut self.random);
+            self.schedule(delay, Event::Hold(HoldEvent::Answered(sent, adjusted)));
+        }
+    }
+
+    fn on_answer(&mut self, sent: Sent, outcome: AdjustmentOutcome) {
+        let Some(holder) = sent.holder.map(|number| &mut self.holders.all[number]) else { return };
+        let is_running = self.now < holder.stops_at();
+        match (sent.adjustment, outcome) {
+            (Adjustment::EndHold(_), _) => holder.is_ended = holder.accounts.len() == 1,
+            (_, AdjustmentOutcome::Renewed(_)) if is_running => {
+                holder.confirmed.insert((sent.at, sent.key));
+                let confirmed = holder.confirmed.iter().filter(|(at, _)| *at == sent.at).count();
+                if confirmed == holder.accounts.len() {
+                    holder.since = holder.since.max(sent.at);
+                    self.recorder.coverage.renewed_holds += 1;
+                }
+            }
+            (_, AdjustmentOutcome::Unknown) if is_running => {
+                let what = format!("{} was not held any more: {holder:?}", sent.key);
+                self.recorder.holds.violation.get_or_insert(what);
+            }
+            _ => {}
+        }
+    }
+}

@@ -1,0 +1,62 @@
+//! Concurrent calls: the platform never sees more living holders than the limit has places. In the
+//! log, a hold ends once, and none is renewed after its end.
+
+use std::collections::BTreeSet;
+
+use turnstile::engine::hold::HoldId;
+use turnstile::engine::key::ConnectionKey;
+use turnstile::engine::ledger::{Adjustment, AdjustmentOutcome};
+
+use crate::coverage::Coverage;
+use crate::holders::Holder;
+use crate::world::World;
+
+/// The ends and renewals in the log.
+#[derive(Debug, Default)]
+pub struct HoldHistory {
+    /// The holds that have ended, or that the ledger has called unknown.
+    over: BTreeSet<(ConnectionKey, HoldId)>,
+    pub violation: Option<String>,
+}
+
+impl HoldHistory {
+    pub fn record(
+        &mut self,
+        key: &ConnectionKey,
+        (adjustment, outcome): (Adjustment, AdjustmentOutcome),
+        coverage: &mut Coverage,
+    ) {
+        let (id, late) = match adjustment {
+            Adjustment::EndHold(id) => (id, &mut coverage.repeated_ends),
+            Adjustment::Renew(id) => (id, &mut coverage.late_renewals),
+            _ => return,
+        };
+        let is_over = self.over.contains(&(key.clone(), id));
+        *late += u64::from(is_over);
+        if is_over && outcome != AdjustmentOutcome::Unknown {
+            self.violation.get_or_insert(format!("{key}: {outcome:?} after the end of the hold"));
+        }
+        if !matches!(outcome, AdjustmentOutcome::Renewed(_)) {
+            self.over.insert((key.clone(), id));
+        }
+    }
+}
+
+pub fn check(world: &World) -> Option<String> {
+    let crowded = world.recorder.accounts().find_map(|history| {
+        let key = &history.connection.key;
+        let limit = history.connection.limits.iter().flatten().find(|it| it.is_concurrent())?;
+        let holders: Vec<&Holder> =
+            world.holders.all.iter().filter(|holder| holder.accounts.contains(key)).collect();
+        if holders.len() != history.starts.len() {
+            return Some(format!("{key}: a call has started without a place"));
+        }
+        holders.iter().find_map(|newest| {
+            let is_living = |it: &&&Holder| (it.began..it.stops_at()).contains(&newest.began);
+            let living: Vec<_> = holders.iter().filter(is_living).collect();
+            (living.len() > limit.request_count().get() as usize)
+                .then(|| format!("{key}: over {limit} at {} ns: {living:?}", newest.began))
+        })
+    });
+    crowded.or_else(|| world.recorder.holds.violation.clone())
+}

@@ -1,0 +1,20 @@
+//! A calendar quota holds in each hour of the platform, whatever the clocks of the nodes show.
+
+use crate::wall_clocks::{BOUNDARY, has_quota};
+use crate::world::World;
+
+/// The units that reached the platform before the boundary, and after it.
+pub fn units_by_hour(world: &World) -> Option<([u64; 2], u64)> {
+    let history = world.recorder.connections.iter().find(|it| has_quota(&it.connection))?;
+    let mut units = [0; 2];
+    for start in &history.starts {
+        units[usize::from(start.reaches_at >= BOUNDARY)] += start.grant.cost.units;
+    }
+    Some((units, history.connection.units))
+}
+
+pub fn check(world: &World) -> Option<String> {
+    let (units, quota) = units_by_hour(world)?;
+    let is_over = units.iter().any(|units| *units > quota);
+    is_over.then(|| format!("{units:?} units in two hours with a quota of {quota}"))
+}
