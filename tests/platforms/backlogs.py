@@ -130,7 +130,7 @@ def gemini(prompt: int) -> Job:
 POSTS = [job("post", "chat.postMessage", channel=name) for name in ("news", "help")]
 PAGES = [job("other", "get page", integration=name) for name in "abcd"]
 FILES = [job("sharepoint", "files.list", tenant=name) for name in ("acme", "globex")]
-LONG_QUERIES = [job("any", "long query", seconds=seconds) for seconds in (1.1, 1.7)]
+LONG_QUERIES = [job("any", "long query", seconds=seconds) for seconds in (3.7, 4.9)]
 CONTACTS = [job("other", "list contacts", app=name) for name in ("sync", "forms")]
 EXPORT = job("export", "export")
 PAYMENT = job("update payment", "update payment", endpoint="payment", payment="pi_1")
@@ -152,7 +152,7 @@ BACKLOGS = [
     Backlog("google", "Gmail project", 1200, gmail("ann", "bob"), divides_others=False),
     Backlog("microsoft", "app", 13_000, [*outlook("ann", "bob"), *FILES, job("other", "users")]),
     Backlog("microsoft", "mailbox", 2000, outlook("ann", "bob")),
-    Backlog("microsoft", "mailbox in flight", 1, outlook("ann", seconds=0.9), callers=4),
+    Backlog("microsoft", "mailbox in flight", 1, outlook("ann", seconds=3.3), callers=4),
     Backlog("microsoft", "SharePoint minute", 120, FILES),
     Backlog("microsoft", "SharePoint day", 120_000, FILES),
     Backlog("atlassian", "points", 100, [jira_search(25), jira_search(12, "globex")]),
@@ -169,7 +169,7 @@ BACKLOGS = [
     Backlog("zendesk", "exports", 2, [EXPORT]),
     Backlog("zendesk", "updates", 20, zendesk_updates(*"123456789")),
     Backlog("zendesk", "ticket", 6, zendesk_updates("1", "2")),
-    Backlog("zendesk", "jobs", 3, [zendesk_job(2.3), zendesk_job(3.1)], callers=4),
+    Backlog("zendesk", "jobs", 3, [zendesk_job(6.1), zendesk_job(7.3)], callers=4),
     Backlog("intercom", "app", 166, [LIST]),
     Backlog("shopify", "REST", 4, [job("rest", "rest")]),
     Backlog("shopify", "GraphQL", 1, [shopify_query(150, 100), shopify_query(200, 160)], callers=2),
