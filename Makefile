@@ -418,7 +418,7 @@ clean: ## Remove what was built
 ##@ Benchmarks
 
 .PHONY: scale
-scale: toolchain ## Measure a cluster at growing sizes (PART=scopes, keys, locks, tracked, waiters, limits, clients, allocations, nodes, distance, clocks or idle)
+scale: toolchain ## Measure a cluster at growing sizes (PART=scopes, holders, keys, locks, tracked, waiters, limits, clients, allocations, nodes, distance, clocks or idle)
 	cargo bench $(CARGO_FLAGS),jemalloc --bench scale -- $(PART)
 
 .PHONY: bench

@@ -20,6 +20,7 @@ mod clients;
 mod clocks;
 mod cluster;
 mod distance;
+mod holders;
 mod idle;
 mod keys;
 mod locks;
@@ -58,6 +59,9 @@ fn main() {
     runtime.block_on(async {
         if is_wanted("scopes") {
             scopes::measure().await;
+        }
+        if is_wanted("holders") {
+            holders::measure().await;
         }
         if is_wanted("keys") {
             keys::measure().await;

@@ -1,6 +1,7 @@
 //! Rate limits with their margins, and priorities.
 
 mod kind;
+mod margin;
 
 use std::cmp::Ordering;
 use std::fmt;
@@ -10,6 +11,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use self::kind::Kind;
+use self::margin::Margin;
 use crate::engine::algorithm::Algorithm;
 use crate::engine::cost::{Cost, Dimension};
 use crate::engine::fault::Fault;
@@ -69,8 +71,8 @@ pub struct RateLimit {
     #[cfg_attr(feature = "serde", serde(serialize_with = "kind::serialize_window"))]
     window: Nanos,
     dimension: Dimension,
-    delivery: Option<Nanos>,
-    guard: Option<Nanos>,
+    delivery: Option<Margin>,
+    guard: Option<Margin>,
     algorithm: Algorithm,
     /// Not a part of the limit's identity: an equal limit of a caller shares its charges.
     #[cfg_attr(feature = "serde", serde(with = "Since::<11>"))]

@@ -172,9 +172,12 @@ impl OwnersHandle {
         key: &ConnectionKey,
         adjustment: &Adjustment,
     ) -> Result<(), usize> {
-        let is_pause = matches!(adjustment, Adjustment::Penalize(_) | Adjustment::Pause);
+        // Looking at a limiter copies it, with all of its holds.
+        if !matches!(adjustment, Adjustment::Penalize(_) | Adjustment::Pause) {
+            return Ok(());
+        }
         match self.ledger.limiter(key).0 {
-            Err(tracked) if is_pause && tracked >= self.max_keys => Err(self.max_keys),
+            Err(tracked) if tracked >= self.max_keys => Err(self.max_keys),
             Ok(_) | Err(_) => Ok(()),
         }
     }

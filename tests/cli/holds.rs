@@ -15,7 +15,7 @@ fn exec_holds_a_place_while_its_command_runs() {
     let mut running = node.start_command(&args("exec", limit, &script));
     assert_eq!(running.next_line().trim(), "running");
     let refused = node.run(&args("try", limit, &[]));
-    assert!(refused.code == Some(1) && refused.stdout.contains("concurrent"), "{}", refused.stdout);
+    assert!(refused.code == Some(1) && refused.stdout.contains("1 at once"), "{}", refused.stdout);
     running.signal("TERM");
     running.wait();
     for (program, code) in [("false", 1), ("/no/such/program", 127), ("true", 0)] {
@@ -47,7 +47,7 @@ fn a_script_renews_and_ends_the_hold_of_a_permit() {
     let _waiting = node.start_command(&args("acquire", limit, &["--request-id", "next"]));
     node.wait_for_waiters("app", 1);
     let page = node.succeed("explain test/app --request-id next");
-    assert!(page.contains("1 concurrent"), "{page}");
+    assert!(page.contains("1 at once"), "{page}");
     node.succeed(&format!("done {permit}"));
     node.wait_for_waiters("app", 0);
     for command in ["done", "renew"] {
@@ -60,7 +60,7 @@ fn a_script_renews_and_ends_the_hold_of_a_permit() {
 fn an_export_carries_quotas_and_places_to_another_cluster() {
     let (former, next) = (RunningNode::in_memory(), RunningNode::in_memory());
     let (quota, places) = ("3/calendar-month:zone=asia/tokyo", "1:concurrent:lease=1h");
-    former.succeed(&format!("limits set test/quota {quota}"));
+    former.succeed(&format!("limits set test/quota --limit {quota}"));
     former.succeed(&format!("acquire test/quota --limit {quota} --cost 2"));
     former.succeed(&format!("acquire test/app --limit {places}"));
     let file = tempfile::NamedTempFile::new().unwrap();

@@ -161,10 +161,11 @@ async fn a_bad_limit_of_any_kind_is_refused_with_field_and_rule() {
         (json!({ "maxConcurrent": 1, "leaseSeconds": 3601 }), "leaseSeconds", "3600"),
         (json!({ "maxConcurrent": 1, "requestCount": 1 }), "requestCount", "concurrent"),
         (json!({ "maxConcurrent": 1, "headroom": { "pace": true } }), "pace", "concurrent"),
-        (json!({ "requestCount": 1, "per": "day", "windowSeconds": 9 }), "windowSeconds", "per"),
+        (json!({ "requestCount": 1, "per": "day", "windowSeconds": 9 }), "windowSeconds", "quota"),
+        (json!({ "requestCount": 1 }), "windowSeconds", "not set"),
         (json!({ "requestCount": 1, "per": "week" }), "per", "month"),
         (json!({ "requestCount": 1, "per": "day", "timeZone": "Mars" }), "timeZone", "\"Mars\""),
-        (json!({ "requestCount": 1, "windowSeconds": 9, "timeZone": "UTC" }), "timeZone", "per"),
+        (json!({ "requestCount": 1, "windowSeconds": 9, "timeZone": "UTC" }), "timeZone", "window"),
         (json!({ "requestCount": 1, "windowSeconds": 367 * 86_400 }), "windowSeconds", "366 days"),
     ] {
         let refused = server.post("/v1/acquire", &limited(&json!([limit]))).await;

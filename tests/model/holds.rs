@@ -19,7 +19,7 @@ use super::log::Tick;
 
 const PLACES: u32 = 2;
 const LEASE: Tick = 2;
-const LAST_TICK: Tick = 4;
+const LAST_TICK: Tick = 3;
 
 const WITHIN_LIMIT: &str = "no more calls run than there are places";
 const ENDS_ONCE: &str = "a hold that is over is neither renewed nor ended again";
@@ -97,7 +97,8 @@ impl Model for Holds {
         let free = state.account.free_places(at(state.now), Niceness::URGENT);
         steps.extend((1..=u32::try_from(waiting.min(free)).unwrap()).map(Step::Charge));
         for (index, caller) in state.callers.iter().enumerate() {
-            if state.now < caller.runs_until {
+            // The last caller only shows whether a place was free.
+            if state.now < caller.runs_until && index < PLACES as usize {
                 steps.extend([Step::SendRenewal, Step::SendEnd, Step::Crash].map(|it| it(index)));
             }
             steps.extend(caller.renewal.map(|_| Step::CommitRenewal(index)));

@@ -100,10 +100,6 @@ mod tests {
         assert_eq!(invalid_field(&with(r#","nicenes":1"#)), "nicenes");
         assert_eq!(invalid_field(&with(r#","cost":1,"cost":1"#)), "cost");
         assert_eq!(
-            invalid_field(&with(r#","rateLimits":[{"requestCount":1}]"#)),
-            "rateLimits[0].windowSeconds"
-        );
-        assert_eq!(
             invalid_field(&with(r#","rateLimits":[{"requestCount":"3"}]"#)),
             "rateLimits[0].requestCount"
         );

@@ -80,6 +80,7 @@ impl FromStr for Period {
 // newer than its own list. The hash is stored, and must never change.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[repr(C, packed)]
 pub struct TimeZone(u32);
 
 /// All zones with their names, sorted.

@@ -78,7 +78,7 @@ impl Account {
             return Verdict::NotBefore { stamp, at };
         }
         // Places are charged only for a list of calls. The owner sends one once it knows the limit.
-        if self.limiter.lease().is_some() {
+        if self.limiter.has_places() {
             return Verdict::NotBefore { stamp, at: stamp + RETRY_AFTER_EVENT };
         }
         if let Some(at) = self.room_at(stamp, demand.least, demand.class) {

@@ -21,6 +21,17 @@ impl Limiter {
         self.entries.iter().filter_map(|entry| entry.limit.lease()).max()
     }
 
+    /// Whether a limit counts holds.
+    #[must_use]
+    #[inline]
+    pub fn has_places(&self) -> bool {
+        // Each decision asks, and most connections have one limit.
+        match &*self.entries {
+            [only] => only.limit.is_concurrent(),
+            all => all.iter().any(|entry| entry.limit.is_concurrent()),
+        }
+    }
+
     /// The limit that leaves the fewest places to this niceness, and their number.
     fn places_for(&self, niceness: Niceness) -> Option<(u64, RateLimit)> {
         let limits = self.entries.iter().map(|entry| &entry.limit).filter(|it| it.is_concurrent());

@@ -6,13 +6,13 @@ use super::*;
 fn an_invalid_limit_is_rejected_with_a_reason() {
     let second = Duration::from_secs(1);
     assert_eq!(RateLimit::new(0, second).unwrap_err(), InvalidInput::ZeroCount);
-    for window in [Duration::ZERO, Duration::from_micros(999), Duration::from_secs(604_801)] {
+    for window in [Duration::ZERO, Duration::from_micros(999), Duration::from_secs(31_622_401)] {
         assert_eq!(
             RateLimit::new(1, window).unwrap_err(),
             InvalidInput::WindowOutOfRange { window }
         );
     }
-    for window in [Duration::from_millis(1), Duration::from_secs(604_800)] {
+    for window in [Duration::from_millis(1), Duration::from_secs(31_622_400)] {
         assert_eq!(RateLimit::new(u32::MAX, window).unwrap().window(), window);
     }
     let long = Duration::from_secs(61);

@@ -72,7 +72,7 @@ impl<T> Line<T> {
     /// beside their cost.
     #[inline]
     pub(super) fn count_calls_for_places(&mut self, supply: &mut Supply) {
-        if supply.limiter().lease().is_some() {
+        if supply.limiter().has_places() {
             self.use_scopes(supply);
         }
     }

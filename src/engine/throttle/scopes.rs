@@ -116,7 +116,7 @@ impl<T> Throttle<T> {
             scoped.plan(Planning { now, slowest, queue, pace, mirror, effects }, is_present);
         scoped.tidy(now);
         let (tries, demand) = (std::mem::take(&mut plan.unserved_tries), plan.demand.take());
-        plan.takes_places = demand.is_some() && self.supply.limiter().lease().is_some();
+        plan.takes_places = demand.is_some() && self.supply.limiter().has_places();
         let action = (demand.is_some() || !returns.is_empty() || scoped.has_reports())
             .then(|| scoped.propose(now, plan, self.supply.propose(now, returns, demand, None)));
         let has_refused = !tries.is_empty();

@@ -220,6 +220,8 @@ impl Supply {
         } else if let AdjustmentOutcome::Reset(()) = outcome {
             // Their charges are gone, so they would be granted beyond the limit.
             self.spares.discard();
+            // A lost report would keep the connection in memory for a whole window.
+            self.starts = Starts::default();
         }
     }
 

@@ -266,7 +266,7 @@ impl Scoped {
     /// When a request may expect a place in one line. `now` if it needs none, or one is free.
     fn place_at(&self, now: LedgerTime, stage: &Stage<'_>, wish: Wish<'_>) -> LedgerTime {
         let (limiter, niceness) = (stage.mirror.limiter(), wish.niceness);
-        if limiter.lease().is_none() {
+        if !limiter.has_places() {
             return now;
         }
         let urgent = self.lines.levels(stage.gate).take_while(|(of, _)| *of < niceness);
