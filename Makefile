@@ -119,7 +119,7 @@ schemathesis:
 CLIENT_TESTS_BIN = $(abspath $(or $(TURNSTILE_BIN),target/debug/turnstile))
 
 .PHONY: test-clients
-test-clients: test-clients-python test-clients-typescript test-conformance test-connectors-worker lint-scripts test-sdks test-platforms test-holders test-packages ## Test the clients in other languages with a binary that is built (TURNSTILE_BIN=target/debug/turnstile)
+test-clients: test-clients-python test-clients-typescript test-conformance test-connectors-worker lint-scripts test-sdks test-platforms test-holders test-packages lint-page test-page ## Test the clients in other languages with a binary that is built (TURNSTILE_BIN=target/debug/turnstile)
 
 .PHONY: test-clients-binary
 test-clients-binary:
@@ -213,6 +213,26 @@ sdks: $(SDKS)/installed
 .PHONY: test-sdks
 test-sdks: test-clients-binary sdks ## Test the gateway with the real clients of platforms (TURNSTILE_TEST_LONG=1)
 	cd tests/sdks && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" $(abspath $(SDKS))/bin/pytest
+
+PAGE_TOOLS := tests/ui/node_modules/.bin
+tests/ui/node_modules/installed: tests/ui/package-lock.json
+	cd tests/ui && $(NPM_CI) --loglevel=error
+	@touch $@
+
+.PHONY: lint-page
+lint-page: tests/ui/node_modules/installed ## Check the formatting, types and lints of the page at /ui
+	$(PAGE_TOOLS)/prettier --config clients/typescript/.prettierrc.json --check \
+		'src/api/http/ui/*.{js,css,html}' '!**/uplot.*' 'tests/ui/**/*.js'
+	$(PAGE_TOOLS)/tsc -p tests/ui
+	$(PAGE_TOOLS)/eslint --config tests/ui/eslint.config.js src/api/http/ui tests/ui
+
+.PHONY: test-page
+test-page: test-clients-binary tests/ui/node_modules/installed ## Test the page in Chromium, with real nodes (TURNSTILE_TEST_LONG=1 also measures its cost)
+	cd tests/ui && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" node --test --test-reporter=spec --test-concurrency=1 *.test.js
+
+.PHONY: screenshots
+screenshots: test-clients-binary tests/ui/node_modules/installed ## Take pictures of the page, wide and narrow, light and dark, in target/screenshots
+	TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" node tests/ui/screenshots.js target/screenshots
 
 PLATFORM_TESTS = cd tests/platforms && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" $(PYTHON_TOOLS)/pytest
 
@@ -373,9 +393,9 @@ lint: toolchain ## Check the formatting, lints, the small builds and the docs
 	cargo clippy --locked --lib --no-default-features --features server -- -D warnings
 	RUSTDOCFLAGS="-D warnings" cargo doc $(CARGO_FLAGS) --no-deps --document-private-items
 
-# Git lists the files, so that those of a new folder are checked, too. The clients have settings of
-# their own, and their tests lint them.
-scripts = $$(git ls-files --cached --others --exclude-standard $(foreach kind,$(1),'*.$(kind)') ':!clients')
+# Git lists the files, so that those of a new folder are checked, too. The clients and the page have
+# settings of their own, and their tests lint them.
+scripts = $$(git ls-files --cached --others --exclude-standard $(foreach kind,$(1),'*.$(kind)') ':!clients' ':!src/api/http/ui' ':!tests/ui')
 JAVASCRIPT := $(call scripts,js mjs cjs ts mts cts)
 NODE_TOOLS := clients/typescript/node_modules/.bin
 

@@ -1,0 +1,103 @@
+/** States what a change of an operator will do. */
+import { counted, duration, nameOf, number } from "./format.js";
+import { amountOf, capacityOf, describe, describeHeadroom, kindOf } from "./limits.js";
+
+/** @import { Key, LimitUse, RateLimit, Throttled } from "./types.js" */
+
+/**
+ * @param {Key} key
+ * @param {Throttled} state
+ */
+export function effectOfPause(key, { waiters }) {
+  return [
+    `No request of ${nameOf(key)} is granted, at any node, until an operator resumes it.`,
+    `The queue keeps its order (${counted(waiters, "request")} now), and new requests join it. ` +
+      "A request fails if its deadline passes.",
+    "Calls that were already granted go on.",
+  ];
+}
+
+/**
+ * @param {Key} key
+ * @param {Throttled} state
+ */
+export function effectOfResume(key, { waiters, pausedForSeconds }) {
+  const sentences = [
+    `Grants for ${nameOf(key)} start again, as fast as the limits allow ` +
+      `(${counted(waiters, "request")} waiting now).`,
+  ];
+  if (pausedForSeconds !== null) {
+    sentences.push(
+      `The pause would end by itself in ${duration(pausedForSeconds)}. If the platform has asked ` +
+        "for it, the platform may refuse calls until then.",
+    );
+  }
+  if (key.scope === undefined) sentences.push("Scopes keep their own pauses.");
+  return sentences;
+}
+
+/** @param {Key} key */
+export function effectOfRemoval(key) {
+  return [
+    `The limits that an operator has set for ${nameOf(key)} are deleted.`,
+    "Those of a wider pattern apply next, or else those that the callers state.",
+    "The deleted limits stay in force for one more window, together with the next ones.",
+  ];
+}
+
+/**
+ * @param {Key} key
+ * @param {Throttled} state
+ * @param {RateLimit[]} limits
+ */
+export function effectOfLimits(key, state, limits) {
+  const former = state.limits.map(({ rateLimit }) => describe(rateLimit)).join(" and ");
+  const isPattern = key.connection.endsWith("*") || key.scope?.endsWith("*") === true;
+  const sentences = [
+    `The limit of ${nameOf(key)} becomes ${limits.map(describe).join(" and ")}.` +
+      (former && ` Now it is ${former}.`),
+    isPattern ? "The name ends in *, so this applies to every name that begins like it." : "",
+    "This replaces the limits that callers state, at all nodes, until an operator removes it.",
+    `The queue keeps its order (${counted(state.waiters, "request")} now), and earlier grants ` +
+      "still count.",
+    ...limits.flatMap((limit) => [effectOfKind(limit, state.limits), describeHeadroom(limit)]),
+  ];
+  return [...new Set(sentences)].filter(Boolean);
+}
+
+/**
+ * @param {RateLimit} limit
+ * @param {LimitUse[]} inForce
+ */
+function effectOfKind(limit, inForce) {
+  const same = inForce.find(
+    ({ rateLimit }) =>
+      kindOf(rateLimit) === kindOf(limit) &&
+      rateLimit.windowSeconds === limit.windowSeconds &&
+      rateLimit.per === limit.per &&
+      rateLimit.dimension === limit.dimension,
+  );
+  if (same !== undefined && same.used > capacityOf(limit)) {
+    return (
+      `The current use of ${amountOf(limit, same.used)} is above ${number(capacityOf(limit))}, ` +
+      "so nothing is granted until it has dropped below that."
+    );
+  }
+  if (same !== undefined) {
+    const isRaised = capacityOf(limit) > capacityOf(same.rateLimit);
+    return isRaised ? "The platform may refuse calls if its own limit is lower." : "";
+  }
+  switch (kindOf(limit)) {
+    case "concurrent":
+      return (
+        "Calls that are already in flight take no place. Callers must renew and end their " +
+        "holds, which clients of 0.1.0 do not."
+      );
+    case "bucket":
+      return "A bucket can pass almost twice its count in one window: a burst, then the refill.";
+    case "calendar":
+      return `The quota returns to zero at the start of each ${limit.per ?? "period"}.`;
+    case "window":
+      return "";
+  }
+}

@@ -1,0 +1,79 @@
+/** The limits of a connection: a strip for each rolling window, and a meter for the other kinds. */
+import { html } from "./dom.js";
+import { duration, number, span } from "./format.js";
+import { capacityOf, describe, describeHeadroom, kindOf } from "./limits.js";
+import { empty, limitBar } from "./parts.js";
+import { patch } from "./patch.js";
+import { Strip } from "./strip.js";
+
+/** @import { LimitUse, Queue } from "./types.js" */
+/** @typedef {{element: HTMLElement, text: HTMLElement, strip: Strip | null}} Panel */
+
+export class LimitPanels {
+  element = html("div", { class: "limits" });
+  /** @type {Map<string, Panel>} */
+  #panels = new Map();
+
+  /**
+   * @param {LimitUse[]} limits
+   * @param {Queue["charges"]} charges
+   */
+  update(limits, charges) {
+    const counted = new Map(charges.map((each) => [JSON.stringify(each.rateLimit), each.counted]));
+    /** @type {Map<string, Panel>} */
+    const panels = new Map();
+    for (const use of limits) {
+      const key = JSON.stringify(use.rateLimit);
+      const panel = this.#panels.get(key) ?? createPanel(use);
+      panels.set(key, panel);
+      patch(panel.text, ...textOf(use), panel.strip === null && limitBar(use));
+      panel.strip?.update(counted.get(key) ?? []);
+    }
+    const hasChanged = [...panels.keys()].join() !== [...this.#panels.keys()].join();
+    this.#panels = panels;
+    if (panels.size === 0) {
+      patch(this.element, empty("No limit is in force. Callers state limits with their requests."));
+    } else if (hasChanged) {
+      this.element.replaceChildren(...[...panels.values()].map(({ element }) => element));
+    }
+  }
+}
+
+/**
+ * @param {LimitUse} use
+ * @returns {Panel}
+ */
+function createPanel({ rateLimit }) {
+  const strip = kindOf(rateLimit) === "window" ? new Strip(rateLimit) : null;
+  const text = html("div");
+  return { element: html("div", {}, text, strip?.element), text, strip };
+}
+
+/** @param {LimitUse} use */
+function textOf(use) {
+  const { rateLimit, used } = use;
+  const state = kindOf(rateLimit) === "concurrent" ? "calls in flight" : "used";
+  return [
+    html(
+      "div",
+      { class: "heading" },
+      html("h3", {}, describe(rateLimit)),
+      html("span", {}, `${number(used)} of ${number(capacityOf(rateLimit))} ${state}`),
+    ),
+    html("p", { class: "muted" }, `${explain(use)} ${describeHeadroom(rateLimit)}`),
+  ];
+}
+
+/** @param {LimitUse} use */
+function explain({ rateLimit, resetsInSeconds }) {
+  switch (kindOf(rateLimit)) {
+    case "window":
+      return "Rolling window. Each grant is a step that counts until it leaves on the left.";
+    case "bucket":
+      return `An empty bucket refills in ${span(rateLimit.windowSeconds ?? 0)}.`;
+    case "calendar":
+      return `Resets in ${duration(resetsInSeconds ?? null)}.`;
+    case "concurrent":
+      return "A place is free when its call ends, or when its lease is not renewed.";
+  }
+}

@@ -1,0 +1,154 @@
+/** The parts from which the views are made. */
+import { html, svg } from "./dom.js";
+import { duration, nameOf, number } from "./format.js";
+import { capacityOf, describe, reserveOf } from "./limits.js";
+import { linkToConnection } from "./routes.js";
+
+/** @import { Child } from "./dom.js" */
+/** @import { Key, LimitUse, Throttled, WaitingCount } from "./types.js" */
+
+/**
+ * @template Row
+ * @typedef {object} Column
+ * @property {string} title
+ * @property {(row: Row) => Child | Child[]} cell
+ * @property {"number" | "wide" | "lead"} [kind] On a narrow screen, a wide or leading cell has a
+ *   line of its own and no title.
+ */
+
+/**
+ * @param {string} title
+ * @param {Child[]} children
+ */
+export function card(title, ...children) {
+  const heading = html("h2", {}, title);
+  return html("section", { class: "card", "aria-label": title }, heading, ...children);
+}
+
+/**
+ * A figure with its name and a remark.
+ * @param {string} name
+ * @param {Child} figure
+ * @param {Child} remark
+ */
+export function tile(name, figure, remark) {
+  return html(
+    "div",
+    { class: "card tile" },
+    html("dt", {}, name),
+    html("dd", { class: "figure" }, figure),
+    html("dd", { class: "muted" }, remark),
+  );
+}
+
+/** @param {Child[]} children */
+export function empty(...children) {
+  return html("p", { class: "empty" }, ...children);
+}
+
+/**
+ * @param {"good" | "warn" | "bad" | "plain"} tone
+ * @param {string} text
+ */
+export function badge(tone, text) {
+  return html("span", { class: `badge ${tone}` }, text);
+}
+
+/** @param {Throttled} throttled */
+export function pauseBadge({ isPaused, pausedForSeconds }) {
+  const time = pausedForSeconds === null ? "" : ` for ${duration(pausedForSeconds)}`;
+  return isPaused && badge("warn", `Paused${time}`);
+}
+
+/** @param {Key} key */
+export function connectionLink(key) {
+  return html("a", { class: "name", href: linkToConnection(key) }, nameOf(key));
+}
+
+/**
+ * @template Row
+ * @param {string} name
+ * @param {Column<Row>[]} columns
+ * @param {Row[]} rows
+ * @param {(row: Row) => string} [keyOf] Identifies rows that can have the focus.
+ */
+export function table(name, columns, rows, keyOf) {
+  const titles = columns.map(({ title, kind }) => html("th", { scope: "col", class: kind }, title));
+  const lines = rows.map((row) => {
+    const cells = columns.map(({ title, kind, cell }) =>
+      html("td", { class: kind, "data-title": title }, ...[cell(row)].flat()),
+    );
+    return html("tr", { "data-key": keyOf?.(row) }, ...cells);
+  });
+  return html(
+    "table",
+    { "aria-label": name },
+    html("thead", {}, html("tr", {}, ...titles)),
+    html("tbody", {}, ...lines),
+  );
+}
+
+/**
+ * A bar that repeats a number which stands beside it as text.
+ * @param {number} filled From 0 to 1.
+ * @param {number} reserved From 0 to 1.
+ */
+export function bar(filled, reserved = 0) {
+  const percent = (/** @type {number} */ part) => `${(100 * Math.min(1, part)).toFixed(1)}%`;
+  return svg(
+    "svg",
+    { class: "meter", "aria-hidden": "true" },
+    reserved > 0 &&
+      svg("rect", { class: "reserve", x: percent(1 - reserved), width: "100%", height: "100%" }),
+    svg("rect", { class: "filled", width: percent(filled), height: "100%" }),
+  );
+}
+
+/** @param {LimitUse} use */
+export function limitBar({ rateLimit, used }) {
+  return bar(used / capacityOf(rateLimit), reserveOf(rateLimit) / capacityOf(rateLimit));
+}
+
+/** @param {LimitUse} use */
+export function limitLine(use) {
+  const text = `${number(use.used)} of ${describe(use.rateLimit)}`;
+  return html("div", { class: "use" }, limitBar(use), html("span", {}, text));
+}
+
+/** @param {WaitingCount[]} waiting */
+export function waitingByNiceness(waiting) {
+  if (waiting.length === 0) return empty("No request waits.");
+  const most = Math.max(...waiting.map(({ count }) => count));
+  const items = waiting.map(({ niceness, count }) =>
+    html(
+      "li",
+      {},
+      html("span", {}, `Niceness ${niceness}`),
+      bar(count / most),
+      html("span", { class: "number" }, `${number(count)} waiting`),
+    ),
+  );
+  return html("ul", { class: "bars" }, ...items);
+}
+
+/**
+ * Links to other pages of a list. A link without a target stays, so that it keeps the focus.
+ * @param {string} name
+ * @param {string} summary
+ * @param {Record<string, string | false>} links
+ */
+export function pager(name, summary, links) {
+  const anchors = Object.entries(links).map(([text, href]) =>
+    html(
+      "a",
+      { class: "button", href: href || location.hash, "aria-disabled": !href && "true" },
+      text,
+    ),
+  );
+  return html(
+    "nav",
+    { class: "pager", "aria-label": name },
+    html("span", { class: "muted" }, summary),
+    ...(Object.values(links).some(Boolean) ? anchors : []),
+  );
+}

@@ -1,0 +1,97 @@
+/** The waiting requests of a connection, and the scopes that hold them. */
+import { html } from "./dom.js";
+import { counted, duration, number, sentence, UNKNOWN } from "./format.js";
+import { badge, empty, limitLine, pager, pauseBadge, table } from "./parts.js";
+import { linkToConnection } from "./routes.js";
+
+/** @import { Child } from "./dom.js" */
+/** @import { Column } from "./parts.js" */
+/** @import { Key, Queue, Scope, Waiter } from "./types.js" */
+
+/** The number of waiters in an event of the stream. */
+const PAGE_SIZE = 50;
+
+/** @type {Record<string, Parameters<typeof badge> | undefined>} */
+const CAUSES = {
+  limit: ["plain", "Limit"],
+  reserve: ["plain", "Reserve"],
+  pace: ["plain", "Pace"],
+  queue: ["plain", "Queue"],
+  pause: ["warn", "Pause"],
+  coldStart: ["warn", "Cold start"],
+  failover: ["warn", "Failover"],
+  silentCaller: ["bad", "Silent caller"],
+};
+
+/**
+ * @param {Key} key
+ * @param {Queue} queue
+ */
+export function queueTable(key, { total, offset, waiters }) {
+  if (total === 0) return [empty("No request waits. One that has to wait appears here.")];
+  const end = offset + waiters.length;
+  const isPart = waiters.length > 0 && waiters.length < total;
+  const range = isPart ? `${number(offset + 1)} to ${number(end)} of ` : "";
+  const pages = pager("Pages of the queue", range + counted(total, "request"), {
+    First: offset > 0 && linkToConnection(key),
+    Previous: offset > 0 && linkToConnection(key, Math.min(offset, total) - PAGE_SIZE),
+    Next: end < total && linkToConnection(key, end),
+    // The end is in the middle of its page, so that it stays there while the queue changes.
+    Last: end < total && linkToConnection(key, total - PAGE_SIZE / 2),
+  });
+  if (waiters.length === 0) return [pages, empty("The queue has become shorter. Go back a page.")];
+  return [pages, table("Waiting requests", columnsFor(waiters), waiters)];
+}
+
+/**
+ * @param {Scope[]} scopes
+ * @param {((scope: Scope) => Child[]) | null} controls
+ */
+export function scopeTable(scopes, controls) {
+  /** @type {Column<Scope>[]} */
+  const columns = [
+    { title: "Scope", kind: "lead", cell: (scope) => [name(scope.name), pauseBadge(scope)] },
+    { title: "Waiting", kind: "number", cell: ({ waiters }) => number(waiters) },
+    { title: "Limits", kind: "wide", cell: ({ limits }) => limits.map(limitLine) },
+  ];
+  if (controls !== null) columns.push({ title: "Change", kind: "wide", cell: controls });
+  return table("Scopes", columns, scopes, (scope) => scope.name);
+}
+
+/** @param {Waiter[]} waiters */
+function columnsFor(waiters) {
+  /** @type {(Column<Waiter> | false)[]} */
+  const columns = [
+    { title: "Place", kind: "number", cell: ({ position }) => number(position) },
+    { title: "Niceness", kind: "number", cell: ({ niceness }) => String(niceness) },
+    { title: "Waited", kind: "number", cell: ({ waitedSeconds }) => duration(waitedSeconds) },
+    waiters.some(({ cost }) => cost !== 1) && {
+      title: "Cost",
+      kind: "number",
+      cell: ({ cost }) => counted(cost, "unit"),
+    },
+    waiters.some(({ tenant }) => tenant) && {
+      title: "Tenant",
+      cell: ({ tenant }) => name(tenant ?? UNKNOWN),
+    },
+    { title: "Request", kind: "wide", cell: request },
+    { title: "Why it waits", kind: "wide", cell: why },
+  ];
+  return columns.filter((column) => column !== false);
+}
+
+/** @param {Waiter} waiter */
+function request({ label, requestId }) {
+  if (!label) return html("code", { class: "muted" }, requestId);
+  return html("span", { class: "name", title: `Request ${requestId}` }, label);
+}
+
+/** @param {Waiter} waiter */
+function why({ cause }) {
+  return [badge(...(CAUSES[cause.kind] ?? ["plain", cause.kind])), sentence(cause.text)];
+}
+
+/** @param {string} text */
+function name(text) {
+  return html("span", { class: "name" }, text);
+}
