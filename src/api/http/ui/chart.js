@@ -122,7 +122,8 @@ export class Chart {
       axes: [
         {
           ...axis,
-          size: 24,
+          size: 28,
+          gap: 10,
           grid: { show: false },
           splits: [-60, -30, 0],
           values: (_, times) => times.map((time) => this.#when(time)),
@@ -130,6 +131,7 @@ export class Chart {
         {
           ...axis,
           size: 62,
+          space: 24,
           grid: { stroke: colour("--line"), width: 1 },
           values: (_, values) => values.map(format),
         },
@@ -141,7 +143,7 @@ export class Chart {
           width: 2,
           dash: line.dash ?? [],
           // Lines with gaps need points, because a single value draws no line.
-          points: { show: lines.length > 1, size: 5, fill: colour(line.colour) },
+          points: { show: lines.length > 1, size: 4, fill: colour(line.colour) },
           ...(lines.length === 1 && { fill: colour("--accent-soft") }),
         })),
       ],

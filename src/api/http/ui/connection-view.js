@@ -19,15 +19,21 @@ export function connectionView(key) {
   const [state, notice, scopes] = [html("span"), html("div"), html("div")];
   const controls = html("div", { class: "controls" });
   const [figures, waiters] = [html("div", { class: "contents" }), html("div", { class: "queue" })];
-  const origin = html("p", { class: "muted" });
+  const origin = html("p", { class: "note" });
   const [nextSlot, limits] = [new Countdown(), new LimitPanels()];
+  const slot = tile("Next free slot", nextSlot.element, "For an urgent call, scopes aside");
+  const order = html(
+    "p",
+    { class: "note" },
+    "By niceness, then by arrival. Scopes and tenants' turns can change the order.",
+  );
   const details = html(
     "div",
     { class: "stack", hidden: true },
-    html("dl", { class: "tiles" }, tile("Next free slot", nextSlot.element, null), figures),
+    html("dl", { class: "tiles" }, slot, figures),
     card("Limits", origin, limits.element),
     scopes,
-    card("Queue", waiters),
+    card("Queue", order, waiters),
   );
   const title = html("h1", { class: "name", tabindex: -1 }, nameOf(key));
   const heading = html("div", { class: "heading" }, html("div", {}, title, state), controls);
@@ -50,7 +56,7 @@ export function connectionView(key) {
       details.hidden = false;
       patch(state, pauseBadge(connection));
       patch(controls, ...(mayOperate ? controlsFor(connection) : []));
-      nextSlot.update(queue.nextSlotSeconds, connection.isPaused ? "on resume" : "not known");
+      nextSlot.update(queue.nextSlotSeconds, connection.isPaused ? "on resume" : "after a call");
       patch(figures, ...tilesOf(connection));
       patch(origin, originOf(connection));
       limits.update(connection.limits, queue.charges);
@@ -70,8 +76,10 @@ function silentOwner() {
 
 /** @param {Connection} connection */
 function tilesOf({ waiters, waiting, longestWaitSeconds, owner, tenantCount, scopeCount }) {
-  const first = waiting.slice(0, 3).map(({ niceness, count }) => `${number(count)} at ${niceness}`);
-  const split = `By niceness: ${first.join(", ")}${waiting.length > 3 ? ", …" : ""}`;
+  const first = waiting
+    .slice(0, 2)
+    .map(({ niceness, count }) => `${number(count)} at niceness ${niceness}`);
+  const split = `${first.join(", ")}${waiting.length > 2 ? ", …" : ""}`;
   const parts = [
     tenantCount > 0 && `${counted(tenantCount, "tenant")} waiting`,
     scopeCount > 0 && counted(scopeCount, "scope"),

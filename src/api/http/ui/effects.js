@@ -52,10 +52,11 @@ export function effectOfRemoval(key) {
  */
 export function effectOfLimits(key, state, limits) {
   const former = state.limits.map(({ rateLimit }) => describe(rateLimit)).join(" and ");
+  const next = limits.map(describe).join(" and ");
   const isPattern = key.connection.endsWith("*") || key.scope?.endsWith("*") === true;
   const sentences = [
-    `The limit of ${nameOf(key)} becomes ${limits.map(describe).join(" and ")}.` +
-      (former && ` Now it is ${former}.`),
+    `The limit of ${nameOf(key)} ${next === former ? "stays" : "becomes"} ${next}.`,
+    former && next !== former ? `Now it is ${former}.` : "",
     isPattern ? "The name ends in *, so this applies to every name that begins like it." : "",
     "This replaces the limits that callers state, at all nodes, until an operator removes it.",
     `The queue keeps its order (${counted(state.waiters, "request")} now), and earlier grants ` +

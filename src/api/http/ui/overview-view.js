@@ -40,9 +40,9 @@ export function overviewView() {
       html(
         "div",
         { class: "thirds" },
-        card("Grants per second", grants.element),
+        card("Grants per second", legend("All nodes together"), grants.element),
         waits.element,
-        card("Waiting by priority", waiting),
+        card("Waiting by priority", legend("Lower niceness is served first"), waiting),
       ),
       card("Nodes", nodes),
     ),
@@ -92,6 +92,11 @@ function tilesOf(overview) {
       leader ? `Leader: ${leader.id}` : "No leader",
     ),
   ];
+}
+
+/** @param {string} text */
+function legend(text) {
+  return html("p", { class: "legend" }, text);
 }
 
 function firstSteps() {

@@ -5,6 +5,8 @@ import { call, Refusal } from "./api.js";
 
 /** A suspended node keeps its socket open, so only its silence shows that it is gone. */
 const LONGEST_SILENCE_MS = 10_000;
+/** The node takes samples less often when it has many connections. */
+const SILENCE_PER_CONNECTION_MS = 0.03;
 const FIRST_RETRY_MS = 500;
 const LONGEST_RETRY_MS = 5000;
 
@@ -71,13 +73,16 @@ async function* overviews(query, signal) {
     const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
     let rest = "";
     for (let read = await reader.read(); !read.done; read = await reader.read()) {
-      clearTimeout(watchdog);
-      watchdog = setTimeout(end, LONGEST_SILENCE_MS);
       const events = (rest + read.value).split("\n\n");
       rest = events.pop() ?? "";
       // After a delay, several events arrive together, and only the last is current.
       const data = events.findLast((event) => /^event: ?overview$/m.test(event));
-      if (data !== undefined) yield parse(data);
+      if (data === undefined) continue;
+      const overview = parse(data);
+      const size = overview.nodes.reduce((sum, { connections }) => sum + (connections ?? 0), 0);
+      clearTimeout(watchdog);
+      watchdog = setTimeout(end, LONGEST_SILENCE_MS + size * SILENCE_PER_CONNECTION_MS);
+      yield overview;
     }
   } finally {
     clearTimeout(watchdog);

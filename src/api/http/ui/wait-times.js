@@ -10,8 +10,8 @@ import { patch } from "./patch.js";
 const MINUTES = 60;
 const BANDS = [
   { band: "0", name: "Niceness 0", colour: "--accent", dash: [] },
-  { band: "1-9", name: "1 to 9", colour: "--second", dash: [6, 3] },
-  { band: "10+", name: "10 and up", colour: "--third", dash: [2, 3] },
+  { band: "1-9", name: "1–9", colour: "--second", dash: [5, 2] },
+  { band: "10+", name: "10+", colour: "--third", dash: [2, 2] },
 ];
 
 export class WaitTimes {
@@ -49,7 +49,7 @@ export class WaitTimes {
     const items = BANDS.flatMap(({ name, dash }, index) => {
       const latest = series[index]?.findLast((value) => value !== null);
       if (latest === undefined) return [];
-      const line = svg("line", { x2: 18, y1: 4, y2: 4, "stroke-dasharray": dash.join() || false });
+      const line = svg("line", { x2: 12, y1: 4, y2: 4, "stroke-dasharray": dash.join() || false });
       const mark = svg("svg", { class: `line-${index}`, "aria-hidden": "true" }, line);
       return html("li", {}, mark, `${name}: ${duration(latest)}`);
     });
