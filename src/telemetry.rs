@@ -15,7 +15,7 @@ mod gateway;
 
 use metrics::{Counter, Gauge, Histogram, Key, Label, Level, Metadata, Unit};
 
-pub(crate) use self::by_band::ByBand;
+pub(crate) use self::by_band::{BANDS, ByBand, band_of};
 #[cfg(feature = "server")]
 pub(crate) use self::gateway::STATUS_CLASSES;
 pub(crate) use self::gateway::{
@@ -65,9 +65,7 @@ const RESULT: MetricLabel = MetricLabel {
 };
 const HOLD_RESULT: MetricLabel =
     MetricLabel { name: "result", values: &["ended", "renewed", "not_held", "unanswered"] };
-/// There are four billion priorities, so they are grouped into three bands.
-const NICENESS_BAND: MetricLabel =
-    MetricLabel { name: "niceness_band", values: &["0", "1-9", "10+"] };
+const NICENESS_BAND: MetricLabel = MetricLabel { name: "niceness_band", values: &BANDS };
 const PEER_STATE: MetricLabel = MetricLabel { name: "state", values: &["reachable", "silent"] };
 const RELEASE: MetricLabel = MetricLabel { name: "release", values: &[env!("CARGO_PKG_VERSION")] };
 

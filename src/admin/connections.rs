@@ -66,7 +66,10 @@ impl Admin {
             | AdminReply::Allocation(_)
             | AdminReply::Resources(_)
             | AdminReply::Files(_)
-            | AdminReply::Export(_) => None,
+            | AdminReply::Export(_)
+            | AdminReply::Queue(_)
+            | AdminReply::Survey(_)
+            | AdminReply::Waiters(_) => None,
         };
         Ok((node, found.unwrap_or_else(|| ConnectionReport::unused(key.clone()))))
     }

@@ -6,6 +6,8 @@ mod connections;
 mod consistency;
 mod limits;
 mod measure;
+#[cfg(feature = "server")]
+mod overview;
 mod readiness;
 mod recovery;
 #[cfg(feature = "cli")]

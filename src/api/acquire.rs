@@ -72,6 +72,7 @@ fn prepare(
         cost: tokens.cost(units.into()),
         limits,
         scoping,
+        label: parsed.label,
         patience,
         // A try does not wait, so a place is of no use to it.
         ticket: ticket.filter(|_| patience != Patience::Never),

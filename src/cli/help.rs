@@ -14,6 +14,7 @@ const GROUPS: [(&str, &[&str]); 4] = [
             "status",
             "top",
             "connections",
+            "waiters",
             "owner",
             "limits",
             "allocations",

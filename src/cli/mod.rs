@@ -12,6 +12,7 @@ mod config_command;
 mod deprecated;
 mod force_new_cluster;
 mod help;
+mod keyboard;
 mod lab;
 mod local;
 mod man_pages;
@@ -91,6 +92,8 @@ enum Command {
     Top(operate::TopCommandArgs),
     /// Show the busiest connections, or one connection in detail
     Connections(operate::ConnectionsCommand),
+    /// List the requests that wait for a connection, and why each one waits
+    Waiters(operate::WaitersArgs),
     /// Show which node owns a connection
     #[command(after_long_help = "Example:\n  turnstile owner --platform slack --connection acme")]
     Owner(admin::ConnectionArgs),
@@ -272,6 +275,7 @@ fn dispatch(cli: Cli) -> Result<ExitCode, CliError> {
         Command::Renew(args) => runtime()?.block_on(client::renew(args))?,
         Command::Done(args) => runtime()?.block_on(client::done(args))?,
         Command::Explain(args) => runtime()?.block_on(client::explain(args))?,
+        Command::Waiters(args) => runtime()?.block_on(operate::waiters(args))?,
         Command::Top(args) => runtime()?.block_on(operate::top(args))?,
         Command::Connections(args) => return Ok(runtime()?.block_on(operate::connections(args))?),
         Command::Limits(command) => runtime()?.block_on(operate::limits(command))?,

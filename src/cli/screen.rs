@@ -36,6 +36,12 @@ fn height() -> usize {
     if rows == 0 { usize::MAX } else { rows.into() }
 }
 
+/// The number of columns of the terminal, or `usize::MAX` if standard output is none.
+pub(crate) fn width() -> usize {
+    let columns = rustix::termios::tcgetwinsize(io::stdout()).map_or(0, |size| size.ws_col);
+    if columns == 0 { usize::MAX } else { columns.into() }
+}
+
 /// Places each line at its own row, so that the page neither scrolls nor flickers.
 fn in_place(page: &str, height: usize) -> String {
     let lines = (1..).zip(page.lines().take(height));

@@ -2,6 +2,7 @@
 
 use crate::engine::invalid::InvalidInput;
 use crate::engine::key::ConnectionKey;
+use crate::engine::label::Label;
 use crate::engine::rate::{Limits, Niceness, RateLimit};
 use crate::engine::scope::{Scope, ScopeName, Scoping, Tenant};
 
@@ -28,6 +29,7 @@ pub struct Connection {
     limits: Limits,
     niceness: Niceness,
     scoping: Option<Scoping>,
+    label: Option<Label>,
     /// The key of the first scope. It is stored because `AsRef` returns a reference.
     narrowest: Option<ConnectionKey>,
 }
@@ -43,7 +45,14 @@ impl Connection {
     }
 
     pub(crate) const fn from_parts(key: ConnectionKey, limits: Limits) -> Self {
-        Self { key, limits, niceness: Niceness::URGENT, scoping: None, narrowest: None }
+        Self {
+            key,
+            limits,
+            niceness: Niceness::URGENT,
+            scoping: None,
+            label: None,
+            narrowest: None,
+        }
     }
 
     /// Adds a limit. A request is granted only if all limits have room.
@@ -59,6 +68,18 @@ impl Connection {
     #[must_use]
     pub fn with_niceness(self, niceness: Niceness) -> Self {
         Self { niceness, ..self }
+    }
+
+    /// Sets the text that operators see beside the waiting requests, such as the name of a job.
+    ///
+    /// # Errors
+    /// [`InvalidInput::LabelTooLong`] if it has more than 256 bytes.
+    pub fn with_label(self, label: &str) -> Result<Self, InvalidInput> {
+        Ok(Self { label: Label::new(label)?, ..self })
+    }
+
+    pub(super) const fn label(&self) -> Option<&Label> {
+        self.label.as_ref()
     }
 
     /// Adds a scope that is wider than those added before. A request is charged to the connection

@@ -1,6 +1,6 @@
 //! All that is known about the wait of a request.
 
-use super::{Blocker, Explanation};
+use super::{Blocker, Cause, Explanation};
 use crate::engine::throttle::Explained;
 
 /// The position and the estimated wait of a waiting request, and what blocks it.
@@ -16,11 +16,13 @@ pub struct FullExplanation {
     /// The scope that the request waits for, in which its position counts. `None` if it waits for
     /// the connection.
     pub scope: Option<String>,
+    /// Why the request waits, in more detail. `None` if a node of a former release has answered.
+    pub cause: Option<Cause>,
 }
 
 impl FullExplanation {
     pub(super) fn of(explained: Explained) -> Self {
-        let Explained { explanation, deferred_ahead, blocked_by, scope } = explained;
-        Self { explanation, deferred_ahead, blocked_by, scope: scope.map(String::from) }
+        let Explained { explanation, deferred_ahead, blocked_by, scope, cause } = explained;
+        Self { explanation, deferred_ahead, blocked_by, scope: scope.map(String::from), cause }
     }
 }

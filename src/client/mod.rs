@@ -27,6 +27,8 @@ mod remote;
 mod request;
 #[cfg(feature = "client")]
 mod target;
+#[cfg(feature = "opentelemetry")]
+pub(crate) mod wait_span;
 
 use std::future::Future;
 #[cfg(feature = "node")]
@@ -67,6 +69,7 @@ pub use crate::engine::invalid::InvalidInput;
 pub use crate::engine::key::ConnectionKey;
 pub use crate::engine::scope::{Scope, ScopeName};
 pub use crate::engine::throttle::{Blocker, Explanation, LimitOrigin};
+pub use crate::engine::throttle::{Cause, CauseKind};
 #[cfg(feature = "node")]
 use crate::owner::ShardReport;
 #[cfg(feature = "node")]

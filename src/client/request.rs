@@ -163,7 +163,7 @@ impl<'a> Request<'a> {
     /// [`AcquireError`] if there is no slot.
     pub async fn acquire(self) -> Result<Permit, AcquireError> {
         let (throttler, request) = (self.throttler, self.prepare(self.patience()?)?);
-        Ok(throttler.backend().acquire(&request).await?.kept_by(throttler))
+        Ok(wait(throttler, &request).await?.kept_by(throttler))
     }
 
     /// Takes a slot if there is one now. Otherwise returns `None` at once.
@@ -172,7 +172,7 @@ impl<'a> Request<'a> {
     /// [`AcquireError`] if the request is refused; never [`AcquireError::NotNow`].
     pub async fn try_acquire(self) -> Result<Option<Permit>, AcquireError> {
         let (throttler, request) = (self.throttler, self.prepare(Patience::Never)?);
-        match throttler.backend().acquire(&request).await {
+        match wait(throttler, &request).await {
             Ok(permit) => Ok(Some(permit.kept_by(throttler))),
             Err(error) if matches!(error.without_scope(), AcquireError::NotNow { .. }) => Ok(None),
             Err(error) => Err(error),
@@ -234,6 +234,7 @@ impl<'a> Request<'a> {
             cost: self.tokens.cost(self.units.into()),
             limits,
             scoping: self.connection.scoping().cloned(),
+            label: self.connection.label().cloned(),
             patience,
             ticket: ticket.copied().map(Box::new),
             waited: Duration::ZERO,
@@ -259,4 +260,23 @@ impl<'a> Request<'a> {
         }
         bounds.patience(now)
     }
+}
+
+/// Waits for a slot, within a span if the caller's own span is recorded.
+#[inline]
+async fn wait(throttler: &Throttler, request: &AcquireRequest) -> Result<Permit, AcquireError> {
+    let backend = throttler.backend();
+    #[cfg(feature = "opentelemetry")]
+    if let Some(parent) = super::wait_span::recording_context() {
+        // Boxed, so that a request without a span does not have room for one.
+        return Box::pin(async move {
+            let mut span = super::wait_span::WaitSpan::start(&parent, request);
+            let explain = backend.explain(&request.key, request.id);
+            let acquired = span.during(backend.acquire(request), explain).await;
+            span.end(acquired.as_ref().err());
+            acquired
+        })
+        .await;
+    }
+    backend.acquire(request).await
 }

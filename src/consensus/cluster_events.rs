@@ -1,8 +1,9 @@
-//! Logs changes of the cluster as this node sees them: leaders, replicas and owners.
+//! Logs and keeps changes of the cluster as this node sees them: leaders, replicas and owners.
 
 use std::collections::BTreeSet;
 
 use super::Consensus;
+use super::timeline::{ClusterEvent, Timeline};
 use crate::engine::grant::NodeId;
 use crate::engine::ring::Ring;
 use crate::telemetry;
@@ -20,7 +21,10 @@ struct LastLogged {
 impl Consensus {
     /// Logs elections and changes of the replicas and the ring, and counts elections. Runs until it
     /// is dropped.
-    pub(crate) fn log_cluster_events(&self) -> impl Future<Output = ()> + Send + 'static {
+    pub(crate) fn log_cluster_events(
+        &self,
+        timeline: Timeline,
+    ) -> impl Future<Output = ()> + Send + 'static {
         // Server metrics change with elections and members only, not with every entry.
         let (mut raft, mut rings) = (self.raft.server_metrics(), self.ledger.ring());
         let elections = telemetry::ELECTIONS.counter();
@@ -42,21 +46,24 @@ impl Consensus {
                     let server = raft.borrow_and_update();
                     let term = server.vote.leader_id().get_term();
                     elections.increment(term.saturating_sub(last.term));
-                    last.log_leader(term, server.current_leader.map(NodeId::new));
+                    last.log_leader(term, server.current_leader.map(NodeId::new), &timeline);
                     let membership = server.membership_config.membership();
                     let voters = membership.voter_ids().map(NodeId::new).collect();
                     last.log_replicas(voters, membership.learner_ids().map(NodeId::new).collect());
                 }
-                last.log_members(&rings.borrow_and_update());
+                last.log_members(&rings.borrow_and_update(), &timeline);
             }
         }
     }
 }
 
 impl LastLogged {
-    fn log_leader(&mut self, term: u64, leader: Option<NodeId>) {
+    fn log_leader(&mut self, term: u64, leader: Option<NodeId>, timeline: &Timeline) {
         if let Some(leader) = leader.filter(|_| (term, leader) != (self.term, self.leader)) {
             tracing::info!(term, %leader, "a leader was elected");
+            timeline.add(ClusterEvent::Elected(leader, term));
+        } else if leader.is_none() && self.leader.is_some() && term > self.term {
+            timeline.add(ClusterEvent::NoLeader);
         }
         (self.term, self.leader) = (term, leader);
     }
@@ -74,7 +81,7 @@ impl LastLogged {
         }
     }
 
-    fn log_members(&mut self, ring: &Ring) {
+    fn log_members(&mut self, ring: &Ring, timeline: &Timeline) {
         let members: BTreeSet<NodeId> = ring.members().keys().copied().collect();
         if members != self.members {
             let (joined, left) =
@@ -89,6 +96,11 @@ impl LastLogged {
                 went = %left,
                 "the owners of connections have changed"
             );
+            // The first ring shows who is there, not who has come.
+            let joined = members.difference(&self.members).filter(|_| !self.members.is_empty());
+            joined.for_each(|node| timeline.add(ClusterEvent::Joined(*node)));
+            let left = self.members.difference(&members);
+            left.for_each(|node| timeline.add(ClusterEvent::Left(*node)));
             self.members = members;
         }
     }

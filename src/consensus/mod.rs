@@ -35,6 +35,7 @@ pub(crate) mod submitter;
 mod succession;
 #[cfg(test)]
 mod tests;
+pub(crate) mod timeline;
 pub(crate) mod transport;
 mod types;
 

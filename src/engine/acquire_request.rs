@@ -6,6 +6,7 @@ use crate::engine::cost::Cost;
 use crate::engine::grant::{Attempt, RequestId};
 use crate::engine::invalid::InvalidInput;
 use crate::engine::key::ConnectionKey;
+use crate::engine::label::Label;
 use crate::engine::queue::Patience;
 use crate::engine::rate::{Limits, Niceness};
 use crate::engine::scope::Scoping;
@@ -29,6 +30,8 @@ pub struct AcquireRequest {
     pub limits: Limits,
     /// Its scopes and its tenant, if it has any.
     pub scoping: Option<Scoping>,
+    /// The caller's text for operators.
+    pub label: Option<Label>,
     /// How long the caller is willing to wait.
     pub patience: Patience,
     /// The ticket by which it has its place. Boxed, because few requests have one.

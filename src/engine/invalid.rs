@@ -201,6 +201,12 @@ pub enum InvalidInput {
         /// The first characters of the given name.
         name: String,
     },
+    /// A label is too long.
+    #[error("label has {bytes} bytes: must have at most 256")]
+    LabelTooLong {
+        /// The length of the label in bytes.
+        bytes: usize,
+    },
     /// A text is not a permit.
     #[error("permit has {bytes} bytes and is damaged: must be the whole text of a permit")]
     DamagedPermit {

@@ -45,6 +45,7 @@ pub mod hold;
 pub mod invalid;
 pub mod key;
 mod key_map;
+pub mod label;
 pub mod leadership;
 pub mod ledger;
 pub mod limiter;

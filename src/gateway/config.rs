@@ -22,6 +22,9 @@ pub struct GatewayConfig {
     /// The proxy through which upstreams are reached. The default is none, whatever the environment
     /// has.
     pub proxy: ProxyConfig,
+    /// Whether each request gets a span of the global tracer. It needs the feature `opentelemetry`.
+    /// The default is false.
+    pub has_spans: bool,
 }
 
 impl Default for GatewayConfig {
@@ -32,6 +35,7 @@ impl Default for GatewayConfig {
             drain: Duration::from_secs(30),
             url: None,
             proxy: ProxyConfig::default(),
+            has_spans: false,
         }
     }
 }

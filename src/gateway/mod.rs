@@ -29,6 +29,8 @@ mod record;
 mod request;
 mod response;
 mod tokens;
+#[cfg(feature = "opentelemetry")]
+mod trace;
 mod upstream;
 mod waiting;
 

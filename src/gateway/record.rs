@@ -114,6 +114,9 @@ pub(super) struct Record {
     pub outcome: Outcome,
     /// Whether another node has received the request, and counts it.
     pub is_relayed: bool,
+    /// The span of the request, if it is recorded.
+    #[cfg(feature = "opentelemetry")]
+    pub trace: Option<Box<opentelemetry::Context>>,
 }
 
 impl Record {
@@ -143,6 +146,8 @@ impl Record {
             settlement: None,
             outcome: Outcome::Cancelled,
             is_relayed: false,
+            #[cfg(feature = "opentelemetry")]
+            trace: None,
         }
     }
 
@@ -211,6 +216,10 @@ impl Drop for Record {
             Outcome::Cancelled => &self.metrics.cancelled,
         };
         counter.increment(1);
+        #[cfg(feature = "opentelemetry")]
+        if let Some(context) = &self.trace {
+            super::trace::end(context, self);
+        }
         let usage = self.settlement.as_deref().map(Settlement::usage).unwrap_or_default();
         let scoping = self.scoping.as_ref();
         tracing::debug!(

@@ -14,6 +14,7 @@ use crate::clock::Clock;
 use crate::config::{NodeConfig, Storage};
 use crate::consensus::proposer::{Ownership, Proposer};
 use crate::consensus::submitter::Submitter;
+use crate::consensus::timeline::Timeline;
 use crate::consensus::transport::{NoTransport, Transport};
 use crate::consensus::{self, Consensus, OpenedNode};
 use crate::drain::Drain;
@@ -57,6 +58,7 @@ pub(super) struct Run {
     services: Option<watch::Sender<NodeServices>>,
     /// `None` until the run serves.
     owners: Option<Owners>,
+    timeline: Timeline,
     /// The first end that a task has reported.
     end: watch::Sender<Option<RunEnd>>,
     tasks: JoinSet<()>,
@@ -72,6 +74,7 @@ impl Run {
         opened: OpenedNode,
         listener: Option<&PeerListener>,
         inheritance: Inheritance,
+        timeline: Timeline,
         clock: Clock,
     ) -> Result<Self, StartError> {
         let member = Incarnation { node: opened.node(), run: random_run() };
@@ -99,6 +102,7 @@ impl Run {
             peers: peers.clone(),
             services: Some(services),
             owners: None,
+            timeline: timeline.clone(),
             end: watch::Sender::new(None),
             tasks: JoinSet::new(),
         };
@@ -111,7 +115,7 @@ impl Run {
             run.tasks.spawn(peers::serve(PeerServer::new(peers, served), listener, tls_server));
         }
         run.tasks.spawn(commits);
-        run.tasks.spawn(consensus.log_cluster_events());
+        run.tasks.spawn(consensus.log_cluster_events(timeline));
         if config.storage != Storage::Memory {
             run.tasks.spawn(consensus.save_raised_levels());
         }
@@ -173,7 +177,7 @@ impl Run {
             RunEnd::Stop(StopReason::internal("its owners have ended"))
         });
         let sessions = peers.clone().map_or(PeerSessions::none(), PeerSessions::new);
-        let responder = AdminResponder::new(owners.clone(), ledger);
+        let responder = AdminResponder::new(owners.clone(), ledger, self.timeline.clone(), clock);
         if let (Some(peers), Some(services)) = (&peers, &self.services) {
             let local = LocalNode {
                 peers: peers.clone(),

@@ -18,6 +18,7 @@ use crate::admin::{Admin, Recovery};
 use crate::clock::{self, Clock};
 use crate::config::NodeConfig;
 use crate::consensus;
+use crate::consensus::timeline::{ClusterEvent, Timeline};
 use crate::engine::grant::LogIndex;
 use crate::engine::ledger::RegisteredUpstreams;
 use crate::peers::{Inheritance, PeerListener, Restart};
@@ -45,6 +46,7 @@ pub(super) struct Runs {
     clock: Clock,
     listener: Option<PeerListener>,
     recovery: Recovery,
+    timeline: Timeline,
     run: Run,
 }
 
@@ -63,10 +65,13 @@ impl Runs {
             Some(cluster) => Some(PeerListener::bind(cluster.listen).await?),
             None => None,
         };
-        let inheritance = Inheritance::default();
-        let run = Run::start(&config, opened, listener.as_ref(), inheritance, clock).await?;
+        let (inheritance, timeline) =
+            (Inheritance::default(), Timeline::starting(opened.node(), clock));
+        let run =
+            Run::start(&config, opened, listener.as_ref(), inheritance, timeline.clone(), clock)
+                .await?;
         recovery.attach(run.peers(), run.consensus());
-        Ok(Self { config, clock, listener, recovery, run })
+        Ok(Self { config, clock, listener, recovery, timeline, run })
     }
 
     /// Returns when a run serves, which may be a later one.
@@ -149,8 +154,10 @@ impl Runs {
             }
         };
         telemetry::CLUSTER_CHANGES.counter().increment(1);
-        let listener = self.listener.as_ref();
-        self.run = Run::start(&self.config, opened, listener, inheritance, self.clock).await?;
+        self.timeline.add(ClusterEvent::Healed);
+        let (listener, timeline) = (self.listener.as_ref(), self.timeline.clone());
+        self.run =
+            Run::start(&self.config, opened, listener, inheritance, timeline, self.clock).await?;
         self.recovery.attach(self.run.peers(), self.run.consensus());
         Ok(())
     }

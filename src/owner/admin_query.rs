@@ -1,21 +1,25 @@
 //! Queries by operators about a node's connections and the limit policies.
 
 use futures_util::future::join_all;
+use ractor::ActorRef;
 use serde::{Deserialize, Serialize};
 use tokio::sync::oneshot;
 
+use super::activity::ActivityReport;
 use super::allocations::{AllocationQuery, AllocationReply};
 use super::scan::REPLY_TIMEOUT;
+use super::survey::{Listing, Survey, Surveyor};
 use super::{Message, OwnersHandle};
-use crate::clock;
+use crate::clock::{self, Clock};
 use crate::consensus::state_machine::LedgerReader;
+use crate::consensus::timeline::Timeline;
 use crate::engine::allocation::ResourceSettings;
 use crate::engine::format::Since;
 use crate::engine::key::ConnectionKey;
-use crate::engine::ledger::{ExportPage, ExportRequest, FilesStatus, Fingerprint};
+use crate::engine::ledger::{ColdStart, ExportPage, ExportRequest, FilesStatus, Fingerprint};
 use crate::engine::pattern::LimitPattern;
 use crate::engine::rate::Limits;
-use crate::engine::shard::ConnectionReport;
+use crate::engine::shard::{ConnectionReport, QueuePage, QueueReport};
 
 /// A query that each node answers for itself.
 ///
@@ -41,6 +45,16 @@ pub(crate) enum AdminQuery {
     /// A page of an export.
     #[serde(serialize_with = "Since::<10>::variant", deserialize_with = "Since::<10>::deserialize")]
     Export(ExportRequest),
+    /// A page of the waiters of one connection that the node owns. It is never `None`, but the
+    /// content of a new variant needs a default.
+    #[serde(serialize_with = "Since::<13>::variant", deserialize_with = "Since::<13>::deserialize")]
+    Queue(Option<(ConnectionKey, QueuePage)>),
+    /// The totals of the node, and a page of its connections.
+    #[serde(serialize_with = "Since::<13>::variant", deserialize_with = "Since::<13>::deserialize")]
+    Survey(Listing),
+    /// The number of requests that wait at the node.
+    #[serde(serialize_with = "Since::<13>::variant", deserialize_with = "Since::<13>::deserialize")]
+    Waiters(()),
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -53,6 +67,13 @@ pub(crate) enum AdminReply {
     Files(FilesStatus),
     #[serde(serialize_with = "Since::<10>::variant", deserialize_with = "Since::<10>::deserialize")]
     Export(ExportPage),
+    /// `None` if the shard did not reply.
+    #[serde(serialize_with = "Since::<13>::variant", deserialize_with = "Since::<13>::deserialize")]
+    Queue(Option<QueueReport>),
+    #[serde(serialize_with = "Since::<13>::variant", deserialize_with = "Since::<13>::deserialize")]
+    Survey(Box<Survey>),
+    #[serde(serialize_with = "Since::<13>::variant", deserialize_with = "Since::<13>::deserialize")]
+    Waiters(usize),
 }
 
 /// Answers the queries from the node's owners and ledger.
@@ -60,11 +81,18 @@ pub(crate) enum AdminReply {
 pub(crate) struct AdminResponder {
     owners: OwnersHandle,
     ledger: LedgerReader,
+    timeline: Timeline,
+    clock: Clock,
 }
 
 impl AdminResponder {
-    pub(crate) const fn new(owners: OwnersHandle, ledger: LedgerReader) -> Self {
-        Self { owners, ledger }
+    pub(crate) const fn new(
+        owners: OwnersHandle,
+        ledger: LedgerReader,
+        timeline: Timeline,
+        clock: Clock,
+    ) -> Self {
+        Self { owners, ledger, timeline, clock }
     }
 
     /// Answers a query. Connections of shards that crash or do not reply in time are left out.
@@ -112,6 +140,13 @@ impl AdminResponder {
                 AdminReply::Files(self.ledger.files_status(fingerprint))
             }
             AdminQuery::Export(request) => AdminReply::Export(self.ledger.copy().export(&request)),
+            AdminQuery::Queue(Some((key, page))) => AdminReply::Queue(self.queue(key, page).await),
+            AdminQuery::Queue(None) => AdminReply::Queue(None),
+            AdminQuery::Survey(listing) => AdminReply::Survey(Box::new(self.survey(listing).await)),
+            AdminQuery::Waiters(()) => {
+                let report = clock::timeout(REPLY_TIMEOUT, self.owners.report()).await;
+                AdminReply::Waiters(report.unwrap_or_default().waiters)
+            }
             AdminQuery::EffectiveLimits(key) => {
                 let policies = self.ledger.policies();
                 let policy = policies
@@ -148,9 +183,54 @@ impl AdminResponder {
     /// The state of a connection if it is in memory. The outer `None` means that its owner did not
     /// reply.
     async fn loaded_report(&self, key: &ConnectionKey) -> Option<Option<ConnectionReport>> {
-        let owner = self.ledger.ring().borrow().owner(key)?;
-        let (reply, answer) = oneshot::channel();
-        drop(self.owners.shard(owner)?.cast(Message::Inspect(key.clone(), reply)));
-        clock::timeout(REPLY_TIMEOUT, answer).await.ok()?.ok()
+        self.ask_owner(key, |reply| Message::Inspect(key.clone(), reply)).await
     }
+
+    /// A page of a connection's queue. `None` if its owner did not reply.
+    async fn queue(&self, key: ConnectionKey, page: QueuePage) -> Option<QueueReport> {
+        let loaded =
+            self.ask_owner(&key, |reply| Message::ListQueue(key.clone(), page, reply)).await?;
+        Some(loaded.unwrap_or_else(|| {
+            let (limiter, now) = self.ledger.limiter(&key);
+            QueueReport::resting(&limiter.unwrap_or_default(), now, self.ledger.cold_start())
+        }))
+    }
+
+    async fn survey(&self, listing: Listing) -> Survey {
+        let (now, (totals, first)) = (self.clock.now(), Default::default());
+        let scan = |request| Message::Survey(Box::new(request));
+        let Surveyor { totals, first, .. } =
+            self.owners.scan(Surveyor { listing, now, totals, first }, scan).await;
+        let reports = join_all(first.iter().map(|(_, key)| self.loaded_report(key))).await;
+        let listed = first.into_iter().zip(reports).filter_map(|(at, it)| Some((at, it??)));
+        let mut activity = ActivityReport::default();
+        for shard in self.owners.all() {
+            activity.add(&ask(&shard, Message::ReportActivity).await.unwrap_or_default());
+        }
+        // Ledger time advances only with entries, and an idle cluster writes none.
+        let (stamp, applied_at) = self.ledger.newest_stamp();
+        let ends_at = self.ledger.cold_start().map(ColdStart::ends_at).unwrap_or_default();
+        let cold_start_left = ends_at.saturating_since(stamp + now.saturating_since(applied_at));
+        let events = self.timeline.events();
+        Survey { totals, listed: listed.collect(), activity, events, cold_start_left }
+    }
+
+    async fn ask_owner<T>(
+        &self,
+        key: &ConnectionKey,
+        message: impl FnOnce(oneshot::Sender<T>) -> Message,
+    ) -> Option<T> {
+        let owner = self.ledger.ring().borrow().owner(key)?;
+        ask(&self.owners.shard(owner)?, message).await
+    }
+}
+
+/// Returns the answer of a shard, unless it has crashed or does not reply in time.
+async fn ask<T>(
+    shard: &ActorRef<Message>,
+    message: impl FnOnce(oneshot::Sender<T>) -> Message,
+) -> Option<T> {
+    let (reply, answer) = oneshot::channel();
+    drop(shard.cast(message(reply)));
+    clock::timeout(REPLY_TIMEOUT, answer).await.ok()?.ok()
 }

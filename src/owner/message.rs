@@ -2,17 +2,19 @@
 
 use tokio::sync::oneshot;
 
+use super::activity::ActivityReport;
 use super::admission::Ticket;
 use super::offer::ReplySender;
 use super::scan::ScanRequest;
 use super::stats::ShardStats;
+use super::survey::Surveyor;
 use super::top_connections::Ranking;
 use crate::engine::grant::{Grant, RequestId};
 use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::AdjustmentOutcome;
 use crate::engine::limiter::Reservation;
 use crate::engine::scope::Scoping;
-use crate::engine::shard::{ConnectionReport, ProposalResult};
+use crate::engine::shard::{ConnectionReport, ProposalResult, QueuePage, QueueReport};
 use crate::engine::throttle::Acquire;
 use crate::engine::time::{LedgerTime, Timestamp};
 
@@ -47,6 +49,10 @@ pub(crate) enum Message {
     PoliciesChanged,
     /// Report the state of one connection, if it is in memory.
     Inspect(ConnectionKey, oneshot::Sender<Option<ConnectionReport>>),
+    /// List a page of one connection's waiters, if it is in memory.
+    ListQueue(ConnectionKey, QueuePage, oneshot::Sender<Option<QueueReport>>),
+    /// Report the latest grants and their waits.
+    ReportActivity(oneshot::Sender<ActivityReport>),
     /// Process the connections with expired timers.
     Wake,
     /// Count the connections and waiters.
@@ -55,6 +61,8 @@ pub(crate) enum Message {
     CollectStats(ScanRequest<ShardStats>),
     /// Scan a batch of connections for the busiest ones.
     CollectTop(ScanRequest<Ranking>),
+    /// Scan a batch of connections for a survey. It is boxed, because each message has room for it.
+    Survey(Box<ScanRequest<Surveyor>>),
 }
 
 /// The number of connections and waiters that a node's shards have in memory.

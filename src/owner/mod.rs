@@ -7,6 +7,7 @@
 //!
 //! If shards keep crashing, the owners stop, and the node stops with them.
 
+mod activity;
 mod adjust;
 mod admin_query;
 mod admission;
@@ -18,6 +19,7 @@ mod scan;
 mod shard;
 mod starts;
 mod stats;
+mod survey;
 mod top_connections;
 
 use std::collections::VecDeque;
@@ -29,6 +31,8 @@ use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef, SpawnErr, Supervisi
 use tokio::sync::{oneshot, watch};
 use tokio::task::JoinHandle;
 
+#[cfg(feature = "server")]
+pub(crate) use self::activity::{ActivityReport, percentile};
 pub(crate) use self::adjust::adjust;
 pub(crate) use self::admin_query::{AdminQuery, AdminReply, AdminResponder};
 pub(crate) use self::admission::{Admission, Ticket};
@@ -41,6 +45,8 @@ pub(crate) use self::offer::{
     CallerGuard, GrantedSlot, Offer, OwnerReply, RemoteOwner, ReplySender,
 };
 use self::shard::{Shard, ShardArguments, ShardContext, ShardMetrics};
+#[cfg(feature = "server")]
+pub(crate) use self::survey::{Listing, Order, Position, Survey, Totals};
 use crate::clock::Clock;
 use crate::config::NodeConfig;
 use crate::consensus::proposer::Proposer;

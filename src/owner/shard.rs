@@ -12,6 +12,7 @@ use metrics::Counter;
 use ractor::{Actor, ActorProcessingErr, ActorRef};
 use tokio::task::JoinHandle;
 
+use super::activity::Activity;
 use super::log_limiter::LogLimiter;
 use super::message::{Message, ShardReport};
 use super::offer::{LocalOwner, Offer, OwnerReply, ReplySender};
@@ -138,6 +139,7 @@ pub(super) struct ShardState {
     timer: Option<(Timestamp, JoinHandle<()>)>,
     /// Limits the warnings about callers that declare different limits.
     limit_warnings: LogLimiter,
+    activity: Activity,
 }
 
 impl Actor for Shard {
@@ -197,6 +199,7 @@ impl Actor for Shard {
             watcher,
             timer: None,
             limit_warnings: LogLimiter::default(),
+            activity: Activity::default(),
         })
     }
 
@@ -236,7 +239,9 @@ impl Actor for Shard {
             }
             Message::Verdicts(results) => engine.on_verdicts(now, results),
             Message::Explain(key, request, reply) => {
-                reply.send(OwnerReply::Explained(engine.explain(now, &key, request).map(Box::new)))
+                let explained =
+                    engine.explain_with_cause(now, &key, request, shared.ledger.cold_start());
+                reply.send(OwnerReply::Explained(explained.map(Box::new)))
             }
             Message::Adjusted(key, stamp, adjusted) => {
                 engine.adjusted(now, key, (stamp, adjusted), &**shared)
@@ -248,6 +253,10 @@ impl Actor for Shard {
             Message::PoliciesChanged => engine.policies_changed(now, &**shared),
             // The receiver is gone if the query was cancelled.
             Message::Inspect(key, reply) => drop(reply.send(engine.report(now, &key))),
+            Message::ListQueue(key, page, reply) => {
+                drop(reply.send(engine.queue_report(now, &key, page, shared.ledger.cold_start())));
+            }
+            Message::ReportActivity(reply) => drop(reply.send(state.activity.report(now))),
             Message::RouterLost => engine.router_lost(now),
             Message::RequeueSuspended => engine.requeue_suspended(now),
             Message::Wake => {
@@ -265,6 +274,7 @@ impl Actor for Shard {
             }
             Message::CollectStats(request) => request.run(engine, now),
             Message::CollectTop(request) => request.run(engine, now),
+            Message::Survey(request) => request.run(engine, now),
         }
         state.apply_effects(now);
         state.arm_timer();
@@ -289,6 +299,8 @@ impl ShardState {
                 }
                 Effect::Grant { key, reply, request, grant, scoping } => {
                     grants += 1;
+                    let waited = grant.released_at.saturating_since(grant.arrived_at);
+                    self.activity.record(now, grant.niceness, waited);
                     // If no caller takes the offer, the slot returns by itself.
                     let owner =
                         LocalOwner { actor: self.myself.clone(), starts: Arc::clone(&self.starts) };

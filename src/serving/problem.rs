@@ -385,6 +385,7 @@ fn invalid_field(invalid: &InvalidInput) -> AcquireField {
         InvalidInput::EmptyRequestId
         | InvalidInput::OversizeRequestId { .. }
         | InvalidInput::DamagedPermit { .. }
+        | InvalidInput::LabelTooLong { .. }
         | InvalidInput::InsideRuntime => AcquireField::Whole,
     }
 }

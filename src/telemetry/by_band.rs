@@ -2,6 +2,14 @@
 
 use crate::engine::rate::Niceness;
 
+/// The names of the bands. There are four billion priorities, so they are grouped.
+pub(crate) const BANDS: [&str; 3] = ["0", "1-9", "10+"];
+
+/// The position of a niceness in [`BANDS`].
+pub(crate) const fn band_of(niceness: Niceness) -> usize {
+    *ByBand { urgent: 0, normal: 1, nice: 2 }.of(niceness)
+}
+
 /// One value for each niceness band.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct ByBand<T> {
@@ -13,7 +21,8 @@ pub(crate) struct ByBand<T> {
 impl<T> ByBand<T> {
     /// Creates the value of each band from the band's label.
     pub(crate) fn new(make: impl Fn(&'static str) -> T) -> Self {
-        Self { urgent: make("0"), normal: make("1-9"), nice: make("10+") }
+        let [urgent, normal, nice] = BANDS.map(make);
+        Self { urgent, normal, nice }
     }
 
     /// The value for this niceness.

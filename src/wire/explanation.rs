@@ -4,6 +4,7 @@
 //! the field and the rule.
 
 use super::blocker::{parse_optional_blocker, to_blocker};
+use super::cause::{parse_cause, to_cause};
 use super::fields::{
     BadField, parse_duration, parse_key, parse_request_id, request_id_bytes, to_duration, to_key,
 };
@@ -29,7 +30,8 @@ pub(crate) fn parse_explain_request(
 
 /// `None`, a request that does not wait here, becomes a message with position 0.
 pub(crate) fn to_explanation(explained: Option<&Explained>) -> v1::RoutedExplanation {
-    let Some(Explained { explanation, deferred_ahead, blocked_by, scope }) = explained else {
+    let Some(Explained { explanation, deferred_ahead, blocked_by, scope, cause }) = explained
+    else {
         return v1::RoutedExplanation::default();
     };
     let Explanation { position, ahead, estimated_wait, waited } = explanation;
@@ -45,6 +47,7 @@ pub(crate) fn to_explanation(explained: Option<&Explained>) -> v1::RoutedExplana
         waited: Some(to_duration(*waited)),
         deferred_ahead: count(*deferred_ahead),
         blocked_by: blocked_by.map(|blocked_by| to_blocker(&blocked_by, scope.as_ref())),
+        cause: cause.as_ref().map(to_cause),
     }
 }
 
@@ -75,7 +78,8 @@ pub(super) fn parse_explanation(
     };
     let (blocked_by, scope) = parse_optional_blocker("blocked_by", message.blocked_by)?;
     let deferred_ahead = count(message.deferred_ahead);
-    Ok(Some(Explained { explanation, deferred_ahead, blocked_by, scope }))
+    let cause = parse_cause(message.cause)?;
+    Ok(Some(Explained { explanation, deferred_ahead, blocked_by, scope, cause }))
 }
 
 #[cfg(test)]
@@ -83,6 +87,7 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
+    use crate::engine::throttle::{Cause, CauseKind};
 
     #[test]
     fn an_explanation_survives_a_round_trip() {
@@ -96,6 +101,7 @@ mod tests {
                 deferred_ahead: 9,
                 blocked_by: Some(crate::engine::throttle::Blocker::Pause),
                 scope: "site".to_owned().try_into().ok(),
+                cause: Some(Cause { left: Some(waited), ..Cause::of(CauseKind::Pause) }),
             });
             assert_eq!(parse_explanation(to_explanation(expected.as_ref())), Ok(expected));
         }

@@ -16,6 +16,8 @@ use crate::engine::grant::{CallReport, Epoch, LogIndex, RequestId};
 use crate::engine::headroom::Headroom;
 use crate::engine::invalid::InvalidInput;
 use crate::engine::key::ConnectionKey;
+#[cfg(feature = "node")]
+use crate::engine::label::Label;
 use crate::engine::rate::{Limits, Niceness, RateLimit};
 use crate::engine::ticket::Ticket;
 
@@ -312,4 +314,12 @@ pub(crate) fn to_limit(limit: &RateLimit) -> v1::RateLimit {
 pub(crate) fn to_duration(duration: Duration) -> prost_types::Duration {
     let seconds = i64::try_from(duration.as_secs()).unwrap_or(i64::MAX);
     prost_types::Duration { seconds, nanos: i32::try_from(duration.subsec_nanos()).unwrap_or(0) }
+}
+/// Parses the label of a request.
+///
+/// # Errors
+/// If it is too long.
+#[cfg(feature = "node")]
+pub(crate) fn parse_label(field: &str, text: &str) -> Result<Option<Label>, BadField> {
+    Label::new(text).map_err(|invalid| BadField::new(field, invalid))
 }

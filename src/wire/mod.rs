@@ -10,6 +10,7 @@ pub(crate) mod allocation;
 #[cfg(feature = "server")]
 mod binary_request_id;
 pub(crate) mod blocker;
+pub(crate) mod cause;
 #[cfg(feature = "node")]
 pub(crate) mod charge;
 #[cfg(feature = "node")]
@@ -42,3 +43,5 @@ pub(crate) mod throttle;
 #[cfg(feature = "server")]
 pub(crate) mod upstream;
 pub mod v1;
+#[cfg(feature = "server")]
+pub(crate) mod waiters;

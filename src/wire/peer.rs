@@ -26,6 +26,7 @@ use crate::engine::grant::{
     StartReport,
 };
 use crate::engine::key::ConnectionKey;
+use crate::engine::label::Label;
 use crate::engine::ledger::AdjustmentOutcome;
 use crate::engine::rate::{Issuer, Niceness};
 use crate::engine::scope::{ScopeName, Scoping};
@@ -95,6 +96,7 @@ pub(crate) fn to_acquire(acquire: &RoutedAcquire) -> v1::RoutedAcquire {
         scope_issuer: to_issuer(of_scopes.find_map(|scope| scope.limits().issuer())),
         fairness_key,
         fairness_weight,
+        label: Label::text_of(acquire.label.as_ref()).to_owned(),
         began_at_nanos: acquire.began_at.map(Timestamp::as_nanos),
         patience,
         defers: matches!(acquire.patience, PatienceLeft::Defer(_)),
@@ -159,6 +161,7 @@ fn parse_acquire(message: v1::RoutedAcquire) -> Result<RoutedAcquire, BadField> 
             message.fairness_weight,
             scope_issuer,
         )?,
+        label: super::fields::parse_label("label", &message.label)?,
         began_at: message.began_at_nanos.map(Timestamp::from_nanos),
         patience,
         ticket: parse_ticket("ticket", &message.ticket)?,

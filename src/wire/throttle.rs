@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::blocker::{parse_optional_blocker, to_blocker};
+use super::cause::{parse_cause, to_cause};
 use super::fields::{
     BadField, parse_duration, parse_key, parse_limits, parse_required_duration, parse_ticket,
     to_duration,
@@ -19,6 +20,7 @@ use crate::engine::cost::{Cost, Dimension, TokenEstimate};
 use crate::engine::grant::{Attempt, RequestId};
 use crate::engine::invalid::InvalidInput;
 use crate::engine::key::ConnectionKey;
+use crate::engine::label::Label;
 use crate::engine::rate::{Limits, Niceness, RateLimit};
 use crate::engine::scope::{Scope, Scoping};
 use crate::engine::throttle::{Explained, Explanation};
@@ -84,6 +86,7 @@ pub(crate) struct ParsedAcquire {
     pub key: ConnectionKey,
     pub limits: Limits,
     pub scoping: Option<Scoping>,
+    pub label: Option<Label>,
     pub niceness: Niceness,
     /// Number of units that the request uses, at least 1.
     pub units: u32,
@@ -197,6 +200,7 @@ fn parse_acquire_fields(message: v1::Acquire) -> Result<ParsedAcquire, BadField>
         key,
         limits,
         scoping,
+        label: Label::new(&message.label).map_err(|invalid| BadField::new("label", invalid))?,
         niceness,
         units,
         tokens,
@@ -261,6 +265,7 @@ pub(crate) fn to_explain_response(explained: &Explained) -> v1::ExplainResponse 
         waited: Some(to_duration(*waited)),
         deferred_ahead: count(explained.deferred_ahead),
         blocked_by: explained.blocked_by.map(|it| to_blocker(&it, explained.scope.as_ref())),
+        cause: explained.cause.as_ref().map(to_cause),
     }
 }
 
@@ -269,8 +274,15 @@ pub(crate) fn to_explain_response(explained: &Explained) -> v1::ExplainResponse 
 /// # Errors
 /// Names the first invalid field.
 pub(crate) fn parse_explain_response(message: v1::ExplainResponse) -> Result<Explained, BadField> {
-    let v1::ExplainResponse { position, ahead, estimated_wait, waited, deferred_ahead, blocked_by } =
-        message;
+    let v1::ExplainResponse {
+        position,
+        ahead,
+        estimated_wait,
+        waited,
+        deferred_ahead,
+        blocked_by,
+        cause,
+    } = message;
     let (blocked_by, scope) = parse_optional_blocker("blocked_by", blocked_by)?;
     let estimated_wait = estimated_wait.map(|wait| parse_duration("estimated_wait", wait));
     let explanation = Explanation {
@@ -284,6 +296,7 @@ pub(crate) fn parse_explain_response(message: v1::ExplainResponse) -> Result<Exp
         deferred_ahead: usize::try_from(deferred_ahead).unwrap_or(usize::MAX),
         blocked_by,
         scope,
+        cause: parse_cause(cause)?,
     })
 }
 

@@ -82,6 +82,7 @@ const GRPC_RULES: &[AccessRule] = &[
     grpc("/turnstile.v1.AdminService/GetLimits", Needed::Reader),
     grpc("/turnstile.v1.AdminService/ListLimits", Needed::Reader),
     grpc("/turnstile.v1.AdminService/GetConnection", Needed::Reader),
+    grpc("/turnstile.v1.AdminService/ListWaiters", Needed::Reader),
     grpc("/turnstile.v1.AdminService/ListConnections", Needed::Reader),
     grpc("/turnstile.v1.AdminService/GetUpstream", Needed::Reader),
     grpc("/turnstile.v1.AdminService/ListUpstreams", Needed::Reader),

@@ -13,10 +13,12 @@ use crate::api::status::to_status;
 use crate::api::{ApiServices, FaultInjection, within_quorum_timeout};
 use crate::drain::DrainError;
 use crate::engine::ledger::UpstreamName;
+use crate::engine::shard::QueuePage;
 use crate::gateway::{GatewayConfig, Upstreams, encode_upstream};
 use crate::serving::{Problem, Slots};
 use crate::wire::fields::BadField;
 use crate::wire::v1::admin_service_server::AdminService;
+use crate::wire::waiters::{DEFAULT_WAITERS, MAX_WAITERS, to_waiters};
 use crate::wire::{admin as wire, fields, v1};
 
 #[derive(Debug, Clone)]
@@ -183,11 +185,26 @@ impl AdminService for AdminApi {
         let top = request.into_inner().top;
         let top = wire::parse_count("top", top, wire::DEFAULT_TOP, wire::MAX_TOP)
             .map_err(Problem::from)?;
-        let TopConnections { connections, missing } = self.admin.top_connections(top).await;
+        let (TopConnections { connections, missing }, waiters) =
+            tokio::join!(self.admin.top_connections(top), self.admin.all_waiters());
         Ok(Response::new(v1::ListConnectionsResponse {
             connections: connections.into_iter().map(wire::to_connection_report).collect(),
             missing: missing.iter().map(ToString::to_string).collect(),
+            waiters: waiters.map(|count| u64::try_from(count).unwrap_or(u64::MAX)),
         }))
+    }
+
+    async fn list_waiters(
+        &self,
+        request: Request<v1::ListWaitersRequest>,
+    ) -> Result<Response<v1::ListWaitersResponse>, Status> {
+        let v1::ListWaitersRequest { key, offset, count } = request.into_inner();
+        let key = fields::parse_key("key", key).map_err(Problem::from)?;
+        let count = wire::parse_count("count", count, DEFAULT_WAITERS, MAX_WAITERS)
+            .map_err(Problem::from)?;
+        let page = QueuePage { offset: usize::try_from(offset).unwrap_or(usize::MAX), count };
+        let queue = self.admin.queue(&key, page).await;
+        Ok(Response::new(to_waiters(queue.map_err(|error| Problem::from_admin_error(&error))?)))
     }
 
     async fn get_connection(

@@ -85,14 +85,15 @@ async fn acquire(
 ) -> Result<GrantOrEvents, HttpError> {
     let parsed = body.parse()?;
     caller.check_platform(parsed.key.platform())?;
-    let wants_events = headers
-        .get_all(header::ACCEPT)
-        .iter()
-        .any(|kind| kind.to_str().is_ok_and(|kind| kind.contains(EVENT_STREAM)));
-    if wants_events {
+    if wants_events(&headers) {
         return Ok(GrantOrEvents(event_stream(shared, parsed)));
     }
     Ok(GrantOrEvents(Json(acquire_slot(shared, parsed, AcquireMode::Wait).await?).into_response()))
+}
+
+pub(super) fn wants_events(headers: &HeaderMap) -> bool {
+    let mut kinds = headers.get_all(header::ACCEPT).iter();
+    kinds.any(|kind| kind.to_str().is_ok_and(|kind| kind.contains(EVENT_STREAM)))
 }
 
 async fn try_acquire(

@@ -7,18 +7,20 @@ use serde::Deserialize;
 
 use super::HttpState;
 use super::body::JsonBody;
-use super::query::{Query, ScopedKey};
+use super::query::{PathKey, Query, ScopedKey};
 use super::routes::{Route, route};
 use crate::admin::TopConnections;
 use crate::api::access::AuthorizedCaller;
 use crate::api::connections::{Change, change_connection};
 use crate::client::MAX_PAUSE;
 use crate::engine::key::ConnectionKey;
+use crate::engine::shard::QueuePage;
 use crate::serving::{HttpError, Problem};
 use crate::wire::admin::{DEFAULT_TOP, MAX_TOP, within_scope};
 use crate::wire::fields::BadField;
 use crate::wire::json::value::{optional, parse_seconds, seconds};
-use crate::wire::json::{JsonConnection, JsonConnections, JsonPolicy};
+use crate::wire::json::{JsonConnection, JsonConnections, JsonPolicy, JsonQueue};
+use crate::wire::waiters::{DEFAULT_WAITERS, MAX_WAITERS};
 
 pub(super) const ROUTES: &[Route] = &[
     route! {
@@ -45,6 +47,23 @@ pub(super) const ROUTES: &[Route] = &[
         success: "The state of the connection. A connection that is not in use has an empty \
             report.",
         errors: [Unavailable],
+    },
+    route! {
+        /// List the requests that wait for a connection, and why each one waits.
+        get "/v1/connections/*/*/waiters", Reader, waiters;
+        id: "listWaiters", tag: "operations",
+        parameters: {
+            platform: Platform,
+            connection: Connection,
+            /// Number of requests to skip.
+            #[schemars(extend("default" = 0))]
+            offset: Option<u32>,
+            /// Largest number of requests in the list.
+            #[schemars(range(min = 1, max = MAX_WAITERS), extend("default" = DEFAULT_WAITERS))]
+            count: Option<u32>,
+        },
+        success: "A page of the queue.",
+        errors: [Conflict, Unavailable],
     },
     route! {
         /// Stop all grants for a connection or scope until it is resumed.
@@ -122,6 +141,18 @@ async fn one(
         shared.admin.limits(&key).await.map_err(|error| Problem::from_admin_error(&error))?;
     let policy = policy.as_ref().map(JsonPolicy::from);
     Ok(Json(JsonConnection::from(&found).with_policy(policy)))
+}
+
+async fn waiters(
+    State(shared): State<HttpState>,
+    PathKey(key): PathKey,
+    query: Query,
+) -> Result<Json<JsonQueue>, HttpError> {
+    let query = query.allow_only(&["offset", "count"])?;
+    let count = query.number_up_to("count", DEFAULT_WAITERS, MAX_WAITERS)? as usize;
+    let offset = query.number_from_zero("offset", u32::MAX)?;
+    let queue = shared.admin.queue(&key, QueuePage { offset, count }).await;
+    Ok(Json(JsonQueue::new(&queue.map_err(|error| Problem::from_admin_error(&error))?, offset)))
 }
 
 async fn pause(

@@ -18,7 +18,7 @@ use crate::engine::key::ConnectionKey;
 use crate::engine::rate::{Limits, MAX_LIMITS, Niceness};
 #[cfg(feature = "openapi")]
 use crate::engine::scope::{MAX_SCOPES, MAX_WEIGHT};
-use crate::wire::fields::{BadField, parse_ticket};
+use crate::wire::fields::{BadField, parse_label, parse_ticket};
 use crate::wire::json::JsonLimit;
 #[cfg(feature = "openapi")]
 use crate::wire::json::schema;
@@ -93,6 +93,11 @@ pub(super) struct AcquireBody {
     #[serde(default, deserialize_with = "optional")]
     #[cfg_attr(feature = "openapi", schemars(range(min = 1, max = MAX_WEIGHT)))]
     fairness_weight: Option<WholeNumber>,
+    /// Text that operators see in the list of waiters, such as the name of a job: at most 256 bytes
+    /// of UTF-8.
+    #[serde(default, deserialize_with = "optional")]
+    #[cfg_attr(feature = "openapi", schemars(with = "String", length(max = 256)))]
+    label: Option<String>,
     /// Estimated number of tokens, input and maximum output together. Default: the sum of
     /// `inputTokens` and `outputTokens`, or 1 if neither is set.
     #[serde(default, deserialize_with = "optional")]
@@ -200,6 +205,7 @@ impl AcquireBody {
             key,
             limits,
             scoping,
+            label: parse_label("label", &self.label.unwrap_or_default())?,
             niceness,
             units,
             tokens,

@@ -19,6 +19,8 @@ mod message;
 #[cfg(feature = "openapi")]
 mod openapi;
 mod operations;
+mod overview;
+mod page;
 mod permit;
 mod query;
 mod routes;
@@ -56,7 +58,9 @@ pub(super) const ROUTES: &[&[Route]] = &[
     allocations::ROUTES,
     upstreams::ROUTES,
     cluster::ROUTES,
+    overview::ROUTES,
     operations::ROUTES,
+    page::ROUTES,
     gateway::ROUTES,
     batching_proxy::ROUTES,
 ];
@@ -74,6 +78,7 @@ pub(super) struct Shared {
     gateway: Arc<GatewayConfig>,
     forwarder: Arc<Gateway>,
     metrics: Option<MetricsRenderer>,
+    viewers: overview::Viewers,
     draining: watch::Receiver<bool>,
 }
 
@@ -101,6 +106,7 @@ pub(super) fn services(
         // The other connections are for calls that do not wait.
         forwarder: gateway::start(api, draining.clone(), bounds.max_connections / 4 * 3),
         metrics: api.metrics.clone(),
+        viewers: overview::Viewers::default(),
         draining,
     }));
     let gate = Arc::new(api.gate.clone());
@@ -118,10 +124,11 @@ pub(super) fn services(
         .fallback(gate.guard_grpc(any(grpc_or_not_found)))
         .with_state(state.clone());
     // Connections beyond the maximum get health checks and metrics only.
-    let when_full =
-        routes::router(&gate, |rule| rule.needs == Needed::Nothing || rule.path == "/metrics")
-            .fallback(gate.guard_grpc(when_full))
-            .with_state(state);
+    let when_full = routes::router(&gate, |rule| {
+        rule.needs == Needed::Nothing && !rule.path.starts_with("/ui") || rule.path == "/metrics"
+    })
+    .fallback(gate.guard_grpc(when_full))
+    .with_state(state);
     Services { usual, when_full }
 }
 

@@ -78,6 +78,17 @@ impl Query {
         let number = value.parse().ok().filter(|number| (1..=max).contains(number));
         number.ok_or_else(|| BadField::new(name, format!("is {value:?}: must be 1 to {max}")))
     }
+
+    /// Returns a number from 0 to `max`, or 0 if the parameter is missing.
+    ///
+    /// # Errors
+    /// If it has another value.
+    pub(super) fn number_from_zero(&self, name: &str, max: u32) -> Result<usize, BadField> {
+        let value = self.get(name).unwrap_or("0");
+        let number = value.parse().ok().filter(|number: &u32| *number <= max);
+        let bad = || BadField::new(name, format!("is {value:?}: must be 0 to {max}"));
+        Ok(number.ok_or_else(bad)? as usize)
+    }
 }
 
 /// The variable segments of a path: a name, platform and connection, or the path of a client's run.
@@ -105,6 +116,19 @@ impl<S: Sync> FromRequestParts<S> for ScopedKey {
         let [platform, connection] = decode_segments(parts)?;
         let query = Query::parse(parts.uri.query().unwrap_or_default())?.allow_only(&["scope"])?;
         Ok(Self(within_scope(parse_key(&platform, &connection)?, query.get("scope"))?))
+    }
+}
+
+/// The platform and the connection of a path. Its query is left to the handler.
+#[derive(Debug)]
+pub(super) struct PathKey(pub(super) ConnectionKey);
+
+impl<S: Sync> FromRequestParts<S> for PathKey {
+    type Rejection = HttpError;
+
+    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, HttpError> {
+        let [platform, connection] = decode_segments(parts)?;
+        Ok(Self(parse_key(&platform, &connection)?))
     }
 }
 

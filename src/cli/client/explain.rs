@@ -1,10 +1,10 @@
 //! `turnstile explain`: shows the position and the estimated wait of a waiting request.
 
 use crate::cli::admin::{
-    self, CommandError, KeyArgs, NodesArgs, call_first_available, request_id, seconds,
+    self, CommandError, KeyArgs, NodesArgs, call_first_available, printable, request_id, seconds,
 };
 use crate::client::describe_blocker;
-use crate::engine::throttle::{Blocker, Explained, Explanation};
+use crate::engine::throttle::{Blocker, CauseKind, Explained, Explanation};
 use crate::wire::json::JsonExplanation;
 use crate::wire::throttle::parse_explain_response;
 use crate::wire::v1;
@@ -46,7 +46,7 @@ pub(crate) async fn run(args: ExplainArgs) -> Result<(), CommandError> {
     })
 }
 
-fn page(Explained { explanation, deferred_ahead, blocked_by, scope }: &Explained) -> String {
+fn page(Explained { explanation, deferred_ahead, blocked_by, scope, cause }: &Explained) -> String {
     let Explanation { position, ahead, estimated_wait, waited } = explanation;
     let deferred = (*deferred_ahead > 0).then(|| format!("{deferred_ahead} deferred"));
     let ahead: Vec<String> = ahead
@@ -67,10 +67,11 @@ fn page(Explained { explanation, deferred_ahead, blocked_by, scope }: &Explained
         None => "until the connection is resumed".to_owned(),
     };
     let waited = seconds(*waited);
-    let blocked = blocked_by
-        .filter(|_| scope.is_some() || limit.is_some_and(|limit| !limit.is_window()))
-        .map(|blocked_by| format!("blocked   {}\n", describe_blocker(&blocked_by, scope.as_ref())))
-        .unwrap_or_default();
+    let blocker = || Some(describe_blocker(blocked_by.as_ref()?, scope.as_ref()));
+    // A blocker also tells where its limit comes from.
+    let cause = cause.as_ref().filter(|cause| cause.kind != CauseKind::Limit);
+    let blocked = cause.map(|cause| printable(&cause.to_string())).or_else(blocker);
+    let blocked = blocked.map(|text| format!("blocked   {text}\n")).unwrap_or_default();
     format!(
         "position  {position}\nahead     {ahead}\nwaited    {waited}\nwaits     {estimated}\n\
          {blocked}"

@@ -10,6 +10,8 @@ use crate::cli::admin::{
 use crate::engine::acquire_request::{AcquireRequest, WaitBounds};
 use crate::engine::cost::TokenEstimate;
 use crate::engine::grant::{Attempt, RequestId};
+use crate::engine::invalid::InvalidInput;
+use crate::engine::label::Label;
 use crate::engine::rate::Niceness;
 use crate::engine::throttle::Patience;
 use crate::engine::ticket::Ticket;
@@ -47,8 +49,15 @@ pub(super) struct SlotArgs {
     /// Request id, 1 to 256 bytes; a retry with the same id keeps its position [default: random]
     #[arg(long, value_name = "ID", value_parser = request_id, allow_hyphen_values = true)]
     request_id: Option<String>,
+    /// Text that operators see in the list of waiters, at most 256 bytes
+    #[arg(long, value_name = "TEXT", value_parser = label, allow_hyphen_values = true)]
+    label: Option<String>,
     #[command(flatten)]
     nodes: NodesArgs,
+}
+
+fn label(text: &str) -> Result<String, InvalidInput> {
+    Label::new(text).map(|_| text.to_owned())
 }
 
 /// The flags that limit the wait.
@@ -97,6 +106,7 @@ impl SlotArgs {
             cost: TokenEstimate { tokens: self.tokens, input, output }.cost(self.cost.into()),
             limits: self.limits.limits()?,
             scoping: self.scoping.into_scoping()?,
+            label: self.label.and_then(|text| Label::new(&text).ok()?),
             patience: Patience::Endless,
             ticket: ticket.map(Box::new),
             waited: Duration::ZERO,

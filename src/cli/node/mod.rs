@@ -19,6 +19,7 @@ mod metrics;
 mod public_api;
 mod settings_file;
 mod shared_socket;
+mod traces;
 
 use std::io::{self, Write as _};
 use std::net::SocketAddr;
@@ -28,6 +29,7 @@ use serde::{Deserialize, Serialize};
 use tokio::runtime::{Builder, Runtime};
 use tracing_subscriber::util::TryInitError;
 
+use self::traces::Traces;
 use super::settings::{self, Security, Settings, SettingsArgs, SettingsProblem};
 use super::shutdown;
 use crate::admin::Recovery;
@@ -94,6 +96,11 @@ pub(crate) enum NodeError {
         #[source]
         source: metrics_exporter_prometheus::BuildError,
     },
+    #[error("cannot start the export of spans")]
+    Traces {
+        #[source]
+        source: opentelemetry_otlp::ExporterBuildError,
+    },
     #[error("cannot start the threads of the node")]
     Runtime {
         #[source]
@@ -155,6 +162,9 @@ pub(crate) fn run(args: NodeArgs) -> Result<(), NodeError> {
         .map_err(|source| NodeError::Log { source })?;
     loaded.warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
     let recorder = Recorder::install().map_err(|source| NodeError::Metrics { source })?;
+    let traces = settings.otlp_endpoint.as_deref().map(Traces::export_to).transpose();
+    let traces = traces.map_err(|source| NodeError::Traces { source })?;
+    settings.gateway.has_spans = traces.is_some();
     let runtime =
         runtime(settings.process.threads).map_err(|source| NodeError::Runtime { source })?;
     let serving = start_and_serve(settings, file, until_input_ends, &shared_socket, &recorder);

@@ -101,31 +101,36 @@ struct ListArgs {
     json: bool,
 }
 
-/// Gets the busiest connections from the first node that can serve the request.
+/// Gets the busiest connections from the first node that can serve the request, and the number of
+/// waiters in the whole cluster if that node knows it.
 ///
 /// # Errors
 /// [`CommandError`] if no node can.
 pub(super) async fn fetch(
     nodes: &Nodes,
     TopArgs { top }: TopArgs,
-) -> Result<TopConnections, CommandError> {
+) -> Result<(TopConnections, Option<u64>), CommandError> {
     let request = v1::ListConnectionsRequest { top };
     let reply = call_first_available(nodes, request, async |channel, request| {
         AdminServiceClient::new(channel).list_connections(request).await
     });
-    let v1::ListConnectionsResponse { connections, missing } = reply.await?;
+    let v1::ListConnectionsResponse { connections, missing, waiters } = reply.await?;
     let connections = connections.into_iter().map(parse_connection_report);
-    Ok(TopConnections {
-        connections: connections.collect::<Result<_, _>>()?,
-        missing: parse_node_ids("missing", &missing)?,
-    })
+    let connections = connections.collect::<Result<_, _>>()?;
+    Ok((TopConnections { connections, missing: parse_node_ids("missing", &missing)? }, waiters))
 }
 
-/// A table, and the owners that are missing in it.
-pub(super) fn page(TopConnections { connections, missing }: &TopConnections) -> String {
+/// A table of at most `width` columns, and the owners that are missing in it.
+pub(super) fn page(
+    TopConnections { connections, missing }: &TopConnections,
+    width: usize,
+) -> String {
     let rows: Vec<Row<7>> =
         connections.iter().map(|(owner, report)| Row::Full(cells(*owner, report))).collect();
     let mut page = table(HEAD, FIRST_NUMBER_COLUMN, &rows);
+    if page.lines().any(|line| line.chars().count() > width) {
+        page = super::narrow::page(connections.iter().map(|(_, report)| report), width);
+    }
     if rows.is_empty() {
         page.push_str("(no requests are waiting, and all windows are empty)\n");
     }
@@ -170,12 +175,12 @@ pub(crate) async fn run(command: ConnectionsCommand) -> Result<ExitCode, Command
         Some(ConnectionCommand::Queue(args)) => return show(args, deprecated::json::queue).await,
         None => command.list,
     };
-    let busiest = fetch(&args.nodes.resolve()?, args.top).await?;
+    let (busiest, _) = fetch(&args.nodes.resolve()?, args.top).await?;
     admin::write(&if args.json {
         let list = JsonConnections::new(&busiest.connections, &busiest.missing);
         admin::json_line(&deprecated::json::connections(list))?
     } else {
-        page(&busiest)
+        page(&busiest, usize::MAX)
     })?;
     Ok(if busiest.missing.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
@@ -200,17 +205,29 @@ async fn show<T: Serialize>(
     to_json: fn(JsonConnection) -> T,
 ) -> Result<ExitCode, CommandError> {
     let nodes = args.nodes.resolve()?;
-    let v1::GetConnectionResponse { connection, policy } =
-        fetch_one(&nodes, &args.key.into_key()).await?;
+    let key = args.key.into_key();
+    let v1::GetConnectionResponse { connection, policy } = fetch_one(&nodes, &key).await?;
     let connection = parse_connection_report(connection.unwrap_or_default())?;
     let policy = policy.map(|policy| parse_policy("policy", Some(policy))).transpose()?;
     admin::write(&if args.json {
         let policy = policy.as_ref().map(JsonPolicy::from);
         admin::json_line(&to_json(JsonConnection::from(&connection).with_policy(policy)))?
     } else {
-        details(&connection, policy.as_ref())
+        details(&connection, policy.as_ref()) + &first_cause(&nodes, &connection.1).await
     })?;
     Ok(ExitCode::SUCCESS)
+}
+
+/// Why the first request of a connection waits. Empty if none does, or a former release cannot tell.
+async fn first_cause(nodes: &Nodes, report: &ConnectionReport) -> String {
+    if report.waiters() == 0 || report.key.scope().is_some() {
+        return String::new();
+    }
+    let request = v1::ListWaitersRequest { key: Some(to_key(&report.key)), offset: 0, count: 1 };
+    let first =
+        super::waiters::fetch(nodes, request).await.ok().and_then(|mut it| it.waiters.pop());
+    let cause = first.map(|waiter| printable(&waiter.cause.to_string()));
+    cause.map(|cause| format!("  {:9}waits because {cause}\n", "first")).unwrap_or_default()
 }
 
 fn details(

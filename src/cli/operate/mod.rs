@@ -11,6 +11,7 @@ mod allocations;
 mod connections;
 mod drain;
 mod limits;
+mod narrow;
 mod overview;
 mod owner;
 mod partition;
@@ -19,6 +20,7 @@ mod report;
 mod reset;
 mod status;
 mod top;
+mod waiters;
 
 use serde_json::Value;
 
@@ -36,6 +38,7 @@ pub(crate) use self::pause::{PauseArgs, pause, resume};
 pub(crate) use self::reset::reset;
 pub(crate) use self::status::{StatusArgs, run as status};
 pub(crate) use self::top::{TopCommandArgs, run as top};
+pub(crate) use self::waiters::{WaitersArgs, run as waiters};
 
 /// The JSON of a result, with the names of the key or pattern that it concerns.
 fn named(key: &ConnectionKey, mut result: Value) -> Value {

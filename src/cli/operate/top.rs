@@ -1,11 +1,12 @@
 //! `turnstile top`: shows the cluster and its busiest connections, and updates them.
 //!
-//! Promises: the terminal is restored at the end, also after Ctrl-C and SIGTERM. An unreachable
+//! Promises: the terminal is restored at the end, also after `q`, Ctrl-C and SIGTERM. An unreachable
 //! node is reported on the page and does not end the command.
 
 use std::io::{self, IsTerminal as _};
 use std::time::Duration;
 
+use futures_util::future::OptionFuture;
 use serde::Serialize;
 
 use super::connections::{self, TopArgs};
@@ -14,8 +15,9 @@ use super::report::JsonOverview;
 use crate::admin::TopConnections;
 use crate::cli::admin::{self, CommandError, NodeResult, Nodes, NodesArgs, printable};
 use crate::cli::deprecated;
+use crate::cli::keyboard::Keyboard;
 use crate::cli::palette::{Ink, Palette};
-use crate::cli::screen::Screen;
+use crate::cli::screen::{self, Screen};
 use crate::cli::shutdown::Signals;
 use crate::cli::time;
 use crate::spelling::duration as span;
@@ -58,6 +60,8 @@ struct Sample<'a> {
     /// The replies in the order of the addresses.
     answers: Vec<NodeResult<GetStatusResponse>>,
     busiest: Result<TopConnections, CommandError>,
+    /// Those of the whole cluster. Former releases do not report them.
+    waiters: Option<u64>,
 }
 
 /// The same as `turnstile status --json` and `turnstile connections --json` print.
@@ -72,7 +76,7 @@ struct JsonSample<'a> {
     error: Option<String>,
 }
 
-/// Shows the cluster until the process is interrupted, or once.
+/// Shows the cluster until `q` is pressed or the process is interrupted, or once.
 ///
 /// # Errors
 /// [`CommandError`] if the state is printed only once and no node can serve the request.
@@ -87,6 +91,7 @@ pub(crate) async fn run(args: TopCommandArgs) -> Result<(), CommandError> {
     }
     let mut signals = Signals::listen().map_err(|source| CommandError::Signals { source })?;
     let screen = (is_terminal && !args.json).then(Screen::enter);
+    let mut keyboard = screen.as_ref().and_then(|_| Keyboard::listen());
     loop {
         let next = async {
             let look = sample(&nodes, args.top).await;
@@ -101,6 +106,7 @@ pub(crate) async fn run(args: TopCommandArgs) -> Result<(), CommandError> {
         tokio::select! {
             // Cancelling a request for the state changes nothing at the nodes.
             () = signals.shutdown_requested() => return Ok(()),
+            Some(()) = OptionFuture::from(keyboard.as_mut().map(Keyboard::quit_requested)) => return Ok(()),
             next = next => next?,
         }
     }
@@ -108,7 +114,8 @@ pub(crate) async fn run(args: TopCommandArgs) -> Result<(), CommandError> {
 
 async fn sample(nodes: &Nodes, top: TopArgs) -> Sample<'_> {
     let (answers, busiest) = tokio::join!(super::statuses(nodes), connections::fetch(nodes, top));
-    Sample { nodes, answers, busiest }
+    let waiters = busiest.as_ref().ok().and_then(|(_, waiters)| *waiters);
+    Sample { nodes, answers, busiest: busiest.map(|(busiest, _)| busiest), waiters }
 }
 
 impl Sample<'_> {
@@ -117,19 +124,20 @@ impl Sample<'_> {
         let overview = Overview::of(&self.answers);
         let called = self.answers.len();
         let replied = self.answers.iter().flatten().count();
-        let waiters: u64 = self.answers.iter().flatten().map(|status| status.waiters).sum();
+        let of_called = || self.answers.iter().flatten().map(|status| status.waiters).sum();
+        let (waiters, width) = (self.waiters.unwrap_or_else(of_called), screen::width());
         let mut page = String::new();
         for cluster in overview.clusters.values() {
-            page.push_str(
-                &palette.paint(Ink::Strong, &format!("cluster {}", printable(&cluster.id))),
-            );
-            page.push_str(&format!("  {}\n", cluster_summary(cluster)));
+            let (name, summary) =
+                (format!("cluster {}", printable(&cluster.id)), cluster_summary(cluster));
+            let gap = if name.len() + 2 + summary.len() > width { "\n" } else { "  " };
+            page.push_str(&format!("{}{gap}{summary}\n", palette.paint(Ink::Strong, &name)));
         }
         page.push_str(&format!(
             "nodes: {replied} of {called} replied, waiting requests: {waiters}\n\n"
         ));
         match &self.busiest {
-            Ok(busiest) => page.push_str(&connections::page(busiest)),
+            Ok(busiest) => page.push_str(&connections::page(busiest, width)),
             Err(error) => {
                 page.push_str(&format!("{}\n", palette.paint(Ink::Bad, &error.to_string())))
             }

@@ -68,6 +68,7 @@ pub(crate) struct Settings {
     pub(crate) listen_source: SettingSource,
     pub(crate) node: NodeConfig,
     pub(crate) gateway: GatewayConfig,
+    pub(crate) otlp_endpoint: Option<String>,
     pub(crate) process: ProcessSettings,
     pub(crate) security: Security,
     /// The limits, allocations, pauses and upstreams of the file.
@@ -78,6 +79,7 @@ pub(crate) struct Settings {
 struct LibraryConfig {
     node: NodeConfig,
     gateway: GatewayConfig,
+    otlp_endpoint: Option<String>,
 }
 
 /// A setting as `turnstile config show` prints it.
@@ -150,10 +152,13 @@ impl Reader {
         let mut cluster = self.cluster();
         let hold = self.read(COLD_START_HOLD);
         let security = self.security(listen, cluster.as_mut().and_then(Option::as_mut));
-        let mut library =
-            LibraryConfig { node: NodeConfig::in_memory(), gateway: GatewayConfig::default() };
+        let mut library = LibraryConfig {
+            node: NodeConfig::in_memory(),
+            gateway: GatewayConfig::default(),
+            otlp_endpoint: None,
+        };
         let process = table::read(self, &mut library);
-        let LibraryConfig { node, mut gateway } = library;
+        let LibraryConfig { node, mut gateway, otlp_endpoint } = library;
         gateway.proxy = self.proxy();
         let declared = self.declaration(&gateway);
         // The default of the hold depends on whether there are peers.
@@ -170,7 +175,16 @@ impl Reader {
             self.problems.push(SettingsProblem::CannotHeal { heal: self.source(HEAL.key), reason });
         }
         let listen_source = self.source(LISTEN.key);
-        Some(Settings { listen, listen_source, node, gateway, process, security, declared })
+        Some(Settings {
+            listen,
+            listen_source,
+            node,
+            gateway,
+            otlp_endpoint,
+            process,
+            security,
+            declared,
+        })
     }
 
     /// The directory or memory, whichever comes from the stronger source.

@@ -218,6 +218,12 @@ pub(super) const URL: ValueRule<String> = ValueRule {
     read: |value| parse_url(value.as_str()?).ok(),
 };
 
+pub(super) const COLLECTOR: ValueRule<String> = ValueRule {
+    syntax: Syntax::Text("URL"),
+    text: "an http URL without query, such as http://collector:4318",
+    read: |value| parse_url(value.as_str()?).ok().filter(|url| url.starts_with("http://")),
+};
+
 pub(super) const FILTER: ValueRule<Targets> = ValueRule {
     syntax: Syntax::Text("FILTER"),
     text: "off, error, warn, info, debug or trace, or a list such as \"info,openraft=debug\"",

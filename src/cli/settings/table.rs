@@ -254,6 +254,13 @@ settings! {
             default_text: "the host that the client calls",
             example: r#""https://turnstile.example.com""#,
         }
+        /// The spans go there by OTLP over HTTP, without TLS.
+        OTLP_ENDPOINT: String = COLLECTOR => otlp_endpoint {
+            name: "otlp_endpoint",
+            help: "OpenTelemetry collector that gets a span for each request to the gateway",
+            default_text: "none",
+            example: r#""http://127.0.0.1:4318""#,
+        }
         /// Its user and password are never printed. Set them in the file or the environment,
         /// because other users of the machine can see flags.
         GATEWAY_PROXY: ProxyUrl = PROXY {

@@ -12,6 +12,7 @@ use crate::engine::acquire_request::AcquireRequest;
 use crate::engine::grant::{
     ArrivalNumber, Attempt, GrantNumber, NodeId, OwnerGeneration, RequestId,
 };
+use crate::engine::label::Label;
 use crate::engine::throttle::{Blocker, Patience};
 use crate::engine::time::Timestamp;
 use crate::wire::blocker::parse_blocker;
@@ -173,5 +174,6 @@ pub(super) fn to_acquire(waiting: &WaitingAcquire, with_age: bool, now: Timestam
         scopes,
         fairness_key,
         fairness_weight,
+        label: Label::text_of(waiting.request.label.as_ref()).to_owned(),
     }
 }

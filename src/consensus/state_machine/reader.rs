@@ -11,6 +11,7 @@ use crate::consensus::snapshots::Meta;
 use crate::engine::allocation::{ClientId, Token};
 use crate::engine::grant::{Incarnation, NodeId};
 use crate::engine::key::ConnectionKey;
+use crate::engine::ledger::ColdStart;
 use crate::engine::ledger::{
     FilesStatus, Fingerprint, LedgerEntry, LedgerSnapshot, Level, Policies, RegisteredUpstreams,
 };
@@ -110,6 +111,11 @@ impl LedgerReader {
 
     pub(crate) fn tracked(&self) -> usize {
         self.applied.lock().ledger.tracked()
+    }
+
+    /// The cold-start hold, until it has ended for all connections.
+    pub(crate) fn cold_start(&self) -> Option<ColdStart> {
+        self.applied.lock().ledger.cold_start()
     }
 
     /// How long after one tick the leader commits the next.

@@ -14,7 +14,7 @@ const MAX_HOLD: Duration = Duration::from_secs(8 * 24 * 3600);
 /// Holds each connection back for as long as a charge made at `since` would count there.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
-pub(super) struct Hold {
+pub struct Hold {
     since: LedgerTime,
     at_most: Duration,
 }
@@ -27,7 +27,8 @@ impl Hold {
     }
 
     /// When a connection with these limits may be charged again.
-    pub(super) fn until(self, limits: impl Iterator<Item = RateLimit>) -> LedgerTime {
+    #[must_use]
+    pub fn until(self, limits: impl Iterator<Item = RateLimit>) -> LedgerTime {
         let counts_for =
             |limit: RateLimit| limit.charge_ahead_time() + limit.delivery_bound() + limit.span();
         let longest = limits.map(counts_for).max().unwrap_or_default();
@@ -40,7 +41,8 @@ impl Hold {
     }
 
     /// When the hold ends for all connections.
-    pub(super) fn ends_at(self) -> LedgerTime {
+    #[must_use]
+    pub fn ends_at(self) -> LedgerTime {
         self.since + self.at_most
     }
 }

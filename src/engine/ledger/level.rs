@@ -109,6 +109,12 @@ impl Level {
         Self::of(Format::new(13))
     }
 
+    /// The level from which owners list their waiters, and answer the surveys of the page.
+    #[must_use]
+    pub fn of_surveys() -> Self {
+        Self::of(Format::new(13))
+    }
+
     /// The first level at which all nodes understand these limits.
     #[must_use]
     #[inline]

@@ -58,6 +58,7 @@ use self::account::Account;
 use self::accounts::Accounts;
 use self::declared::Declared;
 use self::hold::Hold;
+pub use self::hold::Hold as ColdStart;
 use self::import::Imported;
 use self::members::{Member, build_ring};
 use self::steps::{BatchProgress, BeforeEntry};
@@ -308,6 +309,12 @@ impl Ledger {
     #[must_use]
     pub fn tick_interval(&self) -> Duration {
         if self.has_expired() { EXPIRY_TICK_INTERVAL } else { TICK_INTERVAL }
+    }
+
+    /// The cold-start hold, until it has ended for all connections.
+    #[must_use]
+    pub const fn cold_start(&self) -> Option<ColdStart> {
+        self.hold
     }
 
     /// The approximate memory use of all accounts, in bytes.

@@ -252,6 +252,12 @@ impl<T> Queue<T> {
         self.lanes.values().flat_map(Lane::iter).filter_map(|index| self.waiter(index))
     }
 
+    /// All waiters with their indexes, apart from the first `offset`. The suspended ones come last.
+    pub fn listed_from(&self, offset: usize) -> impl Iterator<Item = (SlabIndex, &Waiter<T>)> {
+        let all = self.lanes.values().chain(self.suspended.values()).flat_map(Lane::iter);
+        all.skip(offset).filter_map(|index| Some((index, self.waiter(index)?)))
+    }
+
     /// The total cost of the waiters that are served before a new request of this niceness.
     #[must_use]
     pub fn load_before(&self, niceness: Niceness) -> Cost {

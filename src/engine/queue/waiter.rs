@@ -6,6 +6,7 @@ use std::time::Duration;
 use super::Place;
 use crate::engine::cost::Cost;
 use crate::engine::grant::{ArrivalNumber, Attempt, RequestId};
+use crate::engine::label::Label;
 use crate::engine::rate::{Limits, Niceness};
 use crate::engine::scope::Scoping;
 use crate::engine::time::{LedgerTime, Timestamp};
@@ -31,6 +32,8 @@ pub struct Waiter<T> {
     pub limits: Limits,
     /// Its scopes and its tenant, if it has any.
     pub scoping: Option<Scoping>,
+    /// The caller's text for operators.
+    pub label: Option<Label>,
     /// Local time at which the request arrived at its first owner. If that was another owner, this
     /// is computed from the time waited so far.
     pub arrived_at: Timestamp,

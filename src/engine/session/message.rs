@@ -6,6 +6,7 @@ use crate::engine::acquire_request::AcquireRequest;
 use crate::engine::cost::Cost;
 use crate::engine::grant::{Attempt, CallReport, Epoch, RequestId};
 use crate::engine::key::ConnectionKey;
+use crate::engine::label::Label;
 use crate::engine::queue::Patience;
 use crate::engine::rate::{Limits, Niceness};
 use crate::engine::scope::Scoping;
@@ -72,6 +73,8 @@ pub struct RoutedAcquire {
     pub limits: Limits,
     /// Its scopes and its tenant, if it has any.
     pub scoping: Option<Scoping>,
+    /// The caller's text for operators.
+    pub label: Option<Label>,
     /// Start of the wait by the router's clock. Set only if the acquire has already waited at an
     /// earlier owner.
     pub began_at: Option<Timestamp>,
@@ -100,6 +103,7 @@ impl RoutedAcquire {
             cost: request.cost,
             limits: request.limits.clone(),
             scoping: request.scoping.clone(),
+            label: request.label.clone(),
             began_at,
             patience: PatienceLeft::of(request.patience, now),
             ticket: request.ticket.clone(),

@@ -53,6 +53,7 @@ impl<T> OpenAcquire<T> {
             cost,
             limits,
             scoping: self.acquire.scoping.clone(),
+            label: self.acquire.label.clone(),
             waited,
             patience,
             ticket,

@@ -1,8 +1,11 @@
 //! Questions about a shard. They change nothing.
 
-use super::{ConnectionReport, MAX_AT_ONCE, ReplyChannel, Shard, Utilization, report};
+use super::{
+    ConnectionReport, MAX_AT_ONCE, QueuePage, QueueReport, ReplyChannel, Shard, Utilization, report,
+};
 use crate::engine::grant::{RequestId, ShardId};
 use crate::engine::key::ConnectionKey;
+use crate::engine::ledger::ColdStart;
 use crate::engine::queue::Queue;
 use crate::engine::throttle::Explained;
 use crate::engine::time::Timestamp;
@@ -17,6 +20,34 @@ impl<T: ReplyChannel> Shard<T> {
         request: RequestId,
     ) -> Option<Explained> {
         self.connections.get(key)?.throttle().explain_all(self.ledger_clock.now(local), request)
+    }
+
+    /// As [`Shard::explain`], with the cause of the wait.
+    #[must_use]
+    pub fn explain_with_cause(
+        &self,
+        local: Timestamp,
+        key: &ConnectionKey,
+        request: RequestId,
+        cold_start: Option<ColdStart>,
+    ) -> Option<Explained> {
+        let (now, throttle) = (self.ledger_clock.now(local), self.connections.get(key)?.throttle());
+        let index = throttle.queue().find(request)?;
+        let cause = throttle.cause(now, (index, throttle.queue().waiter(index)?), cold_start);
+        Some(Explained { cause: Some(cause), ..self.explain(local, key, request)? })
+    }
+
+    /// A page of a connection's queue; `None` if the connection is not in memory.
+    #[must_use]
+    pub fn queue_report(
+        &self,
+        local: Timestamp,
+        key: &ConnectionKey,
+        page: QueuePage,
+        cold_start: Option<ColdStart>,
+    ) -> Option<QueueReport> {
+        let throttle = self.connections.get(key)?.throttle();
+        Some(QueueReport::of(throttle, self.ledger_clock.now(local), page, cold_start))
     }
 
     /// The report on a connection or a scope; `None` if it is not in memory.

@@ -127,9 +127,14 @@ impl ConnectionReport {
         self.waiting.iter().map(|(_, count)| count).sum()
     }
 
-    /// The utilization of the fullest limit.
+    /// The limit of which the largest part is used, and how much of it is.
+    #[must_use]
+    pub fn fullest_limit(&self) -> Option<(RateLimit, u64)> {
+        self.limits.iter().copied().max_by_key(|fill| utilization(*fill))
+    }
+
     fn utilization(&self) -> Utilization {
-        self.limits.iter().copied().map(utilization).max().unwrap_or_default()
+        self.fullest_limit().map(utilization).unwrap_or_default()
     }
 
     /// The sort key: connections with more waiting requests come first, then those with fuller

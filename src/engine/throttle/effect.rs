@@ -6,6 +6,7 @@ use super::deferral::take_place;
 use crate::engine::acquire_request::AcquireRequest;
 use crate::engine::cost::Cost;
 use crate::engine::grant::{ArrivalNumber, Attempt, Grant, RequestId, Sequence};
+use crate::engine::label::Label;
 use crate::engine::queue::Waiter;
 use crate::engine::rate::{Limits, Niceness, RateLimit};
 use crate::engine::scope::{ScopeName, Scoping};
@@ -47,6 +48,8 @@ pub struct Acquire<T> {
     pub limits: Limits,
     /// Its scopes and its tenant, if it has any.
     pub scoping: Option<Scoping>,
+    /// The caller's text for operators.
+    pub label: Option<Label>,
     /// The call and message that this acquire came from, if known. A call that sends its request
     /// again has received no answer, so that a slot it was granted is reclaimed.
     pub attempt: Option<Attempt>,
@@ -77,6 +80,7 @@ impl<T> Acquire<T> {
             cost,
             limits,
             scoping: request.scoping.clone(),
+            label: request.label.clone(),
             attempt,
             waited,
             patience,
@@ -100,6 +104,7 @@ impl<T> Acquire<T> {
             cost,
             limits,
             scoping,
+            label,
             patience,
             ticket,
             reply,
@@ -113,6 +118,7 @@ impl<T> Acquire<T> {
             cost,
             limits,
             scoping,
+            label,
             arrived_at,
             arrival,
             requeued_at,

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::Blocker;
+use super::{Blocker, Cause};
 use crate::engine::rate::Niceness;
 use crate::engine::scope::ScopeName;
 
@@ -32,4 +32,6 @@ pub struct Explained {
     pub blocked_by: Option<Blocker>,
     /// The scope that it waits for, in which its position counts. `None` for the connection.
     pub scope: Option<ScopeName>,
+    /// Why it waits, in more detail. `None` if its owner is of a former release.
+    pub cause: Option<Cause>,
 }

@@ -158,7 +158,13 @@ impl<T> Forecast<'_, T> {
             waited: now.local.saturating_since(waiter.arrived_at),
         };
         let deferred_ahead = self.deferrals.before(rank).map(|(_, count, _)| count).sum();
-        Some(Explained { explanation, deferred_ahead, blocked_by: Some(blocked_by), scope })
+        Some(Explained {
+            explanation,
+            deferred_ahead,
+            blocked_by: Some(blocked_by),
+            scope,
+            cause: None,
+        })
     }
 
     /// A lower bound for the slot of a request, if nothing is granted before `start`. `None` if it

@@ -23,6 +23,7 @@
 mod admission;
 mod assignment;
 mod blocker;
+mod cause;
 mod deferral;
 mod demand;
 mod effect;
@@ -46,6 +47,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 pub use self::blocker::{Blocker, LimitOrigin};
+pub use self::cause::{Cause, CauseKind};
 pub use self::effect::{Acquire, Effect, Now, Patience, Refusal, ThrottleConfig};
 pub use self::estimate::{FailoverGrace, LatestStart, LedgerClock, SlowestDelivery};
 pub use self::explain::{Explained, Explanation};
@@ -59,9 +61,11 @@ use self::supply::Supply;
 use crate::engine::calendar::Calendar;
 use crate::engine::fault::Fault;
 use crate::engine::grant::{CallReport, Charge, Grant, GrantNumber, RequestId, Sequence};
+use crate::engine::ledger::ColdStart;
 use crate::engine::ledger::{Action, AdjustmentOutcome, SlotReturn, Verdict};
 use crate::engine::limiter::{Limiter, Reservation};
 use crate::engine::queue::Queue;
+use crate::engine::queue::{SlabIndex, Waiter};
 use crate::engine::rate::Limits;
 use crate::engine::scope::Scoping;
 use crate::engine::time::{LedgerTime, Timestamp};
@@ -320,6 +324,17 @@ impl<T> Throttle<T> {
     #[must_use]
     pub fn explain_all(&self, now: Now, request: RequestId) -> Option<Explained> {
         self.line.forecast(now, &self.supply).explain(request)
+    }
+
+    /// Why the waiter at this index of the queue waits.
+    #[must_use]
+    pub fn cause(
+        &self,
+        now: Now,
+        waiter: (SlabIndex, &Waiter<T>),
+        cold_start: Option<ColdStart>,
+    ) -> Cause {
+        self.line.forecast(now, &self.supply).cause(waiter, cold_start)
     }
 
     /// When to call [`Throttle::poll`] again if nothing else happens before. `None` if no timer is

@@ -93,6 +93,10 @@ impl Call {
         record.upstream.clone_from(&route.upstream);
         record.path.clone_from(&route.rest);
         record.is_relayed = parts.extensions.get::<Relayed>().is_some();
+        #[cfg(feature = "opentelemetry")]
+        if gateway.config.has_spans && !record.is_relayed {
+            record.trace = super::trace::start(&headers);
+        }
         check_forwardable(&headers)?;
         let Some(upstream) = gateway.upstreams.get(&route.upstream) else {
             let name = route.upstream.chars().take(64).collect();
@@ -117,7 +121,10 @@ impl Call {
             body: &body,
             reader: &reader,
         };
-        let wanted = wanted(&gateway, &upstream, &naming, content, options.niceness, record)?;
+        let mut wanted = wanted(&gateway, &upstream, &naming, content, options.niceness, record)?;
+        wanted.label = options.label;
+        #[cfg(feature = "opentelemetry")]
+        wanted.trace.clone_from(&record.trace);
         let batching = upstream.batching.as_ref();
         let is_mergeable = batching.is_some_and(|batching| batching.merges(&route.rest))
             && method == Method::POST

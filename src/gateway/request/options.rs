@@ -5,6 +5,7 @@ use std::time::Duration;
 use axum::http::HeaderMap;
 
 use super::route::parse_niceness;
+use crate::engine::label::Label;
 use crate::engine::rate::Niceness;
 use crate::gateway::upstream::Upstream;
 use crate::spelling::duration;
@@ -25,6 +26,7 @@ pub(in crate::gateway) struct Options {
     pub max_wait: Duration,
     pub answer_within: Option<Duration>,
     pub request_id: Option<ClientRequestId>,
+    pub label: Option<Label>,
 }
 
 impl Options {
@@ -50,7 +52,11 @@ impl Options {
         let request_id = request_id
             .map(|text| ClientRequestId::parse("Turnstile-Request-Id", text))
             .transpose()?;
-        Ok(Self { niceness, max_wait, answer_within, request_id })
+        let label =
+            headers.get("Turnstile-Label").map(|value| String::from_utf8_lossy(value.as_bytes()));
+        let label =
+            crate::wire::fields::parse_label("Turnstile-Label", &label.unwrap_or_default())?;
+        Ok(Self { niceness, max_wait, answer_within, request_id, label })
     }
 }
 

@@ -118,6 +118,38 @@ impl Queue {
         wanted: &Wanted,
         turns: &mut Turns,
     ) -> Result<HeldPermit, GatewayError> {
+        #[cfg(feature = "opentelemetry")]
+        if let Some(parent) = &wanted.trace {
+            return Box::pin(self.wait_in_span(parent, wanted, turns)).await;
+        }
+        self.wait_for_slot(wanted, turns).await
+    }
+
+    #[cfg(feature = "opentelemetry")]
+    async fn wait_in_span(
+        &self,
+        parent: &opentelemetry::Context,
+        wanted: &Wanted,
+        turns: &mut Turns,
+    ) -> Result<HeldPermit, GatewayError> {
+        let request = wanted.request(Patience::Endless);
+        let mut span = crate::client::wait_span::WaitSpan::start(parent, &request);
+        let explain = self.acquirer.slots.explain(&request.key, turns.id());
+        let waited = span.during(self.wait_for_slot(wanted, turns), explain).await;
+        match &waited {
+            Ok(_) => span.end(None),
+            Err(GatewayError::Acquire(error)) => span.end(Some(error)),
+            Err(error) if error.is_not_now() => span.end_as("not_now", None),
+            Err(error) => span.end_as("refused", Some(error.to_string())),
+        }
+        waited
+    }
+
+    async fn wait_for_slot(
+        &self,
+        wanted: &Wanted,
+        turns: &mut Turns,
+    ) -> Result<HeldPermit, GatewayError> {
         let _waiting = match (!turns.is_counted).then(|| self.room.enter(wanted)).transpose() {
             Ok(waiting) => waiting,
             // It may have no need to wait. Then those of other upstreams or scopes do not stop it.

@@ -8,6 +8,7 @@ use crate::engine::acquire_request::AcquireRequest;
 use crate::engine::cost::TokenEstimate;
 use crate::engine::grant::{Attempt, RequestId};
 use crate::engine::key::ConnectionKey;
+use crate::engine::label::Label;
 use crate::engine::rate::Niceness;
 use crate::engine::scope::Scoping;
 use crate::engine::throttle::Patience;
@@ -21,6 +22,10 @@ pub(in crate::gateway) struct Wanted {
     /// The queue of the request's route, which ends the name of the connection.
     pub queue: Option<Arc<str>>,
     pub scoping: Option<Scoping>,
+    pub label: Option<Label>,
+    /// The span of the request, if it is recorded.
+    #[cfg(feature = "opentelemetry")]
+    pub trace: Option<Box<opentelemetry::Context>>,
     /// The position of the request's route.
     pub route: Option<usize>,
     /// The memory that the body takes while the request waits.
@@ -52,6 +57,9 @@ impl Wanted {
             connection: connection.with_niceness(niceness),
             queue: queue.map(Arc::from),
             scoping: None,
+            label: None,
+            #[cfg(feature = "opentelemetry")]
+            trace: None,
             route: None,
             body_bytes: 0,
             units,
@@ -77,6 +85,7 @@ impl Wanted {
             waited: Duration::ZERO,
             attempt: Attempt::new(rand::random()),
             scoping: self.scoping.clone(),
+            label: self.label.clone(),
         }
     }
 }

@@ -3,6 +3,7 @@
 use serde::Serialize;
 
 use super::deprecated::FormerConnectionFields;
+use super::queue::JsonCause;
 use super::{JsonBlocker, JsonLimit, JsonPolicy};
 use crate::engine::grant::NodeId;
 use crate::engine::limiter::Share;
@@ -148,6 +149,9 @@ pub(crate) struct JsonExplanation {
     /// scope. With fair turns they are estimates. Former nodes do not send it.
     #[serde(skip_serializing_if = "Option::is_none")]
     blocked_by: Option<JsonBlocker>,
+    /// Why the request waits, in more detail. Former nodes do not send it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cause: Option<JsonCause>,
 }
 
 impl JsonConnections {
@@ -214,7 +218,9 @@ impl From<&(NodeId, ConnectionReport)> for JsonConnection {
 }
 
 impl From<&Explained> for JsonExplanation {
-    fn from(Explained { explanation, deferred_ahead, blocked_by, scope }: &Explained) -> Self {
+    fn from(
+        Explained { explanation, deferred_ahead, blocked_by, scope, cause }: &Explained,
+    ) -> Self {
         Self {
             position: explanation.position,
             ahead: waiting_counts(&explanation.ahead),
@@ -222,6 +228,7 @@ impl From<&Explained> for JsonExplanation {
             waited_seconds: explanation.waited.as_secs_f64(),
             deferred_ahead: *deferred_ahead,
             blocked_by: blocked_by.map(|it| JsonBlocker::new(&it, scope.as_ref())),
+            cause: cause.as_ref().map(JsonCause::from),
         }
     }
 }

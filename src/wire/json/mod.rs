@@ -10,6 +10,7 @@ mod connection;
 mod deprecated;
 mod grant;
 mod limit;
+mod queue;
 #[cfg(feature = "openapi")]
 pub(crate) mod schema;
 mod status;
@@ -20,4 +21,7 @@ pub(crate) use self::connection::{JsonConnection, JsonConnections, JsonExplanati
 pub(crate) use self::deprecated::FormerReconciledFields;
 pub(crate) use self::grant::JsonGrant;
 pub(crate) use self::limit::{JsonLimit, JsonPolicies, JsonPolicy, JsonPolicySet};
+pub(crate) use self::queue::JsonQueue;
+#[cfg(feature = "cli")]
+pub(crate) use self::queue::JsonWaiters;
 pub(crate) use self::status::JsonStatus;

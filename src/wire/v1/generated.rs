@@ -168,6 +168,9 @@ pub struct Acquire {
     /// Size of the tenant's turns, 1 to 1,000,000. Only with `fairness_key`. Default: 1.
     #[prost(uint32, optional, tag = "17")]
     pub fairness_weight: ::core::option::Option<u32>,
+    /// Text that operators see in the list of waiters, such as the name of a job; at most 256 bytes.
+    #[prost(string, tag = "18")]
+    pub label: ::prost::alloc::string::String,
 }
 /// The part of a limit that is reserved for the way of one grant to the platform.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -426,6 +429,28 @@ pub struct ExplainResponse {
     /// scope. With fair turns they are estimates. Former releases do not set it.
     #[prost(message, optional, tag = "6")]
     pub blocked_by: ::core::option::Option<Blocker>,
+    /// Why the request waits, in more detail. Former releases do not set it.
+    #[prost(message, optional, tag = "7")]
+    pub cause: ::core::option::Option<Cause>,
+}
+/// Why a request waits.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Cause {
+    /// The kind of the cause.
+    #[prost(enumeration = "CauseKind", tag = "1")]
+    pub kind: i32,
+    /// The cause as one sentence for people. Its wording may change.
+    #[prost(string, tag = "2")]
+    pub text: ::prost::alloc::string::String,
+    /// Name of the scope that holds the request. Empty for the connection.
+    #[prost(string, tag = "3")]
+    pub scope: ::prost::alloc::string::String,
+    /// Set for the kinds LIMIT, RESERVE and PACE.
+    #[prost(message, optional, tag = "4")]
+    pub limit: ::core::option::Option<RateLimit>,
+    /// Time until a pause, a cold-start hold or a failover ends, if that is known.
+    #[prost(message, optional, tag = "5")]
+    pub left: ::core::option::Option<::prost_types::Duration>,
 }
 /// The number of waiting requests of one niceness.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -876,6 +901,63 @@ impl RenewalOutcome {
             "RENEWAL_OUTCOME_RENEWED" => Some(Self::Renewed),
             "RENEWAL_OUTCOME_NOT_HELD" => Some(Self::NotHeld),
             "RENEWAL_OUTCOME_UNANSWERED" => Some(Self::Unanswered),
+            _ => None,
+        }
+    }
+}
+/// The kinds of `Cause`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum CauseKind {
+    /// A kind that the sender does not know.
+    Unspecified = 0,
+    /// A limit has no room.
+    Limit = 1,
+    /// A limit has room only in its reserve, and the request is not urgent.
+    Reserve = 2,
+    /// A limit has room, but the request must keep its pace.
+    Pace = 3,
+    /// The connection or a scope is paused.
+    Pause = 4,
+    /// The cluster is new, and waits until the calls of a former one no longer count.
+    ColdStart = 5,
+    /// The connection has a new owner, which waits for the requests of the former one.
+    Failover = 6,
+    /// The request's caller does not answer, so it is skipped.
+    SilentCaller = 7,
+    /// Other requests come first, or its slot is being committed.
+    Queue = 8,
+}
+impl CauseKind {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "CAUSE_KIND_UNSPECIFIED",
+            Self::Limit => "CAUSE_KIND_LIMIT",
+            Self::Reserve => "CAUSE_KIND_RESERVE",
+            Self::Pace => "CAUSE_KIND_PACE",
+            Self::Pause => "CAUSE_KIND_PAUSE",
+            Self::ColdStart => "CAUSE_KIND_COLD_START",
+            Self::Failover => "CAUSE_KIND_FAILOVER",
+            Self::SilentCaller => "CAUSE_KIND_SILENT_CALLER",
+            Self::Queue => "CAUSE_KIND_QUEUE",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "CAUSE_KIND_UNSPECIFIED" => Some(Self::Unspecified),
+            "CAUSE_KIND_LIMIT" => Some(Self::Limit),
+            "CAUSE_KIND_RESERVE" => Some(Self::Reserve),
+            "CAUSE_KIND_PACE" => Some(Self::Pace),
+            "CAUSE_KIND_PAUSE" => Some(Self::Pause),
+            "CAUSE_KIND_COLD_START" => Some(Self::ColdStart),
+            "CAUSE_KIND_FAILOVER" => Some(Self::Failover),
+            "CAUSE_KIND_SILENT_CALLER" => Some(Self::SilentCaller),
+            "CAUSE_KIND_QUEUE" => Some(Self::Queue),
             _ => None,
         }
     }
@@ -2101,6 +2183,58 @@ pub struct ListConnectionsResponse {
     /// Ids of the nodes that did not answer in time. Their connections are missing from the list.
     #[prost(string, repeated, tag = "2")]
     pub missing: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Number of waiting requests at all owners that have answered. Not set while a former release
+    /// takes part.
+    #[prost(uint64, optional, tag = "3")]
+    pub waiters: ::core::option::Option<u64>,
+}
+/// Selects a page of a connection's queue.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListWaitersRequest {
+    /// The connection, without a scope. Required.
+    #[prost(message, optional, tag = "1")]
+    pub key: ::core::option::Option<ConnectionKey>,
+    /// Number of requests to skip.
+    #[prost(uint64, tag = "2")]
+    pub offset: u64,
+    /// Maximum number of requests to return, 1 to 1,000. Default: 50.
+    #[prost(uint32, tag = "3")]
+    pub count: u32,
+}
+/// A page of a connection's queue.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListWaitersResponse {
+    /// Number of all waiting requests.
+    #[prost(uint64, tag = "1")]
+    pub total: u64,
+    /// The requests, by niceness and then by arrival. Those of silent callers come last.
+    #[prost(message, repeated, tag = "2")]
+    pub waiters: ::prost::alloc::vec::Vec<Waiter>,
+}
+/// A waiting request.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Waiter {
+    /// Id of the request as a UUID, which `Explain` accepts. Other text appears as its hash.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// Priority of the request.
+    #[prost(uint32, tag = "2")]
+    pub niceness: u32,
+    /// Time that it has waited so far.
+    #[prost(message, optional, tag = "3")]
+    pub waited: ::core::option::Option<::prost_types::Duration>,
+    /// Number of units that it needs.
+    #[prost(uint64, tag = "4")]
+    pub cost: u64,
+    /// Its fairness key. Empty if it has none.
+    #[prost(string, tag = "5")]
+    pub tenant: ::prost::alloc::string::String,
+    /// Its label. Empty if it has none.
+    #[prost(string, tag = "6")]
+    pub label: ::prost::alloc::string::String,
+    /// Why it waits.
+    #[prost(message, optional, tag = "7")]
+    pub cause: ::core::option::Option<Cause>,
 }
 /// The state of one connection, as reported by its owner.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -3076,6 +3210,32 @@ pub mod admin_service_client {
                 .insert(GrpcMethod::new("turnstile.v1.AdminService", "GetConnection"));
             self.inner.unary(req, path, codec).await
         }
+        /// Returns a page of the requests that wait for a connection, each with the cause of its wait.
+        /// FAILED_PRECONDITION until all nodes run a release that can do this.
+        pub async fn list_waiters(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListWaitersRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListWaitersResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = crate::wire::protobuf::ProtobufCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/turnstile.v1.AdminService/ListWaiters",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("turnstile.v1.AdminService", "ListWaiters"));
+            self.inner.unary(req, path, codec).await
+        }
         /// Registers an upstream of the gateway, or replaces its definition. All nodes forward requests to
         /// it. RESOURCE_EXHAUSTED if 1,000 upstreams are registered.
         pub async fn set_upstream(
@@ -3339,6 +3499,15 @@ pub mod admin_service_server {
             request: tonic::Request<super::GetConnectionRequest>,
         ) -> std::result::Result<
             tonic::Response<super::GetConnectionResponse>,
+            tonic::Status,
+        >;
+        /// Returns a page of the requests that wait for a connection, each with the cause of its wait.
+        /// FAILED_PRECONDITION until all nodes run a release that can do this.
+        async fn list_waiters(
+            &self,
+            request: tonic::Request<super::ListWaitersRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListWaitersResponse>,
             tonic::Status,
         >;
         /// Registers an upstream of the gateway, or replaces its definition. All nodes forward requests to
@@ -4044,6 +4213,51 @@ pub mod admin_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = GetConnectionSvc(inner);
+                        let codec = crate::wire::protobuf::ProtobufCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/turnstile.v1.AdminService/ListWaiters" => {
+                    #[allow(non_camel_case_types)]
+                    struct ListWaitersSvc<T: AdminService>(pub Arc<T>);
+                    impl<
+                        T: AdminService,
+                    > tonic::server::UnaryService<super::ListWaitersRequest>
+                    for ListWaitersSvc<T> {
+                        type Response = super::ListWaitersResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListWaitersRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as AdminService>::list_waiters(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ListWaitersSvc(inner);
                         let codec = crate::wire::protobuf::ProtobufCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(
@@ -6627,6 +6841,9 @@ pub struct RoutedAcquire {
     /// Size of the tenant's turns.
     #[prost(uint32, optional, tag = "18")]
     pub fairness_weight: ::core::option::Option<u32>,
+    /// The caller's text for operators. Empty if it has none.
+    #[prost(string, tag = "20")]
+    pub label: ::prost::alloc::string::String,
     /// The longest wait. Not set if the request waits until it is granted.
     #[prost(oneof = "routed_acquire::Patience", tags = "9, 10, 11")]
     pub patience: ::core::option::Option<routed_acquire::Patience>,
@@ -6889,6 +7106,9 @@ pub struct RoutedExplanation {
     /// What blocks the request.
     #[prost(message, optional, tag = "6")]
     pub blocked_by: ::core::option::Option<Blocker>,
+    /// Why the request waits.
+    #[prost(message, optional, tag = "7")]
+    pub cause: ::core::option::Option<Cause>,
 }
 /// The number of requests ahead with one niceness.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]

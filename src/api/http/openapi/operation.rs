@@ -13,7 +13,8 @@ use crate::api::http::Route;
 use crate::api::http::acquire::{EVENT_STREAM, GrantOrEvents};
 use crate::api::http::body::JsonBody;
 use crate::api::http::operations::Text;
-use crate::api::http::query::{PathSegments, Query, ScopedKey};
+use crate::api::http::overview::{JsonOverview, OverviewOrEvents};
+use crate::api::http::query::{PathKey, PathSegments, Query, ScopedKey};
 use crate::wire::json::JsonGrant;
 
 /// The description of a route while it is put together.
@@ -107,6 +108,13 @@ impl Part for ScopedKey {
     }
 }
 
+impl Part for PathKey {
+    fn describe(operation: &mut Operation<'_>) {
+        operation.add_failure(Failure::BadInput);
+        operation.add_failure(Failure::UpgradeNeeded);
+    }
+}
+
 impl<const COUNT: usize> Part for PathSegments<COUNT> {
     fn describe(operation: &mut Operation<'_>) {
         operation.add_failure(Failure::BadInput);
@@ -154,6 +162,13 @@ impl Part for Text {
 impl Part for GrantOrEvents {
     fn describe(operation: &mut Operation<'_>) {
         Json::<JsonGrant>::describe(operation);
+        operation.add_content(EVENT_STREAM, json!({ "type": "string" }));
+    }
+}
+
+impl Part for OverviewOrEvents {
+    fn describe(operation: &mut Operation<'_>) {
+        Json::<JsonOverview>::describe(operation);
         operation.add_content(EVENT_STREAM, json!({ "type": "string" }));
     }
 }

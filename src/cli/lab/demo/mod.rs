@@ -22,6 +22,7 @@ mod guarantees;
 mod json;
 mod name_server;
 mod output;
+mod page;
 mod ports;
 mod report;
 mod style;
@@ -95,6 +96,10 @@ pub(crate) struct DemoArgs {
     /// Show clients that spend shares of a limit, while some die and return
     #[arg(long, conflicts_with_all = ["gateway", "workers", "seed", "history"])]
     allocation: bool,
+    /// Print the URL of the page in the browser, and run until Ctrl-C; the node is killed after half
+    /// of --seconds
+    #[arg(long, conflicts_with_all = ["allocation", "history", "json"])]
+    ui: bool,
     /// Keep the recorded history in this file, for `turnstile check`
     #[arg(long, value_name = "FILE", value_parser = crate::spelling::path)]
     history: Option<PathBuf>,
@@ -163,6 +168,9 @@ pub(crate) async fn run(args: DemoArgs) -> Result<ExitCode, DemoError> {
     if args.allocation {
         return allocation::run(&args).await;
     }
+    if args.ui {
+        return page::run(&args).await.map(|()| ExitCode::SUCCESS);
+    }
     let specs = connections::parse(CONNECTIONS)?;
     let preparing = |source| DemoError::Prepare { source };
     let mut signals = shutdown::Signals::listen().map_err(preparing)?;
@@ -181,10 +189,7 @@ pub(crate) async fn run(args: DemoArgs) -> Result<ExitCode, DemoError> {
         let http = gateway::http_client()?;
         traffic::plan(&specs, |spec| gateway::call(&http, spec))?
     } else {
-        traffic::plan(&specs, |spec| {
-            let path = format!("{}/{}/{}", spec.platform, spec.connection, spec.path);
-            Call::Platform(platforms.clone(), path)
-        })?
+        traffic::plan(&specs, |spec| Call::Platform(platforms.clone(), traffic::path(spec)))?
     };
     let recorder = Arc::new(recorder.restarted());
     let load = Load::start(traffic, &cluster.nodes(), args.workers, args.seed, &recorder)?;

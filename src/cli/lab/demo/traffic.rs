@@ -40,6 +40,15 @@ impl Kind {
         }
     }
 
+    /// What the page shows beside its waiting requests.
+    const fn label(self) -> &'static str {
+        match self {
+            Self::Urgent => "answer a user",
+            Self::Normal => "sync changes",
+            Self::Garbage => "import history",
+        }
+    }
+
     /// Its share of the requests that come at random.
     fn share(self) -> f64 {
         match self {
@@ -83,7 +92,7 @@ pub(crate) fn plan(
             };
             all.push(Traffic {
                 group,
-                connections: vec![connection.clone()],
+                connections: vec![connection.clone().with_label(kind.label())?],
                 niceness: vec![kind.niceness()],
                 callers,
                 pace,
@@ -92,6 +101,11 @@ pub(crate) fn plan(
         }
     }
     Ok(all)
+}
+
+/// The path of a connection's calls at the emulated platform.
+pub(super) fn path(spec: &ConnectionSpec) -> String {
+    format!("{}/{}/{}", spec.platform, spec.connection, spec.path)
 }
 
 pub(super) fn connection(spec: &ConnectionSpec) -> Result<Connection, InvalidInput> {

@@ -5,11 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::super::forecast::{Forecast, RETRY_WHILE_PAUSED, blocker_in};
 use super::super::mirror::Mirror;
 use super::super::pace::Pace;
-use super::super::{Acquire, Blocker};
+use super::super::{Acquire, Blocker, Cause, CauseKind};
 use super::Scoped;
 use super::lines::{CONNECTION, GateId, LaneId, Load};
 use super::tenants::{key_of, weight_of};
 use crate::engine::cost::Cost;
+use crate::engine::ledger::ColdStart;
 use crate::engine::queue::{Place, SlabIndex, Waiter};
 use crate::engine::rate::{Limits, Niceness, RateLimit};
 use crate::engine::scope::{ScopeName, Scoping};
@@ -166,6 +167,24 @@ impl Scoped {
         let (blocked_by, scope) = (stage.blocker(now, wish), stage.name.cloned());
         let outlook = Outlook { at, place_at: now, blocked_by, scope };
         Some((outlook, ahead.filter(|(_, count)| *count > 0).collect()))
+    }
+
+    /// Why a waiter waits: for a pause on its way, or else for the first line without room.
+    pub(in crate::engine::throttle) fn cause<T>(
+        &self,
+        of: &Forecast<'_, T>,
+        (index, waiter): (SlabIndex, &Waiter<T>),
+        cold_start: Option<ColdStart>,
+    ) -> Cause {
+        let passed = self.entry(index).map_or(0, |entry| entry.passed);
+        let stages = self.stages(of, Wish::of_waiter(waiter, waiter.place())).skip(passed);
+        let causes = stages.map(|Stage { name, mirror, pace, cost, .. }| {
+            let cause =
+                Cause::at((mirror, pace), (of.now.ledger, cold_start), waiter.niceness, cost);
+            Cause { scope: name.filter(|_| cause.kind != CauseKind::ColdStart).cloned(), ..cause }
+        });
+        let rank = |cause: &Cause| (cause.kind != CauseKind::Pause, cause.kind == CauseKind::Queue);
+        causes.min_by_key(rank).unwrap_or(Cause::of(CauseKind::Queue))
     }
 
     /// When a request is expected to get its slot. A new one comes behind the deferred requests of

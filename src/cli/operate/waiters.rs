@@ -1,0 +1,94 @@
+//! `turnstile waiters`: lists the requests that wait for a connection, and why each one waits.
+
+use crate::cli::admin::{
+    self, CommandError, KeyArgs, Nodes, NodesArgs, call_first_available, printable, seconds,
+};
+use crate::cli::table::{Row, table};
+use crate::engine::shard::{QueueReport, WaiterReport};
+use crate::wire::json::JsonWaiters;
+use crate::wire::v1;
+use crate::wire::v1::admin_service_client::AdminServiceClient;
+use crate::wire::waiters::{DEFAULT_WAITERS, MAX_WAITERS, parse_waiters};
+
+const HEAD: [&str; 6] = ["position", "niceness", "waited", "tenant", "label", "waits because"];
+
+/// Flags of `turnstile waiters`.
+#[derive(Debug, clap::Args)]
+#[command(after_long_help = "\
+Examples:
+  turnstile waiters slack/acme
+  turnstile waiters slack/acme --offset 50 --count 100 --json")]
+pub(crate) struct WaitersArgs {
+    #[command(flatten)]
+    key: KeyArgs,
+    /// Number of requests to skip
+    #[arg(long, value_name = "COUNT", default_value_t = 0)]
+    offset: u32,
+    /// Number of requests to show
+    #[arg(
+        long,
+        value_name = "COUNT",
+        value_parser = clap::value_parser!(u32).range(1..=i64::from(MAX_WAITERS)),
+        default_value_t = DEFAULT_WAITERS
+    )]
+    count: u32,
+    #[command(flatten)]
+    nodes: NodesArgs,
+    /// Print a JSON object, which also has the ids of the requests
+    #[arg(long)]
+    json: bool,
+}
+
+/// Gets a page of a queue from the first node that can serve the request.
+///
+/// # Errors
+/// [`CommandError`] if no node can.
+pub(super) async fn fetch(
+    nodes: &Nodes,
+    request: v1::ListWaitersRequest,
+) -> Result<QueueReport, CommandError> {
+    let reply = call_first_available(nodes, request, async |channel, request| {
+        AdminServiceClient::new(channel).list_waiters(request).await
+    });
+    Ok(parse_waiters(reply.await?)?)
+}
+
+/// Prints a page of a queue.
+///
+/// # Errors
+/// [`CommandError`] if no node can serve the request.
+pub(crate) async fn run(args: WaitersArgs) -> Result<(), CommandError> {
+    let (key, offset, count) = (Some(args.key.message()), args.offset, args.count);
+    let request = v1::ListWaitersRequest { key, offset: offset.into(), count };
+    let report = fetch(&args.nodes.resolve()?, request).await?;
+    admin::write(&if args.json {
+        admin::json_line(&JsonWaiters::new(&report, offset as usize))?
+    } else {
+        page(&report, offset as usize)
+    })
+}
+
+fn page(QueueReport { total, waiters, .. }: &QueueReport, offset: usize) -> String {
+    if *total == 0 {
+        return "no requests are waiting\n".to_owned();
+    }
+    let or_dash = |text: &str| if text.is_empty() { "-".to_owned() } else { printable(text) };
+    let row = |(position, waiter): (usize, &WaiterReport)| {
+        Row::Full([
+            position.to_string(),
+            waiter.niceness.get().to_string(),
+            seconds(waiter.waited),
+            or_dash(&waiter.tenant),
+            or_dash(&waiter.label),
+            printable(&waiter.cause.to_string()),
+        ])
+    };
+    let rows: Vec<_> = (offset + 1..).zip(waiters).map(row).collect();
+    let shown = offset + rows.len();
+    let rest = match total.saturating_sub(shown) {
+        _ if rows.is_empty() => format!("only {total} requests are waiting\n"),
+        0 => String::new(),
+        more => format!("{more} more: continue with --offset {shown}\n"),
+    };
+    table(HEAD, HEAD.len(), &rows) + &rest
+}

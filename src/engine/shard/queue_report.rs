@@ -1,0 +1,105 @@
+//! A page of a connection's queue, with what counts against its limits.
+
+use std::time::Duration;
+
+use crate::engine::cost::Cost;
+use crate::engine::grant::RequestId;
+use crate::engine::label::Label;
+use crate::engine::ledger::ColdStart;
+use crate::engine::limiter::{Availability, LimitCharges, Limiter};
+use crate::engine::rate::Niceness;
+use crate::engine::scope::{Scoping, Tenant};
+use crate::engine::throttle::{Cause, Now, Throttle};
+use crate::engine::time::LedgerTime;
+
+/// Selects a part of a queue.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+pub struct QueuePage {
+    /// How many waiters are skipped.
+    pub offset: usize,
+    /// How many are listed at most.
+    pub count: usize,
+}
+
+/// A page of a connection's queue, as its owner sees it.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+pub struct QueueReport {
+    /// The number of all waiters.
+    pub total: usize,
+    /// By niceness, and then by arrival. Those of silent callers come last.
+    pub waiters: Vec<WaiterReport>,
+    /// The time until the connection's own limits have room for an urgent call, if that is known.
+    pub next_slot: Option<Duration>,
+    /// What counts against each limit of the connection.
+    pub charges: Vec<LimitCharges>,
+}
+
+/// A waiting request.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+pub struct WaiterReport {
+    /// Its id.
+    pub request: RequestId,
+    /// Its priority.
+    pub niceness: Niceness,
+    /// How long it has waited.
+    pub waited: Duration,
+    /// The units that it needs.
+    pub cost: u64,
+    /// Its fairness key. Empty if it has none.
+    pub tenant: String,
+    /// Its label. Empty if it has none.
+    pub label: String,
+    /// Why it waits.
+    pub cause: Cause,
+}
+
+impl QueueReport {
+    /// The report on a connection without waiters.
+    #[must_use]
+    pub fn resting(limiter: &Limiter, now: LedgerTime, cold_start: Option<ColdStart>) -> Self {
+        let room_at = match limiter.check_for(now, Cost::ONE, Niceness::URGENT) {
+            _ if limiter.free_places(now, Niceness::URGENT) == 0 => LedgerTime::END,
+            Availability::Ready => now,
+            Availability::NotBefore(at) => at,
+            Availability::Never => LedgerTime::END,
+        };
+        let cold_until = cold_start.map(|it| it.until(limiter.limits()));
+        let at = room_at.max(cold_until.max(limiter.paused_until(now)).unwrap_or(now));
+        Self {
+            next_slot: (at < LedgerTime::END).then(|| at.saturating_since(now)),
+            charges: limiter.export(now, Duration::ZERO),
+            ..Self::default()
+        }
+    }
+
+    pub(super) fn of<T>(
+        throttle: &Throttle<T>,
+        now: Now,
+        page: QueuePage,
+        cold_start: Option<ColdStart>,
+    ) -> Self {
+        let listed = throttle.queue().listed_from(page.offset).take(page.count);
+        let waiters = listed.map(|(index, waiter)| WaiterReport {
+            request: waiter.request,
+            niceness: waiter.niceness,
+            waited: now.local.saturating_since(waiter.arrived_at),
+            cost: waiter.cost.units,
+            tenant: waiter
+                .scoping
+                .as_ref()
+                .and_then(Scoping::tenant)
+                .map_or("", Tenant::key)
+                .into(),
+            label: Label::text_of(waiter.label.as_ref()).to_owned(),
+            cause: throttle.cause(now, (index, waiter), cold_start),
+        });
+        Self {
+            total: throttle.queue().len(),
+            waiters: waiters.collect(),
+            ..Self::resting(throttle.limiter(), now.ledger, cold_start)
+        }
+    }
+}

@@ -1,0 +1,166 @@
+//! Why a request waits, for people.
+
+use std::fmt;
+use std::time::Duration;
+
+use super::forecast::Forecast;
+use super::mirror::Mirror;
+use super::pace::Pace;
+use crate::engine::cost::Cost;
+use crate::engine::ledger::ColdStart;
+use crate::engine::queue::{SlabIndex, Waiter};
+use crate::engine::rate::{Niceness, RateLimit};
+use crate::engine::scope::ScopeName;
+use crate::engine::time::LedgerTime;
+
+/// The kinds of [`Cause`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[non_exhaustive]
+pub enum CauseKind {
+    /// A limit has no room.
+    Limit,
+    /// A limit has room only in its reserve, and the request is not urgent.
+    Reserve,
+    /// A limit has room, but the request must keep its pace.
+    Pace,
+    /// The connection or a scope is paused.
+    Pause,
+    /// The cluster is new, and waits until the calls of a former one no longer count.
+    ColdStart,
+    /// The connection has a new owner, which waits for the requests of the former one.
+    Failover,
+    /// The request's caller does not answer, so it is skipped.
+    SilentCaller,
+    /// Other requests come first, or its slot is being committed.
+    Queue,
+}
+
+impl CauseKind {
+    /// Its name in JSON and in traces.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Limit => "limit",
+            Self::Reserve => "reserve",
+            Self::Pace => "pace",
+            Self::Pause => "pause",
+            Self::ColdStart => "coldStart",
+            Self::Failover => "failover",
+            Self::SilentCaller => "silentCaller",
+            Self::Queue => "queue",
+        }
+    }
+}
+
+/// Why a request waits. It is displayed as one sentence.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[non_exhaustive]
+pub struct Cause {
+    /// Its kind.
+    pub kind: CauseKind,
+    /// The scope that holds the request. `None` for the connection.
+    pub scope: Option<ScopeName>,
+    /// The limit, for [`CauseKind::Limit`], [`CauseKind::Reserve`] and [`CauseKind::Pace`].
+    pub limit: Option<RateLimit>,
+    /// The time until a pause, a cold-start hold or a failover ends, if that is known.
+    pub left: Option<Duration>,
+}
+
+impl Cause {
+    pub(crate) const fn of(kind: CauseKind) -> Self {
+        Self { kind, scope: None, limit: None, left: None }
+    }
+
+    /// What holds a request at a connection or a scope with this mirror and pace.
+    pub(super) fn at(
+        (mirror, pace): (&Mirror, &Pace),
+        (now, cold_start): (LedgerTime, Option<ColdStart>),
+        niceness: Niceness,
+        cost: Cost,
+    ) -> Self {
+        let limiter = mirror.limiter();
+        let until = |kind, end: LedgerTime| Self {
+            left: (end < LedgerTime::END).then(|| end.saturating_since(now)),
+            ..Self::of(kind)
+        };
+        // The ledger enforces a cold-start hold as a pause, which a mirror may have copied.
+        let cold_until = cold_start.map(|it| it.until(limiter.limits())).filter(|end| *end > now);
+        if let Some(end) = limiter.paused_until(now).filter(|end| Some(*end) > cold_until) {
+            return until(CauseKind::Pause, end);
+        }
+        if let Some(end) = cold_until {
+            return until(CauseKind::ColdStart, end);
+        }
+        let by = |kind, limit| Self { limit: Some(limit), ..Self::of(kind) };
+        let full = |niceness| limiter.blocking_limit_for(now, cost, niceness);
+        let pacing = || {
+            let turn = pace.turn(limiter, now, &|_| Cost::ZERO, niceness);
+            turn.filter(|(at, _)| *at > now).map(|(_, limit)| by(CauseKind::Pace, limit))
+        };
+        (full(Niceness::URGENT).map(|limit| by(CauseKind::Limit, limit)))
+            .or_else(|| full(niceness).map(|limit| by(CauseKind::Reserve, limit)))
+            .or_else(pacing)
+            .unwrap_or(Self::of(CauseKind::Queue))
+    }
+}
+
+impl<T> Forecast<'_, T> {
+    /// Why the waiter at this index waits.
+    pub(super) fn cause(
+        &self,
+        (index, waiter): (SlabIndex, &Waiter<T>),
+        cold_start: Option<ColdStart>,
+    ) -> Cause {
+        let at = (self.now.ledger, cold_start);
+        let cause = match self.scoped {
+            Some(scoped) => scoped.cause(self, (index, waiter), cold_start),
+            None => Cause::at((self.mirror, self.pace), at, waiter.niceness, waiter.cost),
+        };
+        let grace = self.opens_at.saturating_since(self.now.local);
+        if matches!(cause.kind, CauseKind::Pause | CauseKind::ColdStart) {
+            cause
+        } else if !grace.is_zero() {
+            Cause { left: Some(grace), ..Cause::of(CauseKind::Failover) }
+        } else if self.queue.is_suspended(index) {
+            Cause::of(CauseKind::SilentCaller)
+        } else {
+            cause
+        }
+    }
+}
+
+impl fmt::Display for Cause {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let limit = self.limit.map(|limit| format!(" of {limit}")).unwrap_or_default();
+        let seconds = self.left.map(|left| left.as_millis().div_ceil(1000));
+        let more = seconds.map(|seconds| format!(" for {seconds} s more")).unwrap_or_default();
+        if let Some(scope) = &self.scope {
+            if self.kind == CauseKind::Pause {
+                return write!(f, "the scope {:?} is paused{more}", scope.as_str());
+            }
+            write!(f, "in the scope {:?}, ", scope.as_str())?;
+        }
+        match self.kind {
+            CauseKind::Limit => write!(f, "the limit{limit} has no room"),
+            CauseKind::Reserve => {
+                write!(f, "what is left of the limit{limit} is reserved for urgent requests")
+            }
+            CauseKind::Pace => write!(f, "it keeps to the pace of the limit{limit}"),
+            CauseKind::Pause => write!(f, "the connection is paused{more}"),
+            CauseKind::ColdStart => write!(
+                f,
+                "the cluster is new and grants nothing{more}, because a former one may have used \
+                 the limit"
+            ),
+            CauseKind::Failover => {
+                f.write_str("the connection has a new owner, which waits for returning requests")
+            }
+            CauseKind::SilentCaller => f.write_str("its caller does not answer, so it is skipped"),
+            CauseKind::Queue => {
+                f.write_str("other requests come first, or its slot is being committed")
+            }
+        }
+    }
+}
