@@ -73,7 +73,7 @@ stop: ## End the cluster
 ##@ The demo
 
 .PHONY: demo
-demo: toolchain ## Run the demo against a platform that counts (DEMO_FLAGS="--seconds 60"; DEMO_FLAGS="--kill majority" shows healing)
+demo: toolchain ## Run the demo against a platform that counts (DEMO_FLAGS="--seconds 60"; DEMO_FLAGS="--kill majority" shows healing; DEMO_FLAGS=--ui the page)
 	@program="$$(deploy/program.sh)" && "$$program" demo $(DEMO_FLAGS)
 
 .PHONY: picture

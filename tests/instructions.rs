@@ -137,6 +137,7 @@ fn resume(times: u64) {
         patience: Patience::Endless,
         reply: (),
         scoping: None,
+        label: None,
     };
     for number in 0..10_000 {
         throttle.acquire(now, acquire(number), config, &mut sequence, &mut effects);

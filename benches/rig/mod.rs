@@ -66,6 +66,7 @@ impl Rig {
             patience: Patience::Endless,
             reply: 0,
             scoping: None,
+            label: None,
         };
         let now = self.now();
         self.throttle.acquire(now, acquire, BOUNDS, &mut self.sequence, &mut self.effects);

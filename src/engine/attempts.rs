@@ -106,6 +106,7 @@ mod tests {
             waited: Duration::from_millis(waited_millis),
             attempt: Attempt::new(7),
             scoping: None,
+            label: None,
         }
     }
 

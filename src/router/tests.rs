@@ -156,6 +156,7 @@ fn request(id: u128, limits: Limits) -> AcquireRequest {
         patience: Patience::Endless,
         waited: Duration::ZERO,
         scoping: None,
+        label: None,
     }
 }
 
@@ -176,6 +177,7 @@ fn send(shard: &ActorRef<Message>, request: &AcquireRequest) -> oneshot::Receive
         patience,
         reply,
         scoping: None,
+        label: None,
     };
     shard.cast(Message::Acquire(key, acquire, Timestamp::from_nanos(u64::MAX))).unwrap();
     answer

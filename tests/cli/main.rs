@@ -31,3 +31,4 @@ mod status;
 mod support;
 mod top;
 mod upstreams;
+mod waiters;

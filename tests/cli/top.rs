@@ -26,7 +26,7 @@ impl Terminal {
         let args =
             [top.get_program()].into_iter().chain(top.get_args()).map(|arg| arg.to_str().unwrap());
         let command =
-            format!("stty rows {rows} cols 100 && exec '{}'", args.collect::<Vec<_>>().join("' '"));
+            format!("stty rows {rows} cols 80 && exec '{}'", args.collect::<Vec<_>>().join("' '"));
         let mut script = Command::new("script");
         script
             .args(["--quiet", "--return", "--command", &command, "/dev/null"])
@@ -93,4 +93,27 @@ fn the_page_is_cut_to_the_height_of_the_terminal() {
     assert!(!rest.contains("\x1b[3;1H") && rest.contains("\x1b[J"), "{rest:?}");
     terminal.press("\x03");
     terminal.read_until(LEAVE);
+}
+
+#[test]
+fn the_page_fits_80_columns_and_q_ends_it() {
+    let node = RunningNode::in_memory();
+    let acquire =
+        format!("acquire test/{} --limit 1/1h --limit 90000/1m:tokens", "long".repeat(30));
+    node.succeed(&acquire);
+    let _waiting = node.start_command(&acquire.split(' ').collect::<Vec<_>>());
+    let mut terminal = Terminal::start_top(&node, 24);
+    terminal.read_until("waiting requests: 1");
+    terminal.read_until("\x1b[J");
+    let page = terminal.read_until("\x1b[J");
+    assert!(page.contains("longest wait") && page.contains("1 of 1 per 3600s"), "{page:?}");
+    for line in page.split("\x1b[K") {
+        // Each escape sequence ends with a letter.
+        let parts = line.split('\x1b').filter_map(|part| part.split_once(['H', 'm', 'J']));
+        let width: usize = parts.map(|(_, text)| text.chars().count()).sum();
+        assert!(width <= 80, "{line:?}");
+    }
+    terminal.press("q");
+    terminal.read_until(LEAVE);
+    assert_eq!(terminal.script.wait().unwrap().code(), Some(0));
 }

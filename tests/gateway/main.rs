@@ -36,5 +36,6 @@ mod site;
 mod streams;
 mod support;
 mod tokens;
+mod traces;
 mod upstream;
 mod urls;

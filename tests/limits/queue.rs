@@ -160,6 +160,7 @@ fn waiter(entry: Entry, limits: &Limits) -> Waiter<u32> {
         patience: entry.patience,
         reply: entry.reply,
         scoping: None,
+        label: None,
     }
 }
 

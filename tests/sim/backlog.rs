@@ -133,6 +133,7 @@ impl Run {
             ticket: job.ticket.clone(),
             reply: number,
             scoping: None,
+            label: None,
         };
         let config = ThrottleConfig { max_waiters: 100_000, strict_limits: false };
         self.throttle.acquire(now, acquire, config, &mut self.sequence, effects);

@@ -142,6 +142,7 @@ impl World {
             cost: Cost::of(units),
             limits,
             scoping,
+            label: None,
             patience: Patience::Endless,
             ticket: None,
             waited: Duration::ZERO,

@@ -63,6 +63,7 @@ pub(crate) fn request(number: usize, limits: &Limits, scoping: Option<Scoping>) 
         cost: Cost::ONE,
         limits: limits.clone(),
         scoping,
+        label: None,
         attempt: None,
         waited: Duration::ZERO,
         patience: Patience::Endless,

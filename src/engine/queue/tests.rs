@@ -21,6 +21,7 @@ fn waiter(request: u128, niceness: u32, sequence: &mut Sequence) -> Waiter<u128>
         patience: Patience::Endless,
         reply: request,
         scoping: None,
+        label: None,
     }
 }
 

@@ -326,6 +326,7 @@ mod tests {
             ticket: None,
             reply: is_present,
             scoping: None,
+            label: None,
         };
         connections.change(&key, |connection| {
             let throttle = connection.throttle_mut();

@@ -112,6 +112,7 @@ fn acquire_for<T>(reply: T, cost: Cost) -> Acquire<T> {
         patience: crate::engine::throttle::Patience::Endless,
         reply,
         scoping: None,
+        label: None,
     }
 }
 

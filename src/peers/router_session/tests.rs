@@ -27,6 +27,7 @@ fn acquire() -> RoutedAcquire {
         began_at: None,
         patience: PatienceLeft::Endless,
         scoping: None,
+        label: None,
     }
 }
 

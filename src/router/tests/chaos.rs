@@ -55,6 +55,7 @@ async fn work(
             },
             waited: Duration::ZERO,
             scoping: None,
+            label: None,
         };
         if random.random_ratio(1, 300) {
             router

@@ -97,6 +97,7 @@ impl World {
             patience,
             reply: self.acquires.len(),
             scoping: None,
+            label: None,
         }
     }
 }

@@ -97,6 +97,8 @@ def played(cli: Program, server: Program, folder: Path, history: Path) -> Iterat
         _slot_commands(scenario)
         _operator_commands(scenario)
         _scopes(scenario)
+        _holds(scenario)
+        _waiters(scenario)
         _state(scenario)
         _tools(scenario, history)
         yield scenario
@@ -272,6 +274,26 @@ def _scopes(scenario: Scenario) -> None:
         "reset",
     ):
         scenario.command(f"{step} p/parts --scope a --json")
+
+
+def _holds(scenario: Scenario) -> None:
+    quota = {"requestCount": 9, "per": "month", "timeZone": "UTC"}
+    held = {"platform": "p", "connection": "held", "rateLimits": [{"maxConcurrent": 2}, quota]}
+    one, other = (scenario.request("POST /v1/acquire", held, "with a hold") for _ in range(2))
+    if "permit" not in one:
+        return
+    scenario.request("GET /v1/connections/p/held")
+    scenario.request("POST /v1/renew", {"permit": one["permit"]})
+    scenario.request("POST /v1/renew", {"permits": [one["permit"]]}, "of several")
+    scenario.request("POST /v1/done", {"permit": one["permit"]})
+    scenario.command("renew {permit}", permit=other["permit"])
+    scenario.command("done {permit}", permit=other["permit"])
+
+
+def _waiters(scenario: Scenario) -> None:
+    scenario.request("GET /v1/connections/p/busy/waiters")
+    scenario.request("GET /v1/overview?count=5&platform=p&connection=busy")
+    scenario.command("waiters p/busy --json")
 
 
 def _state(scenario: Scenario) -> None:

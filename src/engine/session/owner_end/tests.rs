@@ -31,6 +31,7 @@ fn acquire(epoch: Epoch) -> RoutedAcquire {
         began_at: None,
         patience: PatienceLeft::Endless,
         scoping: None,
+        label: None,
     }
 }
 

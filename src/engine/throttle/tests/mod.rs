@@ -98,6 +98,7 @@ fn at_niceness(request: u128, niceness: u32) -> Acquire<u32> {
         patience: Patience::Endless,
         reply: u32::try_from(request).unwrap(),
         scoping: None,
+        label: None,
     }
 }
 

@@ -1,0 +1,141 @@
+//! The overview of the whole cluster, its stream of events, and the files of the page.
+
+use std::net::SocketAddr;
+
+use serde_json::{Value, json};
+use tokio::io::AsyncReadExt as _;
+use tokio::net::TcpStream;
+
+use crate::support::{
+    Server, eventually, get, hourly, post, read_response, soon, start_cluster, start_request,
+    turnstile, with_fields,
+};
+use crate::waiters::wait;
+
+/// The names in all pages of a list.
+async fn names(address: SocketAddr, query: &str) -> Vec<String> {
+    let (mut names, mut after) = (Vec::new(), String::new());
+    loop {
+        let page = get(address, &format!("/v1/overview?count=4&{query}{after}")).await.json();
+        let items = page["connections"]["items"].as_array().unwrap();
+        names.extend(items.iter().map(|it| it["connection"].as_str().unwrap().to_owned()));
+        let Some(next) = page["connections"]["next"].as_str() else { return names };
+        after = format!("&after={next}");
+    }
+}
+
+async fn start_viewer(address: SocketAddr) -> TcpStream {
+    start_request(address, "GET", "/v1/overview", &["Accept: text/event-stream"], b"").await
+}
+
+async fn read_events(viewer: &mut TcpStream, count: usize) {
+    let mut bytes = Vec::new();
+    while String::from_utf8_lossy(&bytes).matches("event: overview\ndata: {").count() < count {
+        assert_ne!(soon(viewer.read_buf(&mut bytes)).await.unwrap(), 0, "{bytes:?}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn any_node_shows_the_whole_cluster_and_what_happened_to_a_dead_one() {
+    let home = tempfile::tempdir().unwrap();
+    let mut nodes = start_cluster(home.path(), 3, &[]);
+    let (address, mut waiting) = (nodes[0].address(), Vec::new());
+    // The later a name, the emptier its limit.
+    let all: Vec<String> = (0..10).map(|number| format!("C{number}")).collect();
+    for (count, name) in (1..).zip(&all) {
+        post(address, "/v1/acquire", &hourly(name, count)).await.granted();
+    }
+    for (name, count, niceness) in [("C4", 5, 20), ("C7", 8, 20), ("C7", 8, 0)] {
+        let fields = json!({ "cost": count, "niceness": niceness });
+        waiting.push(wait(address, &with_fields(hourly(name, count), &fields)).await);
+    }
+    let at = nodes[1].address();
+    assert_eq!(names(at, "sort=name").await, all);
+    assert_eq!(names(at, "sort=utilization").await, all);
+    assert_eq!(names(at, "sort=waiters").await[..3], ["C7", "C4", "C0"]);
+    assert_eq!(names(at, "sort=wait").await[..2], ["C4", "C7"]);
+    assert_eq!(names(at, "search=+T%2Fc3").await, ["C3"]);
+
+    let shown = get(at, "/v1/overview?platform=test&connection=C7&offset=1").await.json();
+    let waiting_by_niceness =
+        json!([{ "niceness": 0, "count": 1 }, { "niceness": 20, "count": 2 }]);
+    assert_eq!((&shown["waiters"], &shown["waiting"]), (&json!(3), &waiting_by_niceness));
+    assert_eq!(shown["oldestWait"]["connection"], "C4");
+    assert_eq!(shown["queue"]["waiters"][0]["niceness"], 20, "{shown}");
+    let granted = shown["waits"].as_array().unwrap().iter().map(|it| it["count"].as_u64().unwrap());
+    assert_eq!(granted.sum::<u64>(), 10);
+
+    for node in &nodes {
+        let top = turnstile(&["top", "--once", "--node", &node.address().to_string()]).output();
+        let top = String::from_utf8(top.unwrap().stdout).unwrap();
+        assert!(top.contains("waiting requests: 3"), "{top}");
+    }
+
+    let dead = nodes.pop().unwrap().ready["node"].as_str().unwrap().to_owned();
+    let names_it = |list: &Value, kind: &str| {
+        let mut of_kind = list.as_array().unwrap().iter().filter(|it| it["kind"] == kind);
+        of_kind.any(|it| it["text"].as_str().unwrap().contains(&dead))
+    };
+    eventually("the overview tells of the dead node", async || {
+        let shown = get(at, "/v1/overview").await.json();
+        names_it(&shown["problems"], "nodeDown")
+            && names_it(&shown["events"], "left")
+            && shown["waiters"] == 3
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn viewers_are_bounded_and_those_that_do_not_read_hold_up_nothing() {
+    let (server, mut viewers) = (Server::start().await, Vec::new());
+    for _ in 0..16 {
+        let mut viewer = start_viewer(server.address).await;
+        read_events(&mut viewer, 1).await;
+        viewers.push(viewer);
+    }
+    let refused = soon(read_response(start_viewer(server.address).await)).await;
+    assert_eq!(refused.problem().1, "TOO_MANY_VIEWERS");
+    server.post("/v1/acquire", &hourly("c", 1)).await.granted();
+    read_events(&mut viewers.pop().unwrap(), 2).await;
+    eventually("the place of a viewer that has left is free", async || {
+        let mut status = [0; 12];
+        start_viewer(server.address).await.read_exact(&mut status).await.unwrap();
+        status.ends_with(b"200")
+    })
+    .await;
+    // The streams that are still open do not keep the server from stopping.
+    server.stop().await;
+}
+
+#[tokio::test]
+async fn a_bad_parameter_is_refused_by_its_name() {
+    let server = Server::start().await;
+    for (query, field) in [
+        ("count=201", "count"),
+        ("sort=size", "sort"),
+        ("after=AAAA", "after"),
+        ("platform=slack", "connection"),
+    ] {
+        assert_eq!(server.get(&format!("/v1/overview?{query}")).await.problem().2, field);
+    }
+    server.stop().await;
+}
+
+#[tokio::test]
+async fn the_page_has_a_strict_policy_and_only_its_own_files() {
+    let server = Server::start().await;
+    for (path, kind) in [("/ui", "text/html"), ("/ui/", "text/html"), ("/ui/main.js", "javascript")]
+    {
+        let file = server.get(path).await;
+        assert!(
+            file.status == 200 && file.header("content-type").unwrap().contains(kind),
+            "{path}"
+        );
+        let policy = file.header("content-security-policy").unwrap();
+        assert!(policy.starts_with("default-src 'none'") && !policy.contains("unsafe"), "{policy}");
+    }
+    for path in ["/ui/FILES", "/ui/..%2Fpage.rs", "/ui/a/main.js"] {
+        assert_eq!(server.get(path).await.status, 404, "{path}");
+    }
+    server.stop().await;
+}
