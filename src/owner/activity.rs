@@ -100,7 +100,8 @@ pub(crate) fn percentile(buckets: &BTreeMap<u8, u64>, percent: u64) -> Duration 
     });
     let end =
         |next: u8| if next < 4 { next.into() } else { (2 + u64::from(next % 2)) << (next / 2 - 1) };
-    Duration::from_millis(reached.map_or(0, |(bucket, _)| end((*bucket).min(BUCKETS as u8) + 1)))
+    // No bucket of a peer may make the shift overflow.
+    Duration::from_millis(reached.map_or(0, |(bucket, _)| end((*bucket).min(100) + 1)))
 }
 
 /// The first four buckets have one millisecond each. After them, two buckets double the wait.

@@ -39,7 +39,7 @@ impl DatedCluster {
     /// Kills all nodes, and starts them again at this time.
     pub(crate) fn restart_at(&mut self, at: i64) {
         self.nodes.clear();
-        self.offset = at - date(0) as i64;
+        self.offset = at - UNIX_EPOCH.elapsed().unwrap().as_secs().cast_signed();
         let children: Vec<_> = (0..self.peers.len()).map(|index| self.spawn(index)).collect();
         self.nodes = children.into_iter().map(ServerProcess::wait_until_ready).map(Some).collect();
     }

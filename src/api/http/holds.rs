@@ -103,7 +103,7 @@ impl From<Renewal> for RenewalBody {
     }
 }
 
-fn permit_of(caller: &AuthorizedCaller, field: &str, text: &str) -> Result<PermitRef, HttpError> {
+fn permit_of(caller: &AuthorizedCaller, field: &str, text: &str) -> Result<PermitRef, Problem> {
     let permit = parse_permit(text).map_err(|bad| BadField::new(field, bad.rule))?;
     caller.check_platform(permit.key.platform())?;
     Ok(permit)

@@ -124,7 +124,7 @@ fn inject_faults(cluster: &mut DatedCluster, mut random: StdRng, until: Instant)
 
 async fn run(duration: Duration, seed: u64) -> Option<Seen> {
     let (seconds, mut random) = (duration.as_secs(), StdRng::seed_from_u64(seed));
-    let quota = 2 * seconds as usize;
+    let quota = 2 * usize::try_from(seconds).unwrap();
     let mut cluster = DatedCluster::start(3, MIDNIGHT - seconds as i64 / 2)?;
     let (until, http) = (Instant::now() + duration, reqwest::Client::builder().no_proxy());
     let nodes = cluster.addresses.clone();
