@@ -73,7 +73,7 @@ def scripted_node(script: Script | None = None, headers: dict[str, str] | None =
             elif isinstance(event, h2.events.StreamEnded):
                 self.request.shutdown(socket.SHUT_RDWR)
 
-    return _serving(Handler)
+    return serving(Handler)
 
 
 def _take_acquires(incoming: bytearray) -> Iterator[str]:
@@ -100,11 +100,11 @@ def web_server(answer: Callable[[], tuple[int, str]]) -> Server:
         def log_message(self, *_: object) -> None:
             pass
 
-    return _serving(Handler)
+    return serving(Handler)
 
 
 @contextmanager
-def _serving(handler: type[socketserver.BaseRequestHandler]) -> Iterator[str]:
+def serving(handler: type[socketserver.BaseRequestHandler]) -> Iterator[str]:
     with socketserver.ThreadingTCPServer(("127.0.0.1", 0), handler) as server:
         server.daemon_threads = True
         threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()

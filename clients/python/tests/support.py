@@ -138,6 +138,13 @@ def metric(node: NodeProcess, name: str) -> float:
     )
 
 
+def labels(address: str, connection: str) -> list[str]:
+    """The label of each request in the queue of ``PLATFORM/CONNECTION``."""
+    url = f"http://{address}/v1/connections/{connection}/waiters"
+    with urllib.request.urlopen(url, timeout=10) as response:
+        return [waiter.get("label") or "" for waiter in json.load(response)["waiters"]]
+
+
 @dataclass
 class Cluster:
     """A cluster of three nodes."""

@@ -18,7 +18,7 @@ from turnstile.celery import TurnstileTask
 from turnstile.testing import FakeTurnstile
 
 from .celery_support import Jobs, running_jobs, running_redis, running_worker
-from .support import ROOT, NodeProcess, environment, wait_until
+from .support import ROOT, NodeProcess, environment, labels, wait_until
 
 WINDOW = 1000
 
@@ -47,6 +47,18 @@ def test_a_deferred_task_frees_its_worker_and_keeps_its_id_and_retries(
     assert jobs.result(task) == "response"
     assert {run["retries"] for run in jobs.events("run", task)} == {0}
     assert len(jobs.events("call", task)) == 1
+
+
+def test_a_waiting_task_is_labelled_with_its_name_and_id(
+    jobs: Jobs, client: Turnstile, name: str
+) -> None:
+    # The window is shorter than the task's patience, so it waits in the queue.
+    connection = limited(name, windowSeconds=40)
+    blocker = client.acquire(connection)
+    task = jobs.send("patient", connection)
+    wait_until(lambda: labels(client.nodes[0], f"celery/{name}") == [f"patient/{task}"], 30)
+    blocker.give_back()
+    assert jobs.result(task) == "response"
 
 
 def test_a_task_keeps_its_place_and_returns_within_the_visibility_timeout(

@@ -24,7 +24,7 @@ from turnstile import DeadlineExceeded, Deferred, InvalidInput, RateLimit, Turns
 from turnstile._job import scoped
 from turnstile.temporal import DEFERRED_ERROR_TYPE, TurnstilePlugin
 
-from .support import ROOT, NodeProcess, wait_until
+from .support import ROOT, NodeProcess, labels, wait_until
 from .temporal_rig import Rig
 from .temporal_server import running_temporal, until
 from .temporal_workflows import RunAll, Work
@@ -65,6 +65,9 @@ async def test_waiting_activities_leave_their_slots_to_others(rig: Rig) -> None:
         await (await rig.start(Work("idle", ["idle", "other"]))).result()
         urgent = await rig.start(Work("urgent"))
         await rig.until_waiting(6)
+        assert labels(rig.turnstile.nodes[0], f"{rig.queue}/busy") == [
+            f"work in RunAll/{handle.id}" for handle in [urgent, *[garbage] * 5]
+        ]
         await rig.resume()
         await asyncio.gather(garbage.result(), urgent.result())
     assert rig.calls == ["idle", "idle", "urgent", *["garbage"] * 5]

@@ -1,8 +1,8 @@
 """Unary calls that have no answer yet.
 
 Promises: a call is sent until a node answers it or it expires, even if its caller has gone away.
-Any node can answer, so a call may be sent again. Must not: read a socket, start a thread, or be
-used by two threads.
+Any node can answer, so a call is sent again unless it is optional. Must not: read a socket, start a
+thread, or be used by two threads.
 """
 
 from __future__ import annotations
@@ -15,7 +15,8 @@ from typing import Any
 from ._grpc import Ended, Event, Message, NodeFailed, Opened
 from ._link import Link
 from ._messages import is_out_of_service, to_error
-from ._pending import UnaryCall
+from ._pending import NO_ANSWER, UnaryCall
+from .errors import Unavailable
 
 SERVICE = "/turnstile.v1.ThrottleService/"
 
@@ -60,8 +61,16 @@ class UnaryCalls:
 
     def requeue(self) -> None:
         """Queues the calls that a lost node has not answered, so that the next node gets them."""
-        self._unsent.extendleft(reversed(self._sent.values()))
+        for call in reversed(self._sent.values()):
+            if call.is_optional:
+                fail(call.future, Unavailable(NO_ANSWER))
+            else:
+                self._unsent.appendleft(call)
         self._sent.clear()
+
+    def is_optional(self, stream: int) -> bool:
+        """Whether a stream belongs to an optional call without an answer."""
+        return stream in self._sent and self._sent[stream].is_optional
 
     def handle(self, event: Event) -> None:
         """Handles an event of a call's stream.
@@ -79,7 +88,7 @@ class UnaryCalls:
                 call = self._sent.pop(event.stream, None)
                 if call is None:
                     return
-                if is_out_of_service(event.code, event.details):
+                if not call.is_optional and is_out_of_service(event.code, event.details):
                     self._unsent.append(call)
                     raise NodeFailed(f"the node can't serve: {event.message}")
                 fail(call.future, to_error(event.code, event.message, event.details))

@@ -23,6 +23,8 @@ MAX_WAIT_SECONDS = 30 * 24 * 3600
 SHORTEST_SECONDS = 1e-9
 """The shortest time that is more than 0: one nanosecond."""
 
+MAX_LABEL_BYTES = 256
+
 _MAX_TICKET_BYTES = 128
 
 _MAX_SHOWN_CHARS = 32
@@ -101,6 +103,13 @@ def text(field: str, value: object, max_bytes: int = 256) -> str:
 def ticket(field: str, value: object) -> str:
     """Checks the form of a ticket. Only a node can check its content."""
     return text(field, value, _MAX_TICKET_BYTES)
+
+
+def label(value: object) -> str | None:
+    """Checks a label, which may be empty or ``None``."""
+    if value is None or (isinstance(value, str) and not value):
+        return value
+    return text("label", value, MAX_LABEL_BYTES)
 
 
 def name(field: str, value: object) -> str:

@@ -31,6 +31,7 @@ from dataclasses import dataclass
 from functools import partial
 from typing import TypeVar
 
+from ._check import MAX_LABEL_BYTES
 from ._pending import PendingAcquire
 from ._scoping import JobScoping, combine
 from .connection import Connection, ConnectionLike, ScopeLike
@@ -81,13 +82,27 @@ def scoped(
     scopes: Sequence[ScopeLike] | None = None,
     fairness_key: str | None = None,
     fairness_weight: int | None = None,
+    label: str | None = None,
 ) -> Connection:
-    """The connection of a call, with the scopes and the tenant of the call and the running job."""
+    """The connection of a call, with the scopes, the tenant and the label of the call and the
+    running job.
+    """
     checked, job = Connection.of(connection), current_job()
     of_job = None if job is None else job.scoping
-    if of_job is None and scopes is None and fairness_key is None and fairness_weight is None:
+    if label is None:
+        label = job.label if job is not None and checked.label is None else checked.label
+    is_plain = scopes is None and fairness_key is None and fairness_weight is None
+    if is_plain and of_job is None and label is checked.label:
         return checked
-    return combine(checked, scopes, fairness_key, fairness_weight, of_job)
+    return combine(checked, scopes, fairness_key, fairness_weight, of_job, label)
+
+
+def to_label(text: str) -> str:
+    """Cuts the description of a job to a valid label."""
+    encoded = text.encode(errors="replace")
+    if len(encoded) <= MAX_LABEL_BYTES:
+        return encoded.decode()
+    return encoded[: MAX_LABEL_BYTES - len("…".encode())].decode(errors="ignore") + "…"
 
 
 @dataclass(frozen=True, slots=True)
@@ -109,6 +124,8 @@ class Job:
         """Applies to requests that have no niceness in their arguments or their connection."""
         self.scoping: JobScoping | None = None
         """The tenant of requests that have none, and the scopes that follow their own."""
+        self.label: str | None = None
+        """The label of requests that have none: see :func:`to_label`."""
         self.tickets = _parse_tickets(tickets)
         """The newest ticket of each connection. An integration stores it as JSON between runs."""
         self.is_running = False

@@ -84,6 +84,7 @@ def to_acquire(connection: Connection) -> v1.Acquire:
         key=v1.ConnectionKey(platform=connection.platform, connection=connection.connection),
         limits=[to_limit(limit) for limit in connection.rate_limits],
         niceness=connection.niceness,
+        label=connection.label,
     )
     for scope in connection.scopes:
         limits = [to_limit(limit) for limit in scope.rate_limits]

@@ -237,6 +237,8 @@ class UnaryCall:
     expires_at: float
     """When the client ends the call, by ``time.monotonic``."""
     future: Future[bytes] = field(default_factory=Future)
+    is_optional: bool = False
+    """Whether it is sent only once, and its failure has no effect on the session."""
 
     @classmethod
     def give_back(cls, slot: HeldSlot) -> UnaryCall:

@@ -51,8 +51,9 @@ def combine(
     key: str | None,
     weight: int | None,
     job: JobScoping | None,
+    label: str | None,
 ) -> Connection:
-    """The connection with all scopes of a call, and with the first tenant that is stated."""
+    """The connection with a label, all scopes of a call, and the first tenant that is stated."""
     combined = (*check_scopes(scopes), *connection.scopes)
     if job is not None:
         names = {scope.name for scope in combined}
@@ -70,4 +71,5 @@ def combine(
         scopes=combined,
         fairness_key=key,
         fairness_weight=weight,
+        label=label,
     )

@@ -3,6 +3,7 @@
 ```text
 callers ── commands ──► Session (its thread) ──► Link ──► a node
         ◄── futures ───┘  ├─ SessionProtocol: pending requests
+                          ├─ CauseLookups: why traced requests wait
                           └─ HoldKeeper: leases
 ```
 
@@ -25,6 +26,7 @@ from functools import partial
 from random import randrange
 
 from ._calls import fail
+from ._causes import CauseLookups
 from ._faults import to_failure
 from ._grpc import NodeFailed
 from ._hold_calls import FLUSH_SECONDS, Renewed
@@ -36,6 +38,7 @@ from ._log import ClientLog, NodeLog
 from ._pending import HeldSlot, PendingAcquire, UnaryCall
 from ._readiness import StallWatch
 from ._session_protocol import SessionProtocol
+from ._tracing import WaitSpan
 from .credentials import Credentials
 from .errors import Closed, TurnstileError
 
@@ -68,6 +71,7 @@ class Session:
         self._credentials = credentials
         self._protocol = SessionProtocol(len(self.nodes))
         self._holds = HoldKeeper(self._protocol.call, log)
+        self._causes = CauseLookups(self._protocol.call)
         self._interrupts = InterruptWatch()
         self._timer_at = math.inf
         self._stalls = StallWatch(self.nodes, credentials, log)
@@ -130,6 +134,11 @@ class Session:
         """Requests a slot again, at its former position, because the grant came too late."""
         pending.future = Future()
         self._post(partial(self._protocol.reacquire, pending, slot), partial(fail, pending.future))
+
+    def explain(self, span: WaitSpan) -> None:
+        """Gets the cause of a wait in the background, if it lasts."""
+        if not span.pending.is_try:
+            self._post(partial(self._causes.add, span))
 
     def cancel(self, pending: PendingAcquire) -> None:
         """Cancels a request. If it already has a slot, the slot is returned."""
@@ -262,6 +271,7 @@ class Session:
         if self._protocol.has_pending_acquires and self._interrupts.is_interrupted(now):
             self._protocol.interrupt()
         check_at = self._stalls.poll(now, self.address, self._protocol)
+        check_at = min(check_at, self._causes.poll(now, self._protocol.is_open))
         next_at = min(until, check_at, self._protocol.poll(now), self._holds.poll(now))
         if not self._protocol.is_idle:
             self._used_at = now

@@ -256,8 +256,9 @@ class SessionProtocol:
         Raises :class:`NodeFailed` if the node can't be used any longer.
         """
         if event.stream != self._stream:
+            is_optional = self._unary_calls.is_optional(event.stream)
             self._unary_calls.handle(event)
-            self.has_answered |= not isinstance(event, Opened)
+            self.has_answered |= not (is_optional or isinstance(event, Opened))
             self._send_calls()
             return
         match event:

@@ -13,6 +13,7 @@ from ._penalty import Penalty
 from ._pending import PendingAcquire
 from ._process import SessionHandle
 from ._slot import SessionSlot
+from ._tracing import begin_wait, ends_wait
 from .connection import ConnectionLike
 from .credentials import Credentials
 from .permit import Slot
@@ -83,16 +84,21 @@ class AsyncTurnstile(AsyncThrottling):
     async def _acquire(self, pending: PendingAcquire) -> Slot:
         sessions = self._handle.sessions
         session = sessions.session_for(pending)
+        span = begin_wait(pending)
         try:
             session.acquire(pending)
+            if span is not None:
+                sessions.first.explain(span)
             held = await asyncio.wrap_future(pending.future)
             sessions.learn(pending.connection, held.grant)
             # The grant may have become too old on its way from the session's thread to this task.
-            while held.grant.is_stale:
+            while not ends_wait(held.grant, span):
                 session.reacquire(pending, held)
                 held = await asyncio.wrap_future(pending.future)
-        except BaseException:
+        except BaseException as error:
             # Also returns a slot that was granted just before the task was cancelled.
             session.cancel(pending)
+            if span is not None:
+                span.end(error)
             raise
         return SessionSlot(session, held, pending.waited_nanos() / NANOS, sessions.first)

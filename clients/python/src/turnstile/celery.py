@@ -18,7 +18,7 @@ from contextlib import contextmanager, suppress
 from typing import Any
 
 from . import _check
-from ._job import Deferral, Job, current_job
+from ._job import Deferral, Job, current_job, to_label
 from ._process import flush_holds
 from ._scoping import JobScoping
 from .errors import Deferred
@@ -216,6 +216,7 @@ class _TaskRun(Job):
         niceness = _check.optional_integer(_NICENESS_HEADER, headers.get(_NICENESS_HEADER), 0)
         super().__init__(task.niceness if niceness is None else niceness, tickets)
         self.task_id: str = request.id
+        self.label = to_label(f"{task.name}/{request.id}")
         self.has_called = False
         """Whether a request of this run got its slot."""
         self._is_eager = bool(request.is_eager)

@@ -19,6 +19,7 @@ from ._process import SessionHandle
 from ._slot import SessionSlot
 from ._spelling import path, variable
 from ._started_nodes import LOCAL
+from ._tracing import begin_wait, ends_wait
 from .aio import AsyncTurnstile
 from .connection import ConnectionLike
 from .credentials import Credentials
@@ -167,16 +168,21 @@ class Turnstile(BlockingThrottling):
         sessions = self._handle.sessions
         session = sessions.session_for(pending)
         pending.blocks_exit = blocks_exit(threading.current_thread())
+        span = begin_wait(pending)
         try:
             session.acquire(pending)
+            if span is not None:
+                sessions.first.explain(span)
             held = pending.future.result()
             sessions.learn(pending.connection, held.grant)
             # The grant may have become too old on its way from the session's thread to this one.
-            while held.grant.is_stale:
+            while not ends_wait(held.grant, span):
                 session.reacquire(pending, held)
                 held = pending.future.result()
-        except BaseException:
+        except BaseException as error:
             # Also when a signal handler interrupts the wait.
             session.cancel(pending)
+            if span is not None:
+                span.end(error)
             raise
         return SessionSlot(session, held, pending.waited_nanos() / NANOS, sessions.first)

@@ -75,6 +75,7 @@ TENANT_KEYS = ("fairnessKey", "fairnessWeight")
 _CONNECTION_KEYS = (
     *("platform", "connection", "niceness", "rateLimit", "rateLimits", "scopes"),
     *TENANT_KEYS,
+    "label",
 )
 
 
@@ -375,6 +376,10 @@ class Connection:
     """
     fairness_weight: int | None
     """The size of the tenant's turns, 1 to 1,000,000. It needs a key. Default: 1."""
+    label: str | None
+    """Text that operators see beside a waiting request: at most 256 bytes of UTF-8. Default: the
+    label of the running job, which an empty text suppresses.
+    """
 
     def __init__(
         self,
@@ -386,9 +391,11 @@ class Connection:
         scopes: Sequence[ScopeLike] | None = None,
         fairness_key: str | None = None,
         fairness_weight: int | None = None,
+        label: str | None = None,
     ) -> None:
         self._fill(platform, connection, niceness, _limits(rate_limit, "rate_limit"))
         self._fill_scoping(check_scopes(scopes), *check_tenant(fairness_key, fairness_weight))
+        object.__setattr__(self, "label", _check.label(label))
 
     def _fill(
         self, platform: object, connection: object, niceness: object, limits: tuple[RateLimit, ...]
@@ -408,7 +415,7 @@ class Connection:
         """Converts a mapping such as ``{"platform": "slack", "connection": "acme", "niceness": 0,
         "rateLimit": {"requestCount": 3, "windowSeconds": 60}}``.
 
-        ``niceness``, ``scopes``, ``fairnessKey`` and ``fairnessWeight`` are optional.
+        ``niceness``, ``scopes``, ``fairnessKey``, ``fairnessWeight`` and ``label`` are optional.
         ``rateLimits``, a list, replaces ``rateLimit`` if there are several limits.
         """
         if isinstance(value, Connection):
@@ -427,12 +434,14 @@ class Connection:
             check_scopes(mapping.get("scopes")),
             *check_tenant(mapping.get("fairnessKey"), mapping.get("fairnessWeight"), TENANT_KEYS),
         )
+        object.__setattr__(connection, "label", _check.label(mapping.get("label")))
         return connection
 
 
 def _restore_connection(connection: Connection, state: list[object]) -> None:
-    """Unpickles a connection. One from a former release has no scopes and no tenant."""
+    """Unpickles a connection. One from a former release has no scopes, tenant or label."""
     connection._fill_scoping((), None, None)
+    object.__setattr__(connection, "label", None)
     for field, value in zip(fields(connection), state, strict=False):
         object.__setattr__(connection, field.name, value)
 

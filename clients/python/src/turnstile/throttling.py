@@ -103,6 +103,7 @@ class BlockingThrottling(ABC):
         scopes: Sequence[ScopeLike] | None = None,
         fairness_key: str | None = None,
         fairness_weight: int | None = None,
+        label: str | None = None,
     ) -> Permit:
         """Waits for a slot: ``with client.acquire(connection) as permit:``.
 
@@ -130,10 +131,12 @@ class BlockingThrottling(ABC):
             them, and there may be 4 in all.
         :param fairness_key: name of the tenant. Default: the connection's.
         :param fairness_weight: size of the tenant's turns, 1 to 1,000,000.
+        :param label: text that operators see beside the waiting request, at most 256 bytes.
+            Default: the connection's, or else that of the running job.
         """
         create = partial(
             PendingAcquire.of,
-            scoped(connection, scopes, fairness_key, fairness_weight),
+            scoped(connection, scopes, fairness_key, fairness_weight, label),
             timeout=timeout,
             max_wait=max_wait,
             niceness=niceness,
@@ -162,13 +165,14 @@ class BlockingThrottling(ABC):
         scopes: Sequence[ScopeLike] | None = None,
         fairness_key: str | None = None,
         fairness_weight: int | None = None,
+        label: str | None = None,
     ) -> Permit | None:
         """Takes a slot if one is free now, or returns ``None``. Never waits in the queue.
 
         Raises :class:`~turnstile.Unavailable` if no node answers within 1 s, or at once if no node
         is reachable.
         """
-        connection = scoped(connection, scopes, fairness_key, fairness_weight)
+        connection = scoped(connection, scopes, fairness_key, fairness_weight, label)
         pending = PendingAcquire.of(
             connection,
             is_try=True,
@@ -200,6 +204,7 @@ class BlockingThrottling(ABC):
         scopes: Sequence[ScopeLike] | None = None,
         fairness_key: str | None = None,
         fairness_weight: int | None = None,
+        label: str | None = None,
     ) -> T:
         """Waits for a slot, calls ``fn`` once and returns its result. If ``fn`` raises, the slot
         stays used.
@@ -210,7 +215,7 @@ class BlockingThrottling(ABC):
         _check.blocking_function("fn", fn)
         with (
             self.acquire(
-                scoped(connection, scopes, fairness_key, fairness_weight),
+                scoped(connection, scopes, fairness_key, fairness_weight, label),
                 timeout=timeout,
                 max_wait=max_wait,
                 niceness=niceness,
@@ -236,13 +241,14 @@ class BlockingThrottling(ABC):
         scopes: Sequence[ScopeLike] | None = None,
         fairness_key: str | None = None,
         fairness_weight: int | None = None,
+        label: str | None = None,
     ) -> T | None:
         """Calls ``fn`` and returns its result if a slot is free now, or returns ``None``.
 
         If ``fn`` itself can return ``None``, use :meth:`try_acquire` to tell the cases apart.
         """
         _check.blocking_function("fn", fn)
-        connection = scoped(connection, scopes, fairness_key, fairness_weight)
+        connection = scoped(connection, scopes, fairness_key, fairness_weight, label)
         unthrottled = nullcontext() if fails_open(on_unreachable) else None
         permit: AbstractContextManager[object] | None
         try:
@@ -303,13 +309,14 @@ class AsyncThrottling(ABC):
         scopes: Sequence[ScopeLike] | None = None,
         fairness_key: str | None = None,
         fairness_weight: int | None = None,
+        label: str | None = None,
     ) -> Acquiring:
         """Waits for a slot: ``async with client.acquire(connection) as permit:``, or ``permit =
         await client.acquire(connection)``.
         """
         create = partial(
             PendingAcquire.of,
-            scoped(connection, scopes, fairness_key, fairness_weight),
+            scoped(connection, scopes, fairness_key, fairness_weight, label),
             timeout=timeout,
             max_wait=max_wait,
             niceness=niceness,
@@ -343,9 +350,10 @@ class AsyncThrottling(ABC):
         scopes: Sequence[ScopeLike] | None = None,
         fairness_key: str | None = None,
         fairness_weight: int | None = None,
+        label: str | None = None,
     ) -> AsyncPermit | None:
         """Same as :meth:`BlockingThrottling.try_acquire`."""
-        connection = scoped(connection, scopes, fairness_key, fairness_weight)
+        connection = scoped(connection, scopes, fairness_key, fairness_weight, label)
         pending = PendingAcquire.of(
             connection,
             is_try=True,
@@ -377,6 +385,7 @@ class AsyncThrottling(ABC):
         scopes: Sequence[ScopeLike] | None = None,
         fairness_key: str | None = None,
         fairness_weight: int | None = None,
+        label: str | None = None,
     ) -> T:
         """Waits for a slot, awaits ``fn()`` once and returns its result. If it raises, the slot
         stays used.
@@ -386,7 +395,7 @@ class AsyncThrottling(ABC):
         """
         _check.function("fn", fn)
         async with self.acquire(
-            scoped(connection, scopes, fairness_key, fairness_weight),
+            scoped(connection, scopes, fairness_key, fairness_weight, label),
             timeout=timeout,
             max_wait=max_wait,
             niceness=niceness,
@@ -411,10 +420,11 @@ class AsyncThrottling(ABC):
         scopes: Sequence[ScopeLike] | None = None,
         fairness_key: str | None = None,
         fairness_weight: int | None = None,
+        label: str | None = None,
     ) -> T | None:
         """Awaits ``fn()`` and returns its result if a slot is free now, or returns ``None``."""
         _check.function("fn", fn)
-        connection = scoped(connection, scopes, fairness_key, fairness_weight)
+        connection = scoped(connection, scopes, fairness_key, fairness_weight, label)
         unthrottled = nullcontext() if fails_open(on_unreachable) else None
         permit: AbstractAsyncContextManager[object] | None
         try:

@@ -26,7 +26,7 @@ from temporalio.worker import (
 )
 
 from .._check import MAX_WAIT_SECONDS
-from .._job import Job
+from .._job import Job, to_label
 from ..errors import Closed, DeadlineExceeded
 from ._heartbeats import Heartbeats
 from ._niceness import niceness_of
@@ -119,6 +119,7 @@ class _Attempt(Job):
     ) -> None:
         super().__init__(tickets=heartbeats.tickets)
         info = heartbeats.info()
+        self.label = _label_of(info)
         self.is_local = info.is_local
         self.is_threaded = False
         self._heartbeats = heartbeats
@@ -216,6 +217,13 @@ class _Attempt(Job):
     def _check_timeout(self) -> None:
         if time.monotonic() >= self._ends_at:
             raise _timed_out()
+
+
+def _label_of(info: activity.Info) -> str:
+    """The id comes last, because a long label loses its end."""
+    if not info.workflow_id:
+        return to_label(f"{info.activity_type}/{info.activity_id}")
+    return to_label(f"{info.activity_type} in {info.workflow_type}/{info.workflow_id}")
 
 
 def _timed_out() -> DeadlineExceeded:

@@ -54,6 +54,18 @@ class RenewalOutcome(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     RENEWAL_OUTCOME_RENEWED: _ClassVar[RenewalOutcome]
     RENEWAL_OUTCOME_NOT_HELD: _ClassVar[RenewalOutcome]
     RENEWAL_OUTCOME_UNANSWERED: _ClassVar[RenewalOutcome]
+
+class CauseKind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = ()
+    CAUSE_KIND_UNSPECIFIED: _ClassVar[CauseKind]
+    CAUSE_KIND_LIMIT: _ClassVar[CauseKind]
+    CAUSE_KIND_RESERVE: _ClassVar[CauseKind]
+    CAUSE_KIND_PACE: _ClassVar[CauseKind]
+    CAUSE_KIND_PAUSE: _ClassVar[CauseKind]
+    CAUSE_KIND_COLD_START: _ClassVar[CauseKind]
+    CAUSE_KIND_FAILOVER: _ClassVar[CauseKind]
+    CAUSE_KIND_SILENT_CALLER: _ClassVar[CauseKind]
+    CAUSE_KIND_QUEUE: _ClassVar[CauseKind]
 DIMENSION_UNSPECIFIED: Dimension
 DIMENSION_UNITS: Dimension
 DIMENSION_TOKENS: Dimension
@@ -81,6 +93,15 @@ RENEWAL_OUTCOME_UNSPECIFIED: RenewalOutcome
 RENEWAL_OUTCOME_RENEWED: RenewalOutcome
 RENEWAL_OUTCOME_NOT_HELD: RenewalOutcome
 RENEWAL_OUTCOME_UNANSWERED: RenewalOutcome
+CAUSE_KIND_UNSPECIFIED: CauseKind
+CAUSE_KIND_LIMIT: CauseKind
+CAUSE_KIND_RESERVE: CauseKind
+CAUSE_KIND_PACE: CauseKind
+CAUSE_KIND_PAUSE: CauseKind
+CAUSE_KIND_COLD_START: CauseKind
+CAUSE_KIND_FAILOVER: CauseKind
+CAUSE_KIND_SILENT_CALLER: CauseKind
+CAUSE_KIND_QUEUE: CauseKind
 
 class ConnectionKey(_message.Message):
     __slots__ = ("platform", "connection", "scope")
@@ -139,7 +160,7 @@ class Headroom(_message.Message):
     def __init__(self, reserve: _Optional[int] = ..., up_to_niceness: _Optional[int] = ..., pace: bool = ...) -> None: ...
 
 class Acquire(_message.Message):
-    __slots__ = ("request_id", "key", "limits", "niceness", "cost", "tokens", "input_tokens", "output_tokens", "timeout", "max_wait", "waited", "attempt", "defer_after", "ticket", "scopes", "fairness_key", "fairness_weight")
+    __slots__ = ("request_id", "key", "limits", "niceness", "cost", "tokens", "input_tokens", "output_tokens", "timeout", "max_wait", "waited", "attempt", "defer_after", "ticket", "scopes", "fairness_key", "fairness_weight", "label")
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
     KEY_FIELD_NUMBER: _ClassVar[int]
     LIMITS_FIELD_NUMBER: _ClassVar[int]
@@ -157,6 +178,7 @@ class Acquire(_message.Message):
     SCOPES_FIELD_NUMBER: _ClassVar[int]
     FAIRNESS_KEY_FIELD_NUMBER: _ClassVar[int]
     FAIRNESS_WEIGHT_FIELD_NUMBER: _ClassVar[int]
+    LABEL_FIELD_NUMBER: _ClassVar[int]
     request_id: str
     key: ConnectionKey
     limits: _containers.RepeatedCompositeFieldContainer[RateLimit]
@@ -174,7 +196,8 @@ class Acquire(_message.Message):
     scopes: _containers.RepeatedCompositeFieldContainer[Scope]
     fairness_key: str
     fairness_weight: int
-    def __init__(self, request_id: _Optional[str] = ..., key: _Optional[_Union[ConnectionKey, _Mapping]] = ..., limits: _Optional[_Iterable[_Union[RateLimit, _Mapping]]] = ..., niceness: _Optional[int] = ..., cost: _Optional[int] = ..., tokens: _Optional[int] = ..., input_tokens: _Optional[int] = ..., output_tokens: _Optional[int] = ..., timeout: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., max_wait: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., waited: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., attempt: _Optional[int] = ..., defer_after: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., ticket: _Optional[str] = ..., scopes: _Optional[_Iterable[_Union[Scope, _Mapping]]] = ..., fairness_key: _Optional[str] = ..., fairness_weight: _Optional[int] = ...) -> None: ...
+    label: str
+    def __init__(self, request_id: _Optional[str] = ..., key: _Optional[_Union[ConnectionKey, _Mapping]] = ..., limits: _Optional[_Iterable[_Union[RateLimit, _Mapping]]] = ..., niceness: _Optional[int] = ..., cost: _Optional[int] = ..., tokens: _Optional[int] = ..., input_tokens: _Optional[int] = ..., output_tokens: _Optional[int] = ..., timeout: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., max_wait: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., waited: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., attempt: _Optional[int] = ..., defer_after: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., ticket: _Optional[str] = ..., scopes: _Optional[_Iterable[_Union[Scope, _Mapping]]] = ..., fairness_key: _Optional[str] = ..., fairness_weight: _Optional[int] = ..., label: _Optional[str] = ...) -> None: ...
 
 class Margin(_message.Message):
     __slots__ = ("delivery", "guard")
@@ -355,20 +378,36 @@ class ExplainRequest(_message.Message):
     def __init__(self, key: _Optional[_Union[ConnectionKey, _Mapping]] = ..., request_id: _Optional[str] = ...) -> None: ...
 
 class ExplainResponse(_message.Message):
-    __slots__ = ("position", "ahead", "estimated_wait", "waited", "deferred_ahead", "blocked_by")
+    __slots__ = ("position", "ahead", "estimated_wait", "waited", "deferred_ahead", "blocked_by", "cause")
     POSITION_FIELD_NUMBER: _ClassVar[int]
     AHEAD_FIELD_NUMBER: _ClassVar[int]
     ESTIMATED_WAIT_FIELD_NUMBER: _ClassVar[int]
     WAITED_FIELD_NUMBER: _ClassVar[int]
     DEFERRED_AHEAD_FIELD_NUMBER: _ClassVar[int]
     BLOCKED_BY_FIELD_NUMBER: _ClassVar[int]
+    CAUSE_FIELD_NUMBER: _ClassVar[int]
     position: int
     ahead: _containers.RepeatedCompositeFieldContainer[WaitingCount]
     estimated_wait: _duration_pb2.Duration
     waited: _duration_pb2.Duration
     deferred_ahead: int
     blocked_by: Blocker
-    def __init__(self, position: _Optional[int] = ..., ahead: _Optional[_Iterable[_Union[WaitingCount, _Mapping]]] = ..., estimated_wait: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., waited: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., deferred_ahead: _Optional[int] = ..., blocked_by: _Optional[_Union[Blocker, _Mapping]] = ...) -> None: ...
+    cause: Cause
+    def __init__(self, position: _Optional[int] = ..., ahead: _Optional[_Iterable[_Union[WaitingCount, _Mapping]]] = ..., estimated_wait: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., waited: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., deferred_ahead: _Optional[int] = ..., blocked_by: _Optional[_Union[Blocker, _Mapping]] = ..., cause: _Optional[_Union[Cause, _Mapping]] = ...) -> None: ...
+
+class Cause(_message.Message):
+    __slots__ = ("kind", "text", "scope", "limit", "left")
+    KIND_FIELD_NUMBER: _ClassVar[int]
+    TEXT_FIELD_NUMBER: _ClassVar[int]
+    SCOPE_FIELD_NUMBER: _ClassVar[int]
+    LIMIT_FIELD_NUMBER: _ClassVar[int]
+    LEFT_FIELD_NUMBER: _ClassVar[int]
+    kind: CauseKind
+    text: str
+    scope: str
+    limit: RateLimit
+    left: _duration_pb2.Duration
+    def __init__(self, kind: _Optional[_Union[CauseKind, str]] = ..., text: _Optional[str] = ..., scope: _Optional[str] = ..., limit: _Optional[_Union[RateLimit, _Mapping]] = ..., left: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ...) -> None: ...
 
 class WaitingCount(_message.Message):
     __slots__ = ("niceness", "count")
