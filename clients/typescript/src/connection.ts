@@ -202,6 +202,11 @@ export interface TryOptions extends Scoping {
    * call rejects with `SupersededError`. Default: a new UUID for each call.
    */
   requestId?: string | undefined;
+  /**
+   * Text that operators see beside the waiting request: at most 256 bytes of UTF-8. Default: the
+   * label of the running job, which an empty text suppresses.
+   */
+  label?: string | undefined;
 }
 
 /** What happens to a call if no node answers: `"closed"` skips it, `"open"` runs it unthrottled. */

@@ -12,6 +12,7 @@ import { OwnHold, type Hold } from "./hold.js";
 import type { Permit } from "./permit.js";
 import { parseRequest, type ConnectionKey, type ParsedRequest } from "./request.js";
 import type { ParsedJobScoping } from "./scoping.js";
+import { cutToText } from "./values.js";
 
 const MAX_TICKET_BYTES = 128;
 /** A job returns this much before its turn, and waits the rest in the queue. */
@@ -31,6 +32,8 @@ export interface JobOptions {
   readonly niceness?: number | undefined;
   /** The tenant of requests that have none, and the scopes that follow their own. */
   readonly scoping?: ParsedJobScoping | undefined;
+  /** Applies to requests that have no label. If it is too long, it loses its end. */
+  readonly label?: string | undefined;
   /** Ends all waits of the job with its reason. */
   readonly signal?: AbortSignal | undefined;
   /** The tickets of the former run, as they were stored. Anything but a ticket is ignored. */
@@ -69,6 +72,7 @@ export function outsideJob<R>(fn: () => R): R {
 /** One run of a job. */
 export class Job {
   readonly #options: JobOptions;
+  readonly #label: string;
   readonly #tickets: Map<string, string>;
   readonly #deferrals = new WeakMap<Error, Deferral>();
   readonly #holds: OwnHold[] = [];
@@ -78,6 +82,7 @@ export class Job {
 
   constructor(options: JobOptions) {
     this.#options = options;
+    this.#label = cutToText(options.label ?? "");
     this.#tickets = parseTickets(options.tickets);
   }
 
@@ -185,6 +190,11 @@ export class Job {
     return options.niceness ?? connection.niceness ?? this.#options.niceness;
   }
 
+  /** Returns the label of the call, or else of the job. */
+  labelOf(options: TryOptions): string {
+    return options.label ?? this.#label;
+  }
+
   /**
    * Calls `enter` outside the job, and `start` in the context of the caller. A client opens its
    * sockets during some request, and their callbacks start the calls of all later ones.
@@ -201,6 +211,7 @@ export class Job {
     return {
       ...own,
       niceness: this.nicenessOf(connection, own),
+      label: this.labelOf(own),
       signal: own.signal && signal ? AbortSignal.any([own.signal, signal]) : (own.signal ?? signal),
       ...(seconds !== undefined && { deferAfterSeconds: seconds }),
       ...(ticket !== undefined && { ticket }),

@@ -43,6 +43,7 @@ const TRY_OPTIONS: readonly (keyof TryOptions)[] = [
   "scopes",
   "fairnessKey",
   "fairnessWeight",
+  "label",
 ];
 const ACQUIRE_OPTIONS: readonly (keyof AcquireOptions)[] = [
   ...TRY_OPTIONS,
@@ -76,6 +77,8 @@ export interface ParsedRequest {
   readonly requestId: string;
   /** Whether the caller has set the id. Otherwise it is random. */
   readonly hasCallerId: boolean;
+  /** Empty if it has none. */
+  readonly label: string;
   readonly signal: AbortSignal | undefined;
 }
 
@@ -138,6 +141,7 @@ function parse(
     ticket: optional(extra["ticket"], ticket),
     requestId: optional(extra["requestId"], (value) => text("requestId", value)) ?? randomUUID(),
     hasCallerId: extra["requestId"] !== undefined,
+    label: optional(extra["label"], parseLabel) ?? "",
     signal: optional(extra["signal"], signal),
   };
 }
@@ -145,6 +149,11 @@ function parse(
 /** Parses the option `deferAfterSeconds`, and returns it in nanoseconds. */
 export function parseDeferAfter(value: unknown): bigint {
   return duration("deferAfterSeconds", value, 0, MAX_WAIT_SECONDS);
+}
+
+/** Parses the option `label`, which may be empty. */
+export function parseLabel(value: unknown): string {
+  return value === "" ? value : text("label", value);
 }
 
 /** Parses the arguments of `tryThrottle`. */

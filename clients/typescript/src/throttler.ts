@@ -209,7 +209,8 @@ export abstract class Throttler implements AsyncDisposable {
     const job = currentJob();
     if (job === undefined) return this.tryEnter(request, start);
     const niceness = job.nicenessOf(connection, options) ?? request.niceness;
-    return job.detach(start, (bound) => this.tryEnter({ ...request, niceness }, bound));
+    const label = job.labelOf(options);
+    return job.detach(start, (bound) => this.tryEnter({ ...request, niceness, label }, bound));
   }
 }
 

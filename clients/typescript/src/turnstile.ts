@@ -18,6 +18,8 @@ import { findBinary } from "./started/binary.js";
 import { addEmbedded, removeEmbedded } from "./started/embedded_nodes.js";
 import { LOCAL, OwnNode } from "./started/started_nodes.js";
 import { Throttler, type NoSlot } from "./throttler.js";
+import { lookUpCause } from "./tracing/causes.js";
+import { WaitSpan } from "./tracing/wait_span.js";
 
 /** The options of a client. */
 export interface TurnstileOptions {
@@ -182,10 +184,13 @@ export class Turnstile extends Throttler {
     start: (permit: Permit) => T,
   ): Promise<WaitResult<T>> {
     request.signal?.throwIfAborted();
-    return await new Promise((resolve, reject) => {
-      const wait = new Wait(start, resolve, reject);
+    const span = WaitSpan.begin(request);
+    const result = new Promise<WaitResult<T>>((resolve, reject) => {
+      const wait = new Wait(start, resolve, reject, span);
       const session = this.#sessions.of(request);
       const pending = session.acquire(request, mode, wait);
+      if (mode === "wait" && span?.isRecording === true)
+        wait.addCleanup(lookUpCause(span, (withinMs) => session.explain(pending, withinMs)));
       const cancel = () => {
         session.cancel(pending);
       };
@@ -193,6 +198,7 @@ export class Turnstile extends Throttler {
       if (signal !== undefined) {
         const onSignal = () => {
           cancel();
+          span?.left("cancelled");
           wait.failed(signal.reason as Error);
         };
         wait.addCleanup(onAbort(signal, onSignal));
@@ -225,6 +231,12 @@ export class Turnstile extends Throttler {
         wait.addCleanup(startTimer(patience + grace, onTimeout));
       }
     });
+    try {
+      return await result;
+    } catch (error) {
+      span?.failed(error);
+      throw error;
+    }
   }
 }
 
@@ -249,16 +261,19 @@ class Wait<T> implements AcquireListener {
   readonly #start: (permit: Permit) => T;
   readonly #resolve: (result: WaitResult<T>) => void;
   readonly #reject: (error: Error) => void;
+  readonly #span: WaitSpan | undefined;
   #cleanups: (() => void)[] | undefined;
 
   constructor(
     start: (permit: Permit) => T,
     resolve: (result: WaitResult<T>) => void,
     reject: (error: Error) => void,
+    span: WaitSpan | undefined,
   ) {
     this.#start = start;
     this.#resolve = resolve;
     this.#reject = reject;
+    this.#span = span;
   }
 
   /** Adds a function that is called when the wait ends. */
@@ -269,16 +284,20 @@ class Wait<T> implements AcquireListener {
 
   granted(permit: Permit): void {
     this.#cleanUp();
-    this.#resolve({ started: this.#start(permit) });
+    const span = this.#span;
+    const started = span ? span.granted(() => this.#start(permit)) : this.#start(permit);
+    this.#resolve({ started });
   }
 
   throttled(refusal: Refusal): void {
     this.#cleanUp();
+    this.#span?.left(refusal.ticket === "" ? "not_now" : "deferred");
     this.#resolve(refusal);
   }
 
   unreachable(): void {
     this.#cleanUp();
+    this.#span?.failed(noNode("no node answered"));
     this.#resolve("unreachable");
   }
 

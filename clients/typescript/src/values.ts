@@ -29,6 +29,16 @@ export function text(field: string, value: unknown): string {
   return value;
 }
 
+/** Cuts any string to one that `text` accepts, unless it is empty. */
+export function cutToText(value: string): string {
+  // The encoder replaces lone surrogates.
+  const bytes = Buffer.from(value);
+  if (bytes.length <= MAX_TEXT_BYTES) return bytes.toString();
+  const head = bytes.subarray(0, MAX_TEXT_BYTES - Buffer.byteLength("…"));
+  // As a stream, the decoder holds back a character that was cut.
+  return `${new TextDecoder().decode(head, { stream: true })}…`;
+}
+
 export function integer(field: string, value: unknown, min: number, max = MAX_U32): number {
   if (typeof value !== "number")
     throw new TypeError(`${field} is ${show(value)}: it must be a number`);

@@ -14,8 +14,9 @@ import { withTurnstile } from "../src/bullmq/index.js";
 import bullmq from "../src/bullmq/version.cjs";
 import { FakeTurnstile } from "../src/testing/index.js";
 import { startJobs, WITH_REDIS } from "./support/bullmq.js";
+import { client } from "./support/client.js";
 import { gate, holdOf, places } from "./support/holds.js";
-import { until } from "./support/processes.js";
+import { labelsOf, startNode, until } from "./support/processes.js";
 
 const HOUR = 3600;
 const rateLimit = { requestCount: 1, windowSeconds: HOUR };
@@ -61,6 +62,18 @@ test(
     assert.deepEqual([attemptsMade, attemptsStarted, data], [1, 2, { page: 1 }]);
   },
 );
+
+test("a waiting job is labelled with its name, its queue and its id", WITH_REDIS, async (t) => {
+  const [{ address }, { queue, work, reach }] = await Promise.all([startNode(t), startJobs(t)]);
+  const turnstile = client(t, address);
+  const permit = await turnstile.acquire(github);
+  work(withTurnstile(() => turnstile.throttle(github, () => 0), { deferAfterSeconds: 2 * HOUR }));
+  await queue.add("export", {}, { jobId: "may" });
+  await until("the job waits", async () => (await labelsOf(address, github)).length > 0);
+  assert.deepEqual(await labelsOf(address, github), ["export in imports/may"]);
+  await permit.giveBack();
+  await reach("completed", 1);
+});
 
 test("a job that its scope defers holds up no other tenant", WITH_REDIS, async (t) => {
   const { fake, queue, work, reach } = await exhausted(t);

@@ -177,6 +177,18 @@ test("the package installs into an empty project, and the READMEs' programs run"
     assert.equal(stdout, "at most 2 in flight\n");
   });
 
+  await t.test("a provider is ignored if OpenTelemetry's API is not installed", async () => {
+    const program = `import { throttle } from "@turnstile/client";
+      console.log(await import("@opentelemetry/api").catch((error) => error.code));
+      globalThis[Symbol.for("opentelemetry.js.api.1")] = { trace: {} };
+      const rateLimit = { requestCount: 1, windowSeconds: 60 };
+      console.log(await throttle({ platform: "a", connection: "b", rateLimit }, () => "sent"));`;
+    const env = environment({ TURNSTILE_NODES: (await startNode(t)).address });
+    const args = ["--input-type=module", "-e", program];
+    const { stdout } = await run(process.execPath, args, { cwd: project, env });
+    assert.equal(stdout, "ERR_MODULE_NOT_FOUND\nsent\n");
+  });
+
   await t.test("a process exits when no call waits, even with an open permit", async () => {
     const node = await startNode(t);
     // This server accepts connections and never reads from them.

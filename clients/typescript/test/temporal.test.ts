@@ -14,7 +14,7 @@ import { withTurnstile } from "../src/temporal/index.js";
 import sdk from "../src/temporal/sdk.cjs";
 import { FakeTurnstile } from "../src/testing/index.js";
 import { freed, holdOf, isFull, places } from "./support/holds.js";
-import { startNode, until, waitersOf } from "./support/processes.js";
+import { labelsOf, startNode, until, waitersOf } from "./support/processes.js";
 import { skip, startTemporal, workflowsPath } from "./support/temporal.js";
 
 const HOUR = 3600;
@@ -53,6 +53,10 @@ test("activities of Temporal", { skip, concurrency: 6, timeout: 240_000 }, async
     await waiters(busy, 6);
     const urgent = await queue.start(["urgent"]);
     await waiters(busy, 7);
+    assert.deepEqual((await labelsOf(node.address, busy)).slice(0, 2), [
+      `work in each/${urgent.workflowId}`,
+      `work in each/${slow.workflowId}`,
+    ]);
     await (await queue.start(["idle"])).result();
     await permit.giveBack();
     await Promise.all([slow.result(), urgent.result()]);

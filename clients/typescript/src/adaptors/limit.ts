@@ -10,9 +10,15 @@ import type { Hold } from "../hold.js";
 import { currentJob } from "../job.js";
 import { OwnPermit } from "../own_permit.js";
 import type { Permit, TokenCount } from "../permit.js";
-import { MAX_PAUSE_SECONDS, MAX_WAIT_SECONDS, allLimits, parseRequest } from "../request.js";
+import {
+  MAX_PAUSE_SECONDS,
+  MAX_WAIT_SECONDS,
+  allLimits,
+  parseLabel,
+  parseRequest,
+} from "../request.js";
 import type { Throttler } from "../throttler.js";
-import { duration, oneOf } from "../values.js";
+import { duration, oneOf, optional } from "../values.js";
 import { readAhead, watched, type Source } from "./body.js";
 import { held } from "./held_body.js";
 import { mayRefuse, readRefusal, type Head, type Refusal } from "./refusal.js";
@@ -31,6 +37,8 @@ export interface AdaptorOptions {
   maxPauseSeconds?: number | undefined;
   /** How the platform counts tokens. Default: each request counts as one token. */
   tokens?: Accounting | undefined;
+  /** Text that operators see beside each waiting request. Default: that of the running job. */
+  label?: string | undefined;
 }
 
 /** The names of the options. */
@@ -38,6 +46,7 @@ export const OPTIONS: readonly (keyof AdaptorOptions)[] = [
   "maxWaitSeconds",
   "maxPauseSeconds",
   "tokens",
+  "label",
 ];
 
 /**
@@ -77,10 +86,11 @@ export class Limit {
   readonly maxWaitSeconds: number | undefined;
   readonly maxPauseSeconds: number;
   readonly tokens: Accounting | undefined;
+  readonly label: string | undefined;
 
   constructor(
     readonly throttler: Throttler,
-    { maxWaitSeconds, maxPauseSeconds = DEFAULT_MAX_PAUSE_SECONDS, tokens }: AdaptorOptions,
+    { maxWaitSeconds, maxPauseSeconds = DEFAULT_MAX_PAUSE_SECONDS, tokens, label }: AdaptorOptions,
   ) {
     if (maxWaitSeconds !== undefined)
       duration("maxWaitSeconds", maxWaitSeconds, 0, MAX_WAIT_SECONDS);
@@ -88,6 +98,7 @@ export class Limit {
     this.maxWaitSeconds = maxWaitSeconds;
     this.maxPauseSeconds = maxPauseSeconds;
     this.tokens = tokens === undefined ? undefined : oneOf("tokens", tokens, ACCOUNTINGS);
+    this.label = optional(label, parseLabel);
   }
 }
 
@@ -111,7 +122,7 @@ export class Attempt {
    * request has a hold, `send` gets the signal of its loss, and the hold goes on until `end`.
    */
   async send<T>(request: Outgoing, send: (lost?: AbortSignal) => Promise<T>): Promise<T> {
-    const { throttler, maxWaitSeconds, tokens } = this.#limit;
+    const { throttler, maxWaitSeconds, tokens, label } = this.#limit;
     const connection = this.#connection;
     if (connection === null) return await send();
     let counts: TokenCount | undefined;
@@ -137,7 +148,7 @@ export class Attempt {
       }
     };
     const { signal, timeoutSeconds } = request;
-    const options = { ...counts, signal, timeoutSeconds, maxWaitSeconds };
+    const options = { ...counts, signal, timeoutSeconds, maxWaitSeconds, label };
     return await throttler.throttle(connection, start, options);
   }
 

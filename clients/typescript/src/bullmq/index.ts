@@ -64,6 +64,7 @@ export function withTurnstile<J extends QueueJob = BullJob, R = unknown>(
     const run: Job = new Job({
       niceness: niceness?.(job) ?? priorityOf(job),
       scoping: parseJobScoping("scoping", scoping?.(job)),
+      label: labelOf(job),
       signal: signal === undefined ? deferred.signal : AbortSignal.any([signal, deferred.signal]),
       tickets: data.former?.["tickets"],
       deferAfterSeconds: () => (mustFinish ? undefined : deferAfterSeconds),
@@ -93,6 +94,11 @@ export function withTurnstile<J extends QueueJob = BullJob, R = unknown>(
 /** `priority` follows `changePriority`. The job of a sandboxed processor may lack it. */
 function priorityOf(job: QueueJob): number | undefined {
   return job.priority ?? job.opts.priority;
+}
+
+/** The id comes last, because a long label loses its end. */
+function labelOf({ name = "job", queueName = "", id = "" }: QueueJob): string {
+  return `${name} in ${queueName}/${id}`;
 }
 
 /** A retry is a new request. The result of the job counts even if its data cannot be stored. */

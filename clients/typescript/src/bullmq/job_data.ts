@@ -9,6 +9,9 @@ const KEY = "__turnstile";
 /** The parts of a job that are needed. The class of BullMQ would not match that of another copy. */
 export interface QueueJob {
   data: unknown;
+  readonly id?: string | undefined;
+  readonly name?: string | undefined;
+  readonly queueName?: string | undefined;
   readonly priority?: number | undefined;
   readonly opts: { readonly priority?: number | undefined };
   updateData(data: unknown): Promise<void>;

@@ -4,17 +4,21 @@ import type { Identity } from "../credentials.js";
 import { NodeFault } from "../faults.js";
 import {
   EndHoldRequestSchema,
+  ExplainRequestSchema,
+  ExplainResponseSchema,
   ReconcileRequestSchema,
   ReconcileResponseSchema,
   ReleaseRequestSchema,
   RenewRequestSchema,
   RenewResponseSchema,
+  type Cause,
   type ReconcileResponse,
   type Renewal,
   type Usage,
 } from "../gen/turnstile/v1/throttle_pb.js";
 import { GrpcConnection, type GrpcStream, type StreamListener } from "../grpc/connection.js";
 import { GrpcError, STATUS_NAMES } from "../grpc/status.js";
+import type { ConnectionKey } from "../request.js";
 import { decode } from "./decode.js";
 
 const SERVICE = "/turnstile.v1.ThrottleService";
@@ -69,6 +73,17 @@ export class NodeChannel {
     } catch (error) {
       if (!(error instanceof GrpcError && STATUS_NAMES[error.code] === "NOT_FOUND")) throw error;
     }
+  }
+
+  /** Returns why a request waits. Nodes of former releases report no cause. */
+  async explain(
+    { platform, connection }: ConnectionKey,
+    requestId: string,
+    withinMs: number,
+  ): Promise<Cause | undefined> {
+    const request = create(ExplainRequestSchema, { key: { platform, connection }, requestId });
+    const bytes = toBinary(ExplainRequestSchema, request);
+    return decode(ExplainResponseSchema, await this.#call("Explain", bytes, withinMs))?.cause;
   }
 
   /** Closes the connection when its running calls have ended. */

@@ -12,6 +12,7 @@ import { ClosedError, upgradeNeeded, type ThrottleError } from "../errors.js";
 import { NodeFault } from "../faults.js";
 import {
   SessionResponseSchema,
+  type Cause,
   type Failed,
   type Granted,
   type SessionResponse,
@@ -132,6 +133,12 @@ export class SessionClient implements LinkListener {
     if (this.#link.isOpen && pending.isSent) this.#sendEnd("cancel", pending.id);
     this.#unanswered.add(pending);
     this.#forget(pending);
+  }
+
+  /** Gets the cause of a wait, without a retry. Returns `undefined` if no node has the request. */
+  explain(pending: PendingAcquire, withinMs: number): Promise<Cause | undefined> | undefined {
+    if (!this.#link.isOpen || !pending.isSent) return undefined;
+    return this.#nodes.current().explain(pending.request, pending.id, withinMs);
   }
 
   /** Takes over the hold of a permit, through the node of this session. */

@@ -111,6 +111,7 @@ export function writeAcquire(writer: BinaryWriter, pending: PendingAcquire, now:
   }
   if (request.ticket !== undefined)
     writer.tag(ACQUIRE.ticket, LengthDelimited).string(request.ticket);
+  if (request.label !== "") writer.tag(ACQUIRE.label, LengthDelimited).string(request.label);
   const isReturning = mode === "wait" && pending.keepsPlace && now > queuedAt;
   if (isReturning) writeDuration(writer, ACQUIRE.waited, now - queuedAt);
   writer.join();

@@ -64,6 +64,7 @@ export class Attempt {
     const job = new Job({
       niceness: this.#niceness(headers),
       scoping: scopingOf(headers),
+      label: labelOf(this.#context.info),
       signal: this.#abort.signal,
       tickets: this.#heartbeats.tickets,
       // A local activity has slots of its own kind, and no heartbeats that could carry a ticket.
@@ -191,6 +192,14 @@ export class Attempt {
       category: ApplicationFailureCategory.BENIGN,
     });
   }
+}
+
+/** The id comes last, because a long label loses its end. */
+function labelOf(info: ActivityContext["info"]): string {
+  const { activityType, activityId, workflowType = "", workflowExecution } = info;
+  const workflowId = workflowExecution?.workflowId ?? "";
+  if (workflowId === "") return `${activityType}/${activityId}`;
+  return `${activityType} in ${workflowType}/${workflowId}`;
 }
 
 function scopingOf(headers: Headers): ParsedJobScoping | undefined {

@@ -46,6 +46,7 @@ export interface FakeGrant {
   /** The names of its scopes, if it has any. */
   readonly scopes?: readonly string[];
   readonly fairnessKey?: string;
+  readonly label?: string;
   /** Time of the grant by the fake clock, in seconds. */
   readonly atSeconds: number;
 }
@@ -59,6 +60,7 @@ export interface FakeWaiter {
   /** The names of its scopes, if it has any. */
   readonly scopes?: readonly string[];
   readonly fairnessKey?: string;
+  readonly label?: string;
   /** Start of the wait by the fake clock, in seconds. */
   readonly sinceSeconds: number;
 }
@@ -440,7 +442,7 @@ export class FakeTurnstile extends Throttler {
 }
 
 function summaryOf(request: ParsedRequest) {
-  const { platform, connection, niceness, requestId, scoping } = request;
+  const { platform, connection, niceness, requestId, scoping, label } = request;
   const scopes = scoping?.scopes.map(({ name }) => name) ?? [];
   return {
     platform,
@@ -449,6 +451,7 @@ function summaryOf(request: ParsedRequest) {
     requestId,
     ...(scopes.length > 0 && { scopes }),
     ...(scoping?.tenant && { fairnessKey: scoping.tenant.key }),
+    ...(label !== "" && { label }),
   };
 }
 

@@ -174,6 +174,16 @@ export async function waitersOf(
   return waiting.reduce((sum, { count }) => sum + count, 0);
 }
 
+/** Returns the label of each request in the queue of a connection. */
+export async function labelsOf(
+  address: string,
+  { platform, connection }: { platform: string; connection: string },
+): Promise<string[]> {
+  const url = `http://${address}/v1/connections/${platform}/${connection}/waiters`;
+  const { waiters } = (await (await fetch(url)).json()) as { waiters: { label?: string }[] };
+  return waiters.map(({ label }) => label ?? "");
+}
+
 /** Runs a program to its end. */
 export async function run(
   program: string,

@@ -14,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file turnstile/v1/throttle.proto.
  */
 export const file_turnstile_v1_throttle: GenFile = /*@__PURE__*/
-  fileDesc("Cht0dXJuc3RpbGUvdjEvdGhyb3R0bGUucHJvdG8SDHR1cm5zdGlsZS52MSJECg1Db25uZWN0aW9uS2V5EhAKCHBsYXRmb3JtGAEgASgJEhIKCmNvbm5lY3Rpb24YAiABKAkSDQoFc2NvcGUYAyABKAkiWgoFU2NvcGUSDAoEbmFtZRgBIAEoCRInCgZsaW1pdHMYAiADKAsyFy50dXJuc3RpbGUudjEuUmF0ZUxpbWl0EhEKBGNvc3QYAyABKA1IAIgBAUIHCgVfY29zdCK8AwoJUmF0ZUxpbWl0EhUKDXJlcXVlc3RfY291bnQYASABKA0SKQoGd2luZG93GAIgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEioKCWRpbWVuc2lvbhgDIAEoDjIXLnR1cm5zdGlsZS52MS5EaW1lbnNpb24SMQoOZGVsaXZlcnlfYm91bmQYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKAoFZ3VhcmQYBSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKgoJYWxnb3JpdGhtGAYgASgOMhcudHVybnN0aWxlLnYxLkFsZ29yaXRobRIoCghoZWFkcm9vbRgHIAEoCzIWLnR1cm5zdGlsZS52MS5IZWFkcm9vbRIbCg5tYXhfY29uY3VycmVudBgIIAEoDUgAiAEBEigKBWxlYXNlGAkgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEiEKA3BlchgKIAEoDjIULnR1cm5zdGlsZS52MS5QZXJpb2QSEQoJdGltZV96b25lGAsgASgJQhEKD19tYXhfY29uY3VycmVudCJBCghIZWFkcm9vbRIPCgdyZXNlcnZlGAEgASgNEhYKDnVwX3RvX25pY2VuZXNzGAIgASgNEgwKBHBhY2UYAyABKAgi2gQKB0FjcXVpcmUSEgoKcmVxdWVzdF9pZBgBIAEoCRIoCgNrZXkYAiABKAsyGy50dXJuc3RpbGUudjEuQ29ubmVjdGlvbktleRInCgZsaW1pdHMYAyADKAsyFy50dXJuc3RpbGUudjEuUmF0ZUxpbWl0EhAKCG5pY2VuZXNzGAQgASgNEhEKBGNvc3QYBSABKA1IAIgBARITCgZ0b2tlbnMYBiABKA1IAYgBARIZCgxpbnB1dF90b2tlbnMYCiABKA1IAogBARIaCg1vdXRwdXRfdG9rZW5zGAsgASgNSAOIAQESKgoHdGltZW91dBgHIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIrCghtYXhfd2FpdBgIIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIpCgZ3YWl0ZWQYCSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDwoHYXR0ZW1wdBgMIAEoBhIuCgtkZWZlcl9hZnRlchgNIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIOCgZ0aWNrZXQYDiABKAkSIwoGc2NvcGVzGA8gAygLMhMudHVybnN0aWxlLnYxLlNjb3BlEhQKDGZhaXJuZXNzX2tleRgQIAEoCRIcCg9mYWlybmVzc193ZWlnaHQYESABKA1IBIgBAUIHCgVfY29zdEIJCgdfdG9rZW5zQg8KDV9pbnB1dF90b2tlbnNCEAoOX291dHB1dF90b2tlbnNCEgoQX2ZhaXJuZXNzX3dlaWdodCJfCgZNYXJnaW4SKwoIZGVsaXZlcnkYASABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKAoFZ3VhcmQYAiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24iwAIKBUdyYW50EhIKCnJlcXVlc3RfaWQYASABKAkSDwoHYXJyaXZhbBgCIAEoBBIUCgxncmFudF9udW1iZXIYAyABKAQSKQoGd2FpdGVkGAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi8KDHN0YXJ0X3dpdGhpbhgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIkCgZtYXJnaW4YBiABKAsyFC50dXJuc3RpbGUudjEuTWFyZ2luEhgKEG93bmVyX2dlbmVyYXRpb24YByABKAYSEwoLcmVxdWV1ZWRfYXQYCCABKAQSDgoGcGVybWl0GAkgASgMEhEKCWlzX3Njb3BlZBgKIAEoCBIoCgVsZWFzZRgLIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiJ+CgdCbG9ja2VyEiYKBWxpbWl0GAEgASgLMhcudHVybnN0aWxlLnYxLlJhdGVMaW1pdBIpCgZvcmlnaW4YAiABKA4yGS50dXJuc3RpbGUudjEuTGltaXRPcmlnaW4SEQoJaXNfcGF1c2VkGAMgASgIEg0KBXNjb3BlGAQgASgJIjgKDkFjcXVpcmVSZXF1ZXN0EiYKB2FjcXVpcmUYASABKAsyFS50dXJuc3RpbGUudjEuQWNxdWlyZSLIAQoPQWNxdWlyZVJlc3BvbnNlEiYKB291dGNvbWUYASABKA4yFS50dXJuc3RpbGUudjEuT3V0Y29tZRIiCgVncmFudBgCIAEoCzITLnR1cm5zdGlsZS52MS5HcmFudBIuCgtyZXRyeV9hZnRlchgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIpCgpibG9ja2VkX2J5GAQgASgLMhUudHVybnN0aWxlLnYxLkJsb2NrZXISDgoGdGlja2V0GAUgASgJIjsKEVRyeUFjcXVpcmVSZXF1ZXN0EiYKB2FjcXVpcmUYASABKAsyFS50dXJuc3RpbGUudjEuQWNxdWlyZSK7AQoSVHJ5QWNxdWlyZVJlc3BvbnNlEiYKB291dGNvbWUYASABKA4yFS50dXJuc3RpbGUudjEuT3V0Y29tZRIiCgVncmFudBgCIAEoCzITLnR1cm5zdGlsZS52MS5HcmFudBIuCgtyZXRyeV9hZnRlchgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIpCgpibG9ja2VkX2J5GAQgASgLMhUudHVybnN0aWxlLnYxLkJsb2NrZXIiIQoPR2l2ZUJhY2tSZXF1ZXN0Eg4KBnBlcm1pdBgBIAEoDCISChBHaXZlQmFja1Jlc3BvbnNlIiAKDkVuZEhvbGRSZXF1ZXN0Eg4KBnBlcm1pdBgBIAEoDCIRCg9FbmRIb2xkUmVzcG9uc2UiHwoMUmVuZXdSZXF1ZXN0Eg8KB3Blcm1pdHMYASADKAwiOAoNUmVuZXdSZXNwb25zZRInCghyZW5ld2FscxgBIAMoCzIVLnR1cm5zdGlsZS52MS5SZW5ld2FsImIKB1JlbmV3YWwSLQoHb3V0Y29tZRgBIAEoDjIcLnR1cm5zdGlsZS52MS5SZW5ld2FsT3V0Y29tZRIoCgVsZWFzZRgCIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiIgCg5SZWxlYXNlUmVxdWVzdBIOCgZwZXJtaXQYASABKAwiEQoPUmVsZWFzZVJlc3BvbnNlIkYKEFJlY29uY2lsZVJlcXVlc3QSDgoGcGVybWl0GAEgASgMEiIKBXVzYWdlGAIgASgLMhMudHVybnN0aWxlLnYxLlVzYWdlIoEBCgVVc2FnZRITCgZ0b2tlbnMYASABKA1IAIgBARIZCgxpbnB1dF90b2tlbnMYAiABKA1IAYgBARIaCg1vdXRwdXRfdG9rZW5zGAMgASgNSAKIAQFCCQoHX3Rva2Vuc0IPCg1faW5wdXRfdG9rZW5zQhAKDl9vdXRwdXRfdG9rZW5zIkkKClRva2VuQ291bnQSDgoGdG9rZW5zGAEgASgEEhQKDGlucHV0X3Rva2VucxgCIAEoBBIVCg1vdXRwdXRfdG9rZW5zGAMgASgEImoKEVJlY29uY2lsZVJlc3BvbnNlEioKCHJlZnVuZGVkGAEgASgLMhgudHVybnN0aWxlLnYxLlRva2VuQ291bnQSKQoHb3ZlcmFnZRgCIAEoCzIYLnR1cm5zdGlsZS52MS5Ub2tlbkNvdW50Ik4KDkV4cGxhaW5SZXF1ZXN0EigKA2tleRgBIAEoCzIbLnR1cm5zdGlsZS52MS5Db25uZWN0aW9uS2V5EhIKCnJlcXVlc3RfaWQYAiABKAki7wEKD0V4cGxhaW5SZXNwb25zZRIQCghwb3NpdGlvbhgBIAEoBBIpCgVhaGVhZBgCIAMoCzIaLnR1cm5zdGlsZS52MS5XYWl0aW5nQ291bnQSMQoOZXN0aW1hdGVkX3dhaXQYAyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKQoGd2FpdGVkGAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhYKDmRlZmVycmVkX2FoZWFkGAUgASgEEikKCmJsb2NrZWRfYnkYBiABKAsyFS50dXJuc3RpbGUudjEuQmxvY2tlciIvCgxXYWl0aW5nQ291bnQSEAoIbmljZW5lc3MYASABKA0SDQoFY291bnQYAiABKAQi7gIKDlNlc3Npb25SZXF1ZXN0EhgKC3N0YW1wX25hbm9zGAEgASgESAGIAQESKAoHYWNxdWlyZRgCIAEoCzIVLnR1cm5zdGlsZS52MS5BY3F1aXJlSAASLAoLdHJ5X2FjcXVpcmUYAyABKAsyFS50dXJuc3RpbGUudjEuQWNxdWlyZUgAEiYKBmNhbmNlbBgEIAEoCzIULnR1cm5zdGlsZS52MS5DYW5jZWxIABIiCgRkb25lGAUgASgLMhIudHVybnN0aWxlLnYxLkRvbmVIABIrCglnaXZlX2JhY2sYBiABKAsyFi50dXJuc3RpbGUudjEuR2l2ZUJhY2tIABIsCglyZWNvbmNpbGUYByABKAsyFy50dXJuc3RpbGUudjEuUmVjb25jaWxlSAASKAoHc3RhcnRlZBgIIAEoCzIVLnR1cm5zdGlsZS52MS5TdGFydGVkSABCCQoHbWVzc2FnZUIOCgxfc3RhbXBfbmFub3MiMwoHU3RhcnRlZBIoCgVjYWxscxgBIAMoCzIZLnR1cm5zdGlsZS52MS5TdGFydGVkQ2FsbCJ2CgtTdGFydGVkQ2FsbBISCgpyZXF1ZXN0X2lkGAEgASgJEiYKA2FnZRgCIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIrCghkdXJhdGlvbhgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiIcCgZDYW5jZWwSEgoKcmVxdWVzdF9pZBgBIAEoCSKLAQoERG9uZRISCgpyZXF1ZXN0X2lkGAEgASgJEi4KC3N0YXJ0ZWRfYWdlGAIgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEisKCGR1cmF0aW9uGAMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhIKCmtlZXBzX2hvbGQYBCABKAgiHgoIR2l2ZUJhY2sSEgoKcmVxdWVzdF9pZBgBIAEoCSKgAQoJUmVjb25jaWxlEhIKCnJlcXVlc3RfaWQYASABKAkSIgoFdXNhZ2UYAiABKAsyEy50dXJuc3RpbGUudjEuVXNhZ2USLgoLc3RhcnRlZF9hZ2UYAyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKwoIZHVyYXRpb24YBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24ijQIKD1Nlc3Npb25SZXNwb25zZRISCgpyZXF1ZXN0X2lkGAEgASgJEigKB2dyYW50ZWQYAiABKAsyFS50dXJuc3RpbGUudjEuR3JhbnRlZEgAEiwKCXRocm90dGxlZBgDIAEoCzIXLnR1cm5zdGlsZS52MS5UaHJvdHRsZWRIABImCgZmYWlsZWQYBCABKAsyFC50dXJuc3RpbGUudjEuRmFpbGVkSAASJAoFZW5kZWQYBSABKAsyEy50dXJuc3RpbGUudjEuRW5kZWRIABI1CgpyZWNvbmNpbGVkGAYgASgLMh8udHVybnN0aWxlLnYxLlJlY29uY2lsZVJlc3BvbnNlSABCCQoHbWVzc2FnZSLbAQoHR3JhbnRlZBIiCgVncmFudBgBIAEoCzITLnR1cm5zdGlsZS52MS5HcmFudBIYCgtzdGFtcF9uYW5vcxgCIAEoBEgAiAEBEiYKA2FnZRgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIUCgxyZXBvcnRfc3RhcnQYBCABKAgSEgoKb3duZXJfbm9kZRgFIAEoBhIwCg1yZXBvcnRfd2l0aGluGAYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uQg4KDF9zdGFtcF9uYW5vcyJ2CglUaHJvdHRsZWQSLgoLcmV0cnlfYWZ0ZXIYASABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKQoKYmxvY2tlZF9ieRgCIAEoCzIVLnR1cm5zdGlsZS52MS5CbG9ja2VyEg4KBnRpY2tldBgDIAEoCSI/CgZGYWlsZWQSDAoEY29kZRgBIAEoBRIPCgdtZXNzYWdlGAIgASgJEhYKDnN0YXR1c19kZXRhaWxzGAMgASgMIgcKBUVuZGVkKooBCglEaW1lbnNpb24SGQoVRElNRU5TSU9OX1VOU1BFQ0lGSUVEEAASEwoPRElNRU5TSU9OX1VOSVRTEAESFAoQRElNRU5TSU9OX1RPS0VOUxACEhoKFkRJTUVOU0lPTl9JTlBVVF9UT0tFTlMQAxIbChdESU1FTlNJT05fT1VUUFVUX1RPS0VOUxAEKrcBCglBbGdvcml0aG0SGQoVQUxHT1JJVEhNX1VOU1BFQ0lGSUVEEAASHAoYQUxHT1JJVEhNX1NMSURJTkdfV0lORE9XEAESGgoWQUxHT1JJVEhNX1RPS0VOX0JVQ0tFVBACEhoKFkFMR09SSVRITV9MRUFLWV9CVUNLRVQQAxIaChZBTEdPUklUSE1fR0NSQV9WSVJUVUFMEAQSHQoZQUxHT1JJVEhNX0dDUkFfQ09OVElOVU9VUxAFKlMKBlBlcmlvZBIWChJQRVJJT0RfVU5TUEVDSUZJRUQQABIPCgtQRVJJT0RfSE9VUhABEg4KClBFUklPRF9EQVkQAhIQCgxQRVJJT0RfTU9OVEgQAyp/CgtMaW1pdE9yaWdpbhIcChhMSU1JVF9PUklHSU5fVU5TUEVDSUZJRUQQABIYChRMSU1JVF9PUklHSU5fUkVRVUVTVBABEh0KGUxJTUlUX09SSUdJTl9PVEhFUl9DQUxMRVIQAhIZChVMSU1JVF9PUklHSU5fT1BFUkFUT1IQAypkCgdPdXRjb21lEhcKE09VVENPTUVfVU5TUEVDSUZJRUQQABITCg9PVVRDT01FX0dSQU5URUQQARIVChFPVVRDT01FX1RIUk9UVExFRBACEhQKEE9VVENPTUVfREVGRVJSRUQQAyqMAQoOUmVuZXdhbE91dGNvbWUSHwobUkVORVdBTF9PVVRDT01FX1VOU1BFQ0lGSUVEEAASGwoXUkVORVdBTF9PVVRDT01FX1JFTkVXRUQQARIcChhSRU5FV0FMX09VVENPTUVfTk9UX0hFTEQQAhIeChpSRU5FV0FMX09VVENPTUVfVU5BTlNXRVJFRBADMq4FCg9UaHJvdHRsZVNlcnZpY2USRgoHQWNxdWlyZRIcLnR1cm5zdGlsZS52MS5BY3F1aXJlUmVxdWVzdBodLnR1cm5zdGlsZS52MS5BY3F1aXJlUmVzcG9uc2USTwoKVHJ5QWNxdWlyZRIfLnR1cm5zdGlsZS52MS5UcnlBY3F1aXJlUmVxdWVzdBogLnR1cm5zdGlsZS52MS5UcnlBY3F1aXJlUmVzcG9uc2USSQoIR2l2ZUJhY2sSHS50dXJuc3RpbGUudjEuR2l2ZUJhY2tSZXF1ZXN0Gh4udHVybnN0aWxlLnYxLkdpdmVCYWNrUmVzcG9uc2USSwoHUmVsZWFzZRIcLnR1cm5zdGlsZS52MS5SZWxlYXNlUmVxdWVzdBodLnR1cm5zdGlsZS52MS5SZWxlYXNlUmVzcG9uc2UiA4gCARJMCglSZWNvbmNpbGUSHi50dXJuc3RpbGUudjEuUmVjb25jaWxlUmVxdWVzdBofLnR1cm5zdGlsZS52MS5SZWNvbmNpbGVSZXNwb25zZRJGCgdFbmRIb2xkEhwudHVybnN0aWxlLnYxLkVuZEhvbGRSZXF1ZXN0Gh0udHVybnN0aWxlLnYxLkVuZEhvbGRSZXNwb25zZRJACgVSZW5ldxIaLnR1cm5zdGlsZS52MS5SZW5ld1JlcXVlc3QaGy50dXJuc3RpbGUudjEuUmVuZXdSZXNwb25zZRJGCgdFeHBsYWluEhwudHVybnN0aWxlLnYxLkV4cGxhaW5SZXF1ZXN0Gh0udHVybnN0aWxlLnYxLkV4cGxhaW5SZXNwb25zZRJKCgdTZXNzaW9uEhwudHVybnN0aWxlLnYxLlNlc3Npb25SZXF1ZXN0Gh0udHVybnN0aWxlLnYxLlNlc3Npb25SZXNwb25zZSgBMAFiBnByb3RvMw", [file_google_protobuf_duration]);
+  fileDesc("Cht0dXJuc3RpbGUvdjEvdGhyb3R0bGUucHJvdG8SDHR1cm5zdGlsZS52MSJECg1Db25uZWN0aW9uS2V5EhAKCHBsYXRmb3JtGAEgASgJEhIKCmNvbm5lY3Rpb24YAiABKAkSDQoFc2NvcGUYAyABKAkiWgoFU2NvcGUSDAoEbmFtZRgBIAEoCRInCgZsaW1pdHMYAiADKAsyFy50dXJuc3RpbGUudjEuUmF0ZUxpbWl0EhEKBGNvc3QYAyABKA1IAIgBAUIHCgVfY29zdCK8AwoJUmF0ZUxpbWl0EhUKDXJlcXVlc3RfY291bnQYASABKA0SKQoGd2luZG93GAIgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEioKCWRpbWVuc2lvbhgDIAEoDjIXLnR1cm5zdGlsZS52MS5EaW1lbnNpb24SMQoOZGVsaXZlcnlfYm91bmQYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKAoFZ3VhcmQYBSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKgoJYWxnb3JpdGhtGAYgASgOMhcudHVybnN0aWxlLnYxLkFsZ29yaXRobRIoCghoZWFkcm9vbRgHIAEoCzIWLnR1cm5zdGlsZS52MS5IZWFkcm9vbRIbCg5tYXhfY29uY3VycmVudBgIIAEoDUgAiAEBEigKBWxlYXNlGAkgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEiEKA3BlchgKIAEoDjIULnR1cm5zdGlsZS52MS5QZXJpb2QSEQoJdGltZV96b25lGAsgASgJQhEKD19tYXhfY29uY3VycmVudCJBCghIZWFkcm9vbRIPCgdyZXNlcnZlGAEgASgNEhYKDnVwX3RvX25pY2VuZXNzGAIgASgNEgwKBHBhY2UYAyABKAgi6QQKB0FjcXVpcmUSEgoKcmVxdWVzdF9pZBgBIAEoCRIoCgNrZXkYAiABKAsyGy50dXJuc3RpbGUudjEuQ29ubmVjdGlvbktleRInCgZsaW1pdHMYAyADKAsyFy50dXJuc3RpbGUudjEuUmF0ZUxpbWl0EhAKCG5pY2VuZXNzGAQgASgNEhEKBGNvc3QYBSABKA1IAIgBARITCgZ0b2tlbnMYBiABKA1IAYgBARIZCgxpbnB1dF90b2tlbnMYCiABKA1IAogBARIaCg1vdXRwdXRfdG9rZW5zGAsgASgNSAOIAQESKgoHdGltZW91dBgHIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIrCghtYXhfd2FpdBgIIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIpCgZ3YWl0ZWQYCSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDwoHYXR0ZW1wdBgMIAEoBhIuCgtkZWZlcl9hZnRlchgNIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIOCgZ0aWNrZXQYDiABKAkSIwoGc2NvcGVzGA8gAygLMhMudHVybnN0aWxlLnYxLlNjb3BlEhQKDGZhaXJuZXNzX2tleRgQIAEoCRIcCg9mYWlybmVzc193ZWlnaHQYESABKA1IBIgBARINCgVsYWJlbBgSIAEoCUIHCgVfY29zdEIJCgdfdG9rZW5zQg8KDV9pbnB1dF90b2tlbnNCEAoOX291dHB1dF90b2tlbnNCEgoQX2ZhaXJuZXNzX3dlaWdodCJfCgZNYXJnaW4SKwoIZGVsaXZlcnkYASABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKAoFZ3VhcmQYAiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24iwAIKBUdyYW50EhIKCnJlcXVlc3RfaWQYASABKAkSDwoHYXJyaXZhbBgCIAEoBBIUCgxncmFudF9udW1iZXIYAyABKAQSKQoGd2FpdGVkGAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi8KDHN0YXJ0X3dpdGhpbhgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIkCgZtYXJnaW4YBiABKAsyFC50dXJuc3RpbGUudjEuTWFyZ2luEhgKEG93bmVyX2dlbmVyYXRpb24YByABKAYSEwoLcmVxdWV1ZWRfYXQYCCABKAQSDgoGcGVybWl0GAkgASgMEhEKCWlzX3Njb3BlZBgKIAEoCBIoCgVsZWFzZRgLIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiJ+CgdCbG9ja2VyEiYKBWxpbWl0GAEgASgLMhcudHVybnN0aWxlLnYxLlJhdGVMaW1pdBIpCgZvcmlnaW4YAiABKA4yGS50dXJuc3RpbGUudjEuTGltaXRPcmlnaW4SEQoJaXNfcGF1c2VkGAMgASgIEg0KBXNjb3BlGAQgASgJIjgKDkFjcXVpcmVSZXF1ZXN0EiYKB2FjcXVpcmUYASABKAsyFS50dXJuc3RpbGUudjEuQWNxdWlyZSLIAQoPQWNxdWlyZVJlc3BvbnNlEiYKB291dGNvbWUYASABKA4yFS50dXJuc3RpbGUudjEuT3V0Y29tZRIiCgVncmFudBgCIAEoCzITLnR1cm5zdGlsZS52MS5HcmFudBIuCgtyZXRyeV9hZnRlchgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIpCgpibG9ja2VkX2J5GAQgASgLMhUudHVybnN0aWxlLnYxLkJsb2NrZXISDgoGdGlja2V0GAUgASgJIjsKEVRyeUFjcXVpcmVSZXF1ZXN0EiYKB2FjcXVpcmUYASABKAsyFS50dXJuc3RpbGUudjEuQWNxdWlyZSK7AQoSVHJ5QWNxdWlyZVJlc3BvbnNlEiYKB291dGNvbWUYASABKA4yFS50dXJuc3RpbGUudjEuT3V0Y29tZRIiCgVncmFudBgCIAEoCzITLnR1cm5zdGlsZS52MS5HcmFudBIuCgtyZXRyeV9hZnRlchgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIpCgpibG9ja2VkX2J5GAQgASgLMhUudHVybnN0aWxlLnYxLkJsb2NrZXIiIQoPR2l2ZUJhY2tSZXF1ZXN0Eg4KBnBlcm1pdBgBIAEoDCISChBHaXZlQmFja1Jlc3BvbnNlIiAKDkVuZEhvbGRSZXF1ZXN0Eg4KBnBlcm1pdBgBIAEoDCIRCg9FbmRIb2xkUmVzcG9uc2UiHwoMUmVuZXdSZXF1ZXN0Eg8KB3Blcm1pdHMYASADKAwiOAoNUmVuZXdSZXNwb25zZRInCghyZW5ld2FscxgBIAMoCzIVLnR1cm5zdGlsZS52MS5SZW5ld2FsImIKB1JlbmV3YWwSLQoHb3V0Y29tZRgBIAEoDjIcLnR1cm5zdGlsZS52MS5SZW5ld2FsT3V0Y29tZRIoCgVsZWFzZRgCIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiIgCg5SZWxlYXNlUmVxdWVzdBIOCgZwZXJtaXQYASABKAwiEQoPUmVsZWFzZVJlc3BvbnNlIkYKEFJlY29uY2lsZVJlcXVlc3QSDgoGcGVybWl0GAEgASgMEiIKBXVzYWdlGAIgASgLMhMudHVybnN0aWxlLnYxLlVzYWdlIoEBCgVVc2FnZRITCgZ0b2tlbnMYASABKA1IAIgBARIZCgxpbnB1dF90b2tlbnMYAiABKA1IAYgBARIaCg1vdXRwdXRfdG9rZW5zGAMgASgNSAKIAQFCCQoHX3Rva2Vuc0IPCg1faW5wdXRfdG9rZW5zQhAKDl9vdXRwdXRfdG9rZW5zIkkKClRva2VuQ291bnQSDgoGdG9rZW5zGAEgASgEEhQKDGlucHV0X3Rva2VucxgCIAEoBBIVCg1vdXRwdXRfdG9rZW5zGAMgASgEImoKEVJlY29uY2lsZVJlc3BvbnNlEioKCHJlZnVuZGVkGAEgASgLMhgudHVybnN0aWxlLnYxLlRva2VuQ291bnQSKQoHb3ZlcmFnZRgCIAEoCzIYLnR1cm5zdGlsZS52MS5Ub2tlbkNvdW50Ik4KDkV4cGxhaW5SZXF1ZXN0EigKA2tleRgBIAEoCzIbLnR1cm5zdGlsZS52MS5Db25uZWN0aW9uS2V5EhIKCnJlcXVlc3RfaWQYAiABKAkikwIKD0V4cGxhaW5SZXNwb25zZRIQCghwb3NpdGlvbhgBIAEoBBIpCgVhaGVhZBgCIAMoCzIaLnR1cm5zdGlsZS52MS5XYWl0aW5nQ291bnQSMQoOZXN0aW1hdGVkX3dhaXQYAyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKQoGd2FpdGVkGAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhYKDmRlZmVycmVkX2FoZWFkGAUgASgEEikKCmJsb2NrZWRfYnkYBiABKAsyFS50dXJuc3RpbGUudjEuQmxvY2tlchIiCgVjYXVzZRgHIAEoCzITLnR1cm5zdGlsZS52MS5DYXVzZSKcAQoFQ2F1c2USJQoEa2luZBgBIAEoDjIXLnR1cm5zdGlsZS52MS5DYXVzZUtpbmQSDAoEdGV4dBgCIAEoCRINCgVzY29wZRgDIAEoCRImCgVsaW1pdBgEIAEoCzIXLnR1cm5zdGlsZS52MS5SYXRlTGltaXQSJwoEbGVmdBgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiIvCgxXYWl0aW5nQ291bnQSEAoIbmljZW5lc3MYASABKA0SDQoFY291bnQYAiABKAQi7gIKDlNlc3Npb25SZXF1ZXN0EhgKC3N0YW1wX25hbm9zGAEgASgESAGIAQESKAoHYWNxdWlyZRgCIAEoCzIVLnR1cm5zdGlsZS52MS5BY3F1aXJlSAASLAoLdHJ5X2FjcXVpcmUYAyABKAsyFS50dXJuc3RpbGUudjEuQWNxdWlyZUgAEiYKBmNhbmNlbBgEIAEoCzIULnR1cm5zdGlsZS52MS5DYW5jZWxIABIiCgRkb25lGAUgASgLMhIudHVybnN0aWxlLnYxLkRvbmVIABIrCglnaXZlX2JhY2sYBiABKAsyFi50dXJuc3RpbGUudjEuR2l2ZUJhY2tIABIsCglyZWNvbmNpbGUYByABKAsyFy50dXJuc3RpbGUudjEuUmVjb25jaWxlSAASKAoHc3RhcnRlZBgIIAEoCzIVLnR1cm5zdGlsZS52MS5TdGFydGVkSABCCQoHbWVzc2FnZUIOCgxfc3RhbXBfbmFub3MiMwoHU3RhcnRlZBIoCgVjYWxscxgBIAMoCzIZLnR1cm5zdGlsZS52MS5TdGFydGVkQ2FsbCJ2CgtTdGFydGVkQ2FsbBISCgpyZXF1ZXN0X2lkGAEgASgJEiYKA2FnZRgCIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIrCghkdXJhdGlvbhgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiIcCgZDYW5jZWwSEgoKcmVxdWVzdF9pZBgBIAEoCSKLAQoERG9uZRISCgpyZXF1ZXN0X2lkGAEgASgJEi4KC3N0YXJ0ZWRfYWdlGAIgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEisKCGR1cmF0aW9uGAMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhIKCmtlZXBzX2hvbGQYBCABKAgiHgoIR2l2ZUJhY2sSEgoKcmVxdWVzdF9pZBgBIAEoCSKgAQoJUmVjb25jaWxlEhIKCnJlcXVlc3RfaWQYASABKAkSIgoFdXNhZ2UYAiABKAsyEy50dXJuc3RpbGUudjEuVXNhZ2USLgoLc3RhcnRlZF9hZ2UYAyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKwoIZHVyYXRpb24YBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24ijQIKD1Nlc3Npb25SZXNwb25zZRISCgpyZXF1ZXN0X2lkGAEgASgJEigKB2dyYW50ZWQYAiABKAsyFS50dXJuc3RpbGUudjEuR3JhbnRlZEgAEiwKCXRocm90dGxlZBgDIAEoCzIXLnR1cm5zdGlsZS52MS5UaHJvdHRsZWRIABImCgZmYWlsZWQYBCABKAsyFC50dXJuc3RpbGUudjEuRmFpbGVkSAASJAoFZW5kZWQYBSABKAsyEy50dXJuc3RpbGUudjEuRW5kZWRIABI1CgpyZWNvbmNpbGVkGAYgASgLMh8udHVybnN0aWxlLnYxLlJlY29uY2lsZVJlc3BvbnNlSABCCQoHbWVzc2FnZSLbAQoHR3JhbnRlZBIiCgVncmFudBgBIAEoCzITLnR1cm5zdGlsZS52MS5HcmFudBIYCgtzdGFtcF9uYW5vcxgCIAEoBEgAiAEBEiYKA2FnZRgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIUCgxyZXBvcnRfc3RhcnQYBCABKAgSEgoKb3duZXJfbm9kZRgFIAEoBhIwCg1yZXBvcnRfd2l0aGluGAYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uQg4KDF9zdGFtcF9uYW5vcyJ2CglUaHJvdHRsZWQSLgoLcmV0cnlfYWZ0ZXIYASABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKQoKYmxvY2tlZF9ieRgCIAEoCzIVLnR1cm5zdGlsZS52MS5CbG9ja2VyEg4KBnRpY2tldBgDIAEoCSI/CgZGYWlsZWQSDAoEY29kZRgBIAEoBRIPCgdtZXNzYWdlGAIgASgJEhYKDnN0YXR1c19kZXRhaWxzGAMgASgMIgcKBUVuZGVkKooBCglEaW1lbnNpb24SGQoVRElNRU5TSU9OX1VOU1BFQ0lGSUVEEAASEwoPRElNRU5TSU9OX1VOSVRTEAESFAoQRElNRU5TSU9OX1RPS0VOUxACEhoKFkRJTUVOU0lPTl9JTlBVVF9UT0tFTlMQAxIbChdESU1FTlNJT05fT1VUUFVUX1RPS0VOUxAEKrcBCglBbGdvcml0aG0SGQoVQUxHT1JJVEhNX1VOU1BFQ0lGSUVEEAASHAoYQUxHT1JJVEhNX1NMSURJTkdfV0lORE9XEAESGgoWQUxHT1JJVEhNX1RPS0VOX0JVQ0tFVBACEhoKFkFMR09SSVRITV9MRUFLWV9CVUNLRVQQAxIaChZBTEdPUklUSE1fR0NSQV9WSVJUVUFMEAQSHQoZQUxHT1JJVEhNX0dDUkFfQ09OVElOVU9VUxAFKlMKBlBlcmlvZBIWChJQRVJJT0RfVU5TUEVDSUZJRUQQABIPCgtQRVJJT0RfSE9VUhABEg4KClBFUklPRF9EQVkQAhIQCgxQRVJJT0RfTU9OVEgQAyp/CgtMaW1pdE9yaWdpbhIcChhMSU1JVF9PUklHSU5fVU5TUEVDSUZJRUQQABIYChRMSU1JVF9PUklHSU5fUkVRVUVTVBABEh0KGUxJTUlUX09SSUdJTl9PVEhFUl9DQUxMRVIQAhIZChVMSU1JVF9PUklHSU5fT1BFUkFUT1IQAypkCgdPdXRjb21lEhcKE09VVENPTUVfVU5TUEVDSUZJRUQQABITCg9PVVRDT01FX0dSQU5URUQQARIVChFPVVRDT01FX1RIUk9UVExFRBACEhQKEE9VVENPTUVfREVGRVJSRUQQAyqMAQoOUmVuZXdhbE91dGNvbWUSHwobUkVORVdBTF9PVVRDT01FX1VOU1BFQ0lGSUVEEAASGwoXUkVORVdBTF9PVVRDT01FX1JFTkVXRUQQARIcChhSRU5FV0FMX09VVENPTUVfTk9UX0hFTEQQAhIeChpSRU5FV0FMX09VVENPTUVfVU5BTlNXRVJFRBADKugBCglDYXVzZUtpbmQSGgoWQ0FVU0VfS0lORF9VTlNQRUNJRklFRBAAEhQKEENBVVNFX0tJTkRfTElNSVQQARIWChJDQVVTRV9LSU5EX1JFU0VSVkUQAhITCg9DQVVTRV9LSU5EX1BBQ0UQAxIUChBDQVVTRV9LSU5EX1BBVVNFEAQSGQoVQ0FVU0VfS0lORF9DT0xEX1NUQVJUEAUSFwoTQ0FVU0VfS0lORF9GQUlMT1ZFUhAGEhwKGENBVVNFX0tJTkRfU0lMRU5UX0NBTExFUhAHEhQKEENBVVNFX0tJTkRfUVVFVUUQCDKuBQoPVGhyb3R0bGVTZXJ2aWNlEkYKB0FjcXVpcmUSHC50dXJuc3RpbGUudjEuQWNxdWlyZVJlcXVlc3QaHS50dXJuc3RpbGUudjEuQWNxdWlyZVJlc3BvbnNlEk8KClRyeUFjcXVpcmUSHy50dXJuc3RpbGUudjEuVHJ5QWNxdWlyZVJlcXVlc3QaIC50dXJuc3RpbGUudjEuVHJ5QWNxdWlyZVJlc3BvbnNlEkkKCEdpdmVCYWNrEh0udHVybnN0aWxlLnYxLkdpdmVCYWNrUmVxdWVzdBoeLnR1cm5zdGlsZS52MS5HaXZlQmFja1Jlc3BvbnNlEksKB1JlbGVhc2USHC50dXJuc3RpbGUudjEuUmVsZWFzZVJlcXVlc3QaHS50dXJuc3RpbGUudjEuUmVsZWFzZVJlc3BvbnNlIgOIAgESTAoJUmVjb25jaWxlEh4udHVybnN0aWxlLnYxLlJlY29uY2lsZVJlcXVlc3QaHy50dXJuc3RpbGUudjEuUmVjb25jaWxlUmVzcG9uc2USRgoHRW5kSG9sZBIcLnR1cm5zdGlsZS52MS5FbmRIb2xkUmVxdWVzdBodLnR1cm5zdGlsZS52MS5FbmRIb2xkUmVzcG9uc2USQAoFUmVuZXcSGi50dXJuc3RpbGUudjEuUmVuZXdSZXF1ZXN0GhsudHVybnN0aWxlLnYxLlJlbmV3UmVzcG9uc2USRgoHRXhwbGFpbhIcLnR1cm5zdGlsZS52MS5FeHBsYWluUmVxdWVzdBodLnR1cm5zdGlsZS52MS5FeHBsYWluUmVzcG9uc2USSgoHU2Vzc2lvbhIcLnR1cm5zdGlsZS52MS5TZXNzaW9uUmVxdWVzdBodLnR1cm5zdGlsZS52MS5TZXNzaW9uUmVzcG9uc2UoATABYgZwcm90bzM", [file_google_protobuf_duration]);
 
 /**
  * The identity of a connection: the platform account that has the limits. Names are UTF-8 without
@@ -375,6 +375,13 @@ export type Acquire = Message<"turnstile.v1.Acquire"> & {
    * @generated from field: optional uint32 fairness_weight = 17;
    */
   fairnessWeight?: number | undefined;
+
+  /**
+   * Text that operators see in the list of waiters, such as the name of a job; at most 256 bytes.
+   *
+   * @generated from field: string label = 18;
+   */
+  label: string;
 };
 
 /**
@@ -1071,6 +1078,13 @@ export type ExplainResponse = Message<"turnstile.v1.ExplainResponse"> & {
    * @generated from field: turnstile.v1.Blocker blocked_by = 6;
    */
   blockedBy?: Blocker | undefined;
+
+  /**
+   * Why the request waits, in more detail. Former releases do not set it.
+   *
+   * @generated from field: turnstile.v1.Cause cause = 7;
+   */
+  cause?: Cause | undefined;
 };
 
 /**
@@ -1079,6 +1093,55 @@ export type ExplainResponse = Message<"turnstile.v1.ExplainResponse"> & {
  */
 export const ExplainResponseSchema: GenMessage<ExplainResponse> = /*@__PURE__*/
   messageDesc(file_turnstile_v1_throttle, 26);
+
+/**
+ * Why a request waits.
+ *
+ * @generated from message turnstile.v1.Cause
+ */
+export type Cause = Message<"turnstile.v1.Cause"> & {
+  /**
+   * The kind of the cause.
+   *
+   * @generated from field: turnstile.v1.CauseKind kind = 1;
+   */
+  kind: CauseKind;
+
+  /**
+   * The cause as one sentence for people. Its wording may change.
+   *
+   * @generated from field: string text = 2;
+   */
+  text: string;
+
+  /**
+   * Name of the scope that holds the request. Empty for the connection.
+   *
+   * @generated from field: string scope = 3;
+   */
+  scope: string;
+
+  /**
+   * Set for the kinds LIMIT, RESERVE and PACE.
+   *
+   * @generated from field: turnstile.v1.RateLimit limit = 4;
+   */
+  limit?: RateLimit | undefined;
+
+  /**
+   * Time until a pause, a cold-start hold or a failover ends, if that is known.
+   *
+   * @generated from field: google.protobuf.Duration left = 5;
+   */
+  left?: Duration | undefined;
+};
+
+/**
+ * Describes the message turnstile.v1.Cause.
+ * Use `create(CauseSchema)` to create a new message.
+ */
+export const CauseSchema: GenMessage<Cause> = /*@__PURE__*/
+  messageDesc(file_turnstile_v1_throttle, 27);
 
 /**
  * The number of waiting requests of one niceness.
@@ -1106,7 +1169,7 @@ export type WaitingCount = Message<"turnstile.v1.WaitingCount"> & {
  * Use `create(WaitingCountSchema)` to create a new message.
  */
 export const WaitingCountSchema: GenMessage<WaitingCount> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 27);
+  messageDesc(file_turnstile_v1_throttle, 28);
 
 /**
  * A message from the client in a session. Without `message` it only carries the timestamp.
@@ -1192,7 +1255,7 @@ export type SessionRequest = Message<"turnstile.v1.SessionRequest"> & {
  * Use `create(SessionRequestSchema)` to create a new message.
  */
 export const SessionRequestSchema: GenMessage<SessionRequest> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 28);
+  messageDesc(file_turnstile_v1_throttle, 29);
 
 /**
  * Reports that granted requests have started. A slot counts against its limit from the start of its
@@ -1215,7 +1278,7 @@ export type Started = Message<"turnstile.v1.Started"> & {
  * Use `create(StartedSchema)` to create a new message.
  */
 export const StartedSchema: GenMessage<Started> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 29);
+  messageDesc(file_turnstile_v1_throttle, 30);
 
 /**
  * The start of one granted request.
@@ -1250,7 +1313,7 @@ export type StartedCall = Message<"turnstile.v1.StartedCall"> & {
  * Use `create(StartedCallSchema)` to create a new message.
  */
 export const StartedCallSchema: GenMessage<StartedCall> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 30);
+  messageDesc(file_turnstile_v1_throttle, 31);
 
 /**
  * Removes a request from the queue. A grant that is already on its way is returned, so the client
@@ -1272,7 +1335,7 @@ export type Cancel = Message<"turnstile.v1.Cancel"> & {
  * Use `create(CancelSchema)` to create a new message.
  */
 export const CancelSchema: GenMessage<Cancel> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 31);
+  messageDesc(file_turnstile_v1_throttle, 32);
 
 /**
  * Ends a granted request that is complete, and its hold. Its slot stays used. The server answers
@@ -1317,7 +1380,7 @@ export type Done = Message<"turnstile.v1.Done"> & {
  * Use `create(DoneSchema)` to create a new message.
  */
 export const DoneSchema: GenMessage<Done> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 32);
+  messageDesc(file_turnstile_v1_throttle, 33);
 
 /**
  * Returns the slot of a granted request that was not started and will not be. Answered by `ended`.
@@ -1338,7 +1401,7 @@ export type GiveBack = Message<"turnstile.v1.GiveBack"> & {
  * Use `create(GiveBackSchema)` to create a new message.
  */
 export const GiveBackSchema: GenMessage<GiveBack> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 33);
+  messageDesc(file_turnstile_v1_throttle, 34);
 
 /**
  * Ends a granted request that is complete and its hold, and reports the tokens that it used.
@@ -1382,7 +1445,7 @@ export type Reconcile = Message<"turnstile.v1.Reconcile"> & {
  * Use `create(ReconcileSchema)` to create a new message.
  */
 export const ReconcileSchema: GenMessage<Reconcile> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 34);
+  messageDesc(file_turnstile_v1_throttle, 35);
 
 /**
  * A message from the server in a session, about one request.
@@ -1451,7 +1514,7 @@ export type SessionResponse = Message<"turnstile.v1.SessionResponse"> & {
  * Use `create(SessionResponseSchema)` to create a new message.
  */
 export const SessionResponseSchema: GenMessage<SessionResponse> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 35);
+  messageDesc(file_turnstile_v1_throttle, 36);
 
 /**
  * A slot that was granted in a session.
@@ -1516,7 +1579,7 @@ export type Granted = Message<"turnstile.v1.Granted"> & {
  * Use `create(GrantedSchema)` to create a new message.
  */
 export const GrantedSchema: GenMessage<Granted> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 36);
+  messageDesc(file_turnstile_v1_throttle, 37);
 
 /**
  * The answer to an acquire that got no slot.
@@ -1552,7 +1615,7 @@ export type Throttled = Message<"turnstile.v1.Throttled"> & {
  * Use `create(ThrottledSchema)` to create a new message.
  */
 export const ThrottledSchema: GenMessage<Throttled> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 37);
+  messageDesc(file_turnstile_v1_throttle, 38);
 
 /**
  * The error with which a unary call would have failed.
@@ -1587,7 +1650,7 @@ export type Failed = Message<"turnstile.v1.Failed"> & {
  * Use `create(FailedSchema)` to create a new message.
  */
 export const FailedSchema: GenMessage<Failed> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 38);
+  messageDesc(file_turnstile_v1_throttle, 39);
 
 /**
  * The request is over, and holds no slot.
@@ -1602,7 +1665,7 @@ export type Ended = Message<"turnstile.v1.Ended"> & {
  * Use `create(EndedSchema)` to create a new message.
  */
 export const EndedSchema: GenMessage<Ended> = /*@__PURE__*/
-  messageDesc(file_turnstile_v1_throttle, 39);
+  messageDesc(file_turnstile_v1_throttle, 40);
 
 /**
  * The quantity that a limit counts.
@@ -1871,6 +1934,82 @@ export enum RenewalOutcome {
  */
 export const RenewalOutcomeSchema: GenEnum<RenewalOutcome> = /*@__PURE__*/
   enumDesc(file_turnstile_v1_throttle, 5);
+
+/**
+ * The kinds of `Cause`.
+ *
+ * @generated from enum turnstile.v1.CauseKind
+ */
+export enum CauseKind {
+  /**
+   * A kind that the sender does not know.
+   *
+   * @generated from enum value: CAUSE_KIND_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED = 0,
+
+  /**
+   * A limit has no room.
+   *
+   * @generated from enum value: CAUSE_KIND_LIMIT = 1;
+   */
+  LIMIT = 1,
+
+  /**
+   * A limit has room only in its reserve, and the request is not urgent.
+   *
+   * @generated from enum value: CAUSE_KIND_RESERVE = 2;
+   */
+  RESERVE = 2,
+
+  /**
+   * A limit has room, but the request must keep its pace.
+   *
+   * @generated from enum value: CAUSE_KIND_PACE = 3;
+   */
+  PACE = 3,
+
+  /**
+   * The connection or a scope is paused.
+   *
+   * @generated from enum value: CAUSE_KIND_PAUSE = 4;
+   */
+  PAUSE = 4,
+
+  /**
+   * The cluster is new, and waits until the calls of a former one no longer count.
+   *
+   * @generated from enum value: CAUSE_KIND_COLD_START = 5;
+   */
+  COLD_START = 5,
+
+  /**
+   * The connection has a new owner, which waits for the requests of the former one.
+   *
+   * @generated from enum value: CAUSE_KIND_FAILOVER = 6;
+   */
+  FAILOVER = 6,
+
+  /**
+   * The request's caller does not answer, so it is skipped.
+   *
+   * @generated from enum value: CAUSE_KIND_SILENT_CALLER = 7;
+   */
+  SILENT_CALLER = 7,
+
+  /**
+   * Other requests come first, or its slot is being committed.
+   *
+   * @generated from enum value: CAUSE_KIND_QUEUE = 8;
+   */
+  QUEUE = 8,
+}
+
+/**
+ * Describes the enum turnstile.v1.CauseKind.
+ */
+export const CauseKindSchema: GenEnum<CauseKind> = /*@__PURE__*/
+  enumDesc(file_turnstile_v1_throttle, 6);
 
 /**
  * Grants slots of rate-limited connections to waiting requests: lower niceness first, then in order
