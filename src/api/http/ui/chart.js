@@ -5,6 +5,7 @@ import { table } from "./parts.js";
 import { patch } from "./patch.js";
 
 const HEIGHT = 150;
+const SPANS = [4, 10, 30, 60];
 const FONT = "11px system-ui, sans-serif";
 const DARK = matchMedia("(prefers-color-scheme: dark)");
 
@@ -67,6 +68,16 @@ export class Chart {
     return (this.#series[0] ?? []).map((_, index, { length }) => index + 1 - length);
   }
 
+  /** The time axis is short at first, so that the few values of a new cluster can be told apart. */
+  #span() {
+    const first = this.#timesWithValues()[0] ?? 0;
+    return SPANS.find((span) => span >= -first) ?? -first;
+  }
+
+  #timesWithValues() {
+    return this.#times().filter((time) => this.#series.some((line) => line.at(time - 1) !== null));
+  }
+
   /** @param {number} time */
   #when(time) {
     return time === 0 ? "now" : `${-time} ${this.#options.unit} ago`;
@@ -91,10 +102,7 @@ export class Chart {
         cell: (/** @type {number} */ time) => this.#valueAt(index, time),
       })),
     ];
-    const times = this.#times().filter((time) =>
-      this.#series.some((values) => values.at(time - 1) !== null),
-    );
-    patch(this.#values, table(name, columns, times.reverse()));
+    patch(this.#values, table(name, columns, this.#timesWithValues().reverse()));
   }
 
   /** @param {number | null | undefined} index */
@@ -116,7 +124,7 @@ export class Chart {
       legend: { show: false },
       cursor: { y: false, drag: { x: false, y: false }, points: { show: false } },
       scales: {
-        x: { time: false, range: [-60, 0] },
+        x: { time: false, range: () => [-this.#span(), 0] },
         y: { range: (_plot, _least, most) => [0, most > 0 ? 1.1 * most : 1] },
       },
       axes: [
@@ -125,7 +133,7 @@ export class Chart {
           size: 28,
           gap: 10,
           grid: { show: false },
-          splits: [-60, -30, 0],
+          splits: () => [-this.#span(), -this.#span() / 2, 0],
           values: (_, times) => times.map((time) => this.#when(time)),
         },
         {
@@ -143,7 +151,7 @@ export class Chart {
           width: 2,
           dash: line.dash ?? [],
           // Lines with gaps need points, because a single value draws no line.
-          points: { show: lines.length > 1, size: 4, fill: colour(line.colour) },
+          points: { show: lines.length > 1, size: 5, fill: colour(line.colour) },
           ...(lines.length === 1 && { fill: colour("--accent-soft") }),
         })),
       ],

@@ -21,7 +21,7 @@ export function connectionView(key) {
   const [figures, waiters] = [html("div", { class: "contents" }), html("div", { class: "queue" })];
   const origin = html("p", { class: "note" });
   const [nextSlot, limits] = [new Countdown(), new LimitPanels()];
-  const slot = tile("Next free slot", nextSlot.element, "For an urgent call, scopes aside");
+  const slot = tile("Next free slot", nextSlot.element, "For an urgent call without scopes");
   const order = html(
     "p",
     { class: "note" },

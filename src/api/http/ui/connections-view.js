@@ -2,7 +2,7 @@
 import { ConnectionTable } from "./connection-table.js";
 import { html } from "./dom.js";
 import { counted, number } from "./format.js";
-import { empty, pager } from "./parts.js";
+import { connectionLink, empty, pager } from "./parts.js";
 import { patch } from "./patch.js";
 import { linkTo } from "./routes.js";
 
@@ -67,7 +67,7 @@ export function connectionsView() {
       };
     },
     update({ connections = { matching: 0, next: null, items: [] } }) {
-      list.update(connections.items, empty(explainEmpty(route)));
+      list.update(connections.items, empty(...explainEmpty(route)));
       patch(pages, pagesOf(route, connections));
     },
     close() {
@@ -101,7 +101,11 @@ function pagesOf(route, { matching, next, items }) {
 
 /** @param {URLSearchParams} route */
 function explainEmpty(route) {
-  if (route.has("after")) return "The list has become shorter. Go to its first page.";
-  if (route.get("search")) return "No connection in use has this in its name. Try a shorter text.";
-  return "No connection is in use. A connection appears here with its first request.";
+  if (route.has("after")) return ["The list has become shorter. Go to its first page."];
+  const search = route.get("search")?.trim();
+  if (!search) return ["No connection is in use. To open an idle one, type its full name."];
+  const [, platform, connection] = /^([^/]+)\/(.+)$/.exec(search) ?? [];
+  const none = "No connection in use has this in its name. Try a shorter text, or ";
+  if (!platform || !connection) return [none, "the full name of an idle one."];
+  return [none, "open ", connectionLink({ platform, connection })];
 }

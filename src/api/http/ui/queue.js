@@ -1,6 +1,7 @@
 /** The waiting requests of a connection, and the scopes that hold them. */
 import { html } from "./dom.js";
 import { counted, duration, number, sentence, UNKNOWN } from "./format.js";
+import { describe } from "./limits.js";
 import { badge, empty, limitLine, pager, pauseBadge, table } from "./parts.js";
 import { linkToConnection } from "./routes.js";
 
@@ -88,7 +89,20 @@ function request({ label, requestId }) {
 
 /** @param {Waiter} waiter */
 function why({ cause }) {
-  return [badge(...(CAUSES[cause.kind] ?? ["plain", cause.kind])), sentence(cause.text)];
+  return [badge(...(CAUSES[cause.kind] ?? ["plain", cause.kind])), sentence(wording(cause))];
+}
+
+/**
+ * Names a limit as the rest of the page does. Other causes keep the node's text.
+ * @param {Waiter["cause"]} cause
+ */
+function wording({ kind, text, scope, rateLimit }) {
+  if (rateLimit === undefined) return text;
+  const where = scope === undefined ? "" : `in the scope "${scope}", `;
+  const limit = `the limit of ${describe(rateLimit)}`;
+  if (kind === "limit") return `${where}${limit} has no room`;
+  if (kind === "reserve") return `${where}${limit} has room only for urgent requests`;
+  return kind === "pace" ? `${where}${limit} spreads requests that are not urgent over time` : text;
 }
 
 /** @param {string} text */

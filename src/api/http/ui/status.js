@@ -82,8 +82,7 @@ export function banner(tone, text, remedy) {
 /** @param {Refusal | null} refusal */
 function remedyFor(refusal) {
   if (isFinal(refusal)) return "Check the address of this page, or go to the overview.";
-  if (refusal?.reason === "TOO_MANY_VIEWERS") {
-    return "The page keeps trying. Close another page, or open /ui on another node.";
-  }
+  // The node's own text has the remedy.
+  if (refusal?.reason === "TOO_MANY_VIEWERS") return "This page keeps trying.";
   return "The page keeps trying. Every other node shows the same cluster at /ui.";
 }

@@ -53,7 +53,7 @@
  * @property {number} cost
  * @property {string} [tenant]
  * @property {string} [label]
- * @property {{kind: string, text: string}} cause
+ * @property {{kind: string, text: string, scope?: string, rateLimit?: RateLimit}} cause
  */
 
 /** @typedef {{amount: number, remainingSeconds: number}} Charge */
