@@ -228,7 +228,7 @@ lint-page: tests/ui/node_modules/installed ## Check the formatting, types and li
 
 .PHONY: test-page
 test-page: test-clients-binary tests/ui/node_modules/installed ## Test the page in Chromium, with real nodes (TURNSTILE_TEST_LONG=1 also measures its cost)
-	cd tests/ui && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" node --test --test-reporter=spec --test-concurrency=1 *.test.js
+	cd tests/ui && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" node --test --test-reporter=spec --test-concurrency=2 *.test.js
 
 .PHONY: screenshots
 screenshots: test-clients-binary tests/ui/node_modules/installed ## Take pictures of the page, wide and narrow, light and dark, in target/screenshots

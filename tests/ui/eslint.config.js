@@ -5,7 +5,7 @@ import tseslint from "typescript-eslint";
 
 /** Those of Node, and those of the functions that tests run in the browser. */
 const GLOBALS = `AbortController Buffer console fetch performance process setTimeout URL
-  URLSearchParams document getSelection location requestAnimationFrame`.split(/\s+/);
+  URLSearchParams document getSelection MutationObserver requestAnimationFrame`.split(/\s+/);
 
 export default defineConfig(
   globalIgnores(["**/uplot.min.js"]),

@@ -1,0 +1,35 @@
+/** The questions of a new user, asked of the demo's cluster. */
+import assert from "node:assert/strict";
+
+import { assertFits, browserTests, rows } from "./support/browser.js";
+import { until } from "./support/callers.js";
+import { outputOf, start } from "./support/processes.js";
+
+const test = browserTests();
+
+test("the page shows the busiest connection, why it waits, and a node's death", async (t, open) => {
+  const demo = start(t, ["demo", "--ui", "--seconds", "10"], "SIGINT");
+  const page = await open(await outputOf(demo, /http:\/\/127\.0\.0\.1:\d+\/ui/));
+
+  // On a busy machine, a living node can be shown as down for a moment.
+  await until("the dead node is in the table, the banner and the time line", async () => {
+    const down = rows(page, "Nodes").filter({ hasText: "Down" });
+    const ids = await down.locator("code").allTextContents();
+    if (ids.length !== 1) return false;
+    const places = page.locator("#problems p, .events [data-kind=left]");
+    return (await places.filter({ hasText: ids[0] }).count()) >= 2;
+  });
+  await page.getByText("2 of 3", { exact: true }).waitFor();
+  await assertFits(page);
+
+  const waits = page.getByRole("region", { name: "Wait times" });
+  await waits.getByText("Show as a table").click();
+  assert.match(await rows(page, "Wait times").first().textContent(), /\d m?s/);
+
+  await rows(page, "Connections").first().getByRole("link").press("Enter");
+  await rows(page, "Waiting requests")
+    .last()
+    .getByText(/limit of \d+ per/)
+    .waitFor();
+  await assertFits(page);
+});

@@ -1,0 +1,169 @@
+/** What a reader sees and does. */
+import assert from "node:assert/strict";
+
+import { assertFits, browserTests, button, connectionUrl, link, rows } from "./support/browser.js";
+import { acquire, enqueue, get, HOURLY, until } from "./support/callers.js";
+import { startNode, stop } from "./support/processes.js";
+
+const test = browserTests();
+const ACME = { platform: "slack", connection: "acme", rateLimit: HOURLY };
+
+test("names stay text, and long ones fit both widths", async (t, open) => {
+  const node = await startNode(t);
+  const page = await open(`${node.url}/ui`);
+  await page.getByText("No connection is in use").waitFor();
+
+  const name = `<img src=x onerror="document.title='x'">/?#&%${"w".repeat(150)}`;
+  const request = { platform: "<b>", connection: name, rateLimit: HOURLY };
+  await acquire(node, request);
+  enqueue(node, { ...request, label: name, fairnessKey: name });
+  await link(rows(page, "Connections"), `<b>/${name}`).waitFor();
+  await assertFits(page);
+  await link(rows(page, "Connections"), `<b>/${name}`).click();
+  await rows(page, "Waiting requests").waitFor();
+  assert.equal(await rows(page, "Waiting requests").getByText(name, { exact: true }).count(), 2);
+  assert.equal(await page.getByRole("heading", { level: 1 }).textContent(), `<b>/${name}`);
+  await assertFits(page);
+
+  await button(page, "Pause").click();
+  await assertFits(page);
+  assert.equal(await page.locator("main img, main b, dialog img, dialog b").count(), 0);
+  await button(page.getByRole("dialog"), "Pause").click();
+  await button(page, "Resume").waitFor();
+});
+
+test("the node searches, sorts and pages the connections", async (t, open) => {
+  const node = await startNode(t);
+  const named = (index) => ({ ...ACME, connection: `team-${String(index).padStart(2, "0")}` });
+  // A waiting request keeps a connection in the list.
+  for (let index = 0; index < 60; index++) enqueue(node, named(index), 2);
+  enqueue(node, named(42), 3);
+  await until("all wait", async () => (await get(node, "/v1/overview")).waiters === 63);
+  const page = await open(`${node.url}/ui#/connections`);
+  const first = (name) => link(rows(page, "Connections").first(), `slack/${name}`).waitFor();
+  await first("team-42");
+  await assertFits(page);
+
+  await page.getByLabel("Sort by").selectOption("Name");
+  await first("team-00");
+  await link(page, "Next").click();
+  await first("team-50");
+  await page.getByText("51 to 60 of 60 connections").waitFor();
+  await link(page, "Previous").click();
+  await first("team-00");
+
+  await page.getByRole("searchbox").fill("TEAM-3");
+  await first("team-30");
+  assert.equal(await rows(page, "Connections").count(), 10);
+  await page.keyboard.type("x");
+  await page.getByText("Try a shorter text").waitFor();
+  assert.equal(await page.locator("input:focus").inputValue(), "TEAM-3x");
+
+  await page.getByRole("searchbox").fill("jira/acme/idle");
+  await link(page, "jira/acme/idle").click();
+  await page.getByText("No limit is in force").waitFor();
+});
+
+test("updates leave the focus and the selection alone", async (t, open) => {
+  const node = await startNode(t);
+  const other = { ...ACME, connection: "other" };
+  enqueue(node, ACME, 2);
+  enqueue(node, other, 3);
+  await until("all wait", async () => (await get(node, "/v1/overview")).waiters === 3);
+  const page = await open(`${node.url}/ui`);
+  await link(rows(page, "Connections").first(), "slack/other").waitFor();
+  await link(rows(page, "Connections"), "slack/acme").focus();
+  enqueue(node, ACME, 2);
+  await link(rows(page, "Connections").first(), "slack/acme").waitFor();
+  await page.keyboard.press("Enter");
+  await page.locator("h1:focus", { hasText: "slack/acme" }).waitFor();
+
+  await rows(page, "Waiting requests").first().selectText();
+  const selected = () => page.evaluate(() => getSelection().toString());
+  const before = await selected();
+  await page.getByText("Frozen while text is selected").waitFor();
+  assert.equal(await selected(), before);
+});
+
+test("a connection shows each kind of limit, and why each request waits", async (t, open) => {
+  const node = await startNode(t);
+  const rateLimits = [
+    { requestCount: 4, windowSeconds: 3600, headroom: { reserve: 2 } },
+    { requestCount: 9, windowSeconds: 86_400, algorithm: "token_bucket" },
+    { requestCount: 100, per: "month", timeZone: "Europe/Berlin" },
+    { maxConcurrent: 7, leaseSeconds: 600 },
+  ];
+  const request = { platform: "graph", connection: "acme", rateLimits };
+  const scoped = { ...request, scopes: [{ name: "mailbox/ada", rateLimit: HOURLY }] };
+  await acquire(node, scoped);
+  await acquire(node, request);
+  enqueue(node, { ...scoped, label: "send" });
+  enqueue(node, { ...request, niceness: 5, label: "backfill" }, 60);
+  await until("all wait", async () => (await get(node, "/v1/overview")).waiters === 61);
+
+  const page = await open(connectionUrl(node, request));
+  await page.getByRole("img", { name: "Rolling window: 2 of 4 per 1 h used" }).waitFor();
+  const limits = await page.getByRole("region", { name: "Limits" }).textContent();
+  for (const text of ["Reserve 2", "(token bucket)", "Berlin", "2 of 7 calls in flight"]) {
+    assert.ok(limits.includes(text), `${text} in ${limits}`);
+  }
+  assert.match(await rows(page, "Scopes").textContent(), /mailbox\/ada.*1 of 1 per 1 h/);
+  assert.match(await rows(page, "Waiting requests").first().textContent(), /send.*mailbox\/ada/);
+  await assertFits(page);
+  await link(page, "Last").click();
+  await page.getByText("to 61 of 61 requests").waitFor();
+  assert.match(
+    await rows(page, "Waiting requests").last().textContent(),
+    /^61.*backfill.*only for urgent/,
+  );
+});
+
+test("the strip moves between events, unless the user prefers reduced motion", async (t, open) => {
+  const node = await startNode(t);
+  const request = { ...ACME, rateLimit: { requestCount: 5, windowSeconds: 120 } };
+  await acquire(node, request);
+  const page = await open(connectionUrl(node, request));
+  await page.getByRole("img", { name: "1 of 5" }).waitFor();
+  // Only an event can change the accessible name, and it does so before it draws.
+  await page.evaluate(() => {
+    const strip = document.querySelector(".strip");
+    new MutationObserver((changes) => {
+      const isEvent = changes.some(({ attributeName }) => attributeName === "aria-label");
+      const name = isEvent ? "events" : "frames";
+      document.body.dataset[name] = Number(document.body.dataset[name] ?? 0) + 1;
+    }).observe(strip, { subtree: true, attributeFilter: ["d", "aria-label"] });
+  });
+  const counts = () => page.evaluate(() => ({ ...document.body.dataset }));
+  await until("a frame", async () => (await counts()).frames > 0);
+  await page.emulateMedia({ reducedMotion: "reduce" });
+  const { events } = await counts();
+  await until("an event", async () => (await counts()).events > Number(events));
+  const before = await counts();
+  await until("an event", async () => (await counts()).events > Number(before.events));
+  assert.equal((await counts()).frames, before.frames);
+});
+
+test("the page reports that its node is gone, and goes on when it is back", async (t, open) => {
+  const node = await startNode(t);
+  const page = await open(`${node.url}/ui`, { provoked: /net::ERR_/ });
+  await page.getByText(`Served by node ${node.id}`).waitFor();
+  await stop(node.child);
+  await page.getByRole("alert").getByText("This node does not answer").waitFor();
+  const successor = await startNode(t, ["--memory"], node.address);
+  await page.getByText(`Served by node ${successor.id}`).waitFor();
+  assert.equal(await page.locator("#trouble").textContent(), "");
+});
+
+test("a viewer too many waits for a place, and then sees a new cluster's hold", async (t, open) => {
+  const node = await startNode(t, ["--memory", "--cold-start-hold", "10m"]);
+  enqueue(node, ACME);
+  const headers = { Accept: "text/event-stream" };
+  const viewers = await Promise.all(
+    Array.from({ length: 16 }, () => fetch(`${node.url}/v1/overview`, { headers })),
+  );
+  const page = await open(connectionUrl(node, ACME), { provoked: /status of 503/ });
+  await page.getByRole("alert").getByText("viewers").waitFor();
+  await Promise.all(viewers.map(({ body }) => body.cancel()));
+  await page.locator("#problems").getByText("The cluster is new").waitFor();
+  await rows(page, "Waiting requests").getByText("Cold start").waitFor();
+});

@@ -1,0 +1,34 @@
+/** Calls a node over HTTP, as the workers whose requests the page shows. */
+import assert from "node:assert/strict";
+
+export const HOURLY = { requestCount: 1, windowSeconds: 3600 };
+
+function post(node, path, body) {
+  const headers = { "Content-Type": "application/json" };
+  if (node.tokens) headers.Authorization = `Bearer ${node.tokens.client}`;
+  return fetch(node.url + path, { method: "POST", headers, body: JSON.stringify(body) });
+}
+
+/** Takes a slot. */
+export async function acquire(node, request) {
+  const response = await post(node, "/v1/acquire", request);
+  assert.equal(response.status, 200, await response.text());
+}
+
+/** Adds requests to a queue. They wait until they are granted, or until the node ends. */
+export function enqueue(node, request, count = 1) {
+  for (let index = 0; index < count; index++) acquire(node, request).catch(() => undefined);
+}
+
+export async function get(node, path) {
+  return (await fetch(node.url + path)).json();
+}
+
+/** Waits until a condition holds. */
+export async function until(what, condition) {
+  const end = performance.now() + 30_000;
+  while (!(await condition())) {
+    assert.ok(performance.now() < end, `not within 30 s: ${what}`);
+    await new Promise((resolve) => setTimeout(resolve, 25));
+  }
+}
