@@ -14,6 +14,7 @@ const DARK = matchMedia("(prefers-color-scheme: dark)");
  * @property {string} name
  * @property {string} unit The unit of time between two values.
  * @property {(value: number) => string} format
+ * @property {number} lowestTop The axis reaches at least this value, so that its labels differ.
  * @property {{name: string, colour: string, dash?: number[]}[]} lines Each colour is the name of a
  *   CSS variable.
  */
@@ -115,7 +116,7 @@ export class Chart {
 
   /** @returns {uPlot.Options} */
   #plotOptions() {
-    const { lines, format } = this.#options;
+    const { lines, format, lowestTop } = this.#options;
     const axis = { font: FONT, stroke: colour("--muted"), ticks: { show: false } };
     return {
       width: 300,
@@ -125,7 +126,7 @@ export class Chart {
       cursor: { y: false, drag: { x: false, y: false }, points: { show: false } },
       scales: {
         x: { time: false, range: () => [-this.#span(), 0] },
-        y: { range: (_plot, _least, most) => [0, most > 0 ? 1.1 * most : 1] },
+        y: { range: (_plot, _least, most) => [0, Math.max(1.1 * most, lowestTop) || lowestTop] },
       },
       axes: [
         {

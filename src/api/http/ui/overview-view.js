@@ -21,6 +21,7 @@ export function overviewView() {
   const grants = new Chart({
     name: "Grants per second",
     unit: "s",
+    lowestTop: 4,
     format: (value) => `${number(value)}/s`,
     lines: [{ name: "Grants", colour: "--accent" }],
   });
@@ -49,7 +50,7 @@ export function overviewView() {
     open: () => ({ count: String(BUSIEST) }),
     update(overview) {
       patch(tiles, ...tilesOf(overview));
-      busiest.update(overview.connections?.items ?? [], firstSteps());
+      busiest.update(overview.connections?.items ?? [], explainEmpty(overview));
       patch(events, timeLine(overview));
       const peak = Math.max(0, ...overview.grantsBySecond);
       grants.update([overview.grantsBySecond], `At most ${number(peak)} in the last minute.`);
@@ -99,7 +100,11 @@ function legend(text) {
   return html("p", { class: "legend" }, text);
 }
 
-function firstSteps() {
+/** @param {Overview} overview */
+function explainEmpty({ problems }) {
+  if (problems.some(({ kind }) => kind === "outage" || kind === "incomplete")) {
+    return empty("No owner has reported a connection. The banner above has the reason.");
+  }
   return empty(
     "No connection is in use. To see one, run ",
     html("code", {}, `turnstile load try/it --limit 5/10s --seconds 60 --node ${location.origin}`),

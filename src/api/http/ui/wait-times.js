@@ -15,7 +15,13 @@ const BANDS = [
 ];
 
 export class WaitTimes {
-  #chart = new Chart({ name: "Wait times", unit: "min", format: duration, lines: BANDS });
+  #chart = new Chart({
+    name: "Wait times",
+    unit: "min",
+    format: duration,
+    lowestTop: 0.01,
+    lines: BANDS,
+  });
   #legend = html("ul", { class: "legend" });
   #measure = html(
     "select",
