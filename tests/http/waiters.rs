@@ -73,7 +73,11 @@ async fn each_waiter_has_the_cause_that_holds_it() {
     let scope = json!([{ "name": "user", "rateLimit": { "maxConcurrent": 1 } }]);
     for (fields, kind, text) in [
         (json!({ "cost": 2 }), "limit", "the limit of 2 per 3600s has no room"),
-        (json!({ "rateLimit": limit(json!({ "reserve": 1 })) }), "reserve", "for urgent requests"),
+        (
+            json!({ "rateLimit": limit(json!({ "reserve": 1 })) }),
+            "reserve",
+            "per 3600s is reserved",
+        ),
         (json!({ "rateLimit": limit(json!({ "pace": true })) }), "pace", "keeps to the pace"),
         (json!({ "scopes": scope }), "limit", "in the scope \"user\", the limit of 1 at once"),
     ] {
@@ -89,6 +93,18 @@ async fn each_waiter_has_the_cause_that_holds_it() {
         assert!(paused["leftSeconds"].as_f64().unwrap() > 500.0 && paused["scope"].is_null());
         server.stop().await;
     }
+}
+
+#[tokio::test]
+async fn room_that_earlier_waiters_will_take_does_not_count() {
+    let server = Server::start().await;
+    server.post("/v1/acquire", &hourly("c", 2)).await.granted();
+    let _costly = wait(server.address, &with_fields(hourly("c", 2), &json!({ "cost": 2 }))).await;
+    let _cheap = wait(server.address, &hourly("c", 2)).await;
+    let second = server.get(&format!("{WAITERS}?offset=1")).await.json()["waiters"][0].clone();
+    assert_eq!(second["cause"]["kind"], "limit", "{second}");
+    assert_eq!(server.get(WAITERS).await.json()["waiters"][1]["cause"], second["cause"]);
+    server.stop().await;
 }
 
 #[tokio::test]

@@ -7,6 +7,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use rcgen::date_time_ymd;
+use tokio::io::AsyncReadExt as _;
 use turnstile::api::{ACCESS_RULES, Needed};
 use turnstile::client::Credentials;
 use turnstile::{Connection, RateLimit, Throttler};
@@ -15,7 +16,7 @@ use crate::certificates::Authority;
 use crate::distance::start_proxy;
 use crate::support::{
     HttpResponse, KillOnDrop, ServerProcess, eventually, free_addresses, send_request, soon,
-    turnstile,
+    start_request, turnstile,
 };
 
 const ROLES: [&str; 3] = ["client", "reader", "operator"];
@@ -177,6 +178,30 @@ async fn a_client_may_use_only_its_platforms() {
     })
     .await;
     assert_eq!(call(node.address(), "GET", "/v1/allocations/w/a", &other).await.status, 200);
+}
+
+#[tokio::test]
+async fn an_open_overview_follows_the_role_of_its_caller() {
+    let home = tempfile::tempdir().unwrap();
+    let file = home.path().join("access");
+    let (token, line) = make_token(&["operator", "viewer"]);
+    std::fs::write(&file, &line).unwrap();
+    let args = ["node", "--memory", "--listen=127.0.0.1:0", "--access-file"];
+    let node = ServerProcess::start(turnstile(&args).arg(&file));
+    let headers = [&format!("Turnstile-Token: {token}"), "Accept: text/event-stream"];
+    let mut stream = start_request(node.address(), "GET", "/v1/overview", &headers, b"").await;
+    let mut read_until = async |text: &str| {
+        let mut bytes = Vec::new();
+        while !String::from_utf8_lossy(&bytes).contains(text) {
+            assert_ne!(stream.read_buf(&mut bytes).await.unwrap(), 0, "{text:?} is missing");
+        }
+    };
+    soon(read_until("\"mayOperate\":true")).await;
+    std::fs::write(&file, line.replacen("operator", "reader", 1)).unwrap();
+    soon(read_until("\"mayOperate\":false")).await;
+    std::fs::write(&file, "").unwrap();
+    // The last chunk of a response.
+    soon(read_until("\r\n0\r\n\r\n")).await;
 }
 
 #[tokio::test]

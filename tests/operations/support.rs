@@ -24,7 +24,7 @@ mod shared {
 pub(crate) use shared::cluster_node::cluster_node;
 pub(crate) use shared::deadline::soon;
 pub(crate) use shared::grpc::{acquire, connect};
-pub(crate) use shared::http::{HttpResponse, get, read_response, send_request};
+pub(crate) use shared::http::{HttpResponse, get, read_response, send_request, start_request};
 pub(crate) use shared::polling::eventually;
 pub(crate) use shared::ports::free_addresses;
 pub(crate) use shared::process::{KillOnDrop, turnstile};

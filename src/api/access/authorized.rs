@@ -52,6 +52,14 @@ impl AuthorizedCaller {
         }
     }
 
+    /// Whether the caller has such a role now. It may have lost it since its request began.
+    pub(in crate::api) fn still_meets(&self, needed: Needed) -> bool {
+        self.0.as_ref().is_none_or(|(access, caller)| {
+            let callers = access.callers.latest();
+            callers.find_again(caller).is_some_and(|caller| needed.is_met_by(caller.role))
+        })
+    }
+
     /// Whether the node knows callers at all. Otherwise everyone may use every platform.
     pub(in crate::api) const fn is_identified(&self) -> bool {
         self.0.is_some()

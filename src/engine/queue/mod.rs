@@ -279,6 +279,12 @@ impl<T> Queue<T> {
         self.before(waiter.niceness, waiter.place())
     }
 
+    /// The total cost of the waiters that are served before this one.
+    #[must_use]
+    pub fn cost_ahead_of(&self, waiter: &Waiter<T>) -> Cost {
+        self.ahead_of(waiter).fold(Cost::ZERO, |sum, (_, _, cost)| sum + cost)
+    }
+
     /// As [`Queue::ahead_of`], for a request with this niceness and place.
     pub fn before(
         &self,

@@ -33,7 +33,9 @@ impl<T: ReplyChannel> Shard<T> {
     ) -> Option<Explained> {
         let (now, throttle) = (self.ledger_clock.now(local), self.connections.get(key)?.throttle());
         let index = throttle.queue().find(request)?;
-        let cause = throttle.cause(now, (index, throttle.queue().waiter(index)?), cold_start);
+        let waiter = throttle.queue().waiter(index)?;
+        let ahead = throttle.queue().cost_ahead_of(waiter);
+        let cause = throttle.cause(now, (index, waiter), ahead, cold_start);
         Some(Explained { cause: Some(cause), ..self.explain(local, key, request)? })
     }
 

@@ -1,5 +1,6 @@
 //! A page of a connection's queue, with what counts against its limits.
 
+use std::mem;
 use std::time::Duration;
 
 use crate::engine::cost::Cost;
@@ -81,8 +82,14 @@ impl QueueReport {
         page: QueuePage,
         cold_start: Option<ColdStart>,
     ) -> Self {
-        let listed = throttle.queue().listed_from(page.offset).take(page.count);
-        let waiters = listed.map(|(index, waiter)| WaiterReport {
+        let queue = throttle.queue();
+        let mut listed = queue.listed_from(page.offset).take(page.count).peekable();
+        let first = listed.peek().map_or(Cost::ZERO, |(_, first)| queue.cost_ahead_of(first));
+        let listed = listed.scan(first, |sum, (index, waiter)| {
+            let own = if queue.is_suspended(index) { Cost::ZERO } else { waiter.cost };
+            Some((index, waiter, mem::replace(sum, *sum + own)))
+        });
+        let waiters = listed.map(|(index, waiter, ahead)| WaiterReport {
             request: waiter.request,
             niceness: waiter.niceness,
             waited: now.local.saturating_since(waiter.arrived_at),
@@ -94,10 +101,10 @@ impl QueueReport {
                 .map_or("", Tenant::key)
                 .into(),
             label: Label::text_of(waiter.label.as_ref()).to_owned(),
-            cause: throttle.cause(now, (index, waiter), cold_start),
+            cause: throttle.cause(now, (index, waiter), ahead, cold_start),
         });
         Self {
-            total: throttle.queue().len(),
+            total: queue.len(),
             waiters: waiters.collect(),
             ..Self::resting(throttle.limiter(), now.ledger, cold_start)
         }

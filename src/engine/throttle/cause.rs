@@ -7,6 +7,7 @@ use super::forecast::Forecast;
 use super::mirror::Mirror;
 use super::pace::Pace;
 use crate::engine::cost::Cost;
+use crate::engine::headroom::Headroom;
 use crate::engine::ledger::ColdStart;
 use crate::engine::queue::{SlabIndex, Waiter};
 use crate::engine::rate::{Niceness, RateLimit};
@@ -107,16 +108,21 @@ impl Cause {
 }
 
 impl<T> Forecast<'_, T> {
-    /// Why the waiter at this index waits.
+    /// Why the waiter at this index waits. `ahead` is the cost of the waiters before it.
     pub(super) fn cause(
         &self,
         (index, waiter): (SlabIndex, &Waiter<T>),
+        ahead: Cost,
         cold_start: Option<ColdStart>,
     ) -> Cause {
         let at = (self.now.ledger, cold_start);
+        let with_cost = |cost| Cause::at((self.mirror, self.pace), at, waiter.niceness, cost);
         let cause = match self.scoped {
             Some(scoped) => scoped.cause(self, (index, waiter), cold_start),
-            None => Cause::at((self.mirror, self.pace), at, waiter.niceness, waiter.cost),
+            // Room that the waiters before it will take is no room for this one.
+            None => Some(with_cost(waiter.cost))
+                .filter(|cause| cause.kind != CauseKind::Queue)
+                .unwrap_or_else(|| with_cost(waiter.cost + ahead)),
         };
         let grace = self.opens_at.saturating_since(self.now.local);
         if matches!(cause.kind, CauseKind::Pause | CauseKind::ColdStart) {
@@ -133,7 +139,8 @@ impl<T> Forecast<'_, T> {
 
 impl fmt::Display for Cause {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let limit = self.limit.map(|limit| format!(" of {limit}")).unwrap_or_default();
+        let plain = self.limit.and_then(|limit| limit.with_headroom(Headroom::NONE).ok());
+        let limit = plain.map(|limit| format!(" of {limit}")).unwrap_or_default();
         let seconds = self.left.map(|left| left.as_millis().div_ceil(1000));
         let more = seconds.map(|seconds| format!(" for {seconds} s more")).unwrap_or_default();
         if let Some(scope) = &self.scope {

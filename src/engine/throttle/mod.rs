@@ -59,13 +59,12 @@ use self::demand::next_demand;
 use self::line::Line;
 use self::supply::Supply;
 use crate::engine::calendar::Calendar;
+use crate::engine::cost::Cost;
 use crate::engine::fault::Fault;
 use crate::engine::grant::{CallReport, Charge, Grant, GrantNumber, RequestId, Sequence};
-use crate::engine::ledger::ColdStart;
-use crate::engine::ledger::{Action, AdjustmentOutcome, SlotReturn, Verdict};
+use crate::engine::ledger::{Action, AdjustmentOutcome, ColdStart, SlotReturn, Verdict};
 use crate::engine::limiter::{Limiter, Reservation};
-use crate::engine::queue::Queue;
-use crate::engine::queue::{SlabIndex, Waiter};
+use crate::engine::queue::{Queue, SlabIndex, Waiter};
 use crate::engine::rate::Limits;
 use crate::engine::scope::Scoping;
 use crate::engine::time::{LedgerTime, Timestamp};
@@ -326,15 +325,16 @@ impl<T> Throttle<T> {
         self.line.forecast(now, &self.supply).explain(request)
     }
 
-    /// Why the waiter at this index of the queue waits.
+    /// Why the waiter at this index of the queue waits. `ahead` is the cost of those before it.
     #[must_use]
     pub fn cause(
         &self,
         now: Now,
         waiter: (SlabIndex, &Waiter<T>),
+        ahead: Cost,
         cold_start: Option<ColdStart>,
     ) -> Cause {
-        self.line.forecast(now, &self.supply).cause(waiter, cold_start)
+        self.line.forecast(now, &self.supply).cause(waiter, ahead, cold_start)
     }
 
     /// When to call [`Throttle::poll`] again if nothing else happens before. `None` if no timer is

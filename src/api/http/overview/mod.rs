@@ -1,7 +1,8 @@
 //! `GET /v1/overview`: all that the page in the browser shows, once or as a stream of events.
 //!
 //! Promises: the number of streams is bounded. A sample is taken only when its viewer has read the
-//! one before, and the owners answer between their other work, so no viewer delays a grant.
+//! one before, and the owners answer between their other work, so no viewer delays a grant. A
+//! stream ends when its caller is revoked.
 
 mod json;
 mod problems;
@@ -25,7 +26,7 @@ use super::HttpState;
 use super::acquire::wants_events;
 use super::query::Query;
 use super::routes::{Route, route};
-use crate::api::access::AuthorizedCaller;
+use crate::api::access::{AuthorizedCaller, Needed};
 use crate::api::wait_for_drain;
 use crate::clock;
 use crate::engine::shard::QueuePage;
@@ -95,7 +96,7 @@ impl IntoResponse for OverviewOrEvents {
 struct Viewer {
     shared: HttpState,
     view: View,
-    may_operate: bool,
+    caller: AuthorizedCaller,
 }
 
 async fn overview(
@@ -104,8 +105,7 @@ async fn overview(
     headers: HeaderMap,
     query: Query,
 ) -> Result<OverviewOrEvents, HttpError> {
-    let may_operate = caller.check_operator().is_ok();
-    let viewer = Viewer { shared, view: View::parse(query)?, may_operate };
+    let viewer = Viewer { shared, view: View::parse(query)?, caller };
     if !wants_events(&headers) {
         return Ok(OverviewOrEvents(Json(viewer.sample().await).into_response()));
     }
@@ -124,6 +124,9 @@ impl Viewer {
         let events =
             stream::unfold((self, place, Duration::ZERO), async |(viewer, place, pause)| {
                 clock::sleep(pause).await;
+                if !viewer.caller.still_meets(Needed::Reader) {
+                    return None;
+                }
                 let sample = viewer.sample().await;
                 let connections = u32::try_from(sample.connections_in_memory).unwrap_or(u32::MAX);
                 let pause = INTERVAL + INTERVAL * connections / CONNECTIONS_PER_SECOND;
@@ -142,7 +145,7 @@ impl Viewer {
             tokio::join!(admin.status(), admin.surveys(listing), self.selected());
         let problems = problems::of(admin, &status, &surveys);
         JsonOverview {
-            may_operate: self.may_operate,
+            may_operate: self.caller.still_meets(Needed::Operator),
             problems,
             connection,
             queue,
