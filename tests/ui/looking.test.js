@@ -120,7 +120,7 @@ test("a connection shows each kind of limit, and why each request waits", async 
 
 test("the strip moves between events, unless the user prefers reduced motion", async (t, open) => {
   const node = await startNode(t);
-  const request = { ...ACME, rateLimit: { requestCount: 5, windowSeconds: 120 } };
+  const request = { ...ACME, rateLimit: { requestCount: 5, windowSeconds: 600 } };
   await acquire(node, request);
   const page = await open(connectionUrl(node, request));
   await page.getByRole("img", { name: "1 of 5" }).waitFor();

@@ -7,6 +7,8 @@ import { after, test } from "node:test";
 
 import { chromium } from "playwright-core";
 
+import { PATIENCE_MS } from "./callers.js";
+
 export const SOURCES = new URL("../../../src/api/http/ui/", import.meta.url);
 export const WIDE = { width: 1280, height: 800 };
 export const NARROW = { width: 390, height: 844 };
@@ -50,6 +52,7 @@ export function browserTests() {
 export async function openPage(browser, url, { provoked, ...options } = {}) {
   const context = await browser.newContext({ viewport: WIDE, ...options });
   const [page, errors] = [await context.newPage(), []];
+  page.setDefaultTimeout(PATIENCE_MS);
   page.on("pageerror", (error) => errors.push(error.stack));
   page.on("console", (message) => {
     const text = message.text();
