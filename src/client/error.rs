@@ -128,7 +128,7 @@ pub enum AcquireError {
         error: Box<AcquireError>,
     },
     /// The place of a call in flight could not be renewed, or had lapsed when it was taken over.
-    #[error("the hold of the call is lost: its lease has run out, or could not be renewed")]
+    #[error("the hold of the call is lost: it was ended, has lapsed, or could not be renewed")]
     HoldLost,
     /// The request has scopes, a fairness key or a kind of limit that not all nodes know.
     /// No call fails open with this error.

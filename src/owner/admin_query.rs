@@ -1,5 +1,7 @@
 //! Queries by operators about a node's connections and the limit policies.
 
+use std::sync::Arc;
+
 use futures_util::future::join_all;
 use ractor::ActorRef;
 use serde::{Deserialize, Serialize};
@@ -17,9 +19,11 @@ use crate::engine::allocation::ResourceSettings;
 use crate::engine::format::Since;
 use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::{ColdStart, ExportPage, ExportRequest, FilesStatus, Fingerprint};
+use crate::engine::limiter::Limiter;
 use crate::engine::pattern::LimitPattern;
 use crate::engine::rate::Limits;
 use crate::engine::shard::{ConnectionReport, QueuePage, QueueReport};
+use crate::engine::time::LedgerTime;
 
 /// A query that each node answers for itself.
 ///
@@ -171,13 +175,23 @@ impl AdminResponder {
     /// paused.
     async fn inspect(&self, key: ConnectionKey) -> Option<ConnectionReport> {
         let loaded = self.loaded_report(&key).await?;
-        let from_ledger = || {
-            self.ledger.limiter(&key).0.ok().map(|limiter| (limiter, self.ledger.newest_stamp().0))
-        };
+        let now = self.ledger.newest_stamp().0;
         loaded.or_else(|| {
-            from_ledger()
-                .map(|(limiter, now)| ConnectionReport::resting(key.clone(), &limiter, now))
+            let limiter = self.resting_limiter(&key, now)?;
+            Some(ConnectionReport::resting(key.clone(), &limiter, now))
         })
+    }
+
+    /// The limiter that the next request would meet. The ledger itself applies a new policy only
+    /// with the next charge.
+    fn resting_limiter(&self, key: &ConnectionKey, now: LedgerTime) -> Option<Limiter> {
+        let mut limiter = self.ledger.limiter(key).0.ok()?;
+        let policies = Arc::clone(&self.ledger.policies().borrow());
+        if let Some((_, limits)) = policies.effective_limits(key) {
+            limiter.replace_limits(limits, now);
+            policies.calendar().inspect(|calendar| limiter.follow(calendar));
+        }
+        Some(limiter)
     }
 
     /// The state of a connection if it is in memory. The outer `None` means that its owner did not
@@ -191,7 +205,8 @@ impl AdminResponder {
         let loaded =
             self.ask_owner(&key, |reply| Message::ListQueue(key.clone(), page, reply)).await?;
         Some(loaded.unwrap_or_else(|| {
-            let (limiter, now) = self.ledger.limiter(&key);
+            let now = self.ledger.newest_stamp().0;
+            let limiter = self.resting_limiter(&key, now);
             QueueReport::resting(&limiter.unwrap_or_default(), now, self.ledger.cold_start())
         }))
     }

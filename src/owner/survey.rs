@@ -68,6 +68,7 @@ pub(crate) struct Survey {
 }
 
 impl Totals {
+    #[cfg(feature = "server")]
     pub(crate) fn waiters(&self) -> usize {
         self.waiting.values().sum()
     }

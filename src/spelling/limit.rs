@@ -36,6 +36,11 @@ pub(crate) fn limit(text: &str) -> Result<RateLimit, String> {
     let window = window.map(parse_window).transpose()?;
     let mut found = Suffixes::default();
     parts.try_for_each(|suffix| found.add(suffix))?;
+    if found.zone.is_some() && matches!(window, Some(Window::Rolling(_))) {
+        let rule = "a rolling window has no time zone: write a quota such as COUNT/calendar-day, \
+                    or leave the zone out";
+        return Err(rule.to_owned());
+    }
     found.limit(count, window).map_err(|invalid| invalid.to_string())
 }
 
@@ -51,6 +56,11 @@ fn parse_window(text: &str) -> Result<Window, String> {
     if let Some(period) = text.to_ascii_lowercase().strip_prefix("calendar") {
         let period = period.trim_start_matches(['-', '_', ' ']).parse::<Period>();
         return period.map(Window::Calendar).map_err(|invalid| bad(&invalid));
+    }
+    match text.to_ascii_lowercase().as_str() {
+        "month" => return Err(bad(&"months differ in length: write calendar-month, or 30d")),
+        "concurrent" => return Err(bad(&"calls in flight have no window: write COUNT:concurrent")),
+        _ => {}
     }
     // `100/s` is 100 per one second.
     let one = if text.starts_with(char::is_alphabetic) { "1" } else { "" };

@@ -173,7 +173,7 @@ fn the_busiest_connections_are_shown_with_their_waiters() {
     let queue = node.run(&for_connection(&["connections", "show"], "b", &[])).stdout;
     let expected =
         format!("test/b\n  owner    node {}\n  limits   stated by its callers\n", node.id);
-    assert!(queue.starts_with(&expected) && queue.ends_with("1 of niceness 5\n"), "{queue}");
+    assert!(queue.starts_with(&expected) && queue.contains("1 of niceness 5\n"), "{queue}");
     waiting.signal("INT");
     waiting.wait();
     node.run(&["connections", "--top", "0"]).check_refused(&["1..=1000"]);

@@ -233,7 +233,7 @@ fn invalid_arguments_are_refused_with_value_and_rule() {
         ("--limit 0/1s", "'0/1s'", "must be at least 1"),
         ("--limit -1/1s", "'-1/1s'", "the count is \"-1\""),
         ("--limit 1/8y", "'1/8y'", "the window is \"8y\""),
-        ("--limit 1/8d", "'1/8d'", "must be 1ms to 7 days"),
+        ("--limit 1/367d", "'1/367d'", "must be 1ms to 366 days"),
         ("--limit 1/1s:request", "'1/1s:request'", "unknown suffix \"request\""),
         ("--limit 1/1s --cost 0", "0", "1..=4294967295"),
         ("--limit 1/1s --niceness -1", "'-1' for '--niceness", "0..=4294967295"),

@@ -1,8 +1,11 @@
 //! Limits on concurrent calls and calendar quotas in the commands.
 
-use std::fs;
+use std::os::unix::process::CommandExt as _;
+use std::sync::mpsc;
+use std::time::Duration;
+use std::{fs, thread};
 
-use crate::support::RunningNode;
+use crate::support::{BackgroundCommand, RunningNode, turnstile};
 
 fn args<'a>(command: &'a str, limit: &'a str, more: &[&'a str]) -> Vec<&'a str> {
     [&[command, "test/app", "--limit", limit], more].concat()
@@ -35,6 +38,39 @@ fn exec_stops_its_command_if_the_hold_cannot_be_renewed() {
     node.signal("KILL");
     let stopped = running.wait();
     assert!(stopped.code == Some(75) && stopped.stderr.contains("is lost"), "{}", stopped.stderr);
+}
+
+#[test]
+fn exec_also_stops_the_processes_that_its_command_has_started() {
+    let node = RunningNode::in_memory();
+    let script = ["--", "sh", "-c", "sleep 600 & echo running; wait"];
+    let stops: [&dyn Fn(&BackgroundCommand); 2] =
+        [&|running| running.signal("TERM"), &|_| drop(node.succeed("reset test/app"))];
+    for stop in stops {
+        let mut command = turnstile(&args("exec", "1:concurrent:lease=3s", &script));
+        // A new group is not in the foreground of the terminal that runs the tests.
+        command.env("TURNSTILE_NODES", &node.address).process_group(0);
+        let mut running = BackgroundCommand::start(&mut command);
+        running.next_line();
+        stop(&running);
+        // The output ends only when `sleep`, which shares it, has ended too.
+        let (sender, ended) = mpsc::channel();
+        thread::spawn(move || sender.send(running.next_line()));
+        assert_eq!(ended.recv_timeout(Duration::from_secs(60)).as_deref(), Ok(""));
+    }
+}
+
+#[test]
+fn a_new_limit_is_shown_before_the_next_request() {
+    let (former, node) = (RunningNode::in_memory(), RunningNode::in_memory());
+    former.succeed("acquire test/app --limit 4/1h");
+    // An imported connection is in the ledger, but not in its owner's memory.
+    let file = tempfile::NamedTempFile::new().unwrap();
+    fs::write(&file, former.succeed("export")).unwrap();
+    node.succeed(&format!("import {}", file.path().display()));
+    node.succeed("limits set test/app --limit 1/1h");
+    let page = node.succeed("connections show test/app");
+    assert!(page.contains("1 of 1 per 3600s") && !page.contains("of 4"), "{page}");
 }
 
 #[test]
@@ -80,7 +116,9 @@ fn a_bad_limit_is_refused_with_value_and_rule() {
         ("5:concurrent:pace", "concurrent"),
         ("5/calendar-day:zone=Mars", "\"Mars\""),
         ("5/calendar-week", "month"),
-        ("5/1h:zone=UTC", "zone"),
+        ("5/1h:zone=UTC", "calendar-day"),
+        ("5/month", "calendar-month"),
+        ("5/concurrent", "COUNT:concurrent"),
     ] {
         node.run(&args("try", limit, &[])).check_refused(&[limit, rule]);
     }

@@ -98,7 +98,7 @@ async fn invalid_registrations_and_queries_are_refused() {
         (with("url", json!("https://10.0.0.1/query")), "url"),
         (with("request_qty", json!(-1)), "request_qty"),
         (with("request_duration", json!("0")), "request_duration"),
-        (with("request_duration", json!("366d")), "request_duration"),
+        (with("request_duration", json!("367d")), "request_duration"),
         (with("max_batch_size", json!(0)), "max_batch_size"),
         (with("batcher", json!("xml")), "batcher"),
         (with("burts", json!(1)), "burts"),

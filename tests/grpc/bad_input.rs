@@ -72,12 +72,12 @@ const INVALID_ACQUIRES: &[(Mutation, &str, &str)] = &[
     (
         |acquire| set_window(acquire, 0, 999_999),
         "acquire.limits[0].window",
-        "window is 999.999µs: must be 1ms to 7 days",
+        "window is 999.999µs: must be 1ms to 366 days",
     ),
     (
-        |acquire| set_window(acquire, 604_801, 0),
+        |acquire| set_window(acquire, 31_622_401, 0),
         "acquire.limits[0].window",
-        "window is 604801s: must be 1ms to 7 days",
+        "window is 31622401s: must be 1ms to 366 days",
     ),
     (
         |acquire| set_window(acquire, -1, 0),

@@ -100,7 +100,17 @@ async fn reflection_lists_all_services_and_includes_comments() {
     let methods: Vec<_> = file.service[0].method.iter().map(|method| method.name()).collect();
     assert_eq!(
         methods,
-        ["Acquire", "TryAcquire", "GiveBack", "Release", "Reconcile", "Explain", "Session"]
+        [
+            "Acquire",
+            "TryAcquire",
+            "GiveBack",
+            "Release",
+            "Reconcile",
+            "EndHold",
+            "Renew",
+            "Explain",
+            "Session"
+        ]
     );
     let comments = file.source_code_info.unwrap().location;
     assert!(

@@ -70,9 +70,9 @@ fn invalid_fields() -> Vec<(Value, &'static str, &'static str)> {
         (
             limit(json!(1), json!(0)),
             "rateLimit.windowSeconds",
-            "window is 0ns: must be 1ms to 7 days",
+            "window is 0ns: must be 1ms to 366 days",
         ),
-        (limit(json!(1), json!(604_801)), "rateLimit.windowSeconds", "must be 1ms to 7 days"),
+        (limit(json!(1), json!(31_622_401)), "rateLimit.windowSeconds", "must be 1ms to 366 days"),
         (
             limit(json!(1), json!(-1)),
             "rateLimit.windowSeconds",

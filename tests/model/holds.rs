@@ -54,6 +54,12 @@ impl Hash for State {
 }
 
 impl State {
+    /// The ledger's time in a tick. No two charges have the same stamp.
+    fn at(&self, tick: Tick) -> LedgerTime {
+        let charged = self.callers.iter().filter(|caller| caller.hold.is_some()).count();
+        LedgerTime::ZERO + Duration::new(tick.into(), charged.try_into().unwrap())
+    }
+
     fn running(&self) -> usize {
         self.callers.iter().filter(|caller| self.now < caller.runs_until).count()
     }
@@ -77,10 +83,6 @@ struct Holds {
     counts_from_sending: bool,
 }
 
-fn at(tick: Tick) -> LedgerTime {
-    LedgerTime::ZERO + Duration::from_secs(tick.into())
-}
-
 impl Model for Holds {
     type State = State;
     type Action = Step;
@@ -88,13 +90,13 @@ impl Model for Holds {
     fn init_states(&self) -> Vec<State> {
         let (mut account, limit) = (Limiter::default(), RateLimit::concurrent(PLACES).unwrap());
         let limit = limit.with_lease(Duration::from_secs(LEASE.into())).unwrap();
-        account.declare_limits(&Limits::from(limit), at(0)).unwrap();
+        account.declare_limits(&Limits::from(limit), LedgerTime::ZERO).unwrap();
         vec![State { now: 0, account, callers: Default::default(), has_changed_ended_hold: false }]
     }
 
     fn actions(&self, state: &State, steps: &mut Vec<Step>) {
         let waiting = state.callers.iter().filter(|caller| caller.hold.is_none()).count();
-        let free = state.account.free_places(at(state.now), Niceness::URGENT);
+        let free = state.account.free_places(state.at(state.now), Niceness::URGENT);
         steps.extend((1..=u32::try_from(waiting.min(free)).unwrap()).map(Step::Charge));
         for (index, caller) in state.callers.iter().enumerate() {
             // The last caller only shows whether a place was free.
@@ -108,15 +110,15 @@ impl Model for Holds {
     }
 
     fn next_state(&self, state: &State, step: Step) -> Option<State> {
-        let (mut next, now) = (state.clone(), state.now);
+        let (mut next, now, stamp) = (state.clone(), state.now, state.at(state.now));
         let State { account, callers, has_changed_ended_hold, .. } = &mut next;
         match step {
             Step::Charge(count) => {
-                account.take_places(at(now), Places { count, lease: account.lease()? });
+                let stamp = stamp + Duration::from_nanos(count.into());
+                account.take_places(stamp, Places { count, lease: account.lease()? });
                 let waiting = (1..).zip(callers).filter(|(_, caller)| caller.hold.is_none());
                 for (number, caller) in waiting.take(count as usize) {
-                    caller.hold =
-                        Some(HoldId { stamp: at(now), grant: GrantNumber::from_wire(number) });
+                    caller.hold = Some(HoldId { stamp, grant: GrantNumber::from_wire(number) });
                     caller.runs_until = now + LEASE;
                 }
             }
@@ -127,7 +129,7 @@ impl Model for Holds {
             }
             Step::CommitRenewal(index) => {
                 let caller = callers.get_mut(index)?;
-                let is_renewed = account.renew(at(now), caller.hold?).is_some();
+                let is_renewed = account.renew(stamp, caller.hold?).is_some();
                 *has_changed_ended_hold |= is_renewed && caller.is_over;
                 caller.is_over = !is_renewed;
                 // The answer may take a tick.
@@ -138,8 +140,7 @@ impl Model for Holds {
             }
             Step::CommitEnd(index) => {
                 let caller = callers.get_mut(index)?;
-                *has_changed_ended_hold |=
-                    account.end_hold(at(now), caller.hold?) && caller.is_over;
+                *has_changed_ended_hold |= account.end_hold(stamp, caller.hold?) && caller.is_over;
                 caller.is_over = true;
             }
             Step::Tick => next.now += 1,
@@ -151,7 +152,7 @@ impl Model for Holds {
         vec![
             Property::<Self>::always(WITHIN_LIMIT, |_, state| state.running() <= PLACES as usize),
             Property::<Self>::always(ENDS_ONCE, |_, state| !state.has_changed_ended_hold),
-            Property::<Self>::always(RETURNS, |_, it| it.account.held(at(it.now + LEASE)) == 0),
+            Property::<Self>::always(RETURNS, |_, it| it.account.held(it.at(it.now + LEASE)) == 0),
             Property::<Self>::sometimes(
                 "the third caller runs beside a renewed hold",
                 |_, state| {

@@ -202,7 +202,7 @@ fn invalid_connections_and_limits_cannot_be_constructed() {
         RateLimit::new(0, SECOND).unwrap_err().to_string(),
         "request count is 0: must be at least 1"
     );
-    for window in [Duration::ZERO, Duration::from_micros(999), Duration::from_secs(604_801)] {
+    for window in [Duration::ZERO, Duration::from_micros(999), Duration::from_secs(31_622_401)] {
         assert_eq!(
             RateLimit::new(1, window).unwrap_err(),
             InvalidInput::WindowOutOfRange { window }

@@ -45,6 +45,8 @@ test("an operator reads the effect, then pauses and resumes by keyboard", async 
   const dialog = page.getByRole("dialog");
   await rows(page, "Waiting requests").nth(1).waitFor();
 
+  // The change ends this, or its result would be hidden.
+  await button(page, "Freeze view").press("Enter");
   await button(page, "Pause").press("Enter");
   assert.match(await dialog.textContent(), /No request of slack\/acme is granted.*2 requests now/);
   await page.keyboard.press("Escape");

@@ -32,6 +32,9 @@ pub(crate) struct LimitsArgs {
     /// Dimensions: units (default), tokens, input_tokens, output_tokens.
     /// Algorithms: sliding_window (default), token_bucket, leaky_bucket, gcra_virtual,
     /// gcra_continuous.
+    /// Room for urgent requests: 5000/h:reserve=100:pace, with up_to_niceness=NUMBER.
+    /// A quota by the hour, day or month: 10000/calendar-day:zone=Europe/Berlin.
+    /// Calls in flight: 5:concurrent, or 5:concurrent:lease=60s.
     #[arg(
         long = "limit",
         value_name = "COUNT/WINDOW",

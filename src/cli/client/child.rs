@@ -1,13 +1,18 @@
 //! The child process of `turnstile exec`. It shares the terminal, and signals are forwarded to it.
+//!
+//! A command with a hold must stop together with the processes that it has started, so it leads a
+//! process group. In the foreground of a terminal it can't: another group could not read from it.
 
 use std::ffi::OsString;
+use std::fs::File;
 use std::io::{self, IsTerminal as _};
+use std::os::fd::AsFd;
 use std::os::unix::process::ExitStatusExt as _;
 use std::process::{ExitCode, ExitStatus};
 use std::time::Duration;
 
-use rustix::process::{Pid, Signal, getpgrp, kill_process};
-use tokio::process::{Child, Command};
+use rustix::process::{Pid, Signal, getpgrp, kill_process, kill_process_group};
+use tokio::process::Command;
 
 use crate::cli::shutdown::Signals;
 use crate::clock;
@@ -34,15 +39,28 @@ impl SpawnError {
     }
 }
 
+/// A command that was started.
+pub(super) struct Child {
+    process: tokio::process::Child,
+    /// Its process group, if it leads one.
+    group: Option<Pid>,
+}
+
 /// Starts a command. It inherits standard input and output, the directory and the environment.
-pub(super) fn spawn(command: &[OsString]) -> Result<Child, SpawnError> {
+pub(super) fn spawn(command: &[OsString], has_hold: bool) -> Result<Child, SpawnError> {
     let (program, arguments) = command
         .split_first()
         .map_or((OsString::new(), &[][..]), |(first, rest)| (first.clone(), rest));
-    Command::new(&program)
+    let leads_group = has_hold && !File::open("/dev/tty").is_ok_and(is_foreground_of);
+    let mut command = Command::new(&program);
+    if leads_group {
+        command.process_group(0);
+    }
+    let process = command
         .args(arguments)
         .spawn()
-        .map_err(|source| SpawnError { command: program, source })
+        .map_err(|source| SpawnError { command: program, source })?;
+    Ok(Child { group: pid(&process).filter(|_| leads_group), process })
 }
 
 /// Waits until the command has ended, and forwards signals to it. Returns the exit code of the
@@ -54,7 +72,7 @@ pub(super) async fn wait_forwarding_signals(
     loop {
         tokio::select! {
             // Cancel-safe: the exit status stays available.
-            status = child.wait() => return status.map(exit_code),
+            status = child.process.wait() => return status.map(exit_code),
             signal = signals.next_signal() => forward(child, signal),
         }
     }
@@ -63,9 +81,12 @@ pub(super) async fn wait_forwarding_signals(
 /// Asks the command to end, and kills it if it has not ended `within` this time.
 pub(super) async fn stop(child: &mut Child, within: Duration) -> io::Result<()> {
     forward(child, Signal::TERM);
-    match clock::timeout(within, child.wait()).await {
+    let ended = clock::timeout(within, child.process.wait()).await;
+    // Its own processes may have outlived it.
+    forward(child, Signal::KILL);
+    match ended {
         Ok(status) => status.map(drop),
-        Err(_) => child.kill().await,
+        Err(_) => child.process.wait().await.map(drop),
     }
 }
 
@@ -75,18 +96,27 @@ fn forward(child: &Child, signal: Signal) {
     if signal == Signal::INT && is_in_foreground() {
         return;
     }
-    let pid = child.id().and_then(|id| i32::try_from(id).ok()).and_then(Pid::from_raw);
-    if let Some(pid) = pid {
-        // The command may have just ended.
+    // The command may have just ended.
+    if let Some(group) = child.group {
+        kill_process_group(group, signal).ok();
+    } else if let Some(pid) = pid(&child.process) {
         kill_process(pid, signal).ok();
     }
+}
+
+/// `None` after the process was waited for.
+fn pid(process: &tokio::process::Child) -> Option<Pid> {
+    process.id().and_then(|id| i32::try_from(id).ok()).and_then(Pid::from_raw)
 }
 
 /// Whether the terminal sends its signals to this process group.
 fn is_in_foreground() -> bool {
     let stdin = io::stdin();
-    stdin.is_terminal()
-        && rustix::termios::tcgetpgrp(&stdin).is_ok_and(|foreground| foreground == getpgrp())
+    stdin.is_terminal() && is_foreground_of(stdin)
+}
+
+fn is_foreground_of(terminal: impl AsFd) -> bool {
+    rustix::termios::tcgetpgrp(terminal).is_ok_and(|foreground| foreground == getpgrp())
 }
 
 fn exit_code(status: ExitStatus) -> ExitCode {

@@ -9,9 +9,7 @@ use std::ops::ControlFlow;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use tokio::process::Child;
-
-use super::child::{self, SpawnError};
+use super::child::{self, Child, SpawnError};
 use super::flags::{SlotArgs, WaitArgs};
 use super::grant::{json_line, not_now};
 use super::request::{SlotOutcome, SlotRequest};
@@ -158,7 +156,7 @@ async fn start(
             return Ok(ControlFlow::Break(ExitCode::from(TEMPORARY_FAILURE)));
         }
     };
-    let child = child::spawn(command);
+    let child = child::spawn(command, grant.lease.is_some());
     if child.is_err()
         && let Err(error) = session.give_back(grant.permit.clone()).await
     {

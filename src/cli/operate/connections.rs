@@ -3,6 +3,7 @@
 
 use std::fmt::Write as _;
 use std::process::ExitCode;
+use std::time::Duration;
 
 use serde::Serialize;
 
@@ -243,7 +244,7 @@ fn details(
     };
     let mut lines = vec![("owner", format!("node {owner}")), ("limits", set)];
     lines.extend(report.limits.iter().map(|(limit, used)| {
-        let reset = report.resets_in(limit).map(|left| format!(", resets in {}", seconds(left)));
+        let reset = report.resets_in(limit).map(|left| format!(", resets in {}", hours(left)));
         ("used", format!("{used} of {limit}{}", reset.unwrap_or_default()))
     }));
     lines.push(("paused", report.pause.map_or_else(|| "no".to_owned(), pause)));
@@ -297,4 +298,10 @@ fn shares(ClientShares { count, largest, .. }: &ClientShares) -> Vec<(&'static s
         .chain(largest.iter().take(SHOWN_SHARES).map(share))
         .chain((more > 0).then(|| ("", format!("and {more} more"))))
         .collect()
+}
+
+/// Formats a long duration, rounded up to a minute.
+fn hours(span: Duration) -> String {
+    let minutes = span.as_millis().div_ceil(60_000);
+    format!("{} h {} min", minutes / 60, minutes % 60)
 }

@@ -68,18 +68,27 @@ pub(crate) async fn run(args: WaitersArgs) -> Result<(), CommandError> {
     })
 }
 
+/// A caller's text, cut so that a long one does not widen all rows. The JSON has all of it.
+fn cell(text: &str) -> String {
+    const MAX_CHARACTERS: usize = 60;
+    match text.chars().count() {
+        0 => "-".to_owned(),
+        1..=MAX_CHARACTERS => printable(text),
+        _ => printable(&text.chars().take(MAX_CHARACTERS - 1).collect::<String>()) + "…",
+    }
+}
+
 fn page(QueueReport { total, waiters, .. }: &QueueReport, offset: usize) -> String {
     if *total == 0 {
         return "no requests are waiting\n".to_owned();
     }
-    let or_dash = |text: &str| if text.is_empty() { "-".to_owned() } else { printable(text) };
     let row = |(position, waiter): (usize, &WaiterReport)| {
         Row::Full([
             position.to_string(),
             waiter.niceness.get().to_string(),
             seconds(waiter.waited),
-            or_dash(&waiter.tenant),
-            or_dash(&waiter.label),
+            cell(&waiter.tenant),
+            cell(&waiter.label),
             printable(&waiter.cause.to_string()),
         ])
     };

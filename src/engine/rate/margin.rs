@@ -18,6 +18,7 @@ pub(super) struct Margin {
 }
 
 impl Margin {
+    #[inline]
     pub(super) const fn get(self) -> Duration {
         Duration::from_nanos((self.high_plus_one.get() as u64 - 1) << 32 | self.low as u64)
     }

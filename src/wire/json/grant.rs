@@ -23,8 +23,9 @@ pub(crate) struct JsonGrant {
     /// Time that the request waited.
     pub(crate) waited_seconds: f64,
     /// Time within which the caller must start its request, counted from the sending of this
-    /// response. It is at most 1 % of the window (20 to 100 ms), also if the delivery bound is
-    /// longer, because an HTTP caller reports no start. `null` if the limits have no delivery bound.
+    /// response. Under a window or a quota, it is at most 1 % of the window (20 to 100 ms), also if
+    /// the delivery bound is longer, because an HTTP caller reports no start. `null` if the limits
+    /// have no delivery bound.
     pub(crate) start_within_seconds: Option<f64>,
     /// Set if the grant has a hold: it takes a place of a limit on concurrent calls until
     /// `/v1/done`, or until its lease runs out. This is the length of the lease. Up to half of it may

@@ -17,6 +17,7 @@ mod quota;
 mod replicas;
 mod reserve;
 mod shares;
+mod spares;
 mod waste;
 mod whole_charge;
 
@@ -29,7 +30,7 @@ pub use whole_charge::is_all_or_nothing;
 type Invariant = fn(&World) -> Option<String>;
 
 /// Each invariant with its name.
-pub const ALL: [(&str, Invariant); 19] = [
+pub const ALL: [(&str, Invariant); 20] = [
     ("I1 at the ledger", limit_at_ledger::check),
     ("I1 at the worker", limit_at_worker::check),
     ("I1 of shares", shares::check),
@@ -44,6 +45,7 @@ pub const ALL: [(&str, Invariant); 19] = [
     ("I4", answer::check),
     ("I5", once::check),
     ("I6", waste::check),
+    ("I6 of spares", spares::check),
     ("presence", presence::check),
     ("fencing", fencing::check),
     ("replicas agree", replicas::check),

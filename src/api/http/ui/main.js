@@ -101,6 +101,12 @@ function fail(refusal) {
   form.querySelector("input")?.focus();
 }
 
+/** @param {boolean} isOn */
+function freeze(isOn) {
+  isFrozen = isOn;
+  byId("freeze").ariaPressed = String(isOn);
+}
+
 function openRoute() {
   isRouteNew = true;
   connect();
@@ -114,8 +120,11 @@ document.addEventListener("visibilitychange", () => {
   connect();
 });
 byId("freeze").addEventListener("click", () => {
-  isFrozen = !isFrozen;
-  byId("freeze").ariaPressed = String(isFrozen);
+  freeze(!isFrozen);
+});
+// A frozen view would hide the result of a change.
+document.addEventListener("submit", ({ target }) => {
+  if (target instanceof Element && target.closest("dialog") !== null) freeze(false);
 });
 byId("forget").addEventListener("click", () => {
   setToken(null);
