@@ -1,58 +1,45 @@
-//! The same callers for every limiter: each asks again as soon as it has an answer.
+//! The loads, and the limiters that take each.
 
-use std::sync::Arc;
-use std::time::{Duration, Instant};
-
-use tokio::task::JoinSet;
-
-use crate::Error;
-use crate::limiter::{Client, MOST_KEYS};
+use crate::limiter::Limiter::{self, *};
+use crate::sample::Figure;
 
 /// Callers, and the limits that they meet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Load {
     pub name: &'static str,
-    pub callers: u64,
+    pub callers: Callers,
+    /// How many callers there are. Each asks again as soon as it has an answer.
+    pub concurrency: usize,
     /// How many connections of platforms they use.
-    keys: usize,
+    pub keys: usize,
     /// The calls that each of these allows in a second.
     pub limit: u32,
-    /// Whether the callers are in Node.js, and have priorities.
-    pub in_node: bool,
+    /// What its ratios and its bars compare.
+    pub figure: Figure,
+    pub limiters: &'static [Limiter],
 }
 
-/// More than any load reaches, so that all calls are granted.
-const HIGH: u32 = 100_000;
+/// What makes the calls.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Callers {
+    /// Tasks in Rust. Turnstile's client sends each request to the owner of its connection.
+    Rust,
+    /// Tasks in Rust. Turnstile's client sends all requests to one node, as a minimal client does.
+    PlainSessions,
+    /// Functions in one process of Node.js, with priorities.
+    Node,
+    /// The main thread of Python, with the blocking client.
+    PythonThread,
+    /// Tasks of asyncio.
+    PythonTasks,
+    /// The network connections of wrk, which send POSTs through a proxy.
+    Wrk,
+}
 
-pub const LOADS: [Load; 5] = [
-    Load { name: "1 caller, 1 key", callers: 1, keys: 1, limit: HIGH, in_node: false },
-    Load { name: "256 callers", callers: 256, keys: MOST_KEYS, limit: HIGH, in_node: false },
-    Load { name: "1024 callers", callers: 1_024, keys: MOST_KEYS, limit: HIGH, in_node: false },
-    Load {
-        name: "256 callers, mostly denied",
-        callers: 256,
-        keys: MOST_KEYS,
-        limit: 5,
-        in_node: false,
-    },
-    Load {
-        name: "256 callers with priorities, in Node.js",
-        callers: 256,
-        keys: 1,
-        // They all use one key.
-        limit: 10 * HIGH,
-        in_node: true,
-    },
-];
-
-/// What one run has measured.
-#[derive(Debug, Clone, Copy)]
-pub struct Sample {
-    pub per_second: f64,
-    pub median: Duration,
-    /// Of all servers, for all decisions.
-    pub processor_time: Duration,
-    pub decisions: usize,
+impl Callers {
+    pub const fn are_in_python(self) -> bool {
+        matches!(self, Self::PythonThread | Self::PythonTasks)
+    }
 }
 
 impl Load {
@@ -60,43 +47,83 @@ impl Load {
     pub const fn is_granted(&self) -> bool {
         self.limit >= HIGH
     }
-
-    /// Has all callers ask until the time is over. Each uses one key after the other.
-    pub async fn run(&self, clients: &Arc<[Client]>, lasts: Duration) -> Result<Sample, Error> {
-        let began = Instant::now();
-        let load = *self;
-        let mut callers = JoinSet::new();
-        for caller in 0..self.callers {
-            let clients = Arc::clone(clients);
-            callers.spawn(async move {
-                let client = &clients[caller as usize % clients.len()];
-                let mut waits = Vec::new();
-                // Distinct for all callers.
-                for number in (caller << 32).. {
-                    let asked = Instant::now();
-                    if asked - began >= lasts {
-                        break;
-                    }
-                    let key =
-                        (number.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32) as usize % load.keys;
-                    if !client.ask(key, number, &load).await? && load.is_granted() {
-                        return Err("a call was denied although its limit has room".into());
-                    }
-                    waits.push(asked.elapsed());
-                }
-                Ok::<_, Error>(waits)
-            });
-        }
-        let mut waits = Vec::new();
-        while let Some(caller) = callers.join_next().await {
-            waits.append(&mut caller??);
-        }
-        waits.sort_unstable();
-        Ok(Sample {
-            per_second: waits.len() as f64 / began.elapsed().as_secs_f64(),
-            median: waits.get(waits.len() / 2).copied().unwrap_or_default(),
-            processor_time: Duration::ZERO,
-            decisions: waits.len(),
-        })
-    }
 }
+
+/// More than any load reaches, so that all calls are granted.
+const HIGH: u32 = 100_000;
+
+/// The same for many callers on one key.
+const HIGHER: u32 = 10 * HIGH;
+
+/// The load from which the others differ.
+const BUSY: Load = Load {
+    name: "256 callers",
+    callers: Callers::Rust,
+    concurrency: 256,
+    keys: 1_000,
+    limit: HIGH,
+    figure: Figure::Rate,
+    limiters: &[
+        RedisLog,
+        RedisGcra,
+        RedisDurable,
+        Etcd,
+        Throttlecrab,
+        OneNode,
+        ThreeNodes,
+        ThreeDurable,
+    ],
+};
+
+pub static LOADS: [Load; 10] = [
+    Load { name: "1 caller, 1 key", concurrency: 1, keys: 1, ..BUSY },
+    Load { name: "1 caller, 1000 keys", concurrency: 1, figure: Figure::MedianWait, ..BUSY },
+    BUSY,
+    Load {
+        name: "256 callers on plain sessions",
+        callers: Callers::PlainSessions,
+        limiters: &[RedisLog, RedisDurable, ThreeNodes, ThreeDurable],
+        ..BUSY
+    },
+    Load {
+        name: "1024 callers",
+        concurrency: 1_024,
+        // throttlecrab needs a socket for each caller, which exceeds the usual limit of open files.
+        limiters: &[RedisLog, RedisGcra, RedisDurable, Etcd, OneNode, ThreeNodes, ThreeDurable],
+        ..BUSY
+    },
+    Load { name: "256 callers, mostly denied", limit: 5, ..BUSY },
+    Load {
+        name: "256 callers with priorities, in Node.js",
+        callers: Callers::Node,
+        keys: 1,
+        limit: HIGHER,
+        limiters: &[BullMq, Bottleneck, OneNode, ThreeNodes, ThreeDurable, FromRust],
+        ..BUSY
+    },
+    Load {
+        name: "1 thread in Python",
+        callers: Callers::PythonThread,
+        concurrency: 1,
+        keys: 1,
+        limiters: &[Limits, OneNode],
+        ..BUSY
+    },
+    Load {
+        name: "64 tasks in Python",
+        callers: Callers::PythonTasks,
+        concurrency: 64,
+        keys: 1,
+        limiters: &[Limits, OneNode],
+        ..BUSY
+    },
+    Load {
+        name: "POSTs of 1 KB on 64 connections",
+        callers: Callers::Wrk,
+        concurrency: 64,
+        keys: 1,
+        limit: HIGHER,
+        limiters: &[Nginx, Gateway],
+        ..BUSY
+    },
+];
