@@ -449,17 +449,36 @@ bench: toolchain ## Measure decisions, acquires and grants per second
 target/dist/turnstile: Cargo.toml Cargo.lock deploy/packages/program.sh $(shell find src -type f)
 	@deploy/packages/program.sh
 
+# The benchmark finds the other limiters on the PATH, and names the rows that it skips without them.
+# benches/peers/src/options.rs describes its variables.
 PEERS := benches/peers
+PEERS_BUILD := $(abspath $(or $(CARGO_TARGET_DIR),target/peers))
+PEERS_PYTHON := $(PEERS_BUILD)/python
+THROTTLECRAB_VERSION := 0.4.40
+THROTTLECRAB := $(PEERS_BUILD)/throttlecrab-$(THROTTLECRAB_VERSION)
 .PHONY: bench-peers
-bench-peers: toolchain target/dist/turnstile ## Compare with Redis, etcd, BullMQ and Bottleneck, and draw target/peers.svg (ROUNDS=5 SECONDS=3)
+bench-peers: toolchain $(if $(TURNSTILE_BIN),,target/dist/turnstile) $(PEERS_PYTHON)/installed $(THROTTLECRAB)/bin/throttlecrab-server ## Compare with Redis, nginx and other limiters, and draw target/peers.svg (ROUNDS=5 SECONDS=3 LOAD="256 callers" TURNSTILE_BIN=program BEFORE=program BEFORE_PYTHON=folder)
 	@if command -v npm >/dev/null; then \
 		(cd clients/typescript && npm ci --silent && npm run --silent build) && \
 		npm install --silent --no-package-lock --prefix $(PEERS)/node; \
 	fi
 	@cp -n Cargo.lock $(PEERS)/Cargo.lock
-	@cargo build --release --manifest-path $(PEERS)/Cargo.toml --target-dir target/peers
-	@ROUNDS="$(or $(ROUNDS),5)" SECONDS="$(or $(SECONDS),3)" \
-		target/peers/release/turnstile-bench-peers target/dist/turnstile target/peers.svg
+	@cargo build --release --manifest-path $(PEERS)/Cargo.toml --target-dir $(PEERS_BUILD)
+	@mkdir -p target
+	@PATH="$(PEERS_PYTHON)/bin:$(THROTTLECRAB)/bin:$$PATH:/usr/sbin:$(abspath target/programs/usr/sbin)" \
+		ROUNDS="$(or $(ROUNDS),5)" SECONDS="$(or $(SECONDS),3)" $(PEERS_BUILD)/release/turnstile-bench-peers \
+		"$(abspath $(or $(TURNSTILE_BIN),target/dist/turnstile))" target/peers.svg
+
+$(PEERS_PYTHON)/installed: $(PEERS)/python/requirements.txt
+	@{ python3 -m venv $(PEERS_PYTHON) && \
+		$(PEERS_PYTHON)/bin/pip install -q --disable-pip-version-check -r $< && touch $@; \
+	} || echo "make: the packages of $< can't be installed" >&2
+
+# Without protoc, the build would fail only after minutes.
+$(THROTTLECRAB)/bin/throttlecrab-server: | toolchain
+	@{ command -v protoc >/dev/null && \
+		cargo install --locked --root $(THROTTLECRAB) throttlecrab-server@$(THROTTLECRAB_VERSION); \
+	} || echo "make: throttlecrab can't be installed; its build needs protoc" >&2
 
 ##@ Releases
 
