@@ -85,13 +85,7 @@ pub static LOADS: [Load; 10] = [
         limiters: &[RedisLog, RedisDurable, ThreeNodes, ThreeDurable],
         ..BUSY
     },
-    Load {
-        name: "1024 callers",
-        concurrency: 1_024,
-        // throttlecrab needs a socket for each caller, which exceeds the usual limit of open files.
-        limiters: &[RedisLog, RedisGcra, RedisDurable, Etcd, OneNode, ThreeNodes, ThreeDurable],
-        ..BUSY
-    },
+    Load { name: "1024 callers", concurrency: 1_024, ..BUSY },
     Load { name: "256 callers, mostly denied", limit: 5, ..BUSY },
     Load {
         name: "256 callers with priorities, in Node.js",

@@ -55,11 +55,8 @@ impl Client {
         servers: &[SocketAddr],
         load: &Load,
     ) -> Result<Vec<Self>, Error> {
-        // throttlecrab serves the commands of a network connection one by one, and leaves Nagle's
-        // algorithm on. Callers that shared a connection would wait for delayed acknowledgements.
-        let count = if limiter == Limiter::Throttlecrab { load.concurrency } else { CLIENTS };
         let (mut clients, mut servers) = (Vec::new(), servers.to_vec());
-        for _ in 0..count {
+        for _ in 0..CLIENTS {
             clients.push(Self::connect(limiter, &servers, load).await?);
             servers.rotate_left(1);
         }
