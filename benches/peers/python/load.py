@@ -33,6 +33,7 @@ def blocking_limits(address: str, limit: int) -> Call:
 
 
 def async_limits(address: str, limit: int) -> AsyncCall:
+    # With hiredis, this implementation is faster than coredis, which is the default.
     storage = limits.aio.storage.RedisStorage(f"async+redis://{address}", implementation="redispy")
     limiter = limits.aio.strategies.MovingWindowRateLimiter(storage)
     item = limits.RateLimitItemPerSecond(limit)

@@ -7,7 +7,8 @@
 //! | `BEFORE` | A former `turnstile` program, which is measured in turns with the present one. |
 //! | `BEFORE_PYTHON` | The folder `clients/python` of a former checkout, likewise. |
 //!
-//! The clients in Rust and Node.js are always the present ones.
+//! Paths are relative to the working directory. The clients in Rust and Node.js are always the
+//! present ones.
 
 use std::path::PathBuf;
 use std::time::Duration;
