@@ -21,8 +21,9 @@ UNANSWERED = v1.Renewal(outcome=v1.RENEWAL_OUTCOME_UNANSWERED)
 
 class Rig:
     def __init__(self):
-        self.now, self.calls = 0.0, []
-        self.keeper = HoldKeeper(self.calls.append, ClientLog())
+        self.now, self.calls, self.logged = 0.0, [], []
+        logger = SimpleNamespace(info=self.logged.append, warning=self.logged.append)
+        self.keeper = HoldKeeper(self.calls.append, ClientLog(logger))
 
     def hold(self, permit, since=0, seconds=30):
         lease = NodeLease(permit, seconds, since, self.keeper.release)
@@ -81,14 +82,14 @@ def test_a_renewal_without_a_result_is_repeated(rig, renewals):
     assert permits(*rig.at(10.11)) == [b"a"]
 
 
-def test_a_late_answer_does_not_revive_a_lost_hold(rig, caplog):
+def test_a_late_answer_does_not_revive_a_lost_hold(rig):
     lease = rig.hold(b"a")
     (call,) = rig.at(25)
     rig.now = 27
     answer(call, RENEWED)
     assert lease.is_lost
     assert rig.at(40) == []
-    assert "lost its hold" in caplog.text
+    assert "lost its hold" in rig.logged[-1]
     lease.finish(ends_hold=True)
     assert [call.method for call in rig.at(40)] == ["EndHold"]
 
