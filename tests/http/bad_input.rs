@@ -76,10 +76,10 @@ fn invalid_fields() -> Vec<(Value, &'static str, &'static str)> {
         (
             limit(json!(1), json!(-1)),
             "rateLimit.windowSeconds",
-            "is -1: must be 0.001 to 604800 seconds",
+            "is -1: must be 0.001 to 31622400 seconds",
         ),
         (limit(json!(1), json!("60")), "rateLimit.windowSeconds", "expected a number of seconds"),
-        (json!({ "rateLimit": { "requestCount": 1 } }), "rateLimit.windowSeconds", "missing field"),
+        (json!({ "rateLimit": { "requestCount": 1 } }), "rateLimit.windowSeconds", "is required"),
         (limit_with(json!({ "algorithm": "magic" })), "rateLimit.algorithm", "magic"),
         (
             limit_with(json!({ "dimension": "bytes" })),
