@@ -11,7 +11,7 @@ use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode
 use super::allocation::{parse_client_share, to_client_share};
 use super::fields::{
     BadField, parse_duration, parse_limit, parse_limits, parse_required_duration, parse_scoped_key,
-    to_duration, to_key,
+    to_duration, to_key, to_limits,
 };
 use super::limit::to_shown_limit;
 use super::throttle::{parse_waiting_counts, to_waiting_counts};
@@ -88,7 +88,13 @@ pub(crate) fn parse_policy(
     parts().map_err(|bad: BadField| bad.within(field))
 }
 
-pub(crate) fn to_policy((pattern, limits): (LimitPattern, Limits)) -> v1::LimitPolicy {
+/// Converts a policy for a request. A former node refuses a kind of limit that it does not know.
+pub(crate) fn to_policy(pattern: &LimitPattern, limits: &Limits) -> v1::LimitPolicy {
+    v1::LimitPolicy { pattern: Some(to_pattern(pattern)), limits: to_limits(limits) }
+}
+
+/// Converts a policy for a response: see [`to_shown_limit`].
+pub(crate) fn to_shown_policy((pattern, limits): (LimitPattern, Limits)) -> v1::LimitPolicy {
     v1::LimitPolicy {
         pattern: Some(to_pattern(&pattern)),
         limits: limits.iter().map(to_shown_limit).collect(),
@@ -307,7 +313,7 @@ pub(crate) fn to_list_limits_response(
 ) -> v1::ListLimitsResponse {
     let next_page_token = next_page_token(&policies, size).unwrap_or_default();
     v1::ListLimitsResponse {
-        policies: policies.into_iter().map(to_policy).collect(),
+        policies: policies.into_iter().map(to_shown_policy).collect(),
         next_page_token,
     }
 }

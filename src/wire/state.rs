@@ -178,9 +178,7 @@ pub(crate) fn to_entry(entry: &StateEntry) -> Result<v1::StateEntry, BadField> {
 
 fn to_setting(setting: &Setting) -> Result<Entry, BadField> {
     Ok(match setting {
-        Setting::Limits(pattern, limits) => {
-            Entry::Limits(super::admin::to_policy((pattern.clone(), limits.clone())))
-        }
+        Setting::Limits(pattern, limits) => Entry::Limits(super::admin::to_policy(pattern, limits)),
         Setting::Sharing(key, settings) => {
             let (sharing, static_rate) = to_sharing(settings.sharing);
             let named = SHARING.into_iter().find(|(_, known)| *known == sharing);

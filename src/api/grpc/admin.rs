@@ -103,7 +103,7 @@ impl AdminService for AdminApi {
         let policy =
             self.admin.limits(&key).await.map_err(|error| Problem::from_admin_error(&error))?;
         let policy = policy.ok_or_else(Problem::no_limits)?;
-        Ok(Response::new(v1::GetLimitsResponse { policy: Some(wire::to_policy(policy)) }))
+        Ok(Response::new(v1::GetLimitsResponse { policy: Some(wire::to_shown_policy(policy)) }))
     }
 
     async fn list_limits(
@@ -218,7 +218,7 @@ impl AdminService for AdminApi {
         let policy =
             self.admin.limits(&key).await.map_err(|error| Problem::from_admin_error(&error))?;
         let (connection, policy) =
-            (Some(wire::to_connection_report(connection)), policy.map(wire::to_policy));
+            (Some(wire::to_connection_report(connection)), policy.map(wire::to_shown_policy));
         Ok(Response::new(v1::GetConnectionResponse { connection, policy }))
     }
 

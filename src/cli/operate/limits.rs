@@ -102,7 +102,7 @@ pub(crate) async fn run(command: LimitsCommand) -> Result<(), CommandError> {
 async fn set(args: SetArgs) -> Result<(), CommandError> {
     let nodes = args.nodes.resolve()?;
     let (pattern, limits) = (args.pattern.into_pattern(), args.limits.limits()?);
-    let policy = to_policy((pattern.clone(), limits.clone()));
+    let policy = to_policy(&pattern, &limits);
     let request = v1::SetLimitsRequest { policy: Some(policy) };
     let set = call_about(&nodes, pattern.borrow(), request, async |channel, request| {
         AdminServiceClient::new(channel).set_limits(request).await
