@@ -73,7 +73,7 @@ stop: ## End the cluster
 ##@ The demo
 
 .PHONY: demo
-demo: toolchain ## Run the demo against a platform that counts (DEMO_FLAGS="--seconds 60"; DEMO_FLAGS="--kill majority" shows healing)
+demo: toolchain ## Run the demo against a platform that counts (DEMO_FLAGS="--seconds 60"; DEMO_FLAGS="--kill majority" shows healing; DEMO_FLAGS=--ui the page)
 	@program="$$(deploy/program.sh)" && "$$program" demo $(DEMO_FLAGS)
 
 .PHONY: picture
@@ -119,7 +119,7 @@ schemathesis:
 CLIENT_TESTS_BIN = $(abspath $(or $(TURNSTILE_BIN),target/debug/turnstile))
 
 .PHONY: test-clients
-test-clients: test-clients-python test-clients-typescript test-conformance test-connectors-worker lint-scripts test-sdks test-packages ## Test the clients in other languages with a binary that is built (TURNSTILE_BIN=target/debug/turnstile)
+test-clients: test-clients-python test-clients-typescript test-conformance test-connectors-worker lint-scripts test-sdks test-platforms test-holders test-packages lint-page test-page ## Test the clients in other languages with a binary that is built (TURNSTILE_BIN=target/debug/turnstile)
 
 .PHONY: test-clients-binary
 test-clients-binary:
@@ -214,6 +214,36 @@ sdks: $(SDKS)/installed
 test-sdks: test-clients-binary sdks ## Test the gateway with the real clients of platforms (TURNSTILE_TEST_LONG=1)
 	cd tests/sdks && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" $(abspath $(SDKS))/bin/pytest
 
+PAGE_TOOLS := tests/ui/node_modules/.bin
+tests/ui/node_modules/installed: tests/ui/package-lock.json
+	cd tests/ui && $(NPM_CI) --loglevel=error
+	@touch $@
+
+.PHONY: lint-page
+lint-page: tests/ui/node_modules/installed ## Check the formatting, types and lints of the page at /ui
+	$(PAGE_TOOLS)/prettier --config clients/typescript/.prettierrc.json --check \
+		'src/api/http/ui/*.{js,css,html}' '!**/uplot.*' 'tests/ui/**/*.js'
+	$(PAGE_TOOLS)/tsc -p tests/ui
+	$(PAGE_TOOLS)/eslint --config tests/ui/eslint.config.js src/api/http/ui tests/ui
+
+.PHONY: test-page
+test-page: test-clients-binary tests/ui/node_modules/installed ## Test the page in Chromium, with real nodes (TURNSTILE_TEST_LONG=1 also measures its cost)
+	cd tests/ui && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" node --test --test-reporter=spec --test-concurrency=2 *.test.js
+
+.PHONY: screenshots
+screenshots: test-clients-binary tests/ui/node_modules/installed ## Take pictures of the page, wide and narrow, light and dark, in target/screenshots
+	TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" node tests/ui/screenshots.js target/screenshots
+
+PLATFORM_TESTS = cd tests/platforms && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" $(PYTHON_TOOLS)/pytest
+
+.PHONY: test-platforms
+test-platforms: test-clients-binary clients/python/.venv/installed ## Run the short form of platforms
+	$(PLATFORM_TESTS) --ignore test_holders.py
+
+.PHONY: test-holders
+test-holders: test-clients-binary clients/python/.venv/installed ## Run the short form of holders
+	$(PLATFORM_TESTS) test_holders.py
+
 .PHONY: test-packages
 test-packages: test-clients-binary $(SDKS)/installed ## Install the packages of a release, and from a git URL without compiling; run the first programs
 	cd tests/packages && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" $(abspath $(SDKS))/bin/pytest
@@ -282,6 +312,14 @@ chaos: toolchain ## Do things to clusters under load, one by one, and have what 
 fleet: toolchain ## Kill the majority of a fleet 20 times in three ways, and replace all its pods 200 times (RUNS=…)
 	@TURNSTILE_TEST_RUNS="$(RUNS)" cargo test -q $(CARGO_FLAGS) --test cluster -- --ignored --nocapture --test-threads 1 \
 		every_fleet_heals no_fleet_stays_down
+
+.PHONY: platforms
+platforms: $(if $(TURNSTILE_BIN),,binary) clients/python/.venv/installed ## Run the statements of docs/platforms.md against emulators of 16 platforms, and kill nodes (needs libfaketime)
+	@export TURNSTILE_TEST_LONG=1 && $(PLATFORM_TESTS) -q --ignore test_holders.py
+
+.PHONY: holders
+holders: $(if $(TURNSTILE_BIN),,binary) clients/python/.venv/installed ## Share 5 places among 8 workers, and kill workers and owners
+	@export TURNSTILE_TEST_LONG=1 && $(PLATFORM_TESTS) -q test_holders.py
 
 .PHONY: margins
 margins: toolchain ## Measure what guards and headroom cost, for five minutes
@@ -355,9 +393,9 @@ lint: toolchain ## Check the formatting, lints, the small builds and the docs
 	cargo clippy --locked --lib --no-default-features --features server -- -D warnings
 	RUSTDOCFLAGS="-D warnings" cargo doc $(CARGO_FLAGS) --no-deps --document-private-items
 
-# Git lists the files, so that those of a new folder are checked, too. The clients have settings of
-# their own, and their tests lint them.
-scripts = $$(git ls-files --cached --others --exclude-standard $(foreach kind,$(1),'*.$(kind)') ':!clients')
+# Git lists the files, so that those of a new folder are checked, too. The clients and the page have
+# settings of their own, and their tests lint them.
+scripts = $$(git ls-files --cached --others --exclude-standard $(foreach kind,$(1),'*.$(kind)') ':!clients' ':!src/api/http/ui' ':!tests/ui')
 JAVASCRIPT := $(call scripts,js mjs cjs ts mts cts)
 NODE_TOOLS := clients/typescript/node_modules/.bin
 
@@ -400,7 +438,7 @@ clean: ## Remove what was built
 ##@ Benchmarks
 
 .PHONY: scale
-scale: toolchain ## Measure a cluster at growing sizes (PART=scopes, keys, locks, tracked, waiters, limits, clients, allocations, nodes, distance, clocks or idle)
+scale: toolchain ## Measure a cluster at growing sizes (PART=scopes, holders, keys, locks, tracked, waiters, limits, clients, allocations, nodes, distance, clocks or idle)
 	cargo bench $(CARGO_FLAGS),jemalloc --bench scale -- $(PART)
 
 .PHONY: bench
@@ -411,17 +449,36 @@ bench: toolchain ## Measure decisions, acquires and grants per second
 target/dist/turnstile: Cargo.toml Cargo.lock deploy/packages/program.sh $(shell find src -type f)
 	@deploy/packages/program.sh
 
+# The benchmark finds the other limiters on the PATH, and names the rows that it skips without them.
+# benches/peers/src/options.rs describes its variables.
 PEERS := benches/peers
+PEERS_BUILD := $(abspath $(or $(CARGO_TARGET_DIR),target/peers))
+PEERS_PYTHON := $(PEERS_BUILD)/python
+THROTTLECRAB_VERSION := 0.4.40
+THROTTLECRAB := $(PEERS_BUILD)/throttlecrab-$(THROTTLECRAB_VERSION)
 .PHONY: bench-peers
-bench-peers: toolchain target/dist/turnstile ## Compare with Redis, etcd, BullMQ and Bottleneck, and draw target/peers.svg (ROUNDS=5 SECONDS=3)
+bench-peers: toolchain $(if $(TURNSTILE_BIN),,target/dist/turnstile) $(PEERS_PYTHON)/installed $(THROTTLECRAB)/bin/throttlecrab-server ## Compare with Redis, nginx and other limiters, and draw target/peers.svg (ROUNDS=5 SECONDS=3 LOAD="256 callers" TURNSTILE_BIN=program BEFORE=program BEFORE_PYTHON=folder)
 	@if command -v npm >/dev/null; then \
 		(cd clients/typescript && npm ci --silent && npm run --silent build) && \
 		npm install --silent --no-package-lock --prefix $(PEERS)/node; \
 	fi
 	@cp -n Cargo.lock $(PEERS)/Cargo.lock
-	@cargo build --release --manifest-path $(PEERS)/Cargo.toml --target-dir target/peers
-	@ROUNDS="$(or $(ROUNDS),5)" SECONDS="$(or $(SECONDS),3)" \
-		target/peers/release/turnstile-bench-peers target/dist/turnstile target/peers.svg
+	@cargo build --release --manifest-path $(PEERS)/Cargo.toml --target-dir $(PEERS_BUILD)
+	@mkdir -p target
+	@PATH="$(PEERS_PYTHON)/bin:$(THROTTLECRAB)/bin:$$PATH:/usr/sbin:$(abspath target/programs/usr/sbin)" \
+		ROUNDS="$(or $(ROUNDS),5)" SECONDS="$(or $(SECONDS),3)" $(PEERS_BUILD)/release/turnstile-bench-peers \
+		"$(abspath $(or $(TURNSTILE_BIN),target/dist/turnstile))" target/peers.svg
+
+$(PEERS_PYTHON)/installed: $(PEERS)/python/requirements.txt
+	@{ python3 -m venv $(PEERS_PYTHON) && \
+		$(PEERS_PYTHON)/bin/pip install -q --disable-pip-version-check -r $< && touch $@; \
+	} || echo "make: the packages of $< can't be installed" >&2
+
+# Without protoc, the build would fail only after minutes.
+$(THROTTLECRAB)/bin/throttlecrab-server: | toolchain
+	@{ command -v protoc >/dev/null && \
+		cargo install --locked --root $(THROTTLECRAB) throttlecrab-server@$(THROTTLECRAB_VERSION); \
+	} || echo "make: throttlecrab can't be installed; its build needs protoc" >&2
 
 ##@ Releases
 

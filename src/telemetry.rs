@@ -15,7 +15,7 @@ mod gateway;
 
 use metrics::{Counter, Gauge, Histogram, Key, Label, Level, Metadata, Unit};
 
-pub(crate) use self::by_band::ByBand;
+pub(crate) use self::by_band::{BANDS, ByBand, band_of};
 #[cfg(feature = "server")]
 pub(crate) use self::gateway::STATUS_CLASSES;
 pub(crate) use self::gateway::{
@@ -63,9 +63,9 @@ const RESULT: MetricLabel = MetricLabel {
     name: "result",
     values: &["granted", "throttled", "deadline", "refused", "unavailable", "cancelled"],
 };
-/// There are four billion priorities, so they are grouped into three bands.
-const NICENESS_BAND: MetricLabel =
-    MetricLabel { name: "niceness_band", values: &["0", "1-9", "10+"] };
+const HOLD_RESULT: MetricLabel =
+    MetricLabel { name: "result", values: &["ended", "renewed", "not_held", "unanswered"] };
+const NICENESS_BAND: MetricLabel = MetricLabel { name: "niceness_band", values: &BANDS };
 const PEER_STATE: MetricLabel = MetricLabel { name: "state", values: &["reachable", "silent"] };
 const RELEASE: MetricLabel = MetricLabel { name: "release", values: &[env!("CARGO_PKG_VERSION")] };
 
@@ -130,6 +130,9 @@ pub(crate) const GRANTS: Metric = counter(
     "turnstile_grants_total",
     "slots that the owners on this node granted to waiting requests",
 );
+pub(crate) const HOLDS: Metric =
+    counter("turnstile_holds_total", "ends and renewals of holds at this node, by result")
+        .with_label(HOLD_RESULT);
 pub(crate) const STALE_GRANTS: Metric = counter(
     "turnstile_stale_grants_total",
     "grants that reached this node after their delivery bound; their requests were queued again",
@@ -210,6 +213,7 @@ pub const METRICS: &[Metric] = &[
     GRANTS,
     STALE_GRANTS,
     RETURNED_SLOTS,
+    HOLDS,
     LIMIT_VIOLATIONS,
     EPOCH,
     HANDOVERS,

@@ -12,6 +12,7 @@ mod config_command;
 mod deprecated;
 mod force_new_cluster;
 mod help;
+mod keyboard;
 mod lab;
 mod local;
 mod man_pages;
@@ -79,6 +80,10 @@ enum Command {
     Try(client::TryArgs),
     /// Wait for a slot, then run a command and exit with its code
     Exec(client::ExecArgs),
+    /// Renew the hold of a permit; exit code 1 if it has none
+    Renew(client::HoldArgs),
+    /// End the hold of a permit; exit code 1 if it has none
+    Done(client::HoldArgs),
     /// Show a waiting request's position and estimated wait
     Explain(client::ExplainArgs),
     /// Show the state of each node; exit code 1 if one is unreachable or there is no leader
@@ -87,6 +92,8 @@ enum Command {
     Top(operate::TopCommandArgs),
     /// Show the busiest connections, or one connection in detail
     Connections(operate::ConnectionsCommand),
+    /// List the requests that wait for a connection, and why each one waits
+    Waiters(operate::WaitersArgs),
     /// Show which node owns a connection
     #[command(after_long_help = "Example:\n  turnstile owner --platform slack --connection acme")]
     Owner(admin::ConnectionArgs),
@@ -265,7 +272,10 @@ fn dispatch(cli: Cli) -> Result<ExitCode, CliError> {
         Command::Acquire(args) => return Ok(runtime()?.block_on(client::acquire(args))?),
         Command::Try(args) => return Ok(runtime()?.block_on(client::try_acquire(args))?),
         Command::Exec(args) => return Ok(runtime()?.block_on(client::exec(args))?),
+        Command::Renew(args) => runtime()?.block_on(client::renew(args))?,
+        Command::Done(args) => runtime()?.block_on(client::done(args))?,
         Command::Explain(args) => runtime()?.block_on(client::explain(args))?,
+        Command::Waiters(args) => runtime()?.block_on(operate::waiters(args))?,
         Command::Top(args) => runtime()?.block_on(operate::top(args))?,
         Command::Connections(args) => return Ok(runtime()?.block_on(operate::connections(args))?),
         Command::Limits(command) => runtime()?.block_on(operate::limits(command))?,

@@ -12,6 +12,7 @@ mod connection;
 mod credentials;
 mod error;
 mod explanation;
+mod hold;
 #[cfg(feature = "client")]
 mod log;
 mod many;
@@ -26,6 +27,8 @@ mod remote;
 mod request;
 #[cfg(feature = "client")]
 mod target;
+#[cfg(feature = "opentelemetry")]
+pub(crate) mod wait_span;
 
 use std::future::Future;
 #[cfg(feature = "node")]
@@ -45,6 +48,10 @@ pub use self::credentials::Credentials;
 pub(crate) use self::error::describe_blocker;
 pub use self::error::{AcquireError, Bound};
 pub use self::explanation::FullExplanation;
+pub use self::hold::Hold;
+use self::hold::Keeper;
+#[cfg(feature = "server")]
+pub(crate) use self::hold::Renewal;
 pub use self::many::Permits;
 pub use self::permit::{Permit, PermitMargin};
 #[cfg(feature = "node")]
@@ -62,6 +69,7 @@ pub use crate::engine::invalid::InvalidInput;
 pub use crate::engine::key::ConnectionKey;
 pub use crate::engine::scope::{Scope, ScopeName};
 pub use crate::engine::throttle::{Blocker, Explanation, LimitOrigin};
+pub use crate::engine::throttle::{Cause, CauseKind};
 #[cfg(feature = "node")]
 use crate::owner::ShardReport;
 #[cfg(feature = "node")]
@@ -76,12 +84,17 @@ pub(crate) const MAX_PAUSE: Duration = Duration::from_secs(7 * 24 * 3600);
 #[derive(Debug, Clone)]
 pub struct Throttler {
     backend: Backend,
+    keeper: Keeper,
 }
 
 impl Throttler {
     #[cfg(feature = "node")]
-    pub(crate) const fn new(router: Arc<Router>) -> Self {
-        Self { backend: Backend::Embedded(router) }
+    pub(crate) fn new(router: Arc<Router>) -> Self {
+        Self::of(Backend::Embedded(router))
+    }
+
+    fn of(backend: Backend) -> Self {
+        Self { backend, keeper: Keeper::default() }
     }
 
     /// The router of the node in this process. `None` if the nodes are in other processes.
@@ -100,7 +113,8 @@ impl Throttler {
     /// the platform. Dropping the future before `call` runs leaves the queue.
     ///
     /// # Errors
-    /// [`AcquireError`] if there is no slot; `call` has not run.
+    /// [`AcquireError`] if there is no slot; `call` has not run. After [`AcquireError::HoldLost`],
+    /// it has begun and was dropped.
     pub async fn throttle<F, C>(
         &self,
         connection: &Connection,

@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 use thiserror::Error;
 use tokio::sync::{mpsc, oneshot};
 
+use super::calendar::CalendarWriter;
 use super::check_quorum::CheckQuorum;
 use super::mandate_gate::MandateGate;
 use super::state_machine::LedgerReader;
@@ -85,11 +86,13 @@ impl Committer {
         check_quorum: Arc<CheckQuorum>,
         mandate: Arc<MandateGate>,
         failure: StorageFailure,
+        calendar: CalendarWriter,
         clock: Clock,
     ) -> (Self, impl Future<Output = ()> + Send + 'static) {
         let (submissions, inbox) = mpsc::channel(QUEUE_LENGTH);
         let leader_clock = LeaderClock::default();
-        let writer = Writer { raft, ledger, check_quorum, mandate, failure, clock, leader_clock };
+        let writer =
+            Writer { raft, ledger, check_quorum, mandate, failure, calendar, clock, leader_clock };
         (Self { submissions }, writer.run(inbox))
     }
 
@@ -112,6 +115,7 @@ struct Writer {
     check_quorum: Arc<CheckQuorum>,
     mandate: Arc<MandateGate>,
     failure: StorageFailure,
+    calendar: CalendarWriter,
     clock: Clock,
     leader_clock: LeaderClock,
 }
@@ -138,8 +142,14 @@ impl Writer {
         }
     }
 
-    async fn write(&mut self, commands: Vec<Command>) -> Result<Vec<CommandOutcome>, CommitError> {
+    async fn write(
+        &mut self,
+        mut commands: Vec<Command>,
+    ) -> Result<Vec<CommandOutcome>, CommitError> {
         let (stamp, term) = self.stamp()?;
+        let calendar = self.calendar.command_before(&commands, (stamp, term), &self.raft);
+        let own = usize::from(calendar.is_some());
+        commands.splice(..0, calendar);
         let mut metrics = self.raft.metrics();
         let another_term = metrics
             .wait_for(|metrics| metrics.current_term != term || metrics.running_state.is_err());
@@ -150,7 +160,10 @@ impl Writer {
             _ = another_term => return Err(CommitError::NotLeader { leader: None }),
         };
         match written {
-            Ok(response) => Ok(response.data),
+            Ok(mut response) => {
+                response.data.drain(..own);
+                Ok(response.data)
+            }
             Err(RaftError::APIError(ClientWriteError::ForwardToLeader(forward))) => {
                 Err(CommitError::NotLeader { leader: forward.leader_id.map(NodeId::new) })
             }
@@ -204,6 +217,7 @@ mod tests {
     use crate::consensus::network::Network;
     use crate::consensus::state_machine::StateMachine;
     use crate::consensus::storage::{LogStore, SnapshotStore};
+    use crate::consensus::transport::{NoTransport, Transport};
 
     #[tokio::test]
     async fn a_leader_stamps_after_applying_an_entry_of_its_own_term() {
@@ -212,7 +226,8 @@ mod tests {
         let ledger = machine.reader();
         let config = Arc::new(openraft::Config::default().validate().unwrap());
         let check_quorum = Arc::new(CheckQuorum::new(Duration::from_millis(200)));
-        let transport = Arc::new(crate::consensus::transport::NoTransport);
+        let transport: Arc<dyn Transport> = Arc::new(NoTransport);
+        let calendar = CalendarWriter::new(ledger.policies(), &transport);
         let network = Network { transport, check_quorum: Arc::clone(&check_quorum), clock };
         let log = LogStore::in_memory();
         let failure = StorageFailure([log.failure(), machine.failure()]);
@@ -223,6 +238,7 @@ mod tests {
             check_quorum,
             mandate: Arc::default(),
             failure,
+            calendar,
             clock,
             leader_clock: LeaderClock::default(),
         };

@@ -7,7 +7,7 @@ use std::num::NonZeroU16;
 
 use super::adjustment::{RoutedAdjustment, parse_adjusted, parse_adjustment};
 use super::blocker::{parse_blocker, to_blocker};
-use super::charge::{parse_cost, to_cost};
+use super::charge::{parse_cost, parse_hold_terms, to_cost, to_hold_terms};
 use super::explanation::{parse_explain_request, parse_explanation};
 use super::fields::{
     BadField, epoch, parse_call_report, parse_duration, parse_key, parse_limits,
@@ -26,6 +26,7 @@ use crate::engine::grant::{
     StartReport,
 };
 use crate::engine::key::ConnectionKey;
+use crate::engine::label::Label;
 use crate::engine::ledger::AdjustmentOutcome;
 use crate::engine::rate::{Issuer, Niceness};
 use crate::engine::scope::{ScopeName, Scoping};
@@ -95,6 +96,7 @@ pub(crate) fn to_acquire(acquire: &RoutedAcquire) -> v1::RoutedAcquire {
         scope_issuer: to_issuer(of_scopes.find_map(|scope| scope.limits().issuer())),
         fairness_key,
         fairness_weight,
+        label: Label::text_of(acquire.label.as_ref()).to_owned(),
         began_at_nanos: acquire.began_at.map(Timestamp::as_nanos),
         patience,
         defers: matches!(acquire.patience, PatienceLeft::Defer(_)),
@@ -159,6 +161,7 @@ fn parse_acquire(message: v1::RoutedAcquire) -> Result<RoutedAcquire, BadField> 
             message.fairness_weight,
             scope_issuer,
         )?,
+        label: super::fields::parse_label("label", &message.label)?,
         began_at: message.began_at_nanos.map(Timestamp::from_nanos),
         patience,
         ticket: parse_ticket("ticket", &message.ticket)?,
@@ -180,6 +183,7 @@ pub(crate) fn to_grant(grant: &Grant, stamp_nanos: u64, now: Timestamp) -> Messa
         waited: Some(to_duration(grant.released_at.saturating_since(grant.arrived_at))),
         others_wait: grant.start_report == StartReport::AtStart,
         report_within: (!grant.report_within.is_zero()).then(|| to_duration(grant.report_within)),
+        hold: grant.hold.map(to_hold_terms),
     })
 }
 
@@ -287,6 +291,7 @@ fn parse_grant(
         start_report: if granted.others_wait { StartReport::AtStart } else { StartReport::AtEnd },
         report_within: parse_optional_duration("report_within", granted.report_within)?
             .unwrap_or_default(),
+        hold: parse_hold_terms(granted.hold)?,
     })
 }
 

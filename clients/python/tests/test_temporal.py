@@ -24,7 +24,7 @@ from turnstile import DeadlineExceeded, Deferred, InvalidInput, RateLimit, Turns
 from turnstile._job import scoped
 from turnstile.temporal import DEFERRED_ERROR_TYPE, TurnstilePlugin
 
-from .support import ROOT, NodeProcess, wait_until
+from .support import ROOT, NodeProcess, labels, wait_until
 from .temporal_rig import Rig
 from .temporal_server import running_temporal, until
 from .temporal_workflows import RunAll, Work
@@ -65,6 +65,9 @@ async def test_waiting_activities_leave_their_slots_to_others(rig: Rig) -> None:
         await (await rig.start(Work("idle", ["idle", "other"]))).result()
         urgent = await rig.start(Work("urgent"))
         await rig.until_waiting(6)
+        assert labels(rig.turnstile.nodes[0], f"{rig.queue}/busy") == [
+            f"work in RunAll/{handle.id}" for handle in [urgent, *[garbage] * 5]
+        ]
         await rig.resume()
         await asyncio.gather(garbage.result(), urgent.result())
     assert rig.calls == ["idle", "idle", "urgent", *["garbage"] * 5]
@@ -85,6 +88,27 @@ async def test_activities_have_the_tenant_and_the_scopes_of_the_memo(rig: Rig) -
             await bad.result()
     assert [(it.fairness_key, it.scopes[0].name) for it in seen] == [("acme", "site")] * 2
     assert raised.value.cause.cause.type == "TurnstileBadScoping"
+
+
+@with_both_kinds
+async def test_activities_end_their_holds_also_if_they_fail(rig: Rig) -> None:
+    rig.limit = RateLimit(max_concurrent=1, lease_seconds=600)
+    left_open = []
+
+    def on_start(name: str, attempt: int) -> None:
+        if (name, attempt) == ("leaves", 1):
+            left_open.append(rig.turnstile.acquire(rig.connection()))
+            raise ConnectionError("no answer")
+
+    def on_call(name: str) -> None:
+        if rig.calls.count("fails") == 1 and name == "fails":
+            raise ConnectionError("no answer")
+
+    rig.on_start, rig.on_call = on_start, on_call
+    async with rig.worker():
+        await (await rig.start(Work("leaves"), Work("fails"), Work("returns"))).result()
+    assert sorted(rig.calls) == ["fails", "fails", "leaves", "returns"]
+    (await rig.turnstile.aio.acquire(rig.connection(), timeout=20)).done()
 
 
 @with_rig

@@ -6,11 +6,13 @@
  */
 import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
 
-import type { AcquireOptions, Connection, TryOptions } from "./connection.js";
+import type { AcquireOptions, AnyConnection, TryOptions } from "./connection.js";
 import { BoundReachedError, InvalidRequestError, NotNowError, UnavailableError } from "./errors.js";
+import { OwnHold, type Hold } from "./hold.js";
 import type { Permit } from "./permit.js";
 import { parseRequest, type ConnectionKey, type ParsedRequest } from "./request.js";
 import type { ParsedJobScoping } from "./scoping.js";
+import { cutToText } from "./values.js";
 
 const MAX_TICKET_BYTES = 128;
 /** A job returns this much before its turn, and waits the rest in the queue. */
@@ -19,6 +21,7 @@ const EARLY_SECONDS = 1;
 const BLIND_RETRY_SECONDS = 2;
 /** Bounds the search in a chain of causes, which may be a cycle. */
 const MAX_CAUSES = 8;
+const JOB_HAS_ENDED = "its job has ended without ending it or handing it on";
 
 /** One ticket for each connection. An integration stores this object as JSON between two runs. */
 export type Tickets = Readonly<Record<string, string>>;
@@ -29,6 +32,8 @@ export interface JobOptions {
   readonly niceness?: number | undefined;
   /** The tenant of requests that have none, and the scopes that follow their own. */
   readonly scoping?: ParsedJobScoping | undefined;
+  /** Applies to requests that have no label. If it is too long, it loses its end. */
+  readonly label?: string | undefined;
   /** Ends all waits of the job with its reason. */
   readonly signal?: AbortSignal | undefined;
   /** The tickets of the former run, as they were stored. Anything but a ticket is ignored. */
@@ -59,17 +64,25 @@ export function currentJob(): Job | undefined {
   return job?.isRunning === true ? job : undefined;
 }
 
+/** Calls `fn` without a job. Its sockets and timers would otherwise keep the job in memory. */
+export function outsideJob<R>(fn: () => R): R {
+  return storage.run(undefined, fn);
+}
+
 /** One run of a job. */
 export class Job {
   readonly #options: JobOptions;
+  readonly #label: string;
   readonly #tickets: Map<string, string>;
   readonly #deferrals = new WeakMap<Error, Deferral>();
+  readonly #holds: OwnHold[] = [];
   #waiting = 0;
   #isRunning = false;
   #calls = 0;
 
   constructor(options: JobOptions) {
     this.#options = options;
+    this.#label = cutToText(options.label ?? "");
     this.#tickets = parseTickets(options.tickets);
   }
 
@@ -103,7 +116,18 @@ export class Job {
       return await storage.run(this, fn);
     } finally {
       this.#isRunning = false;
+      for (const hold of this.#holds.splice(0)) hold.lose(JOB_HAS_ENDED);
     }
+  }
+
+  /**
+   * Adds a hold that the job's code must end or hand on. Otherwise it is lost when the job ends.
+   * Its places are not freed before its end or that of its lease, because its call may still run.
+   */
+  own(hold: Hold): void {
+    if (!(hold instanceof OwnHold)) return;
+    if (this.#isRunning) this.#holds.push(hold);
+    else hold.lose(JOB_HAS_ENDED);
   }
 
   /**
@@ -121,7 +145,7 @@ export class Job {
 
   /** Sends a waiting request of the job through `enter`, the method of a client. */
   async wait<T>(
-    connection: Connection,
+    connection: AnyConnection,
     options: AcquireOptions,
     start: Start<T>,
     enter: (request: ParsedRequest, start: Start<T>) => Promise<Awaited<T>>,
@@ -162,8 +186,13 @@ export class Job {
   }
 
   /** Returns the niceness of the call, or else of its connection, or else of the job. */
-  nicenessOf(connection: Connection, options: TryOptions): number | undefined {
+  nicenessOf(connection: AnyConnection, options: TryOptions): number | undefined {
     return options.niceness ?? connection.niceness ?? this.#options.niceness;
+  }
+
+  /** Returns the label of the call, or else of the job. */
+  labelOf(options: TryOptions): string {
+    return options.label ?? this.#label;
   }
 
   /**
@@ -174,7 +203,7 @@ export class Job {
     return storage.run(undefined, enter, AsyncResource.bind(start));
   }
 
-  #fill(connection: Connection, options: AcquireOptions, ticket: string | undefined) {
+  #fill(connection: AnyConnection, options: AcquireOptions, ticket: string | undefined) {
     const own: AcquireOptions & { deferAfterSeconds?: number | undefined } = options;
     const { signal, deferAfterSeconds } = this.#options;
     const mayDefer = own.maxWaitSeconds === undefined && own.deferAfterSeconds === undefined;
@@ -182,6 +211,7 @@ export class Job {
     return {
       ...own,
       niceness: this.nicenessOf(connection, own),
+      label: this.labelOf(own),
       signal: own.signal && signal ? AbortSignal.any([own.signal, signal]) : (own.signal ?? signal),
       ...(seconds !== undefined && { deferAfterSeconds: seconds }),
       ...(ticket !== undefined && { ticket }),

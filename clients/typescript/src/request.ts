@@ -4,7 +4,13 @@
  */
 import { randomUUID } from "node:crypto";
 
-import type { AcquireOptions, Connection, OnUnreachable, TryOptions, Usage } from "./connection.js";
+import type {
+  AcquireOptions,
+  AnyConnection,
+  OnUnreachable,
+  TryOptions,
+  Usage,
+} from "./connection.js";
 import { InvalidRequestError } from "./errors.js";
 import { warnOfNearMisses } from "./near_misses.js";
 import { parseLimits, type ParsedLimit } from "./rate_limits.js";
@@ -37,6 +43,7 @@ const TRY_OPTIONS: readonly (keyof TryOptions)[] = [
   "scopes",
   "fairnessKey",
   "fairnessWeight",
+  "label",
 ];
 const ACQUIRE_OPTIONS: readonly (keyof AcquireOptions)[] = [
   ...TRY_OPTIONS,
@@ -70,12 +77,14 @@ export interface ParsedRequest {
   readonly requestId: string;
   /** Whether the caller has set the id. Otherwise it is random. */
   readonly hasCallerId: boolean;
+  /** Empty if it has none. */
+  readonly label: string;
   readonly signal: AbortSignal | undefined;
 }
 
 /** Parses the arguments of a request that waits in the queue. */
 export function parseRequest(
-  connection: Connection,
+  connection: AnyConnection,
   options: AcquireOptions = {},
   job?: ParsedJobScoping,
 ): ParsedRequest {
@@ -84,7 +93,7 @@ export function parseRequest(
 
 /** Parses the arguments of a request that never waits. */
 export function parseTry(
-  connection: Connection,
+  connection: AnyConnection,
   options: TryOptions = {},
   job?: ParsedJobScoping,
 ): ParsedRequest {
@@ -132,6 +141,7 @@ function parse(
     ticket: optional(extra["ticket"], ticket),
     requestId: optional(extra["requestId"], (value) => text("requestId", value)) ?? randomUUID(),
     hasCallerId: extra["requestId"] !== undefined,
+    label: optional(extra["label"], parseLabel) ?? "",
     signal: optional(extra["signal"], signal),
   };
 }
@@ -141,9 +151,14 @@ export function parseDeferAfter(value: unknown): bigint {
   return duration("deferAfterSeconds", value, 0, MAX_WAIT_SECONDS);
 }
 
+/** Parses the option `label`, which may be empty. */
+export function parseLabel(value: unknown): string {
+  return value === "" ? value : text("label", value);
+}
+
 /** Parses the arguments of `tryThrottle`. */
 export function parseTryThrottle(
-  connection: Connection,
+  connection: AnyConnection,
   options: unknown,
   job?: ParsedJobScoping,
 ): { request: ParsedRequest; onUnreachable: OnUnreachable } {
@@ -182,7 +197,7 @@ export interface ConnectionKey {
 
 /** Parses the arguments of `penalize`. */
 export function parsePenalty(
-  connection: Connection,
+  connection: AnyConnection,
   seconds: number,
   options: unknown = {},
   job?: ParsedJobScoping,

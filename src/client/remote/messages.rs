@@ -12,6 +12,7 @@ use crate::engine::acquire_request::AcquireRequest;
 use crate::engine::grant::{
     ArrivalNumber, Attempt, GrantNumber, NodeId, OwnerGeneration, RequestId,
 };
+use crate::engine::label::Label;
 use crate::engine::throttle::{Blocker, Patience};
 use crate::engine::time::Timestamp;
 use crate::wire::blocker::parse_blocker;
@@ -126,6 +127,7 @@ impl ReceivedGrant {
             others_wait: report_start,
             report_within: parse_optional_duration("granted.report_within", report_within)?
                 .unwrap_or_default(),
+            lease: parse_optional_duration("granted.grant.lease", grant.lease)?,
         };
         let owner = (owner_node != 0).then(|| NodeId::new(owner_node));
         let (attempt, queued_at) = (waiting.request.attempt, waiting.queued_at);
@@ -172,5 +174,6 @@ pub(super) fn to_acquire(waiting: &WaitingAcquire, with_age: bool, now: Timestam
         scopes,
         fairness_key,
         fairness_weight,
+        label: Label::text_of(waiting.request.label.as_ref()).to_owned(),
     }
 }

@@ -101,6 +101,7 @@ impl<T> LoadedConnection<T> {
             return;
         }
         self.policies_at = policies.changed_at();
+        self.throttle.set_calendar(policies.calendar());
         self.throttle.follow_scope_policies(key, policies);
         let policy = policies.effective_limits(key).map(|(_, limits)| limits);
         if self.throttle.policy() != policy {
@@ -325,6 +326,7 @@ mod tests {
             ticket: None,
             reply: is_present,
             scoping: None,
+            label: None,
         };
         connections.change(&key, |connection| {
             let throttle = connection.throttle_mut();

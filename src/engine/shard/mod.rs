@@ -24,6 +24,7 @@ mod loading;
 mod moves;
 mod outbox;
 mod ownership;
+mod queue_report;
 mod report;
 mod retained;
 mod sweeps;
@@ -38,6 +39,7 @@ use self::loading::Loader;
 use self::moves::MoveSearch;
 use self::outbox::Outbox;
 use self::ownership::Ownership;
+pub use self::queue_report::{QueuePage, QueueReport, WaiterReport};
 pub use self::report::{ConnectionReport, PauseStatus, ScopeReport, ScopesReport, Utilization};
 use self::sweeps::Sweeps;
 use crate::engine::fault::Fault;
@@ -296,6 +298,9 @@ impl<T: ReplyChannel> Shard<T> {
         policies
             .changed_since(&former)
             .for_each(|pattern| self.sweeps.policy_changed(&pattern.without_scope()));
+        if policies.calendar() != former.calendar() {
+            self.sweeps.calendar_changed(self.connections.waiting());
+        }
         let now = self.ledger_clock.now(local);
         let loaded = |key: &&ConnectionKey| self.connections.get(&key.without_scope()).is_some();
         let repaused: Vec<_> = policies.repaused_since(&former).filter(loaded).cloned().collect();

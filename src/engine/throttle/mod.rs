@@ -17,12 +17,13 @@
 //! The state has three owners: `line` has the waiting requests, `supply` the dealings with the
 //! ledger, and `recent_grants` what a retry must find. The steps that need several of them borrow
 //! them: `admission` checks new requests, `demand` asks for slots, `assignment` hands them out, and
-//! `forecast` estimates waits. While requests have scopes or tenants, `scoped` decides whose turn it
-//! is, and `scopes` has these steps.
+//! `forecast` estimates waits. While requests have scopes or tenants, or a limit counts concurrent
+//! calls, `scoped` decides whose turn it is, and `scopes` has these steps.
 
 mod admission;
 mod assignment;
 mod blocker;
+mod cause;
 mod deferral;
 mod demand;
 mod effect;
@@ -42,9 +43,11 @@ mod spares;
 mod starts;
 mod supply;
 
+use std::sync::Arc;
 use std::time::Duration;
 
 pub use self::blocker::{Blocker, LimitOrigin};
+pub use self::cause::{Cause, CauseKind};
 pub use self::effect::{Acquire, Effect, Now, Patience, Refusal, ThrottleConfig};
 pub use self::estimate::{FailoverGrace, LatestStart, LedgerClock, SlowestDelivery};
 pub use self::explain::{Explained, Explanation};
@@ -55,11 +58,13 @@ use self::assignment::Assignment;
 use self::demand::next_demand;
 use self::line::Line;
 use self::supply::Supply;
+use crate::engine::calendar::Calendar;
+use crate::engine::cost::Cost;
 use crate::engine::fault::Fault;
 use crate::engine::grant::{CallReport, Charge, Grant, GrantNumber, RequestId, Sequence};
-use crate::engine::ledger::{Action, AdjustmentOutcome, SlotReturn, Verdict};
+use crate::engine::ledger::{Action, AdjustmentOutcome, ColdStart, SlotReturn, Verdict};
 use crate::engine::limiter::{Limiter, Reservation};
-use crate::engine::queue::Queue;
+use crate::engine::queue::{Queue, SlabIndex, Waiter};
 use crate::engine::rate::Limits;
 use crate::engine::scope::Scoping;
 use crate::engine::time::{LedgerTime, Timestamp};
@@ -103,6 +108,11 @@ impl<T> Throttle<T> {
     pub fn with_policy(mut self, policy: Option<Limits>) -> Self {
         self.supply.mirror_mut().adopt_policy(policy);
         self
+    }
+
+    /// Takes the ledger's calendar. Call [`Throttle::poll`] next.
+    pub fn set_calendar(&mut self, calendar: Option<&Arc<Calendar>>) {
+        self.supply.mirror_mut().set_calendar(calendar);
     }
 
     /// Starts a failover grace, unless one is running. Call this when a waiter of another owner
@@ -155,6 +165,9 @@ impl<T> Throttle<T> {
             return None;
         }
         self.recent_grants.prune(now.ledger);
+        if !self.queue().is_empty() {
+            self.line.count_calls_for_places(&mut self.supply);
+        }
         if self.line.scoped().is_some() {
             return self.poll_scoped(now, slowest, sequence, effects, &is_present);
         }
@@ -208,7 +221,7 @@ impl<T> Throttle<T> {
     ) {
         if !self.recent_grants.was_reclaimed(grant) {
             self.recent_grants.mark_returned(request, grant.charge);
-            let slot = SlotReturn { charge: grant.charge, cost: grant.cost };
+            let slot = SlotReturn::new(grant.charge, grant.cost);
             self.line.give_back(now, &mut self.supply, (slot, grant.grant_number), scoping);
         }
     }
@@ -310,6 +323,18 @@ impl<T> Throttle<T> {
     #[must_use]
     pub fn explain_all(&self, now: Now, request: RequestId) -> Option<Explained> {
         self.line.forecast(now, &self.supply).explain(request)
+    }
+
+    /// Why the waiter at this index of the queue waits. `ahead` is the cost of those before it.
+    #[must_use]
+    pub fn cause(
+        &self,
+        now: Now,
+        waiter: (SlabIndex, &Waiter<T>),
+        ahead: Cost,
+        cold_start: Option<ColdStart>,
+    ) -> Cause {
+        self.line.forecast(now, &self.supply).cause(waiter, ahead, cold_start)
     }
 
     /// When to call [`Throttle::poll`] again if nothing else happens before. `None` if no timer is

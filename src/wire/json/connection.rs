@@ -3,6 +3,7 @@
 use serde::Serialize;
 
 use super::deprecated::FormerConnectionFields;
+use super::queue::JsonCause;
 use super::{JsonBlocker, JsonLimit, JsonPolicy};
 use crate::engine::grant::NodeId;
 use crate::engine::limiter::Share;
@@ -118,8 +119,11 @@ struct WaitingCount {
 struct LimitFill {
     /// One limit of the connection or scope.
     rate_limit: JsonLimit,
-    /// Number of units or tokens that count now.
+    /// Number of units or tokens that count now, or of calls in flight.
     used: u64,
+    /// For a calendar quota: time until its next period opens.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    resets_in_seconds: Option<f64>,
 }
 
 /// The queue position and estimated wait of a request.
@@ -145,6 +149,9 @@ pub(crate) struct JsonExplanation {
     /// scope. With fair turns they are estimates. Former nodes do not send it.
     #[serde(skip_serializing_if = "Option::is_none")]
     blocked_by: Option<JsonBlocker>,
+    /// Why the request waits, in more detail. Former nodes do not send it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cause: Option<JsonCause>,
 }
 
 impl JsonConnections {
@@ -164,12 +171,12 @@ impl JsonConnection {
     }
 }
 
-impl From<&ScopeReport> for JsonBlockingScope {
-    fn from(report: &ScopeReport) -> Self {
+impl JsonBlockingScope {
+    fn new(report: &ScopeReport, whole: &ConnectionReport) -> Self {
         Self {
             name: report.name.to_string(),
             waiters: report.waiting,
-            limits: fills(&report.limits),
+            limits: fills(&report.limits, whole),
             is_paused: report.pause.is_some(),
             paused_for_seconds: paused_for_seconds(report.pause),
         }
@@ -190,7 +197,7 @@ impl From<&(NodeId, ConnectionReport)> for JsonConnection {
             owner: owner.to_string(),
             waiters: report.waiters(),
             waiting: waiting_counts(&report.waiting),
-            limits: fills(&report.limits),
+            limits: fills(&report.limits, report),
             is_paused: report.pause.is_some(),
             paused_for_seconds: paused_for_seconds(report.pause),
             longest_wait_seconds: report.longest_wait.map(|span| span.as_secs_f64()),
@@ -198,7 +205,12 @@ impl From<&(NodeId, ConnectionReport)> for JsonConnection {
             shares: report.clients.largest.iter().map(share).collect(),
             scope_count: report.scopes().count,
             tenant_count: report.scopes().tenants,
-            blocking_scopes: report.scopes().blocking.iter().map(JsonBlockingScope::from).collect(),
+            blocking_scopes: report
+                .scopes()
+                .blocking
+                .iter()
+                .map(|it| JsonBlockingScope::new(it, report))
+                .collect(),
             policy: None,
             former: FormerConnectionFields::default(),
         }
@@ -206,7 +218,9 @@ impl From<&(NodeId, ConnectionReport)> for JsonConnection {
 }
 
 impl From<&Explained> for JsonExplanation {
-    fn from(Explained { explanation, deferred_ahead, blocked_by, scope }: &Explained) -> Self {
+    fn from(
+        Explained { explanation, deferred_ahead, blocked_by, scope, cause }: &Explained,
+    ) -> Self {
         Self {
             position: explanation.position,
             ahead: waiting_counts(&explanation.ahead),
@@ -214,12 +228,17 @@ impl From<&Explained> for JsonExplanation {
             waited_seconds: explanation.waited.as_secs_f64(),
             deferred_ahead: *deferred_ahead,
             blocked_by: blocked_by.map(|it| JsonBlocker::new(&it, scope.as_ref())),
+            cause: cause.as_ref().map(JsonCause::from),
         }
     }
 }
 
-fn fills(limits: &[(RateLimit, u64)]) -> Vec<LimitFill> {
-    let fill = |(limit, used): &_| LimitFill { rate_limit: JsonLimit::from(limit), used: *used };
+fn fills(limits: &[(RateLimit, u64)], whole: &ConnectionReport) -> Vec<LimitFill> {
+    let fill = |(limit, used): &_| LimitFill {
+        rate_limit: JsonLimit::from(limit),
+        used: *used,
+        resets_in_seconds: whole.resets_in(limit).map(|left| left.as_secs_f64()),
+    };
     limits.iter().map(fill).collect()
 }
 

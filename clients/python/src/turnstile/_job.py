@@ -23,17 +23,20 @@ import concurrent.futures
 import json
 import random
 import re
+import weakref
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from contextvars import ContextVar
 from dataclasses import dataclass
 from functools import partial
+from typing import TypeVar
 
+from ._check import MAX_LABEL_BYTES
 from ._pending import PendingAcquire
 from ._scoping import JobScoping, combine
 from .connection import Connection, ConnectionLike, ScopeLike
 from .errors import BoundReached, Deferred, InvalidInput, NotNow, TurnstileError, Unavailable
-from .permit import Slot
+from .permit import BasePermit, Slot
 
 _EARLY_SECONDS = 1.0
 """A job returns this much before its turn, and waits the rest in the queue."""
@@ -46,6 +49,8 @@ _MAX_CAUSES = 8
 
 _TICKET = re.compile(r"[!-~]{1,128}")
 
+P = TypeVar("P", bound=BasePermit)
+
 _current: ContextVar[Job | None] = ContextVar("turnstile_job", default=None)
 
 
@@ -53,6 +58,13 @@ def current_job() -> Job | None:
     """The running job of the caller. A task that outlives its job has none."""
     job = _current.get()
     return job if job is not None and job.is_running else None
+
+
+def adopt(permit: P) -> P:
+    """Makes the end of the running job end the hold of a permit, if nothing else will."""
+    if permit._lease is not None and (job := current_job()) is not None:
+        job._holders[id(permit)] = permit
+    return permit
 
 
 def niceness_for(connection: Connection, niceness: int | None) -> int | None:
@@ -70,13 +82,27 @@ def scoped(
     scopes: Sequence[ScopeLike] | None = None,
     fairness_key: str | None = None,
     fairness_weight: int | None = None,
+    label: str | None = None,
 ) -> Connection:
-    """The connection of a call, with the scopes and the tenant of the call and the running job."""
+    """The connection of a call, with the scopes, the tenant and the label of the call and the
+    running job.
+    """
     checked, job = Connection.of(connection), current_job()
     of_job = None if job is None else job.scoping
-    if of_job is None and scopes is None and fairness_key is None and fairness_weight is None:
+    if label is None:
+        label = job.label if job is not None and checked.label is None else checked.label
+    is_plain = scopes is None and fairness_key is None and fairness_weight is None
+    if is_plain and of_job is None and label is checked.label:
         return checked
-    return combine(checked, scopes, fairness_key, fairness_weight, of_job)
+    return combine(checked, scopes, fairness_key, fairness_weight, of_job, label)
+
+
+def to_label(text: str) -> str:
+    """Cuts the description of a job to a valid label."""
+    encoded = text.encode(errors="replace")
+    if len(encoded) <= MAX_LABEL_BYTES:
+        return encoded.decode()
+    return encoded[: MAX_LABEL_BYTES - len("…".encode())].decode(errors="ignore") + "…"
 
 
 @dataclass(frozen=True, slots=True)
@@ -98,12 +124,15 @@ class Job:
         """Applies to requests that have no niceness in their arguments or their connection."""
         self.scoping: JobScoping | None = None
         """The tenant of requests that have none, and the scopes that follow their own."""
+        self.label: str | None = None
+        """The label of requests that have none: see :func:`to_label`."""
         self.tickets = _parse_tickets(tickets)
         """The newest ticket of each connection. An integration stores it as JSON between runs."""
         self.is_running = False
         self._deferrals: list[Deferral] = []
         self._waiting: set[_Request] = set()
         self._interruption: BaseException | None = None
+        self._holders: weakref.WeakValueDictionary[int, BasePermit] = weakref.WeakValueDictionary()
 
     def defer_after(self) -> float | None:
         """How long a request that begins now may wait, in seconds; ``None`` means without end."""
@@ -125,6 +154,15 @@ class Job:
         finally:
             self.is_running = False
             _current.reset(token)
+            self._end_holds()
+
+    def _end_holds(self) -> None:
+        # Frameworks keep the tracebacks of failed jobs, and with them the permits in their frames.
+        for reference in self._holders.valuerefs():
+            permit = reference()
+            # A call that outlives the job ends its hold itself.
+            if permit is not None and not (permit._is_in_block or permit._is_whole_call):
+                permit.done()
 
     def deferral_of(self, error: BaseException | None) -> Deferral | None:
         """The deferral that made the job raise ``error``, or ``None`` if the job has failed.

@@ -24,6 +24,7 @@ from ._messages import (
     ALREADY_EXISTS,
     NOT_FOUND,
     Grant,
+    explain_refusal,
     is_out_of_service,
     to_duration,
     to_error,
@@ -175,14 +176,14 @@ class SessionProtocol:
             self._start_reports.add(slot)
 
     def done(self, slot: HeldSlot) -> None:
-        """Ends a granted request. The slot stays used.
+        """Ends a granted request. The slot stays used, and its hold goes on.
 
         A request of an earlier session has ended with that session.
         """
         if slot.session_number == self._session_number:
             self._held_ids.discard(slot.request_id)
             self._start_reports.discard(slot)
-            done = v1.Done(request_id=slot.request_id)
+            done = v1.Done(request_id=slot.request_id, keeps_hold=slot.grant.lease_nanos > 0)
             if slot.started_age is not None and not slot.is_reported:
                 done.started_age.CopyFrom(to_duration(slot.started_age))
                 if slot.duration is not None:
@@ -255,8 +256,9 @@ class SessionProtocol:
         Raises :class:`NodeFailed` if the node can't be used any longer.
         """
         if event.stream != self._stream:
+            is_optional = self._unary_calls.is_optional(event.stream)
             self._unary_calls.handle(event)
-            self.has_answered |= not isinstance(event, Opened)
+            self.has_answered |= not (is_optional or isinstance(event, Opened))
             self._send_calls()
             return
         match event:
@@ -517,4 +519,5 @@ class SessionProtocol:
             self._add(pending)
             self._send_acquire(pending, with_age=True)
         else:
-            fail(pending.future, to_error(failed.code, failed.message, failed.status_details))
+            error = to_error(failed.code, failed.message, failed.status_details)
+            fail(pending.future, explain_refusal(error, pending.connection))

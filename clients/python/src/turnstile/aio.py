@@ -7,11 +7,13 @@ from collections.abc import Sequence
 from types import TracebackType
 
 from ._check import NANOS
+from ._lease import Lease
 from ._log import Logger
 from ._penalty import Penalty
 from ._pending import PendingAcquire
 from ._process import SessionHandle
 from ._slot import SessionSlot
+from ._tracing import begin_wait, ends_wait
 from .connection import ConnectionLike
 from .credentials import Credentials
 from .permit import Slot
@@ -48,7 +50,7 @@ class AsyncTurnstile(AsyncThrottling):
 
     async def close(self) -> None:
         """Closes the client. Its pending requests fail with :class:`~turnstile.Closed`, unless
-        another client of the process uses the same nodes.
+        another client of the process uses the same nodes. Holds that have not ended are then lost.
         """
         await asyncio.to_thread(self._handle.close)
 
@@ -75,19 +77,28 @@ class AsyncTurnstile(AsyncThrottling):
         penalty = Penalty.of(connection, seconds, scope, whole_connection)
         await asyncio.to_thread(self._handle.penalize, penalty)
 
+    async def _take_over(self, permit: bytes) -> Lease:
+        session = self._handle.sessions.first
+        return session.keep_hold(permit, await asyncio.wrap_future(session.take_over(permit)))
+
     async def _acquire(self, pending: PendingAcquire) -> Slot:
         sessions = self._handle.sessions
         session = sessions.session_for(pending)
+        span = begin_wait(pending)
         try:
             session.acquire(pending)
+            if span is not None:
+                sessions.first.explain(span)
             held = await asyncio.wrap_future(pending.future)
             sessions.learn(pending.connection, held.grant)
             # The grant may have become too old on its way from the session's thread to this task.
-            while held.grant.is_stale:
+            while not ends_wait(held.grant, span):
                 session.reacquire(pending, held)
                 held = await asyncio.wrap_future(pending.future)
-        except BaseException:
+        except BaseException as error:
             # Also returns a slot that was granted just before the task was cancelled.
             session.cancel(pending)
+            if span is not None:
+                span.end(error)
             raise
-        return SessionSlot(session, held, pending.waited_nanos() / NANOS)
+        return SessionSlot(session, held, pending.waited_nanos() / NANOS, sessions.first)

@@ -18,7 +18,8 @@ from contextlib import contextmanager, suppress
 from typing import Any
 
 from . import _check
-from ._job import Deferral, Job, current_job
+from ._job import Deferral, Job, current_job, to_label
+from ._process import flush_holds
 from ._scoping import JobScoping
 from .errors import Deferred
 
@@ -36,6 +37,7 @@ if not _OLDEST_VERSION <= _version < _FIRST_UNSUPPORTED_VERSION:
     raise ImportError(f"{_REQUIREMENT}, but {celery.__version__} is installed: {_REMEDY}")
 
 from celery.exceptions import Reject, Retry  # noqa: E402
+from celery.signals import worker_process_shutdown  # noqa: E402
 
 __all__ = ["TurnstileTask"]
 
@@ -58,6 +60,14 @@ _NEXT_CALL_WAIT_SECONDS = 1.0
 
 _DEFAULT_VISIBILITY_SECONDS = 1800
 """The default of Celery for SQS, and RabbitMQ's time for an acknowledgement. Redis has 3,600."""
+
+
+def _flush_holds(**_: object) -> None:
+    """A process of the pool ends with ``os._exit``, which would drop the end of its last hold."""
+    flush_holds()
+
+
+worker_process_shutdown.connect(_flush_holds)
 
 
 class TurnstileTask(celery.Task):  # type: ignore[misc]
@@ -206,6 +216,7 @@ class _TaskRun(Job):
         niceness = _check.optional_integer(_NICENESS_HEADER, headers.get(_NICENESS_HEADER), 0)
         super().__init__(task.niceness if niceness is None else niceness, tickets)
         self.task_id: str = request.id
+        self.label = to_label(f"{task.name}/{request.id}")
         self.has_called = False
         """Whether a request of this run got its slot."""
         self._is_eager = bool(request.is_eager)

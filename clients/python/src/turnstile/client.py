@@ -11,6 +11,7 @@ from ._check import NANOS
 from ._default_handle import add_embedded
 from ._embedded_node import EmbeddedNode
 from ._interrupt import blocks_exit
+from ._lease import Lease
 from ._log import ClientLog, Logger
 from ._penalty import Penalty
 from ._pending import PendingAcquire
@@ -18,6 +19,7 @@ from ._process import SessionHandle
 from ._slot import SessionSlot
 from ._spelling import path, variable
 from ._started_nodes import LOCAL
+from ._tracing import begin_wait, ends_wait
 from .aio import AsyncTurnstile
 from .connection import ConnectionLike
 from .credentials import Credentials
@@ -132,7 +134,7 @@ class Turnstile(BlockingThrottling):
 
     def close(self) -> None:
         """Closes the client. Its pending requests fail with :class:`~turnstile.Closed`, unless
-        another client of the process uses the same nodes.
+        another client of the process uses the same nodes. Holds that have not ended are then lost.
         """
         self._handle.close()
 
@@ -158,20 +160,29 @@ class Turnstile(BlockingThrottling):
         """See :meth:`BlockingThrottling.penalize`."""
         self._handle.penalize(Penalty.of(connection, seconds, scope, whole_connection))
 
+    def _take_over(self, permit: bytes) -> Lease:
+        session = self._handle.sessions.first
+        return session.keep_hold(permit, session.take_over(permit).result())
+
     def _acquire(self, pending: PendingAcquire) -> Slot:
         sessions = self._handle.sessions
         session = sessions.session_for(pending)
         pending.blocks_exit = blocks_exit(threading.current_thread())
+        span = begin_wait(pending)
         try:
             session.acquire(pending)
+            if span is not None:
+                sessions.first.explain(span)
             held = pending.future.result()
             sessions.learn(pending.connection, held.grant)
             # The grant may have become too old on its way from the session's thread to this one.
-            while held.grant.is_stale:
+            while not ends_wait(held.grant, span):
                 session.reacquire(pending, held)
                 held = pending.future.result()
-        except BaseException:
+        except BaseException as error:
             # Also when a signal handler interrupts the wait.
             session.cancel(pending)
+            if span is not None:
+                span.end(error)
             raise
-        return SessionSlot(session, held, pending.waited_nanos() / NANOS)
+        return SessionSlot(session, held, pending.waited_nanos() / NANOS, sessions.first)

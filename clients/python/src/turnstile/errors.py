@@ -106,7 +106,13 @@ class Superseded(TurnstileError):
 
 class NotOpen(TurnstileError):
     """The tokens can't be reconciled: the window of the grant has passed, the permit has ended, or
-    the limits count no tokens.
+    the limits count no tokens. A hold that has ended can't be handed on.
+    """
+
+
+class HoldLost(TurnstileError):
+    """The call no longer has its place in a limit on concurrent calls, or the hold to take over has
+    ended. The call may have reached the platform.
     """
 
 
@@ -130,8 +136,8 @@ class Refused(TurnstileError):
     def __init__(self, message: str, reason: str) -> None:
         super().__init__(message, reason)
         self.reason = reason
-        """The reason that the node sent, or ``PROTOCOL_ERROR``. It is ``UPGRADE_NEEDED`` for scopes
-        and fairness keys while a node runs a release without them.
+        """The reason that the node sent, or ``PROTOCOL_ERROR``. It is ``UPGRADE_NEEDED`` while a
+        node runs a release without scopes, fairness keys or the kind of a limit.
         """
 
     def __str__(self) -> str:
