@@ -35,9 +35,8 @@ def test_whole_numbers_of_any_type_are_accepted(three: Any) -> None:
     connection = Connection("test", "numbers", three, rate_limit=limit)
     assert type(connection.niceness) is int
     counts = dict.fromkeys(("niceness", "cost", "tokens", "input_tokens", "output_tokens"), three)
-    message = PendingAcquire.of(connection, timeout=three, max_wait=three, **counts).to_message(
-        with_age=False, now=0
-    )
+    pending = PendingAcquire.of(connection, timeout=three, max_wait=three, **counts)
+    message = pending.to_request(with_age=False, now=0).acquire
     assert {name: getattr(message, name) for name in counts} == dict.fromkeys(counts, 3)
     assert message.max_wait.seconds == message.limits[0].window.seconds == 3
     fake = FakeTurnstile()

@@ -13,6 +13,7 @@ from turnstile import (
     DeadlineExceeded,
     NotNow,
     RateLimit,
+    Scope,
     Unavailable,
 )
 from turnstile._grpc import Ended, Opened
@@ -160,3 +161,12 @@ def test_a_refusal_describes_what_blocks_the_request(
     with pytest.raises(NotNow) as refused:
         pending.future.result(0)
     assert refused.value.blocked_by == description
+
+
+def test_requests_with_the_same_limits_share_no_other_field() -> None:
+    limit = RateLimit(7, 3)
+    first = Connection("a", "first", 5, rate_limit=limit, scopes=[Scope("s", limit)], label="x")
+    PendingAcquire.of(first, cost=2, tokens=9)
+    assert PendingAcquire.of(Connection("b", "second", rate_limit=limit)).message == v1.Acquire(
+        key=v1.ConnectionKey(platform="b", connection="second"), limits=[to_limit(limit)], cost=1
+    )

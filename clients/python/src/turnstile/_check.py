@@ -7,6 +7,7 @@ import operator
 import uuid
 from collections.abc import Iterable, Mapping
 from numbers import Real
+from types import FunctionType
 from typing import Any
 
 from ._deprecated import UuidText, from_former_request_id
@@ -45,6 +46,8 @@ def to_number(value: object) -> int | float | None:
 
 def integer(field: str, value: object, minimum: int, maximum: int = MAX_U32) -> int:
     """Checks a whole number from ``minimum`` to ``maximum``. Floats such as 3.0 are whole."""
+    if type(value) is int and minimum <= value <= maximum:
+        return value
     number, rule = to_number(value), f"must be a whole number from {minimum} to {maximum}"
     if isinstance(number, float):
         number = int(number) if number.is_integer() else None
@@ -147,13 +150,13 @@ def blocking_function(field: str, value: object) -> None:
 
 def is_async(value: Any) -> bool:
     """Whether a function, or an object with ``__call__``, is ``async``."""
-    return inspect.iscoroutinefunction(value) or inspect.iscoroutinefunction(type(value).__call__)
+    return inspect.iscoroutinefunction(value) or (
+        type(value) is not FunctionType and inspect.iscoroutinefunction(type(value).__call__)
+    )
 
 
 def request_id(field: str, value: object) -> str:
-    """Checks a request id: a string of 1 to 256 bytes, or a UUID. ``None`` generates one."""
-    if value is None:
-        return str(uuid.uuid4())
+    """Checks a request id: a string of 1 to 256 bytes, or a UUID."""
     value = from_former_request_id(value)
     return UuidText(value) if isinstance(value, uuid.UUID) else text(field, value)
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import time
 from dataclasses import dataclass
+from functools import lru_cache
 
 from google.protobuf.duration_pb2 import Duration
 from google.protobuf.message import DecodeError
@@ -27,10 +28,18 @@ _LOST_CODES = (1, 4, UNAVAILABLE)
 _UNCERTAIN_CODES = (0, UNKNOWN, 13)
 """OK, UNKNOWN and INTERNAL, with which some proxies also end the session of a lost node."""
 
+_MAX_REMEMBERED_LIMITS = 1024
+"""Connections with the same limits share an entry, so most programs need only a few."""
+
 
 def to_duration(nanos: int) -> Duration:
     """Converts nanoseconds."""
     return Duration(seconds=nanos // NANOS, nanos=nanos % NANOS)
+
+
+def set_duration(field: Duration, nanos: int) -> None:
+    """Sets a field of a message. It is faster than a copy of :func:`to_duration`."""
+    field.seconds, field.nanos = divmod(nanos, NANOS)
 
 
 def to_seconds(duration: Duration) -> float:
@@ -39,11 +48,10 @@ def to_seconds(duration: Duration) -> float:
 
 
 def _duration_nanos(duration: Duration) -> int:
-    if duration.seconds < 0 or not 0 <= duration.nanos < NANOS:
-        raise NodeFault(
-            f"the node sent an invalid duration: {duration.seconds} s and {duration.nanos} ns"
-        )
-    return duration.seconds * NANOS + duration.nanos
+    seconds, nanos = duration.seconds, duration.nanos
+    if seconds < 0 or not 0 <= nanos < NANOS:
+        raise NodeFault(f"the node sent an invalid duration: {seconds} s and {nanos} ns")
+    return seconds * NANOS + nanos
 
 
 def to_limit(limit: RateLimit) -> v1.RateLimit:
@@ -78,16 +86,30 @@ def to_limit(limit: RateLimit) -> v1.RateLimit:
     return message
 
 
+@lru_cache(_MAX_REMEMBERED_LIMITS)
+def _with_limits(limits: tuple[RateLimit, ...]) -> v1.Acquire:
+    """An acquire that has only these limits. It is shared, and must not be changed."""
+    return v1.Acquire(limits=[to_limit(limit) for limit in limits])
+
+
+@lru_cache(_MAX_REMEMBERED_LIMITS)
+def tightest_delivery_nanos(limits: tuple[RateLimit, ...]) -> int:
+    """The tightest delivery bound of the limits; 0 if none has a bound."""
+    return min(filter(None, (to_nanos(limit.delivery_bound) for limit in limits)), default=0)
+
+
 def to_acquire(connection: Connection) -> v1.Acquire:
     """Creates an acquire of one unit."""
-    message = v1.Acquire(
-        key=v1.ConnectionKey(platform=connection.platform, connection=connection.connection),
-        limits=[to_limit(limit) for limit in connection.rate_limits],
-        niceness=connection.niceness,
-        label=connection.label,
-    )
+    message = v1.Acquire()
+    message.CopyFrom(_with_limits(connection.rate_limits))
+    key = message.key
+    key.platform, key.connection = connection.platform, connection.connection
+    if connection.niceness:
+        message.niceness = connection.niceness
+    if connection.label is not None:
+        message.label = connection.label
     for scope in connection.scopes:
-        limits = [to_limit(limit) for limit in scope.rate_limits]
+        limits = _with_limits(scope.rate_limits).limits
         message.scopes.add(name=scope.name, limits=limits, cost=scope.cost)
     if connection.fairness_key is not None:
         message.fairness_key = connection.fairness_key
@@ -116,7 +138,8 @@ def explain_refusal(error: errors.TurnstileError, connection: Connection) -> err
     return error
 
 
-@dataclass(frozen=True, slots=True)
+# Not frozen, because that would double the time to create one.
+@dataclass(slots=True)
 class Grant:
     """A slot that a node has granted."""
 
@@ -144,10 +167,11 @@ class Grant:
         Raises :class:`NodeFault` if a required field is missing.
         """
         grant = message.grant
+        margin = grant.margin
         if (
             not message.HasField("stamp_nanos")
             or not message.HasField("age")
-            or not grant.margin.HasField("delivery")
+            or not margin.HasField("delivery")
         ):
             raise NodeFault("the node sent a grant without stamp_nanos, age or margin")
         return cls(
@@ -155,7 +179,7 @@ class Grant:
             arrival=grant.arrival,
             grant_number=grant.grant_number,
             permit=grant.permit,
-            delivery_nanos=_duration_nanos(grant.margin.delivery),
+            delivery_nanos=_duration_nanos(margin.delivery),
             granted_at=message.stamp_nanos - _duration_nanos(message.age),
             report_start=message.report_start,
             owner_node=message.owner_node,
@@ -182,10 +206,8 @@ class Grant:
         """Whether the grant may be older than its delivery bound, or its hold is already lost. Its
         call must not start then.
         """
-        if self.lease_nanos and self.age_nanos() >= self.lease_nanos * LOST_AFTER:
-            return True
-        remaining = self.remaining_nanos()
-        return remaining is not None and remaining < 0
+        age = self.age_nanos()
+        return 0 < self.delivery_nanos < age or 0 < self.lease_nanos * LOST_AFTER <= age
 
 
 _COUNTED = {

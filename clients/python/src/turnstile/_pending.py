@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import secrets
 import time
 from concurrent.futures import Future
 from dataclasses import dataclass, field
@@ -10,8 +9,9 @@ from typing import TypeAlias
 
 from . import _check
 from ._check import to_nanos
+from ._ids import new_ids
 from ._link import ANSWER_TIMEOUT_SECONDS
-from ._messages import Grant, to_acquire, to_duration
+from ._messages import Grant, set_duration, tightest_delivery_nanos, to_acquire, to_duration
 from .connection import Connection, all_limits
 from .errors import DeadlineExceeded, InvalidInput, TurnstileError, Unavailable
 from .v1 import throttle_pb2 as v1
@@ -63,8 +63,12 @@ class PendingAcquire:
 
     connection: Connection
     message: v1.Acquire
-    """The request without the fields that :meth:`to_message` adds."""
+    """The request without the fields that :meth:`to_request` adds."""
     request_id: str
+    attempt: int
+    """Identifies this call each time it is sent. Another call with the same request id has another
+    attempt.
+    """
     has_chosen_id: bool
     """Whether the caller has chosen the request id."""
     is_try: bool
@@ -77,10 +81,6 @@ class PendingAcquire:
     """In nanoseconds of the monotonic clock."""
     inherited_nanos: int = 0
     """How long the request whose place it took had waited."""
-    attempt: int = field(default_factory=lambda: secrets.randbits(64) | 1)
-    """Identifies this call each time it is sent. Another call with the same request id has another
-    attempt.
-    """
     times_sent: int = 0
     """How often it was sent with its current request id."""
     blocks_exit: bool = False
@@ -126,14 +126,17 @@ class PendingAcquire:
             defer_after = _check.seconds("defer_after", defer_after, 0, _check.MAX_WAIT_SECONDS)
             if max_wait is not None:
                 raise InvalidInput("defer_after", "is set together with max_wait: set one of them")
-        bounds = [to_nanos(limit.delivery_bound) for limit in all_limits(connection)]
+        used_id, attempt = new_ids()
+        if request_id is not None:
+            used_id = _check.request_id("request_id", request_id)
         return cls(
             connection=connection,
             message=message,
-            request_id=_check.request_id("request_id", request_id),
+            request_id=used_id,
+            attempt=attempt,
             has_chosen_id=request_id is not None,
             is_try=is_try,
-            delivery_nanos=min((bound for bound in bounds if bound), default=0),
+            delivery_nanos=tightest_delivery_nanos(all_limits(connection)),
             timeout_seconds=_check.optional_seconds(
                 "timeout", timeout, _check.SHORTEST_SECONDS, _check.MAX_WAIT_SECONDS
             ),
@@ -204,13 +207,14 @@ class PendingAcquire:
         error.__cause__ = unavailable if reason else None
         return error
 
-    def to_message(self, with_age: bool, now: int) -> v1.Acquire:
+    def to_request(self, with_age: bool, now: int) -> v1.SessionRequest:
         """The message to send at ``now``, in nanoseconds of the monotonic clock.
 
         ``with_age`` adds the time that the request has waited. Requests that are sent together must
         use the same ``now``, so that their ages keep their order.
         """
-        message = v1.Acquire()
+        request = v1.SessionRequest()
+        message = request.try_acquire if self.is_try else request.acquire
         message.CopyFrom(self.message)
         message.request_id = self.request_id
         message.attempt = self.attempt
@@ -218,14 +222,13 @@ class PendingAcquire:
         if with_age and now > self.queued_at and not self.is_try:
             message.waited.CopyFrom(to_duration(now - self.queued_at))
         if self.timeout_seconds is not None:
-            message.timeout.CopyFrom(to_duration(max(to_nanos(self.timeout_seconds) - waited, 1)))
+            set_duration(message.timeout, max(to_nanos(self.timeout_seconds) - waited, 1))
         spent = waited if with_age else 0
         if self.max_wait_seconds is not None:
-            message.max_wait.CopyFrom(to_duration(max(to_nanos(self.max_wait_seconds) - spent, 0)))
+            set_duration(message.max_wait, max(to_nanos(self.max_wait_seconds) - spent, 0))
         if self.defer_after_seconds is not None:
-            rest = max(to_nanos(self.defer_after_seconds) - spent, 0)
-            message.defer_after.CopyFrom(to_duration(rest))
-        return message
+            set_duration(message.defer_after, max(to_nanos(self.defer_after_seconds) - spent, 0))
+        return request
 
 
 @dataclass(slots=True, eq=False)

@@ -7,7 +7,6 @@ handed out but requested again. Must not: read a socket, start a thread, or be u
 from __future__ import annotations
 
 import time
-import uuid
 from collections import Counter
 from collections.abc import Collection
 
@@ -18,6 +17,7 @@ from ._check import NANOS
 from ._expiries import Expiries
 from ._faults import NodeFaults
 from ._grpc import Ended, Event, Message, NodeFailed, NodeFault, Opened
+from ._ids import new_ids
 from ._link import Link
 from ._messages import (
     ABORTED,
@@ -26,7 +26,7 @@ from ._messages import (
     Grant,
     explain_refusal,
     is_out_of_service,
-    to_duration,
+    set_duration,
     to_error,
     to_not_now,
     to_session_failure,
@@ -183,12 +183,14 @@ class SessionProtocol:
         if slot.session_number == self._session_number:
             self._held_ids.discard(slot.request_id)
             self._start_reports.discard(slot)
-            done = v1.Done(request_id=slot.request_id, keeps_hold=slot.grant.lease_nanos > 0)
+            request = v1.SessionRequest()
+            done = request.done
+            done.request_id, done.keeps_hold = slot.request_id, slot.grant.lease_nanos > 0
             if slot.started_age is not None and not slot.is_reported:
-                done.started_age.CopyFrom(to_duration(slot.started_age))
+                set_duration(done.started_age, slot.started_age)
                 if slot.duration is not None:
-                    done.duration.FromNanoseconds(slot.duration)
-            self._send(v1.SessionRequest(done=done))
+                    set_duration(done.duration, slot.duration)
+            self._send(request)
 
     def give_back(self, slot: HeldSlot) -> None:
         """Returns a slot that was not used."""
@@ -391,13 +393,8 @@ class SessionProtocol:
     ) -> None:
         if self._link is None:
             return
-        message = pending.to_message(with_age, time.monotonic_ns() if now is None else now)
         pending.times_sent += 1
-        self._send(
-            v1.SessionRequest(try_acquire=message)
-            if pending.is_try
-            else v1.SessionRequest(acquire=message)
-        )
+        self._send(pending.to_request(with_age, time.monotonic_ns() if now is None else now))
 
     def _is_current(self, slot: HeldSlot) -> bool:
         """Whether the session that granted the slot is still connected."""
@@ -515,7 +512,7 @@ class SessionProtocol:
             # A node that had lost its own connection to the owner repeated our earlier message,
             # which superseded this one. A new id avoids the conflict. A chosen id stays, because
             # another process may use it.
-            pending.request_id, pending.times_sent = str(uuid.uuid4()), 0
+            pending.request_id, pending.times_sent = new_ids()[0], 0
             self._add(pending)
             self._send_acquire(pending, with_age=True)
         else:

@@ -1,0 +1,23 @@
+"""Random request ids and attempts.
+
+They come from the operating system, so that forks and copies of a process never repeat them.
+"""
+
+from __future__ import annotations
+
+import os
+
+_UUID_BYTES = 16
+_ATTEMPT_BYTES = 8
+
+
+def new_ids() -> tuple[str, int]:
+    """A request id, which is a UUID of version 4, and an attempt, which is not 0."""
+    # One system call for both, because each lets another thread take the interpreter.
+    random = os.urandom(_UUID_BYTES + _ATTEMPT_BYTES)
+    # The module `uuid` takes several times as long.
+    digits, variant = random.hex(), "89ab"[random[8] >> 6]
+    request_id = (
+        f"{digits[:8]}-{digits[8:12]}-4{digits[13:16]}-{variant}{digits[17:20]}-{digits[20:32]}"
+    )
+    return request_id, int.from_bytes(random[_UUID_BYTES:], "little") | 1
