@@ -9,6 +9,7 @@ from types import TracebackType
 from ._check import NANOS
 from ._lease import Lease
 from ._log import Logger
+from ._loop_inbox import completion
 from ._penalty import Penalty
 from ._pending import PendingAcquire
 from ._process import SessionHandle
@@ -89,12 +90,14 @@ class AsyncTurnstile(AsyncThrottling):
             session.acquire(pending)
             if span is not None:
                 sessions.first.explain(span)
-            held = await asyncio.wrap_future(pending.future)
+            await completion(pending.future)
+            held = pending.future.result()
             sessions.learn(pending.connection, held.grant)
             # The grant may have become too old on its way from the session's thread to this task.
             while not ends_wait(held.grant, span):
                 session.reacquire(pending, held)
-                held = await asyncio.wrap_future(pending.future)
+                await completion(pending.future)
+                held = pending.future.result()
         except BaseException as error:
             # Also returns a slot that was granted just before the task was cancelled.
             session.cancel(pending)
