@@ -3,17 +3,22 @@
 from __future__ import annotations
 
 import time
-from typing import cast
+from typing import TypeVar, cast
 
 from google.protobuf.any_pb2 import Any as AnyMessage
 from google.rpc import error_details_pb2, status_pb2
 
 from turnstile import Connection, RateLimit
+from turnstile._answer import Answer
 from turnstile._grpc import Message
 from turnstile._link import Link
 from turnstile._pending import PendingAcquire
 from turnstile._session_protocol import SessionProtocol
 from turnstile.v1 import throttle_pb2 as v1
+
+from .support import wait_until
+
+T = TypeVar("T")
 
 CONNECTION = Connection("test", "unit", rate_limit=RateLimit(1, 2))
 STREAM = 1
@@ -62,6 +67,12 @@ def connected_protocol() -> tuple[SessionProtocol, Recorder]:
 def answer(protocol: SessionProtocol, pending: PendingAcquire, **message: object) -> None:
     response = v1.SessionResponse(request_id=pending.request_id, **message)  # type: ignore[arg-type]
     protocol.handle(Message(STREAM, response.SerializeToString()))
+
+
+def settled(expected: Answer[T], within: float = 0) -> T:
+    """The result of an answer that must arrive within this time, in seconds."""
+    wait_until(expected.done, within, "an answer")
+    return expected.result()
 
 
 def granted(

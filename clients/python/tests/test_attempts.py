@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
-from concurrent.futures import Future
 from typing import cast
 
 import pytest
 
 from turnstile import Superseded
+from turnstile._answer import Answer
 from turnstile._link import Link
 from turnstile._pending import PendingAcquire
 from turnstile._session_protocol import SessionProtocol
 from turnstile.v1 import throttle_pb2 as v1
 
-from .recorder import CONNECTION, Recorder, answer, connected_protocol, granted
+from .recorder import CONNECTION, Recorder, answer, connected_protocol, granted, settled
 
 CHOSEN = "order-1234"
 
@@ -44,17 +44,17 @@ def test_a_late_grant_is_requested_again_with_the_same_attempt() -> None:
     first_sent = take_sent(link)
     # The grant is late at the client. The same attempt makes the node take the slot back.
     answer(protocol, pending, granted=granted(age=0.101))
-    assert not pending.future.done()
+    assert not pending.answer.done()
     assert link.sent[0].acquire.HasField("waited")
     assert take_sent(link) == first_sent
     # The grant is late at the caller's thread.
     answer(protocol, pending, granted=granted(age=0))
-    held = pending.future.result(0)
-    pending.future = Future()
+    held = settled(pending.answer)
+    pending.answer = Answer()
     protocol.reacquire(pending, held)
     assert take_sent(link) == first_sent
     answer(protocol, pending, granted=granted(age=0))
-    assert pending.future.done()
+    assert pending.answer.done()
 
 
 @pytest.mark.parametrize("request_id", [None, CHOSEN])
@@ -66,8 +66,8 @@ def test_a_late_grant_of_a_lost_session_is_requested_again(
     protocol.acquire(pending)
     first_sent = take_sent(link)
     answer(protocol, pending, granted=granted(age=0))
-    held = pending.future.result(0)
-    pending.future = Future()
+    held = settled(pending.answer)
+    pending.answer = Answer()
     link = next_session(protocol)
     protocol.reacquire(pending, held)
     assert take_sent(link) == first_sent
@@ -78,15 +78,15 @@ def test_a_retry_with_the_same_id_replaces_a_late_grant() -> None:
     pending, retry = (PendingAcquire.of(CONNECTION, request_id=CHOSEN) for _ in range(2))
     protocol.acquire(pending)
     answer(protocol, pending, granted=granted(age=0))
-    held = pending.future.result(0)
-    pending.future = Future()
+    held = settled(pending.answer)
+    pending.answer = Answer()
     next_session(protocol)
     protocol.acquire(retry)
     protocol.reacquire(pending, held)
     with pytest.raises(Superseded):
-        pending.future.result(0)
+        settled(pending.answer)
     answer(protocol, retry, granted=granted(age=0))
-    assert retry.future.done()
+    assert retry.answer.done()
 
 
 def test_a_retry_with_the_same_id_continues_an_unanswered_attempt() -> None:

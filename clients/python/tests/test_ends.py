@@ -26,6 +26,7 @@ from turnstile import (
 from turnstile._grpc import GrpcConnection
 from turnstile._pending import PendingAcquire
 
+from .recorder import settled
 from .support import NodeProcess, free_ports, wait_until
 
 SLOW = RateLimit(1, 60)
@@ -335,7 +336,7 @@ def test_a_late_grant_of_a_lost_session_is_granted_again(node: NodeProcess, name
             Connection("test", name, rate_limit=SLOW), request_id=uuid.uuid4()
         )
         session.acquire(pending)
-        held = pending.future.result(5)
+        held = settled(pending.answer, within=5)
         assert session._link is not None
         session._link.socket.shutdown(socket.SHUT_RDWR)
         wait_until(
@@ -343,7 +344,7 @@ def test_a_late_grant_of_a_lost_session_is_granted_again(node: NodeProcess, name
             what="the next session",
         )
         session.reacquire(pending, held)
-        assert pending.future.result(5).request_id == held.request_id
+        assert settled(pending.answer, within=5).request_id == held.request_id
 
 
 def test_closing_a_client_during_other_calls_loses_no_message(node: NodeProcess, name: str) -> None:

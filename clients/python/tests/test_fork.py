@@ -24,7 +24,7 @@ from turnstile import (
     throttle,
 )
 from turnstile._log import ClientLog
-from turnstile._pending import PendingAcquire
+from turnstile._pending import PendingAcquire, UnaryCall
 from turnstile._session import Session
 
 from .support import MEASUREMENTS, NodeProcess, metric, wait_until
@@ -161,8 +161,7 @@ def test_the_session_of_a_killed_parent_ends_while_its_child_lives(
 
 def test_a_lock_held_during_a_fork_does_not_block_the_child() -> None:
     session = Session(["127.0.0.1:1"], Credentials(), ClientLog())
-    pending = PendingAcquire.of(Connection("test", "fork", rate_limit=RateLimit(1, 60)))
-    session.acquire(pending)
+    future = session.call(UnaryCall("Release", b"", 0))
 
     def child() -> None:
         session.abandon()
@@ -171,7 +170,7 @@ def test_a_lock_held_during_a_fork_does_not_block_the_child() -> None:
     is_held, is_over = threading.Event(), threading.Event()
 
     def hold() -> None:
-        with pending.future._condition:
+        with future._condition:
             is_held.set()
             is_over.wait()
 

@@ -5,11 +5,12 @@ from __future__ import annotations
 import asyncio
 import gc
 import weakref
-from concurrent.futures import Future, ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
 import pytest
 
+from turnstile._answer import Answer
 from turnstile._loop_inbox import completion
 
 
@@ -20,10 +21,10 @@ def test_each_burst_of_answers_wakes_the_loop_once() -> None:
             loop, "call_soon_threadsafe", wraps=loop.call_soon_threadsafe
         ) as wake:
             for burst in (1, 2):
-                answers: list[Future[int]] = [Future() for _ in range(100)]
+                answers: list[Answer[int]] = [Answer() for _ in range(100)]
                 waiters = [completion(answer) for answer in answers]
                 for answer in answers:
-                    answer.set_result(1)
+                    answer.succeed(1)
                 await asyncio.wait_for(asyncio.gather(*waiters), 10)
                 assert wake.call_count == burst
 
@@ -32,10 +33,10 @@ def test_each_burst_of_answers_wakes_the_loop_once() -> None:
 
 def test_a_cancelled_waiter_does_not_hold_up_the_next() -> None:
     async def main() -> None:
-        answers: list[Future[int]] = [Future(), Future()]
+        answers: list[Answer[int]] = [Answer(), Answer()]
         cancelled, other = map(completion, answers)
         for answer in answers:
-            answer.set_result(1)
+            answer.succeed(1)
         cancelled.cancel()
         await asyncio.wait_for(other, 10)
 
@@ -45,8 +46,8 @@ def test_a_cancelled_waiter_does_not_hold_up_the_next() -> None:
 def test_several_loops_miss_no_answer_of_other_threads() -> None:
     async def wait_often(pool: ThreadPoolExecutor) -> None:
         for _ in range(50):
-            answer: Future[int] = Future()
-            pool.submit(answer.set_result, 1)
+            answer: Answer[int] = Answer()
+            pool.submit(answer.succeed, 1)
             await completion(answer)
 
     async def main(pool: ThreadPoolExecutor) -> None:
@@ -59,7 +60,7 @@ def test_several_loops_miss_no_answer_of_other_threads() -> None:
 def test_an_answer_for_a_closed_loop_is_dropped_with_the_loop(
     caplog: pytest.LogCaptureFixture,
 ) -> None:
-    answers: list[Future[int]] = [Future(), Future()]
+    answers: list[Answer[int]] = [Answer(), Answer()]
 
     async def main() -> weakref.ref[asyncio.AbstractEventLoop]:
         for answer in answers:
@@ -68,6 +69,6 @@ def test_an_answer_for_a_closed_loop_is_dropped_with_the_loop(
 
     loop = asyncio.run(main())
     while answers:
-        answers.pop().set_result(1)
+        answers.pop().succeed(1)
     gc.collect()
     assert (loop(), caplog.records) == (None, [])

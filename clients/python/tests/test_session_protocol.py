@@ -31,6 +31,7 @@ from .recorder import (
     details,
     failed,
     granted,
+    settled,
 )
 
 
@@ -38,11 +39,11 @@ def test_a_grant_for_a_cancelled_request_is_returned() -> None:
     protocol, link = connected_protocol()
     pending = PendingAcquire.of(CONNECTION)
     protocol.acquire(pending)
-    pending.future.cancel()
+    pending.answer.cancel()
     answer(protocol, pending, granted=granted(age=0))
     assert link.take_kinds() == ["acquire", "give_back"]
     with pytest.raises(CancelledError):
-        pending.future.result(0)
+        settled(pending.answer)
 
 
 def test_timestamps_are_sent_four_times_per_tightest_delivery_bound() -> None:
@@ -96,7 +97,7 @@ def test_expiries_of_answered_requests_are_dropped_early() -> None:
     protocol.disconnected("killed")
     protocol.poll(time.monotonic())
     with pytest.raises(DeadlineExceeded):
-        late.future.result(0)
+        settled(late.answer)
 
 
 def test_the_next_node_gets_pending_requests_in_order_with_their_ages() -> None:
@@ -131,11 +132,11 @@ def test_an_unavailable_owner_fails_only_its_own_requests() -> None:
     protocol.call(call)
     answer(protocol, failing, failed=failed(14, "OWNER_UNAVAILABLE"))
     protocol.handle(Ended(3, 14, "no", details("OWNER_UNAVAILABLE")))
-    for future in (failing.future, call.future):
-        with pytest.raises(Unavailable):
-            future.result(0)
+    with pytest.raises(Unavailable):
+        settled(failing.answer)
+    assert isinstance(call.future.exception(0), Unavailable)
     answer(protocol, other, granted=granted(age=0))
-    assert other.future.done()
+    assert other.answer.done()
 
 
 @pytest.mark.parametrize(
@@ -159,7 +160,7 @@ def test_a_refusal_describes_what_blocks_the_request(
     protocol.acquire(pending)
     answer(protocol, pending, throttled=v1.Throttled(retry_after={}, blocked_by=blocked_by))
     with pytest.raises(NotNow) as refused:
-        pending.future.result(0)
+        settled(pending.answer)
     assert refused.value.blocked_by == description
 
 

@@ -17,7 +17,7 @@ from turnstile._session_protocol import SessionProtocol
 from turnstile._slot import SessionSlot
 from turnstile.permit import report_start
 
-from .recorder import CONNECTION, Recorder, answer, connected_protocol, granted
+from .recorder import CONNECTION, Recorder, answer, connected_protocol, granted, settled
 
 MILLISECOND = 1_000_000
 
@@ -39,9 +39,7 @@ def acquire_permit(
     pending = PendingAcquire.of(CONNECTION, request_id=request_id)
     protocol.acquire(pending)
     answer(protocol, pending, granted=granted(age, **grant))
-    return Permit(
-        SessionSlot(cast("Session", Direct(protocol)), pending.future.result(0), waited=0)
-    )
+    return Permit(SessionSlot(cast("Session", Direct(protocol)), settled(pending.answer), waited=0))
 
 
 def test_starts_close_together_are_reported_in_one_message() -> None:

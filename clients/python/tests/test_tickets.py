@@ -25,7 +25,7 @@ from turnstile._link import Link
 from turnstile._pending import PendingAcquire
 from turnstile.v1 import throttle_pb2 as v1
 
-from .recorder import CONNECTION, Recorder, answer, connected_protocol
+from .recorder import CONNECTION, Recorder, answer, connected_protocol, settled
 
 WINDOW = 1000
 
@@ -94,9 +94,10 @@ def test_without_a_node_a_request_fails_five_seconds_after_defer_after() -> None
     protocol.acquire(pending)
     protocol.disconnected("killed")
     protocol.poll(pending.began_at / 1e9 + 104)
-    assert not pending.future.done()
+    assert not pending.answer.done()
     protocol.poll(time.monotonic() + 106)
-    assert isinstance(pending.future.exception(0), Unavailable)
+    with pytest.raises(Unavailable):
+        settled(pending.answer)
 
 
 def test_an_answer_without_a_ticket_is_no_deferral() -> None:
@@ -104,7 +105,9 @@ def test_an_answer_without_a_ticket_is_no_deferral() -> None:
     pending = PendingAcquire.of(CONNECTION, defer_after=1)
     protocol.acquire(pending)
     answer(protocol, pending, throttled=v1.Throttled(retry_after={}))
-    assert type(pending.future.exception(0)) is NotNow
+    with pytest.raises(NotNow) as refused:
+        settled(pending.answer)
+    assert refused.type is NotNow
 
 
 def is_granted(client: Turnstile, connection: Connection, niceness: int) -> bool:

@@ -9,8 +9,6 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Iterator
-from concurrent.futures import Future
-from typing import Any
 
 from ._grpc import Ended, Event, Message, NodeFailed, Opened
 from ._link import Link
@@ -63,7 +61,7 @@ class UnaryCalls:
         """Queues the calls that a lost node has not answered, so that the next node gets them."""
         for call in reversed(self._sent.values()):
             if call.is_optional:
-                fail(call.future, Unavailable(NO_ANSWER))
+                call.fail(Unavailable(NO_ANSWER))
             else:
                 self._unsent.appendleft(call)
         self._sent.clear()
@@ -91,12 +89,6 @@ class UnaryCalls:
                 if not call.is_optional and is_out_of_service(event.code, event.details):
                     self._unsent.append(call)
                     raise NodeFailed(f"the node can't serve: {event.message}")
-                fail(call.future, to_error(event.code, event.message, event.details))
+                call.fail(to_error(event.code, event.message, event.details))
             case Opened():
                 pass
-
-
-def fail(future: Future[Any], error: BaseException) -> None:
-    """Completes a future with an error, unless it is done or cancelled."""
-    if not future.done() and future.set_running_or_notify_cancel():
-        future.set_exception(error)

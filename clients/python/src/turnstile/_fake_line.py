@@ -78,7 +78,7 @@ class Blocked:
             request = waiter.parts[self.state]
             start = self.state.room_at(charges, request, at)
             yield waiter, start
-            if not waiter.pending.future.done():
+            if not waiter.pending.answer.done():
                 charges, at = [past for past in charges if past.counts_after(start)], start
                 charges.append(request.charge.moved_to(start))
 

@@ -131,7 +131,7 @@ class WaitingTasks:
                 self._fail(waiter, timed_out(waiter))
 
     def _fail(self, waiter: Waiter, error: TurnstileError) -> None:
-        waiter.pending.future.cancel()
+        waiter.pending.answer.cancel()
         answer = self.answers.pop(waiter)
         if not answer.done():
             answer.set_exception(error)

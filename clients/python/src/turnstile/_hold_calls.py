@@ -16,7 +16,7 @@ from functools import partial
 
 from google.protobuf.message import DecodeError
 
-from ._calls import fail
+from ._answer import fail
 from ._grpc import PROTOCOL_ERROR
 from ._lease import LOST_AFTER, NOT_HELD, hold_lost
 from ._messages import UNIMPLEMENTED, is_not_found, to_seconds, upgrade_needed

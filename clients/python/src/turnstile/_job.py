@@ -196,7 +196,7 @@ class Job:
         """Same as :meth:`interrupt`, but later requests are served."""
         for request in self._waiting.copy():
             request.interruption = request.interruption or error
-            request.pending.future.cancel()
+            request.pending.answer.cancel()
 
     def acquire(
         self, create: partial[PendingAcquire], acquire: Callable[[PendingAcquire], Slot]

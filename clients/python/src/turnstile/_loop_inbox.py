@@ -1,29 +1,29 @@
-"""Resumes the tasks of an event loop when other threads complete their futures.
+"""Resumes the tasks of an event loop when other threads set their answers.
 
-Promises: futures that are completed in a burst wake the loop once. ``asyncio.wrap_future`` writes
-to the loop's socket for each of them.
+Promises: answers that arrive in a burst wake the loop once. ``asyncio.wrap_future`` would write to
+the loop's socket for each of them.
 """
 
 from __future__ import annotations
 
 import asyncio
 from collections import deque
-from concurrent.futures import Future
 from functools import partial
 from typing import Any
 from weakref import WeakValueDictionary
 
+from ._answer import Answer
 from ._locks import after_fork
 
 
 class _Inbox:
-    """The waiters of one loop whose futures are complete."""
+    """The waiters of one loop whose answers have arrived."""
 
     def __init__(self) -> None:
         self._waiters: deque[asyncio.Future[None]] = deque()
         self._is_woken = False
 
-    def post(self, waiter: asyncio.Future[None], _completed: object) -> None:
+    def post(self, waiter: asyncio.Future[None]) -> None:
         """Resumes a waiter soon. Any thread may call this."""
         self._waiters.append(waiter)
         if not self._is_woken:
@@ -50,12 +50,12 @@ _inboxes: WeakValueDictionary[asyncio.AbstractEventLoop, _Inbox] = WeakValueDict
 after_fork(_inboxes.clear)
 
 
-def completion(future: Future[Any]) -> asyncio.Future[None]:
-    """A future of the running loop that is done when ``future`` is. Cancelling it does not cancel
-    ``future``.
+def completion(answer: Answer[Any]) -> asyncio.Future[None]:
+    """A future of the running loop that is done when ``answer`` is. Cancelling it does not cancel
+    ``answer``.
     """
     loop = asyncio.get_running_loop()
     inbox = _inboxes.get(loop) or _inboxes.setdefault(loop, _Inbox())
     waiter = loop.create_future()
-    future.add_done_callback(partial(inbox.post, waiter))
+    answer.when_done(partial(inbox.post, waiter))
     return waiter

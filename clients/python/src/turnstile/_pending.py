@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from typing import TypeAlias
 
 from . import _check
+from ._answer import Answer, fail
 from ._check import to_nanos
 from ._ids import new_ids
 from ._link import ANSWER_TIMEOUT_SECONDS
@@ -87,7 +88,7 @@ class PendingAcquire:
     """Whether Python joins the waiting thread before the program ends."""
     failures_before: int = 0
     """The protocol's count of failures when this request was added."""
-    future: Future[HeldSlot] = field(default_factory=Future)
+    answer: Answer[HeldSlot] = field(default_factory=Answer)
 
     @classmethod
     def of(
@@ -163,6 +164,10 @@ class PendingAcquire:
     def is_scoped(self) -> bool:
         """Whether it has scopes or a fairness key, which former releases ignore."""
         return bool(self.connection.scopes or self.connection.fairness_key)
+
+    def fail(self, error: BaseException) -> None:
+        """Gives the caller an error, unless it has an answer or has cancelled."""
+        self.answer.fail(error)
 
     def waited_nanos(self) -> int:
         """The time since the request began, at all nodes together."""
@@ -242,6 +247,10 @@ class UnaryCall:
     future: Future[bytes] = field(default_factory=Future)
     is_optional: bool = False
     """Whether it is sent only once, and its failure has no effect on the session."""
+
+    def fail(self, error: BaseException) -> None:
+        """Gives the caller an error, unless it has an answer or has cancelled."""
+        fail(self.future, error)
 
     @classmethod
     def give_back(cls, slot: HeldSlot) -> UnaryCall:

@@ -2,7 +2,7 @@
 
 ```text
 callers ── commands ──► Session (its thread) ──► Link ──► a node
-        ◄── futures ───┘  ├─ SessionProtocol: pending requests
+        ◄── answers ───┘  ├─ SessionProtocol: pending requests
                           ├─ CauseLookups: why traced requests wait
                           └─ HoldKeeper: leases
 ```
@@ -25,7 +25,7 @@ from contextlib import suppress
 from functools import partial
 from random import randrange
 
-from ._calls import fail
+from ._answer import Answer, fail
 from ._causes import CauseLookups
 from ._faults import to_failure
 from ._grpc import NodeFailed
@@ -123,17 +123,17 @@ class Session:
         self._thread.start()
 
     def acquire(self, pending: PendingAcquire) -> None:
-        """Requests a slot. ``pending.future`` gets the slot or the error."""
+        """Requests a slot. ``pending.answer`` gets the slot or the error."""
         if pending.blocks_exit and self._interrupts.is_still_interrupted():
             # A pool's threads take all its other tasks before they end, and there may be many.
-            fail(pending.future, KeyboardInterrupt())
+            pending.answer.fail(KeyboardInterrupt())
             return
-        self._post(partial(self._protocol.acquire, pending), partial(fail, pending.future))
+        self._post(partial(self._protocol.acquire, pending), pending.answer.fail)
 
     def reacquire(self, pending: PendingAcquire, slot: HeldSlot) -> None:
         """Requests a slot again, at its former position, because the grant came too late."""
-        pending.future = Future()
-        self._post(partial(self._protocol.reacquire, pending, slot), partial(fail, pending.future))
+        pending.answer = Answer()
+        self._post(partial(self._protocol.reacquire, pending, slot), pending.answer.fail)
 
     def explain(self, span: WaitSpan) -> None:
         """Gets the cause of a wait in the background, if it lasts."""
@@ -142,10 +142,10 @@ class Session:
 
     def cancel(self, pending: PendingAcquire) -> None:
         """Cancels a request. If it already has a slot, the slot is returned."""
-        if pending.future.cancel():
+        if pending.answer.cancel():
             self._post(partial(self._protocol.cancel, pending))
-        elif pending.future.exception() is None:
-            self.give_back(pending.future.result())
+        elif (slot := pending.answer.peek()) is not None:
+            self.give_back(slot)
 
     def report_start(self, slot: HeldSlot) -> None:
         """Reports the start of a call, unless it returns before ``slot.report_at``."""

@@ -12,7 +12,7 @@ from collections.abc import Collection
 
 from google.protobuf.message import DecodeError
 
-from ._calls import SERVICE, UnaryCalls, fail
+from ._calls import SERVICE, UnaryCalls
 from ._check import NANOS
 from ._expiries import Expiries
 from ._faults import NodeFaults
@@ -124,15 +124,15 @@ class SessionProtocol:
     def acquire(self, pending: PendingAcquire) -> None:
         """Adds an acquire or a try. A retry takes the place of the earlier call."""
         if pending.request_id in self._held_ids:
-            fail(pending.future, AlreadyGranted("a request with this id holds its slot"))
+            pending.fail(AlreadyGranted("a request with this id holds its slot"))
             return
         earlier = self._pending.get(pending.request_id)
         if earlier is not None:
             if earlier.arguments != pending.arguments:
-                fail(pending.future, RequestIdReused("the id waits with other arguments"))
+                pending.fail(RequestIdReused("the id waits with other arguments"))
                 return
             self.cancel(earlier)
-            fail(earlier.future, Superseded(_SUPERSEDED))
+            earlier.fail(Superseded(_SUPERSEDED))
             pending.inherited_nanos = pending.began_at - earlier.queued_at
         pending.failures_before = self._failures
         pending.attempt = self._unanswered_attempts.pop(pending.request_id, pending.attempt)
@@ -155,7 +155,7 @@ class SessionProtocol:
         for pending in [pending for pending in self._pending.values() if pending.blocks_exit]:
             self.cancel(pending)
             # Not an `Exception`: a thread that retries failed calls would catch it.
-            fail(pending.future, KeyboardInterrupt())
+            pending.fail(KeyboardInterrupt())
 
     def reacquire(self, pending: PendingAcquire, slot: HeldSlot) -> None:
         """Requests a slot again whose grant reached its caller too late. The same attempt makes the
@@ -163,7 +163,7 @@ class SessionProtocol:
         """
         self._held_ids.discard(slot.request_id)
         if pending.request_id in self._pending:
-            fail(pending.future, Superseded(_SUPERSEDED))
+            pending.fail(Superseded(_SUPERSEDED))
             return
         pending.delivery_nanos = slot.grant.delivery_nanos
         self._add(pending)
@@ -247,7 +247,7 @@ class SessionProtocol:
             # After a fault, a try goes on until that is confirmed or refuted.
             if self._has_tried_all_nodes(pending) and self._faults.error() is None:
                 self._remove_unanswered(pending)
-                fail(pending.future, pending.expired_error(reason))
+                pending.fail(pending.expired_error(reason))
         if was_connected:
             # Requests expire earlier without a node.
             self._rebuild_expiries()
@@ -290,7 +290,7 @@ class SessionProtocol:
     def fail_all(self, error: TurnstileError) -> None:
         """Ends all pending requests with an error."""
         for pending in self._pending_requests():
-            fail(pending.future, error)
+            pending.fail(error)
         self._pending.clear()
         self._unary_calls.clear()
 
@@ -377,7 +377,7 @@ class SessionProtocol:
         unavailable, because that lets calls run unthrottled.
         """
         fault = self._faults.error() if isinstance(error, Unavailable) else None
-        fail(pending.future, fault or error)
+        pending.fail(fault or error)
 
     # Messages to the node.
 
@@ -473,7 +473,7 @@ class SessionProtocol:
             case "throttled":
                 error = to_not_now(response.throttled)
                 self._remove(pending)
-                fail(pending.future, error)
+                pending.fail(error)
             case "failed":
                 self._handle_failure(pending, response.failed)
             case _:
@@ -485,7 +485,7 @@ class SessionProtocol:
         self._remove(pending)
         if pending.is_scoped and not granted.grant.is_scoped:
             self._send_give_back(pending.request_id)
-            fail(pending.future, upgrade_needed())
+            pending.fail(upgrade_needed())
             return
         if grant.is_stale:
             # An operator's limits can have a tighter delivery bound than the caller's.
@@ -493,12 +493,10 @@ class SessionProtocol:
             self._add(pending)
             self._send_acquire(pending, with_age=True)
             return
-        if pending.future.set_running_or_notify_cancel():
-            if pending.has_chosen_id:
-                self._held_ids.add(pending.request_id)
-            pending.future.set_result(HeldSlot(self._session_number, pending.request_id, grant))
-        else:
+        if not pending.answer.succeed(HeldSlot(self._session_number, pending.request_id, grant)):
             self._send_give_back(pending.request_id)
+        elif pending.has_chosen_id:
+            self._held_ids.add(pending.request_id)
 
     def _handle_failure(self, pending: PendingAcquire, failed: v1.Failed) -> None:
         if is_out_of_service(failed.code, failed.status_details):
@@ -517,4 +515,4 @@ class SessionProtocol:
             self._send_acquire(pending, with_age=True)
         else:
             error = to_error(failed.code, failed.message, failed.status_details)
-            fail(pending.future, explain_refusal(error, pending.connection))
+            pending.fail(explain_refusal(error, pending.connection))

@@ -90,14 +90,14 @@ class AsyncTurnstile(AsyncThrottling):
             session.acquire(pending)
             if span is not None:
                 sessions.first.explain(span)
-            await completion(pending.future)
-            held = pending.future.result()
+            await completion(pending.answer)
+            held = pending.answer.result()
             sessions.learn(pending.connection, held.grant)
             # The grant may have become too old on its way from the session's thread to this task.
             while not ends_wait(held.grant, span):
                 session.reacquire(pending, held)
-                await completion(pending.future)
-                held = pending.future.result()
+                await completion(pending.answer)
+                held = pending.answer.result()
         except BaseException as error:
             # Also returns a slot that was granted just before the task was cancelled.
             session.cancel(pending)

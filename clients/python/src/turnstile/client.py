@@ -173,12 +173,12 @@ class Turnstile(BlockingThrottling):
             session.acquire(pending)
             if span is not None:
                 sessions.first.explain(span)
-            held = pending.future.result()
+            held = pending.answer.result()
             sessions.learn(pending.connection, held.grant)
             # The grant may have become too old on its way from the session's thread to this one.
             while not ends_wait(held.grant, span):
                 session.reacquire(pending, held)
-                held = pending.future.result()
+                held = pending.answer.result()
         except BaseException as error:
             # Also when a signal handler interrupts the wait.
             session.cancel(pending)
