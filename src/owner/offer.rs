@@ -228,6 +228,12 @@ impl GrantedSlot {
         }
     }
 
+    /// Whether the owner was informed about the slot's use, so that further reports have no effect.
+    #[cfg(feature = "server")]
+    pub(crate) const fn is_reported(&self) -> bool {
+        self.origin.is_none()
+    }
+
     /// Returns the slot to its owner, because no call was started with it. If the owner is gone,
     /// the slot stays used until it leaves the window.
     pub(crate) fn give_back(&mut self) {

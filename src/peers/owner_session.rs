@@ -147,7 +147,10 @@ impl<'a> OwnerSession<'a> {
     }
 
     fn next_frame(&mut self) -> v1::RouteResponse {
-        let rest = self.frame.split_off(self.frame.len().min(MAX_REPLIES_PER_FRAME));
+        let count = self.frame.len().min(MAX_REPLIES_PER_FRAME);
+        // The next frame is likely to be as long. Growing it would copy its messages again and again.
+        let mut rest = Vec::with_capacity(count);
+        rest.extend(self.frame.drain(count..));
         let messages = std::mem::replace(&mut self.frame, rest);
         v1::RouteResponse { sender: Some(self.local.peers.sender(self.router)), messages }
     }

@@ -5,12 +5,14 @@
 //! never considered younger than it is; the messages that wait for the stream are bounded.
 //! Must not: retry. The router does, at the node that owns the connection by then.
 
-use std::collections::VecDeque;
+mod outbox;
+
 use std::sync::Arc;
 
 use parking_lot::Mutex;
 use tokio::sync::{Notify, oneshot};
 
+use self::outbox::Outbox;
 use crate::clock::{self, Clock};
 use crate::engine::cost::Cost;
 use crate::engine::grant::{CallReport, Epoch, NodeId, RequestId};
@@ -26,9 +28,6 @@ use crate::wire::peer::{self, RoutedAnswer, RoutedRefusal};
 use crate::wire::v1;
 use crate::wire::v1::router_message::Message as RouterPayload;
 
-/// The most messages in one frame.
-const MAX_MESSAGES_PER_FRAME: usize = 1024;
-
 /// A request without a reply yet.
 #[derive(Debug)]
 struct OpenRequest {
@@ -43,18 +42,6 @@ struct OpenRequest {
     ticket: Option<Arc<Ticket>>,
 }
 
-/// A message for the owner, and a ticket that it holds until the stream takes the message.
-///
-/// If the stream stalls, at most three messages wait for each acquire that the node may have in
-/// flight. The acquire itself and its cancellation hold the ticket. The third is about a slot that
-/// was granted to it, and no slots arrive while the stream stalls.
-#[derive(Debug)]
-struct Outgoing {
-    message: v1::RouterMessage,
-    #[expect(dead_code, reason = "it counts as in flight until it is dropped")]
-    ticket: Option<Ticket>,
-}
-
 impl OpenRequest {
     fn of(acquire: &RoutedAcquire) -> (Self, oneshot::Receiver<OwnerReply>) {
         let (reply, answer) = oneshot::channel();
@@ -65,7 +52,7 @@ impl OpenRequest {
 
 #[derive(Debug, Default)]
 struct SessionState {
-    outbox: VecDeque<Outgoing>,
+    outbox: Outbox,
     requests: RouterEnd<OpenRequest>,
 }
 
@@ -175,10 +162,7 @@ impl RouterSession {
         ticket: Option<Ticket>,
     ) {
         if !state.requests.has_ended() {
-            state.outbox.push_back(Outgoing {
-                message: v1::RouterMessage { number, message: Some(message) },
-                ticket,
-            });
+            state.outbox.push(v1::RouterMessage { number, message: Some(message) }, ticket);
             self.outbox_filled.notify_one();
         }
     }
@@ -187,8 +171,8 @@ impl RouterSession {
     pub(super) async fn next_messages(&self) -> Vec<v1::RouterMessage> {
         let stamp_every = {
             let mut state = self.state.lock();
-            if !state.outbox.is_empty() {
-                return take_messages(&mut state.outbox);
+            if let Some(messages) = state.outbox.take_frame() {
+                return messages;
             }
             state.requests.stamp_interval()
         };
@@ -196,7 +180,7 @@ impl RouterSession {
             () = self.outbox_filled.notified() => {}
             () = clock::sleep(clock::until_tick(stamp_every)) => {}
         }
-        take_messages(&mut self.state.lock().outbox)
+        self.state.lock().outbox.take_frame().unwrap_or_default()
     }
 
     /// Passes an owner's reply to the request that waits for it.
@@ -238,7 +222,7 @@ impl RouterSession {
     pub(super) fn end(&self) {
         let mut state = self.state.lock();
         drop(state.requests.end());
-        state.outbox.clear();
+        state.outbox = Outbox::default();
         self.end_signal.notify_one();
     }
 
@@ -268,13 +252,6 @@ impl RemoteOwner for RouterSession {
         let done = v1::RoutedDone { started_age, duration };
         self.push(&mut self.state.lock(), number, RouterPayload::Done(done));
     }
-}
-
-fn take_messages(outbox: &mut VecDeque<Outgoing>) -> Vec<v1::RouterMessage> {
-    outbox
-        .drain(..outbox.len().min(MAX_MESSAGES_PER_FRAME))
-        .map(|outgoing| outgoing.message)
-        .collect()
 }
 
 #[cfg(test)]

@@ -54,8 +54,13 @@ impl HeldPermit {
 
     /// How soon the call must start. `None` if its limits accept any delay.
     pub(crate) fn start_within(&self) -> Option<Duration> {
+        self.start_within_at(self.age())
+    }
+
+    /// The same at an age that was just measured.
+    pub(crate) fn start_within_at(&self, age: Duration) -> Option<Duration> {
         let delivery = self.grant().charge.delivery;
-        (!delivery.is_zero()).then(|| delivery.saturating_sub(self.age()))
+        (!delivery.is_zero()).then(|| delivery.saturating_sub(age))
     }
 
     /// Makes the slot count as if the call started `longest` from now, or at the delivery bound if
@@ -100,6 +105,8 @@ impl HeldPermit {
 /// A call whose start was not reported has started before this, if at all.
 impl Drop for HeldPermit {
     fn drop(&mut self) {
-        self.report(CallReport::started_at(self.age()));
+        if !self.routed.slot.is_reported() {
+            self.report(CallReport::started_at(self.age()));
+        }
     }
 }

@@ -78,8 +78,9 @@ pub(super) struct Session {
     caller: AuthorizedCaller,
     slots: Slots,
     incoming: Streaming<v1::SessionRequest>,
-    /// Completes when the client must use another node.
-    stopping: BoxFuture<'static, Problem>,
+    /// Completes when the client must use another node. It is checked before each response, and this
+    /// set of one future polls it only after a wake-up.
+    stopping: FuturesUnordered<BoxFuture<'static, Problem>>,
     max_requests: usize,
     /// Uses a fast hash: a client that makes its ids collide slows down only itself.
     requests: HashMap<RequestId, OpenRequest, RandomState>,
@@ -112,7 +113,7 @@ impl Session {
             caller,
             slots,
             incoming,
-            stopping,
+            stopping: [stopping].into_iter().collect(),
             max_requests,
             requests,
             operations,
@@ -316,7 +317,7 @@ impl Stream for Session {
 
     fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
         if !self.is_over()
-            && let Poll::Ready(problem) = self.stopping.poll_unpin(context)
+            && let Poll::Ready(Some(problem)) = self.stopping.poll_next_unpin(context)
         {
             self.has_failed = true;
             return Poll::Ready(Some(Err(problem.into())));

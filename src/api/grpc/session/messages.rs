@@ -25,7 +25,7 @@ pub(super) fn granted(
 ) -> v1::Granted {
     let age: Duration = permit.age();
     v1::Granted {
-        grant: Some(to_grant(permit, Some(request_id), permit.start_within())),
+        grant: Some(to_grant(permit, Some(request_id), permit.start_within_at(age))),
         stamp_nanos,
         age: Some(fields::to_duration(age)),
         report_start: permit.grant().start_report == StartReport::AtStart,
