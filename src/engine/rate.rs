@@ -140,7 +140,7 @@ impl RateLimit {
         })
     }
 
-    const fn identity(&self) -> impl Ord + Hash + use<'_> {
+    const fn identity(&self) -> impl Ord + Hash + use<> {
         let Self {
             request_count,
             window,
@@ -151,7 +151,7 @@ impl RateLimit {
             headroom,
             kind,
             issuer: _,
-        } = self;
+        } = *self;
         (request_count, window, dimension, delivery, guard, algorithm, headroom, kind)
     }
 

@@ -351,10 +351,13 @@ impl<T> Throttle<T> {
         } else if let Some(first) = self.queue().first() {
             let ready_at = self.line.forecast(now, &self.supply).ready_at(first);
             (Some(now.local_time_of(ready_at)), self.supply.spares().end_at())
+        } else if !self.supply.spares().is_empty() {
+            // It can't become idle before its spares are returned, which schedules it again.
+            (None, self.supply.spares().end_at())
         } else {
             // A time that has passed must not be returned: an idle connection would wake forever.
             let idle_at = Some(self.dispensable_at(now)).filter(|at| *at > now.local);
-            (idle_at, self.supply.spares().end_at())
+            (idle_at, None)
         };
         [slots, spares, self.queue().next_expiry()].into_iter().flatten().min()
     }
