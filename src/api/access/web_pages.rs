@@ -7,11 +7,13 @@ use std::net::IpAddr;
 
 use axum::extract::Request;
 use axum::http::uri::Authority;
-use axum::http::{HeaderMap, Version, header};
+use axum::http::{HeaderMap, HeaderName, Version, header};
 
 use crate::listener::Arrival;
 use crate::serving::Problem;
 use crate::spelling::split_scheme;
+
+const FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");
 
 /// The origins and host names that an operator has allowed.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -42,7 +44,7 @@ impl AllowedOrigins {
             return Ok(());
         }
         let headers = request.headers();
-        let host = text(headers, header::HOST.as_str()).and_then(|host| host.parse().ok());
+        let host = text(headers, &header::HOST).and_then(|host| host.parse().ok());
         let host: Option<Authority> = host.or_else(|| request.uri().authority().cloned());
         // With TLS, a browser refuses the certificate for a rebound name.
         if let Some(host) = host.as_ref().filter(|_| arrival.is_loopback && !arrival.is_tls)
@@ -52,8 +54,9 @@ impl AllowedOrigins {
             return Err(Problem::foreign_host(host.host()));
         }
         // Programs send platforms the referrer that their keys are restricted to.
-        let referrer = text(headers, header::REFERER.as_str()).filter(|_| !is_forwarded);
-        let (site, page) = (text(headers, "sec-fetch-site"), text(headers, "origin").or(referrer));
+        let referrer = text(headers, &header::REFERER).filter(|_| !is_forwarded);
+        let (site, page) =
+            (text(headers, &FETCH_SITE), text(headers, &header::ORIGIN).or(referrer));
         let page_origin = page.and_then(|page| origin(page.get(..end_of_origin(page))?));
         let is_own = match site {
             Some(site) => matches!(site, "same-origin" | "none"),
@@ -78,7 +81,7 @@ impl AllowedOrigins {
     }
 }
 
-fn text<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
+fn text<'a>(headers: &'a HeaderMap, name: &HeaderName) -> Option<&'a str> {
     // What is not text is no origin or host that is allowed.
     headers.get(name).map(|value| value.to_str().unwrap_or("?"))
 }

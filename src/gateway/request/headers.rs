@@ -14,14 +14,19 @@ pub(in crate::gateway) fn clean_request(headers: &mut HeaderMap) {
     let accepts_trailers = list(headers, &header::TE).any(|coding| is(coding, "trailers"));
     // The gateway has answered `Expect`, or answers it when the body is sent.
     remove_hop_by_hop(headers, |name| {
-        matches!(name, "expect" | "host" | "niceness" | "forwarded" | "x-real-ip")
-            || name.starts_with("turnstile-")
+        matches!(name, "expect" | "host" | "forwarded" | "x-real-ip")
+            || is_for_gateway(name)
             || name.starts_with("x-forwarded-")
     });
     if accepts_trailers {
         headers.insert(header::TE, HeaderValue::from_static("trailers"));
         headers.insert(header::CONNECTION, HeaderValue::from_static("te"));
     }
+}
+
+/// Whether a header is one of the gateway's own.
+pub(super) fn is_for_gateway(name: &str) -> bool {
+    name == "niceness" || name.starts_with("turnstile-")
 }
 
 /// Asks for an answer whose bytes the gateway can read, change or add to.

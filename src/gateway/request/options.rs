@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
-use axum::http::HeaderMap;
+use axum::http::{HeaderMap, HeaderName};
 
+use super::headers::is_for_gateway;
 use super::route::parse_niceness;
 use crate::engine::label::Label;
 use crate::engine::rate::Niceness;
@@ -39,6 +40,10 @@ impl Options {
         by_path: Option<Niceness>,
         upstream: &Upstream,
     ) -> Result<Self, BadField> {
+        // Few requests have options, and one pass over the names is faster than a look-up of each.
+        let none = HeaderMap::new();
+        let is_option = |name: &HeaderName| is_for_gateway(name.as_str()) || name == "priority";
+        let headers = if headers.keys().any(is_option) { headers } else { &none };
         let by_header = text(headers, "Niceness")?;
         let by_header = by_header.map(|number| parse_niceness("Niceness", number)).transpose()?;
         let niceness = by_header
