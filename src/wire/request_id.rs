@@ -31,7 +31,6 @@ impl RequestId {
     }
 
     /// What `Display` writes, without the cost of a formatter.
-    #[cfg(feature = "server")]
     pub(crate) fn to_text(self) -> String {
         Uuid::from_u128(self.get()).hyphenated().encode_lower(&mut Uuid::encode_buffer()).to_owned()
     }

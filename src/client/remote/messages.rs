@@ -157,7 +157,7 @@ pub(super) fn to_acquire(waiting: &WaitingAcquire, with_age: bool, now: Timestam
     let ScopingFields { scopes, fairness_key, fairness_weight } =
         to_scoping(waiting.request.scoping.as_ref());
     v1::Acquire {
-        request_id: id.to_string(),
+        request_id: id.to_text(),
         key: Some(to_key(key)),
         limits: to_limits(limits),
         niceness: niceness.get(),

@@ -403,7 +403,7 @@ impl SessionClient {
         let is_usable = !granted.ignores_scoping;
         let answer = if is_usable { Ok(granted) } else { Err(scoping_ignored()) };
         if reply.send(answer).is_err() || !is_usable {
-            let request_id = request.id.to_string();
+            let request_id = request.id.to_text();
             self.send_end(request.id, Message::GiveBack(v1::GiveBack { request_id }));
         } else if request.retryable {
             self.chosen_ids.held.insert(request.id);

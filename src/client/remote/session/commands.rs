@@ -38,7 +38,7 @@ impl SessionClient {
             Command::Started { session, id, report } => {
                 if session == self.session {
                     let (age, duration) = to_call_report(Some(report));
-                    let call = v1::StartedCall { request_id: id.to_string(), age, duration };
+                    let call = v1::StartedCall { request_id: id.to_text(), age, duration };
                     self.send(Some(Message::Started(v1::Started { calls: vec![call] })));
                 }
             }
@@ -47,7 +47,7 @@ impl SessionClient {
                 if session == self.session {
                     self.chosen_ids.held.remove(&id);
                     let (request_id, (started_age, duration)) =
-                        (id.to_string(), to_call_report(report));
+                        (id.to_text(), to_call_report(report));
                     self.send(Some(Message::Done(v1::Done {
                         request_id,
                         started_age,
@@ -59,7 +59,7 @@ impl SessionClient {
             Command::GiveBack { session, id, token } => {
                 if session == self.session && self.outgoing.is_some() {
                     self.chosen_ids.held.remove(&id);
-                    let request_id = id.to_string();
+                    let request_id = id.to_text();
                     self.send_end(id, Message::GiveBack(v1::GiveBack { request_id }));
                 } else {
                     let calls = self.calls.clone();
@@ -79,7 +79,7 @@ impl SessionClient {
     fn cancel(&mut self, request: &AcquireRequest) {
         let id = request.id;
         self.chosen_ids.on_unanswered(request);
-        self.send_end(id, Message::Cancel(v1::Cancel { request_id: id.to_string() }));
+        self.send_end(id, Message::Cancel(v1::Cancel { request_id: id.to_text() }));
     }
 
     fn acquire(&mut self, mut waiting: Box<WaitingAcquire>) {
