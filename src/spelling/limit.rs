@@ -228,7 +228,7 @@ mod tests {
             ("/60s", "the count is \"\": it must be a whole number from 1 to 4294967295"),
             ("-1/60s", "the count is \"-1\": it must be a whole number"),
             ("1,000/h", "the count is \"1,000\""),
-            ("1/month", "the window is \"month\": it must be"),
+            ("1/month", "the window is \"month\": months differ in length"),
             ("1.5/60s", "the count is \"1.5\""),
             ("4294967296/60s", "the count is \"4294967296\""),
             ("0/60s", "request count is 0: must be at least 1"),
