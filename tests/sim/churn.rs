@@ -138,6 +138,8 @@ impl World {
     fn exit_drained(&mut self, n: usize) {
         let open: Vec<usize> =
             (0..self.calls.len()).filter(|&call| self.calls[call].node == n).collect();
+        let waiting = open.iter().map(|&call| &self.calls[call]).filter(|call| call.is_open());
+        self.recorder.ended_by_exit.extend(waiting.map(|call| call.request.id));
         open.into_iter().for_each(|call| self.end_call(call, CallOutcome::Cancelled));
         self.recorder.membership.check_drained(n);
         self.remove_for_good(n);

@@ -1,6 +1,6 @@
 //! The recorder collects what happens in all nodes, for the invariants. No node has this view.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -97,6 +97,8 @@ pub struct Recorder {
     pub disruptions: u64,
     /// When each ring came into force, in ledger time.
     pub ring_changes: BTreeMap<Epoch, LedgerTime>,
+    /// The requests that still waited when the process of their drained node ended.
+    pub ended_by_exit: BTreeSet<RequestId>,
     /// The members by the applied log.
     members: BTreeMap<NodeId, Incarnation>,
     epoch: Epoch,
@@ -131,6 +133,7 @@ impl Recorder {
             coverage: Coverage::default(),
             disruptions: 0,
             ring_changes: BTreeMap::new(),
+            ended_by_exit: BTreeSet::new(),
             members: BTreeMap::new(),
             epoch: Epoch::default(),
             unfenced: Vec::new(),

@@ -10,11 +10,13 @@ use turnstile::engine::calendar::{
 };
 use turnstile::engine::key::ConnectionKey;
 use turnstile::engine::ledger::{Adjustment, Command};
+use turnstile::engine::membership::Role;
 use turnstile::engine::rate::{Limits, RateLimit};
 use turnstile::engine::time::{LedgerTime, Timestamp};
 
 use crate::clock::{MILLISECOND, Moment, SECOND};
 use crate::holders::Sent;
+use crate::node::Node;
 use crate::scenario::Connection;
 use crate::world::{Event, World};
 
@@ -118,7 +120,10 @@ impl World {
     pub fn reset_quota(&mut self) {
         let Some(quota) = self.scenario.connections.iter().find(|it| has_quota(it)) else { return };
         let (key, adjustment) = (quota.key.clone(), Adjustment::Reset(()));
-        let is_tracked = self.living().any(|n| self.nodes[n].ledger.limiter(&key).is_some());
+        // The ledger of a former replica never learns of the reset.
+        let tracks =
+            |node: &Node| node.role() != Role::Observer && node.ledger.limiter(&key).is_some();
+        let is_tracked = self.living().any(|n| tracks(&self.nodes[n]));
         if is_tracked && self.all_calls_begun() && self.calls.iter().all(|call| !call.is_open()) {
             self.send_adjustment(&Sent { holder: None, key, adjustment, at: self.now });
         }

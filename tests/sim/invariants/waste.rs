@@ -1,5 +1,5 @@
 //! I6: slots that were charged, but neither used nor returned, are bounded. Without faults none are
-//! lost while the ring is unchanged. Each fault may cost at most one window.
+//! lost while the ring is unchanged and their callers live. Each fault may cost at most one window.
 
 use crate::recorder::{ConnectionHistory, RecordedCharge, RecordedGrant};
 use crate::scenario::Severity;
@@ -18,7 +18,10 @@ pub fn check(world: &World) -> Option<String> {
             ));
         };
         let bound = match world.scenario.severity {
-            Severity::Lossy => history.connection.units * ring_changes(world, history),
+            Severity::Lossy => {
+                history.connection.units * ring_changes(world, history)
+                    + granted_to_exited(world, history)
+            }
             Severity::Rough => (history.connection.units + 1) * world.recorder.disruptions,
         };
         (wasted > bound).then(|| {
@@ -45,4 +48,11 @@ fn ring_changes(world: &World, history: &ConnectionHistory) -> u64 {
     let later =
         world.recorder.ring_changes.values().filter(|at| first.is_some_and(|first| **at >= first));
     u64::try_from(later.count()).unwrap()
+}
+
+/// The slots of callers whose process ended while they waited. It can't give them back.
+fn granted_to_exited(world: &World, history: &ConnectionHistory) -> u64 {
+    let exited = &world.recorder.ended_by_exit;
+    let grants = history.grants.iter().filter(|one| exited.contains(&one.request));
+    grants.map(|one| one.grant.cost.units).sum()
 }
