@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
+use parking_lot::Mutex;
 use ractor::ActorRef;
+use tokio::sync::oneshot;
 
 use super::admission::Ticket;
 use super::message::Message;
@@ -27,7 +29,8 @@ pub(crate) async fn adjust(
     ticket: Arc<Ticket>,
 ) -> Option<Result<AdjustmentOutcome, Epoch>> {
     let proposal = Proposal { epoch, key: key.clone(), action: Action::Adjust(adjustment) };
-    let (sender, mut receiver) = tokio::sync::mpsc::channel(1);
+    let (sender, receiver) = oneshot::channel();
+    let sender = Mutex::new(Some(sender));
     let (shard, adjusted_key) = (shard.clone(), key.clone());
     let inbox: Inbox = Arc::new(move |results| {
         let _in_flight = &ticket;
@@ -37,12 +40,12 @@ pub(crate) async fn adjust(
                 drop(shard.cast(Message::Adjusted(adjusted_key.clone(), stamp, adjusted)));
             }
             // The receiver is gone if the future was dropped. The adjustment is committed anyway.
-            drop(sender.try_send(result.verdict));
+            drop(sender.lock().take().map(|sender| sender.send(result.verdict)));
         }
     });
     proposer.propose(proposal, clock.now(), &inbox);
     drop(inbox);
-    match receiver.recv().await? {
+    match receiver.await.ok()? {
         Verdict::Adjusted { adjusted, .. } => Some(Ok(adjusted)),
         Verdict::Moved { epoch } => Some(Err(epoch)),
         // The ledger never answers an adjustment with these verdicts.
