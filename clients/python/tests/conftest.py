@@ -15,6 +15,8 @@ from .support import MEASUREMENTS, Cluster, NodeProcess
 
 # The search for doctests would import them.
 collect_ignore = ["celery_app.py", "celery_jobs.py", "forked_app.py"]
+# The differential suite is a stage of its own: `pytest tests/same_result`.
+collect_ignore += ["same_result"]
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:

@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 import asyncio
-import json
 import threading
 from collections import deque
 from contextlib import contextmanager
 from dataclasses import dataclass, field
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from http.server import ThreadingHTTPServer
 from time import monotonic
 
 import httpx
@@ -20,15 +19,7 @@ import turnstile.adaptors.httpx2
 from turnstile import Connection, NotNow, RateLimit
 from turnstile.adaptors.requests import ThrottlingAdapter
 
-
-@dataclass
-class Answer:
-    """A response. Status 0 closes the network connection instead."""
-
-    status: int = 200
-    headers: dict[str, str] = field(default_factory=dict)
-    body: object = b"{}"
-    """Bytes or JSON. A generator of bytes is sent in chunks."""
+from .http_answers import Answer, AnswerHandler
 
 
 @dataclass
@@ -49,42 +40,14 @@ class Platform:
     seen: list[Seen] = field(default_factory=list)
 
 
-class Handler(BaseHTTPRequestHandler):
-    protocol_version = "HTTP/1.1"
-    disable_nagle_algorithm = True
-
+class Handler(AnswerHandler):
     def answer(self):
         platform = self.server.platform
         body = self.rfile.read(int(self.headers.get("content-length", 0)))
         platform.seen.append(Seen(self.command, self.path, self.headers, body, monotonic()))
-        answer = platform.answers.popleft() if platform.answers else Answer()
-        self.close_connection = answer.status == 0 or answer.headers.get("connection") == "close"
-        if answer.status == 0:
-            return
-        is_chunked = hasattr(answer.body, "__next__")
-        body = answer.body
-        if not (is_chunked or isinstance(body, bytes)):
-            body = json.dumps(body).encode()
-        framing = {"transfer-encoding": "chunked"} if is_chunked else {"content-length": len(body)}
-        self.send_response(answer.status)
-        for name, value in {
-            "content-type": "application/json",
-            **framing,
-            **answer.headers,
-        }.items():
-            self.send_header(name, value)
-        self.end_headers()
-        if not is_chunked:
-            self.wfile.write(body)
-            return
-        for chunk in body:
-            self.wfile.write(b"%x\r\n%s\r\n" % (len(chunk), chunk))
-        self.wfile.write(b"0\r\n\r\n")
+        self.send_answer(platform.answers.popleft() if platform.answers else Answer())
 
     do_GET = do_POST = answer  # noqa: N815
-
-    def log_message(self, *_):
-        pass
 
 
 @contextmanager
@@ -100,14 +63,6 @@ def running_platform():
         finally:
             server.shutdown()
             thread.join()
-
-
-def events(*data):
-    """An answer with server-sent events."""
-    names = (f"event: {one['type']}\n" if "type" in one else "" for one in data)
-    texts = (one if isinstance(one, str) else json.dumps(one) for one in data)
-    chunks = (f"{name}data: {text}\n\n".encode() for name, text in zip(names, texts, strict=True))
-    return Answer(headers={"content-type": "text/event-stream"}, body=chunks)
 
 
 @dataclass

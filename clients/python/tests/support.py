@@ -44,23 +44,21 @@ def wait_until(
         time.sleep(0.01)
 
 
-_given_ports: set[int] = set()
-
-
 def free_ports(count: int) -> list[int]:
     """Finds free ports below the range that systems use for port 0, so that they stay free until
-    the test uses them. Each is returned only once.
+    the test uses them. Each is returned only once, even among processes that run side by side.
     """
     ports: list[int] = []
     while len(ports) < count:
         port = random.randrange(10_000, 32_768)
-        if port in _given_ports:
-            continue
-        try:
-            socket.create_server(("127.0.0.1", port)).close()
-        except OSError:
-            continue
-        _given_ports.add(port)
+        with socket.socket(type=socket.SOCK_DGRAM) as claim:
+            try:
+                # The UDP port of the same number marks it as taken until this process ends.
+                claim.bind(("127.0.0.1", port))
+                socket.create_server(("127.0.0.1", port)).close()
+            except OSError:
+                continue
+            claim.detach()
         ports.append(port)
     return ports
 

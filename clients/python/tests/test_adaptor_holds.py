@@ -15,7 +15,8 @@ from turnstile import Connection, HoldLost, RateLimit
 from turnstile.adaptors.requests import ThrottlingAdapter
 from turnstile.testing import FakeTurnstile
 
-from .http_platform import HTTPX, LIBRARIES, Answer, Requests
+from .http_answers import Answer
+from .http_platform import HTTPX, LIBRARIES, Requests
 from .test_holds import check_free, check_taken, places
 
 each_library = pytest.mark.parametrize("library", LIBRARIES.values(), ids=LIBRARIES)

@@ -18,7 +18,8 @@ from turnstile.adaptors.httpx import ThrottlingTransport
 from turnstile.adaptors.requests import ThrottlingAdapter
 from turnstile.testing import FakeTurnstile
 
-from .http_platform import LIBRARIES, Answer, Requests, hourly, pause_of
+from .http_answers import Answer
+from .http_platform import LIBRARIES, Requests, hourly, pause_of
 from .support import ROOT
 
 SHARED = json.loads((ROOT / "tests/refusals/cases.json").read_text())

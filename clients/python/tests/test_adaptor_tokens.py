@@ -16,7 +16,8 @@ from turnstile import Connection, Headroom, RateLimit, TokenCount
 from turnstile.adaptors._tokens import Meter, estimate, uses_tokens
 from turnstile.adaptors.httpx2 import AsyncThrottlingTransport, ThrottlingTransport
 
-from .http_platform import LIBRARIES, Answer, check_used, events, hourly, pause_of
+from .http_answers import Answer, events
+from .http_platform import LIBRARIES, check_used, hourly, pause_of
 from .support import ROOT
 
 # `{{TEXT*N}}` stands for N times TEXT.

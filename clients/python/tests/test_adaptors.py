@@ -17,7 +17,8 @@ from turnstile.adaptors.httpx import AsyncThrottlingTransport, ThrottlingTranspo
 from turnstile.adaptors.requests import ThrottlingAdapter
 from turnstile.testing import FakeTurnstile
 
-from .http_platform import HTTPX, LIBRARIES, Answer, Requests, check_used, hourly, pause_of
+from .http_answers import Answer
+from .http_platform import HTTPX, LIBRARIES, Requests, check_used, hourly, pause_of
 from .support import metric, wait_until
 
 each_library = pytest.mark.parametrize("library", LIBRARIES.values(), ids=LIBRARIES)

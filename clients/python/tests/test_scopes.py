@@ -12,7 +12,8 @@ from turnstile._job import Job, scoped
 from turnstile._scoping import JobScoping
 from turnstile.testing import FakeTurnstile
 
-from .http_platform import LIBRARIES, Answer
+from .http_answers import Answer
+from .http_platform import LIBRARIES
 
 HOUR = 3600
 ONE = RateLimit(1, HOUR)
