@@ -11,7 +11,8 @@ from contextlib import contextmanager
 import pytest
 
 from turnstile import Connection, Deferred, Headroom, NotNow, RateLimit, Turnstile
-from turnstile._job import Deferral, Job, current_job
+from turnstile._deferrals import Deferral
+from turnstile._job import Job, current_job
 from turnstile.testing import FakeTurnstile
 
 from .support import wait_until
@@ -97,7 +98,7 @@ def test_a_deferral_leaves_a_ticket_and_returns_early(client: Turnstile, name: s
 
 
 def test_a_ticket_that_the_node_refuses_is_dropped(client: Turnstile, name: str) -> None:
-    job = Job(tickets={json.dumps(["job", name]): "damaged", "other": 7})
+    job = Job(stored={json.dumps(["job", name]): "damaged", "other": 7})
     assert len(job.tickets) == 1
     with job.running():
         assert client.throttle(hourly(name), lambda: "called") == "called"

@@ -6,6 +6,7 @@
 'response'
 """
 
+from ._job import dismiss_deferral
 from ._log import Logger
 from .aio import AsyncTurnstile
 from .allocation import Allocation, AllocationClient
@@ -91,5 +92,6 @@ __all__ = [
     "WrongType",
     "current_hold",
     "default_client",
+    "dismiss_deferral",
     "throttle",
 ]

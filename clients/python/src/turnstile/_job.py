@@ -4,14 +4,18 @@ Every request of any client in this context gets the options of the job that its
 out. An integration overrides :meth:`Job.defer_after` and :meth:`Job.waiting`, and then:
 
 ```text
+error = None
 try:
     with job.running():
-        return function()
-except Exception as error:
-    if (deferral := job.deferral_of(error)) is None:
-        raise
-    # Run the job again after deferral.delay, with job.tickets.
+        result = function()
+except Exception as raised:
+    error = raised
+if (deferral := job.reason_to_rerun(error)) is not None:
+    # Run the job again after deferral.delay, and give it job.hand_back().
 ```
+
+Promises: an interruption that Turnstile imposes is on record, whatever the job's code does with
+its error.
 
 Must not: know a framework, or be public.
 """
@@ -21,10 +25,10 @@ from __future__ import annotations
 import asyncio
 import concurrent.futures
 import json
-import random
-import re
+import math
+import time
 import weakref
-from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from contextvars import ContextVar
 from dataclasses import dataclass
@@ -32,22 +36,13 @@ from functools import partial
 from typing import TypeVar
 
 from ._check import MAX_LABEL_BYTES
+from ._deferrals import ECHO_SECONDS, Deferral, DeferralError, Deferrals, latest, related
+from ._handover import Handover
 from ._pending import PendingAcquire
 from ._scoping import JobScoping, combine
 from .connection import Connection, ConnectionLike, ScopeLike
-from .errors import BoundReached, Deferred, InvalidInput, NotNow, TurnstileError, Unavailable
+from .errors import Closed, Deferred, InvalidInput
 from .permit import BasePermit, Slot
-
-_EARLY_SECONDS = 1.0
-"""A job returns this much before its turn, and waits the rest in the queue."""
-
-_BLIND_RETRY_SECONDS = 2.0
-"""A job without a place in the queue returns after this time, plus up to as much again."""
-
-_MAX_CAUSES = 8
-"""Bounds the search in a chain of causes, which may be a cycle."""
-
-_TICKET = re.compile(r"[!-~]{1,128}")
 
 P = TypeVar("P", bound=BasePermit)
 
@@ -55,9 +50,25 @@ _current: ContextVar[Job | None] = ContextVar("turnstile_job", default=None)
 
 
 def current_job() -> Job | None:
-    """The running job of the caller. A task that outlives its job has none."""
+    """The job of the caller. A task that outlives its job has none, unless the job was just handed
+    back: see :meth:`Job.hand_back`.
+    """
     job = _current.get()
-    return job if job is not None and job.is_running else None
+    return job if job is not None and (job.is_running or job._refuses_calls()) else None
+
+
+def dismiss_deferral(error: BaseException) -> bool:
+    """Lets the running job complete although one of its calls was deferred.
+
+    A job runs again after a deferral even if its code catches the error, because it has skipped a
+    call. Dismiss the deferral if the job can do without that call. This is not needed for a call
+    with its own ``max_wait`` or ``defer_after``.
+
+    :param error: the error of the call, or an error that it has caused.
+    :returns: whether a deferral was dismissed; ``False`` for other errors, and outside a job.
+    """
+    job = current_job()
+    return job is not None and isinstance(error, BaseException) and job._deferrals.dismiss(error)
 
 
 def adopt(permit: P) -> P:
@@ -105,34 +116,38 @@ def to_label(text: str) -> str:
     return encoded[: MAX_LABEL_BYTES - len("…".encode())].decode(errors="ignore") + "…"
 
 
-@dataclass(frozen=True, slots=True)
-class Deferral:
-    """The reason to run a job again later."""
-
-    error: TurnstileError
-    """The error of the request."""
-    delay: float
-    """The time after which the job should run again, in seconds. It is slightly before its turn."""
-
-
 class Job:
     """One run of a job. Several threads and tasks may make requests in it concurrently."""
 
-    def __init__(self, niceness: int | None = None, tickets: object = None) -> None:
-        """``tickets`` are those of the former run, as stored. Other values are ignored."""
+    def __init__(self, niceness: int | None = None, stored: object = None) -> None:
+        """``stored`` is what :meth:`hand_back` returned in the former run."""
         self.niceness = niceness
         """Applies to requests that have no niceness in their arguments or their connection."""
         self.scoping: JobScoping | None = None
         """The tenant of requests that have none, and the scopes that follow their own."""
         self.label: str | None = None
         """The label of requests that have none: see :func:`to_label`."""
-        self.tickets = _parse_tickets(tickets)
-        """The newest ticket of each connection. An integration stores it as JSON between runs."""
+        self.handover = Handover(stored)
+        self.can_run_again = True
+        """If not, no deferral is recorded or repeated, and its error is like any other."""
+        self.interruption: BaseException | None = None
+        """The first error other than a deferral by which the integration has ended a request."""
         self.is_running = False
-        self._deferrals: list[Deferral] = []
+        self._deferrals = Deferrals()
         self._waiting: set[_Request] = set()
-        self._interruption: BaseException | None = None
+        self._refusal: BaseException | None = None
+        self._handed_back_at = -math.inf
         self._holders: weakref.WeakValueDictionary[int, BasePermit] = weakref.WeakValueDictionary()
+
+    @property
+    def tickets(self) -> dict[str, str]:
+        """The newest ticket of each connection."""
+        return self.handover.tickets
+
+    @property
+    def is_interrupted(self) -> bool:
+        """Whether an imposed deferral or another interruption is on record."""
+        return self.interruption is not None or bool(self._deferrals.imposed)
 
     def defer_after(self) -> float | None:
         """How long a request that begins now may wait, in seconds; ``None`` means without end."""
@@ -170,31 +185,56 @@ class Job:
         Causes count too, because the clients of platforms wrap the errors of their transport. So
         does a group of exceptions that are all deferrals.
         """
-        for _ in range(_MAX_CAUSES):
-            if error is None:
-                break
-            for deferral in self._deferrals:
-                if deferral.error is error:
-                    return deferral
-            members = getattr(error, "exceptions", None)
-            if isinstance(members, tuple) and members:
-                found = list(filter(None, map(self.deferral_of, members)))
-                if len(found) == len(members):
-                    return max(found, key=lambda deferral: deferral.delay)
-            error = error.__cause__
-        return None
+        return self._deferrals.find(error)
+
+    def reason_to_rerun(self, error: BaseException | None) -> Deferral | None:
+        """The deferral for which the job must run again: an imposed one, or the one that it has
+        raised. ``error`` is what the job raised, or ``None`` if it returned.
+        """
+        found = [self.deferral_of(error), *self._deferrals.imposed.copy().values()]
+        return latest(list(filter(None, found)))
+
+    def keeps_progress(self, error: BaseException | None) -> bool:
+        """Whether the progress that the job saved while it was interrupted counts.
+
+        It does if the first interruption is what ended the job. Otherwise the job has swallowed
+        it, and the progress may be past an item that was skipped.
+        """
+        imposed = self._deferrals.imposed.copy().values()
+        first = next((deferral.error for deferral in imposed), self.interruption)
+        return first is None or any(cause is first for cause in related(error))
+
+    def hand_back(self) -> dict[str, object]:
+        """Ends this run in favour of another, and returns the JSON object to store for that one.
+
+        Threads and tasks of this run may still be alive. Their waits end, and their later requests
+        fail, because the next run repeats them. The refusal is bounded like an echo, because such
+        a task may also serve other jobs.
+        """
+        self._handed_back_at = time.monotonic()
+        self.end_waits(asyncio.CancelledError("the job runs again"), is_imposed=False)
+        return self.handover.to_json()
+
+    def record(self, error: BaseException) -> None:
+        """Records an error of the framework that has ended a wait, such as a time limit."""
+        if self.interruption is None:
+            self.interruption = error
 
     def interrupt(self, error: BaseException) -> None:
         """Makes waiting requests leave the queue and raise ``error``, and later requests too. Any
         thread may call this. Only the first error counts.
         """
-        if self._interruption is None:
-            self._interruption = error
-        self.end_waits(self._interruption)
+        if self._refusal is None:
+            self._refusal = error
+        self.end_waits(self._refusal)
 
-    def end_waits(self, error: BaseException) -> None:
-        """Same as :meth:`interrupt`, but later requests are served."""
+    def end_waits(self, error: BaseException, *, is_imposed: bool = True) -> None:
+        """Same as :meth:`interrupt`, but later requests are served. The error is recorded if it is
+        imposed and ends a wait.
+        """
         for request in self._waiting.copy():
+            if is_imposed:
+                self.record(error)
             request.interruption = request.interruption or error
             request.pending.answer.cancel()
 
@@ -205,7 +245,12 @@ class Job:
         :meth:`PendingAcquire.of` with the caller's arguments, its options as keywords.
         """
         while True:
-            with self._request(create) as request:
+            request = self._prepare(create)
+            if (error := self._refusal_of(request)) is not None:
+                # A loop of retries must let other threads run.
+                time.sleep(0)
+                raise error
+            with self._sending(request):
                 request.slot = acquire(request.pending)
             if request.slot is not None:
                 return request.slot
@@ -215,29 +260,64 @@ class Job:
     ) -> Slot:
         """Same as :meth:`acquire`, for asyncio."""
         while True:
-            with self._request(create) as request:
+            request = self._prepare(create)
+            if (error := self._refusal_of(request)) is not None:
+                await asyncio.sleep(0)
+                raise error
+            with self._sending(request):
                 request.slot = await acquire(request.pending)
             if request.slot is not None:
                 return request.slot
 
+    def _prepare(self, create: partial[PendingAcquire]) -> _Request:
+        """Adds the options of the job to those of the caller."""
+        connection: Connection = create.args[0]
+        given = create.keywords
+        key = json.dumps([connection.platform, connection.connection])
+        is_try = bool(given.get("is_try"))
+        has_bound = is_try or any(given.get(it) is not None for it in ("defer_after", "max_wait"))
+        ticket = None if is_try or given.get("ticket") is not None else self.tickets.get(key)
+        # A call after the echo of a deferral waits, so that endless retries come to an end.
+        may_defer = not has_bound and key not in self._deferrals.imposed
+        added = {
+            "niceness": niceness_for(connection, given.get("niceness")),
+            "ticket": ticket,
+            "defer_after": self.defer_after() if may_defer else None,
+        }
+        pending = create(**{name: value for name, value in added.items() if value is not None})
+        request = _Request(pending, key, ticket, has_bound)
+        if pending.has_chosen_id:
+            request.chosen_id = pending.request_id
+            pending.request_id = self.handover.id_to_send(key, pending.request_id)
+        return request
+
+    def _refusal_of(self, request: _Request) -> BaseException | None:
+        """The error of a request that must not reach a node, because the next run repeats it."""
+        if self._refuses_calls():
+            return self._deferrals.echo(request.key) or Closed(
+                "this run of the job has ended, and the next run repeats the call"
+            )
+        if request.pending.is_try or request.key not in self._deferrals.imposed:
+            return None
+        if (echo := self._deferrals.echo(request.key)) is None:
+            self.handover.next_stays = True
+        return echo
+
+    def _refuses_calls(self) -> bool:
+        return time.monotonic() - self._handed_back_at < ECHO_SECONDS
+
     @contextmanager
-    def _request(self, create: partial[PendingAcquire]) -> Iterator[_Request]:
+    def _sending(self, request: _Request) -> Iterator[None]:
         """Surrounds one request. It ends without a slot or an error if the node refuses the job's
         ticket, which is then dropped.
         """
-        connection: Connection = create.args[0]
-        key = json.dumps([connection.platform, connection.connection])
-        options = {"niceness": niceness_for(connection, create.keywords.get("niceness"))}
-        ticket = self.tickets.get(key) if create.keywords.get("ticket") is None else None
-        defer_after = create.keywords.get("defer_after")
-        if defer_after is None and create.keywords.get("max_wait") is None:
-            defer_after = self.defer_after()
-        added = {"ticket": ticket, "defer_after": defer_after}
-        given = {name: value for name, value in added.items() if value is not None}
-        request = _Request(create(**options, **given))
+        key, ticket = request.key, request.ticket
         try:
-            with self.waiting(), self._interruptible(request):
-                yield request
+            if request.pending.is_try:
+                yield
+            else:
+                with self.waiting(), self._interruptible(request):
+                    yield
         except BaseException as error:
             if request.slot is not None:
                 request.slot.give_back()
@@ -245,17 +325,25 @@ class Job:
                 if self.tickets.get(key) == ticket:
                     self.tickets.pop(key, None)
                 return
-            if isinstance(error, (NotNow, BoundReached, Unavailable)):
-                self._note_deferral(key, error, defer_after or 0)
+            if isinstance(error, DeferralError) and not request.pending.is_try:
+                if isinstance(error, Deferred):
+                    self.tickets[key] = error.ticket
+                is_imposed = self.can_run_again and not request.has_bound
+                defer_after = request.pending.defer_after_seconds or 0
+                self._deferrals.note(error, defer_after, key if is_imposed else None)
             raise
+        if request.chosen_id is not None and request.slot is not None:
+            self.handover.note_grant(key, request.chosen_id)
+            request.slot.request_id = request.chosen_id
 
     @contextmanager
     def _interruptible(self, request: _Request) -> Iterator[None]:
         # Added before the check, so that a concurrent interruption is not missed.
         self._waiting.add(request)
         try:
-            if self._interruption is not None:
-                raise self._interruption
+            if self._refusal is not None:
+                self.record(self._refusal)
+                raise self._refusal
             try:
                 yield
             except (asyncio.CancelledError, concurrent.futures.CancelledError):
@@ -266,32 +354,18 @@ class Job:
         finally:
             self._waiting.discard(request)
 
-    def _note_deferral(
-        self, key: str, error: NotNow | BoundReached | Unavailable, defer_after: float
-    ) -> None:
-        if isinstance(error, Deferred):
-            self.tickets[key] = error.ticket
-            delay = max(error.retry_after - min(_EARLY_SECONDS, defer_after / 2), 0)
-        else:
-            # Without the random part, all such jobs would return at the same moment.
-            delay = max(error.retry_after, _BLIND_RETRY_SECONDS)
-            delay += random.random() * _BLIND_RETRY_SECONDS
-        self._deferrals.append(Deferral(error, delay))
-
 
 @dataclass(slots=True, eq=False)
 class _Request:
-    """A waiting request of a job."""
+    """A request of a job."""
 
     pending: PendingAcquire
+    key: str
+    """Names the connection."""
+    ticket: str | None
+    """The ticket that the job has added."""
+    has_bound: bool
+    """Whether the caller has bounded the wait, and so expects a deferral."""
+    chosen_id: str | None = None
     slot: Slot | None = None
     interruption: BaseException | None = None
-
-
-def _parse_tickets(stored: object) -> dict[str, str]:
-    items = stored.items() if isinstance(stored, Mapping) else ()
-    return {
-        key: ticket
-        for key, ticket in items
-        if isinstance(key, str) and isinstance(ticket, str) and _TICKET.fullmatch(ticket)
-    }

@@ -18,7 +18,8 @@ from contextlib import contextmanager, suppress
 from typing import Any
 
 from . import _check
-from ._job import Deferral, Job, current_job, to_label
+from ._deferrals import Deferral
+from ._job import Job, current_job, to_label
 from ._process import flush_holds
 from ._scoping import JobScoping
 from .errors import Deferred

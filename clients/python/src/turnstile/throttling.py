@@ -12,7 +12,7 @@ from typing import Any, Literal, TypeVar
 
 from . import _check
 from ._deprecated import FormerRequestId
-from ._job import adopt, current_job, niceness_for, scoped
+from ._job import adopt, current_job, scoped
 from ._lease import Lease, from_text
 from ._pending import PendingAcquire
 from .connection import ConnectionLike, ScopeLike
@@ -172,19 +172,21 @@ class BlockingThrottling(ABC):
         Raises :class:`~turnstile.Unavailable` if no node answers within 1 s, or at once if no node
         is reachable.
         """
-        connection = scoped(connection, scopes, fairness_key, fairness_weight, label)
-        pending = PendingAcquire.of(
-            connection,
+        create = partial(
+            PendingAcquire.of,
+            scoped(connection, scopes, fairness_key, fairness_weight, label),
             is_try=True,
-            niceness=niceness_for(connection, niceness),
+            niceness=niceness,
             cost=cost,
             tokens=tokens,
             input_tokens=input_tokens,
             output_tokens=output_tokens,
             request_id=request_id,
         )
+        job = current_job()
         try:
-            return adopt(Permit(self._acquire(pending)))
+            slot = self._acquire(create()) if job is None else job.acquire(create, self._acquire)
+            return adopt(Permit(slot))
         except NotNow:
             return None
 
@@ -353,19 +355,22 @@ class AsyncThrottling(ABC):
         label: str | None = None,
     ) -> AsyncPermit | None:
         """Same as :meth:`BlockingThrottling.try_acquire`."""
-        connection = scoped(connection, scopes, fairness_key, fairness_weight, label)
-        pending = PendingAcquire.of(
-            connection,
+        create = partial(
+            PendingAcquire.of,
+            scoped(connection, scopes, fairness_key, fairness_weight, label),
             is_try=True,
-            niceness=niceness_for(connection, niceness),
+            niceness=niceness,
             cost=cost,
             tokens=tokens,
             input_tokens=input_tokens,
             output_tokens=output_tokens,
             request_id=request_id,
         )
+        job = current_job()
         try:
-            return adopt(AsyncPermit(await self._acquire(pending)))
+            if job is not None:
+                return adopt(AsyncPermit(await job.acquire_async(create, self._acquire)))
+            return AsyncPermit(await self._acquire(create()))
         except NotNow:
             return None
 

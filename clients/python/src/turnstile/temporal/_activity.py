@@ -117,7 +117,7 @@ class _Attempt(Job):
         heartbeat_interval: float,
         defer_after: float,
     ) -> None:
-        super().__init__(tickets=heartbeats.tickets)
+        super().__init__(stored=heartbeats.tickets)
         info = heartbeats.info()
         self.label = _label_of(info)
         self.is_local = info.is_local

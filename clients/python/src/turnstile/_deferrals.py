@@ -1,0 +1,145 @@
+"""The deferrals of one run of a job.
+
+A deferral is imposed if its call has set neither ``max_wait`` nor ``defer_after``. The job's code
+does not expect it, and may swallow it. So it stays on record until the code dismisses it.
+"""
+
+from __future__ import annotations
+
+import copy
+import random
+import time
+import weakref
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from typing import TypeAlias
+
+from .errors import BoundReached, Deferred, NotNow, Unavailable
+
+ECHO_SECONDS = 60.0
+"""How long later calls repeat a deferral. It is bounded, so that endless retries come to an end."""
+
+_EARLY_SECONDS = 1.0
+"""A job returns this much before its turn, and waits the rest in the queue."""
+
+_BLIND_RETRY_SECONDS = 2.0
+"""A job without a place in the queue returns after this time, plus up to as much again."""
+
+_MAX_CAUSES = 8
+"""Bounds the search in a chain of causes, which may be a cycle."""
+
+DeferralError: TypeAlias = NotNow | BoundReached | Unavailable
+
+
+@dataclass(frozen=True, slots=True)
+class Deferral:
+    """The reason to run a job again later."""
+
+    error: DeferralError
+    """The error of the request."""
+    delay: float
+    """The time from the error until the job should run again, in seconds. It ends slightly before
+    the job's turn.
+    """
+    at: float = field(default_factory=time.monotonic, compare=False)
+    """When the request failed, by ``time.monotonic``."""
+
+    @property
+    def age(self) -> float:
+        """The seconds since the request failed, which count towards :attr:`delay`."""
+        return time.monotonic() - self.at
+
+
+@dataclass(frozen=True, slots=True)
+class _Origin:
+    """What is known about an error. It must not refer to the error, which is a weak key."""
+
+    delay: float
+    at: float
+    imposed_on: str | None
+    """The key of the connection; ``None`` if the call has set its own bound."""
+
+
+class Deferrals:
+    """Recognises the errors of deferred requests, and records the imposed ones. Any thread may use
+    it. A key names a connection.
+    """
+
+    def __init__(self) -> None:
+        # Weak, because a loop of retries can raise millions.
+        self._origins: weakref.WeakKeyDictionary[BaseException, _Origin] = (
+            weakref.WeakKeyDictionary()
+        )
+        self.imposed: dict[str, Deferral] = {}
+        """The first imposed deferral of each connection, oldest first."""
+
+    def note(self, error: DeferralError, defer_after: float, imposed_on: str | None) -> None:
+        """Adds the error of a request that could wait for ``defer_after`` seconds."""
+        if isinstance(error, Deferred):
+            delay = max(error.retry_after - min(_EARLY_SECONDS, defer_after / 2), 0)
+        else:
+            # Without the random part, all such jobs would return at the same moment.
+            delay = max(error.retry_after, _BLIND_RETRY_SECONDS)
+            delay += random.random() * _BLIND_RETRY_SECONDS
+        deferral = Deferral(error, delay)
+        self._origins[error] = _Origin(delay, deferral.at, imposed_on)
+        if imposed_on is not None:
+            self.imposed.setdefault(imposed_on, deferral)
+
+    def echo(self, key: str) -> DeferralError | None:
+        """A fresh copy of the connection's imposed deferral, unless that is too old."""
+        first = self.imposed.get(key)
+        if first is None or first.age >= ECHO_SECONDS:
+            return None
+        error = copy.copy(first.error)
+        self._origins[error] = _Origin(first.delay, first.at, key)
+        return error
+
+    def find(self, error: BaseException | None) -> Deferral | None:
+        """The deferral that is ``error`` or one of its causes, or the latest of a group of
+        exceptions that are all deferrals.
+        """
+        for _ in range(_MAX_CAUSES):
+            if error is None:
+                break
+            if isinstance(error, DeferralError) and (origin := self._origins.get(error)):
+                return Deferral(error, origin.delay, origin.at)
+            if members := _members(error):
+                found = list(filter(None, map(self.find, members)))
+                if len(found) == len(members):
+                    return latest(found)
+            error = error.__cause__
+        return None
+
+    def dismiss(self, error: BaseException) -> bool:
+        """Takes the imposed deferrals behind an error off the record, and returns whether there
+        are any.
+        """
+        origins = (self._origins.get(it) for it in related(error) if isinstance(it, DeferralError))
+        keys = [it.imposed_on for it in origins if it is not None and it.imposed_on is not None]
+        for key in keys:
+            self.imposed.pop(key, None)
+        return bool(keys)
+
+
+def latest(deferrals: list[Deferral]) -> Deferral | None:
+    """The deferral that is due last. A job that returned earlier would be deferred again."""
+    return max(deferrals, key=lambda deferral: deferral.at + deferral.delay, default=None)
+
+
+def related(error: BaseException | None) -> Iterator[BaseException]:
+    """An error and all that led to it: its causes, its contexts and the members of groups."""
+    seen: set[int] = set()
+    pending = [error]
+    while pending:
+        if (found := pending.pop()) is not None and id(found) not in seen:
+            seen.add(id(found))
+            yield found
+            pending += (found.__cause__, found.__context__, *_members(found))
+
+
+def _members(error: BaseException) -> tuple[BaseException, ...]:
+    # Python 3.10 has no class for groups.
+    members = getattr(error, "exceptions", None)
+    is_group = isinstance(members, tuple) and all(isinstance(it, BaseException) for it in members)
+    return members if is_group and members else ()
