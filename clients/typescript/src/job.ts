@@ -4,7 +4,7 @@
  *
  * The module knows no framework, and it is not part of the public API.
  */
-import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
+import { AsyncLocalStorage } from "node:async_hooks";
 
 import type { AcquireOptions, AnyConnection, TryOptions } from "./connection.js";
 import { BoundReachedError, InvalidRequestError, NotNowError, UnavailableError } from "./errors.js";
@@ -56,17 +56,12 @@ export interface Deferral {
 
 type Start<T> = (permit: Permit) => T;
 
-const storage = new AsyncLocalStorage<Job | undefined>();
+const storage = new AsyncLocalStorage<Job>();
 
 /** Returns the running job of the caller. Work that outlives its job has none. */
 export function currentJob(): Job | undefined {
   const job = storage.getStore();
   return job?.isRunning === true ? job : undefined;
-}
-
-/** Calls `fn` without a job. Its sockets and timers would otherwise keep the job in memory. */
-export function outsideJob<R>(fn: () => R): R {
-  return storage.run(undefined, fn);
 }
 
 /** One run of a job. */
@@ -161,14 +156,11 @@ export class Job {
     };
     if (this.#waiting++ === 0) this.#options.onWaitBegin?.();
     try {
-      return await this.detach(
-        (permit) => {
-          end();
-          this.#calls += 1;
-          return start(permit);
-        },
-        (bound) => enter(request, bound),
-      );
+      return await enter(request, (permit) => {
+        end();
+        this.#calls += 1;
+        return start(permit);
+      });
     } catch (error) {
       if (wait.isOver) throw error;
       end();
@@ -193,14 +185,6 @@ export class Job {
   /** Returns the label of the call, or else of the job. */
   labelOf(options: TryOptions): string {
     return options.label ?? this.#label;
-  }
-
-  /**
-   * Calls `enter` outside the job, and `start` in the context of the caller. A client opens its
-   * sockets during some request, and their callbacks start the calls of all later ones.
-   */
-  detach<T, R>(start: Start<T>, enter: (start: Start<T>) => R): R {
-    return storage.run(undefined, enter, AsyncResource.bind(start));
   }
 
   #fill(connection: AnyConnection, options: AcquireOptions, ticket: string | undefined) {

@@ -6,9 +6,10 @@ import type {
   PenalizeOptions,
   TryOptions,
 } from "./connection.js";
+import { bindToCaller, detached } from "./context.js";
 import { throttleError } from "./errors.js";
 import { parsePermitText, type Hold } from "./hold.js";
-import { currentJob, outsideJob } from "./job.js";
+import { currentJob } from "./job.js";
 import { endPermit } from "./own_permit.js";
 import type { Permit } from "./permit.js";
 import {
@@ -38,7 +39,7 @@ export type NoSlot = "not-now" | "unreachable";
 export abstract class Throttler implements AsyncDisposable {
   /**
    * Waits for a slot, then calls `start` with its permit. Nothing runs between the check of the
-   * grant's age and `start`.
+   * grant's age and `start`. `start` restores the async context of its caller.
    */
   protected abstract enter<T>(
     request: ParsedRequest,
@@ -79,7 +80,7 @@ export abstract class Throttler implements AsyncDisposable {
   async takeOver(permit: string): Promise<Hold> {
     const token = parsePermitText(permit);
     const job = currentJob();
-    const hold = await outsideJob(() => this.adoptHold(token));
+    const hold = await detached(() => this.adoptHold(token));
     job?.own(hold);
     return hold;
   }
@@ -98,7 +99,7 @@ export abstract class Throttler implements AsyncDisposable {
     options: PenalizeOptions = {},
   ): Promise<void> {
     const penalty = parsePenalty(connection, seconds, options, currentJob()?.scoping);
-    await this.pause(penalty.key, penalty.seconds);
+    await detached(() => this.pause(penalty.key, penalty.seconds));
   }
 
   /**
@@ -196,8 +197,11 @@ export abstract class Throttler implements AsyncDisposable {
     start: (permit: Permit) => T,
   ): Promise<Awaited<T>> {
     const job = currentJob();
-    if (job === undefined) return this.enter(parseRequest(connection, options), start);
-    return job.wait(connection, options, start, (request, bound) => this.enter(request, bound));
+    if (job === undefined)
+      return this.enter(parseRequest(connection, options), bindToCaller(start));
+    return job.wait(connection, options, start, (request, counted) =>
+      this.enter(request, bindToCaller(counted)),
+    );
   }
 
   private tryEnterInJob<T>(
@@ -207,10 +211,10 @@ export abstract class Throttler implements AsyncDisposable {
     start: (permit: Permit) => T,
   ): Promise<{ started: Awaited<T> } | { noSlot: NoSlot }> {
     const job = currentJob();
-    if (job === undefined) return this.tryEnter(request, start);
+    if (job === undefined) return this.tryEnter(request, bindToCaller(start));
     const niceness = job.nicenessOf(connection, options) ?? request.niceness;
     const label = job.labelOf(options);
-    return job.detach(start, (bound) => this.tryEnter({ ...request, niceness, label }, bound));
+    return this.tryEnter({ ...request, niceness, label }, bindToCaller(start));
   }
 }
 

@@ -1,6 +1,7 @@
 import { resolve } from "node:path";
 
 import { onAbort } from "./abort.js";
+import { detached } from "./context.js";
 import { Identity, type Credentials } from "./credentials.js";
 import { secondsOf } from "./duration.js";
 import { DeferredError, throttleError, UnavailableError, type ThrottleError } from "./errors.js";
@@ -134,7 +135,7 @@ export class Turnstile extends Throttler {
       log: new ClientLog(logger),
     };
     const listen = String(flags["listen"] ?? variable("TURNSTILE_LISTEN")).trim();
-    const node = await OwnNode.start(options, listen);
+    const node = await detached(() => OwnNode.start(options, listen));
     const turnstile = new Turnstile({ nodes: [node.name], logger });
     turnstile.#ownNode = node;
     addEmbedded(node.name);
@@ -143,7 +144,7 @@ export class Turnstile extends Throttler {
 
   override async close(): Promise<void> {
     const unfollowed = this.#ownNode && removeEmbedded(this.#ownNode.name);
-    await Promise.all([this.#sessions.close(), unfollowed]);
+    await Promise.all([detached(() => this.#sessions.close()), unfollowed]);
     await this.#ownNode?.close();
   }
 
@@ -188,11 +189,13 @@ export class Turnstile extends Throttler {
     const result = new Promise<WaitResult<T>>((resolve, reject) => {
       const wait = new Wait(start, resolve, reject, span);
       const session = this.#sessions.of(request);
-      const pending = session.acquire(request, mode, wait);
+      const pending = detached(() => session.acquire(request, mode, wait));
       if (mode === "wait" && span?.isRecording === true)
         wait.addCleanup(lookUpCause(span, (withinMs) => session.explain(pending, withinMs)));
       const cancel = () => {
-        session.cancel(pending);
+        detached(() => {
+          session.cancel(pending);
+        });
       };
       const { signal, timeoutNanos, maxWaitNanos, deferAfterNanos } = request;
       if (signal !== undefined) {

@@ -2,6 +2,7 @@
  * The holds of a client. They belong to no session, and are renewed and ended by their permits at
  * any node. They go on after `close`, because their calls do.
  */
+import { detached } from "../context.js";
 import { upgradeNeeded, ThrottleError } from "../errors.js";
 import { GrpcError } from "../grpc/status.js";
 import { notHeld } from "../hold.js";
@@ -57,7 +58,7 @@ export class Holds implements HoldListener {
   }
 
   async free(hold: LeasedHold): Promise<void> {
-    const ended = this.#ends.add(hold);
+    const ended = detached(() => this.#ends.add(hold));
     this.#unconfirmed.add(ended);
     await ended;
   }

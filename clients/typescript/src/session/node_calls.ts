@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
+import { detached } from "../context.js";
 import { ClosedError, UnavailableError } from "../errors.js";
 import { NodeFault, NodeFaults } from "../faults.js";
 import type { NodeChannel } from "./node_channel.js";
@@ -31,7 +32,7 @@ export class NodeCalls {
 
   /** Makes an idempotent call, and repeats it until a node answers. */
   async make<T>(call: (node: NodeChannel, withinMs: number) => Promise<T>): Promise<T> {
-    const made = this.#retry(call);
+    const made = detached(() => this.#retry(call));
     this.#unconfirmed.add(made);
     return await made;
   }

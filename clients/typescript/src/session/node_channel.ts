@@ -1,5 +1,6 @@
 import { create, toBinary } from "@bufbuild/protobuf";
 
+import { detached } from "../context.js";
 import type { Identity } from "../credentials.js";
 import { NodeFault } from "../faults.js";
 import {
@@ -93,7 +94,7 @@ export class NodeChannel {
   }
 
   async #call(method: string, request: Uint8Array, withinMs: number): Promise<Buffer> {
-    return await this.#connect().call(`${SERVICE}/${method}`, request, withinMs);
+    return await detached(() => this.#connect().call(`${SERVICE}/${method}`, request, withinMs));
   }
 
   #connect(): GrpcConnection {

@@ -1,3 +1,4 @@
+import { detached } from "../context.js";
 import { ageAt } from "./grant.js";
 import type { StartedCall } from "./session_codec.js";
 import type { SessionPermit } from "./session_permit.js";
@@ -53,9 +54,11 @@ export class StartReports {
   add(permit: SessionPermit): void {
     this.#started.push(permit);
     if (this.#started.length > 1) return;
-    setImmediate(() => {
-      this.#measureAges();
-    });
+    detached(() =>
+      setImmediate(() => {
+        this.#measureAges();
+      }),
+    );
   }
 
   /** Removes a call that has ended. Returns its report, or `undefined` if that was sent before. */

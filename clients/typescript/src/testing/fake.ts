@@ -2,6 +2,7 @@
 import { isDate } from "node:util/types";
 
 import { onAbort } from "../abort.js";
+import { detached } from "../context.js";
 import { withOrderAliases } from "../deprecated.js";
 import { nanosOf, secondsOf } from "../duration.js";
 import { ClosedError, DeferredError, throttleError } from "../errors.js";
@@ -188,7 +189,8 @@ export class FakeTurnstile extends Throttler {
       await permit.giveBack();
       request.signal.throwIfAborted();
     }
-    return await start(permit);
+    // As in a real client, a grant arrives outside the context of its caller.
+    return await detached(() => start(permit));
   }
 
   protected override async tryEnter<T>(
@@ -203,7 +205,8 @@ export class FakeTurnstile extends Throttler {
     const ready = this.#ready(key, [...(this.#queues.get(key) ?? []), place]);
     if (!ready.includes(place)) return { noSlot: "not-now" };
     this.#sequence += 1n;
-    return { started: await start(this.#charge(key, request, this.#sequence, this.#now)) };
+    const permit = this.#charge(key, request, this.#sequence, this.#now);
+    return { started: await detached(() => start(permit)) };
   }
 
   #admit(request: ParsedRequest): void {
