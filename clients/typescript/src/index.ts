@@ -55,6 +55,7 @@ export {
   type ThrottleErrorDetails,
 } from "./errors.js";
 export type { Hold } from "./hold.js";
+export { dismissDeferral } from "./job.js";
 export type { Logger } from "./log.js";
 export type { Permit, PermitOrder, Reconciled, TokenCount } from "./permit.js";
 export { Throttler, type TryThrottleOptions } from "./throttler.js";

@@ -2,42 +2,43 @@
  * The context in which an integration runs a job. Every request of any client in this context gets
  * the options of the job that its caller has left out.
  *
- * The module knows no framework, and it is not part of the public API.
+ * Promises: a run that Turnstile has interrupted never ends as a success, whatever its code does
+ * with the error.
+ * Must not: know a framework. Only `dismissDeferral` is part of the public API.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
+import { setImmediate } from "node:timers/promises";
 
+import { onAbort } from "./abort.js";
 import type { AcquireOptions, AnyConnection, TryOptions } from "./connection.js";
-import { BoundReachedError, InvalidRequestError, NotNowError, UnavailableError } from "./errors.js";
+import { DeferredError, InvalidRequestError, UnavailableError } from "./errors.js";
 import { OwnHold, type Hold } from "./hold.js";
+import { Deferral } from "./jobs/deferral.js";
+import { keyOf, parseHandover, type Handover, type UsedIds } from "./jobs/handover.js";
+import { ECHO_MS, Interruptions } from "./jobs/interruptions.js";
 import type { Permit } from "./permit.js";
-import { parseRequest, type ConnectionKey, type ParsedRequest } from "./request.js";
+import { parseRequest, type ParsedRequest } from "./request.js";
 import type { ParsedJobScoping } from "./scoping.js";
 import { cutToText } from "./values.js";
 
-const MAX_TICKET_BYTES = 128;
-/** A job returns this much before its turn, and waits the rest in the queue. */
-const EARLY_SECONDS = 1;
-/** A job that got no estimate returns after this time, plus up to as much again. */
-const BLIND_RETRY_SECONDS = 2;
-/** Bounds the search in a chain of causes, which may be a cycle. */
-const MAX_CAUSES = 8;
 const JOB_HAS_ENDED = "its job has ended without ending it or handing it on";
 
-/** One ticket for each connection. An integration stores this object as JSON between two runs. */
-export type Tickets = Readonly<Record<string, string>>;
-
-/** What an integration sets for one run of a job. */
-export interface JobOptions {
+/** What an integration sets for one run of a job. `P` is the progress that the job can save. */
+export interface JobOptions<P = unknown> {
   /** Applies to requests that have no niceness in their options or their connection. */
   readonly niceness?: number | undefined;
   /** The tenant of requests that have none, and the scopes that follow their own. */
   readonly scoping?: ParsedJobScoping | undefined;
   /** Applies to requests that have no label. If it is too long, it loses its end. */
   readonly label?: string | undefined;
-  /** Ends all waits of the job with its reason. */
-  readonly signal?: AbortSignal | undefined;
-  /** The tickets of the former run, as they were stored. Anything but a ticket is ignored. */
-  readonly tickets?: unknown;
+  /** Ends the present waits of the job with its reason. Later calls, which clean up, are served. */
+  readonly cancellation?: AbortSignal | undefined;
+  /** The handover of the former run, as it was stored. */
+  readonly handover?: unknown;
+  /** Returns the progress that the job has saved so far. It must not change afterwards. */
+  readonly progress?: (() => P) | undefined;
+  /** Whether an error reports that the job has left this run by a means of its framework. */
+  readonly hasMoved?: ((error: unknown) => boolean) | undefined;
   /** Returns how long a request that begins now may wait; `undefined` means without end. */
   readonly deferAfterSeconds?: (() => number | undefined) | undefined;
   /** Called when the number of waiting requests rises from 0 to 1. */
@@ -46,52 +47,94 @@ export interface JobOptions {
   readonly onWaitEnd?: (() => void) | undefined;
 }
 
-/** The reason to run a job again later. */
-export interface Deferral {
-  /** The error of the request. */
-  readonly error: Error;
+/** How the code of a job has ended. */
+type Ending<T> =
+  | { readonly kind: "returned"; readonly value: T }
+  | { readonly kind: "failed"; readonly error: unknown };
+
+/** A run that was deferred, or whose wait was ended by a cancellation or by `stop`. */
+export interface Interrupted<P> {
+  readonly kind: "deferred" | "aborted";
+  /** The error of the deferral, or the reason of the abort. */
+  readonly error: unknown;
   /** Time after which the job should run again. It is slightly before the job's turn. */
   readonly delaySeconds: number;
+  readonly handover: Handover;
+  /** Set if the code went on after the interruption. The next run must start from this progress. */
+  readonly rollback: Rollback<P> | undefined;
+  /** Whether other requests were still waiting. They have left their queues. */
+  readonly withdrewCalls: boolean;
 }
 
+/** The progress that a job had saved when it was interrupted. */
+export interface Rollback<P> {
+  readonly progress: P;
+}
+
+/** How a run has ended. */
+export type Outcome<T, P> = Ending<T> | Interrupted<P>;
+
 type Start<T> = (permit: Permit) => T;
+type Enter<T, R> = (request: ParsedRequest, start: Start<T>) => Promise<R>;
 
 const storage = new AsyncLocalStorage<Job>();
 
-/** Returns the running job of the caller. Work that outlives its job has none. */
+/** Returns the job of the caller. Work that outlives its job has none, unless the job runs again. */
 export function currentJob(): Job | undefined {
   const job = storage.getStore();
-  return job?.isRunning === true ? job : undefined;
+  return job?.isInCharge === true ? job : undefined;
+}
+
+/**
+ * Lets the running job complete without a call that its integration has deferred. Otherwise the job
+ * runs again, even if it catches the error. Later calls of that connection are sent again.
+ *
+ * @param error The error of the call, or an error that has it among its causes.
+ * @returns Whether the error is such a deferral. Outside a job, it is always `false`.
+ */
+export function dismissDeferral(error: unknown): boolean {
+  return currentJob()?.dismiss(error) ?? false;
 }
 
 /** One run of a job. */
-export class Job {
-  readonly #options: JobOptions;
+export class Job<P = unknown> {
+  /** Whether this run should wait in its worker, because the former one ignored its deferral. */
+  readonly mustWait: boolean;
+  readonly #options: JobOptions<P>;
   readonly #label: string;
   readonly #tickets: Map<string, string>;
-  readonly #deferrals = new WeakMap<Error, Deferral>();
+  readonly #usedIds: UsedIds;
+  readonly #interruptions: Interruptions<P>;
   readonly #holds: OwnHold[] = [];
-  #waiting = 0;
+  readonly #waiting = new Set<ParsedRequest>();
+  /** Ends the present waits. Later ones get a new controller. */
+  #abort = new AbortController();
+  /** Set once the run may make no further call. Returns the error of such a call. */
+  #refusal: (() => unknown) | undefined;
+  #handedBackAt = -Infinity;
   #isRunning = false;
   #calls = 0;
 
-  constructor(options: JobOptions) {
+  constructor(options: JobOptions<P>) {
+    const { tickets, usedIds, mustWait } = parseHandover(options.handover);
+    this.mustWait = mustWait;
     this.#options = options;
     this.#label = cutToText(options.label ?? "");
-    this.#tickets = parseTickets(options.tickets);
+    this.#tickets = tickets;
+    this.#usedIds = usedIds;
+    this.#interruptions = new Interruptions(options.progress);
   }
 
-  get isRunning(): boolean {
-    return this.#isRunning;
+  /**
+   * Whether calls in the context of this run belong to it. That ends some time after it is handed
+   * back, because a timer or a pool that it has started may serve the whole process.
+   */
+  get isInCharge(): boolean {
+    return this.#isRunning || performance.now() - this.#handedBackAt < ECHO_MS;
   }
 
   get scoping(): ParsedJobScoping | undefined {
     return this.#options.scoping;
-  }
-
-  /** Whether a request of the job waits for a slot. */
-  get isWaiting(): boolean {
-    return this.#waiting > 0;
   }
 
   /** Number of waiting requests that got their slot in this run. */
@@ -99,20 +142,52 @@ export class Job {
     return this.#calls;
   }
 
-  /** The newest ticket of each connection, for the run after a deferral. */
-  get tickets(): Tickets {
-    return Object.fromEntries(this.#tickets);
+  /** Set while the run is interrupted. Later progress may skip work, so it is not safe to store. */
+  get rollback(): Rollback<P> | undefined {
+    const { first } = this.#interruptions;
+    return first && { progress: first.progress as P };
   }
 
-  /** Runs the code of the job. */
+  /** Runs `fn` in the context of the job. */
   async run<T>(fn: () => T): Promise<Awaited<T>> {
+    const { cancellation } = this.#options;
+    const unwatch =
+      cancellation &&
+      onAbort(cancellation, () => {
+        this.#endWaits(cancellation.reason);
+      });
     this.#isRunning = true;
     try {
       return await storage.run(this, fn);
     } finally {
       this.#isRunning = false;
+      unwatch?.();
       for (const hold of this.#holds.splice(0)) hold.lose(JOB_HAS_ENDED);
     }
+  }
+
+  /** Runs the code of the job, and returns what the integration must report. It never rejects. */
+  settle<T>(fn: () => T): Promise<Outcome<Awaited<T>, P>> {
+    return this.run(async () => {
+      let ending: Ending<Awaited<T>>;
+      try {
+        ending = { kind: "returned", value: await fn() };
+      } catch (error) {
+        ending = { kind: "failed", error };
+      }
+      return this.#handBack(ending) ?? ending;
+    });
+  }
+
+  /** Ends the present waits with `reason`, and all later calls too. */
+  stop(reason: unknown): void {
+    this.#refusal ??= () => reason;
+    this.#endWaits(reason);
+  }
+
+  /** Forgets an imposed deferral. Returns whether `error` is one, or was caused by one. */
+  dismiss(error: unknown): boolean {
+    return this.#isRunning && this.#interruptions.dismiss(error);
   }
 
   /**
@@ -125,44 +200,31 @@ export class Job {
     else hold.lose(JOB_HAS_ENDED);
   }
 
-  /**
-   * Returns the deferral that made the job throw `error`, or `undefined` if the job has failed.
-   * Causes count too, because the clients of platforms wrap the errors of their `fetch`.
-   */
-  deferralOf(error: unknown): Deferral | undefined {
-    for (let depth = 0; depth < MAX_CAUSES && error instanceof Error; depth++) {
-      const deferral = this.#deferrals.get(error);
-      if (deferral !== undefined) return deferral;
-      error = error.cause;
-    }
-    return undefined;
-  }
-
   /** Sends a waiting request of the job through `enter`, the method of a client. */
   async wait<T>(
     connection: AnyConnection,
     options: AcquireOptions,
     start: Start<T>,
-    enter: (request: ParsedRequest, start: Start<T>) => Promise<Awaited<T>>,
+    enter: Enter<T, Awaited<T>>,
   ): Promise<Awaited<T>> {
-    const key = ticketKey(parseRequest(connection, options, this.scoping));
-    const ticket = ticketOf(options) === undefined ? this.#tickets.get(key) : undefined;
-    const filled = this.#fill(connection, options, ticket);
-    const request = parseRequest(connection, filled, this.scoping);
-    const wait = { isOver: false };
-    const end = () => {
-      wait.isOver = true;
-      if (--this.#waiting === 0) this.#options.onWaitEnd?.();
-    };
-    if (this.#waiting++ === 0) this.#options.onWaitBegin?.();
+    const asked = parseRequest(connection, options, this.scoping);
+    const key = keyOf(asked);
+    const refusal = this.#refuse() ?? this.#interruptions.echo(key);
+    if (refusal !== undefined) return await failSoon(refusal, asked);
+    const isPatient = asked.maxWaitNanos === undefined && asked.deferAfterNanos === undefined;
+    const ticket = asked.ticket === undefined ? this.#tickets.get(key) : undefined;
+    const filled = this.#fill(connection, options, ticket, isPatient);
+    const request = this.#usedIds.renew(parseRequest(connection, filled, this.scoping));
+    const end = this.#beginWait(asked);
     try {
       return await enter(request, (permit) => {
         end();
         this.#calls += 1;
+        this.#usedIds.add(asked);
         return start(permit);
       });
     } catch (error) {
-      if (wait.isOver) throw error;
+      if (!this.#waiting.has(asked)) throw error;
       end();
       if (
         ticket !== undefined &&
@@ -172,70 +234,125 @@ export class Job {
         if (this.#tickets.get(key) === ticket) this.#tickets.delete(key);
         return await this.wait(connection, options, start, enter);
       }
-      this.#noteDeferral(key, error, filled.deferAfterSeconds);
+      if (error instanceof UnavailableError) this.#usedIds.add(asked);
+      if (error instanceof DeferredError) this.#tickets.set(key, error.ticket);
+      const deferral = Deferral.of(error, filled.deferAfterSeconds);
+      if (deferral === undefined || !isPatient) throw error;
+      // The job has ended without this call, so no later run would make it.
+      if (!this.#isRunning && filled.deferAfterSeconds !== undefined)
+        return await this.wait(connection, options, start, enter);
+      this.#interruptions.addDeferral(key, deferral);
       throw error;
     }
   }
 
-  /** Returns the niceness of the call, or else of its connection, or else of the job. */
-  nicenessOf(connection: AnyConnection, options: TryOptions): number | undefined {
+  /** Sends a request of the job that never waits through `enter`, the method of a client. */
+  async try<T, R>(
+    asked: ParsedRequest,
+    connection: AnyConnection,
+    options: TryOptions,
+    start: Start<T>,
+    enter: Enter<T, R>,
+  ): Promise<R> {
+    const refusal = this.#refuse();
+    if (refusal !== undefined) return await failSoon(refusal, asked);
+    const niceness = this.#nicenessOf(connection, options) ?? asked.niceness;
+    const request = this.#usedIds.renew({
+      ...asked,
+      niceness,
+      label: options.label ?? this.#label,
+    });
+    return await enter(request, (permit) => {
+      this.#usedIds.add(asked);
+      return start(permit);
+    });
+  }
+
+  #nicenessOf(connection: AnyConnection, options: TryOptions): number | undefined {
     return options.niceness ?? connection.niceness ?? this.#options.niceness;
   }
 
-  /** Returns the label of the call, or else of the job. */
-  labelOf(options: TryOptions): string {
-    return options.label ?? this.#label;
-  }
-
-  #fill(connection: AnyConnection, options: AcquireOptions, ticket: string | undefined) {
-    const own: AcquireOptions & { deferAfterSeconds?: number | undefined } = options;
-    const { signal, deferAfterSeconds } = this.#options;
-    const mayDefer = own.maxWaitSeconds === undefined && own.deferAfterSeconds === undefined;
-    const seconds = mayDefer ? deferAfterSeconds?.() : undefined;
+  #fill(
+    connection: AnyConnection,
+    own: AcquireOptions,
+    ticket: string | undefined,
+    isPatient: boolean,
+  ) {
+    const { signal } = this.#abort;
+    const mayDefer = isPatient && this.#isRunning && !this.#interruptions.wasOutlasted;
+    const seconds = mayDefer ? this.#options.deferAfterSeconds?.() : undefined;
     return {
       ...own,
-      niceness: this.nicenessOf(connection, own),
-      label: this.labelOf(own),
-      signal: own.signal && signal ? AbortSignal.any([own.signal, signal]) : (own.signal ?? signal),
+      niceness: this.#nicenessOf(connection, own),
+      label: own.label ?? this.#label,
+      signal: own.signal ? AbortSignal.any([own.signal, signal]) : signal,
       ...(seconds !== undefined && { deferAfterSeconds: seconds }),
       ...(ticket !== undefined && { ticket }),
     };
   }
 
-  #noteDeferral(key: string, error: unknown, deferAfterSeconds: number | undefined): void {
-    const isTemporary =
-      error instanceof NotNowError ||
-      error instanceof BoundReachedError ||
-      error instanceof UnavailableError;
-    if (!isTemporary) return;
-    const ticket = ticketOf(error);
-    const estimate = error.retryAfterSeconds ?? 0;
-    if (ticket === undefined) {
-      // Without a place in the queue, all jobs would return at the same moment.
-      const delaySeconds =
-        Math.max(estimate, BLIND_RETRY_SECONDS) + Math.random() * BLIND_RETRY_SECONDS;
-      this.#deferrals.set(error, { error, delaySeconds });
-      return;
-    }
-    this.#tickets.set(key, ticket);
-    const early = Math.min(EARLY_SECONDS, (deferAfterSeconds ?? 0) / 2);
-    this.#deferrals.set(error, { error, delaySeconds: Math.max(estimate - early, 0) });
+  /** Returns the error for a call after the end of all calls, and records it. */
+  #refuse(): unknown {
+    const error = this.#refusal?.();
+    if (error !== undefined) this.#interruptions.addAbort(error);
+    return error;
+  }
+
+  /** The result ends the wait. */
+  #beginWait(request: ParsedRequest): () => void {
+    this.#waiting.add(request);
+    if (this.#waiting.size === 1 && this.#isRunning) this.#options.onWaitBegin?.();
+    return () => {
+      this.#waiting.delete(request);
+      if (this.#waiting.size === 0) this.#options.onWaitEnd?.();
+    };
+  }
+
+  #endWaits(reason: unknown): void {
+    if (this.#waiting.size === 0) return;
+    this.#interruptions.addAbort(reason);
+    // Their grants may be on their way.
+    for (const request of this.#waiting) this.#usedIds.add(request);
+    const abort = this.#abort;
+    this.#abort = new AbortController();
+    abort.abort(reason);
+  }
+
+  /** Ends the calls of a run that has been interrupted. Returns `undefined` for any other run. */
+  #handBack(ending: Ending<unknown>): Interrupted<P> | undefined {
+    const thrown = ending.kind === "failed" ? ending.error : undefined;
+    const { cancellation, hasMoved } = this.#options;
+    const record = this.#interruptions;
+    if (ending.kind === "failed" && hasMoved?.(thrown) === true) return undefined;
+    if (record.first !== undefined && cancellation?.aborted === true)
+      record.addAbort(cancellation.reason);
+    const deferral = record.abort ? undefined : (record.first?.deferral ?? Deferral.in(thrown));
+    if (record.first === undefined && deferral === undefined) return undefined;
+    const error = deferral?.error ?? record.abort?.error;
+    const rollback = record.hasPropagated(thrown) ? undefined : this.rollback;
+    const withdrewCalls = this.#waiting.size > 0;
+    this.#handedBackAt = performance.now();
+    this.#refusal = () => deferral?.echo().error ?? error;
+    this.#endWaits(error);
+    const usedIds = this.#usedIds.toString();
+    return {
+      kind: deferral === undefined ? "aborted" : "deferred",
+      error,
+      delaySeconds: deferral?.delaySeconds ?? 0,
+      handover: {
+        tickets: Object.fromEntries(this.#tickets),
+        ...(usedIds !== "" && { usedIds }),
+        ...(record.wasOutlasted && { mustWait: true }),
+      },
+      rollback,
+      withdrewCalls,
+    };
   }
 }
 
-function ticketOf(holder: object): string | undefined {
-  return "ticket" in holder && typeof holder.ticket === "string" ? holder.ticket : undefined;
-}
-
-function ticketKey({ platform, connection }: ConnectionKey): string {
-  return JSON.stringify([platform, connection]);
-}
-
-function parseTickets(stored: unknown): Map<string, string> {
-  const entries = typeof stored === "object" && stored !== null ? Object.entries(stored) : [];
-  return new Map(entries.filter((entry): entry is [string, string] => isTicket(entry[1])));
-}
-
-function isTicket(value: unknown): boolean {
-  return typeof value === "string" && value.length <= MAX_TICKET_BYTES && /^[!-~]+$/.test(value);
+/** Fails a request without a node. A loop that retries it must not starve the event loop. */
+async function failSoon(error: unknown, { signal }: ParsedRequest): Promise<never> {
+  await setImmediate();
+  signal?.throwIfAborted();
+  throw error;
 }

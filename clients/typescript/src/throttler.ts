@@ -212,9 +212,9 @@ export abstract class Throttler implements AsyncDisposable {
   ): Promise<{ started: Awaited<T> } | { noSlot: NoSlot }> {
     const job = currentJob();
     if (job === undefined) return this.tryEnter(request, bindToCaller(start));
-    const niceness = job.nicenessOf(connection, options) ?? request.niceness;
-    const label = job.labelOf(options);
-    return this.tryEnter({ ...request, niceness, label }, bindToCaller(start));
+    return job.try(request, connection, options, start, (filled, counted) =>
+      this.tryEnter(filled, bindToCaller(counted)),
+    );
   }
 }
 

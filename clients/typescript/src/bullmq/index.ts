@@ -60,35 +60,35 @@ export function withTurnstile<J extends QueueJob = BullJob, R = unknown>(
     });
     // Otherwise a job whose calls never fit into one run would repeat its first calls forever.
     const mustFinish = data.former?.["repeatsCalls"] === true;
-    const deferred = new AbortController();
     const run: Job = new Job({
       niceness: niceness?.(job) ?? priorityOf(job),
       scoping: parseJobScoping("scoping", scoping?.(job)),
       label: labelOf(job),
-      signal: signal === undefined ? deferred.signal : AbortSignal.any([signal, deferred.signal]),
-      tickets: data.former?.["tickets"],
+      cancellation: signal,
+      handover: data.former,
+      hasMoved,
       deferAfterSeconds: () => (mustFinish ? undefined : deferAfterSeconds),
     });
-    let result: R;
-    try {
-      result = await run.run(() => processor(job, token, signal));
-    } catch (error) {
-      const deferral = run.deferralOf(error);
-      if (deferral === undefined) {
-        if (!(error instanceof Error && MOVED.has(error.name))) await forgetTickets(data);
-        throw error;
-      }
-      const dueAt = Date.now() + Math.ceil(deferral.delaySeconds * 1000);
-      // The job's other waiting calls belong to its next run. Their grants may be on their way.
-      const repeatsCalls = mustFinish || run.calls > savedCalls || run.isWaiting;
-      deferred.abort(deferral.error);
-      await data.hand({ tickets: run.tickets, repeatsCalls });
-      await job.moveToDelayed(dueAt, token);
-      throw new DelayedError();
+    const outcome = await run.settle(() => processor(job, token, signal));
+    if (outcome.kind === "returned") {
+      await forgetTickets(data);
+      return outcome.value;
     }
-    await forgetTickets(data);
-    return result;
+    if (outcome.kind !== "deferred") {
+      if (!hasMoved(outcome.error)) await forgetTickets(data);
+      throw outcome.error;
+    }
+    const dueAt = Date.now() + Math.ceil(outcome.delaySeconds * 1000);
+    // The job's other waiting calls belong to its next run. Their grants may be on their way.
+    const repeatsCalls = mustFinish || run.calls > savedCalls || outcome.withdrewCalls;
+    await data.hand({ ...outcome.handover, repeatsCalls });
+    await job.moveToDelayed(dueAt, token);
+    throw new DelayedError();
   };
+}
+
+function hasMoved(error: unknown): boolean {
+  return error instanceof Error && MOVED.has(error.name);
 }
 
 /** `priority` follows `changePriority`. The job of a sandboxed processor may lack it. */

@@ -2,7 +2,7 @@
  * Keeps the tickets of a deferred job in its data, the only part of a job that BullMQ lets a worker
  * change without an event. The processor sees the data as it was added.
  */
-import type { Tickets } from "../job.js";
+import type { Handover as JobHandover } from "../jobs/handover.js";
 
 const KEY = "__turnstile";
 
@@ -19,8 +19,7 @@ export interface QueueJob {
 }
 
 /** What one run of a job leaves for the next. */
-export interface Handover {
-  readonly tickets: Tickets;
+export interface Handover extends JobHandover {
   /** Whether the next run repeats calls that this one has made or withdrawn. */
   readonly repeatsCalls: boolean;
 }

@@ -8,7 +8,7 @@ import {
 } from "@temporalio/common";
 
 import { onAbort } from "../abort.js";
-import { Job } from "../job.js";
+import { Job, type Interrupted } from "../job.js";
 import { parseJobScoping, type ParsedJobScoping } from "../scoping.js";
 import { Heartbeats, type ActivityContext } from "./heartbeats.js";
 import { isNiceness, MAX_NICENESS, NICENESS_HEADER, nicenessOfPriority } from "./niceness.js";
@@ -65,8 +65,7 @@ export class Attempt {
       niceness: this.#niceness(headers),
       scoping: scopingOf(headers),
       label: labelOf(this.#context.info),
-      signal: this.#abort.signal,
-      tickets: this.#heartbeats.tickets,
+      handover: { tickets: this.#heartbeats.tickets },
       // A local activity has slots of its own kind, and no heartbeats that could carry a ticket.
       ...(!this.#context.info.isLocal && {
         deferAfterSeconds: () => this.#deferAfterSeconds(),
@@ -74,14 +73,17 @@ export class Attempt {
         onWaitEnd: this.#endWait.bind(this),
       }),
     });
+    onAbort(this.#abort.signal, () => {
+      job.stop(this.#abort.signal.reason);
+    });
     const unwatch = this.#watchForEnd();
     try {
-      return await job.run(activity);
-    } catch (error) {
+      const outcome = await job.settle(activity);
+      if (outcome.kind === "returned") return outcome.value;
       // A request that still waits would make its call for an attempt that has failed.
       this.#abort.abort(new Error("the attempt of the activity has failed"));
       this.#heartbeats.stop();
-      throw this.#failure(job, error);
+      throw outcome.kind === "failed" ? outcome.error : this.#failure(outcome);
     } finally {
       unwatch();
       this.#endWait();
@@ -178,14 +180,11 @@ export class Attempt {
   }
 
   /** Turns a deferral into a failure that Temporal retries at the job's turn. */
-  #failure(job: Job, error: unknown): unknown {
-    const deferral = this.#hasLeftWorker
-      ? { error: this.#abort.signal.reason as Error, delaySeconds: 0 }
-      : job.deferralOf(error);
-    if (deferral === undefined) return error;
-    if (!this.#context.info.isLocal) this.#heartbeats.leave(job.tickets);
+  #failure(deferral: Interrupted<unknown>): unknown {
+    if (deferral.kind === "aborted" && !this.#hasLeftWorker) return deferral.error;
+    if (!this.#context.info.isLocal) this.#heartbeats.leave(deferral.handover.tickets);
     return ApplicationFailure.create({
-      message: deferral.error.message,
+      message: (deferral.error as Error).message,
       type: "TurnstileDeferred",
       // A delay of 0 would select the delay of the retry policy.
       nextRetryDelay: Math.max(Math.round(deferral.delaySeconds * 1000), 1),

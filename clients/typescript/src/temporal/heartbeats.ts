@@ -7,7 +7,7 @@
 import type { PayloadConverter } from "@temporalio/common";
 import type { ActivityInterceptorsFactory } from "@temporalio/worker";
 
-import type { Tickets } from "../job.js";
+import type { Tickets } from "../jobs/handover.js";
 
 export type ActivityContext = Parameters<ActivityInterceptorsFactory>[0];
 

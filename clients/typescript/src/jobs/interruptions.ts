@@ -1,0 +1,87 @@
+/**
+ * The record of what Turnstile has imposed on one run of a job. The job's code can catch the error
+ * of an interruption, but the record stays, so the run cannot end as a success.
+ */
+import { causesOf, type Deferral } from "./deferral.js";
+
+/** For this long after an interruption, further calls fail. Code that retries forever then ends. */
+export const ECHO_MS = 60_000;
+
+/** The key of a wait that was aborted. The keys of deferrals name their connections. */
+const ABORTED = "aborted";
+
+interface Interruption<P> {
+  readonly error: unknown;
+  readonly deferral: Deferral | undefined;
+  /** The progress that the job had saved before it. */
+  readonly progress: P | undefined;
+  readonly at: number;
+}
+
+export class Interruptions<P> {
+  readonly #progress: (() => P) | undefined;
+  /** The first interruption for each key, oldest first. */
+  readonly #open = new Map<string, Interruption<P>>();
+  /** The connection of each error that stands for an imposed deferral. */
+  readonly #keys = new WeakMap<object, string>();
+  #wasEchoed = false;
+  #wasOutlasted = false;
+
+  constructor(progress: (() => P) | undefined) {
+    this.#progress = progress;
+  }
+
+  get first(): Interruption<P> | undefined {
+    return this.#open.values().next().value;
+  }
+
+  get abort(): Interruption<P> | undefined {
+    return this.#open.get(ABORTED);
+  }
+
+  /** Whether the code has still called a deferred connection after `ECHO_MS`. */
+  get wasOutlasted(): boolean {
+    return this.#wasOutlasted;
+  }
+
+  addDeferral(key: string, deferral: Deferral): void {
+    this.#keys.set(deferral.error, key);
+    this.#add(key, deferral.error, deferral);
+  }
+
+  addAbort(reason: unknown): void {
+    this.#add(ABORTED, reason, undefined);
+  }
+
+  /** Returns the error for a call whose connection was deferred. The next run makes that call. */
+  echo(key: string): Error | undefined {
+    const { deferral, at = 0 } = this.#open.get(key) ?? {};
+    if (deferral === undefined) return undefined;
+    this.#wasEchoed = true;
+    if (performance.now() - at >= ECHO_MS) {
+      this.#wasOutlasted = true;
+      return undefined;
+    }
+    const { error } = deferral.echo();
+    this.#keys.set(error, key);
+    return error;
+  }
+
+  /** Forgets the deferral that `error` is, or that has caused it. Returns whether there is one. */
+  dismiss(error: unknown): boolean {
+    const keys = causesOf(error).flatMap((cause) => this.#keys.get(cause) ?? []);
+    for (const key of keys) this.#open.delete(key);
+    if (this.#open.size === 0) this.#wasEchoed = this.#wasOutlasted = false;
+    return keys.length > 0;
+  }
+
+  /** Whether the first interruption has ended the code with `thrown`, so that it skipped nothing. */
+  hasPropagated(thrown: unknown): boolean {
+    return !this.#wasEchoed && causesOf(thrown).some((cause) => cause === this.first?.error);
+  }
+
+  #add(key: string, error: unknown, deferral: Deferral | undefined): void {
+    if (this.#open.has(key)) return;
+    this.#open.set(key, { error, deferral, progress: this.#progress?.(), at: performance.now() });
+  }
+}
