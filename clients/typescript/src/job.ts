@@ -111,7 +111,9 @@ export class Job<P = unknown> {
   #abort = new AbortController();
   /** Set once the run may make no further call. Returns the error of such a call. */
   #refusal: (() => unknown) | undefined;
-  #handedBackAt = -Infinity;
+  /** When that ends, so that code which retries forever can finish. */
+  #refusesUntil = 0;
+  #isHandedBack = false;
   #isRunning = false;
   #calls = 0;
 
@@ -130,7 +132,7 @@ export class Job<P = unknown> {
    * back, because a timer or a pool that it has started may serve the whole process.
    */
   get isInCharge(): boolean {
-    return this.#isRunning || performance.now() - this.#handedBackAt < ECHO_MS;
+    return this.#isRunning || (this.#isHandedBack && performance.now() < this.#refusesUntil);
   }
 
   get scoping(): ParsedJobScoping | undefined {
@@ -179,10 +181,9 @@ export class Job<P = unknown> {
     });
   }
 
-  /** Ends the present waits with `reason`, and all later calls too. */
+  /** Ends the present waits with `reason`, and later calls too for `ECHO_MS`. */
   stop(reason: unknown): void {
-    this.#refusal ??= () => reason;
-    this.#endWaits(reason);
+    this.#endCalls(reason, () => reason);
   }
 
   /** Forgets an imposed deferral. Returns whether `error` is one, or was caused by one. */
@@ -293,9 +294,16 @@ export class Job<P = unknown> {
 
   /** Returns the error for a call after the end of all calls, and records it. */
   #refuse(): unknown {
-    const error = this.#refusal?.();
-    if (error !== undefined) this.#interruptions.addAbort(error);
+    if (this.#refusal === undefined || performance.now() >= this.#refusesUntil) return undefined;
+    const error = this.#refusal();
+    this.#interruptions.addAbort(error);
     return error;
+  }
+
+  #endCalls(reason: unknown, refusal: () => unknown): void {
+    this.#refusal = refusal;
+    this.#refusesUntil = performance.now() + ECHO_MS;
+    this.#endWaits(reason);
   }
 
   /** The result ends the wait. */
@@ -331,9 +339,8 @@ export class Job<P = unknown> {
     const error = deferral?.error ?? record.abort?.error;
     const rollback = record.hasPropagated(thrown) ? undefined : this.rollback;
     const withdrewCalls = this.#waiting.size > 0;
-    this.#handedBackAt = performance.now();
-    this.#refusal = () => deferral?.echo().error ?? error;
-    this.#endWaits(error);
+    this.#isHandedBack = true;
+    this.#endCalls(error, () => deferral?.echo().error ?? error);
     const usedIds = this.#usedIds.toString();
     return {
       kind: deferral === undefined ? "aborted" : "deferred",

@@ -75,6 +75,8 @@ export interface ParsedRequest {
   readonly deferAfterNanos: bigint | undefined;
   readonly ticket: string | undefined;
   readonly requestId: string;
+  /** The id that the caller has chosen, if a job sends the request under another one. */
+  readonly chosenId?: string;
   /** Whether the caller has set the id. Otherwise it is random. */
   readonly hasCallerId: boolean;
   /** Empty if it has none. */

@@ -22,7 +22,7 @@ export interface Handover {
   readonly tickets: Tickets;
   /** The hashes of the request ids that former runs have used, without separators. */
   readonly usedIds?: string;
-  /** Set if the job's code did not end after a deferral, so that another one would be futile. */
+  /** Set if another deferral would be futile: the job's code ignores it, or loses all progress. */
   readonly mustWait?: true;
 }
 
@@ -45,7 +45,7 @@ export class UsedIds {
     const hash = hashOf(request);
     if (!this.#former.has(hash.slice(0, HASH_LENGTH)) && !this.#former.has(ALL_IDS)) return request;
     this.#run ??= randomUUID();
-    return { ...request, requestId: `${this.#run}/${hash}` };
+    return { ...request, requestId: `${this.#run}/${hash}`, chosenId: request.requestId };
   }
 
   /** Notes a request that got its slot, or whose grant may be on its way. */

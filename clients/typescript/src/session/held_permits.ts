@@ -50,19 +50,19 @@ export class HeldPermits implements PermitListener {
 
   done(permit: SessionPermit): void {
     if (!this.#isOfCurrentSession(permit)) return;
-    this.#ids.delete(permit.requestId);
+    this.#ids.delete(permit.id);
     const started = this.#starts.end(permit);
     this.#link.send((writer) => {
-      writeDone(writer, permit.requestId, started, { keepsHold: permit.hold !== undefined });
+      writeDone(writer, permit.id, started, { keepsHold: permit.hold !== undefined });
     });
   }
 
   async giveBack(permit: SessionPermit): Promise<void> {
     if (this.#isOfCurrentSession(permit) && this.#link.isOpen) {
       if (!permit.isStartReported) {
-        this.#ids.delete(permit.requestId);
+        this.#ids.delete(permit.id);
         this.#starts.end(permit);
-        this.#sendGiveBack(permit.requestId);
+        this.#sendGiveBack(permit.id);
         return;
       }
       // In a session, a slot cannot be returned after its start was reported. A unary call can.

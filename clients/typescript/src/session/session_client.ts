@@ -399,6 +399,7 @@ export class SessionClient implements LinkListener {
       grant,
       allLimits(request),
       hold,
+      request.chosenId,
     );
     if (request.hasCallerId) this.#permits.hold(id);
     return () => {

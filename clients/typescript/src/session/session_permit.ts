@@ -42,10 +42,12 @@ export class SessionPermit extends OwnPermit implements Permit {
     listener: PermitListener,
     /** Number of the session in which it was granted. */
     readonly session: number,
-    readonly requestId: string,
+    /** The id by which the node knows the request. */
+    readonly id: string,
     readonly grant: ParsedGrant,
     limits: readonly ParsedLimit[],
     hold: OwnHold | undefined,
+    readonly requestId = id,
   ) {
     super(hold);
     this.#listener = listener;

@@ -66,7 +66,7 @@ export class StartReports {
     if (permit.isStartReported) return undefined;
     const now = process.hrtime.bigint();
     const age = this.#remove(permit) ?? ageAt(permit.grant, now);
-    return { id: permit.requestId, age, duration: durationOf(permit, now) };
+    return { id: permit.id, age, duration: durationOf(permit, now) };
   }
 
   /** Reports all running calls, because the session ends before them. */
@@ -94,7 +94,7 @@ export class StartReports {
         this.#reportLater(permit, age, timedFrom + grant.reportWithin - now);
       } else {
         permit.isStartReported = true;
-        calls.push({ id: permit.requestId, age });
+        calls.push({ id: permit.id, age });
       }
     }
     this.#started = [];
@@ -128,8 +128,8 @@ export class StartReports {
 }
 
 /** The report of a call that has not ended. */
-function running({ requestId, timedFrom }: SessionPermit, age: bigint): StartedCall {
-  return { id: requestId, age, duration: timedFrom === undefined ? undefined : UNBOUNDED_NANOS };
+function running({ id, timedFrom }: SessionPermit, age: bigint): StartedCall {
+  return { id, age, duration: timedFrom === undefined ? undefined : UNBOUNDED_NANOS };
 }
 
 /** The duration of a call that ends at `now`, or `undefined` if the client has not seen its end. */

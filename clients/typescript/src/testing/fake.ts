@@ -414,7 +414,13 @@ export class FakeTurnstile extends Throttler {
         return reconciled;
       },
     };
-    return new FakePermit(request.requestId, secondsOf(at - beganAt), order, effects, hold);
+    return new FakePermit(
+      request.chosenId ?? request.requestId,
+      secondsOf(at - beganAt),
+      order,
+      effects,
+      hold,
+    );
   }
 
   /** Returns the time of the next grant, timeout or lost hold if no new request arrives. */
