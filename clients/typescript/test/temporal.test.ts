@@ -5,19 +5,45 @@ import { test, type TestContext } from "node:test";
 
 import { activityInfo, Context, heartbeat } from "@temporalio/activity";
 import { WorkflowFailedError } from "@temporalio/client";
-import { CancelledFailure, type ApplicationFailure } from "@temporalio/common";
-import type { WorkerOptions } from "@temporalio/worker";
+import { CancelledFailure, type ApplicationFailure, type PayloadCodec } from "@temporalio/common";
+import { Worker, type WorkerOptions } from "@temporalio/worker";
 
-import { DeferredError, Turnstile, type Connection, type Permit } from "../src/index.js";
+import {
+  DeferredError,
+  Turnstile,
+  type Connection,
+  type ConnectionWithLimit,
+  type Permit,
+} from "../src/index.js";
 import type { ParsedRequest } from "../src/request.js";
-import { withTurnstile } from "../src/temporal/index.js";
+import { withTurnstile, type TemporalOptions } from "../src/temporal/index.js";
 import sdk from "../src/temporal/sdk.cjs";
 import { FakeTurnstile } from "../src/testing/index.js";
 import { freed, holdOf, isFull, places } from "./support/holds.js";
 import { labelsOf, startNode, until, waitersOf } from "./support/processes.js";
-import { skip, startTemporal, workflowsPath } from "./support/temporal.js";
+import { heartbeatsOf, skip, startTemporal, workflowsPath } from "./support/temporal.js";
 
 const HOUR = 3600;
+const FAST = { heartbeatSeconds: 0.1 };
+
+/** A codec that hides text, and refuses payloads that it has not encoded. */
+const flipBits: PayloadCodec = {
+  encode: (payloads) =>
+    Promise.resolve(
+      payloads.map(({ metadata, data }) => ({
+        metadata: { ...metadata, flipped: Uint8Array.of(1) },
+        data: flip(data),
+      })),
+    ),
+  decode: (payloads) =>
+    Promise.resolve(
+      payloads.map(({ metadata, data }) => {
+        const { flipped, ...rest } = metadata ?? {};
+        assert.ok(flipped);
+        return { metadata: rest, data: flip(data) };
+      }),
+    ),
+};
 
 test("activities of Temporal", { skip, concurrency: 6, timeout: 240_000 }, async (suite) => {
   const node = await startNode(suite);
@@ -31,7 +57,11 @@ test("activities of Temporal", { skip, concurrency: 6, timeout: 240_000 }, async
     return [one, await turnstile.acquire(one)];
   };
   const waiters = (one: Connection, count: number) =>
-    until(`${count} requests wait`, async () => (await waitersOf(node.address, one)) === count);
+    until(
+      `${count} requests wait`,
+      async () => (await waitersOf(node.address, one)) === count,
+      60_000,
+    );
   /** Passes the slot on, so that a whole queue runs in order without a wait for windows. */
   const pass = (one: Connection, note: () => void) =>
     turnstile.throttle(one, async (permit) => {
@@ -168,28 +198,134 @@ test("activities of Temporal", { skip, concurrency: 6, timeout: 240_000 }, async
     assert.ok((beats[4]?.at ?? 0) - (beats[0]?.at ?? 0) > 7900);
   });
 
-  it("move to another worker when theirs stops, while running ones finish", async (t) => {
+  it("send the details of their last heartbeat, however the code changes them", async (t) => {
     const [[busy, permit], queue] = [await blocked(), taskQueue(t)];
-    const events: string[] = [];
-    const work = (worker: string) => async (name: string) => {
-      if (name === "waiting") {
-        await pass(busy, () => events.push(`called at ${worker}`));
-        return undefined;
-      }
-      events.push("running");
-      await until("the call is made", () => events.includes("called at second"), 60_000);
-      return Context.current().cancellationSignal.aborted;
+    const inherited: unknown[] = [];
+    const stops: AbortController[] = [];
+    const work = async () => {
+      const { attempt } = activityInfo();
+      const progress = (activityInfo().heartbeatDetails ?? { page: 1 }) as { page: number };
+      inherited.push(progress.page);
+      if (attempt === 3) return;
+      if (attempt === 1) heartbeat(progress);
+      progress.page += 1;
+      const stop = (stops[attempt] = new AbortController());
+      await turnstile.throttle(busy, () => undefined, { signal: stop.signal });
     };
-    const first = await queue.work(work("first"), { shutdownGraceTime: "10 minutes" });
-    const workflow = await queue.start(["waiting", "running"]);
-    await waiters(busy, 1);
-    await until("the other activity runs", () => events.length === 1);
-    first.shutdown();
-    await waiters(busy, 0);
-    await queue.work(work("second"));
+    await queue.work(work, {}, FAST);
+    const workflow = await queue.start(["a"], { activity: { retry: { initialInterval: 1 } } });
+    for (const attempt of [1, 2]) {
+      await until("the attempt waits", () => stops[attempt] !== undefined, 60_000);
+      await heartbeatsOf(workflow, 2);
+      stops[attempt]?.abort(new Error("the attempt fails"));
+    }
+    await workflow.result();
     await permit.giveBack();
-    assert.equal(((await workflow.result()) as unknown[])[1], false);
-    assert.deepEqual(events, ["running", "called at second"]);
+    assert.deepEqual(inherited, [1, 1, 1]);
+  });
+
+  it("make their calls during the grace time of their worker", async (t) => {
+    const [[busy, permit], queue] = [await blocked(), taskQueue(t)];
+    const calls: string[] = [];
+    const work = (worker: string) => () => pass(busy, () => calls.push(worker));
+    const first = await queue.work(work("first"), { shutdownGraceTime: "10 minutes" }, FAST);
+    const workflow = await queue.start(["a"]);
+    await waiters(busy, 1);
+    first.shutdown();
+    await queue.work(work("second"));
+    await heartbeatsOf(workflow, 2);
+    await permit.giveBack();
+    await workflow.result();
+    assert.deepEqual(calls, ["first"]);
+  });
+
+  it("move to another worker after the grace time, even if they skip failures", async (t) => {
+    const [[busy, permit], idle, queue] = [await blocked(), connection(9, HOUR), taskQueue(t)];
+    const ids: string[] = [];
+    const work = async () => {
+      await turnstile.throttle(idle, ({ requestId }) => ids.push(requestId), {
+        requestId: "login",
+      });
+      const stored = (activityInfo().heartbeatDetails ?? []) as string[];
+      for (const item of ["a", "b"].slice(stored.length)) {
+        stored.push(
+          await pass(busy, () => undefined).then(
+            () => item,
+            () => "skipped",
+          ),
+        );
+        heartbeat(stored);
+      }
+      return stored;
+    };
+    const first = await queue.work(work);
+    const workflow = await queue.start(["a"], { activity: { retry: { initialInterval: "1h" } } });
+    await waiters(busy, 1);
+    first.shutdown();
+    await until("the first worker has stopped", () => first.getState() === "STOPPED", 60_000);
+    await queue.work(work);
+    await permit.giveBack();
+    assert.deepEqual(await workflow.result(), [["a", "b"]]);
+    assert.deepEqual(ids, ["login", "login"]);
+  });
+
+  it("go on after the grace time if they have no attempt left", async (t) => {
+    const [[busy, permit], queue] = [await blocked(), taskQueue(t)];
+    const signals: AbortSignal[] = [];
+    const work = async () => {
+      signals.push(Context.current().cancellationSignal);
+      return await turnstile.throttle(busy, () => "called");
+    };
+    const first = await queue.work(work);
+    const workflow = await queue.start(["a"], { activity: { retry: { maximumAttempts: 1 } } });
+    await waiters(busy, 1);
+    first.shutdown();
+    await until("the grace time is over", () => signals[0]?.aborted === true, 60_000);
+    await permit.giveBack();
+    await queue.work(work);
+    assert.deepEqual(await workflow.result(), ["called"]);
+  });
+
+  it("stay cancelled if they catch the error of their wait", async (t) => {
+    const [[busy], queue] = [await blocked(), taskQueue(t)];
+    await queue.work(() => pass(busy, () => undefined).catch(() => "skipped"), {}, FAST);
+    const activity = { cancellationType: "WAIT_CANCELLATION_COMPLETED" } as const;
+    const workflow = await queue.start(["a"], { activity });
+    await waiters(busy, 1);
+    await workflow.cancel();
+    assert.ok((await rootCause(workflow.result())) instanceof CancelledFailure);
+  });
+
+  it("leave no tenant in the history if there is a payload codec", async (t) => {
+    const dataConverter = { payloadCodecs: [flipBits] };
+    const [fake, one, queue] = [
+      new FakeTurnstile(),
+      connection(9, HOUR),
+      taskQueue(t, dataConverter),
+    ];
+    const scopes = { [one.platform]: [{ name: "site/acme", rateLimit: one.rateLimit }] };
+    await queue.work(async () => {
+      await fake.acquire(one);
+      if (!activityInfo().isLocal) await fake.acquire(one, { cost: 9, deferAfterSeconds: 0 });
+    });
+    const memo = { turnstileScoping: { fairnessKey: "acme", scopes } };
+    const local = await queue.start(["a"], { memo, workflow: "local" });
+    await local.result();
+    const deferred = await queue.start(["a"], {
+      memo,
+      activity: { retry: { maximumAttempts: 1 } },
+    });
+    assert.equal(await typeOf(deferred.result()), "TurnstileDeferred");
+    const bad = await queue.start(["a"], {
+      memo: { turnstileScoping: { fairnessWeight: "acme" } },
+    });
+    assert.equal(await typeOf(bad.result()), "TurnstileBadScoping");
+    const seen = fake.grants.map(({ fairnessKey, scopes }) => `${fairnessKey} ${String(scopes)}`);
+    assert.deepEqual(seen, ["acme site/acme", "acme site/acme"]);
+    for (const workflow of [local, deferred, bad])
+      assert.doesNotMatch(textOf(await workflow.fetchHistory()), /acme/);
+    const replay = { workflowBundle: { code: queue.bundle }, dataConverter };
+    await Worker.runReplayHistory(replay, await deferred.fetchHistory());
   });
 
   it("keep their place and their details when the wait outlasts the time-out", async (t) => {
@@ -278,6 +414,18 @@ test("activities of Temporal", { skip, concurrency: 6, timeout: 240_000 }, async
     assert.equal(most, 3);
   });
 
+  it("rank without a priority as the default key does, unless an option differs", async (t) => {
+    const seen = async (options: TemporalOptions) => {
+      const [fake, queue] = [new FakeTurnstile(), taskQueue(t)];
+      await queue.work(() => fake.throttle(connection(1, HOUR), () => 0), {}, options);
+      for (const priority of [{}, { priorityKey: 1 }, { priorityKey: 3 }])
+        await (await queue.start(["a"], { priority })).result();
+      return fake.grants.map(({ niceness }) => niceness);
+    };
+    assert.deepEqual(await seen({}), [2, 0, 2]);
+    assert.deepEqual(await seen({ defaultNiceness: 0 }), [0, 0, 2]);
+  });
+
   await Promise.all(subtests);
 
   // This one runs alone, because its worker bundles the workflows, which blocks the process.
@@ -295,7 +443,7 @@ test("activities of Temporal", { skip, concurrency: 6, timeout: 240_000 }, async
     const run = async (name: string, options: Parameters<typeof queue.start>[1]) =>
       ((await (await queue.start([name], options)).result()) as number[][])[0];
     const memo = { niceness: 2 };
-    assert.deepEqual(await run("plain", {}), [0, 0]);
+    assert.deepEqual(await run("plain", {}), [2, 0]);
     assert.deepEqual(await run("memo", { memo }), [2, 3]);
     assert.deepEqual(await run("high", { memo: { niceness: 10 } }), [10, 5]);
     assert.deepEqual(await run("own", { memo }), [9, 3]);
@@ -317,6 +465,7 @@ test("withTurnstile refuses what it cannot work with", (t) => {
     [worker, { maxWaitingActivities: -1 }, /maxWaitingActivities is -1: it must be an integer/],
     [worker, { heartbeatSeconds: "5s" }, /heartbeatSeconds is "5s": it must be a number/],
     [worker, { heartbeatSeconds: 0 }, /heartbeatSeconds is 0: it must be 0.1 to 60/],
+    [worker, { defaultNiceness: -1 }, /defaultNiceness is -1: it must be an integer from 0/],
     [{ ...worker, maxConcurrentActivityTaskExecutions: 0 }, {}, /Executions is 0: it must be/],
     [{ ...worker, tuner }, {}, /tuner has no fixed number of activity slots/],
     [{ ...worker, tuner, maxConcurrentActivityTaskExecutions: 1 }, {}, /are both set/],
@@ -324,10 +473,21 @@ test("withTurnstile refuses what it cannot work with", (t) => {
   ];
   for (const [one, options, error] of cases)
     assert.throws(() => withTurnstile(one, options), error);
-  for (const version of ["1.13.2", "2.0.0"]) {
+  for (const version of ["1.11.8", "2.0.0"]) {
     t.mock.method(sdk, "sdkVersion", () => version);
-    assert.throws(() => withTurnstile(worker), new RegExp(`${version}: withTurnstile needs 1.14`));
+    assert.throws(() => withTurnstile(worker), new RegExp(`${version}: withTurnstile needs 1.12`));
   }
+});
+
+test("with an SDK whose slot suppliers are unsafe, slots stay as they are", (t) => {
+  t.mock.method(sdk, "sdkVersion", () => "1.12.3");
+  const warnings = t.mock.method(process, "emitWarning", () => undefined);
+  const tuner = { tunerOptions: { targetCpuUsage: 0.8, targetMemoryUsage: 0.8 } };
+  const fixed = withTurnstile({ taskQueue: "a", maxConcurrentActivityTaskExecutions: 3 });
+  assert.deepEqual([fixed.maxConcurrentActivityTaskExecutions, fixed.tuner], [3, undefined]);
+  assert.equal(withTurnstile({ taskQueue: "b", tuner }).tuner, tuner);
+  assert.equal(warnings.mock.callCount(), 1);
+  assert.match(String(warnings.mock.calls[0]?.arguments[0]), /1.12.3, .* keeps its slot/);
 });
 
 test("the code on the page about Temporal is a part of the example, which runs", async () => {
@@ -362,7 +522,18 @@ class RecordingTurnstile extends Turnstile {
   }
 }
 
-function connection(requestCount: number, windowSeconds: number): Connection {
+function flip(data: Uint8Array | null | undefined): Uint8Array {
+  return Uint8Array.from(data ?? [], (byte) => ~byte);
+}
+
+/** Returns all texts and bytes of a history. */
+function textOf(value: unknown): string {
+  if (value instanceof Uint8Array) return Buffer.from(value).toString();
+  if (typeof value !== "object" || value === null) return String(value);
+  return Object.values(value).map(textOf).join();
+}
+
+function connection(requestCount: number, windowSeconds: number): ConnectionWithLimit {
   const rateLimit = { requestCount, windowSeconds };
   return { platform: "slack", connection: randomUUID(), rateLimit };
 }
@@ -383,4 +554,8 @@ async function rootCause(result: Promise<unknown>): Promise<Error> {
   );
   while (error.cause instanceof Error) error = error.cause;
   return error;
+}
+
+async function typeOf(result: Promise<unknown>): Promise<unknown> {
+  return Reflect.get(await rootCause(result), "type") as unknown;
 }

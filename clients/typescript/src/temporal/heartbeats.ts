@@ -2,33 +2,41 @@
  * The heartbeats of one attempt of an activity.
  *
  * Heartbeat details are the only data that Temporal passes from one attempt to the next, so they
- * also carry the tickets. The activity's code sees only its own details.
+ * also carry the handover. The activity's code sees only its own details.
+ *
+ * Promises: a heartbeat has the details as they were when the activity reported them, however its
+ * code has changed that object since.
  */
-import type { PayloadConverter } from "@temporalio/common";
+import type { Payload, PayloadConverter } from "@temporalio/common";
 import type { ActivityInterceptorsFactory } from "@temporalio/worker";
 
-import type { Tickets } from "../jobs/handover.js";
+import type { Rollback } from "../job.js";
+import type { Handover } from "../jobs/handover.js";
 
 export type ActivityContext = Parameters<ActivityInterceptorsFactory>[0];
 
 /** The heartbeat details of an attempt that was deferred. */
-interface Envelope {
+interface Envelope extends Handover {
   readonly turnstileDeferredAttempt: number;
-  readonly tickets: Tickets;
   /** The payload of the activity's own details, in base64, because they need not be JSON. */
   readonly metadata: Record<string, string>;
   readonly data: string;
 }
 
 export class Heartbeats {
-  /** The tickets of the attempt before this one, if it was deferred. */
-  readonly tickets: Tickets | undefined;
+  /** What a former attempt has left, if it was deferred. */
+  readonly handover: Partial<Handover> | undefined;
+  /** Returns the details that are safe to store while the attempt is interrupted. */
+  rollback: () => Rollback<unknown> | undefined = () => undefined;
   readonly #attempt: number;
   readonly #converter: PayloadConverter;
   readonly #send: (details: unknown) => void;
   readonly #intervalMs: number;
   readonly #hasTimeout: boolean;
+  readonly #inherited: unknown;
   #details: unknown;
+  /** Whether the server has older details than the activity has reported. */
+  #isBehind = false;
   #sentAt = performance.now();
   #timer: NodeJS.Timeout | undefined;
 
@@ -41,21 +49,32 @@ export class Heartbeats {
     this.#attempt = info.attempt;
     this.#converter = converter;
     this.#send = context.heartbeat;
-    this.#details = info.heartbeatDetails;
-    if (isEnvelope(this.#details)) {
+    const inherited: unknown = info.heartbeatDetails;
+    if (isEnvelope(inherited)) {
       // An older envelope means that the last attempt has failed, so this one is a new request.
-      const { turnstileDeferredAttempt, tickets } = this.#details;
-      if (turnstileDeferredAttempt === info.attempt - 1) this.tickets = tickets;
-      this.#details = this.#unpack(this.#details);
-      Object.assign(info, { heartbeatDetails: this.#details });
+      const isLatest = inherited.turnstileDeferredAttempt === info.attempt - 1;
+      this.handover = isLatest ? inherited : { ...inherited, tickets: {} };
+      Object.assign(info, { heartbeatDetails: this.#unpack(inherited) });
     }
+    this.#details = this.#inherited = this.#copy(info.heartbeatDetails);
     // A heartbeat replaces the details, so ours must repeat the activity's latest ones. The SDK has
     // no interceptor for heartbeats.
     const heartbeat = (details?: unknown) => {
-      this.#details = details;
+      this.#details = this.#copy(details);
       this.#beat();
     };
     Object.assign(context, { heartbeat });
+  }
+
+  /** A copy of the details that the activity has reported last. */
+  get details(): unknown {
+    return this.#details;
+  }
+
+  /** Whether the activity has reported progress, and a rollback discards all of it. */
+  losesAll(rollback: Rollback<unknown> | undefined): boolean {
+    const inherited = this.#inherited;
+    return rollback !== undefined && rollback.progress === inherited && this.#details !== inherited;
   }
 
   /** Sends heartbeats until `stop`. Each is due one interval after the last one. */
@@ -79,28 +98,56 @@ export class Heartbeats {
     if (this.#hasTimeout) this.#beat();
   }
 
-  /** Leaves tickets for the next attempt. The SDK delivers them with the failure of this one. */
-  leave(tickets: Tickets): void {
-    if (Object.keys(tickets).length === 0) return;
-    const { metadata, data } = this.#converter.toPayload(this.#details);
+  /**
+   * Stores the details for the next attempt, with a handover if there is one. The SDK delivers them
+   * with the failure of this attempt.
+   */
+  leave(rollback: Rollback<unknown> | undefined, handover?: Handover): void {
+    const details = rollback === undefined ? this.#details : rollback.progress;
+    if (handover === undefined || isEmpty(handover)) {
+      if (this.#isBehind) this.#send(details);
+      return;
+    }
+    const { metadata, data } = this.#converter.toPayload(details);
     const envelope: Envelope = {
       turnstileDeferredAttempt: this.#attempt,
-      tickets,
+      ...handover,
       metadata: mapValues(metadata ?? {}, toBase64),
       data: toBase64(data ?? new Uint8Array()),
     };
     this.#send(envelope);
   }
 
+  /** A worker can die at any moment, so details that may skip work never reach the server. */
   #beat(): void {
+    const rollback = this.rollback();
+    const details = rollback === undefined ? this.#details : rollback.progress;
+    this.#isBehind = details !== this.#details;
     this.#sentAt = performance.now();
-    this.#send(this.#details);
+    this.#send(details);
+  }
+
+  /** Only the converter can copy every value that it accepts. */
+  #copy(details: unknown): unknown {
+    try {
+      const payload: Payload = this.#converter.toPayload(details);
+      // The payload of binary details is the activity's own array.
+      const data = payload.data && Uint8Array.from(payload.data);
+      return this.#converter.fromPayload(data ? { ...payload, data } : payload);
+    } catch {
+      // The SDK reports such details when it gets them.
+      return details;
+    }
   }
 
   #unpack({ metadata, data }: Envelope): unknown {
     const payload = { metadata: mapValues(metadata, fromBase64), data: fromBase64(data) };
     return this.#converter.fromPayload(payload);
   }
+}
+
+function isEmpty({ tickets, ...rest }: Handover): boolean {
+  return Object.keys(tickets).length + Object.keys(rest).length === 0;
 }
 
 function isEnvelope(details: unknown): details is Envelope {

@@ -1,16 +1,23 @@
 /** Makes the activities of a Temporal worker wait for their turn without blocking the worker. */
 /// <reference types="node" preserve="true" />
-import { defaultPayloadConverter } from "@temporalio/common";
+import { defaultPayloadConverter, type PayloadConverter } from "@temporalio/common";
 import type { TunerHolder, WorkerOptions, WorkerPlugin } from "@temporalio/worker";
 
 import { parseOptions } from "../request.js";
 import { Attempt, type WorkerState } from "./attempt.js";
+import { amendCommands, avoidEagerDispatch } from "./commands.js";
+import { DEFAULT_NICENESS, isNiceness, MAX_NICENESS } from "./niceness.js";
 import sdk from "./sdk.cjs";
 import { ActivitySlots } from "./slots.js";
 
 /** The oldest supported minor version of the SDK 1.x. */
-const MIN_SDK_MINOR = 14;
+const MIN_SDK_MINOR = 12;
+/** The oldest one that lends slots. A safe supplier needs a plugin to turn eager dispatch off. */
+const MIN_LENDING_MINOR = 14;
 const PLUGIN_NAME = "turnstile";
+
+/** The codes of the warnings that this process has emitted. */
+const warned = new Set<string>();
 
 /** The options of `withTurnstile`. */
 export interface TemporalOptions {
@@ -24,6 +31,11 @@ export interface TemporalOptions {
    * learns of its cancellation by a heartbeat. Default: 5.
    */
   heartbeatSeconds?: number | undefined;
+  /**
+   * Niceness of activities that have neither a priority key nor a niceness in their workflow's memo.
+   * Default: 2, which matches Temporal's default key 3.
+   */
+  defaultNiceness?: number | undefined;
 }
 
 /**
@@ -35,27 +47,49 @@ export const workflowInterceptorModule: string = sdk.workflowModulePath();
 /**
  * Returns the options for one `Worker.create`. The activities of that worker call `throttle` as any
  * other code does. While an activity waits, it leaves its slot to others and sends heartbeats. It
- * leaves the queue when it is cancelled or times out, or when the worker stops. If the wait would
- * outlast its time-out, a later attempt takes its place in the queue.
+ * leaves the queue when it is cancelled or times out, or when the grace time of its worker ends. If
+ * the wait would outlast its time-out, a later attempt takes its place in the queue.
  *
  * @throws TypeError or RangeError if an option is not valid.
  * @throws Error if the version of `@temporalio/worker` is not supported.
  */
 export function withTurnstile(worker: WorkerOptions, options: TemporalOptions = {}): WorkerOptions {
-  checkSdk(sdk.sdkVersion());
-  const { maxWaiting, heartbeatMs } = parseTemporalOptions(options);
+  const version = sdk.sdkVersion();
+  const canLend = parseMinor(version) >= MIN_LENDING_MINOR;
+  const { maxWaiting, heartbeatMs, defaultNiceness } = parseTemporalOptions(options);
   if (worker.plugins?.some(({ name }) => name === PLUGIN_NAME) === true) {
     throw new TypeError("the options are a result of withTurnstile: call it only once");
   }
-  const { tuner, maxRunning, rest } = splitSlotOptions(worker);
-  const stop = new AbortController();
+  const { slots, rest } = canLend
+    ? withLending(worker, maxWaiting)
+    : { slots: undefined, rest: worker };
+  if (!canLend) {
+    warnOnce(
+      "TURNSTILE_NO_LENDING",
+      `with @temporalio/worker ${version}, a waiting activity keeps its slot and can hold up ` +
+        `urgent ones: install 1.${MIN_LENDING_MINOR} or later to lend the slots of waiting activities`,
+    );
+  }
+  const { payloadConverterPath, payloadCodecs = [] } = worker.dataConverter ?? {};
+  if (!amendCommands() && payloadCodecs.length > 0) {
+    warnOnce(
+      "TURNSTILE_NO_CODEC",
+      `with @temporalio/worker ${version}, the names of tenants and scopes do not pass the ` +
+        "payload codec: set the worker's option codecHeaders, or upgrade @turnstile/client",
+    );
+  }
   const state: WorkerState = {
-    slots: new ActivitySlots({ maxRunning, maxLent: maxWaiting }),
+    slots,
     maxWaiting,
     heartbeatMs,
-    stopping: stop.signal,
+    defaultNiceness,
     waiting: new Set(),
-    converter: defaultPayloadConverter,
+    // An SDK that has plugins reports the final converter and codecs when the worker starts.
+    converter:
+      payloadConverterPath === undefined || canLend
+        ? defaultPayloadConverter
+        : (sdk.payloadConverterAt(payloadConverterPath) as PayloadConverter),
+    codecs: { list: payloadCodecs, coverHeaders: false },
   };
   const { activity = [], workflowModules = [] } = worker.interceptors ?? {};
   const ownModules = worker.workflowBundle === undefined ? [workflowInterceptorModule] : [];
@@ -64,8 +98,7 @@ export function withTurnstile(worker: WorkerOptions, options: TemporalOptions = 
     // By default, the SDK holds heartbeats back for up to a minute, and with them cancellations.
     maxHeartbeatThrottleInterval: worker.maxHeartbeatThrottleInterval ?? heartbeatMs,
     defaultHeartbeatThrottleInterval: worker.defaultHeartbeatThrottleInterval ?? heartbeatMs,
-    tuner: { ...tuner, activityTaskSlotSupplier: state.slots },
-    plugins: [...(worker.plugins ?? []), followWorker(state, stop)],
+    plugins: [...(worker.plugins ?? []), followWorker(state)],
     interceptors: {
       ...worker.interceptors,
       activity: [
@@ -82,26 +115,53 @@ export function withTurnstile(worker: WorkerOptions, options: TemporalOptions = 
   };
 }
 
-function checkSdk(version: string): void {
+function parseMinor(version: string): number {
   const [major, minor = 0] = version.split(".").map(Number);
-  if (major === 1 && minor >= MIN_SDK_MINOR) return;
+  if (major === 1 && minor >= MIN_SDK_MINOR) return minor;
   throw new Error(
     `@temporalio/worker has version ${version}: withTurnstile needs 1.${MIN_SDK_MINOR} or a ` +
       "later 1.x. Install such a version of all @temporalio packages",
   );
 }
 
-function parseTemporalOptions(options: unknown): { maxWaiting: number; heartbeatMs: number } {
-  const { maxWaitingActivities = 1000, heartbeatSeconds = 5 } = parseOptions(options, [
-    "maxWaitingActivities",
-    "heartbeatSeconds",
-  ]);
+function warnOnce(code: string, message: string): void {
+  if (!warned.has(code)) process.emitWarning(message, { type: "TurnstileWarning", code });
+  warned.add(code);
+}
+
+function parseTemporalOptions(options: unknown) {
+  const {
+    maxWaitingActivities = 1000,
+    heartbeatSeconds = 5,
+    defaultNiceness = DEFAULT_NICENESS,
+  } = parseOptions(options, ["maxWaitingActivities", "heartbeatSeconds", "defaultNiceness"]);
+  const niceness = number("defaultNiceness", defaultNiceness);
+  if (!isNiceness(niceness)) {
+    throw new RangeError(
+      `defaultNiceness is ${String(niceness)}: it must be an integer from 0 to ${MAX_NICENESS}`,
+    );
+  }
   const seconds = number("heartbeatSeconds", heartbeatSeconds);
   if (!(seconds >= 0.1 && seconds <= 60)) {
     throw new RangeError(`heartbeatSeconds is ${seconds}: it must be 0.1 to 60 seconds`);
   }
   const maxWaiting = count("maxWaitingActivities", maxWaitingActivities, 0);
-  return { maxWaiting, heartbeatMs: Math.round(seconds * 1000) };
+  return { maxWaiting, heartbeatMs: Math.round(seconds * 1000), defaultNiceness: niceness };
+}
+
+/** Returns activity slots that can be lent, and the options of a worker that uses them. */
+function withLending(worker: WorkerOptions, maxLent: number) {
+  const { tuner, maxRunning, rest } = splitSlotOptions(worker);
+  const slots = new ActivitySlots({ maxRunning, maxLent });
+  return {
+    slots,
+    rest: {
+      ...rest,
+      tuner: { ...tuner, activityTaskSlotSupplier: slots },
+      // Only recent SDKs know this option. `avoidEagerDispatch` has the reason, and covers the rest.
+      maxEagerActivityReservationsPerWorkflowTask: 0,
+    },
+  };
 }
 
 /** Moves the numbers of slots into a tuner, because the SDK refuses options that have both. */
@@ -140,8 +200,8 @@ function splitSlotOptions(worker: WorkerOptions) {
   return { tuner: tuner satisfies TunerHolder, maxRunning, rest };
 }
 
-/** Returns a plugin that learns the worker's payload converter and the start of its shutdown. */
-function followWorker(state: WorkerState, stop: AbortController): WorkerPlugin {
+/** Returns a plugin that learns the worker's options as other plugins have left them. */
+function followWorker(state: WorkerState): WorkerPlugin {
   let hasRun = false;
   return {
     name: PLUGIN_NAME,
@@ -149,13 +209,13 @@ function followWorker(state: WorkerState, stop: AbortController): WorkerPlugin {
       if (hasRun)
         throw new Error("a worker has run with these options: call withTurnstile for each");
       hasRun = true;
-      state.converter = worker.options.loadedDataConverter.payloadConverter;
-      // The SDK informs activities only after `shutdownGraceTime`, and has no event for the start.
-      const shutdown = worker.shutdown.bind(worker);
-      worker.shutdown = () => {
-        shutdown();
-        stop.abort();
+      const { loadedDataConverter, codecHeaders, taskQueue } = worker.options;
+      state.converter = loadedDataConverter.payloadConverter;
+      state.codecs = {
+        list: loadedDataConverter.payloadCodecs,
+        coverHeaders: codecHeaders === true,
       };
+      if (state.slots !== undefined) avoidEagerDispatch(taskQueue);
       await next(worker);
     },
   };

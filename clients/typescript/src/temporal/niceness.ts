@@ -8,6 +8,8 @@ export const NICENESS_HEADER = "turnstile-niceness";
 export const MAX_NICENESS = 0xffff_ffff;
 /** A server has the priority keys 1 to 5, unless it is configured otherwise. */
 const MAX_PRIORITY_KEY = 5;
+/** Temporal gives work without a priority the key 3. */
+export const DEFAULT_NICENESS = 2;
 
 export function isNiceness(value: unknown): value is number {
   return (

@@ -5,6 +5,7 @@ import type { TestContext } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 
+import type { DataConverter } from "@temporalio/common";
 import { Client, type WorkflowHandle, type WorkflowOptions } from "@temporalio/client";
 import {
   bundleWorkflowCode,
@@ -21,7 +22,7 @@ import {
   workflowInterceptorModule,
   type TemporalOptions,
 } from "../../src/temporal/index.js";
-import { environment, freePorts, start } from "./processes.js";
+import { environment, freePorts, start, until } from "./processes.js";
 
 const TEMPORAL_CLI = process.env["TEMPORAL_CLI"] ?? "";
 
@@ -37,18 +38,25 @@ type StartOptions = Pick<WorkflowOptions, "memo" | "priority"> & {
 
 /** A task queue of one test. */
 export interface TaskQueue {
-  /** Runs a worker until the test ends. */
+  readonly name: string;
+  /** The address of the server. */
+  readonly address: string;
+  /** The code of the workflows, for a worker in another process. */
+  readonly bundle: string;
+  /** Runs a worker until the test ends. With the options `null`, it runs without Turnstile. */
   work(
     work: (name: string) => Promise<unknown>,
     worker?: Partial<WorkerOptions>,
-    options?: TemporalOptions,
+    options?: TemporalOptions | null,
   ): Promise<Worker>;
   /** Starts a workflow with one activity for each name. */
   start(names: string[], options?: StartOptions): Promise<WorkflowHandle>;
 }
 
 /** Starts the server. The returned function creates a task queue. */
-export async function startTemporal(suite: TestContext): Promise<(t: TestContext) => TaskQueue> {
+export async function startTemporal(
+  suite: TestContext,
+): Promise<(t: TestContext, dataConverter?: DataConverter) => TaskQueue> {
   const logger = new DefaultLogger("ERROR");
   Runtime.install({ logger, telemetryOptions: { logging: { filter: "OFF" } } });
   const [port] = await freePorts(1);
@@ -61,17 +69,22 @@ export async function startTemporal(suite: TestContext): Promise<(t: TestContext
     workflowInterceptorModules: [workflowInterceptorModule],
     logger,
   });
-  const connection = await connect(`127.0.0.1:${String(port)}`);
+  const address = `127.0.0.1:${String(port)}`;
+  const connection = await connect(address);
   suite.after(() => connection.close());
-  const client = new Client({ connection });
 
-  return (t) => {
+  return (t, dataConverter = {}) => {
     const taskQueue = randomUUID();
+    const client = new Client({ connection, dataConverter });
     return {
+      name: taskQueue,
+      address,
+      bundle: workflowBundle.code,
       async work(work, more, options) {
         const workflows = more?.workflowsPath === undefined && { workflowBundle };
-        const all = { connection, taskQueue, ...workflows, activities: { work }, ...more };
-        const worker = await Worker.create(withTurnstile(all, options));
+        const activities = { work };
+        const all = { connection, taskQueue, dataConverter, ...workflows, activities, ...more };
+        const worker = await Worker.create(options === null ? all : withTurnstile(all, options));
         const running = worker.run();
         t.after(async () => {
           if (worker.getState() === "RUNNING") worker.shutdown();
@@ -85,6 +98,17 @@ export async function startTemporal(suite: TestContext): Promise<(t: TestContext
       },
     };
   };
+}
+
+/** Waits until the server has recorded `count` further heartbeats of a workflow's activity. */
+export async function heartbeatsOf(workflow: WorkflowHandle, count: number): Promise<void> {
+  const times = new Set<string>();
+  const hasEnough = async () => {
+    await setTimeout(50);
+    const [activity] = (await workflow.describe()).raw.pendingActivities ?? [];
+    return times.add(JSON.stringify(activity?.lastHeartbeatTime)).size > count;
+  };
+  await until(`the activity has sent ${count} heartbeats`, hasEnough, 60_000);
 }
 
 async function connect(address: string): Promise<NativeConnection> {

@@ -1,0 +1,79 @@
+/**
+ * Amends the activities that workflows schedule, on their way from the sandbox to the server.
+ *
+ * An interceptor cannot do this: it has no access to the payload codecs, and a bundle may lack it.
+ * The SDK has no public hook here, so this module wraps the method that encodes all commands.
+ * Must not: add, remove or reorder commands, because histories would no longer replay.
+ */
+import type { Payload, PayloadCodec, SerializationContext } from "@temporalio/common";
+
+import { ENCODED_SCOPING_HEADER, SCOPING_HEADER } from "./scoping.js";
+import sdk from "./sdk.cjs";
+
+interface ScheduleActivity {
+  taskQueue?: string;
+  headers?: Record<string, Payload> | null;
+  doNotEagerlyExecute?: boolean;
+}
+
+interface Completion {
+  successful?: { commands?: { scheduleActivity?: ScheduleActivity | null }[] | null } | null;
+}
+
+interface CodecRunner {
+  readonly codecs: readonly PayloadCodec[];
+  readonly workflowContext?: SerializationContext;
+  /** Whether the SDK encodes all headers itself. */
+  readonly codecHeaders?: boolean;
+  encodeCompletion?: (this: CodecRunner, completion: Completion, ...rest: unknown[]) => unknown;
+}
+
+const queuesWithoutEagerDispatch = new Set<string>();
+let isInstalled = false;
+
+/** Begins to amend the commands of all workers. Returns whether the SDK allows that. */
+export function amendCommands(): boolean {
+  if (isInstalled) return true;
+  const prototype = sdk.codecRunnerPrototype() as CodecRunner | undefined;
+  const encodeCompletion = prototype?.encodeCompletion;
+  if (prototype === undefined || encodeCompletion === undefined) return false;
+  prototype.encodeCompletion = async function (completion, ...rest) {
+    const commands = completion.successful?.commands ?? [];
+    const activities = commands.flatMap(({ scheduleActivity }) => scheduleActivity ?? []);
+    for (const activity of activities) {
+      if (queuesWithoutEagerDispatch.has(activity.taskQueue ?? ""))
+        activity.doNotEagerlyExecute = true;
+    }
+    if (this.codecs.length > 0 && this.codecHeaders !== true) await encodeScoping(this, activities);
+    return await encodeCompletion.call(this, completion, ...rest);
+  };
+  isInstalled = true;
+  return true;
+}
+
+/**
+ * Makes the activities of a task queue reach this process only by polling. For eager dispatch, the
+ * SDK asks a custom slot supplier once for each activity, and blocks a task of Tokio on each answer.
+ * After 128 answers that task has used its budget and must yield, which it cannot, so it hangs.
+ */
+export function avoidEagerDispatch(taskQueue: string): void {
+  queuesWithoutEagerDispatch.add(taskQueue);
+}
+
+/** A codec may call a remote service, so the activities of a fan-out share one result. */
+async function encodeScoping(runner: CodecRunner, activities: ScheduleActivity[]): Promise<void> {
+  const encoded = new Map<string, Payload[]>();
+  for (const activity of activities) {
+    const { [SCOPING_HEADER]: plain, ...others } = activity.headers ?? {};
+    if (plain === undefined) continue;
+    const key = Buffer.from(plain.data ?? []).toString("base64");
+    let payloads = encoded.get(key);
+    if (payloads === undefined) {
+      payloads = [plain];
+      for (const codec of runner.codecs)
+        payloads = await codec.encode(payloads, runner.workflowContext);
+      encoded.set(key, payloads);
+    }
+    activity.headers = { ...others, [ENCODED_SCOPING_HEADER]: payloads[0] ?? {} };
+  }
+}
