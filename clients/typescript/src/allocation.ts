@@ -1,3 +1,4 @@
+import { currentCaller, detached, type AsCaller } from "./context.js";
 import { Identity, type Credentials } from "./credentials.js";
 import { ClosedError, ThrottleError, throttleError } from "./errors.js";
 import { CHECK_ADDRESS, NodeFault, NodeFaults } from "./faults.js";
@@ -23,6 +24,7 @@ interface Share {
 interface Waiting {
   readonly calls: number;
   readonly beganAt: number;
+  readonly asCaller: AsCaller;
   readonly resolve: () => void;
   readonly reject: (error: Error) => void;
 }
@@ -71,7 +73,7 @@ export class Allocation {
    */
   async acquire(calls = 1): Promise<void> {
     await new Promise<void>((resolve, reject) => {
-      this.#queue.push({ calls, beganAt: now(), resolve, reject });
+      this.#queue.push({ calls, beganAt: now(), asCaller: currentCaller(), resolve, reject });
       this.#serve();
     });
   }
@@ -91,7 +93,10 @@ export class Allocation {
 
   /** @internal */
   reportWait(resourceId: string, log: ClientLog): void {
-    log.longWait(resourceId, now() - (this.#queue[0]?.beganAt ?? now()), this.#queue.length);
+    const [first] = this.#queue;
+    first?.asCaller(() => {
+      log.longWait(resourceId, now() - first.beganAt, this.#queue.length);
+    });
   }
 
   /** @internal */
@@ -144,12 +149,7 @@ export class Allocation {
       } else {
         if (!hasShare) return;
         const seconds = (first.calls - this.#saved) / this.#rate;
-        this.#timer = setTimeout(
-          () => {
-            this.#serve();
-          },
-          Math.ceil(seconds * 1000),
-        );
+        this.#timer = detached(() => setTimeout(this.#serve.bind(this), Math.ceil(seconds * 1000)));
         return;
       }
       this.#queue.shift();
@@ -191,7 +191,7 @@ export class AllocationClient {
   #timer: NodeJS.Timeout | undefined;
   #socket: RunSocket | undefined;
   /** The last call to the nodes. One runs at a time, so that the client registers once. */
-  #calling = Promise.resolve();
+  #calling = detached(() => Promise.resolve());
   #error: Error | undefined;
 
   /** @throws RangeError if an address or the id is not valid. */
@@ -256,11 +256,12 @@ export class AllocationClient {
 
   #beatSoon(delay: number): void {
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => {
+    const beat = () => {
       this.#calling = this.#calling.then(async () => {
         if (this.#error === undefined) await this.#beat();
       });
-    }, delay);
+    };
+    this.#timer = detached(() => setTimeout(beat, delay));
   }
 
   async #beat(): Promise<void> {

@@ -21,9 +21,18 @@ export function detached<R>(fn: () => R): R {
   return NO_CALLER.runInAsyncScope(fn);
 }
 
+/** Calls a function in the context of one caller. */
+export type AsCaller = <A extends unknown[], R>(fn: (...args: A) => R, ...args: A) => R;
+
+/** Captures the current context. */
+export function currentCaller(): AsCaller {
+  // `AsyncLocalStorage.snapshot` takes microseconds to define the properties of its result.
+  const caller = new AsyncResource("Turnstile");
+  return (fn, ...args) => caller.runInAsyncScope(fn, undefined, ...args);
+}
+
 /** Returns a function that calls `fn` in the current context, wherever it is called. */
 export function bindToCaller<A extends unknown[], R>(fn: (...args: A) => R): (...args: A) => R {
-  // `AsyncResource.bind` takes microseconds to copy the properties of `fn`.
-  const caller = new AsyncResource("Turnstile");
-  return (...args) => caller.runInAsyncScope(fn, undefined, ...args);
+  const asCaller = currentCaller();
+  return (...args) => asCaller(fn, ...args);
 }

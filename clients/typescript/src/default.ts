@@ -41,14 +41,15 @@ export function replaceInstalled(throttler: Throttler | undefined): Throttler | 
   return former;
 }
 
-/** Calls `Turnstile.throttle` of the shared client. */
-export async function throttle<T>(
+/**
+ * Calls `Turnstile.throttle` of the shared client. It has the type of that method, because the
+ * replacement of a method may take a narrower type of connection.
+ */
+export const throttle: Throttler["throttle"] = async <T>(
   connection: AnyConnection,
   fn: (permit: Permit, signal?: AbortSignal) => T,
   options?: AcquireOptions,
-): Promise<Awaited<T>> {
-  return await defaultTurnstile().throttle(connection, fn, options);
-}
+): Promise<Awaited<T>> => await defaultTurnstile().throttle(connection, fn, options);
 
 /** Calls `Turnstile.tryThrottle` of the shared client. */
 export async function tryThrottle<T>(

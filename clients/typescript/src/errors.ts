@@ -143,6 +143,12 @@ export class HoldLostError extends ThrottleError {
   }
 }
 
+/**
+ * The call is made inside another call, and can never get a place: all places of a limit on
+ * concurrent calls belong to calls that wait for calls inside them.
+ */
+export class NestedCallError extends ThrottleError {}
+
 /** The client is closed. */
 export class ClosedError extends ThrottleError {
   constructor() {

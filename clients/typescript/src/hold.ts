@@ -1,9 +1,16 @@
 /// <reference types="node" preserve="true" />
+import { getEventListeners } from "node:events";
+
+import { bindToCaller } from "./context.js";
 import { HoldLostError, NotOpenError } from "./errors.js";
+import { UnconfirmedSends } from "./session/unconfirmed_sends.js";
 import { show } from "./values.js";
 
 /** A permit has at most 2 KB. */
 const MAX_TEXT_CHARS = 4096;
+
+/** Time for which a holder, `close` or the end of the process waits for an end. */
+export const FLUSH_MS = 2000;
 
 /**
  * The places that one call takes in limits on concurrent calls. The client renews the lease of a
@@ -33,13 +40,24 @@ export interface Hold extends AsyncDisposable {
   handOn(): string;
 }
 
+/** The progress of the end of a hold. Neither promise rejects, or waits much over `FLUSH_MS`. */
+export interface Ending {
+  /** The end is written to a socket, so it needs this process no longer. */
+  readonly sent: Promise<void>;
+  readonly confirmed: Promise<void>;
+}
+
 /** The life of a hold as its holder sees it. A subclass renews it and frees its places. */
 export abstract class OwnHold implements Hold {
   #state: "held" | "handed on" | "ended" = "held";
   #loss: HoldLostError | undefined;
   /** Created on first use, because a signal costs more than the rest of a hold. */
   #controller: AbortController | undefined;
-  #ending: Promise<void> | undefined;
+  /** Aborts the signal in the context of its first user. */
+  #abort: ((loss: HoldLostError) => void) | undefined;
+  #ending: Ending | undefined;
+  /** The request of `endBy`. */
+  #endingRequest: Promise<unknown> | undefined;
 
   constructor(readonly token: Uint8Array) {}
 
@@ -48,13 +66,25 @@ export abstract class OwnHold implements Hold {
 
   protected abstract stopRenewing(): void;
 
-  /** Frees the places. It never rejects. */
-  protected abstract free(): Promise<void>;
+  /** Frees the places. */
+  protected abstract free(): Ending;
 
   get signal(): AbortSignal {
-    this.#controller ??= new AbortController();
-    if (this.#loss !== undefined) this.#controller.abort(this.#loss);
-    return this.#controller.signal;
+    const controller = (this.#controller ??= new AbortController());
+    if (this.#loss !== undefined) controller.abort(this.#loss);
+    if (this.isHeld) this.#abort ??= bindToCaller(controller.abort.bind(controller));
+    return controller.signal;
+  }
+
+  /** Whether it has neither ended, nor been handed on or lost. */
+  get isHeld(): boolean {
+    return this.#state === "held" && this.#loss === undefined;
+  }
+
+  /** Whether it is held, and a listener waits for its loss. */
+  get isWatched(): boolean {
+    const signal = this.#controller?.signal;
+    return this.isHeld && signal !== undefined && getEventListeners(signal, "abort").length > 0;
   }
 
   get isLost(): boolean {
@@ -67,17 +97,31 @@ export abstract class OwnHold implements Hold {
 
   async end(): Promise<void> {
     if (this.#leave("ended")) this.#ending = this.free();
-    await this.#ending;
+    await this.#ending?.confirmed;
+  }
+
+  /** Resolves when its end is written to a socket, or after about 2 s. It does not end the hold. */
+  async endSent(): Promise<void> {
+    if (this.#endingRequest !== undefined) {
+      const requests = new UnconfirmedSends();
+      requests.add(this.#endingRequest);
+      await requests.settled(FLUSH_MS);
+    }
+    await this.#ending?.sent;
   }
 
   /** Ends the hold by a request that frees its places anyway, or else as `end` does. */
   async endBy<T>(request: () => Promise<T>): Promise<T> {
     const wasHeld = this.#leave("ended");
     try {
-      return await request();
+      const answer = request();
+      if (wasHeld) this.#endingRequest = answer;
+      return await answer;
     } catch (error) {
       if (wasHeld) this.#ending = this.free();
       throw error;
+    } finally {
+      if (wasHeld) this.#endingRequest = undefined;
     }
   }
 
@@ -90,10 +134,11 @@ export abstract class OwnHold implements Hold {
 
   /** Stops renewing, and informs the holder. The places stay taken until the holder ends it. */
   lose(why: string): void {
-    if (this.#state !== "held" || this.#loss !== undefined) return;
+    if (!this.isHeld) return;
     this.#loss = new HoldLostError(why);
     this.stopRenewing();
-    this.#controller?.abort(this.#loss);
+    this.#abort?.(this.#loss);
+    this.#abort = undefined;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -103,6 +148,7 @@ export abstract class OwnHold implements Hold {
   #leave(state: "handed on" | "ended"): boolean {
     if (this.#state !== "held") return false;
     this.#state = state;
+    this.#abort = undefined;
     this.stopRenewing();
     return true;
   }

@@ -45,6 +45,7 @@ export {
   HoldLostError,
   InvalidRequestError,
   LimitsDifferError,
+  NestedCallError,
   NotNowError,
   NotOpenError,
   RequestIdReusedError,

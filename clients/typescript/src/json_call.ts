@@ -1,6 +1,7 @@
 import { request as requestHttp } from "node:http";
 import { request as requestHttps } from "node:https";
 
+import { detached } from "./context.js";
 import { splitScheme, type Identity } from "./credentials.js";
 import {
   CHECK_ADDRESS,
@@ -56,10 +57,12 @@ export async function callHttp(
       signal: AbortSignal.timeout(withinMs),
     };
     const url = `${scheme}://${authority}${path}`;
-    const request =
+    // The socket stays open for the next call.
+    const request = detached(() =>
       scheme === "https"
         ? requestHttps(url, { ...options, ...identity.tls })
-        : requestHttp(url, options);
+        : requestHttp(url, options),
+    );
     request.on("error", (error) => {
       reject(faultOfConnection(error) ?? error);
     });

@@ -1,11 +1,14 @@
 import { warnOfRelease, type PermitAliases } from "./deprecated.js";
 import { NotOpenError } from "./errors.js";
 import type { OwnHold } from "./hold.js";
+import type { Places } from "./nesting/outer_call.js";
 
 /** The base of this package's permits, which ties the end of a hold to that of its permit. */
 export abstract class OwnPermit implements PermitAliases {
   /** Set by an adaptor, which ends the hold itself when the body of the response has ended. */
   keepsHold = false;
+  /** Set if it has a hold. */
+  places: Places | undefined;
 
   constructor(readonly hold: OwnHold | undefined) {}
 
@@ -29,7 +32,7 @@ export abstract class OwnPermit implements PermitAliases {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.done();
-    await Promise.resolve();
+    await this.hold?.endSent();
   }
 
   /** A give-back or a reconcile would free the places of the next holder. */

@@ -42,7 +42,7 @@ export interface Reconciled extends ReconciledAliases {
 /**
  * The right to make one call now. It ends by `done`, `giveBack` or `reconcile`, or at the end of
  * an `await using` block. A permit that is never ended costs its slot. If it has a hold, it also
- * keeps its places while the process runs.
+ * keeps its places until it is garbage-collected.
  */
 export interface Permit extends AsyncDisposable, PermitAliases {
   /** Id of the request: the caller's own, or a random UUID. */

@@ -225,3 +225,11 @@ function headroom(
     throw new TypeError(`${field}.pace is ${show(pace)}: it must be true or false`);
   return { reserve, upToNiceness, pace };
 }
+
+/** Returns the part of a limit that a request of this niceness must leave free. */
+export function reserveFor(
+  { headroom }: { readonly headroom?: Omit<ParsedHeadroom, "pace"> | undefined },
+  niceness: number,
+): number {
+  return headroom !== undefined && niceness > headroom.upToNiceness ? headroom.reserve : 0;
+}

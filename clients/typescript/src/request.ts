@@ -13,6 +13,7 @@ import type {
 } from "./connection.js";
 import { InvalidRequestError } from "./errors.js";
 import { warnOfNearMisses } from "./near_misses.js";
+import type { OuterCall } from "./nesting/outer_call.js";
 import { parseLimits, type ParsedLimit } from "./rate_limits.js";
 import { parseScoping, type ParsedJobScoping, type ParsedScoping } from "./scoping.js";
 import {
@@ -82,6 +83,8 @@ export interface ParsedRequest {
   /** Empty if it has none. */
   readonly label: string;
   readonly signal: AbortSignal | undefined;
+  /** The calls with holds inside which it is made. They may have the places that it waits for. */
+  readonly outerCalls?: readonly OuterCall[];
 }
 
 /** Parses the arguments of a request that waits in the queue. */

@@ -1,4 +1,4 @@
-import { onAbort } from "./abort.js";
+import { run } from "./call.js";
 import type {
   AcquireOptions,
   AnyConnection,
@@ -7,10 +7,11 @@ import type {
   TryOptions,
 } from "./connection.js";
 import { bindToCaller, detached } from "./context.js";
+import { holdForCaller, permitForCaller } from "./dropped.js";
 import { throttleError } from "./errors.js";
 import { parsePermitText, type Hold } from "./hold.js";
 import { currentJob } from "./job.js";
-import { endPermit } from "./own_permit.js";
+import { outerCalls } from "./nesting/outer_call.js";
 import type { Permit } from "./permit.js";
 import {
   parseFunction,
@@ -21,7 +22,7 @@ import {
   type ConnectionKey,
   type ParsedRequest,
 } from "./request.js";
-import { SessionPermit } from "./session/session_permit.js";
+import type { ResultOf, Signature, SignatureOf, ThrottledFunction } from "./throttled_function.js";
 
 /** The options of `tryThrottle`. */
 export interface TryThrottleOptions extends TryOptions {
@@ -82,7 +83,7 @@ export abstract class Throttler implements AsyncDisposable {
     const job = currentJob();
     const hold = await detached(() => this.adoptHold(token));
     job?.own(hold);
-    return hold;
+    return holdForCaller(hold);
   }
 
   /**
@@ -99,7 +100,7 @@ export abstract class Throttler implements AsyncDisposable {
     options: PenalizeOptions = {},
   ): Promise<void> {
     const penalty = parsePenalty(connection, seconds, options, currentJob()?.scoping);
-    await detached(() => this.pause(penalty.key, penalty.seconds));
+    await this.pause(penalty.key, penalty.seconds);
   }
 
   /**
@@ -110,17 +111,24 @@ export abstract class Throttler implements AsyncDisposable {
    * Under a limit on concurrent calls, the call keeps its places until `fn` has returned or thrown.
    * `fn` then also gets the `signal` of the permit's hold, and must stop when that is aborted.
    *
+   * `fn` runs in the async context of the caller. If it returns a generator, the call lasts until
+   * the first item of that.
+   *
+   * `throttle<T>` returns a `T`. `throttle<T, U>` takes an `(arg: T) => Promise<U>`, and `arg` is
+   * the permit there too. The other type parameters follow from these.
+   *
    * @throws TypeError or RangeError if an argument is wrong. The message names it.
    * @throws ThrottleError if the request gets no slot. `fn` does not run then.
    * @throws HoldLostError as soon as the hold is lost, even if `fn` still runs.
+   * @throws NestedCallError if it can never get a place, because calls around it have them all.
    */
-  async throttle<T>(
+  async throttle<T, U = ResultOf<T>, R = ResultOf<U>, S extends Signature = SignatureOf<T, U>>(
     connection: AnyConnection,
-    fn: (permit: Permit, signal?: AbortSignal) => T,
+    fn: ThrottledFunction<S, R>,
     options: AcquireOptions = {},
-  ): Promise<Awaited<T>> {
+  ): Promise<Awaited<R>> {
     parseFunction(fn);
-    return await this.enterInJob(connection, options, (permit) => run(permit, fn));
+    return await this.enterInJob(connection, options, (permit) => run<R>(permit, fn));
   }
 
   /**
@@ -159,7 +167,8 @@ export abstract class Throttler implements AsyncDisposable {
       await this.throttle(one, call, options);
     return async function (this: This, ...args: A): Promise<Awaited<T>> {
       const one = typeof connection === "function" ? connection(...args) : connection;
-      return await throttle(one, () => fn.apply(this, args));
+      const call = () => fn.apply(this, args);
+      return await throttle(one, Object.defineProperty(call, "name", { value: fn.name }));
     };
   }
 
@@ -197,11 +206,10 @@ export abstract class Throttler implements AsyncDisposable {
     start: (permit: Permit) => T,
   ): Promise<Awaited<T>> {
     const job = currentJob();
-    if (job === undefined)
-      return this.enter(parseRequest(connection, options), bindToCaller(start));
-    return job.wait(connection, options, start, (request, counted) =>
-      this.enter(request, bindToCaller(counted)),
-    );
+    const enter = (request: ParsedRequest, begin: typeof start) =>
+      this.enter(withOuterCalls(request, options), bindToCaller(begin));
+    if (job === undefined) return enter(parseRequest(connection, options), start);
+    return job.wait(connection, options, start, enter);
   }
 
   private tryEnterInJob<T>(
@@ -218,42 +226,15 @@ export abstract class Throttler implements AsyncDisposable {
   }
 }
 
+/** A call that has bounded its own wait gets the error of that bound, also if it is nested. */
+function withOuterCalls(request: ParsedRequest, options: AcquireOptions): ParsedRequest {
+  const outers = outerCalls();
+  const isBounded = (options.maxWaitSeconds ?? options.deferAfterSeconds) !== undefined;
+  return outers === undefined || isBounded ? request : { ...request, outerCalls: outers };
+}
+
 /** The caller ends this permit itself. If it is a job, the job must not leave a hold behind. */
 function ownedByJob(permit: Permit): Permit {
   if (permit.hold !== undefined) currentJob()?.own(permit.hold);
-  return permit;
-}
-
-/** Makes the call of a permit, and rejects as soon as its hold is lost. */
-function run<T>(
-  permit: Permit,
-  fn: (permit: Permit, signal?: AbortSignal) => T,
-): Promise<Awaited<T>> {
-  const signal = permit.hold?.signal;
-  if (signal === undefined) return call(permit, fn);
-  return new Promise((resolve, reject) => {
-    const removeCallback = onAbort(signal, () => {
-      reject(signal.reason as Error);
-    });
-    // A function that ignores the signal keeps its places for as long as the nodes allow.
-    call(permit, () => fn(permit, signal))
-      .finally(removeCallback)
-      .then(resolve, reject);
-  });
-}
-
-/** Calls `fn` and ends its permit. A permit of a node also learns how long the call takes. */
-async function call<T>(permit: Permit, fn: (permit: Permit) => T): Promise<Awaited<T>> {
-  const timed = permit instanceof SessionPermit ? permit : undefined;
-  let outcome: SessionPermit["outcome"] = "failed";
-  try {
-    if (timed !== undefined) timed.timedFrom = process.hrtime.bigint();
-    permit.start();
-    const result = await fn(permit);
-    outcome = "returned";
-    return result;
-  } finally {
-    if (timed !== undefined) timed.outcome = outcome;
-    endPermit(permit);
-  }
+  return permitForCaller(permit);
 }

@@ -1,12 +1,15 @@
 import { resolve } from "node:path";
 
 import { onAbort } from "./abort.js";
-import { detached } from "./context.js";
+import { currentCaller, detached } from "./context.js";
 import { Identity, type Credentials } from "./credentials.js";
 import { secondsOf } from "./duration.js";
 import { DeferredError, throttleError, UnavailableError, type ThrottleError } from "./errors.js";
 import type { Hold } from "./hold.js";
 import { ClientLog, type Logger } from "./log.js";
+import { fullLimitOf, nestedWaitsAt } from "./nesting/clusters.js";
+import type { NestedWait } from "./nesting/nested_wait.js";
+import type { NestedWaits } from "./nesting/nested_waits.js";
 import type { Permit } from "./permit.js";
 import { pauseConnection } from "./pause.js";
 import { parseOptions, patienceOption, type ConnectionKey, type ParsedRequest } from "./request.js";
@@ -14,6 +17,7 @@ import { noNode } from "./session/node_calls.js";
 import { parseAddresses } from "./session/node_list.js";
 import type { AcquireListener, Refusal } from "./session/pending_acquire.js";
 import { OwnerSessions } from "./session/owner_sessions.js";
+import type { SessionPermit } from "./session/session_permit.js";
 import { expandHome, variable } from "./spelling.js";
 import { findBinary } from "./started/binary.js";
 import { addEmbedded, removeEmbedded } from "./started/embedded_nodes.js";
@@ -57,6 +61,9 @@ const MAX_WAIT_GRACE_NANOS = 1_000_000_000n;
 /** How long after `deferAfterSeconds` it may arrive. A node waits 5 s for an owner. */
 const DEFER_GRACE_NANOS = 6_000_000_000n;
 
+/** How long a node may take to report what blocks a nested call. */
+const EXPLAIN_TIMEOUT_MS = 1000;
+
 /** The longest delay that `setTimeout` accepts. */
 const MAX_TIMER_MS = 0x7fff_ffff;
 
@@ -71,6 +78,7 @@ export class Turnstile extends Throttler {
   readonly #sessions: OwnerSessions;
   readonly #addresses: readonly string[];
   readonly #identity: Identity;
+  readonly #nestedWaits: NestedWaits;
   #ownNode: OwnNode | undefined;
 
   /** @throws RangeError or TypeError if an option is not valid. */
@@ -86,6 +94,7 @@ export class Turnstile extends Throttler {
     }
     this.#addresses = parseAddresses("nodes", nodes);
     this.#identity = new Identity(credentials, this.#addresses);
+    this.#nestedWaits = nestedWaitsAt(this.#addresses);
     this.#sessions = new OwnerSessions(this.#addresses, this.#identity, new ClientLog(logger));
   }
 
@@ -135,7 +144,7 @@ export class Turnstile extends Throttler {
       log: new ClientLog(logger),
     };
     const listen = String(flags["listen"] ?? variable("TURNSTILE_LISTEN")).trim();
-    const node = await detached(() => OwnNode.start(options, listen));
+    const node = await OwnNode.start(options, listen);
     const turnstile = new Turnstile({ nodes: [node.name], logger });
     turnstile.#ownNode = node;
     addEmbedded(node.name);
@@ -186,17 +195,39 @@ export class Turnstile extends Throttler {
   ): Promise<WaitResult<T>> {
     request.signal?.throwIfAborted();
     const span = WaitSpan.begin(request);
+    const begin = (permit: SessionPermit) => {
+      const { lease } = permit.grant;
+      permit.places = lease && this.#nestedWaits.placesOf(request, lease.lengthMs);
+      return start(permit);
+    };
+    let nested: NestedWait | undefined;
     const result = new Promise<WaitResult<T>>((resolve, reject) => {
-      const wait = new Wait(start, resolve, reject, span);
+      const wait = new Wait(begin, resolve, reject, span);
       const session = this.#sessions.of(request);
       const pending = detached(() => session.acquire(request, mode, wait));
-      if (mode === "wait" && span?.isRecording === true)
-        wait.addCleanup(lookUpCause(span, (withinMs) => session.explain(pending, withinMs)));
+      if (mode === "wait" && span?.isRecording === true) {
+        const causeOf = (withinMs: number) =>
+          session.explain(pending, withinMs)?.then((answer) => answer?.cause);
+        wait.addCleanup(lookUpCause(span, causeOf));
+      }
       const cancel = () => {
         detached(() => {
           session.cancel(pending);
         });
       };
+      if (request.outerCalls !== undefined) {
+        nested = this.#nestedWaits.watch(request, {
+          fullLimit: async () => {
+            const answer = await session.explain(pending, EXPLAIN_TIMEOUT_MS);
+            return fullLimitOf(answer?.blockedBy, request.niceness);
+          },
+          fail: (error) => {
+            cancel();
+            wait.failed(error);
+          },
+        });
+        wait.addCleanup(() => nested?.end());
+      }
       const { signal, timeoutNanos, maxWaitNanos, deferAfterNanos } = request;
       if (signal !== undefined) {
         const onSignal = () => {
@@ -235,6 +266,7 @@ export class Turnstile extends Throttler {
       }
     });
     try {
+      if (nested !== undefined) await nested.ended();
       return await result;
     } catch (error) {
       span?.failed(error);
@@ -261,14 +293,15 @@ function kebabCase(name: string): string {
 
 /** One wait for a slot. It settles its promise once, and then stops its timers and listeners. */
 class Wait<T> implements AcquireListener {
-  readonly #start: (permit: Permit) => T;
+  readonly asCaller = currentCaller();
+  readonly #start: (permit: SessionPermit) => T;
   readonly #resolve: (result: WaitResult<T>) => void;
   readonly #reject: (error: Error) => void;
   readonly #span: WaitSpan | undefined;
   #cleanups: (() => void)[] | undefined;
 
   constructor(
-    start: (permit: Permit) => T,
+    start: (permit: SessionPermit) => T,
     resolve: (result: WaitResult<T>) => void,
     reject: (error: Error) => void,
     span: WaitSpan | undefined,
@@ -285,7 +318,7 @@ class Wait<T> implements AcquireListener {
     this.#cleanups.push(cleanup);
   }
 
-  granted(permit: Permit): void {
+  granted(permit: SessionPermit): void {
     this.#cleanUp();
     const span = this.#span;
     const started = span ? span.granted(() => this.#start(permit)) : this.#start(permit);

@@ -1,9 +1,9 @@
 /** The adaptor for axios. */
-import { AsyncResource } from "node:async_hooks";
 import { finished, Readable } from "node:stream";
 
 import { onAbort } from "../abort.js";
 import type { AnyConnection } from "../connection.js";
+import { bindToCaller } from "../context.js";
 import { DeadlineExceededError } from "../errors.js";
 import { MAX_WAIT_SECONDS, parseFunction, parseOptions } from "../request.js";
 import type { Throttler } from "../throttler.js";
@@ -113,14 +113,20 @@ class AxiosCall {
     // axios turns any rejection of a cancelled request into its `CanceledError`.
     const stopForwarding = forwardAbort(signal, this.#waits);
     cancelToken?.subscribe(cancel);
-    const beforeRedirect = AsyncResource.bind(this.#beforeRedirect.bind(this));
+    const beforeRedirect = bindToCaller(this.#beforeRedirect.bind(this));
     let response: AxiosAnswer | undefined;
     try {
-      response = await new Promise<AxiosAnswer>((resolve, reject) => {
-        this.#inTurn(method, url, (lost) => {
-          resolve(this.#settings.adapter(this.#configOfRest(beforeRedirect, lost)));
-        }).catch(reject);
+      let answer: (sent: Promise<AxiosAnswer>) => void = () => undefined;
+      const answered = new Promise<AxiosAnswer>((resolve) => (answer = resolve));
+      let isSent = false;
+      const turn = this.#inTurn(method, url, (lost) => {
+        answer(this.#settings.adapter(this.#configOfRest(beforeRedirect, lost)));
+        isSent = true;
+      }).catch((error: unknown) => {
+        if (!isSent) throw error;
       });
+      // The stack trace of the wait leads through the race, which shows that the call is awaited.
+      response = await Promise.race([answered, turn.then(() => answered)]);
       return response;
     } catch (error) {
       // By default, axios throws an error for a refusal.
@@ -149,6 +155,8 @@ class AxiosCall {
     } catch (error) {
       this.#attempt.end();
       throw error;
+    } finally {
+      await this.#attempt.endSent();
     }
   }
 

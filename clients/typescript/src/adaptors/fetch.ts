@@ -58,9 +58,11 @@ export function throttledFetch(
             return await read(response, attempt, request.redirects > 0);
         } catch (error) {
           attempt.end();
+          await attempt.endSent();
           throw error;
         }
         attempt.redirected();
+        await attempt.endSent();
         request = await request.redirected(response);
       }
     } finally {

@@ -4,8 +4,13 @@
  * Programs often read only the status of a response. So the body is read ahead of its caller, and a
  * short one ends its hold as soon as it has arrived.
  */
+import timers from "node:timers/promises";
+
 import { onAbort } from "../abort.js";
 import type { Source } from "./body.js";
+
+/** The real one, because a test may install fake timers later. */
+const nextTurn = timers.setImmediate;
 
 /** Number of unread bytes at which the platform has to wait for the caller. */
 const MAX_AHEAD_BYTES = 1024 * 1024;
@@ -17,10 +22,18 @@ const dropped = new FinalizationRegistry<HeldBody>((body) => {
 
 /**
  * Returns a source with the same body. It calls `onEnd` once, when the body has arrived, has failed
- * or is cancelled. The body fails when `lost` is aborted.
+ * or is cancelled, and the caller learns of that after `onEnd` has resolved. The body fails when
+ * `lost` is aborted.
  */
-export function held(source: Source, lost: AbortSignal, onEnd: () => void): Source {
+export async function held(
+  source: Source,
+  lost: AbortSignal,
+  onEnd: () => Promise<void>,
+): Promise<Source> {
   const body = new HeldBody(source, lost, onEnd);
+  // A body that has come with its head ends here, because the caller may never read it.
+  await nextTurn();
+  await body.ending;
   // Only the caller refers to this object, whereas the socket and the hold refer to `body`.
   const handle = { read: body.read.bind(body), cancel: body.cancel.bind(body) };
   dropped.register(handle, body);
@@ -28,6 +41,8 @@ export function held(source: Source, lost: AbortSignal, onEnd: () => void): Sour
 }
 
 class HeldBody implements Source {
+  /** The result of `onEnd`. */
+  ending: Promise<void> | undefined;
   readonly #source: Source;
   readonly #lost: AbortSignal;
   readonly #chunks: Uint8Array[] = [];
@@ -38,14 +53,14 @@ class HeldBody implements Source {
   #isReading = false;
   #wakeReader: (() => void) | undefined;
 
-  constructor(source: Source, lost: AbortSignal, onEnd: () => void) {
+  constructor(source: Source, lost: AbortSignal, onEnd: () => Promise<void>) {
     this.#source = source;
     this.#lost = lost;
     const stop = () => void this.cancel(lost.reason);
     const removeCallback = onAbort(lost, stop);
     this.#onEnd = () => {
       removeCallback();
-      onEnd();
+      this.ending = onEnd();
     };
     source.onError?.((error) => {
       this.#fail(error);
@@ -58,6 +73,7 @@ class HeldBody implements Source {
     while (this.#chunks.length === 0 && this.#onEnd !== undefined) {
       await new Promise<void>((resolve) => (this.#wakeReader = resolve));
     }
+    await this.ending;
     if (this.#failure !== undefined) throw this.#failure.error;
     const chunk = this.#chunks.shift();
     this.#bytes -= chunk?.length ?? 0;
@@ -70,7 +86,7 @@ class HeldBody implements Source {
     // The request stops before its places are free.
     const cancelled = this.#source.cancel(reason).catch(() => undefined);
     this.#fail(reason ?? new Error("the body was cancelled"));
-    await cancelled;
+    await Promise.all([cancelled, this.ending]);
   }
 
   async #readAhead(): Promise<void> {

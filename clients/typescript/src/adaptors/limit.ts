@@ -6,7 +6,7 @@
  */
 import type { AnyConnection, PenalizeOptions } from "../connection.js";
 import { NotOpenError, ThrottleError } from "../errors.js";
-import type { Hold } from "../hold.js";
+import { OwnHold, type Hold } from "../hold.js";
 import { currentJob } from "../job.js";
 import { OwnPermit } from "../own_permit.js";
 import type { Permit, TokenCount } from "../permit.js";
@@ -136,7 +136,7 @@ export class Attempt {
         this.#meter = new Meter(counts, tokens);
       }
     }
-    const start = async (permit: Permit) => {
+    const sendRequest = async (permit: Permit) => {
       this.#permit = permit;
       this.#hold = permit.hold;
       if (permit instanceof OwnPermit) permit.keepsHold = true;
@@ -149,7 +149,7 @@ export class Attempt {
     };
     const { signal, timeoutSeconds } = request;
     const options = { ...counts, signal, timeoutSeconds, maxWaitSeconds, label };
-    return await throttler.throttle(connection, start, options);
+    return await throttler.throttle(connection, sendRequest, options);
   }
 
   /** Calls `cleanUp` when the hold ends, or immediately if there is none. */
@@ -165,6 +165,12 @@ export class Attempt {
     this.#hold = this.#cleanUp = undefined;
   }
 
+  /** Resolves when the end of the hold, if it has ended, needs this process no longer. */
+  async endSent(): Promise<void> {
+    const hold = this.#permit?.hold;
+    if (hold instanceof OwnHold) await hold.endSent();
+  }
+
   /** Reads a response whose body is in memory. `body` returns it decompressed. */
   async read(head: Head, body: () => Uint8Array | Promise<Uint8Array>): Promise<void> {
     const isMetered = this.#meter?.begin(head) === true;
@@ -173,6 +179,7 @@ export class Attempt {
     if (bytes !== undefined && isSuspect) await this.#pauseIfRefused(head, bytes);
     if (bytes !== undefined) this.#meter?.push(bytes);
     this.#finish();
+    await this.endSent();
   }
 
   /**
@@ -195,8 +202,8 @@ export class Attempt {
     // After the pause, because places and tokens that come back let waiting requests start.
     if (this.#hold !== undefined) {
       // A reconcile would end the hold, so it waits for the end of the body, too.
-      const onEnd = isMetered ? this.end.bind(this) : this.#finish.bind(this);
-      source = held(source ?? open(), this.#hold.signal, onEnd);
+      const onEnd = this.#onBodyEnd.bind(this, isMetered);
+      source = await held(source ?? open(), this.#hold.signal, onEnd);
     } else if (!isMetered) {
       this.#settle();
     }
@@ -208,6 +215,13 @@ export class Attempt {
   redirected(): void {
     this.#meter?.begin({ status: 302, header: () => undefined });
     this.#finish();
+  }
+
+  /** Not a closure, which would keep the source of a dropped response from being collected. */
+  async #onBodyEnd(isMetered: boolean): Promise<void> {
+    if (isMetered) this.end();
+    else this.#finish();
+    await this.endSent();
   }
 
   #finish(): void {

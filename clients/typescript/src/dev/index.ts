@@ -1,6 +1,5 @@
 /** Starts a node on this machine, for development and tests. */
 /// <reference types="node" preserve="true" />
-import { detached } from "../context.js";
 import { findBinary } from "../started/binary.js";
 import { startNodeProcess } from "../started/node_process.js";
 
@@ -42,15 +41,13 @@ export async function startLocalNode(options: LocalNodeOptions = {}): Promise<Lo
   const env = Object.fromEntries(
     Object.entries(process.env).filter(([name]) => !name.startsWith("TURNSTILE_")),
   );
-  const node = await detached(() =>
-    startNodeProcess({
-      binary: findBinary(binary),
-      flags: ["--memory", "--listen", listen],
-      env,
-      logs: false,
-      timeoutSeconds,
-    }),
-  );
+  const node = await startNodeProcess({
+    binary: findBinary(binary),
+    flags: ["--memory", "--listen", listen],
+    env,
+    logs: false,
+    timeoutSeconds,
+  });
   const close = () => node.close();
   return { address: node.address, pid: node.pid, close, [Symbol.asyncDispose]: close };
 }

@@ -116,7 +116,12 @@ export class GrpcConnection {
   }
 
   /** Makes a unary call. Rejects with a `GrpcError` or a `NodeFault`. */
-  async call(path: string, request: Uint8Array, withinMs: number): Promise<Buffer> {
+  async call(
+    path: string,
+    request: Uint8Array,
+    withinMs: number,
+    onSent?: () => void,
+  ): Promise<Buffer> {
     return await new Promise((resolve, reject) => {
       const answers: Buffer[] = [];
       const stream = this.stream(path, {
@@ -133,7 +138,9 @@ export class GrpcConnection {
         stream.cancel();
         reject(GrpcError.deadlineExceeded(withinMs));
       }, withinMs);
-      stream.write(frame(request));
+      stream.write(frame(request), (error) => {
+        if (!error) onSent?.();
+      });
       void stream.end();
     });
   }
@@ -241,9 +248,10 @@ export class GrpcStream {
     stream.on("close", onClose);
   }
 
-  /** Sends messages that are already framed. */
-  write(frames: Buffer): void {
-    if (!this.#stream.destroyed && !this.#stream.writableEnded) this.#stream.write(frames);
+  /** Sends messages that are already framed. Calls `done` when the socket has them, or cannot. */
+  write(frames: Buffer, done?: (error?: Error | null) => void): void {
+    if (!this.#stream.destroyed && !this.#stream.writableEnded) this.#stream.write(frames, done);
+    else done?.(GrpcError.unavailable("the stream has ended"));
   }
 
   /** Closes the sending side. Resolves when the server has ended the stream, too. */

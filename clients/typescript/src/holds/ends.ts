@@ -4,11 +4,9 @@
  * Promises: each end is repeated until a node answers or the lease is over. It keeps the process
  * alive for about `FLUSH_MS`, so that a script which ends by itself frees its places.
  */
+import { FLUSH_MS, type Ending } from "../hold.js";
 import type { HoldNodes } from "./hold_nodes.js";
 import { nowMs, type LeasedHold } from "./leased_hold.js";
-
-/** Time for which a holder, `close` or the end of the process waits for an end. */
-export const FLUSH_MS = 2000;
 
 const CALL_TIMEOUT_MS = 1000;
 const RETRY_DELAY_MS = 100;
@@ -19,6 +17,7 @@ const MAX_CALLS = 128;
 interface End {
   readonly hold: LeasedHold;
   readonly awaitedUntilMs: number;
+  readonly onSent: () => void;
   readonly resolve: () => void;
 }
 
@@ -42,12 +41,15 @@ export class Ends {
     return this.#calls + this.#queue.size + this.#failed.size === 0;
   }
 
-  /** Resolves when a node has answered, or at the first failure after `FLUSH_MS`. */
-  async add(hold: LeasedHold): Promise<void> {
-    await new Promise<void>((resolve) => {
-      this.#queue.add({ hold, awaitedUntilMs: nowMs() + FLUSH_MS, resolve });
+  /** Both promises resolve when a node has answered, or at the first failure after `FLUSH_MS`. */
+  add(hold: LeasedHold): Ending {
+    let onSent: () => void = () => undefined;
+    const written = new Promise<void>((resolve) => (onSent = resolve));
+    const confirmed = new Promise<void>((resolve) => {
+      this.#queue.add({ hold, awaitedUntilMs: nowMs() + FLUSH_MS, onSent, resolve });
       this.#send();
     });
+    return { sent: Promise.race([written, confirmed]), confirmed };
   }
 
   #send(): void {
@@ -61,7 +63,7 @@ export class Ends {
   async #call(end: End): Promise<void> {
     this.#calls += 1;
     try {
-      await this.#nodes.call((node) => node.endHold(end.hold.token, CALL_TIMEOUT_MS));
+      await this.#nodes.call((node) => node.endHold(end.hold.token, CALL_TIMEOUT_MS, end.onSent));
       end.resolve();
       // The nodes answer again, so the others need not wait for their round.
       if (this.#retried.has(end)) this.#retry(1);

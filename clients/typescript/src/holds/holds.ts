@@ -5,10 +5,10 @@
 import { detached } from "../context.js";
 import { upgradeNeeded, ThrottleError } from "../errors.js";
 import { GrpcError } from "../grpc/status.js";
-import { notHeld } from "../hold.js";
+import { FLUSH_MS, notHeld, type Ending } from "../hold.js";
 import type { NodeCalls } from "../session/node_calls.js";
 import { UnconfirmedSends } from "../session/unconfirmed_sends.js";
-import { Ends, FLUSH_MS } from "./ends.js";
+import { Ends } from "./ends.js";
 import type { HoldNodes } from "./hold_nodes.js";
 import { LeasedHold, nowMs, type HoldListener, type Lease } from "./leased_hold.js";
 import { Renewals, resultOf, UNANSWERED } from "./renewals.js";
@@ -57,10 +57,10 @@ export class Holds implements HoldListener {
     this.#disconnectIfOver();
   }
 
-  async free(hold: LeasedHold): Promise<void> {
-    const ended = detached(() => this.#ends.add(hold));
-    this.#unconfirmed.add(ended);
-    await ended;
+  free(hold: LeasedHold): Ending {
+    const ending = detached(() => this.#ends.add(hold));
+    this.#unconfirmed.add(ending.confirmed);
+    return ending;
   }
 
   /** Resolves when the nodes have confirmed all ends, or after `FLUSH_MS`. */

@@ -1,4 +1,4 @@
-import { OwnHold } from "../hold.js";
+import { OwnHold, type Ending } from "../hold.js";
 
 /** The part of its lease after which a hold without a renewal is lost. */
 const LOST_AFTER = 0.9;
@@ -12,7 +12,7 @@ export interface Lease {
 /** Receives the actions of a hold's holder. */
 export interface HoldListener {
   stopRenewing(hold: LeasedHold): void;
-  free(hold: LeasedHold): Promise<void>;
+  free(hold: LeasedHold): Ending;
 }
 
 /** Milliseconds of the monotonic clock by which the ages of grants are measured. */
@@ -58,7 +58,7 @@ export class LeasedHold extends OwnHold {
     this.#listener.stopRenewing(this);
   }
 
-  protected override async free(): Promise<void> {
-    await this.#listener.free(this);
+  protected override free(): Ending {
+    return this.#listener.free(this);
   }
 }

@@ -63,6 +63,8 @@ export class HeldPermits implements PermitListener {
         this.#ids.delete(permit.id);
         this.#starts.end(permit);
         this.#sendGiveBack(permit.id);
+        // This message also ends the hold.
+        if (permit.hold !== undefined) await this.#link.flush();
         return;
       }
       // In a session, a slot cannot be returned after its start was reported. A unary call can.

@@ -12,7 +12,7 @@ import {
   ReleaseRequestSchema,
   RenewRequestSchema,
   RenewResponseSchema,
-  type Cause,
+  type ExplainResponse,
   type ReconcileResponse,
   type Renewal,
   type Usage,
@@ -67,10 +67,10 @@ export class NodeChannel {
   }
 
   /** Ends the hold of a permit. It also resolves if the permit has no hold any more. */
-  async endHold(permit: Uint8Array, withinMs: number): Promise<void> {
+  async endHold(permit: Uint8Array, withinMs: number, onSent: () => void): Promise<void> {
     const request = create(EndHoldRequestSchema, { permit });
     try {
-      await this.#call("EndHold", toBinary(EndHoldRequestSchema, request), withinMs);
+      await this.#call("EndHold", toBinary(EndHoldRequestSchema, request), withinMs, onSent);
     } catch (error) {
       if (!(error instanceof GrpcError && STATUS_NAMES[error.code] === "NOT_FOUND")) throw error;
     }
@@ -81,10 +81,10 @@ export class NodeChannel {
     { platform, connection }: ConnectionKey,
     requestId: string,
     withinMs: number,
-  ): Promise<Cause | undefined> {
+  ): Promise<ExplainResponse | undefined> {
     const request = create(ExplainRequestSchema, { key: { platform, connection }, requestId });
     const bytes = toBinary(ExplainRequestSchema, request);
-    return decode(ExplainResponseSchema, await this.#call("Explain", bytes, withinMs))?.cause;
+    return decode(ExplainResponseSchema, await this.#call("Explain", bytes, withinMs));
   }
 
   /** Closes the connection when its running calls have ended. */
@@ -93,8 +93,15 @@ export class NodeChannel {
     this.#connection = undefined;
   }
 
-  async #call(method: string, request: Uint8Array, withinMs: number): Promise<Buffer> {
-    return await detached(() => this.#connect().call(`${SERVICE}/${method}`, request, withinMs));
+  async #call(
+    method: string,
+    request: Uint8Array,
+    withinMs: number,
+    onSent?: () => void,
+  ): Promise<Buffer> {
+    return await detached(() =>
+      this.#connect().call(`${SERVICE}/${method}`, request, withinMs, onSent),
+    );
   }
 
   #connect(): GrpcConnection {

@@ -111,6 +111,15 @@ export class NodeLink {
     if (this.#state.is === "open") this.#state.outbox.push(write);
   }
 
+  /** Sends the queued messages now. Resolves when the socket has them, or the session is lost. */
+  async flush(): Promise<void> {
+    const state = this.#state;
+    if (state.is !== "open") return;
+    await new Promise<void>((resolve) => {
+      state.outbox.flush(resolve);
+    });
+  }
+
   /** Moves on from a node that cannot serve to the next one. */
   failOver(failure: Error): void {
     const state = this.#state;
@@ -183,8 +192,8 @@ export class NodeLink {
     }
     this.#node = typeof node === "string" ? BigInt(`0x${node}`) : undefined;
     if (this.#state.is === "opening") clearTimeout(this.#state.timer);
-    const outbox = new Outbox((frames) => {
-      stream.write(frames);
+    const outbox = new Outbox((frames, done) => {
+      stream.write(frames, done);
     });
     this.#state = { is: "open", stream, outbox };
     this.#nodes.onAccepted();

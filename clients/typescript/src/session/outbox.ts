@@ -4,12 +4,14 @@ import { FRAME_HEADER_BYTES, writeFrameHeader } from "../grpc/frames.js";
 import { asOwnWork } from "./inbox.js";
 import { writeStamp, type WriteMessage } from "./session_codec.js";
 
+type Send = (frames: Buffer, done?: () => void) => void;
+
 /** Sends the messages of one session: those of one turn of the event loop in one write. */
 export class Outbox {
-  readonly #send: (frames: Buffer) => void;
+  readonly #send: Send;
   #queue: WriteMessage[] = [];
 
-  constructor(send: (frames: Buffer) => void) {
+  constructor(send: Send) {
     this.#send = send;
   }
 
@@ -21,13 +23,16 @@ export class Outbox {
     });
   }
 
-  /** Sends all queued messages. */
-  flush(): void {
+  /** Sends all queued messages. Calls `done` when the socket has them, or cannot take them. */
+  flush(done?: () => void): void {
     const queue = this.#queue;
-    if (queue.length === 0) return;
+    if (queue.length === 0) {
+      done?.();
+      return;
+    }
     this.#queue = [];
     asOwnWork(() => {
-      this.#send(framesOf(queue));
+      this.#send(framesOf(queue), done);
     });
   }
 }

@@ -96,7 +96,9 @@ export class OwnerSessions {
     if (waiting.length === 0) return;
     const oldest = waiting.reduce((one, other) => (other.beganAt < one.beganAt ? other : one));
     const seconds = Number(process.hrtime.bigint() - oldest.beganAt) / 1e9;
-    this.#context.log.longWait(nameOf(oldest.request), seconds, waiting.length);
+    oldest.listener.asCaller?.(() => {
+      this.#context.log.longWait(nameOf(oldest.request), seconds, waiting.length);
+    });
   }
 
   #otherWith(node: bigint): SessionClient | undefined {

@@ -21,6 +21,8 @@ export interface AcquireListener {
   granted(permit: SessionPermit): void;
   throttled(refusal: Refusal): void;
   failed(error: ThrottleError): void;
+  /** Calls `report`, which is about this acquire, in the context of its caller. */
+  readonly asCaller?: (report: () => void) => void;
 }
 
 /** An acquire that has no answer yet. */

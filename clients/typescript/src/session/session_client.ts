@@ -12,7 +12,7 @@ import { ClosedError, upgradeNeeded, type ThrottleError } from "../errors.js";
 import { NodeFault } from "../faults.js";
 import {
   SessionResponseSchema,
-  type Cause,
+  type ExplainResponse,
   type Failed,
   type Granted,
   type SessionResponse,
@@ -136,7 +136,10 @@ export class SessionClient implements LinkListener {
   }
 
   /** Gets the cause of a wait, without a retry. Returns `undefined` if no node has the request. */
-  explain(pending: PendingAcquire, withinMs: number): Promise<Cause | undefined> | undefined {
+  explain(
+    pending: PendingAcquire,
+    withinMs: number,
+  ): Promise<ExplainResponse | undefined> | undefined {
     if (!this.#link.isOpen || !pending.isSent) return undefined;
     return this.#nodes.current().explain(pending.request, pending.id, withinMs);
   }

@@ -91,6 +91,14 @@ export class SessionPermit extends OwnPermit implements Permit {
     this.#listener.start(this);
   }
 
+  /** Ends a permit that its caller has dropped. The caller may still have the hold. */
+  abandon(): void {
+    if (!this.isHeld) return;
+    // The end reports that the call has started, so it waits for the latest possible start.
+    const leftNanos = timeToStart(this.grant, process.hrtime.bigint()) ?? 0n;
+    setTimeout(() => this.finish(), Math.max(Number(leftNanos) / 1e6, 0)).unref();
+  }
+
   protected override finish(): boolean {
     if (this.#state !== "held") return false;
     this.#state = "done";

@@ -5,6 +5,7 @@
 import { once } from "node:events";
 import { createServer, type AddressInfo } from "node:net";
 
+import { detached } from "../context.js";
 import { Identity } from "../credentials.js";
 import { ClientLog } from "../log.js";
 import { ReadinessWatch } from "../readiness.js";
@@ -57,11 +58,9 @@ async function startWatched(options: NodeProcessOptions, listen: string): Promis
 /** Returns `port`, or any free one for 0. Returns `undefined` if it cannot be bound. */
 async function freePort(host: string, port: number): Promise<number | undefined> {
   // Without `exclusive`, all workers of `node:cluster` would get the same port.
-  const server = createServer().listen({
-    host: host.replace(/^\[|\]$/g, ""),
-    port,
-    exclusive: true,
-  });
+  const options = { host: host.replace(/^\[|\]$/g, ""), port, exclusive: true };
+  // The first lookup of a host creates the resolver of the whole process.
+  const server = detached(() => createServer().listen(options));
   try {
     await once(server, "listening");
     const bound = (server.address() as AddressInfo).port;

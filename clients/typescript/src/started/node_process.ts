@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { Socket } from "node:net";
 import { createInterface } from "node:readline";
 
+import { detached } from "../context.js";
 import type { ClientLog } from "../log.js";
 
 /** A running node, which stops when this process ends. */
@@ -33,6 +34,10 @@ const STOP_TIMEOUT_MS = 20_000;
 
 /** Starts a node, and waits until it serves. Rejects with its last messages if it does not. */
 export async function startNodeProcess(options: NodeProcessOptions): Promise<NodeProcess> {
+  return await detached(() => start(options));
+}
+
+async function start(options: NodeProcessOptions): Promise<NodeProcess> {
   const { binary, flags, env, logs, timeoutSeconds } = options;
   // The node stops when its standard input ends, which happens however this process ends. In a
   // group of its own, it gets no Ctrl-C.

@@ -7,6 +7,7 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 
+import { detached } from "../context.js";
 import { findBinary } from "./binary.js";
 import { startEmbeddedProcess } from "./embedded_process.js";
 import { addressIn, type NodeProcess, type NodeProcessOptions } from "./node_process.js";
@@ -111,7 +112,11 @@ export class OwnNode {
     const running = await last?.catch(() => undefined);
     if (running?.hasEnded === false) return running.address;
     // Another caller may have started it since.
-    if (this.#process === last) this.#process = startEmbeddedProcess(this.#options, this.#listen);
+    if (this.#process === last) {
+      const starting = startEmbeddedProcess(this.#options, this.#listen);
+      // A promise keeps the context in which it was created.
+      this.#process = detached(() => starting.then());
+    }
     return (await this.#process)?.address ?? "";
   }
 

@@ -2,7 +2,7 @@
 import type { Dimension, Usage } from "../connection.js";
 import { withReconciledAliases } from "../deprecated.js";
 import type { Reconciled } from "../permit.js";
-import type { ParsedLimit } from "../rate_limits.js";
+import { reserveFor, type ParsedLimit } from "../rate_limits.js";
 import type { ParsedCost, ParsedRequest } from "../request.js";
 import type { Bounds, Calendar } from "./calendar.js";
 
@@ -52,21 +52,20 @@ export function chargeOf({ cost, niceness, limits }: Demand, at: bigint): Charge
   return { at, niceness, amounts: amountsOf(cost), places };
 }
 
-/** Returns the part of a limit that a request of this niceness must leave free. */
-export function reserveFor({ headroom }: ParsedLimit, niceness: number): number {
-  return headroom !== undefined && niceness > headroom.upToNiceness ? headroom.reserve : 0;
+/** Returns `now` if a request finds a place in each limit on concurrent calls, or else `NEVER`. */
+export function placeAt(demand: Demand, charges: readonly Charge[], now: bigint): bigint {
+  return fullLimitOf(demand, charges) === undefined ? now : NEVER;
 }
 
-/** Returns `now` if a request finds a place in each limit on concurrent calls, or else `NEVER`. */
-export function placeAt(
+/** Returns a limit on concurrent calls that has no place for a request. */
+export function fullLimitOf(
   { limits, niceness }: Demand,
   charges: readonly Charge[],
-  now: bigint,
-): bigint {
+): ParsedLimit | undefined {
   const taken = () => charges.reduce((sum, { places }) => sum + places, 0);
   const isFull = (limit: ParsedLimit) =>
     limit.concurrency !== undefined && taken() + reserveFor(limit, niceness) >= limit.count;
-  return limits.some(isFull) ? NEVER : now;
+  return limits.find(isFull);
 }
 
 /** Returns the earliest time, from `now` on, at which all windows and quotas have room for it. */

@@ -5,10 +5,12 @@
  * passed, and holds up only the requests behind it at the first one without room.
  */
 import { throttleError } from "../errors.js";
+import type { FullLimit } from "../nesting/deadlock.js";
+import { reserveFor } from "../rate_limits.js";
 import { allLimits, type ParsedRequest } from "../request.js";
 import { Account } from "./account.js";
 import type { Calendar } from "./calendar.js";
-import { amountsOf, append, chargeOf, reserveFor, type Charge } from "./charges.js";
+import { amountsOf, append, chargeOf, fullLimitOf, type Charge } from "./charges.js";
 import type { Place } from "./tickets.js";
 
 const ORDER_LASTS = 10_000_000_000n;
@@ -71,6 +73,17 @@ export class FakeConnection {
     }
     this.isScoped ||= request.scoping !== undefined;
     this.hasPlaces ||= allLimits(request).some(({ concurrency }) => concurrency !== undefined);
+  }
+
+  /** Returns the narrowest limit on concurrent calls that has no place for a request. */
+  fullLimit(request: ParsedRequest): FullLimit | undefined {
+    for (const account of this.pathOf(request)) {
+      const limit = fullLimitOf(account.demandOf(request), account.charges);
+      if (limit === undefined) continue;
+      const reserve = reserveFor(limit, request.niceness);
+      return { scope: account.scope, maxConcurrent: limit.count, reserve };
+    }
+    return undefined;
   }
 
   /** Returns the lines at the scopes without room, and then the line at the connection. */

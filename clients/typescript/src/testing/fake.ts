@@ -7,6 +7,8 @@ import { withOrderAliases } from "../deprecated.js";
 import { nanosOf, secondsOf } from "../duration.js";
 import { ClosedError, DeferredError, throttleError } from "../errors.js";
 import type { Hold } from "../hold.js";
+import type { NestedWait } from "../nesting/nested_wait.js";
+import { NestedWaits } from "../nesting/nested_waits.js";
 import type { Permit } from "../permit.js";
 import {
   allLimits,
@@ -90,6 +92,7 @@ export class FakeTurnstile extends Throttler {
   readonly #granted = new Map<string, { request: ParsedRequest; at: bigint }>();
   readonly #grants: FakeGrant[] = [];
   readonly #holds = new FakeHolds(() => this.#now);
+  readonly #nestedWaits = new NestedWaits(() => wholeMsOf(this.#now));
   readonly #calendar: Calendar;
 
   /** @throws TypeError if an option is not valid. */
@@ -135,7 +138,7 @@ export class FakeTurnstile extends Throttler {
   async advance(seconds: number): Promise<void> {
     if (!(seconds >= 0)) throw new RangeError(`seconds is ${seconds}: it must be at least 0`);
     const until = this.#now + nanosOf(seconds);
-    await settled();
+    await this.#settled();
     for (
       let next = this.#nextEventAt();
       next !== undefined && next <= until;
@@ -144,7 +147,7 @@ export class FakeTurnstile extends Throttler {
       if (next > this.#now) this.#now = next;
       this.#holds.expire();
       this.#serveAll();
-      await settled();
+      await this.#settled();
     }
     this.#now = until;
   }
@@ -209,6 +212,12 @@ export class FakeTurnstile extends Throttler {
     return { started: await detached(() => start(permit)) };
   }
 
+  /** Resolves when all code that can run now has run, and no nested call is left to fail. */
+  async #settled(): Promise<void> {
+    do await settled();
+    while (await this.#nestedWaits.reviewAll());
+  }
+
   #admit(request: ParsedRequest): void {
     request.signal?.throwIfAborted();
     if (this.#isClosed) throw new ClosedError();
@@ -233,8 +242,9 @@ export class FakeTurnstile extends Throttler {
     this.#admit(request);
     const key = keyOf(request);
     let removeCallback: (() => void) | undefined;
+    let nested: NestedWait | undefined;
     try {
-      return await new Promise<Permit>((grant, fail) => {
+      const granted = new Promise<Permit>((resolve, reject) => {
         this.#sequence += 1n;
         const { ticket } = request;
         const arrival =
@@ -243,9 +253,24 @@ export class FakeTurnstile extends Throttler {
           request,
           arrival: this.#supersede(request)?.arrival ?? arrival,
           beganAt: this.#now,
-          grant,
-          fail,
+          grant: (permit) => {
+            nested?.end();
+            resolve(permit);
+          },
+          fail: (error) => {
+            nested?.end();
+            reject(error);
+          },
         };
+        nested = this.#nestedWaits.watch(request, {
+          fullLimit: () =>
+            Promise.resolve(
+              this.#isReachable ? this.#connectionOf(key).fullLimit(request) : undefined,
+            ),
+          fail: (error) => {
+            this.#fail(key, waiter, error);
+          },
+        });
         const queue = this.#queues.get(key) ?? [];
         const index = queue.findIndex((other) => byPlace(other, waiter) > 0);
         queue.splice(index < 0 ? queue.length : index, 0, waiter);
@@ -258,6 +283,8 @@ export class FakeTurnstile extends Throttler {
         }
         this.#serve(key);
       });
+      if (nested !== undefined) await nested.ended();
+      return await granted;
     } finally {
       removeCallback?.();
     }
@@ -414,13 +441,10 @@ export class FakeTurnstile extends Throttler {
         return reconciled;
       },
     };
-    return new FakePermit(
-      request.chosenId ?? request.requestId,
-      secondsOf(at - beganAt),
-      order,
-      effects,
-      hold,
-    );
+    const id = request.chosenId ?? request.requestId;
+    const permit = new FakePermit(id, secondsOf(at - beganAt), order, effects, hold);
+    if (lease !== undefined) permit.places = this.#nestedWaits.placesOf(request, wholeMsOf(lease));
+    return permit;
   }
 
   /** Returns the time of the next grant, timeout or lost hold if no new request arrives. */
@@ -429,6 +453,8 @@ export class FakeTurnstile extends Throttler {
     const consider = (time: bigint | undefined) => {
       if (time !== undefined && (next === undefined || time < next)) next = time;
     };
+    const overdueAtMs = this.#nestedWaits.nextOverdueAtMs();
+    if (overdueAtMs !== undefined) consider(BigInt(overdueAtMs) * 1_000_000n);
     for (const [key, queue] of this.#queues) {
       if (this.#isReachable) {
         const { scopes, last } = this.#connectionOf(key).lineUp(queue, this.#now);
@@ -462,6 +488,11 @@ function summaryOf(request: ParsedRequest) {
     ...(scoping?.tenant && { fairnessKey: scoping.tenant.key }),
     ...(label !== "" && { label }),
   };
+}
+
+/** Whole numbers, so that the clock stops exactly at a time that is computed from them. */
+function wholeMsOf(nanos: bigint): number {
+  return Number(nanos / 1_000_000n);
 }
 
 function keyOf({ platform, connection }: ConnectionKey): string {

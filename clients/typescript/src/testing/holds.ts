@@ -2,7 +2,7 @@
  * The holds of a fake client. While the cluster is reachable, a hold is renewed at every moment, so
  * its lease runs from the start of an outage, or from the moment at which it is handed on.
  */
-import { notHeld, OwnHold } from "../hold.js";
+import { notHeld, OwnHold, type Ending } from "../hold.js";
 
 /** What the nodes know of a hold. Times are by the fake clock, in nanoseconds. */
 interface Held {
@@ -32,9 +32,9 @@ class FakeHold extends OwnHold {
     this.#onStop();
   }
 
-  protected override async free(): Promise<void> {
+  protected override free(): Ending {
     this.#onEnd();
-    await Promise.resolve();
+    return { sent: Promise.resolve(), confirmed: Promise.resolve() };
   }
 }
 

@@ -7,6 +7,7 @@
  */
 import type * as OpenTelemetry from "@opentelemetry/api";
 
+import { currentCaller } from "../context.js";
 import { ClosedError, ThrottleError, UnavailableError } from "../errors.js";
 import { CauseKind, type Cause } from "../gen/turnstile/v1/throttle_pb.js";
 import type { ParsedRequest } from "../request.js";
@@ -33,8 +34,9 @@ let loaded: { readonly api: Api | undefined } | undefined;
 
 export class WaitSpan {
   readonly #api: Api;
-  readonly #parent: OpenTelemetry.Context;
   readonly #span: OpenTelemetry.Span;
+  /** The processors of spans are functions of the caller, too. */
+  readonly #asCaller = currentCaller();
   #cause: Cause | undefined;
   #isOver = false;
 
@@ -61,9 +63,8 @@ export class WaitSpan {
       ...(scoping?.tenant && { "turnstile.tenant": scoping.tenant.key }),
     };
     this.#api = api;
-    this.#parent = api.context.active();
     const tracer = api.trace.getTracer("turnstile");
-    this.#span = tracer.startSpan("turnstile.wait", { attributes }, this.#parent);
+    this.#span = tracer.startSpan("turnstile.wait", { attributes }, api.context.active());
   }
 
   get isRecording(): boolean {
@@ -75,14 +76,11 @@ export class WaitSpan {
     this.#cause = cause;
   }
 
-  /**
-   * Ends the span with a grant, and calls `start` in the context of the caller. Grants arrive in
-   * the context of the request that has opened the socket, which may belong to another trace.
-   */
+  /** Calls `start`, and ends the span with a grant. */
   granted<T>(start: () => T): T {
     const at = performance.now();
     try {
-      return this.#api.context.with(this.#parent, start);
+      return start();
     } finally {
       // After the start, because the work of processors must not add to the age of the grant.
       this.#end("granted", undefined, at);
@@ -114,7 +112,9 @@ export class WaitSpan {
       for (const [name, value] of attributes) if (value) this.#span.setAttribute(name, value);
       if (message !== undefined)
         this.#span.setStatus({ code: this.#api.SpanStatusCode.ERROR, message });
-      this.#span.end(at);
+      this.#asCaller(() => {
+        this.#span.end(at);
+      });
     } catch (error) {
       this.#api.diag.error("cannot end the span of a wait", error);
     }

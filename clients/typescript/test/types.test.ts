@@ -1,0 +1,102 @@
+/** Typed programs. The compiler checks them, and the tests check that they also run. */
+/* eslint-disable @typescript-eslint/no-unnecessary-type-parameters -- The signature has them. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { throttle, type AnyConnection, type Connection, type Permit } from "../src/index.js";
+import { FakeTurnstile, installFake } from "../src/testing/index.js";
+
+const slack: Connection = {
+  platform: "slack",
+  connection: "acme",
+  rateLimit: { requestCount: 1000, windowSeconds: 60 },
+};
+
+type IsSame<A, B> = unknown extends B ? false : [A, B] extends [B, A] ? true : false;
+
+/** Compiles only if the result has exactly the type of `expected`. */
+async function check<A, B>(
+  expected: A,
+  result: Promise<B>,
+  ...wrongType: IsSame<A, B> extends true ? [] : [never]
+): Promise<void> {
+  assert.deepEqual([await result, ...wrongType], [expected]);
+}
+
+const ONE = Number("1");
+const one = () => Promise.resolve(ONE);
+
+test("throttle takes the type of an argument and of a result", async () => {
+  using installed = installFake();
+  const { fake } = installed;
+  type Asked = <T, U>(connection: Connection, fn: (arg: T) => Promise<U>) => Promise<U>;
+  const signatures: Asked[] = [
+    throttle,
+    fake.throttle.bind(fake),
+    <T, U>(connection: Connection, fn: (arg: T) => Promise<U>) => throttle(connection, fn),
+    <T, U>(connection: Connection, fn: (arg: T) => Promise<U>) => throttle<T, U>(connection, fn),
+    <T, U>(to: Connection, fn: (arg: T) => Promise<U>) => fake.throttle<T, U>(to, fn),
+  ];
+  for (const asked of signatures) await check(ONE, asked<string, number>(slack, one));
+  const count = (arg: { requestId: string }) => Promise.resolve(Math.sign(arg.requestId.length));
+  await check(ONE, throttle(slack, count));
+  await check(ONE, throttle<undefined, number>(slack, one));
+  await check(ONE, throttle<number, number>(slack, one));
+  await check(ONE, fake.throttle<Permit, number>(slack, count));
+  await check(
+    ONE,
+    throttle<{ extra?: number }, number>(slack, (arg) => Promise.resolve(arg.extra ?? 1)),
+  );
+  // @ts-expect-error -- The result is not a string.
+  await throttle<Permit, string>(slack, one);
+});
+
+test("programs with no or one type argument keep their types", async () => {
+  using installed = installFake();
+  const options = { requestId: "id" };
+  const idOf = installed.fake.throttle(slack, (permit) => permit.requestId, options);
+  await check(options.requestId, idOf);
+  await check(ONE, throttle(slack, one));
+  await check(ONE, throttle<Promise<number>>(slack, one));
+  await check(
+    ONE,
+    throttle<number>(slack, (permit) => Math.sign(permit.requestId.length)),
+  );
+  await check(
+    ONE,
+    throttle(slack, (_, signal) => Number(signal?.aborted ?? true)),
+  );
+  // eslint-disable-next-line @typescript-eslint/no-invalid-void-type -- as programs write it
+  await throttle<void>(slack, (permit) => permit.requestId);
+  const withRetries = (_permit: Permit, retries = 1) => retries;
+  await check(ONE, throttle(slack, withRetries));
+  // @ts-expect-error -- The result is not a string.
+  await throttle<string>(slack, () => 1);
+  // @ts-expect-error -- A permit has no such property.
+  await throttle(slack, (permit) => permit.missing === undefined);
+});
+
+test("programs can replace, override and decorate throttle", async () => {
+  using installed = installFake();
+  const permit = await installed.fake.acquire(slack);
+  const decorated =
+    <A extends unknown[], R>(fn: (...args: A) => R) =>
+    (...args: A) =>
+      fn(...args);
+  class Counting extends FakeTurnstile {
+    override async throttle<T>(
+      connection: AnyConnection,
+      fn: (permit: Permit, signal?: AbortSignal) => T,
+    ): Promise<Awaited<T>> {
+      return await super.throttle<T>(connection, fn, { label: "counted" });
+    }
+  }
+  const replacements: (typeof throttle)[] = [
+    (_, fn) => Promise.resolve(fn(permit)),
+    (connection, fn, options) => throttle(connection, fn, options),
+    async <T>(_: Connection, fn: (permit: Permit) => T): Promise<Awaited<T>> => await fn(permit),
+    decorated(throttle),
+  ];
+  for (const replacement of replacements) await check(ONE, replacement(slack, one));
+  await check(ONE, new Counting().throttle(slack, one));
+});
