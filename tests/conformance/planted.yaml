@@ -47,7 +47,7 @@ python:
 typescript:
   a lost return:
     file: dist/session/held_permits.js
-    text: this.#sendGiveBack(permit.requestId);
+    text: this.#sendGiveBack(permit.id);
     with: ""
   a wrong age of a grant:
     file: dist/session/grant.js
