@@ -11,7 +11,7 @@ import { setImmediate } from "node:timers/promises";
 
 import { onAbort } from "./abort.js";
 import type { AcquireOptions, AnyConnection, TryOptions } from "./connection.js";
-import { DeferredError, InvalidRequestError, UnavailableError } from "./errors.js";
+import { ClosedError, DeferredError, InvalidRequestError, UnavailableError } from "./errors.js";
 import { OwnHold, type Hold } from "./hold.js";
 import { Deferral } from "./jobs/deferral.js";
 import { keyOf, parseHandover, type Handover, type UsedIds } from "./jobs/handover.js";
@@ -150,6 +150,16 @@ export class Job<P = unknown> {
     return first && { progress: first.progress as P };
   }
 
+  /** What the next run needs if this one ends now. */
+  get handover(): Handover {
+    const usedIds = this.#usedIds.toString();
+    return {
+      tickets: Object.fromEntries(this.#tickets),
+      ...(usedIds !== "" && { usedIds }),
+      ...(this.#interruptions.wasOutlasted && { mustWait: true }),
+    };
+  }
+
   /** Runs `fn` in the context of the job. */
   async run<T>(fn: () => T): Promise<Awaited<T>> {
     const { cancellation } = this.#options;
@@ -235,6 +245,8 @@ export class Job<P = unknown> {
         if (this.#tickets.get(key) === ticket) this.#tickets.delete(key);
         return await this.wait(connection, options, start, enter);
       }
+      // A process that shuts down may close its client before its jobs have ended.
+      if (error instanceof ClosedError) this.#interruptions.addAbort(error);
       if (error instanceof UnavailableError) this.#usedIds.add(asked);
       if (error instanceof DeferredError) this.#tickets.set(key, error.ticket);
       const deferral = Deferral.of(error, filled.deferAfterSeconds);
@@ -341,16 +353,11 @@ export class Job<P = unknown> {
     const withdrewCalls = this.#waiting.size > 0;
     this.#isHandedBack = true;
     this.#endCalls(error, () => deferral?.echo().error ?? error);
-    const usedIds = this.#usedIds.toString();
     return {
       kind: deferral === undefined ? "aborted" : "deferred",
       error,
       delaySeconds: deferral?.delaySeconds ?? 0,
-      handover: {
-        tickets: Object.fromEntries(this.#tickets),
-        ...(usedIds !== "" && { usedIds }),
-        ...(record.wasOutlasted && { mustWait: true }),
-      },
+      handover: this.handover,
       rollback,
       withdrewCalls,
     };

@@ -2,22 +2,19 @@
  * The integration with BullMQ: a job that would wait for long gives its worker back, and keeps its
  * place in the queue of its connection.
  */
-import { DelayedError, type Job as BullJob } from "bullmq";
+import type { Job as BullJob } from "bullmq";
 
 import type { JobScoping } from "../connection.js";
-import { Job } from "../job.js";
 import { parseDeferAfter, parseOptions } from "../request.js";
 import { parseJobScoping } from "../scoping.js";
 import { JobData, type QueueJob } from "./job_data.js";
+import { Run, type ProcessorState } from "./run.js";
 import bullmq from "./version.cjs";
 
 /** Before this version, a job that moves itself to the delayed jobs uses an attempt. */
 const MIN_MAJOR_VERSION = 5;
 
 const DEFAULT_DEFER_AFTER_SECONDS = 2;
-
-/** Errors by which a processor reports that it has moved its job. Another worker may have it. */
-const MOVED = new Set(["DelayedError", "WaitingError", "WaitingChildrenError"]);
 
 /** A processor of BullMQ. */
 export type Processor<J, R> = (job: J, token?: string, signal?: AbortSignal) => Promise<R>;
@@ -40,7 +37,8 @@ export interface ProcessorOptions<J = BullJob> {
 
 /**
  * Wraps a processor whose jobs call `throttle`: `new Worker(name, withTurnstile(processor))`. A
- * deferred job runs again from its beginning, and has used no attempt.
+ * deferred job runs again from its beginning, even if its code has caught the deferral. It has used
+ * no attempt.
  *
  * @throws TypeError or RangeError if an argument is wrong.
  * @throws Error if the installed BullMQ is older than version 5.
@@ -52,63 +50,26 @@ export function withTurnstile<J extends QueueJob = BullJob, R = unknown>(
   checkArguments(processor, options);
   checkVersion(bullmq.installedVersion());
   const { deferAfterSeconds = DEFAULT_DEFER_AFTER_SECONDS, niceness, scoping } = options;
+  const shared: ProcessorState = {};
   // BullMQ creates a signal only for a processor with three parameters.
-  return async (job, token, signal) => {
-    let savedCalls = 0;
-    const data = new JobData(job, () => {
-      savedCalls = run.calls;
-    });
-    // Otherwise a job whose calls never fit into one run would repeat its first calls forever.
-    const mustFinish = data.former?.["repeatsCalls"] === true;
-    const run: Job = new Job({
+  return async function (this: unknown, job, token, signal) {
+    // It comes first, so that the functions in the options do not see the handover.
+    const data = new JobData(job);
+    const run = new Run(job, data, {
       niceness: niceness?.(job) ?? priorityOf(job),
       scoping: parseJobScoping("scoping", scoping?.(job)),
-      label: labelOf(job),
       cancellation: signal,
-      handover: data.former,
-      hasMoved,
-      deferAfterSeconds: () => (mustFinish ? undefined : deferAfterSeconds),
+      deferAfterSeconds,
+      shared,
+      token,
     });
-    const outcome = await run.settle(() => processor(job, token, signal));
-    if (outcome.kind === "returned") {
-      await forgetTickets(data);
-      return outcome.value;
-    }
-    if (outcome.kind !== "deferred") {
-      if (!hasMoved(outcome.error)) await forgetTickets(data);
-      throw outcome.error;
-    }
-    const dueAt = Date.now() + Math.ceil(outcome.delaySeconds * 1000);
-    // The job's other waiting calls belong to its next run. Their grants may be on their way.
-    const repeatsCalls = mustFinish || run.calls > savedCalls || outcome.withdrewCalls;
-    await data.hand({ ...outcome.handover, repeatsCalls });
-    await job.moveToDelayed(dueAt, token);
-    throw new DelayedError();
+    return await run.process(() => processor.call(this, job, token, signal));
   };
-}
-
-function hasMoved(error: unknown): boolean {
-  return error instanceof Error && MOVED.has(error.name);
 }
 
 /** `priority` follows `changePriority`. The job of a sandboxed processor may lack it. */
 function priorityOf(job: QueueJob): number | undefined {
   return job.priority ?? job.opts.priority;
-}
-
-/** The id comes last, because a long label loses its end. */
-function labelOf({ name = "job", queueName = "", id = "" }: QueueJob): string {
-  return `${name} in ${queueName}/${id}`;
-}
-
-/** A retry is a new request. The result of the job counts even if its data cannot be stored. */
-async function forgetTickets(data: JobData): Promise<void> {
-  try {
-    await data.clear();
-  } catch (error) {
-    const message = `cannot remove the tickets from the data of a job: ${String(error)}`;
-    process.emitWarning(message, { type: "TurnstileWarning", code: "TURNSTILE_JOB_DATA" });
-  }
 }
 
 function checkArguments(processor: unknown, options: unknown): void {

@@ -1,8 +1,8 @@
 /**
- * Keeps the tickets of a deferred job in its data, the only part of a job that BullMQ lets a worker
+ * Keeps the handover of a deferred job in its data, the only part of a job that BullMQ lets a worker
  * change without an event. The processor sees the data as it was added.
  */
-import type { Handover as JobHandover } from "../jobs/handover.js";
+import type { Handover } from "../jobs/handover.js";
 
 const KEY = "__turnstile";
 
@@ -19,7 +19,7 @@ export interface QueueJob {
 }
 
 /** What one run of a job leaves for the next. */
-export interface Handover extends JobHandover {
+export interface QueueHandover extends Handover {
   /** Whether the next run repeats calls that this one has made or withdrawn. */
   readonly repeatsCalls: boolean;
 }
@@ -30,61 +30,57 @@ type Fields = Record<string, unknown>;
 export class JobData {
   /** The handover of the former run. Any producer can write it, so it may have any shape. */
   readonly former: Fields | undefined;
+  /** The data at the beginning of the run. */
+  readonly firstJson: string;
   readonly #job: QueueJob;
   readonly #update: (data: unknown) => Promise<void>;
-  /** The data as it is stored. Changes in memory must not be stored: the next run starts anew. */
-  #json: string;
-  #hasHandover: boolean;
+  /** The data as it is stored, or `undefined` if it has a handover. */
+  #stored: string | undefined;
 
-  /** Takes the handover out of `job.data`. `onUpdate` is called when the processor stores data. */
-  constructor(job: QueueJob, onUpdate: () => void) {
+  /** Takes the handover out of `job.data`. */
+  constructor(job: QueueJob) {
     this.#job = job;
     this.#update = job.updateData.bind(job);
-    if (isFields(job.data) && isFields(job.data[KEY])) {
-      const { [KEY]: former, ...rest } = job.data;
-      this.former = former;
-      job.data = "data" in former ? former["data"] : rest;
+    const stored = job.data;
+    if (isFields(stored) && isFields(stored[KEY])) {
+      const { [KEY]: handover, ...rest } = stored;
+      // A repeatable job, or a dashboard, copies the data into a new job.
+      if ((handover["jobId"] ?? job.id) === job.id) this.former = handover;
+      job.data = "data" in handover ? handover["data"] : rest;
     }
-    this.#hasHandover = this.former !== undefined;
-    this.#json = toJson(job.data);
-    const value = async (data: unknown) => {
-      const json = toJson(data);
-      await this.#update(data);
-      this.#json = json;
-      this.#hasHandover = false;
-      onUpdate();
-    };
-    // BullMQ serializes the enumerable properties of a job.
-    Object.defineProperty(job, "updateData", { value, configurable: true, writable: true });
+    this.firstJson = toJson(job.data);
+    if (job.data === stored) this.#stored = this.firstJson;
   }
 
-  /** Stores a handover for the next run. */
-  async hand(handover: Handover): Promise<void> {
-    const data: unknown = JSON.parse(this.#json);
-    await this.#store(
-      isFields(data) ? { ...data, [KEY]: handover } : { [KEY]: { ...handover, data } },
-    );
+  /** Stores data for the processor, as `job.updateData` does. */
+  async update(data: unknown): Promise<void> {
+    const json = toJson(data);
+    await this.#update(data);
+    this.#stored = json;
   }
 
-  /** Removes the stored handover, if there is one. */
-  async clear(): Promise<void> {
-    if (this.#hasHandover) await this.#store(JSON.parse(this.#json));
-  }
-
-  async #store(stored: unknown): Promise<void> {
-    const { data } = this.#job;
+  /** Makes `json` the stored data, with or without a handover. `job.data` does not change. */
+  async store(json: string, handover?: QueueHandover): Promise<void> {
+    if (handover === undefined && json === this.#stored) return;
+    const own: unknown = JSON.parse(json);
+    const { data, id } = this.#job;
     try {
-      await this.#update(stored);
+      await this.#update(handover === undefined ? own : wrap(own, { ...handover, jobId: id }));
+      this.#stored = handover === undefined ? json : undefined;
     } finally {
       this.#job.data = data;
     }
   }
 }
 
-function isFields(value: unknown): value is Fields {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
+export function toJson(data: unknown): string {
+  return JSON.stringify(data === undefined ? {} : data);
 }
 
-function toJson(data: unknown): string {
-  return JSON.stringify(data === undefined ? {} : data);
+function wrap(data: unknown, handover: Fields): Fields {
+  return isFields(data) ? { ...data, [KEY]: handover } : { [KEY]: { ...handover, data } };
+}
+
+function isFields(value: unknown): value is Fields {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
 }

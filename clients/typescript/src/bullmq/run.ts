@@ -1,0 +1,133 @@
+/** Runs the processor once for a job, and reports to BullMQ how that run has ended. */
+import { DelayedError } from "bullmq";
+
+import { ClosedError } from "../errors.js";
+import { Job, type Interrupted, type JobOptions } from "../job.js";
+import { Deferral } from "../jobs/deferral.js";
+import type { JobData, QueueJob } from "./job_data.js";
+import { intercept, Progress, type Checkpoint } from "./progress.js";
+
+/** The methods by which a processor moves its job. Another worker may have the job afterwards. */
+const MOVES = ["moveToDelayed", "moveToWait", "moveToWaitingChildren"];
+/** The errors by which a processor reports such a move. */
+const MOVED = new Set(["DelayedError", "WaitingError", "WaitingChildrenError"]);
+
+/** A worker that takes jobs for longer than this after its client was closed is not shutting down. */
+const SHUTDOWN_SECONDS = 5;
+
+/** What the runs of one processor share. */
+export interface ProcessorState {
+  /** When a run first ended because its client was closed, by `performance.now`. */
+  closedAt?: number;
+}
+
+export interface RunOptions extends Pick<JobOptions, "niceness" | "scoping" | "cancellation"> {
+  readonly deferAfterSeconds: number;
+  readonly shared: ProcessorState;
+  /** The token of the worker's lock on the job. */
+  readonly token: string | undefined;
+}
+
+export class Run {
+  readonly #run: Job<Checkpoint>;
+  readonly #progress: Progress;
+  readonly #mustWait: boolean;
+  readonly #shared: ProcessorState;
+  readonly #beganAt = performance.now();
+  readonly #delay: (dueAt: number) => Promise<void>;
+
+  constructor(job: QueueJob, data: JobData, options: RunOptions) {
+    const { deferAfterSeconds, shared, token, ...ofJob } = options;
+    this.#run = new Job({
+      ...ofJob,
+      label: labelOf(job),
+      handover: data.former,
+      progress: () => this.#progress.latest,
+      deferAfterSeconds: () => (this.#mustWait ? undefined : deferAfterSeconds),
+    });
+    this.#progress = new Progress(job, data, this.#run);
+    // Otherwise a job whose calls never fit into one run would repeat its first calls forever.
+    this.#mustWait = data.former?.["repeatsCalls"] === true || this.#run.mustWait;
+    this.#shared = shared;
+    const moveToDelayed = job.moveToDelayed.bind(job);
+    this.#delay = (dueAt) => moveToDelayed(dueAt, token);
+    for (const name of MOVES) {
+      intercept(job, name, async (move, ...args) => {
+        await this.#prepareMove();
+        return await move(...args);
+      });
+    }
+  }
+
+  /** Returns or throws what BullMQ must get from the processor. */
+  async process<R>(processor: () => Promise<R>): Promise<R> {
+    let failure: { error: unknown } | undefined;
+    const outcome = await this.#run.settle(async () => {
+      try {
+        return await processor();
+      } catch (error) {
+        failure = { error };
+        throw error;
+      }
+    });
+    if (outcome.kind === "returned" || outcome.kind === "failed") {
+      if (!hasMoved(failure?.error)) await this.#finish(undefined);
+      if (outcome.kind === "failed") throw outcome.error;
+      return outcome.value;
+    }
+    this.#progress.handBack();
+    if (failure !== undefined && hasMoved(failure.error)) throw failure.error;
+    if (outcome.kind === "deferred") return await this.#defer(outcome);
+    if (this.#isShutdown(outcome.error))
+      return await this.#defer({ ...outcome, delaySeconds: SHUTDOWN_SECONDS });
+    await this.#finish(outcome.rollback);
+    // The processor's own error decides whether BullMQ retries a cancelled job.
+    if (failure !== undefined && Deferral.in(failure.error) === undefined) throw failure.error;
+    throw outcome.error instanceof Error ? outcome.error : new Error(String(outcome.error));
+  }
+
+  /** A client that stays closed is a mistake in the program, which must show as failed jobs. */
+  #isShutdown(error: unknown): boolean {
+    if (!(error instanceof ClosedError)) return false;
+    this.#shared.closedAt ??= performance.now();
+    return this.#beganAt - this.#shared.closedAt < SHUTDOWN_SECONDS * 1000;
+  }
+
+  async #defer(outcome: Interrupted<Checkpoint>): Promise<never> {
+    const { delaySeconds, handover, rollback, withdrewCalls } = outcome;
+    const dueAt = Date.now() + Math.ceil(delaySeconds * 1000);
+    await this.#progress.store(rollback, {
+      handover,
+      // The job's other waiting calls belong to its next run. Their grants may be on their way.
+      mustWait: this.#mustWait || withdrewCalls,
+    });
+    await this.#delay(dueAt);
+    throw new DelayedError();
+  }
+
+  /** The data cannot be changed safely after a move, so a handover must be stored before it. */
+  async #prepareMove(): Promise<void> {
+    if (this.#progress.isHandedBack) return;
+    const { rollback, handover } = this.#run;
+    await this.#progress.store(rollback, rollback && { handover, mustWait: this.#mustWait });
+  }
+
+  /** The result of the job counts even if its data cannot be stored. */
+  async #finish(rollback: Interrupted<Checkpoint>["rollback"]): Promise<void> {
+    try {
+      await this.#progress.store(rollback);
+    } catch (error) {
+      const message = `cannot store the data of a job that has ended: ${String(error)}`;
+      process.emitWarning(message, { type: "TurnstileWarning", code: "TURNSTILE_JOB_DATA" });
+    }
+  }
+}
+
+function hasMoved(error: unknown): boolean {
+  return error instanceof Error && MOVED.has(error.name);
+}
+
+/** The id comes last, because a long label loses its end. */
+function labelOf({ name = "job", queueName = "", id = "" }: QueueJob): string {
+  return `${name} in ${queueName}/${id}`;
+}
