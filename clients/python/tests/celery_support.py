@@ -21,6 +21,7 @@ from celery import Celery
 from .support import environment, free_ports, wait_until
 
 Event = dict[str, Any]
+Process = subprocess.Popen[bytes]
 
 
 @dataclass
@@ -57,7 +58,7 @@ class Jobs:
 
 
 @contextmanager
-def _process(command: Sequence[str], log: Path, **variables: str) -> Iterator[None]:
+def _process(command: Sequence[str], log: Path, **variables: str) -> Iterator[Process]:
     with log.open("wb") as output:
         process = subprocess.Popen(
             command,
@@ -68,7 +69,7 @@ def _process(command: Sequence[str], log: Path, **variables: str) -> Iterator[No
             start_new_session=True,
         )
     try:
-        yield
+        yield process
     finally:
         with suppress(ProcessLookupError):
             os.killpg(process.pid, signal.SIGKILL)
@@ -95,24 +96,37 @@ def running_redis(folder: Path) -> Iterator[str]:
 
 @contextmanager
 def running_worker(
-    folder: Path, url: str, nodes: Sequence[str], children: int, module: str = "celery_jobs"
-) -> Iterator[None]:
+    folder: Path,
+    url: str,
+    nodes: Sequence[str],
+    children: int,
+    module: str = "celery_jobs",
+    flags: Sequence[str] = (),
+) -> Iterator[Process]:
     """Runs a prefork worker of a module in ``folder`` or beside this file."""
     if not (folder / f"{module}.py").exists():
         shutil.copy(Path(__file__).with_name(f"{module}.py"), folder)
-    flags = ["--concurrency", str(children), "--without-gossip", "--without-mingle"]
+    flags = ["--concurrency", str(children), "--without-gossip", "--without-mingle", *flags]
     command = [sys.executable, "-m", "celery", "--app", module, "worker", *flags]
     command += ["--queues", "celery,returns"]
-    with _process(command, folder / "worker.log", REDIS_URL=url, TURNSTILE_NODES=",".join(nodes)):
-        yield
+    # Without the last one, a worker that accepts pickle refuses to run as root, as in a container.
+    variables = {"REDIS_URL": url, "TURNSTILE_NODES": ",".join(nodes), "C_FORCE_ROOT": "1"}
+    with _process(command, folder / "worker.log", **variables) as process:
+        yield process
 
 
 @contextmanager
-def running_jobs(folder: Path, nodes: Sequence[str], children: int) -> Iterator[Jobs]:
+def running_jobs(
+    folder: Path,
+    nodes: Sequence[str],
+    children: int,
+    module: str = "celery_jobs",
+    flags: Sequence[str] = (),
+) -> Iterator[Jobs]:
     """Runs Redis and a worker during a ``with`` block."""
     with (
         running_redis(folder) as url,
-        running_worker(folder, url, nodes, children),
+        running_worker(folder, url, nodes, children, module, flags),
         closing(redis.Redis.from_url(url)) as store,
         Celery(broker=url, set_as_current=False) as app,
     ):

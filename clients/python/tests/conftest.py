@@ -14,7 +14,7 @@ from .http_platform import Platform, running_platform
 from .support import MEASUREMENTS, Cluster, NodeProcess
 
 # The search for doctests would import them.
-collect_ignore = ["celery_app.py", "celery_jobs.py", "forked_app.py"]
+collect_ignore = ["celery_app.py", "celery_jobs.py", "celery_reruns.py", "forked_app.py"]
 # The differential suite is a stage of its own: `pytest tests/same_result`.
 collect_ignore += ["same_result"]
 

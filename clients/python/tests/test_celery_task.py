@@ -11,9 +11,12 @@ from typing import Any
 
 import pytest
 from celery import Celery
+from celery.app.trace import trace_task
+from celery.backends.cache import CacheBackend
 from celery.exceptions import Reject
 
 from turnstile import Connection, InvalidInput, RateLimit, Turnstile
+from turnstile._job import current_job
 from turnstile.celery import TurnstileTask
 from turnstile.testing import FakeTurnstile
 
@@ -153,7 +156,8 @@ def test_a_wrong_niceness_in_a_message_fails_its_task(jobs: Jobs, name: str) -> 
 def test_the_programs_of_the_guide_work(shared_node: NodeProcess, tmp_path: Path) -> None:
     page = (ROOT / "docs/job-systems/celery.md").read_text()
     for program, code in re.findall(r"```python\n# (\w+\.py)\n(.*?)```", page, re.DOTALL):
-        (tmp_path / program).write_text(code)
+        with (tmp_path / program).open("a") as file:
+            file.write(code)
     with (
         running_redis(tmp_path) as url,
         running_worker(tmp_path, url, [shared_node.address], 1, "tasks"),
@@ -188,18 +192,63 @@ def test_a_task_without_a_worker_waits() -> None:
     assert task_with_two_calls().apply().get() == 60
 
 
-@pytest.mark.parametrize(("acks_late", "error"), [(True, Reject), (False, ConnectionError)])
-def test_a_task_that_can_not_be_sent_back_is_requeued_or_fails(
-    acks_late: bool, error: type[Exception]
+def test_a_deferral_stores_its_state_only_before_the_next_run_can_begin() -> None:
+    events: list[str] = []
+
+    class Backend(CacheBackend):
+        def store_result(self, _id: str, _result: object, state: str, **_: object) -> None:
+            events.append(state)
+
+    task = task_with_two_calls(apply_async=lambda *_, **__: events.append("sent"))
+    task.backend = Backend(task.app, backend="memory")
+    trace_task(task, "one", (), {}, {"id": "one", "delivery_info": {}}, app=task.app)
+    assert events == ["RETRY", "sent"]
+
+
+def test_an_eager_task_has_its_request_and_its_retries() -> None:
+    app = Celery(broker="memory://", set_as_current=False)
+
+    @app.task(base=TurnstileTask, bind=True, shared=False)
+    def flaky(self: Any) -> tuple[object, ...]:
+        if not self.request.retries:
+            raise self.retry(exc=ConnectionError("no answer"))
+        return self.request.id, self.request.is_eager, self.request.headers
+
+    assert flaky.apply(task_id="one", headers={"a": 1}).get() == ("one", True, {"a": 1})
+
+
+def test_an_eager_task_passes_its_niceness_to_its_replacement_and_its_callees() -> None:
+    app = Celery(broker="memory://", backend="cache+memory://", set_as_current=False)
+    options = {"base": TurnstileTask, "bind": True, "shared": False}
+
+    @app.task(**options)
+    def inner(_: Any) -> int | None:
+        return current_job().niceness
+
+    @app.task(niceness=5, **options)
+    def outer(self: Any, is_replaced: bool) -> Any:
+        return inner.apply().get() if is_replaced else self.replace(outer.s(True))
+
+    assert outer.apply([False]).get() == 5
+    assert outer.apply([False], headers={"turnstile_niceness": 2}).get() == 2
+
+
+@pytest.mark.parametrize(
+    ("acks_late", "redelivered", "error"),
+    [(True, False, Reject), (True, True, ConnectionError), (False, False, ConnectionError)],
+)
+def test_a_task_that_can_not_be_sent_back_is_requeued_once_or_fails(
+    acks_late: bool, redelivered: bool, error: type[Exception]
 ) -> None:
     def refuse(*_: object, **__: object) -> None:
         raise ConnectionError("the broker is away")
 
     task = task_with_two_calls(acks_late=acks_late, apply_async=refuse)
-    task.push_request(id="one", called_directly=False, args=(), kwargs={})
+    delivery = {"redelivered": redelivered}
+    task.push_request(id="one", called_directly=False, args=(), kwargs={}, delivery_info=delivery)
     with pytest.raises(error) as raised:
         task()
-    assert getattr(raised.value, "requeue", False) == acks_late
+    assert getattr(raised.value, "requeue", False) == (error is Reject)
 
 
 @pytest.mark.parametrize(

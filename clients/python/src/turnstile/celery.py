@@ -3,26 +3,21 @@
 >>> from celery import Celery
 >>> app = Celery("imports", task_cls=TurnstileTask)
 
-Promises: a deferred task keeps its id, its place in a chain or chord, and its count of retries. It
-is sent to the broker before the message of its current run is given up.
+Promises: a deferred task keeps its message, its place in a chain or chord, and its count of
+retries. It is sent to the broker before the message of its current run is given up. A task that
+swallows a deferral runs again all the same.
 """
 
 from __future__ import annotations
 
-import json
 import re
 import sys
-import time
-from collections.abc import Iterator, Mapping
-from contextlib import contextmanager, suppress
+from collections.abc import Mapping
 from typing import Any
 
 from . import _check
-from ._deferrals import Deferral
-from ._job import Job, current_job, to_label
 from ._process import flush_holds
 from ._scoping import JobScoping
-from .errors import Deferred
 
 _OLDEST_VERSION, _FIRST_UNSUPPORTED_VERSION = (5, 4), (6, 0)
 _REQUIREMENT = "turnstile.celery needs Celery 5.4 or a later 5.x"
@@ -37,30 +32,20 @@ _version = tuple(int(number) for number in re.findall(r"\d+", celery.__version__
 if not _OLDEST_VERSION <= _version < _FIRST_UNSUPPORTED_VERSION:
     raise ImportError(f"{_REQUIREMENT}, but {celery.__version__} is installed: {_REMEDY}")
 
-from celery.exceptions import Reject, Retry  # noqa: E402
-from celery.signals import worker_process_shutdown  # noqa: E402
+from celery.exceptions import Ignore, Retry  # noqa: E402
+from celery.signals import before_task_publish, worker_process_shutdown  # noqa: E402
+
+from ._celery_inheritance import (  # noqa: E402
+    INHERITED_HEADER,
+    SCOPING_HEADER,
+    inheritance,
+    inherited_scoping,
+)
+from ._celery_message import attach_receipts  # noqa: E402
+from ._celery_run import TaskRun  # noqa: E402
+from ._celery_state import backend_for  # noqa: E402
 
 __all__ = ["TurnstileTask"]
-
-_NICENESS_HEADER = "turnstile_niceness"
-_SCOPING_HEADER = "turnstile_scoping"
-_TICKETS_HEADER = "turnstile_tickets"
-_STAYS_HEADER = "turnstile_stays"
-"""Set if the next run waits in the worker instead of being deferred."""
-
-_EARLY_SECONDS = 0.05
-"""A task returns this much before its turn. It holds a process of the worker meanwhile, so that 20
-calls per second occupy one process.
-"""
-
-_RETURNED_WAIT_SECONDS = 0.25
-"""How long a task may wait in the worker after it has returned for its turn."""
-
-_NEXT_CALL_WAIT_SECONDS = 1.0
-"""How long a task may wait in the worker after a call, which another run would repeat."""
-
-_DEFAULT_VISIBILITY_SECONDS = 1800
-"""The default of Celery for SQS, and RabbitMQ's time for an acknowledgement. Redis has 3,600."""
 
 
 def _flush_holds(**_: object) -> None:
@@ -68,7 +53,29 @@ def _flush_holds(**_: object) -> None:
     flush_holds()
 
 
+def _inherited_headers(task_id: str | None, nesting: int | None) -> dict[str, object]:
+    """The headers that the running task adds to a message with this id and depth of replacement."""
+    task = celery.current_app.current_worker_task
+    if task is None or not (request := task.request).headers:
+        return {}
+    if task_id == request.id and (nesting or 0) == request.replaced_task_nesting:
+        # A retry or a deferral has the headers of its former run.
+        return {}
+    run = TaskRun.of(request)
+    is_replacement = run is not None and run.is_replacing
+    # Celery's own tasks, such as the one that waits for a chord, only continue a canvas.
+    is_subtask = run is not None and not is_replacement and not task.name.startswith("celery.")
+    passed = inheritance(request, is_subtask=is_subtask, is_replacement=is_replacement)
+    return {INHERITED_HEADER: passed} if passed else {}
+
+
+def _pass_on(headers: dict[str, Any], **_: object) -> None:
+    if INHERITED_HEADER not in headers:
+        headers.update(_inherited_headers(headers.get("id"), headers.get("replaced_task_nesting")))
+
+
 worker_process_shutdown.connect(_flush_holds)
+before_task_publish.connect(_pass_on)
 
 
 class TurnstileTask(celery.Task):  # type: ignore[misc]
@@ -82,7 +89,7 @@ class TurnstileTask(celery.Task):  # type: ignore[misc]
 
     niceness: int | None = None
     """The niceness of calls that have none, and whose connection has 0. The header
-    ``turnstile_niceness`` of a message replaces it.
+    ``turnstile_niceness`` of a message replaces it, also in the later tasks of its canvas.
     """
     defer_after: float = 0
     """The longest time for which a call waits in the worker, in seconds. It is at least 0.25 after
@@ -114,31 +121,51 @@ class TurnstileTask(celery.Task):  # type: ignore[misc]
             _check.text("return_queue", cls.return_queue)
         return super().bind(app)
 
+    @property
+    def backend(self) -> Any:
+        """The result backend, as in Celery."""
+        request = None if self.request_stack is None else self.request_stack.top
+        return backend_for(request, super().backend)
+
+    @backend.setter
+    def backend(self, backend: Any) -> None:
+        celery.Task.backend.fset(self, backend)
+
     def __call__(self, *args: Any, **kwargs: Any) -> Any:
         """Runs the task. If it is called like a function, it is a part of its caller."""
-        if self.request.called_directly or self._running_job() is not None:
+        if self.request.called_directly or TaskRun.of(self.request) is not None:
             return super().__call__(*args, **kwargs)
-        job = _TaskRun(self)
-        stated = (self.request.headers or {}).get(_SCOPING_HEADER)
-        if stated is None:
-            job.scoping = JobScoping.of(self.scoping(*args, **kwargs), "scoping")
-        else:
-            job.scoping = JobScoping.of(stated, _SCOPING_HEADER)
+        run = self._begin_run(args, kwargs)
+        # Celery skips its own ``__call__`` too, which would hide the request from an eager task.
+        inherited = super().__call__
+        is_default = getattr(inherited, "__func__", None) is celery.Task.__call__
         try:
-            with job.running():
-                return super().__call__(*args, **kwargs)
-        except (Retry, Reject):
-            raise
+            with run.running():
+                result = (self.run if is_default else inherited)(*args, **kwargs)
         except Exception as error:
-            deferral = None if self.request.is_eager else job.deferral_of(error)
-            if deferral is None:
-                raise
-            raise self._send_back(job, deferral) from None
+            run.finish(error)
+            raise
+        run.finish(None)
+        return result
+
+    def _begin_run(self, args: tuple[Any, ...], kwargs: dict[str, Any]) -> TaskRun:
+        run = TaskRun(self)
+        headers = self.request.headers or {}
+        if (stated := headers.get(SCOPING_HEADER)) is not None:
+            run.scoping = JobScoping.of(stated, SCOPING_HEADER)
+        else:
+            own = JobScoping.of(self.scoping(*args, **kwargs), "scoping")
+            run.scoping = own or inherited_scoping(headers)
+        if self.request.is_eager and run.caller is not None:
+            run.niceness = run.caller.niceness if run.niceness is None else run.niceness
+            run.scoping = run.scoping or run.caller.scoping
+        return run
 
     def scoping(self, *args: Any, **kwargs: Any) -> Mapping[str, object] | None:
         """Returns the tenant and the scopes of a run, such as ``{"fairnessKey": "acme", "scopes":
         {"jira": [Scope("site/acme")]}}``. Override it to derive them from the task's arguments. The
-        header ``turnstile_scoping`` of a message replaces it.
+        header ``turnstile_scoping`` of a message replaces it. With ``None``, the run has that
+        header of the task that has caused it.
         """
         return None
 
@@ -153,95 +180,51 @@ class TurnstileTask(celery.Task):  # type: ignore[misc]
         max_retries: int | None = None,
         **options: Any,
     ) -> Any:
-        """Same as Celery's, unless the error is a deferral, as with ``autoretry_for=[Exception]``.
-        The task then keeps its place and its retries, and returns at its turn.
+        """Same as Celery's, unless the run was deferred, as with ``autoretry_for=[Exception]``.
+        The task then keeps its place and its retries, and returns at its turn. New arguments count
+        only in the handler of its first deferral.
         """
-        job = None if self.request.is_eager else self._running_job()
-        deferral = None if job is None else job.deferral_of(exc or sys.exc_info()[1])
-        if job is None or deferral is None:
+        run = TaskRun.of(self.request)
+        if run is None:
             return super().retry(args, kwargs, exc, throw, eta, countdown, max_retries, **options)
-        retry = self._send_back(job, deferral, args=args, kwargs=kwargs, **options)
-        if throw:
-            raise retry
-        return retry
-
-    def _running_job(self) -> _TaskRun | None:
-        job = current_job()
-        return job if isinstance(job, _TaskRun) and job.task_id == self.request.id else None
-
-    def _send_back(self, job: _TaskRun, deferral: Deferral, **options: Any) -> Exception:
-        """Sends the task again, and returns the error that ends this run without a result."""
-        delay = deferral.delay
-        if isinstance(deferral.error, Deferred):
-            delay = max(deferral.error.retry_after - _EARLY_SECONDS, 0)
-        countdown = min(delay, self._longest_countdown())
-        options.setdefault("queue", self.return_queue)
-        headers = options.pop("headers", None) or self.request.as_execution_options()["headers"]
-        headers = {**(headers or {}), _TICKETS_HEADER: json.dumps(job.tickets)}
-        has_saved_progress = options.get("args") is not None or options.get("kwargs") is not None
-        if job.has_called and not has_saved_progress and countdown == delay:
-            # Otherwise each run could repeat the same calls, and be deferred at the same one.
-            headers[_STAYS_HEADER] = True
-        signature = self.signature_from_request(countdown=countdown, headers=headers, **options)
+        retry = run.take_retry(args, kwargs, exc, sys.exc_info()[1], options)
+        if retry is not None:
+            if throw:
+                raise retry
+            return retry
         try:
-            signature.apply_async()
-        except Exception as error:
-            if self.acks_late:
-                raise Reject(error, requeue=True) from error
-            # The broker has forgotten the message, so the task fails visibly.
+            retry = super().retry(args, kwargs, exc, throw, eta, countdown, max_retries, **options)
+        except Retry:
+            # The next run is on its way, so a later call of this one waits.
+            run.can_run_again = False
             raise
-        retry: Exception = Retry(exc=deferral.error, when=countdown, sig=signature)
+        run.can_run_again = False
         return retry
 
-    def _longest_countdown(self) -> float:
-        if self.max_countdown is not None:
-            return self.max_countdown
-        options = self.app.conf.broker_transport_options or {}
-        # The other half is for the wait for a free worker.
-        return float(options.get("visibility_timeout") or _DEFAULT_VISIBILITY_SECONDS) / 2
+    def replace(self, sig: Any) -> Any:
+        """Same as Celery's, unless the run was deferred. The task then runs again, because the
+        replacement may lack the results of the calls that were not made.
+        """
+        run = TaskRun.of(self.request)
+        if run is None:
+            return super().replace(sig)
+        if (retry := run.pending_retry()) is not None:
+            raise retry
+        run.is_replacing = True
+        try:
+            return super().replace(sig)
+        except Ignore:
+            run.can_run_again = False
+            raise
+        finally:
+            run.is_replacing = False
+
+    def apply(self, args: Any = None, kwargs: Any = None, *more: Any, **options: Any) -> Any:
+        """Same as Celery's. The task inherits as if its message had passed through a broker."""
+        inherited = _inherited_headers(options.get("task_id"), options.get("replaced_task_nesting"))
+        if inherited and not more:
+            options["headers"] = {**inherited, **(options.get("headers") or {})}
+        return super().apply(args, kwargs, *more, **options)
 
 
-class _TaskRun(Job):
-    """One run of a task."""
-
-    def __init__(self, task: TurnstileTask) -> None:
-        request, settings = task.request, task.app.conf
-        headers = dict(request.headers or {})
-        stored, stays = headers.pop(_TICKETS_HEADER, None), headers.pop(_STAYS_HEADER, False)
-        tickets = None
-        if stored is not None:
-            # Celery copies the headers to a retry, which must be a new request.
-            request.headers = headers
-            with suppress(TypeError, ValueError):
-                tickets = json.loads(stored)
-        niceness = _check.optional_integer(_NICENESS_HEADER, headers.get(_NICENESS_HEADER), 0)
-        super().__init__(task.niceness if niceness is None else niceness, tickets)
-        self.task_id: str = request.id
-        self.label = to_label(f"{task.name}/{request.id}")
-        self.has_called = False
-        """Whether a request of this run got its slot."""
-        self._is_eager = bool(request.is_eager)
-        self._defer_after = max(task.defer_after, task._longest_countdown() if stays else 0)
-        hard, soft = request.timelimit or (None, None)
-        limits = (
-            hard or task.time_limit or settings.task_time_limit,
-            soft or task.soft_time_limit or settings.task_soft_time_limit,
-        )
-        self._ends_at = time.monotonic() + min(filter(None, limits), default=float("inf"))
-
-    @contextmanager
-    def waiting(self) -> Iterator[None]:
-        yield
-        self.has_called = True
-
-    def defer_after(self) -> float | None:
-        if self._is_eager:
-            # There is no broker to go back to.
-            return None
-        wait = max(
-            self._defer_after,
-            _RETURNED_WAIT_SECONDS if self.tickets else 0,
-            _NEXT_CALL_WAIT_SECONDS if self.has_called else 0,
-        )
-        # The other half is for the call.
-        return float(min(wait, max(self._ends_at - time.monotonic(), 0) / 2))
+attach_receipts(TurnstileTask)

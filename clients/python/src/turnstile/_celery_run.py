@@ -1,0 +1,210 @@
+"""One run of a Celery task: how long its calls wait, and whether and how it runs again.
+
+Promises: a run sends its task back at most once, when it has ended.
+"""
+
+from __future__ import annotations
+
+import json
+import math
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from typing import Any, NamedTuple
+
+from celery.exceptions import Ignore, Reject, Retry, SoftTimeLimitExceeded
+from kombu.exceptions import OperationalError
+
+from ._celery_inheritance import niceness_of
+from ._celery_message import Message
+from ._celery_state import store_retry
+from ._job import Job, current_job, to_label
+from .errors import Deferred
+
+_TICKETS_HEADER = "turnstile_tickets"
+_STAYS_HEADER = "turnstile_stays"
+"""Set if the next run waits in the worker instead of being deferred."""
+
+_EARLY_SECONDS = 0.05
+"""A task returns this much before its turn. It holds a process of the worker meanwhile, so that 20
+calls per second occupy one process.
+"""
+
+_RETURNED_WAIT_SECONDS = 0.25
+"""How long a task may wait in the worker after it has returned for its turn."""
+
+_NEXT_CALL_WAIT_SECONDS = 1.0
+"""How long a task may wait in the worker after a call, which another run would repeat."""
+
+_NOTABLE_WAIT_SECONDS = 0.25
+"""A time limit that ends a shorter wait was used up by the task itself."""
+
+_DEFAULT_VISIBILITY_SECONDS = 1800
+"""The default of Celery for SQS, and RabbitMQ's time for an acknowledgement. Redis has 3,600."""
+
+
+class _Reason(NamedTuple):
+    """Why a task runs again, and after how many seconds."""
+
+    error: BaseException
+    delay: float
+
+
+class TaskRun(Job):
+    """The run of a ``TurnstileTask`` for its current request."""
+
+    def __init__(self, task: Any) -> None:
+        request = task.request
+        headers = dict(request.headers or {})
+        stored, stays = headers.pop(_TICKETS_HEADER, None), headers.pop(_STAYS_HEADER, False)
+        handover = None
+        if stored is not None:
+            # Celery copies the headers to a retry, which must be a new request.
+            request.headers = headers or None
+            with suppress(TypeError, ValueError):
+                handover = json.loads(stored)
+        self._message = Message(task)
+        super().__init__(niceness_of(headers, task.niceness), handover)
+        self.label = to_label(f"{task.name}/{request.id}")
+        self.caller = current_job()
+        """The job whose code has called ``apply``."""
+        # An eager task has no broker to go back to.
+        self.can_run_again = not request.is_eager
+        self.is_replacing = False
+        self._task, self._request = task, request
+        self._has_called = False
+        self._retried: tuple[_Reason, Any] | None = None
+        self._saves_progress = False
+        self._patience: float = task.defer_after
+        if self.handover.stays and not task.acks_late:
+            # The message is acknowledged, so no visibility timeout applies.
+            self._patience = math.inf
+        elif stays or self.handover.stays:
+            self._patience = max(self._patience, self._longest_countdown())
+        self._ends_at = time.monotonic() + (self._message.time_limit() or math.inf)
+
+    @staticmethod
+    def of(request: Any) -> TaskRun | None:
+        """The run of a request, if the caller is a part of it."""
+        job = current_job()
+        while isinstance(job, TaskRun):
+            # A direct call may copy the request, and an eager replacement has the same id.
+            own = job._request
+            if own.id == request.id and own.delivery_info is request.delivery_info:
+                return job
+            job = job.caller
+        return None
+
+    @contextmanager
+    def waiting(self) -> Iterator[None]:
+        began = time.monotonic()
+        try:
+            yield
+        except SoftTimeLimitExceeded as error:
+            if time.monotonic() - began >= _NOTABLE_WAIT_SECONDS:
+                self.record(error)
+            raise
+        self._has_called = True
+
+    def defer_after(self) -> float | None:
+        if not self.can_run_again:
+            return None
+        wait = max(
+            self._patience,
+            _RETURNED_WAIT_SECONDS if self.tickets else 0,
+            _NEXT_CALL_WAIT_SECONDS if self._has_called else 0,
+        )
+        # The other half is for the call.
+        wait = min(wait, max(self._ends_at - time.monotonic(), 0) / 2)
+        return None if wait == math.inf else float(wait)
+
+    def take_retry(
+        self,
+        args: Any,
+        kwargs: Any,
+        error: BaseException | None,
+        handled: BaseException | None,
+        options: dict[str, Any],
+    ) -> Exception | None:
+        """Turns a call of ``retry`` into a deferral if the run is interrupted, and returns the
+        error that ends the run. ``handled`` is the error in whose handler the call is made.
+        """
+        if (reason := self._reason(error or handled)) is None:
+            return None
+        # An outer handler may catch the error of the first call, and retry without its progress.
+        if self._retried is None:
+            has_progress = args is not None or kwargs is not None
+            if self.keeps_progress(error) or self.keeps_progress(handled):
+                queue = options.pop("queue", self._task.return_queue)
+                self._retried = reason, self._message.retried(args, kwargs, queue, options)
+                self._saves_progress = has_progress
+            else:
+                self._retried = reason, self._message.again(self._task.return_queue)
+                # Each run would lose its progress in the same way.
+                self.handover.next_stays |= has_progress and self._has_called
+        countdown, signature = self._countdown(reason), self._retried[1]
+        retry: Exception = Retry(exc=reason.error, when=countdown, sig=signature)
+        return retry
+
+    def pending_retry(self) -> Exception | None:
+        """The error that ends the run, if it is bound to run again."""
+        reason = self._reason(None)
+        return None if reason is None else Retry(exc=reason.error, when=self._countdown(reason))
+
+    def finish(self, error: Exception | None) -> None:
+        """Sends the task back if it must run again, and then raises ``Retry``. ``error`` is what
+        the task has raised, or ``None`` if it has returned.
+        """
+        if isinstance(error, Reject) and isinstance(error.reason, Exception):
+            error = error.reason if self.deferral_of(error.reason) else error
+        if isinstance(error, (Ignore, Reject)) and self.deferral_of(error) is None:
+            # The task has decided what becomes of its message, and may have sent its work on.
+            return
+        if (reason := self._reason(error)) is None:
+            return
+        signature = self._retried[1] if self._retried else None
+        if signature is None:
+            signature = self._message.again(self._task.return_queue)
+        countdown = self._countdown(reason)
+        headers = signature.options["headers"]
+        headers[_TICKETS_HEADER] = json.dumps(self.hand_back())
+        if self._has_called and not self._saves_progress and countdown == reason.delay:
+            # Otherwise each run could repeat the same calls, and be deferred at the same one.
+            headers[_STAYS_HEADER] = True
+        retry = Retry(exc=reason.error, when=countdown, sig=signature)
+        store_retry(self._task, retry)
+        self._send(signature.set(countdown=countdown))
+        raise retry from None
+
+    def _reason(self, error: BaseException | None) -> _Reason | None:
+        if not self.can_run_again:
+            return None
+        if (deferral := self.reason_to_rerun(error)) is not None:
+            delay = deferral.delay
+            if isinstance(deferral.error, Deferred):
+                delay = deferral.error.retry_after - _EARLY_SECONDS
+            return _Reason(deferral.error, max(delay - deferral.age, 0))
+        if self._retried is not None:
+            return self._retried[0]
+        return None if self.interruption is None else _Reason(self.interruption, 0)
+
+    def _send(self, signature: Any) -> None:
+        """Sends a message. If that fails, the task fails, unless another run may succeed."""
+        try:
+            signature.apply_async()
+        except (OperationalError, OSError) as error:
+            # Only once, because a broker that delivers but accepts nothing would cause a loop.
+            is_repeat = (self._request.delivery_info or {}).get("redelivered")
+            if self._task.acks_late and not is_repeat:
+                raise Reject(error, requeue=True) from error
+            raise
+
+    def _countdown(self, reason: _Reason) -> float:
+        return min(reason.delay, self._longest_countdown())
+
+    def _longest_countdown(self) -> float:
+        if self._task.max_countdown is not None:
+            return float(self._task.max_countdown)
+        options = self._task.app.conf.broker_transport_options or {}
+        # The other half is for the wait for a free worker.
+        return float(options.get("visibility_timeout") or _DEFAULT_VISIBILITY_SECONDS) / 2

@@ -1,0 +1,191 @@
+"""Tasks that treat their deferrals and their messages in many ways, for a worker of their own."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+
+from celery import Task, chain, chord, group
+from celery.exceptions import Ignore, Reject, SoftTimeLimitExceeded
+from celery.signals import task_postrun
+from celery_jobs import QUICK, app, client, log, note, note_run
+
+import turnstile
+from turnstile import Deferred
+from turnstile._job import current_job
+
+app.conf.accept_content = ["json", "pickle"]
+app.conf.task_routes = {"routed": {"exchange": "other", "routing_key": "elsewhere"}}
+
+ONCE = {"bind": True, "max_retries": 0, **QUICK}
+
+
+@task_postrun.connect
+def note_state(task_id, state, **_):
+    log.hset("states", task_id, str(state))
+
+
+def fetch(connection, item=None, **options):
+    client.throttle(connection, lambda: note("call", item=item), **options)
+    return item
+
+
+@app.task(name="consume", bind=True)
+def consume(self, connection, items, state, is_retried=False):
+    """Changes its arguments and its request before its call."""
+    state["taken"] = items.pop()
+    try:
+        if not is_retried:
+            self.request.chain = self.request.callbacks = None
+        fetch(connection)
+    except Deferred as error:
+        if is_retried:
+            raise self.retry(exc=error) from None
+        raise
+
+
+app.task(name="routed", return_queue="parked")(fetch)
+
+
+@app.task(name="retrying", **ONCE)
+def retrying(self, connection, changes, page=0, size=0):
+    """Retries with ``changes`` once: after a deferral, or without a connection on its own."""
+    if page or size:
+        return page, size
+    if connection is None:
+        raise self.retry(countdown=0, max_retries=1, **changes)
+    try:
+        return fetch(connection)
+    except Deferred as error:
+        raise self.retry(exc=error, **changes) from None
+
+
+@app.task(name="unsendable", acks_late=True, **ONCE)
+def unsendable(self, connection):
+    note_run()
+    try:
+        fetch(connection)
+    except Deferred as error:
+        raise self.retry(args=[{"a set"}], exc=error) from None
+
+
+@app.task(name="patient_without_limit", defer_after=3000, **QUICK)
+def patient_without_limit(connection):
+    return fetch(connection, "response")
+
+
+@app.task(name="bounded", soft_time_limit=3)
+def bounded(connection):
+    note_run()
+    with suppress(SoftTimeLimitExceeded):
+        return fetch(connection, "response", max_wait=3000)
+
+
+@app.task(name="handling", **ONCE)
+def handling(self, connection, handler, items=("a",), done=()):
+    """Fetches items. ``handler`` names what it does with an error."""
+    note_run()
+    done = list(done)
+    for item in items:
+        try:
+            done.append(fetch(connection, item))
+        except Exception as error:
+            if handler == "fail":
+                raise ValueError("no answer") from None
+            if handler == "retry":
+                raise self.retry(exc=ValueError("no answer"), countdown=3000) from None
+            if handler == "reject":
+                raise Reject(error, requeue=False) from None
+            if handler == "ignore":
+                raise Ignore from None
+            if handler == "dismiss":
+                done.append(turnstile.dismiss_deferral(error))
+    if handler == "replace":
+        return self.replace(app.signature("echo", [done]))
+    if handler == "continue" and items:
+        raise self.retry(args=[connection, handler, [], done], countdown=0, max_retries=1)
+    return done
+
+
+@app.task(name="expecting", **QUICK)
+def expecting(connection, is_caught):
+    try:
+        return fetch(connection, "response", defer_after=0)
+    except Deferred:
+        if is_caught:
+            return "handled"
+        raise
+
+
+@app.task(name="cleaning_up", bind=True, **QUICK)
+def cleaning_up(self, connection):
+    note_run()
+    if self.request.retries:
+        return "retried"
+    try:
+        raise self.retry(countdown=0)
+    finally:
+        fetch(connection)
+
+
+@app.task(name="with_ids", **QUICK)
+def with_ids(first, second):
+    return [fetch(first, 1, request_id="first"), fetch(second, 2, request_id="second")]
+
+
+def report(label):
+    """Records the niceness and the tenant that the calls of this run get."""
+    job = current_job()
+    log.hset("reports", label, f"{job.niceness} {job.scoping and job.scoping.fairness_key}")
+
+
+def report_last(*args):
+    report(args[-1])
+
+
+reporter = app.task(name="report", niceness=5)(report_last)
+without_option = app.task(name="report_without_option")(report_last)
+with_scoping = app.task(name="report_with_scoping", scoping=lambda *_: {"fairnessKey": "own"})(
+    report_last
+)
+errback = app.task(name="errback", niceness=5)(report)
+
+
+@app.task(name="plain", base=Task)
+def plain(*_):
+    pass
+
+
+@app.task(name="failing")
+def failing():
+    raise ValueError("failed")
+
+
+@app.task(name="replacing", bind=True)
+def replacing(self, _, label):
+    return self.replace(group(reporter.s(label)))
+
+
+@app.task(name="spawning")
+def spawning(*_):
+    reporter.delay("subtask with option")
+    without_option.delay("subtask")
+    without_option.apply(["applied"])
+
+
+@app.task(name="start")
+def start(headers):
+    """Sends canvases as a web server would, because this task's own message has no headers."""
+    steps = [
+        reporter.s("first").set(link=reporter.s("link")),
+        plain.s(),
+        reporter.s("after a plain task"),
+        with_scoping.s("own scoping"),
+        chord([reporter.s("member"), plain.s() | reporter.s("chain in chord")], reporter.s("body")),
+        replacing.s("replacement"),
+        reporter.s("after a replacement"),
+        spawning.s(),
+        reporter.s("own header").set(headers={"turnstile_niceness": 3}),
+    ]
+    chain(*steps).apply_async(headers=headers)
+    failing.apply_async(headers=headers, link_error=errback.si("errback"))
+    chord([plain.s().set(headers=headers)], reporter.s("body of another's member")).delay()
