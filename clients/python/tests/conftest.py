@@ -51,6 +51,16 @@ def shared_node() -> Iterator[NodeProcess]:
         yield node
 
 
+@pytest.fixture(scope="session")
+def temporal() -> Iterator[str]:
+    """The address of a Temporal server for all tests."""
+    # Other tests run without Temporal's SDK.
+    from .temporal_server import running_temporal
+
+    with running_temporal() as address:
+        yield address
+
+
 @pytest.fixture
 def node() -> Iterator[NodeProcess]:
     """A node for one test, which may stop it."""

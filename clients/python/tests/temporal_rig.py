@@ -6,7 +6,7 @@ import asyncio
 import json
 import subprocess
 import uuid
-from collections.abc import AsyncIterator, Callable, Iterator
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import asynccontextmanager, contextmanager
 from dataclasses import dataclass, field
@@ -14,7 +14,9 @@ from datetime import timedelta
 from functools import partial
 from typing import Any
 
+import pytest
 from temporalio import activity, client, worker
+from temporalio.client import Client
 
 from turnstile import Connection, RateLimit, Turnstile
 from turnstile.temporal import TurnstilePlugin
@@ -75,8 +77,12 @@ class Rig:
 
     @asynccontextmanager
     async def worker(
-        self, plugin: TurnstilePlugin | None = None, **options: Any
+        self,
+        plugin: TurnstilePlugin | None = None,
+        work: Callable[..., Any] | None = None,
+        **options: Any,
     ) -> AsyncIterator[worker.Worker]:
+        """Runs a worker. ``work`` replaces the rig's own activity."""
         config = self.temporal.config()
         config["interceptors"] = [_HeartbeatRecorder(self.heartbeats)]
         with ThreadPoolExecutor(1100) as pool:
@@ -84,7 +90,7 @@ class Rig:
                 client.Client(**config),
                 task_queue=self.queue,
                 workflows=[RunAll, RunInChild],
-                activities=[self._work_in_thread if self.is_threaded else self._work],
+                activities=[work or (self._work_in_thread if self.is_threaded else self._work)],
                 activity_executor=pool,
                 plugins=[plugin or TurnstilePlugin(heartbeat_interval=0.2)],
                 # A workflow continues at another worker soon after its own has stopped.
@@ -139,6 +145,25 @@ class Rig:
     def _call(self, name: str) -> None:
         self.calls.append(name)
         self.on_call(name)
+
+
+def with_rig(
+    test: Callable[[Rig], Awaitable[None]], kinds: tuple[str, ...] = ("async",)
+) -> Callable[..., None]:
+    """Runs an async test with a rig, once for each kind of activity."""
+
+    @pytest.mark.parametrize("kind", kinds)
+    def run_test(temporal: str, client: Turnstile, kind: str) -> None:
+        async def main() -> None:
+            rig = Rig(await Client.connect(temporal), client, is_threaded=kind == "threaded")
+            await asyncio.wait_for(test(rig), 90)
+
+        asyncio.run(main())
+
+    return run_test
+
+
+with_both_kinds = partial(with_rig, kinds=("async", "threaded"))
 
 
 def run_cli(node: str, *arguments: str) -> str:

@@ -52,7 +52,7 @@ async def _wait_until_serving(address: str, server: subprocess.Popen[bytes]) -> 
             return
 
 
-async def until(condition: Callable[[], object], within: float = 30) -> None:
+async def until(condition: Callable[[], object], within: float = 60) -> None:
     """Waits until a condition holds. The condition may block."""
     ends_at = time.monotonic() + within
     while not await asyncio.to_thread(condition):

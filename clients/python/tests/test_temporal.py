@@ -7,7 +7,6 @@ import subprocess
 import sys
 import threading
 import time
-from collections.abc import Awaitable, Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
 from functools import partial
@@ -15,45 +14,20 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from temporalio.client import Client, WorkflowFailureError
+from temporalio.client import WorkflowFailureError
 from temporalio.common import Priority
 from temporalio.exceptions import ActivityError, ApplicationError, CancelledError
 from temporalio.worker import Replayer, Worker, WorkerTuner
 
-from turnstile import DeadlineExceeded, Deferred, InvalidInput, RateLimit, Turnstile
+from turnstile import DeadlineExceeded, Deferred, InvalidInput, RateLimit
 from turnstile._job import scoped
 from turnstile.temporal import DEFERRED_ERROR_TYPE, TurnstilePlugin
 
 from .support import ROOT, NodeProcess, labels, wait_until
-from .temporal_rig import Rig
-from .temporal_server import running_temporal, until
+from .temporal_rig import Rig, with_both_kinds, with_rig
+from .temporal_server import until
 from .temporal_workflows import RunAll, Work
 from .test_package import programs, run
-
-Test = Callable[[Rig], Awaitable[None]]
-
-
-@pytest.fixture(scope="module")
-def temporal() -> Iterator[str]:
-    with running_temporal() as address:
-        yield address
-
-
-def with_rig(test: Test, kinds: tuple[str, ...] = ("async",)) -> Callable[..., None]:
-    """Runs an async test with a rig, once for each kind of activity."""
-
-    @pytest.mark.parametrize("kind", kinds)
-    def run_test(temporal: str, client: Turnstile, kind: str) -> None:
-        async def main() -> None:
-            rig = Rig(await Client.connect(temporal), client, is_threaded=kind == "threaded")
-            await asyncio.wait_for(test(rig), 90)
-
-        asyncio.run(main())
-
-    return run_test
-
-
-with_both_kinds = partial(with_rig, kinds=("async", "threaded"))
 
 
 @with_both_kinds
@@ -229,7 +203,7 @@ def overtake_after_deferral(rig: Rig, pool: ThreadPoolExecutor) -> None:
         if attempt == 2:
             rig.pause()
             call = partial(rig.calls.append, "other")
-            pool.submit(rig.turnstile.throttle, rig.connection(), call, timeout=60)
+            pool.submit(rig.turnstile.throttle, rig.connection(), call, timeout=60, niceness=2)
             wait_until(rig.waiting, within=30)
         return None
 
@@ -280,10 +254,9 @@ async def test_a_retry_after_a_failed_call_is_a_new_request(rig: Rig) -> None:
 
 
 @with_both_kinds
-async def test_waiting_activities_move_to_another_worker_at_shutdown(rig: Rig) -> None:
+async def test_waiting_activities_move_to_another_worker_when_the_grace_time_ends(rig: Rig) -> None:
     rig.pause()
-    # The test would time out if the worker used this time.
-    async with rig.worker(graceful_shutdown_timeout=timedelta(minutes=10)):
+    async with rig.worker(graceful_shutdown_timeout=timedelta(seconds=0.2)):
         handle = await rig.start(Work("moved"))
         await rig.until_waiting(1)
     await rig.until_waiting(0)
@@ -349,7 +322,7 @@ async def test_niceness_comes_from_the_call_the_memo_or_the_priority(rig: Rig) -
             await rig.start(local, priority=Priority(priority_key=2)),
             await rig.start(local, memo={"niceness": 20}),
         ]
-        await until(lambda: rig.waiting() == [0, 1, 1, 2, 3, 7, 20, 20, 30])
+        await until(lambda: rig.waiting() == [1, 1, 2, 2, 3, 7, 20, 20, 30])
         await rig.resume()
         await asyncio.gather(*(handle.result() for handle in handles))
     keys = {name: info.priority.priority_key for name, info in rig.attempts if name != "local"}
@@ -358,6 +331,29 @@ async def test_niceness_comes_from_the_call_the_memo_or_the_priority(rig: Rig) -
     history = await handles[3].fetch_history()
     for plugins in ([], [TurnstilePlugin()]):
         await Replayer(workflows=[RunAll], plugins=plugins).replay_workflow(history)
+
+
+@with_rig
+async def test_priority_key_1_overtakes_activities_without_a_priority(rig: Rig) -> None:
+    rig.pause()
+    async with rig.worker():
+        backlog = await rig.start(Work("backlog"), Work("backlog", is_local=True))
+        await rig.until_waiting(2)
+        urgent = await rig.start(Work("urgent", priority_key=1))
+        await rig.until_waiting(3)
+        assert rig.waiting() == [0, 2, 2]
+        await rig.resume()
+        await asyncio.gather(backlog.result(), urgent.result())
+    assert rig.calls == ["urgent", "backlog", "backlog"]
+
+
+@with_rig
+async def test_the_default_niceness_is_an_option(rig: Rig) -> None:
+    rig.pause()
+    async with rig.worker(TurnstilePlugin(default_niceness=0)):
+        await rig.start(Work("none"))
+        await rig.until_waiting(1)
+        assert rig.waiting() == [0]
 
 
 @with_rig
@@ -399,7 +395,13 @@ def test_the_program_of_the_page_works(
 
 
 @pytest.mark.parametrize(
-    "option", [{"max_waiting_activities": -1}, {"defer_after": "1s"}, {"heartbeat_interval": 0}]
+    "option",
+    [
+        {"max_waiting_activities": -1},
+        {"defer_after": "1s"},
+        {"heartbeat_interval": 0},
+        {"default_niceness": -1},
+    ],
 )
 def test_a_bad_option_is_named(option: dict[str, Any]) -> None:
     ((name, value),) = option.items()

@@ -54,6 +54,11 @@ class Handover:
         )
         self._granted = set(self._granted_before)
 
+    @property
+    def is_needed(self) -> bool:
+        """Whether the next run would miss anything without it."""
+        return bool(self.tickets or self._granted or self.next_stays)
+
     def id_to_send(self, key: str, request_id: str) -> str:
         """The id under which this run sends a request with a chosen id.
 

@@ -22,8 +22,9 @@ from .. import _check
 from ..errors import InvalidInput
 
 _MEMO = "niceness"
-_HEADER = "turnstile-niceness"
+HEADER = "turnstile-niceness"
 _LAST_PRIORITY_KEY = 5
+_JSON = b"json/plain"
 
 
 def niceness_of(headers: Mapping[str, Payload], priority: Priority) -> int | None:
@@ -31,10 +32,10 @@ def niceness_of(headers: Mapping[str, Payload], priority: Priority) -> int | Non
 
     Raises an ``ApplicationError`` that is not retried if the workflow's niceness is not valid.
     """
-    if _HEADER not in headers:
+    if HEADER not in headers:
         return priority.priority_key - 1 if priority.priority_key else None
     try:
-        value = json.loads(headers[_HEADER].data)
+        value = json.loads(headers[HEADER].data)
         return _check.integer("niceness in the workflow's memo", value, 0)
     except ValueError as error:
         raise ApplicationError(
@@ -47,7 +48,7 @@ class WorkflowNiceness(worker.WorkflowOutboundInterceptor):
 
     def start_activity(self, input: worker.StartActivityInput) -> workflow.ActivityHandle[Any]:
         niceness = workflow.memo_value(_MEMO, None)
-        input.headers = with_header(input.headers, _HEADER, niceness)
+        input.headers = with_header(input.headers, HEADER, niceness)
         input.priority = _with_key(input.priority, niceness)
         return super().start_activity(input)
 
@@ -58,7 +59,7 @@ class WorkflowNiceness(worker.WorkflowOutboundInterceptor):
         if niceness is None:
             # A local activity does not inherit the priority of its workflow.
             niceness = niceness_of({}, workflow.info().priority)
-        input.headers = with_header(input.headers, _HEADER, niceness)
+        input.headers = with_header(input.headers, HEADER, niceness)
         return super().start_local_activity(input)
 
     async def start_child_workflow(
@@ -77,7 +78,12 @@ def with_header(headers: Mapping[str, Payload], name: str, value: object) -> Map
     if value is None:
         return headers
     data = json.dumps(value, default=repr).encode()
-    return {**headers, name: Payload(metadata={"encoding": b"json/plain"}, data=data)}
+    return {**headers, name: Payload(metadata={"encoding": _JSON}, data=data)}
+
+
+def is_json(payload: Payload) -> bool:
+    """Whether a header is as :func:`with_header` has written it."""
+    return payload.metadata.get("encoding") == _JSON
 
 
 def _with_key(priority: Priority, niceness: object) -> Priority:

@@ -15,9 +15,11 @@ from temporalio.client import WorkflowHistory
 from .. import _check
 from ..errors import InvalidInput
 from ._activity import ActivityInterceptor
+from ._attempt import Settings
+from ._codec import HeaderCodec
 from ._niceness import WorkflowNiceness
 from ._scoping import WorkflowScoping
-from ._slots import ActivitySlots
+from ._slots import CAN_LEND, ActivitySlots, warn_of_kept_slots
 from ._waiting_room import WaitingRoom
 
 _DEFAULT_SLOTS = 100
@@ -34,6 +36,8 @@ class TurnstilePlugin(worker.Plugin):
     :param heartbeat_interval: the longest time between two heartbeats of a waiting activity, in
         seconds, 0.1 to 60. Temporal reports a cancellation only in answer to a heartbeat, so the
         worker's ``max_heartbeat_throttle_interval`` is lowered to this time.
+    :param default_niceness: the niceness of activities without a priority key, and without a
+        niceness in their workflow's memo. The default is that of Temporal's default key, 3.
 
     Raises :class:`~turnstile.InvalidInput` for a wrong argument. ``Worker`` raises it if it has a
     ``tuner``, or too few threads for the waiting activities.
@@ -45,11 +49,13 @@ class TurnstilePlugin(worker.Plugin):
         max_waiting_activities: int = 1000,
         defer_after: float | None = None,
         heartbeat_interval: float = 5.0,
+        default_niceness: int = 2,
     ) -> None:
         self._max_waiting = _check.integer("max_waiting_activities", max_waiting_activities, 0)
         longest = _check.optional_seconds("defer_after", defer_after, 0, _check.MAX_WAIT_SECONDS)
         self._defer_after = math.inf if longest is None else longest
         self._heartbeat_interval = _check.seconds("heartbeat_interval", heartbeat_interval, 0.1, 60)
+        self._default_niceness = _check.integer("default_niceness", default_niceness, 0)
 
     def name(self) -> str:
         """The name that the worker reports to Temporal."""
@@ -64,11 +70,24 @@ class TurnstilePlugin(worker.Plugin):
         count = config.get("max_concurrent_activities")
         count = _check.integer("max_concurrent_activities", count or _DEFAULT_SLOTS, 1)
         self._check_threads(config.get("activity_executor"), count)
-        slots = ActivitySlots(count)
-        _set_tuner(config, slots)
-        room = WaitingRoom(slots, self._max_waiting)
+        _check_tuner(config)
+        if CAN_LEND:
+            slots = ActivitySlots(count)
+            _set_tuner(config, slots)
+            room = WaitingRoom(slots, self._max_waiting)
+        else:
+            warn_of_kept_slots()
+            # The other half of the slots is for activities that can run.
+            room = WaitingRoom(None, min(self._max_waiting, count // 2))
+        settings = Settings(
+            room,
+            HeaderCodec(config["client"]),
+            self._heartbeat_interval,
+            self._defer_after,
+            self._default_niceness,
+        )
         # It comes first, so that the others run inside the job, and never see the tickets.
-        own = _Interceptor(room, self._heartbeat_interval, self._defer_after)
+        own = _Interceptor(settings)
         config["interceptors"] = [own, *interceptors]
         config["max_heartbeat_throttle_interval"] = min(
             config["max_heartbeat_throttle_interval"], timedelta(seconds=self._heartbeat_interval)
@@ -78,7 +97,9 @@ class TurnstilePlugin(worker.Plugin):
     async def run_worker(
         self, worker: worker.Worker, next: Callable[[worker.Worker], Awaitable[None]]
     ) -> None:
-        """Runs the worker unchanged. Called by the SDK."""
+        """Runs the worker. Called by the SDK."""
+        if (codec := HeaderCodec(worker.client)).encodes:
+            codec.install(worker)
         await next(worker)
 
     def configure_replayer(self, config: worker.ReplayerConfig) -> worker.ReplayerConfig:
@@ -114,34 +135,41 @@ _Replay = AbstractAsyncContextManager[AsyncIterator[worker.WorkflowReplayResult]
 
 @dataclasses.dataclass(frozen=True)
 class _Interceptor(worker.Interceptor):
-    room: WaitingRoom
-    heartbeat_interval: float
-    defer_after: float
+    settings: Settings
 
     def intercept_activity(
         self, next: worker.ActivityInboundInterceptor
     ) -> worker.ActivityInboundInterceptor:
-        return ActivityInterceptor(next, self.room, self.heartbeat_interval, self.defer_after)
+        return ActivityInterceptor(next, self.settings)
 
     def workflow_interceptor_class(
         self, input: worker.WorkflowInterceptorClassInput
     ) -> type[worker.WorkflowInboundInterceptor]:
-        return _WorkflowInterceptor
+        return _EncodingInterceptor if self.settings.codec.encodes else _WorkflowInterceptor
 
 
 class _WorkflowInterceptor(worker.WorkflowInboundInterceptor):
+    encodes = False
+
     def init(self, outbound: worker.WorkflowOutboundInterceptor) -> None:
-        super().init(WorkflowNiceness(WorkflowScoping(outbound)))
+        super().init(WorkflowNiceness(WorkflowScoping(outbound, encodes=self.encodes)))
 
 
-def _set_tuner(config: worker.WorkerConfig, slots: ActivitySlots) -> None:
-    """Replaces the numbers of slots by a tuner, because the SDK does not accept both."""
+class _EncodingInterceptor(_WorkflowInterceptor):
+    encodes = True
+
+
+def _check_tuner(config: worker.WorkerConfig) -> None:
     if config.get("tuner") is not None:
         raise InvalidInput(
             "tuner",
             "is set, but TurnstilePlugin supplies the activity slots: "
             "set max_concurrent_activities and the other numbers of slots instead",
         )
+
+
+def _set_tuner(config: worker.WorkerConfig, slots: ActivitySlots) -> None:
+    """Replaces the numbers of slots by a tuner, because the SDK does not accept both."""
 
     def fixed(count: int | None) -> worker.FixedSizeSlotSupplier:
         return worker.FixedSizeSlotSupplier(count or _DEFAULT_SLOTS)

@@ -7,8 +7,10 @@ whose wait ends continues immediately, even if all slots are in use, because its
 from __future__ import annotations
 
 import asyncio
+import logging
 import threading
 from contextlib import suppress
+from functools import cache
 
 from temporalio.worker import (
     CustomSlotSupplier,
@@ -17,6 +19,28 @@ from temporalio.worker import (
     SlotReleaseContext,
     SlotReserveContext,
 )
+
+from ._version import VERSION
+
+_FIRST_SAFE_VERSION = (1, 31)
+"""Former versions deadlock with any slot supplier that is written in Python. Their core calls
+``mark_slot_used``, which needs the GIL, while it locks its table of activities. A heartbeat holds
+the GIL while it waits for that lock.
+"""
+
+CAN_LEND = VERSION >= _FIRST_SAFE_VERSION
+"""Whether a worker may use :class:`ActivitySlots`."""
+
+
+@cache
+def warn_of_kept_slots() -> None:
+    """Logs once in each process that slots are not lent."""
+    logging.getLogger("turnstile").warning(
+        "waiting activities keep their slots, because temporalio %d.%d can freeze with a custom "
+        "slot supplier; upgrade to %d.%d or later, so that they leave their slots to others",
+        *VERSION,
+        *_FIRST_SAFE_VERSION,
+    )
 
 
 class ActivitySlots(CustomSlotSupplier):

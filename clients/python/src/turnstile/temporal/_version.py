@@ -1,4 +1,4 @@
-"""Raises ``ImportError`` when it is imported without a supported version of Temporal's SDK."""
+"""The version of Temporal's SDK. Importing this raises ``ImportError`` without a supported one."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ _OLDEST = (1, 19)
 _REMEDY = "install it with: pip install 'turnstile-client[temporal]'"
 
 
-def _check_version() -> None:
+def _check_version() -> tuple[int, ...]:
     rule = f"turnstile.temporal needs temporalio {_OLDEST[0]}.{_OLDEST[1]} or a later 1.x"
     try:
         import temporalio
@@ -18,6 +18,8 @@ def _check_version() -> None:
     numbers = tuple(int(number) for number in re.findall(r"\d+", version)[:2])
     if not _OLDEST <= numbers < (2,):
         raise ImportError(f"{rule}, but the version is {version}; {_REMEDY}", name="temporalio")
+    return numbers
 
 
-_check_version()
+VERSION = _check_version()
+"""The major and the minor number."""

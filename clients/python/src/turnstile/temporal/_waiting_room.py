@@ -48,9 +48,12 @@ class _Wait:
 
 
 class WaitingRoom:
-    """Lends the slots of up to ``size`` waiting activities. Any thread may wait in it."""
+    """Lends the slots of up to ``size`` waiting activities. Any thread may wait in it.
 
-    def __init__(self, slots: ActivitySlots, size: int) -> None:
+    Without ``slots``, the activities keep theirs.
+    """
+
+    def __init__(self, slots: ActivitySlots | None, size: int) -> None:
         self._slots = slots
         self._size = size
         self._lock = threading.Lock()
@@ -59,7 +62,7 @@ class WaitingRoom:
         self._is_checking = False
 
     def has_room_for(self, waiter: Waiter) -> bool:
-        """Whether a wait that begins now could lend its slot."""
+        """Whether a wait that begins now would leave slots for other activities."""
         return len(self._waits) < self._size or waiter in self._waits
 
     @contextmanager
@@ -86,7 +89,7 @@ class WaitingRoom:
 
     def _remove(self, waiter: Waiter) -> None:
         wait = self._waits.pop(waiter, None)
-        if wait is not None and wait.has_lent:
+        if wait is not None and wait.has_lent and self._slots is not None:
             self._lent -= 1
             self._slots.take_back()
 
@@ -100,7 +103,7 @@ class WaitingRoom:
             self._is_checking = bool(waits)
             for waiter, wait in waits:
                 is_due = not wait.has_lent and now - wait.began_at >= _LEND_AFTER_SECONDS
-                if is_due and self._lent < self._size and not waiter.is_local:
+                if is_due and self._slots and self._lent < self._size and not waiter.is_local:
                     wait.has_lent = True
                     self._lent += 1
                     self._slots.lend()
