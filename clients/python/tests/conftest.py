@@ -8,7 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from turnstile import Turnstile
+from turnstile import BlockingThrottling, Turnstile
+from turnstile.testing import FakeTurnstile
 
 from .http_platform import Platform, running_platform
 from .support import MEASUREMENTS, Cluster, NodeProcess
@@ -100,3 +101,9 @@ def platform(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Iterator[Platfo
     monkeypatch.setenv("SSL_CERT_DIR", str(tmp_path))
     with running_platform() as platform:
         yield platform
+
+
+@pytest.fixture(params=["node", "fake"])
+def either(request: pytest.FixtureRequest) -> BlockingThrottling:
+    """A client of the shared node, and then a fake."""
+    return request.getfixturevalue("client") if request.param == "node" else FakeTurnstile()

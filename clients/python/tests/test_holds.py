@@ -9,6 +9,7 @@ import sys
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
+from contextvars import Context
 
 import pytest
 
@@ -41,8 +42,9 @@ def check_free(client, connection):
 
 
 def check_taken(client, connection, seconds=0.2):
+    """Waits as an unrelated caller, which is inside no call."""
     with pytest.raises(DeadlineExceeded):
-        client.acquire(connection, timeout=seconds)
+        Context().run(asyncio.run, client.aio.acquire(connection, timeout=seconds))
 
 
 def end_from_outside(client, permit):

@@ -47,16 +47,17 @@ def test_a_living_holder_keeps_its_place(fake):
 
 
 def test_a_wait_for_a_place_ends_by_the_clock(fake):
-    with fake.acquire(ONE):
-        with pytest.raises(DeadlineExceeded):
-            fake.acquire(ONE, timeout=100)
-        with pytest.raises(NotNow, match="1 concurrent call has no room"):
-            fake.acquire(ONE, max_wait=20)
-        with pytest.raises(Deferred) as deferred:
-            fake.acquire(ONE, defer_after=3)
-        assert fake.clock.now == 123
-        with pytest.raises(DeadlineExceeded, match="this thread holds all places"):
-            fake.acquire(ONE)
+    permit = fake.acquire(ONE)
+    with pytest.raises(DeadlineExceeded):
+        fake.acquire(ONE, timeout=100)
+    with pytest.raises(NotNow, match="1 concurrent call has no room"):
+        fake.acquire(ONE, max_wait=20)
+    with pytest.raises(Deferred) as deferred:
+        fake.acquire(ONE, defer_after=3)
+    assert fake.clock.now == 123
+    with pytest.raises(DeadlineExceeded, match="this thread holds all places"):
+        fake.acquire(ONE)
+    permit.done()
     fake.acquire(ONE, ticket=deferred.value.ticket).done()
 
 
@@ -82,13 +83,14 @@ def test_tasks_get_places_by_niceness_while_holders_take_real_time(fake):
 
     async def main():
         await asyncio.gather(*map(call, [3, 1, 2]))
-        async with fake.aio.acquire(ONE):
-            assert fake.clock.now == 0
-            assert await fake.aio.try_acquire(ONE) is None
-            with pytest.raises(DeadlineExceeded):
-                await fake.aio.acquire(ONE, timeout=0.05)
-            with pytest.raises(NotNow):
-                await fake.aio.acquire(ONE, max_wait=0.05)
+        permit = await fake.aio.acquire(ONE)
+        assert fake.clock.now == 0
+        assert await fake.aio.try_acquire(ONE) is None
+        with pytest.raises(DeadlineExceeded):
+            await fake.aio.acquire(ONE, timeout=0.05)
+        with pytest.raises(NotNow):
+            await fake.aio.acquire(ONE, max_wait=0.05)
+        permit.done()
 
     asyncio.run(main())
     assert (served, fake.clock.now) == ([(1, 1), (2, 1), (3, 1)], 0.1)

@@ -20,6 +20,7 @@ from ._locks import new_lock, park
 from ._log import ClientLog, NodeLog
 from ._run_file import RunFile
 from ._share import Share, now
+from ._threads import start_detached
 from .credentials import Credentials
 from .errors import Closed, Refused, Superseded, TurnstileError
 
@@ -57,7 +58,7 @@ class AllocationRun:
         """Why the run has ended."""
         self._thread = threading.Thread(target=self._run, name="turnstile-allocation", daemon=True)
         self.running.add(self)
-        self._thread.start()
+        start_detached(self._thread)
 
     def share(self, resource_id: str) -> Share:
         """The share of a resource. The next heartbeat, which is sent now, asks for a new one."""

@@ -7,6 +7,7 @@ the request was cancelled. Must not: take a lock, except to sleep. The locks of
 
 from __future__ import annotations
 
+import copy
 import threading
 from collections.abc import Callable
 from concurrent.futures import CancelledError, Future
@@ -47,6 +48,11 @@ class Answer(Generic[T]):
         outcome = self._outcomes[0] if self._outcomes else None
         return outcome[0] if isinstance(outcome, tuple) else None
 
+    def error(self) -> BaseException | None:
+        """The error, or ``None`` if there is none."""
+        outcome = self._outcomes[0] if self._outcomes else None
+        return None if isinstance(outcome, tuple) else outcome
+
     def when_done(self, notify: Callable[[], object]) -> None:
         """Calls ``notify`` in any thread once there is an outcome. If both happen concurrently, it
         may be called twice.
@@ -55,19 +61,23 @@ class Answer(Generic[T]):
         if self._outcomes:
             notify()
 
-    def result(self) -> T:
-        """Waits for the outcome, and returns the result or raises the error."""
+    def wait(self, seconds: float = -1) -> None:
+        """Waits for the outcome, by default without a timeout."""
         if not self._outcomes:
             asleep = threading.Lock()
             asleep.acquire()
             self._notify = asleep.release
             # An outcome from before the last line has notified no caller.
             if not self._outcomes:
-                asleep.acquire()
+                asleep.acquire(timeout=seconds)
+
+    def result(self) -> T:
+        """Waits for the outcome, and returns the result or raises the error."""
+        self.wait()
         outcome = self._outcomes[0]
         if isinstance(outcome, tuple):
             return outcome[0]
-        raise outcome
+        raise own_copy(outcome)
 
     def _settle(self, outcome: tuple[T] | BaseException) -> bool:
         if self._outcomes:
@@ -78,6 +88,16 @@ class Answer(Generic[T]):
         if self._notify is not None:
             self._notify()
         return True
+
+
+def own_copy(error: BaseException) -> BaseException:
+    """A copy of a stored error, for one caller to raise. Raising the stored one would attach the
+    caller's frames to it, which then stay alive, and which the next caller would see.
+    """
+    copied = copy.copy(error)
+    if error.__cause__ is not None:
+        copied.__cause__ = error.__cause__
+    return copied
 
 
 def fail(future: Future[Any], error: BaseException) -> None:

@@ -34,6 +34,11 @@ class UnaryCalls:
         yield from self._sent.values()
         yield from self._unsent
 
+    @property
+    def are_sent(self) -> bool:
+        """Whether no call waits for a node or for a free stream."""
+        return not self._unsent
+
     def add(self, call: UnaryCall) -> None:
         """Adds a call, which :meth:`send` sends."""
         self._unsent.append(call)

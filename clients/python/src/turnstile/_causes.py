@@ -16,7 +16,7 @@ from functools import partial
 from google.protobuf.message import DecodeError
 
 from ._check import NANOS
-from ._pending import UnaryCall
+from ._pending import PendingAcquire, UnaryCall
 from ._tracing import WaitSpan
 from .v1 import throttle_pb2 as v1
 
@@ -26,7 +26,7 @@ _DELAY_SECONDS = 0.1
 _TIMEOUT_SECONDS = 10.0
 """Longer than a node waits for an owner, because an expired call keeps its stream open."""
 
-_MAX_IN_FLIGHT = 8
+MAX_IN_FLIGHT = 8
 
 
 class CauseLookups:
@@ -53,7 +53,7 @@ class CauseLookups:
         self._due = [span for span in self._due if not span.is_over]
         while self._young and (self._young[0].is_over or _due_at(self._young[0]) <= now):
             span = self._young.popleft()
-            if not span.is_over and len(self._due) + self._in_flight < _MAX_IN_FLIGHT:
+            if not span.is_over and len(self._due) + self._in_flight < MAX_IN_FLIGHT:
                 self._due.append(span)
         next_at = _due_at(self._young[0]) if self._young else math.inf
         if not is_open:
@@ -67,11 +67,7 @@ class CauseLookups:
         return next_at
 
     def _look_up(self, span: WaitSpan, now: float) -> None:
-        pending = span.pending
-        request = v1.ExplainRequest(key=pending.message.key, request_id=pending.request_id)
-        call = UnaryCall(
-            "Explain", request.SerializeToString(), now + _TIMEOUT_SECONDS, is_optional=True
-        )
+        call = explain_call(span.pending, now)
         self._in_flight += 1
         call.future.add_done_callback(partial(self._on_answer, span))
         self._call(call)
@@ -81,6 +77,14 @@ class CauseLookups:
         if answer.exception() is None:
             with suppress(DecodeError, UnicodeDecodeError):
                 span.cause = v1.ExplainResponse.FromString(answer.result()).cause
+
+
+def explain_call(pending: PendingAcquire, now: float) -> UnaryCall:
+    """A call that asks why a request waits. Its failure has no effect on the session."""
+    request = v1.ExplainRequest(key=pending.message.key, request_id=pending.request_id)
+    return UnaryCall(
+        "Explain", request.SerializeToString(), now + _TIMEOUT_SECONDS, is_optional=True
+    )
 
 
 def _due_at(span: WaitSpan) -> float:

@@ -12,8 +12,10 @@ from typing import TypeVar
 from ._check import NANOS, to_nanos
 from ._fake_calendar import LONGEST_NANOS, Calendar
 from ._fake_holds import NEVER, Place
+from ._messages import to_limit
 from .connection import Headroom, RateLimit, lease_of
 from .errors import AlreadyGranted, CostOverLimit, InvalidInput, RequestIdReused
+from .v1 import throttle_pb2 as v1
 
 _MAX_HOLD_NANOS = 5 * NANOS
 """The longest time for which a due ticket keeps its room."""
@@ -189,10 +191,15 @@ class FakeConnection:
             charges.append(kept.request.charge.moved_to(at))
         return self.room_at(charges, request, at)
 
-    def blocking_limit(self, request: Request, now: int) -> RateLimit | None:
-        """The limit that is the last to have room; ``None`` if all have room."""
+    def blocker(self, request: Request, now: int) -> v1.Blocker:
+        """What blocks a request here. Its limit is the last to have room."""
         times = {it: _limit_room_at(self.charges, request, it, now) for it in request.limits}
-        return max((it for it in times if times[it] > now), key=times.__getitem__, default=None)
+        limit = max((it for it in times if times[it] > now), key=times.__getitem__, default=None)
+        return v1.Blocker(
+            limit=None if limit is None else to_limit(limit),
+            is_paused=self.paused_until > now,
+            scope=self.scope,
+        )
 
     def in_order(self, line: Iterable[tuple[Request, T]]) -> list[tuple[Request, T]]:
         """Sorts requests by niceness, by the turns of their tenants, and by arrival."""

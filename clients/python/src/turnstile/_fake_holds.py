@@ -10,6 +10,7 @@ import uuid
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
+from ._check import NANOS
 from ._lease import LOST_AFTER, NOT_HELD, NOT_RENEWED, Lease, hold_lost
 
 NEVER = 10**30
@@ -44,7 +45,8 @@ class FakeLease(Lease):
     __slots__ = ("_holds", "place", "thread")
 
     def __init__(self, holds: FakeHolds, place: Place) -> None:
-        super().__init__(place.permit)
+        super().__init__(place.permit, place.lease / NANOS)
+        self.cluster = holds
         self._holds = holds
         self.place = place
         self.thread = threading.get_ident()
@@ -95,14 +97,14 @@ class FakeHolds:
             lease.place.holders.discard(lease)
             if ends_hold:
                 self._end(lease.place)
-            self._notify()
+            self.notify()
 
     def lose_all(self) -> None:
         """Ends all holds without their holders."""
         with self._changed:
             for place in list(self._places.values()):
                 self._end(place)
-            self._notify()
+            self.notify()
 
     def pass_time(self, now: int, *, is_reachable: bool) -> None:
         """Renews the holds, or lets their leases run, until ``now``."""
@@ -114,7 +116,7 @@ class FakeHolds:
                     _lose_holders(place, NOT_RENEWED)
                 if place.free_at <= now:
                     self._end(place)
-            self._notify()
+            self.notify()
 
     def wait(self, seconds: float | None) -> bool:
         """Blocks in real time, and returns whether a hold has changed. The lock must be held."""
@@ -125,7 +127,8 @@ class FakeHolds:
         self._places.pop(place.permit, None)
         _lose_holders(place, NOT_HELD)
 
-    def _notify(self) -> None:
+    def notify(self) -> None:
+        """Wakes all that wait for a place. The lock must be held."""
         self._changed.notify_all()
         self._on_change()
 

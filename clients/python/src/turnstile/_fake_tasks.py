@@ -9,12 +9,14 @@ from __future__ import annotations
 
 import asyncio
 from contextlib import suppress
+from contextvars import Context
 from typing import TYPE_CHECKING
 
 from ._check import NANOS
 from ._fake_holds import NEVER, PATIENCE_SECONDS
 from ._fake_line import Blocked, Waiter, line_up
-from .errors import DeadlineExceeded, RequestIdReused, Superseded, TurnstileError
+from ._nested_lookups import FIRST_PAUSE_SECONDS
+from .errors import DeadlineExceeded, NestedCall, RequestIdReused, Superseded, TurnstileError
 from .permit import Slot
 
 if TYPE_CHECKING:
@@ -31,9 +33,12 @@ class WaitingTasks:
         self._fake = fake
         self._loop = loop
         self._patience: asyncio.TimerHandle | None = None
+        self._nesting_check: asyncio.TimerHandle | None = None
         self.answers: dict[Waiter, asyncio.Future[Slot]] = {}
         self._is_serving = False
         self._idle_turns = 0
+        self._context = Context()
+        """For callbacks and timers, which would otherwise keep the context of one caller alive."""
 
     async def acquire(self, waiter: Waiter) -> Slot:
         """Waits for the slot of a request."""
@@ -55,7 +60,7 @@ class WaitingTasks:
         if self.answers or self._patience is not None:
             # The event loop may be closed.
             with suppress(RuntimeError):
-                self._loop.call_soon_threadsafe(self._resume)
+                self._loop.call_soon_threadsafe(self._resume, context=self._context)
 
     def _resume(self) -> None:
         if self._patience is not None:
@@ -64,7 +69,7 @@ class WaitingTasks:
         self._idle_turns = 0
         if not self._is_serving:
             self._is_serving = True
-            self._loop.call_soon(self._serve)
+            self._loop.call_soon(self._serve, context=self._context)
 
     def _supersede(self, retry: Waiter) -> None:
         identity = retry.connection, retry.pending.request_id
@@ -87,10 +92,13 @@ class WaitingTasks:
         else:
             self._idle_turns += 1
         if self._is_serving:
-            self._loop.call_soon(self._serve)
+            self._loop.call_soon(self._serve, context=self._context)
 
     def _step(self) -> None:
         now, waiting = self._fake.clock.nanos, len(self.answers)
+        for waiter in list(self.answers) if self._fake._nesting else ():
+            if isinstance(error := waiter.pending.answer.error(), NestedCall):
+                self._fail(waiter, error)
         ready, blocked = line_up(list(self.answers), now)
         for waiter in ready:
             self.answers.pop(waiter).set_result(self._fake._grant(waiter))
@@ -100,8 +108,23 @@ class WaitingTasks:
             self._idle_turns = 0
         elif self._idle_turns < _IDLE_TURNS:
             self._idle_turns += 1
-        else:
+        elif not self._resolve_nesting():
             self._let_time_pass(blocked, now)
+
+    def _resolve_nesting(self) -> bool:
+        """Fails inner calls that are stuck. It repeats itself, because an outer call may begin to
+        wait for its inner call at any time.
+        """
+        if self._nesting_check is not None:
+            self._nesting_check.cancel()
+        fake = self._fake
+        if not (fake._nesting and self.answers):
+            return False
+        self._nesting_check = self._loop.call_later(
+            FIRST_PAUSE_SECONDS, self._resolve_nesting, context=self._context
+        )
+        with fake._lock:
+            return fake._nesting.resolve(fake.clock.nanos)
 
     def _let_time_pass(self, blocked: list[Blocked], now: int) -> None:
         room_at = min(next(line.estimates(now))[1] for line in blocked)
@@ -113,7 +136,9 @@ class WaitingTasks:
         self._is_serving = False
         if until < NEVER:
             seconds = min((until - now) / NANOS, PATIENCE_SECONDS)
-            self._patience = self._loop.call_later(seconds, self._advance_to, until)
+            self._patience = self._loop.call_later(
+                seconds, self._advance_to, until, context=self._context
+            )
 
     def _advance_to(self, nanos: int) -> None:
         self._fake.clock._advance_to(nanos)

@@ -119,6 +119,11 @@ class GrpcConnection:
         """Whether the peer accepts another stream now."""
         return self._http.open_outbound_streams < self._http.remote_settings.max_concurrent_streams
 
+    @property
+    def has_queued_messages(self) -> bool:
+        """Whether :meth:`data_to_send` has yet to return a part of a message."""
+        return any(stream.outgoing for stream in self._streams.values())
+
     def open(self, path: str, *headers: tuple[str, str]) -> int:
         """Opens a stream for a call of a method, such as ``/package.Service/Method``."""
         stream = self._http.get_next_available_stream_id()

@@ -27,7 +27,7 @@ from .v1 import throttle_pb2 as v1
 RETRY_SECONDS = 0.1
 
 FLUSH_SECONDS = 2.0
-"""How long a client that closes waits for the ends of its holds."""
+"""How long a caller or a client that closes waits for the ends of its holds."""
 
 _MAX_ATTEMPT_SECONDS = 5.0
 _TAKE_OVER_SECONDS = 10.0
@@ -55,6 +55,8 @@ class _Errand:
     taken: Future[Renewed] | None = None
     error: TurnstileError | None = None
     """The error of the last attempt."""
+    number: int = 0
+    """The position of an end among all ends, from 1."""
 
 
 class HoldCalls:
@@ -67,6 +69,10 @@ class HoldCalls:
         self._in_flight = 0
         self._ends = 0
         self._flushes: list[Future[None]] = []
+        self.added_ends = 0
+        """The number of ends so far."""
+        self.sent_ends = 0
+        """How many of them have had their first attempt, or will have none."""
 
     @property
     def has_pending_ends(self) -> bool:
@@ -77,7 +83,9 @@ class HoldCalls:
         """Ends a hold. It gets one attempt even after its lease, which a node may have extended."""
         attempt = attempt_seconds(lease_seconds)
         self._ends += 1
-        self._ready.append(_Errand(permit, attempt, max(lease_ends_at, time.monotonic() + attempt)))
+        self.added_ends += 1
+        gives_up_at = max(lease_ends_at, time.monotonic() + attempt)
+        self._ready.append(_Errand(permit, attempt, gives_up_at, number=self.added_ends))
 
     def take_over(self, permit: bytes, taken: Future[Renewed]) -> None:
         """Renews a hold once. ``taken`` gets the lease or the error."""
@@ -105,6 +113,7 @@ class HoldCalls:
         next_at = self._retries[0][0] if self._retries else math.inf
         while self._ready and self._in_flight < _MAX_IN_FLIGHT:
             errand = self._ready.popleft()
+            self.sent_ends = max(self.sent_ends, errand.number)
             if now >= errand.gives_up_at or (errand.taken is not None and errand.taken.done()):
                 self._finish(errand, errand.error or Unavailable(NO_ANSWER))
             else:

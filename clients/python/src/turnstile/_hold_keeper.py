@@ -38,7 +38,7 @@ _FIELD_BYTES = 3
 class NodeLease(Lease):
     """A hold at the nodes. Times are in seconds of ``time.monotonic``."""
 
-    __slots__ = ("_on_release", "asked_at", "due_at", "joins_at", "lost_at", "seconds")
+    __slots__ = ("_on_release", "asked_at", "due_at", "joins_at", "lost_at")
 
     def __init__(
         self,
@@ -48,7 +48,7 @@ class NodeLease(Lease):
         on_release: Callable[[NodeLease, bool], None],
     ) -> None:
         """``on_release`` gets the lease, and whether to end its hold."""
-        super().__init__(permit)
+        super().__init__(permit, seconds)
         self._on_release = on_release
         self.asked_at = since
         """When the last renewal was sent. A node may have got it, even without an answer."""

@@ -11,11 +11,12 @@ import base64
 import re
 import sys
 from abc import ABC, abstractmethod
-from collections.abc import Callable
+from collections.abc import Callable, Hashable
 from contextlib import suppress
 from types import TracebackType
 
 from . import _check
+from ._answer import Answer
 from .errors import HoldLost, InvalidInput
 
 LOST_AFTER = 0.9
@@ -30,14 +31,20 @@ _MAX_PERMIT_CHARS = 4096
 class Lease(ABC):
     """One hold of a node or of a fake. Any thread may use it."""
 
-    __slots__ = ("_watchers", "is_over", "loss", "permit")
+    __slots__ = ("_watchers", "barrier", "cluster", "is_over", "loss", "permit", "seconds")
 
-    def __init__(self, permit: bytes) -> None:
+    def __init__(self, permit: bytes, seconds: float) -> None:
         self.permit = permit
+        self.seconds = seconds
+        """The length of the lease."""
+        self.cluster: Hashable = None
+        """Identifies the nodes or the fake that have the hold."""
         self.loss: str | None = None
         """Why the hold is lost."""
         self.is_over = False
         """Whether the holder has ended the hold, or handed it on."""
+        self.barrier: Callable[[], Answer[None]] | None = None
+        """:meth:`Session.barrier` of the session that sends its end. A fake has none."""
         self._watchers: set[Callable[[], None]] = set()
 
     @abstractmethod

@@ -78,6 +78,8 @@ class PendingAcquire:
     timeout_seconds: float | None
     max_wait_seconds: float | None
     defer_after_seconds: float | None = None
+    has_own_bound: bool = False
+    """Whether the caller, and not its job, has set ``max_wait`` or ``defer_after``."""
     began_at: int = field(default_factory=time.monotonic_ns)
     """In nanoseconds of the monotonic clock."""
     inherited_nanos: int = 0
@@ -106,6 +108,7 @@ class PendingAcquire:
         request_id: object = None,
         defer_after: float | None = None,
         ticket: str | None = None,
+        has_own_bound: bool = False,
     ) -> PendingAcquire:
         """Checks the arguments of a caller.
 
@@ -145,6 +148,7 @@ class PendingAcquire:
                 "max_wait", max_wait, 0, _check.MAX_WAIT_SECONDS
             ),
             defer_after_seconds=defer_after,
+            has_own_bound=has_own_bound,
         )
 
     @property

@@ -4,7 +4,9 @@
 callers ── commands ──► Session (its thread) ──► Link ──► a node
         ◄── answers ───┘  ├─ SessionProtocol: pending requests
                           ├─ CauseLookups: why traced requests wait
-                          └─ HoldKeeper: leases
+                          ├─ NestedLookups: why calls inside other calls wait
+                          ├─ HoldKeeper: leases
+                          └─ WriteBarriers: callers whose holds have just ended
 ```
 
 No locks, and nothing is shared with a forked child: the child abandons the session and starts its
@@ -35,12 +37,16 @@ from ._interrupt import InterruptWatch
 from ._link import ANSWER_TIMEOUT_SECONDS, Link, connect, connect_timeout
 from ._locks import park
 from ._log import ClientLog, NodeLog
+from ._nested_lookups import NestedLookups
+from ._nesting import InnerCall
 from ._pending import HeldSlot, PendingAcquire, UnaryCall
 from ._readiness import StallWatch
 from ._session_protocol import SessionProtocol
+from ._threads import SESSION_THREAD, start_detached
 from ._tracing import WaitSpan
+from ._write_barriers import WriteBarriers
 from .credentials import Credentials
-from .errors import Closed, TurnstileError
+from .errors import Closed, NestedCall, TurnstileError
 
 _MIN_PAUSE_SECONDS = 0.02
 """The pause between two connection attempts."""
@@ -68,10 +74,15 @@ class Session:
     ) -> None:
         """After ``idle_seconds`` without requests, the session disconnects until the next one."""
         self.nodes = tuple(nodes)
+        self.cluster = frozenset(nodes)
+        """Equal for all sessions with the same nodes."""
         self._credentials = credentials
         self._protocol = SessionProtocol(len(self.nodes))
         self._holds = HoldKeeper(self._protocol.call, log)
+        self._barriers = WriteBarriers(self._holds.calls)
         self._causes = CauseLookups(self._protocol.call)
+        self._nested = NestedLookups(self._protocol.call)
+        self._protocol.on_refusal = self._nested.on_refusal
         self._interrupts = InterruptWatch()
         self._timer_at = math.inf
         self._stalls = StallWatch(self.nodes, credentials, log)
@@ -102,7 +113,7 @@ class Session:
         self._used_at = time.monotonic()
         self._attempt_at = 0.0
         self._answer_due_at = 0.0
-        self._thread = threading.Thread(target=self._run, name="turnstile-session", daemon=True)
+        self._thread = threading.Thread(target=self._run, name=SESSION_THREAD, daemon=True)
 
     @property
     def address(self) -> str:
@@ -120,7 +131,7 @@ class Session:
 
     def start(self) -> None:
         """Starts the thread."""
-        self._thread.start()
+        start_detached(self._thread)
 
     def acquire(self, pending: PendingAcquire) -> None:
         """Requests a slot. ``pending.answer`` gets the slot or the error."""
@@ -140,9 +151,18 @@ class Session:
         if not span.pending.is_try:
             self._post(partial(self._causes.add, span))
 
+    def watch(self, inner: InnerCall) -> None:
+        """Fails a request with :class:`NestedCall` as soon as it can never get a place."""
+        self._post(partial(self._nested.add, inner))
+
+    def unwatch(self, inner: InnerCall) -> None:
+        """Reverses :meth:`watch`."""
+        self._post(partial(self._nested.remove, inner))
+
     def cancel(self, pending: PendingAcquire) -> None:
         """Cancels a request. If it already has a slot, the slot is returned."""
-        if pending.answer.cancel():
+        # After any other error, the request has already left the queue.
+        if pending.answer.cancel() or isinstance(pending.answer.error(), NestedCall):
             self._post(partial(self._protocol.cancel, pending))
         elif (slot := pending.answer.peek()) is not None:
             self.give_back(slot)
@@ -167,12 +187,21 @@ class Session:
     def keep_hold(self, permit: bytes, lease: Renewed) -> NodeLease:
         """Renews a hold until its lease is finished or lost."""
         kept = NodeLease(permit, lease.seconds, lease.since, self.release_hold)
+        kept.barrier, kept.cluster = self.barrier, self.cluster
         self._post(partial(self._holds.add, kept), lambda error: kept.lose(str(error)))
         return kept
 
     def release_hold(self, lease: NodeLease, ends_hold: bool) -> None:
         """Stops renewing a hold, and ends it if ``ends_hold`` is set."""
         self._post(partial(self._holds.release, lease, ends_hold))
+
+    def barrier(self) -> Answer[None]:
+        """Returns an answer that is set when all messages so far are written to the socket. It is
+        also set after two seconds, and as soon as no node can be reached.
+        """
+        opened: Answer[None] = Answer()
+        self._post(partial(self._barriers.add, opened), lambda _: opened.succeed(None))
+        return opened
 
     def take_over(self, permit: bytes) -> Future[Renewed]:
         """Renews a hold of another client once."""
@@ -255,6 +284,8 @@ class Session:
                 self._protocol.fail_all(error)
                 self._holds.fail_all(error)
                 self._refuse_commands(error)
+            if not self._is_abandoned:
+                self._barriers.open_all()
             for resource in (self._link, self._wake_receiver, self._wake_sender, self._selector):
                 if resource is not None:
                     resource.close()
@@ -272,6 +303,7 @@ class Session:
             self._protocol.interrupt()
         check_at = self._stalls.poll(now, self.address, self._protocol)
         check_at = min(check_at, self._causes.poll(now, self._protocol.is_open))
+        check_at = min(check_at, self._nested.poll(now, self._protocol.is_open))
         next_at = min(until, check_at, self._protocol.poll(now), self._holds.poll(now))
         if not self._protocol.is_idle:
             self._used_at = now
@@ -298,8 +330,16 @@ class Session:
             except NodeFailed as error:
                 self._disconnect(error)
                 return
+        if self._barriers:
+            next_at = min(next_at, self._poll_barriers(now))
         self._timer_at = next_at
         self._wait_for_events(max(next_at - time.monotonic(), 0))
+
+    def _poll_barriers(self, now: float) -> float:
+        # The first failure may be that of the network connection, and not of its node.
+        if self._failed_attempts > len(self.nodes) and not self._protocol.is_open:
+            self._barriers.open_all()
+        return self._barriers.poll(now, is_written=self._protocol.is_written)
 
     def _wait_for_events(self, timeout: float) -> None:
         for key, _ in self._selector.select(timeout):

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import time
 from collections import Counter
-from collections.abc import Collection
+from collections.abc import Callable, Collection
 
 from google.protobuf.message import DecodeError
 
@@ -49,6 +49,8 @@ class SessionProtocol:
     """All pending requests, and the session with a node while one is connected."""
 
     def __init__(self, nodes: int) -> None:
+        self.on_refusal: Callable[[PendingAcquire, v1.Blocker], None] = lambda *_: None
+        """Called before a request learns that it gets no slot. It may set another error."""
         self._nodes = nodes
         """The number of nodes."""
         self._pending: dict[str, PendingAcquire] = {}
@@ -118,6 +120,14 @@ class SessionProtocol:
     def is_open(self) -> bool:
         """Whether a node has accepted the session."""
         return self._is_open
+
+    @property
+    def is_written(self) -> bool:
+        """Whether the socket of an open session has accepted all messages and calls."""
+        link = self._link
+        if link is None or not (self._is_open and self._unary_calls.are_sent):
+            return False
+        return link.is_written and not link.grpc.has_queued_messages
 
     # Commands of callers.
 
@@ -473,6 +483,7 @@ class SessionProtocol:
             case "throttled":
                 error = to_not_now(response.throttled)
                 self._remove(pending)
+                self.on_refusal(pending, response.throttled.blocked_by)
                 pending.fail(error)
             case "failed":
                 self._handle_failure(pending, response.failed)

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import copy
 import threading
 import time
 from collections import deque
 from typing import Any
 
+from ._answer import own_copy
 from ._locks import ProcessLock
 from ._log import ClientLog
 from .errors import CostOverLimit, Refused, TurnstileError
@@ -49,9 +49,9 @@ class Share:
             try:
                 while self._waiting[0] is not turn or not self._take(calls):
                     if self._error is not None:
-                        raise self._error
+                        raise own_copy(self._error)
                     if self._fault is not None and now() >= self._ends_at:
-                        raise copy.copy(self._fault)
+                        raise own_copy(self._fault)
                     changed.wait(self._seconds_until(calls))
             finally:
                 self._waiting.remove(turn)

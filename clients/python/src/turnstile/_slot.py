@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import time
+from collections.abc import Callable
 from concurrent.futures import Future
 from functools import partial
 
@@ -20,6 +21,9 @@ from .permit import Reconciled, TokenCount, Usage
 from .v1 import throttle_pb2 as v1
 
 _RECONCILE_TIMEOUT_SECONDS = 10.0
+
+_FRESH_NANOS = NANOS // 10
+"""How long a postponed call may use a grant that has no delivery bound."""
 
 
 class SessionSlot:
@@ -86,9 +90,23 @@ class SessionSlot:
         """Ends the request, whose call may still start within the delivery bound."""
         self._session.done(self._held)
 
+    def postpone(self) -> Callable[[], bool]:
+        """Ends the request, whose call has not started after all."""
+        grant = self.grant
+        if grant.report_start:
+            # The node counts the slot from the start that was reported.
+            self.done()
+            return lambda: False
+        self._held.started_age = None
+        self.hand_on()
+        return lambda: grant.age_nanos() < (grant.delivery_nanos or _FRESH_NANOS)
+
     def give_back(self) -> None:
         """Returns the slot, which was not used."""
         self._session.give_back(self._held)
+        if self._lease is not None:
+            # This message also ends the hold, and may go through another session than the keeper.
+            self._lease.barrier = self._session.barrier
 
     def reconcile(self, usage: Usage) -> Reconciled:
         """Reports the tokens that the call used, and waits for the result."""

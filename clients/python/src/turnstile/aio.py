@@ -10,6 +10,7 @@ from ._check import NANOS
 from ._lease import Lease
 from ._log import Logger
 from ._loop_inbox import completion
+from ._nesting import InnerCall
 from ._penalty import Penalty
 from ._pending import PendingAcquire
 from ._process import SessionHandle
@@ -84,12 +85,16 @@ class AsyncTurnstile(AsyncThrottling):
 
     async def _acquire(self, pending: PendingAcquire) -> Slot:
         sessions = self._handle.sessions
-        session = sessions.session_for(pending)
+        first = sessions.first
+        inner = InnerCall.of(pending, first.cluster, blocks=False)
+        session = first if inner is not None and inner.outers else sessions.session_for(pending)
         span = begin_wait(pending)
         try:
+            if inner is not None:
+                first.watch(inner)
             session.acquire(pending)
             if span is not None:
-                sessions.first.explain(span)
+                first.explain(span)
             await completion(pending.answer)
             held = pending.answer.result()
             sessions.learn(pending.connection, held.grant)
@@ -104,4 +109,7 @@ class AsyncTurnstile(AsyncThrottling):
             if span is not None:
                 span.end(error)
             raise
+        finally:
+            if inner is not None:
+                first.unwatch(inner)
         return SessionSlot(session, held, pending.waited_nanos() / NANOS, sessions.first)

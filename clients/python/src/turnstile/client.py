@@ -13,6 +13,7 @@ from ._embedded_node import EmbeddedNode
 from ._interrupt import blocks_exit
 from ._lease import Lease
 from ._log import ClientLog, Logger
+from ._nesting import InnerCall
 from ._penalty import Penalty
 from ._pending import PendingAcquire
 from ._process import SessionHandle
@@ -166,13 +167,17 @@ class Turnstile(BlockingThrottling):
 
     def _acquire(self, pending: PendingAcquire) -> Slot:
         sessions = self._handle.sessions
-        session = sessions.session_for(pending)
+        first = sessions.first
+        inner = InnerCall.of(pending, first.cluster, blocks=True)
+        session = first if inner is not None and inner.outers else sessions.session_for(pending)
         pending.blocks_exit = blocks_exit(threading.current_thread())
         span = begin_wait(pending)
         try:
+            if inner is not None:
+                first.watch(inner)
             session.acquire(pending)
             if span is not None:
-                sessions.first.explain(span)
+                first.explain(span)
             held = pending.answer.result()
             sessions.learn(pending.connection, held.grant)
             # The grant may have become too old on its way from the session's thread to this one.
@@ -185,4 +190,7 @@ class Turnstile(BlockingThrottling):
             if span is not None:
                 span.end(error)
             raise
+        finally:
+            if inner is not None:
+                first.unwatch(inner)
         return SessionSlot(session, held, pending.waited_nanos() / NANOS, sessions.first)

@@ -272,7 +272,7 @@ class _ThrottleDecorator:
                 return self._throttled_result(args, kwargs)
             with permit:
                 try:
-                    with calling(permit):
+                    with calling(permit, function):
                         return function(*args, **kwargs)
                 except Exception:
                     self._give_back_after_error(permit)
@@ -292,7 +292,7 @@ class _ThrottleDecorator:
                 return await result if inspect.isawaitable(result) else result
             async with permit:
                 try:
-                    with calling_async(permit):
+                    with calling_async(permit, function):
                         return await function(*args, **kwargs)
                 except Exception:
                     self._give_back_after_error(permit)

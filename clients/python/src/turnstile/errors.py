@@ -116,6 +116,15 @@ class HoldLost(TurnstileError):
     """
 
 
+class NestedCall(TurnstileError):
+    """The call waits inside another call of its connection, and such outer calls hold all places of
+    a limit on concurrent calls. Nothing was charged. Make the call after the outer one has ended,
+    or raise the limit.
+    """
+
+    reason = "NESTED_CALL"
+
+
 class Unavailable(TurnstileError):
     """No node answered in time."""
 

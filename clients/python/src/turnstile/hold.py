@@ -11,6 +11,7 @@ from types import TracebackType
 from typing import TYPE_CHECKING, NoReturn
 
 from . import _check
+from ._hold_end import wait_written, written
 from ._lease import Lease, to_text
 from .errors import NotOpen
 
@@ -113,6 +114,9 @@ class Hold:
         trace: TracebackType | None,
     ) -> None:
         self.end()
+        # The asyncio client returns holds too, and their blocks must not stop its loop.
+        if asyncio._get_running_loop() is None:
+            wait_written(self._lease)
 
     async def __aenter__(self) -> Hold:
         return self
@@ -124,6 +128,7 @@ class Hold:
         trace: TracebackType | None,
     ) -> None:
         self.end()
+        await written(self._lease, error)
 
     def __reduce__(self) -> NoReturn:
         raise TypeError("a hold can't be copied or pickled: pass the text of hand_on()")

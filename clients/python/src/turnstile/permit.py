@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import weakref
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from dataclasses import dataclass
 from types import TracebackType
@@ -12,8 +12,11 @@ from typing import Protocol
 from . import _check
 from ._check import NANOS
 from ._deprecated import PermitAliases, ReconciledAliases, overage_of
+from ._hold_end import wait_written, written
 from ._lease import CancelOnLoss, Lease
 from ._messages import Grant
+from ._nesting import OuterCall, name_of
+from .connection import Connection
 from .errors import InvalidInput, NotOpen
 from .hold import CurrentHold, Hold
 
@@ -92,6 +95,11 @@ class Slot(Protocol):
     def hand_on(self) -> None:
         """Ends the request, whose call may start later. The slot stays used."""
 
+    def postpone(self) -> Callable[[], bool]:
+        """Same as :meth:`hand_on`, after :meth:`start_call`. Returns a function that tells whether
+        the call may still start in this slot.
+        """
+
     def give_back(self) -> None:
         """Returns the slot, which was not used."""
 
@@ -108,15 +116,18 @@ class BasePermit(PermitAliases):
     _lease: Lease | None = None
     _hold: weakref.ref[Hold] | None = None
     """Weak, because the hold keeps its permit alive."""
+    _outer: OuterCall | None = None
     _is_in_block = False
 
-    def __init__(self, slot: Slot) -> None:
+    def __init__(self, slot: Slot, connection: Connection | None = None) -> None:
         self._slot = slot
         self._has_started = False
         self._has_ended = False
         self._is_whole_call = False
         """Whether the ``with`` block ends when the call does."""
         self._lease = slot.keep_hold()
+        if self._lease is not None and connection is not None:
+            self._outer = OuterCall(self._lease, connection, slot.request_id)
 
     @property
     def waited(self) -> float:
@@ -217,6 +228,15 @@ class BasePermit(PermitAliases):
         self._has_started = self._is_whole_call = True
         self._slot.start_call()
 
+    def _postpone(self) -> Callable[[], bool]:
+        """See :meth:`Slot.postpone`. A hold can't wait for a call that may never start."""
+        return self._slot.postpone() if self._lease is None and self._end() else lambda: False
+
+    def _enter_block(self) -> None:
+        self._is_in_block = True
+        if self._outer is not None:
+            self._outer.enter()
+
     def _leave_block(self, error: BaseException | None) -> None:
         if not self._is_whole_call:
             self.done()
@@ -268,18 +288,22 @@ def report_start(permit: object) -> None:
         permit._start_call()
 
 
-def calling(permit: object) -> AbstractContextManager[object]:
+def calling(permit: object, function: object) -> AbstractContextManager[object]:
     """Surrounds a function that is the whole call: reports its start, and makes its hold the
     current one.
     """
     report_start(permit)
-    hold = permit.hold if isinstance(permit, BasePermit) else None
-    return _NO_HOLD if hold is None else CurrentHold(hold)
+    if not isinstance(permit, BasePermit) or (hold := permit.hold) is None:
+        return _NO_HOLD
+    if permit._outer is not None:
+        permit._outer.function = f"function {name_of(function)}"
+        permit._outer.may_be_garbage = False
+    return CurrentHold(hold)
 
 
-def calling_async(permit: object) -> AbstractContextManager[object]:
+def calling_async(permit: object, function: object) -> AbstractContextManager[object]:
     """Same as :func:`calling`, but it cancels the call if the hold is lost."""
-    current = calling(permit)
+    current = calling(permit, function)
     lease = permit._lease if isinstance(permit, BasePermit) else None
     return current if lease is None else _cancelled_on_loss(current, lease)
 
@@ -316,7 +340,7 @@ class Permit(BasePermit):
         return self._slot.reconcile(usage)
 
     def __enter__(self) -> Permit:
-        self._is_in_block = True
+        self._enter_block()
         return self
 
     def __exit__(
@@ -326,6 +350,8 @@ class Permit(BasePermit):
         trace: TracebackType | None,
     ) -> None:
         self._leave_block(error)
+        if self._lease is not None:
+            wait_written(self._lease)
 
 
 class AsyncPermit(BasePermit):
@@ -346,7 +372,7 @@ class AsyncPermit(BasePermit):
         return await self._slot.reconcile_async(usage)
 
     async def __aenter__(self) -> AsyncPermit:
-        self._is_in_block = True
+        self._enter_block()
         return self
 
     async def __aexit__(
@@ -356,3 +382,5 @@ class AsyncPermit(BasePermit):
         trace: TracebackType | None,
     ) -> None:
         self._leave_block(error)
+        if self._lease is not None:
+            await written(self._lease, error)

@@ -13,6 +13,8 @@
 from __future__ import annotations
 
 import asyncio
+import math
+import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
@@ -26,9 +28,11 @@ from ._fake_calendar import Calendar, find_zone
 from ._fake_connection import Charge, FakeConnection, Request, span_of
 from ._fake_holds import NEVER, PATIENCE_SECONDS, FakeHolds, FakeLease
 from ._fake_line import ScopeOrders, Waiter
+from ._fake_nesting import FakeNesting
 from ._fake_tasks import WaitingTasks, timed_out
 from ._lease import Lease
-from ._messages import Grant, describe_blocker, to_limit
+from ._messages import Grant, describe_blocker
+from ._nested_lookups import FIRST_PAUSE_SECONDS
 from ._penalty import Penalty
 from ._pending import PendingAcquire
 from .connection import Connection, ConnectionLike, RateLimit, all_limits
@@ -36,7 +40,6 @@ from .decorator import replace_default_client
 from .errors import DeadlineExceeded, Deferred, NotNow, NotOpen, Unavailable, WrongType
 from .permit import Reconciled, Slot, TokenCount, Usage
 from .throttling import AsyncThrottling, BlockingThrottling
-from .v1 import throttle_pb2 as v1
 
 __all__ = ["FakeTurnstile", "ManualClock", "installed"]
 
@@ -120,6 +123,11 @@ class _FakeSlot:
 
     def hand_on(self) -> None:
         """Does nothing: the charge stays."""
+
+    def postpone(self) -> Callable[[], bool]:
+        """The call may start in this slot until the clock advances."""
+        clock, now = self.fake.clock, self.fake.clock.nanos
+        return lambda: clock.nanos == now
 
     def start(self) -> None:
         """Moves the charge to the start of the call."""
@@ -207,7 +215,8 @@ class FakeTurnstile(BlockingThrottling):
 
     No advance of the clock frees the place of a living holder, so a call waits for it in real time.
     If no hold ends for a second, the clock advances to the call's ``timeout``, ``max_wait`` or
-    ``defer_after``. A thread that only waits for itself gets :class:`~turnstile.DeadlineExceeded`.
+    ``defer_after``. A thread that only waits for itself gets :class:`~turnstile.DeadlineExceeded`,
+    or inside an outer call :class:`~turnstile.NestedCall`.
     """
 
     clock: ManualClock = field(default_factory=ManualClock)
@@ -223,9 +232,11 @@ class FakeTurnstile(BlockingThrottling):
     _numbers: count[int] = field(default_factory=lambda: count(1))
     _lock: RLock = field(default_factory=RLock)
     _holds: FakeHolds = field(init=False)
+    _nesting: FakeNesting = field(init=False)
 
     def __post_init__(self) -> None:
         self._holds = FakeHolds(self._lock, self._wake_tasks)
+        self._nesting = FakeNesting(self._lock, self._holds)
 
     @property
     def in_flight(self) -> int:
@@ -258,11 +269,14 @@ class FakeTurnstile(BlockingThrottling):
             state.paused_until = max(state.paused_until, until)
 
     def _acquire(self, pending: PendingAcquire) -> Slot:
-        with self._lock:
-            waiter = self._admit(pending)
+        with self._lock, self._nesting.watching(waiter := self._admit(pending), blocks=True):
             while True:
                 now, deadline = self.clock.nanos, waiter.deadline
                 start, blocker = waiter.start_alone(now)
+                if start >= NEVER and not pending.answer.done() and self._nesting.resolve(now):
+                    continue
+                if pending.answer.done():
+                    pending.answer.result()
                 if error := self._refusal(waiter, start, blocker):
                     raise error
                 if start < NEVER or (deadline is not None and deadline <= now):
@@ -278,11 +292,20 @@ class FakeTurnstile(BlockingThrottling):
         until, has_others = waiter.waits_until, self._holds.has_other_threads
         if until is not None:
             seconds = min((until - self.clock.nanos) / NANOS, PATIENCE_SECONDS)
-            if not self._holds.wait(seconds if has_others else 0):
+            if not self._wait_for_holds(seconds if has_others else 0):
                 self.clock._advance_to(until)
         # This thread may have passed its permits to others.
-        elif not self._holds.wait(None if has_others else PATIENCE_SECONDS):
+        elif not self._wait_for_holds(math.inf if has_others else PATIENCE_SECONDS):
             raise DeadlineExceeded("the wait would never end: this thread holds all places")
+
+    def _wait_for_holds(self, seconds: float) -> bool:
+        """Blocks in real time, and returns whether a hold has changed or a call has failed."""
+        ends_at = time.monotonic() + seconds
+        while self._nesting and (left := ends_at - time.monotonic()) > 0:
+            has_changed = self._holds.wait(min(left, FIRST_PAUSE_SECONDS))
+            if has_changed or self._nesting.resolve(self.clock.nanos):
+                return True
+        return self._holds.wait(None if seconds == math.inf else ends_at - time.monotonic())
 
     def _take_over(self, permit: bytes) -> Lease:
         with self._lock:
@@ -372,14 +395,7 @@ class FakeTurnstile(BlockingThrottling):
             if waiter.gives_up_at is None or now < waiter.gives_up_at:
                 return None
             start = now + _PLACE_RETRY_NANOS
-        limit = blocker.blocking_limit(request, now)
-        cause = describe_blocker(
-            v1.Blocker(
-                limit=None if limit is None else to_limit(limit),
-                is_paused=blocker.paused_until > now,
-                scope=blocker.scope,
-            )
-        )
+        cause = describe_blocker(blocker.blocker(request, now))
         longest_wait = 0 if pending.is_try else pending.max_wait_seconds
         if longest_wait is not None and start > waiter.began_at + to_nanos(longest_wait):
             return NotNow((start - now) / 1e9, cause, blocker.scope)
@@ -429,7 +445,8 @@ class FakeAsyncTurnstile(AsyncThrottling):
             if not (needs_line or tasks.answers):
                 return fake._acquire(pending)
             waiter = fake._admit(pending)
-        return await tasks.acquire(waiter)
+        with fake._nesting.watching(waiter, blocks=False):
+            return await tasks.acquire(waiter)
 
 
 @contextmanager

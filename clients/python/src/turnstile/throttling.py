@@ -2,25 +2,27 @@
 
 from __future__ import annotations
 
+import asyncio
 import uuid
 from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable, Coroutine, Generator, Sequence
 from contextlib import AbstractAsyncContextManager, AbstractContextManager, nullcontext
 from functools import partial
 from types import TracebackType
-from typing import Any, Literal, TypeVar
+from typing import Any, Literal, TypeVar, cast
 
-from . import _check
+from . import _check, _lazy
 from ._deprecated import FormerRequestId
 from ._job import adopt, current_job, scoped
 from ._lease import Lease, from_text
 from ._pending import PendingAcquire
-from .connection import ConnectionLike, ScopeLike
+from .connection import Connection, ConnectionLike, ScopeLike
 from .errors import NotNow, Unavailable
 from .hold import Hold
-from .permit import AsyncPermit, Permit, Slot, calling, calling_async
+from .permit import AsyncPermit, BasePermit, Permit, Slot, calling, calling_async
 
 T = TypeVar("T")
+U = TypeVar("U")
 
 OnUnreachable = Literal["closed", "open"]
 """What a try does if no node answers: ``"closed"`` skips the call, ``"open"`` makes it without a
@@ -107,7 +109,8 @@ class BlockingThrottling(ABC):
     ) -> Permit:
         """Waits for a slot: ``with client.acquire(connection) as permit:``.
 
-        The request also waits while no node is available.
+        The request also waits while no node is available. Inside another call of its connection, it
+        raises :class:`~turnstile.NestedCall` if it can never get a place.
 
         :param timeout: maximum time to wait, in seconds, at most 30 days. When it passes, the
             request fails with :class:`~turnstile.DeadlineExceeded`.
@@ -134,9 +137,10 @@ class BlockingThrottling(ABC):
         :param label: text that operators see beside the waiting request, at most 256 bytes.
             Default: the connection's, or else that of the running job.
         """
+        connection = scoped(connection, scopes, fairness_key, fairness_weight, label)
         create = partial(
             PendingAcquire.of,
-            scoped(connection, scopes, fairness_key, fairness_weight, label),
+            connection,
             timeout=timeout,
             max_wait=max_wait,
             niceness=niceness,
@@ -147,10 +151,11 @@ class BlockingThrottling(ABC):
             request_id=request_id,
             defer_after=defer_after,
             ticket=ticket,
+            has_own_bound=max_wait is not None or defer_after is not None,
         )
         job = current_job()
         slot = self._acquire(create()) if job is None else job.acquire(create, self._acquire)
-        return adopt(Permit(slot))
+        return adopt(Permit(slot, connection))
 
     def try_acquire(
         self,
@@ -172,9 +177,10 @@ class BlockingThrottling(ABC):
         Raises :class:`~turnstile.Unavailable` if no node answers within 1 s, or at once if no node
         is reachable.
         """
+        connection = scoped(connection, scopes, fairness_key, fairness_weight, label)
         create = partial(
             PendingAcquire.of,
-            scoped(connection, scopes, fairness_key, fairness_weight, label),
+            connection,
             is_try=True,
             niceness=niceness,
             cost=cost,
@@ -186,7 +192,7 @@ class BlockingThrottling(ABC):
         job = current_job()
         try:
             slot = self._acquire(create()) if job is None else job.acquire(create, self._acquire)
-            return adopt(Permit(slot))
+            return adopt(Permit(slot, connection))
         except NotNow:
             return None
 
@@ -211,13 +217,17 @@ class BlockingThrottling(ABC):
         """Waits for a slot, calls ``fn`` once and returns its result. If ``fn`` raises, the slot
         stays used.
 
+        If ``fn`` returns a generator, that runs to its first item in the slot. A coroutine or an
+        asynchronous generator uses the slot if it starts in time, and otherwise waits for another.
+
         A hold ends when ``fn`` does. A thread can't be cancelled, so a long ``fn`` should check
         :func:`~turnstile.current_hold` for its loss.
         """
         _check.blocking_function("fn", fn)
+        connection = scoped(connection, scopes, fairness_key, fairness_weight, label)
         with (
             self.acquire(
-                scoped(connection, scopes, fairness_key, fairness_weight, label),
+                connection,
                 timeout=timeout,
                 max_wait=max_wait,
                 niceness=niceness,
@@ -227,9 +237,15 @@ class BlockingThrottling(ABC):
                 defer_after=defer_after,
                 ticket=ticket,
             ) as permit,
-            calling(permit),
+            calling(permit, fn),
         ):
-            return fn()
+            result = fn()
+            if type(result) not in _lazy.LAZY_TYPES:
+                return result
+            waits = {"timeout": timeout, "max_wait": max_wait, "defer_after": defer_after}
+            return self._start(
+                result, permit, connection, niceness=niceness, cost=cost, tokens=tokens, **waits
+            )
 
     def try_throttle(
         self,
@@ -259,8 +275,27 @@ class BlockingThrottling(ABC):
             permit = unthrottled
         if permit is None:
             return None
-        with permit, calling(permit):
-            return fn()
+        with permit, calling(permit, fn):
+            result = fn()
+            if type(result) not in _lazy.LAZY_TYPES or not isinstance(permit, BasePermit):
+                return result
+            return self._start(
+                result, permit, connection, niceness=niceness, cost=cost, tokens=tokens
+            )
+
+    def _start(self, result: T, permit: BasePermit, connection: Connection, **options: Any) -> T:
+        """Handles a lazy result. If it needs another slot, that has these options."""
+
+        async def throttle(fn: Callable[[], Awaitable[U]]) -> U:
+            if asyncio._get_running_loop() is None:
+                # Another library runs the coroutine, such as trio.
+                with self.acquire(connection, **options) as blocking, calling(blocking, result):
+                    return await fn()
+            async with self.aio.acquire(connection, **options) as own:
+                with calling_async(own, result):
+                    return await fn()
+
+        return cast("T", _lazy.start(result, permit, throttle))
 
 
 class AsyncThrottling(ABC):
@@ -316,9 +351,10 @@ class AsyncThrottling(ABC):
         """Waits for a slot: ``async with client.acquire(connection) as permit:``, or ``permit =
         await client.acquire(connection)``.
         """
+        connection = scoped(connection, scopes, fairness_key, fairness_weight, label)
         create = partial(
             PendingAcquire.of,
-            scoped(connection, scopes, fairness_key, fairness_weight, label),
+            connection,
             timeout=timeout,
             max_wait=max_wait,
             niceness=niceness,
@@ -329,13 +365,15 @@ class AsyncThrottling(ABC):
             request_id=request_id,
             defer_after=defer_after,
             ticket=ticket,
+            has_own_bound=max_wait is not None or defer_after is not None,
         )
 
         async def acquire() -> AsyncPermit:
             job = current_job()
             if job is not None:
-                return adopt(AsyncPermit(await job.acquire_async(create, self._acquire)))
-            return AsyncPermit(await self._acquire(create()))
+                slot = await job.acquire_async(create, self._acquire)
+                return adopt(AsyncPermit(slot, connection))
+            return AsyncPermit(await self._acquire(create()), connection)
 
         return Acquiring(acquire())
 
@@ -355,9 +393,10 @@ class AsyncThrottling(ABC):
         label: str | None = None,
     ) -> AsyncPermit | None:
         """Same as :meth:`BlockingThrottling.try_acquire`."""
+        connection = scoped(connection, scopes, fairness_key, fairness_weight, label)
         create = partial(
             PendingAcquire.of,
-            scoped(connection, scopes, fairness_key, fairness_weight, label),
+            connection,
             is_try=True,
             niceness=niceness,
             cost=cost,
@@ -369,8 +408,9 @@ class AsyncThrottling(ABC):
         job = current_job()
         try:
             if job is not None:
-                return adopt(AsyncPermit(await job.acquire_async(create, self._acquire)))
-            return AsyncPermit(await self._acquire(create()))
+                slot = await job.acquire_async(create, self._acquire)
+                return adopt(AsyncPermit(slot, connection))
+            return AsyncPermit(await self._acquire(create()), connection)
         except NotNow:
             return None
 
@@ -395,6 +435,8 @@ class AsyncThrottling(ABC):
         """Waits for a slot, awaits ``fn()`` once and returns its result. If it raises, the slot
         stays used.
 
+        If the result is a generator of either kind, that runs to its first item in the slot.
+
         A hold ends when the call does. If it is lost, the call is cancelled, and
         :class:`~turnstile.HoldLost` is raised.
         """
@@ -410,8 +452,8 @@ class AsyncThrottling(ABC):
             defer_after=defer_after,
             ticket=ticket,
         ) as permit:
-            with calling_async(permit):
-                return await _await_result(fn())
+            with calling_async(permit, fn):
+                return await _await_result(fn(), permit)
 
     async def try_throttle(
         self,
@@ -439,13 +481,16 @@ class AsyncThrottling(ABC):
         if permit is None:
             return None
         async with permit:
-            with calling_async(permit):
-                return await _await_result(fn())
+            with calling_async(permit, fn):
+                return await _await_result(fn(), permit)
 
 
-async def _await_result(returned: Awaitable[T] | T) -> T:
+async def _await_result(returned: Awaitable[T] | T, permit: object) -> T:
     # A function that is not async has already made its call, so its result is returned.
-    return await returned if isinstance(returned, Awaitable) else returned
+    result: T = await returned if isinstance(returned, Awaitable) else returned
+    if type(result) in _lazy.LAZY_TYPES and isinstance(permit, BasePermit):
+        result = await _lazy.start_async(result, permit)
+    return result
 
 
 class Acquiring(Coroutine[Any, Any, AsyncPermit]):
@@ -485,7 +530,7 @@ class Acquiring(Coroutine[Any, Any, AsyncPermit]):
         trace: TracebackType | None,
     ) -> None:
         if self._permit is not None:
-            self._permit._leave_block(error)
+            await self._permit.__aexit__(kind, error, trace)
 
 
 def fails_open(on_unreachable: str) -> bool:

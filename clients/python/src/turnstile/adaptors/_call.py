@@ -6,17 +6,19 @@ Must not: know a library.
 from __future__ import annotations
 
 import logging
-import threading
 import time
+from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import asdict, dataclass
 from typing import Any, TypeAlias, TypeVar
 
 from .. import _check
+from .._hold_end import wait_written, written
 from .._job import scoped
 from .._lease import CancelOnLoss, Lease
 from .._penalty import MAX_PAUSE_SECONDS
+from .._threads import is_session_thread
 from ..connection import Connection, ConnectionLike
 from ..errors import DeadlineExceeded, NotNow, NotOpen, TurnstileError
 from ..permit import AsyncPermit, BasePermit, Permit, TokenCount, report_start
@@ -80,7 +82,7 @@ class Outgoing:
     """Creates the library's error for that timeout, from a message."""
 
 
-class _BaseCall:
+class _BaseCall(ABC):
     """What :class:`Call` and :class:`AsyncCall` decide without waiting."""
 
     def __init__(self, options: Options, connection: Connection, request: Outgoing) -> None:
@@ -109,6 +111,25 @@ class _BaseCall:
         if lease is not None and lease.is_lost:
             raise lease.error()
 
+    def on_read(self) -> None:
+        """Notes that the caller reads the body, so that its calls until the end are inner calls."""
+        if self._permit is not None and self._permit._outer is not None:
+            self._permit._outer.enter()
+
+    def on_return(self) -> None:
+        """Notes that the caller gets the response. Another thread or task may read the body."""
+        if self._permit is not None and self._permit._outer is not None:
+            self._permit._outer.runner = None
+
+    def _begin(self, permit: BasePermit) -> None:
+        """Begins an attempt."""
+        self._permit = permit
+        report_start(permit)
+        if permit._outer is not None:
+            # The path is left out, because it may have a secret.
+            permit._outer.function = f"a {self._request.method} request whose response is open"
+            permit._outer.enter()
+
     def end_hold(self) -> None:
         """Frees the places, because the body has ended, has failed or is closed."""
         lease = self._lease
@@ -116,6 +137,11 @@ class _BaseCall:
             self._end(None)
         elif lease is not None:
             lease.finish(ends_hold=True)
+            self._on_hold_ended(lease)
+
+    @abstractmethod
+    def _on_hold_ended(self, lease: Lease) -> None:
+        """Makes the caller wait until the end of a hold is written."""
 
     @property
     def _lease(self) -> Lease | None:
@@ -137,6 +163,8 @@ class _BaseCall:
         permit, self._permit = self._permit, None
         if permit is not None:
             permit._leave_block(error)
+            if permit._lease is not None:
+                self._on_hold_ended(permit._lease)
 
     def _end_unanswered(self) -> None:
         """Ends the attempt before a retry, if the adaptor has not seen how it ended."""
@@ -183,9 +211,7 @@ class _BaseCall:
 
     def _usage(self) -> TokenCount | None:
         """The tokens that replace the estimate of the open attempt, if any do."""
-        # The garbage collector may close a response in the thread that would have to answer.
-        is_own_thread = threading.current_thread().name == "turnstile-session"
-        return None if self.meter is None or is_own_thread else self.meter.usage()
+        return None if self.meter is None or is_session_thread() else self.meter.usage()
 
     @contextmanager
     def _logging_failure(self, action: str) -> Iterator[None]:
@@ -220,8 +246,7 @@ class Call(_BaseCall):
         """Waits for the slot of an attempt, which must start immediately."""
         self._end_unanswered()
         with self._waiting() as options:
-            self._permit = self._client.acquire(self._connection, **options)
-        report_start(self._permit)
+            self._begin(self._client.acquire(self._connection, **options))
 
     def pause_if_refused(self, status: int, headers: Mapping[str, str], body: bytes) -> None:
         """Pauses a scope or the connection if the response is a refusal that concerns others."""
@@ -236,6 +261,9 @@ class Call(_BaseCall):
                 self._permit.reconcile(**asdict(usage))
         self._end(None)
 
+    def _on_hold_ended(self, lease: Lease) -> None:
+        wait_written(lease)
+
 
 class AsyncCall(_BaseCall):
     """Same as :class:`Call`, for asyncio."""
@@ -246,6 +274,7 @@ class AsyncCall(_BaseCall):
         super().__init__(options, connection, request)
         self._client = client
         self._guard = CancelOnLoss(None)
+        self._unwritten: Lease | None = None
 
     def cancel_on_loss(self) -> CancelOnLoss:
         """Surrounds a wait for the platform, which the loss of the hold cancels."""
@@ -256,9 +285,8 @@ class AsyncCall(_BaseCall):
         """Same as :meth:`Call.wait`."""
         self._end_unanswered()
         with self._waiting() as options:
-            self._permit = await self._client.acquire(self._connection, **options)
+            self._begin(await self._client.acquire(self._connection, **options))
         self._guard.follow(self._lease)
-        report_start(self._permit)
 
     async def pause_if_refused(self, status: int, headers: Mapping[str, str], body: bytes) -> None:
         """Same as :meth:`Call.pause_if_refused`."""
@@ -272,3 +300,12 @@ class AsyncCall(_BaseCall):
             with self._logging_failure("reconcile the tokens of a call"):
                 await self._permit.reconcile(**asdict(usage))
         self._end(None)
+        await self.flush()
+
+    async def flush(self, error: BaseException | None = None) -> None:
+        """Waits until the end of the last hold is written. ``error`` has ended the attempt."""
+        lease, self._unwritten = self._unwritten, None
+        await written(lease, error)
+
+    def _on_hold_ended(self, lease: Lease) -> None:
+        self._unwritten = lease

@@ -81,6 +81,7 @@ class Transport(Proxied, Generic[Request, Response, Inner]):
         except BaseException:
             response.close()
             raise
+        call.on_return()
         return cast("Response", response)
 
     def close(self) -> None:
@@ -143,12 +144,14 @@ class AsyncTransport(Proxied, Generic[Request, Response, Inner]):
                 response = await sender.handle_async_request(request)
         except BaseException as error:
             call.on_error(error)
+            await call.flush(error)
             raise
         try:
             await self._read(response, call)
         except BaseException:
             await response.aclose()
             raise
+        call.on_return()
         return cast("Response", response)
 
     async def aclose(self) -> None:

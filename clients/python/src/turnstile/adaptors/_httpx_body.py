@@ -129,6 +129,10 @@ class AsyncBody(_BaseBody):
                 raise self._error
             async for chunk in self._chunks:
                 yield self._metered(chunk)
+        except Exception:
+            # httpx closes a response at the end of its body, but not after an error.
+            await self._call.flush()
+            raise
         finally:
             await self._close_chunks()
 
@@ -151,6 +155,7 @@ def _held(stream: Any, call: Call) -> Iterator[bytes]:
     """The chunks of a stream while the call has its hold. Their end or failure ends the hold."""
     try:
         for chunk in stream:
+            call.on_read()
             yield chunk
             call.check_hold()
     except HoldLost:
@@ -169,6 +174,7 @@ async def _held_async(stream: Any, call: AsyncCall) -> AsyncIterator[bytes]:
                 chunk = await anext(chunks, None)
             if chunk is None:
                 return
+            call.on_read()
             yield chunk
     except HoldLost:
         await stream.aclose()

@@ -157,6 +157,7 @@ def _holding(base: Any) -> type:
             response.close()
             response.release_conn()
             raise
+        response._turnstile_call.on_read()
 
     def reading(name: str) -> Any:
         def read(response: Any, *args: Any, **options: Any) -> Any:
@@ -166,6 +167,7 @@ def _holding(base: Any) -> type:
         return read
 
     def read_chunked(response: Any, *args: Any, **options: Any) -> Iterator[bytes]:
+        response._turnstile_call.on_read()
         for chunk in base.read_chunked(response, *args, **options):
             yield chunk
             check(response)

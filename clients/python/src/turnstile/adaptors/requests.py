@@ -102,6 +102,7 @@ class ThrottlingAdapter(HTTPAdapter):
         except BaseException:
             response.close()
             raise
+        call.on_return()
         return response
 
 
