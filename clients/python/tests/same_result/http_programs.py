@@ -1,0 +1,204 @@
+"""Programs for the adaptors. Each gets a platform's address, and a maker of HTTP clients."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass
+
+import httpx
+import httpx2
+import openai
+import requests
+from requests.adapters import HTTPAdapter
+from urllib3 import Retry
+
+import turnstile.adaptors.httpx
+import turnstile.adaptors.httpx2
+from turnstile import BlockingThrottling, Connection
+from turnstile.adaptors.requests import ThrottlingAdapter
+
+from ..http_answers import Answer, events
+from .programs import CUSTOMERS, key
+from .support import PATIENCE, Call, fetch
+
+_ADAPTORS = {httpx: turnstile.adaptors.httpx, httpx2: turnstile.adaptors.httpx2}
+
+
+@dataclass
+class Http:
+    """Makes the clients of HTTP libraries. They have an adaptor if there is a ``client``."""
+
+    client: BlockingThrottling | None = None
+    connection: Connection | None = None
+
+    def blocking(self, library=httpx, **options):
+        transport = library.HTTPTransport(verify=False)
+        if self.client is not None:
+            adaptor = _ADAPTORS[library].ThrottlingTransport
+            transport = adaptor(self.client, self.connection, transport)
+        return library.Client(transport=transport, timeout=self._timeout(library), **options)
+
+    def asynchronous(self, library=httpx, **options):
+        transport = library.AsyncHTTPTransport(verify=False)
+        if self.client is not None:
+            adaptor = _ADAPTORS[library].AsyncThrottlingTransport
+            transport = adaptor(self.client.aio, self.connection, transport)
+        return library.AsyncClient(transport=transport, timeout=self._timeout(library), **options)
+
+    def session(self, **options):
+        session = requests.Session()
+        session.trust_env = False
+        if self.client is None:
+            session.mount("http://", HTTPAdapter(**options))
+        else:
+            session.mount("http://", ThrottlingAdapter(self.client, self.connection, **options))
+        return session
+
+    def _timeout(self, library):
+        return library.Timeout(PATIENCE, pool=None)
+
+
+class Moody:
+    """The answers of a platform that fails now and then, in the same way in each run."""
+
+    def __init__(self):
+        self._attempts = Counter()
+
+    def __call__(self, call: Call) -> Answer | None:
+        self._attempts[call] += 1
+        text = call.path + call.body
+        if "broken" in text:
+            return Answer(500, {"retry-after-ms": "1"}, {"error": {"message": "broken"}})
+        if "flaky" in text and self._attempts[call] == 1:
+            return Answer(429, {"retry-after-ms": "1"}, {"error": {"message": "slow down"}})
+        if call.path.endswith("/moved"):
+            return Answer(302, {"location": call.path.removesuffix("/moved")})
+        if call.path.startswith("/lines"):
+            lines = (f"{call.path} {number}\n".encode() for number in range(5))
+            return Answer(headers={"content-type": "text/plain"}, body=lines)
+        if call.path.endswith("/chat/completions"):
+            return _completion(json.loads(call.body), call.key)
+        return None
+
+
+def _completion(request, customer):
+    words = [customer, *request["messages"][0]["content"].split()]
+    if not request.get("stream"):
+        return Answer(body={"choices": [{"message": {"content": " ".join(words)}}]})
+    return events(*({"choices": [{"delta": {"content": word}}]} for word in words), "[DONE]")
+
+
+def sign(request):
+    request.headers["authorization"] = f"Bearer {key.get()}"
+    return request
+
+
+def paginate_with_httpx(url, http: Http):
+    """Threads share one client, whose ``auth`` reads the customer's key from the context."""
+
+    def sync(customer):
+        key.set(customer)
+        number = 1
+        while number is not None:
+            page = client.get(f"{url}/pages/{number}").raise_for_status().json()
+            fetch(f"{url}/store", body=page)
+            number = page["next"]
+
+    with http.blocking(auth=sign) as client, ThreadPoolExecutor(len(CUSTOMERS)) as pool:
+        return list(pool.map(sync, CUSTOMERS))
+
+
+def fan_out_with_httpx(url, http: Http):
+    """A few of the requests are redirected, and a few fail."""
+
+    async def get(client, number, sockets):
+        key.set(CUSTOMERS[number % len(CUSTOMERS)])
+        suffix = {0: "/moved", 1: "/broken"}.get(number % 50, "")
+        async with sockets:
+            response = await client.get(f"{url}/contacts/{number}{suffix}")
+        return response.status_code, response.json(), len(response.history)
+
+    async def main():
+        sockets = asyncio.Semaphore(8)
+        async with http.asynchronous(auth=sign, follow_redirects=True) as client:
+            return await asyncio.gather(*(get(client, number, sockets) for number in range(300)))
+
+    return asyncio.run(main())
+
+
+def retry_with_requests(url, http: Http):
+    """urllib3 retries each failure, and the program skips the items that still fail."""
+    results = []
+    with http.session(max_retries=Retry(2, status_forcelist=[429, 500])) as session:
+        for number, mood in enumerate(["fine", "flaky", "broken", "moved"] * 2):
+            try:
+                results.append(session.get(f"{url}/contacts/{number}/{mood}").json())
+            except Exception as error:
+                results.append(type(error).__name__)
+    return results
+
+
+def download_with_requests(url, http: Http):
+    """Every second download is left after its first line."""
+
+    def download(number):
+        with session.get(f"{url}/lines/{number}", stream=True) as response:
+            lines = response.iter_lines()
+            return [next(lines)] if number % 2 else list(lines)
+
+    with http.session() as session, ThreadPoolExecutor(4) as pool:
+        return list(pool.map(download, range(12)))
+
+
+def _question(text):
+    return {"model": "small", "messages": [{"role": "user", "content": text}]}
+
+
+def ask_openai(url, http: Http):
+    """The SDK retries each failure twice."""
+    answers = []
+    with openai.OpenAI(api_key="a", base_url=url, http_client=http.blocking(httpx2)) as sdk:
+        for number, mood in enumerate(["fine", "flaky", "broken"] * 2):
+            try:
+                completion = sdk.chat.completions.create(**_question(f"{mood} {number}"))
+                answers.append(completion.choices[0].message.content)
+            except openai.APIError as error:
+                answers.append(repr(error))
+    return answers
+
+
+def stream_from_openai(url, http: Http):
+    """Each customer's stream needs a retry. Half of the tasks are cancelled in the middle of it."""
+
+    async def chat(sdk, customer, words):
+        own = sdk.with_options(api_key=customer)
+        stream = await own.chat.completions.create(**_question("a flaky story"), stream=True)
+        async with stream:
+            async for chunk in stream:
+                words.append(chunk.choices[0].delta.content)
+                if customer in "ace" and len(words) == 2:
+                    asyncio.current_task().cancel()
+                    await asyncio.Event().wait()
+
+    async def main():
+        words = {customer: [] for customer in CUSTOMERS}
+        client = http.asynchronous(httpx2)
+        async with openai.AsyncOpenAI(api_key="-", base_url=url, http_client=client) as sdk:
+            chats = (chat(sdk, customer, words[customer]) for customer in CUSTOMERS)
+            ends = await asyncio.gather(*chats, return_exceptions=True)
+        return words, [type(end).__name__ for end in ends]
+
+    return asyncio.run(main())
+
+
+HTTP_PROGRAMS = [
+    paginate_with_httpx,
+    fan_out_with_httpx,
+    retry_with_requests,
+    download_with_requests,
+    ask_openai,
+    stream_from_openai,
+]

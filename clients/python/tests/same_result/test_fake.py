@@ -1,0 +1,38 @@
+"""The programs of the other files at the fake, which must not hide or add a difference."""
+
+from __future__ import annotations
+
+from functools import partial
+
+import pytest
+
+from turnstile.testing import FakeTurnstile
+
+from ..support import IS_LONG
+from .http_programs import Http, Moody, retry_with_requests, stream_from_openai
+from .programs import PROGRAMS, Unthrottled, fan_out
+from .support import assert_same
+from .tight_limit import assert_kept, run, tight
+
+
+@pytest.mark.parametrize("program", PROGRAMS)
+def test_a_program_does_the_same_at_the_fake(name, program):
+    if program is fan_out and not IS_LONG:
+        # The fake sorts all waiting tasks for each grant.
+        program = partial(fan_out, count=200)
+    without = run(lambda url: program(url, Unthrottled(), None))
+    fake, crm = FakeTurnstile(), tight(name, without, 3600)
+    throttled = run(lambda url: program(url, fake, crm), clock=lambda: fake.clock.now)
+    assert_same(without.outcome, throttled.outcome)
+    assert_kept(crm, throttled)
+    assert fake.in_flight == 0
+
+
+@pytest.mark.parametrize("program", [retry_with_requests, stream_from_openai])
+def test_a_program_does_the_same_with_an_adaptor_of_the_fake(name, program):
+    without = run(lambda url: program(url, Http()), Moody())
+    fake, crm = FakeTurnstile(), tight(name, without, 60)
+    throttled = run(lambda url: program(url, Http(fake, crm)), Moody(), lambda: fake.clock.now)
+    assert_same(without.outcome, throttled.outcome)
+    assert_kept(crm, throttled)
+    assert fake.in_flight == 0
