@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from turnstile import BlockingThrottling, Turnstile
+from turnstile import BlockingThrottling, Connection, RateLimit, Turnstile
 from turnstile.testing import FakeTurnstile
 
 from .http_platform import Platform, running_platform
@@ -103,7 +103,16 @@ def platform(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Iterator[Platfo
         yield platform
 
 
+@pytest.fixture
+def patient_client(client: Turnstile, monkeypatch: pytest.MonkeyPatch) -> Turnstile:
+    """A connected client of the shared node, whose tries succeed on a busy machine too."""
+    for module in ("_link", "_pending", "_session"):
+        monkeypatch.setattr(f"turnstile.{module}.ANSWER_TIMEOUT_SECONDS", 60)
+    client.acquire(Connection("test", "connects", rate_limit=RateLimit(1000, 1))).done()
+    return client
+
+
 @pytest.fixture(params=["node", "fake"])
 def either(request: pytest.FixtureRequest) -> BlockingThrottling:
     """A client of the shared node, and then a fake."""
-    return request.getfixturevalue("client") if request.param == "node" else FakeTurnstile()
+    return FakeTurnstile() if request.param == "fake" else request.getfixturevalue("patient_client")

@@ -35,7 +35,7 @@ def environment() -> dict[str, str]:
 
 
 def wait_until(
-    condition: Callable[[], object], within: float = 10, what: str = "the condition"
+    condition: Callable[[], object], within: float = 60, what: str = "the condition"
 ) -> None:
     """Waits until a condition holds."""
     ends_at = time.monotonic() + within

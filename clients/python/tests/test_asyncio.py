@@ -124,8 +124,8 @@ def test_cancelled_requests_leave_the_queue_and_the_last_one_is_served(
 ) -> None:
     async def main() -> None:
         async with AsyncTurnstile([node.address]) as client:
-            connection = limited(name, window=1.5)
-            (await client.acquire(connection)).done()
+            connection = limited(name, window=3600)
+            first = await client.acquire(connection)
             waiters = [asyncio.create_task(client.acquire(connection)) for _ in range(1000)]
             await wait_until_queued(node, 1000)
             assert metric(node, "turnstile_sessions") == 1
@@ -134,7 +134,8 @@ def test_cancelled_requests_leave_the_queue_and_the_last_one_is_served(
                 waiter.cancel()
             ended = await asyncio.gather(*waiters, return_exceptions=True)
             assert all(isinstance(one, asyncio.CancelledError) for one in ended)
-            permit = await asyncio.wait_for(left, 5)
+            first.give_back()
+            permit = await asyncio.wait_for(left, 60)
             permit.done()
             assert metric(node, "turnstile_queued_requests") == 0
             assert metric(node, "turnstile_grants_total") == 2

@@ -86,6 +86,7 @@ def check_free_while_frozen(client, connection, program, count=1):
 @pytest.mark.parametrize(
     "way", ["throttle", "error", "try_throttle", "block", "take_over", "give_back"]
 )
+@pytest.mark.usefixtures("patient_client")
 def test_a_thread_may_be_frozen_after_its_call(client, name, way):
     def program():
         with suppress(OSError):

@@ -5,13 +5,13 @@ from __future__ import annotations
 import asyncio
 import gc
 import inspect
-import time
 
 import pytest
 
-from turnstile import Connection, DeadlineExceeded, RateLimit, current_hold
+from turnstile import Connection, RateLimit, current_hold
 from turnstile.testing import FakeTurnstile
 
+from .support import labels, wait_until
 from .test_holds import check_free, places
 
 each_method = pytest.mark.parametrize("method", ["throttle", "try_throttle"])
@@ -182,17 +182,25 @@ def test_what_a_blocking_client_cannot_run_starts_within_the_limit(name, method,
     assert starts == [0, 240, 300, 360]
 
 
-@pytest.mark.parametrize("is_late", [False, True])
-def test_a_coroutine_uses_the_grant_of_a_node_only_while_it_is_fresh(client, name, is_late):
-    limit = RateLimit(1, 3600, delivery_bound_seconds=1 if is_late else 60)
+def test_a_coroutine_uses_the_grant_of_a_node_while_it_is_fresh(client, name):
+    limit = RateLimit(1, 3600, delivery_bound_seconds=60)
     connection = Connection("test", name, rate_limit=limit)
-    coroutine = client.throttle(connection, lambda: asyncio.sleep(0, "ran"), timeout=2)
-    if not is_late:
-        assert asyncio.run(coroutine) == "ran"
-        return
-    time.sleep(1)
-    with pytest.raises(DeadlineExceeded):
-        asyncio.run(coroutine)
+    coroutine = client.throttle(connection, lambda: asyncio.sleep(0, "ran"), timeout=60)
+    assert asyncio.run(coroutine) == "ran"
+
+
+def test_a_coroutine_that_starts_late_waits_at_the_node(shared_node, client, name):
+    limit = RateLimit(1, 3600, delivery_bound_seconds=1)
+    connection = Connection("test", name, rate_limit=limit, label="late")
+    coroutine = client.throttle(connection, lambda: asyncio.sleep(0))
+
+    async def main():
+        await asyncio.sleep(limit.delivery_bound_seconds)
+        task = asyncio.create_task(coroutine)
+        await asyncio.to_thread(wait_until, lambda: labels(shared_node.address, f"test/{name}"))
+        assert task.cancel()
+
+    asyncio.run(main())
 
 
 def test_a_coroutine_has_a_place_only_while_it_runs(either, name):

@@ -11,6 +11,7 @@ import sys
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
+from types import SimpleNamespace
 
 import pytest
 
@@ -246,20 +247,21 @@ def test_a_thread_that_is_left_behind_runs_after_the_outer_call(either, name):
         assert future.result() == "inner"
 
 
-def test_a_wait_that_is_not_visible_fails_after_a_lease(either, name):
-    connection = places(name, lease=3)
+def test_a_wait_that_is_not_visible_fails_after_a_lease(either, name, monkeypatch):
+    def skip(seconds):
+        clock = SimpleNamespace(monotonic=lambda: time.monotonic() + seconds)
+        monkeypatch.setattr("turnstile._deadlocks.time", clock)
 
     async def outer():
-        ended = asyncio.Event()
-        task = asyncio.create_task(either.aio.throttle(connection, lambda: None))
-        task.add_done_callback(lambda _: ended.set())
-        await asyncio.wait_for(ended.wait(), PATIENCE)
-        await task
+        task = asyncio.create_task(either.aio.throttle(places(name, lease=600), lambda: None))
+        skip(500)
+        assert not (await asyncio.wait([task], timeout=CHECKS))[0]
+        skip(600)
+        await asyncio.wait([task], timeout=PATIENCE)
+        task.result()
 
-    began_at = time.monotonic()
     with pytest.raises(NestedCall):
-        asyncio.run(either.aio.throttle(connection, outer))
-    assert time.monotonic() - began_at >= 3
+        asyncio.run(either.aio.throttle(places(name, lease=600), outer))
 
 
 def test_a_call_with_its_own_bound_gets_the_error_of_that_bound(either, name):

@@ -46,6 +46,8 @@ def test_a_busy_client_uses_the_owners_while_they_serve(
 ) -> None:
     monkeypatch.setattr("turnstile._owner_sessions._RECONNECT_SECONDS", 0.1)
     monkeypatch.setattr("turnstile._owner_sessions._IDLE_SECONDS", 1.0)
+    # On a slow machine, the connections of one owner get fewer than 50 grants in a second.
+    monkeypatch.setattr("turnstile._owner_sessions._DETOURS_OF_BUSY", 5)
     threads_before = set(threading.enumerate())
     with Turnstile(cluster.addresses) as client:
         wait_until(lambda: takes_no_detour(client, cluster), what="acquires without a detour")
@@ -57,8 +59,6 @@ def test_a_busy_client_uses_the_owners_while_they_serve(
                 client.acquire(connection, request_id="one")
         permit.done()
 
-        # On a slow machine, the connections of one owner get fewer than 50 grants in a second.
-        monkeypatch.setattr("turnstile._owner_sessions._DETOURS_OF_BUSY", 5)
         lost = cluster.nodes[1]
         lost.kill()
         use_all(client)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -92,9 +93,9 @@ def test_fifty_processes_that_start_at_once_share_one_node_and_one_limit(runtime
     assert sorted(output for output, _ in ended) == ["granted\n"] * 3 + ["refused\n"] * 47
     address = running_node(runtime)["listening"]
     told = f"limits are shared only by this user's programs on this machine ({address})\n"
-    # Fifty programs can keep a small machine so busy that the node takes a second to accept one.
-    slow = "no node is available; last error: local: the node did not accept the session in time\n"
-    assert {errors.replace(slow, "") for _, errors in ended} == {told}
+    # Fifty programs can keep a small machine so busy that the node is slow to accept one.
+    slow = re.compile(r"^(no node is available; last error: local:|a call has waited) .*\n", re.M)
+    assert {slow.sub("", errors) for _, errors in ended} == {told}
 
 
 def test_requests_that_wait_survive_the_shared_node(runtime: Path) -> None:

@@ -12,7 +12,14 @@ from ..support import IS_LONG
 from .http_programs import Http, Moody, retry_with_requests, stream_from_openai
 from .programs import PROGRAMS, Unthrottled, fan_out
 from .support import assert_same
-from .tight_limit import assert_kept, run, tight
+from .tight_limit import WINDOWS, assert_kept, run, tight
+
+
+def assert_kept_by(fake, connection, throttled):
+    assert_kept(connection, throttled)
+    # Calls that had escaped their slots would all arrive after the last wait.
+    assert len(set(throttled.called_at)) >= WINDOWS
+    assert fake.in_flight == 0
 
 
 @pytest.mark.parametrize("program", PROGRAMS)
@@ -24,8 +31,7 @@ def test_a_program_does_the_same_at_the_fake(name, program):
     fake, crm = FakeTurnstile(), tight(name, without, 3600)
     throttled = run(lambda url: program(url, fake, crm), clock=lambda: fake.clock.now)
     assert_same(without.outcome, throttled.outcome)
-    assert_kept(crm, throttled)
-    assert fake.in_flight == 0
+    assert_kept_by(fake, crm, throttled)
 
 
 @pytest.mark.parametrize("program", [retry_with_requests, stream_from_openai])
@@ -34,5 +40,4 @@ def test_a_program_does_the_same_with_an_adaptor_of_the_fake(name, program):
     fake, crm = FakeTurnstile(), tight(name, without, 60)
     throttled = run(lambda url: program(url, Http(fake, crm)), Moody(), lambda: fake.clock.now)
     assert_same(without.outcome, throttled.outcome)
-    assert_kept(crm, throttled)
-    assert fake.in_flight == 0
+    assert_kept_by(fake, crm, throttled)
