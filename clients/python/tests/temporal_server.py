@@ -28,9 +28,11 @@ def running_temporal() -> Iterator[str]:
     with subprocess.Popen(
         [program, "server", "start-dev", *flags],
         env=environment() | {"TEMPORAL_VERSION_CHECK_DISABLED": "1"},
-        stdout=subprocess.DEVNULL,
+        stdout=subprocess.PIPE,
     ) as server:
         try:
+            # It answers before all of its services have started, and load can make that fail.
+            assert any(b"Server:" in line for line in server.stdout), "the server has exited"
             asyncio.run(_wait_until_serving(f"127.0.0.1:{port}", server))
             yield f"127.0.0.1:{port}"
         finally:
