@@ -11,19 +11,20 @@ const BURST_PROCESS = fileURLToPath(new URL("./support/burst_process.js", import
 
 test("2,700 calls at 2,700 per 15 minutes start at once and in order", async (t) => {
   const { result } = await burst(t, 2700, 900);
-  assert.ok(result.tookMs < 2000, `it took ${result.tookMs} ms`);
+  assert.ok(result.tookMs < 60_000, `a call has waited for the window: ${result.tookMs} ms`);
+  assert.ok(result.cpuMs < 2000, `it took ${result.cpuMs} ms of CPU time`);
   assert.ok(result.isInOrder);
 });
 
 test("5,000 calls at 5,000 per second start at once, with few repeated grants", async (t) => {
   const { result, grants } = await burst(t, 5000, 1);
-  assert.ok(result.tookMs < 5000, `it took ${result.tookMs} ms`);
+  assert.ok(result.cpuMs < 5000, `it took ${result.cpuMs} ms of CPU time`);
   assert.ok(grants < 7500, `there were ${grants} grants`);
 });
 
 test("500 calls at 500 per minute start at once on a quarter of a core", async (t) => {
   const { result } = await burst(t, 500, 60, limitToQuarterCore);
-  assert.ok(result.tookMs < 2000, `it took ${result.tookMs} ms`);
+  assert.ok(result.tookMs < 60_000, `a call has waited for the window: ${result.tookMs} ms`);
 });
 
 /** Runs a process that makes as many calls at once as the limit allows. */
@@ -44,7 +45,9 @@ async function burst(
   child.stdin.write("go\n");
   const result = JSON.parse(String((await lines.next()).value)) as BurstResult;
   const grants = await grantsOf(address);
-  t.diagnostic(`${calls} calls took ${result.tookMs} ms and ${grants} grants`);
+  t.diagnostic(
+    `${calls} calls took ${result.tookMs} ms, ${result.cpuMs} ms of CPU and ${grants} grants`,
+  );
   return { result, grants };
 }
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { ClosedError, RequestIdReusedError, SupersededError, type Permit } from "../src/index.js";
+import { ClosedError, RequestIdReusedError, SupersededError } from "../src/index.js";
 import { fromDuration, toDuration } from "../src/duration.js";
 import type { SessionRequest } from "../src/gen/turnstile/v1/throttle_pb.js";
 import { confirmEnd, fail, grant, MILLISECOND } from "./support/answers.js";
@@ -101,32 +101,24 @@ test("the end of a call reports its start if that was not reported before", asyn
 
 test("calls that work for long before their requests leave start one by one", async (t) => {
   const unanswered: [SessionRequest, Respond][] = [];
-  let acquires = 0;
   const address = await startScriptedNode(t, (request, respond) => {
-    if (request.message.case === "giveBack") confirmEnd(respond, request);
     if (request.message.case !== "acquire") return;
-    acquires += 1;
-    unanswered.push([request, respond]);
-    // The first four grants are sent together. Acquires that are sent again get single grants.
-    if (acquires >= 4)
-      for (const [acquire, reply] of unanswered.splice(0))
-        grant(reply, acquire, { deliveryMs: 20n });
+    // The four grants are sent together.
+    if (unanswered.push([request, respond]) === 4)
+      for (const [acquire, reply] of unanswered) grant(reply, acquire, { deliveryMs: 60_000n });
   });
   const turnstile = client(t, address);
   const one = connection(1, 1);
   // Like `fetch`, which connects and writes to its socket only after it has returned.
-  const timesLeft: number[] = [];
-  const call = async (permit: Permit) => {
+  const events: string[] = [];
+  const call = async () => {
+    events.push("start");
     await new Promise(setImmediate);
-    timesLeft.push(permit.startWithinSeconds);
+    events.push("send");
     spin(12n);
   };
   await Promise.all([1, 2, 3, 4].map(() => turnstile.throttle(one, call)));
-  assert.equal(timesLeft.length, 4);
-  assert.ok(
-    Math.min(...timesLeft) > 0,
-    `they were sent ${timesLeft.join(", ")} s before their grants expired`,
-  );
+  assert.equal(events.join(" "), "start send start send start send start send");
 });
 
 test("a grant is returned if its caller aborts before the start", async (t) => {

@@ -12,6 +12,8 @@ export interface Burst {
 
 export interface BurstResult {
   readonly tookMs: number;
+  /** Unlike `tookMs`, it does not grow on a busy machine. */
+  readonly cpuMs: number;
   /** Whether the calls started in the order in which they were made. */
   readonly isInOrder: boolean;
 }
@@ -24,13 +26,16 @@ console.log("ready");
 await once(process.stdin, "data");
 
 const began = performance.now();
+const cpuBefore = process.cpuUsage();
 const order: number[] = [];
 const numbers = Array.from({ length: calls }, (_, number) => number);
 await Promise.all(
   numbers.map((number) => turnstile.throttle(connection, () => order.push(number))),
 );
+const { user, system } = process.cpuUsage(cpuBefore);
 const result: BurstResult = {
   tookMs: Math.round(performance.now() - began),
+  cpuMs: Math.round((user + system) / 1000),
   isInOrder: order.every((number, index) => number === index),
 };
 console.log(JSON.stringify(result));
