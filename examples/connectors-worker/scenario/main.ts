@@ -1,20 +1,24 @@
 /**
- * Starts an urgent workflow behind a backlog, kills a pod later, and prints what a user would see.
- * It fails if a record is lost. The long form also fails if the urgent workflow does not overtake
- * the backlog; the short backlog can be gone before a busy machine has started that workflow.
+ * Starts urgent work behind a backlog, kills a pod later, and prints what a user would see. It
+ * fails unless every page is stored, each call has its own customer's key, the platform refuses
+ * nothing, and urgent work goes first. Only the long form measures times.
  */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 
 import { crm } from "../src/connections.js";
+import { pageCount, pageOf } from "./lists.js";
+import type { Call } from "./platform.js";
 import { until } from "./processes.js";
-import { startService, type Call } from "./service.js";
+import { startService } from "./service.js";
 
+// The short form must pass on any machine. There, a pod that stalls for seconds can lose its turn.
+// Without priorities, a call of each list would go before the urgent ones.
 const FORMS = {
-  long: { slots: 25, garbage: 300, urgent: 20 },
-  short: { slots: 5, garbage: 50, urgent: 10 },
-};
-const [BUSY, IDLE] = ["acme", "globex"];
+  long: { slots: 25, lists: 150, countsAt: "arrival", maxOvertakers: 0 },
+  short: { slots: 5, lists: 21, countsAt: "sending", maxOvertakers: 9 },
+} as const;
+const [BUSY, IDLE, OTHERS] = ["acme", "globex", ["initech", "umbrella"]];
 const { requestCount, windowSeconds } = crm(BUSY).rateLimit;
 
 const form = process.argv[2] ?? "long";
@@ -27,66 +31,135 @@ if (!existsSync(temporal)) {
   console.error(`skipped: Temporal's dev server is not at "${temporal}"; set TEMPORAL_CLI`);
   process.exit(form === "short" ? 0 : 1);
 }
-const { slots, garbage, urgent } = FORMS[form];
+const { slots, lists, countsAt, maxOvertakers } = FORMS[form];
 
 console.log(
   `Starting 4 pods with ${slots} slots each; ${requestCount} calls per ${windowSeconds} s.`,
 );
-const service = await startService(temporal, { customers: [BUSY, IDLE], slots });
+const customers = [BUSY, IDLE, ...OTHERS];
+const service = await startService(temporal, { customers, slots, countsAt });
 const { client } = service;
-const options = { taskQueue: "connectors", workflowExecutionTimeout: "5 minutes" } as const;
+const options = { taskQueue: "connectors", workflowExecutionTimeout: "10 minutes" } as const;
+/** The records of each page that the started workflows must store. */
+const expected: Record<string, string[]> = {};
 
-console.log(`Collecting garbage with ${garbage} calls.`);
+// During the pause all requests reach the queue, so their order does not depend on any speed.
+console.log(`Collecting garbage in ${lists} lists, while the connection is paused.`);
+await service.operate("pause", BUSY);
+const garbage = idsFrom(0, lists);
+const garbagePages = expect(BUSY, "records", garbage);
 const backlog = await client.workflow.start("collectGarbage", {
   ...options,
   workflowId: "garbage",
   args: [BUSY, garbage],
   memo: { niceness: 10 },
 });
-await until("the limit is reached", () => service.calls(BUSY).length > requestCount);
+await until("the backlog waits", async () => (await service.waiting(BUSY, 10)) >= lists);
 
-console.log(`Fetching new data with ${urgent} calls, and one record of another customer.`);
-const began = Date.now();
-const [urgentEnded] = await Promise.all([fetchNewData(BUSY, urgent), fetchNewData(IDLE, 1)]);
-const garbageLeft = garbage - idsOf("check").size;
+console.log("Fetching new data behind it, and for two other customers.");
+const urgent = [BUSY, ...OTHERS].map((customer) => fetchNewData(customer, 0, requestCount));
+await until("the urgent calls wait", async () => (await service.waiting(BUSY, 0)) >= requestCount);
+await service.operate("resume", BUSY);
+await Promise.all(urgent);
+const figures = form === "long" ? await timeUrgentWork() : {};
 
-await until("half of the garbage is collected", () => idsOf("check").size >= garbage / 2);
+await until("half of the garbage is collected", () => garbageCalls() >= garbagePages / 2);
 console.log("Killing a pod.");
-const beforeKill = service.calls(BUSY);
+const beforeKill = callsOf(BUSY);
 service.pods[0]?.kill();
 await backlog.result();
-
-const calls = service.calls(BUSY);
-console.log(`
-urgent workflow            ${secondsSince(began, urgentEnded)} s
-call on an idle connection ${secondsSince(began, service.calls(IDLE)[0]?.at ?? NaN)} s
-refused calls              ${await service.refused()}
-share of the limit used    ${shareOf(beforeKill)} % until the kill, ${shareOf(calls)} % in all`);
-assert.ok(form === "short" || garbageLeft > 0, "the urgent workflow has not overtaken the backlog");
-await until("every record is done", () => {
-  return idsOf("check").size === garbage && idsOf("fetch").size === urgent;
+await until("the platform has reported all calls", () => {
+  return service.calls().length >= Object.keys(service.stored()).length;
 });
+
+const stored = service.stored();
+const answered = (status: number) => service.calls().filter((call) => call.status === status);
+const overtakers = garbageBeforeUrgentCalls();
+const share = `${shareOf(beforeKill)} % until the kill, ${shareOf(callsOf(BUSY))} % in all`;
+print({
+  "stored pages": `${Object.keys(stored).length} of ${Object.keys(expected).length}`,
+  "calls with a wrong key": answered(401).length,
+  "refused calls": answered(429).length,
+  "garbage before urgent calls": overtakers,
+  ...figures,
+  ...(form === "long" && { "share of the limit used": share }),
+});
+assert.deepEqual(stored, expected, "the stored pages are not those of the platform");
+assert.deepEqual(answered(401), [], "calls lacked the key of their customer");
+assert.deepEqual(answered(429), [], "the platform has refused calls");
+assert.ok(overtakers <= maxOvertakers, "garbage went before urgent calls that waited");
 process.exit(0);
 
-/** Runs the urgent workflow, and returns the time of its end. */
-async function fetchNewData(customer: string, count: number): Promise<number> {
-  const own = { workflowId: `fetch-${customer}`, args: [customer, count], memo: { niceness: 0 } };
+/** Runs the urgent workflow for `count` lists. */
+async function fetchNewData(customer: string, firstId: number, count: number): Promise<void> {
+  const ids = idsFrom(firstId, count);
+  expect(customer, "changes", ids);
+  const own = { workflowId: `fetch-${customer}`, args: [customer, ids], memo: { niceness: 0 } };
   await client.workflow.execute("fetchNewData", { ...options, ...own });
-  return Date.now();
 }
 
-function idsOf(action: Call["action"]): Set<number> {
-  const calls = service.calls(BUSY).filter((call) => call.action === action);
-  return new Set(calls.map(({ id }) => id));
+/** Measures urgent work that arrives while the backlog uses the whole limit. */
+async function timeUrgentWork(): Promise<Record<string, string>> {
+  await until("the backlog has the limit again", () => garbageCalls() >= requestCount);
+  console.log("Fetching new data again, and for a customer with an idle connection.");
+  const now = () => Number(process.hrtime.bigint()) / 1e9;
+  const began = now();
+  const [ended] = await Promise.all([
+    fetchNewData(BUSY, requestCount, requestCount).then(now),
+    fetchNewData(IDLE, 0, 1),
+  ]);
+  assert.ok(garbageCalls() < garbagePages, "the urgent workflow has not overtaken the backlog");
+  const since = (end = NaN) => `${(end - began).toFixed(2)} s`;
+  return {
+    "urgent workflow": since(ended),
+    "call on an idle connection": since(callsOf(IDLE)[0]?.at),
+  };
 }
 
-function secondsSince(start: number, end: number): string {
-  return ((end - start) / 1000).toFixed(2);
+/** Adds the pages of some lists to the expected ones, and returns their number. */
+function expect(customer: string, kind: string, ids: number[]): number {
+  const pages = ids
+    .map((id) => `${kind}-${id}`)
+    .flatMap((list) => idsFrom(1, pageCount(list)).map((page) => ({ list, page })));
+  for (const { list, page } of pages) {
+    expected[`${customer}.${list}.${page}`] = pageOf(customer, list, page).records;
+  }
+  return pages.length;
+}
+
+function idsFrom(first: number, count: number): number[] {
+  return Array.from({ length: count }, (_, index) => first + index);
+}
+
+function callsOf(customer: string): Call[] {
+  return service.calls().filter((call) => call.customer === customer);
+}
+
+function isGarbage({ list }: Call): boolean {
+  return list.startsWith("records");
+}
+
+function garbageCalls(): number {
+  return callsOf(BUSY).filter(isGarbage).length;
+}
+
+/** Counts the garbage calls before the last of the urgent calls that waited during the pause. */
+function garbageBeforeUrgentCalls(): number {
+  const calls = callsOf(BUSY);
+  const turns = idsFrom(0, requestCount).map((id) => {
+    return calls.findIndex(({ list }) => list === `changes-${id}`);
+  });
+  return calls.slice(0, Math.max(...turns)).filter(isGarbage).length;
 }
 
 /** At 100 %, each call follows the one that had its slot before by exactly one window. */
 function shareOf(calls: Call[]): string {
   const gaps = calls.slice(requestCount).map(({ at }, index) => at - (calls[index]?.at ?? NaN));
-  const meanSeconds = gaps.reduce((sum, gap) => sum + gap, 0) / gaps.length / 1000;
+  const meanSeconds = gaps.reduce((sum, gap) => sum + gap, 0) / gaps.length;
   return ((100 * windowSeconds) / meanSeconds).toFixed(1);
+}
+
+function print(rows: Record<string, string | number>): void {
+  console.log();
+  for (const [name, value] of Object.entries(rows)) console.log(`${name.padEnd(28)}${value}`);
 }

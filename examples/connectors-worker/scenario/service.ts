@@ -1,70 +1,89 @@
 /** Starts Temporal's dev server, an emulated platform and the pods, all on loopback. */
-import { mkdirSync, writeFileSync } from "node:fs";
+import { randomUUID } from "node:crypto";
+import { mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 
 import { Client, Connection } from "@temporalio/client";
 
 import { crm } from "../src/connections.js";
+import type { Call, PlatformPlan } from "./platform.js";
 import { freeAddresses, start, until, type Pod } from "./processes.js";
 
 const PODS = 4;
 const LOGS = fileURLToPath(new URL("../logs", import.meta.url));
+const STORE = fileURLToPath(new URL("../store", import.meta.url));
 
-/** A call that the platform has accepted, as a pod prints it. */
-export interface Call {
-  readonly action: "fetch" | "check";
-  readonly customer: string;
-  readonly id: number;
-  /** Time of the answer, in milliseconds since 1970. */
-  readonly at: number;
+export interface ServicePlan extends Pick<PlatformPlan, "countsAt"> {
+  readonly customers: string[];
+  /** The activity slots of each pod. */
+  readonly slots: number;
 }
 
 export interface Service {
   readonly client: Client;
   readonly pods: readonly Pod[];
-  /** Returns the accepted calls of a customer so far, in order. */
-  calls(customer: string): Call[];
-  /** Returns the number of calls that the platform has refused. */
-  refused(): Promise<number>;
+  /** Returns the calls that the platform has seen so far, in order. */
+  calls(): Call[];
+  /** Returns the records of each stored page, by its name. */
+  stored(): Record<string, unknown>;
+  /** Holds back the calls of a customer, or lets them go on, as an operator would. */
+  operate(command: "pause" | "resume", customer: string): Promise<void>;
+  /** Returns the number of a customer's requests with this niceness that wait in Turnstile. */
+  waiting(customer: string, niceness: number): Promise<number>;
 }
 
-export async function startService(
-  temporal: string,
-  { customers, slots }: { customers: string[]; slots: number },
-): Promise<Service> {
-  mkdirSync(LOGS, { recursive: true });
-  const [address = "", ...peers] = await freeAddresses(1 + PODS);
-  const [client, platformUrl] = await Promise.all([
+export async function startService(temporal: string, plan: ServicePlan): Promise<Service> {
+  rmSync(STORE, { recursive: true, force: true });
+  for (const folder of [LOGS, STORE]) mkdirSync(folder, { recursive: true });
+  const keys = Object.fromEntries(plan.customers.map((customer) => [customer, randomUUID()]));
+  const [address = "", api = "", ...peers] = await freeAddresses(2 + PODS);
+  const [client, platform] = await Promise.all([
     startTemporal(temporal, address),
-    startPlatform(customers),
+    startPlatform({ keys, countsAt: plan.countsAt }),
   ]);
   const worker = fileURLToPath(new URL("../src/worker.js", import.meta.url));
   const pods = peers.map((peer, index) =>
     start([process.execPath, worker], `${LOGS}/pod-${index + 1}.log`, {
       TURNSTILE_PEERS: peers.join(","),
       TURNSTILE_PEER_LISTEN: peer,
+      ...(index === PODS - 1 && { TURNSTILE_LISTEN: api }),
       // The platform is new, so no earlier call counts against its limits.
       TURNSTILE_COLD_START_HOLD: "0s",
       TEMPORAL_ADDRESS: address,
-      PLATFORM_URL: platformUrl,
-      ACTIVITY_SLOTS: String(slots),
+      PLATFORM_URL: platform.url,
+      CUSTOMER_KEYS: JSON.stringify(keys),
+      STORE_FOLDER: STORE,
+      ACTIVITY_SLOTS: String(plan.slots),
     }),
   );
   await until("all pods are ready", () => pods.every(({ lines }) => lines.length > 0));
+  const urlOf = (customer: string) => {
+    const { platform, connection } = crm(customer);
+    return `http://${api}/v1/connections/${platform}/${connection}`;
+  };
   return {
     client,
     pods,
-    calls: (customer) =>
-      pods
-        .flatMap(({ lines }) => lines.map((line) => JSON.parse(line) as Call))
-        .filter((call) => call.customer === customer)
-        .sort((a, b) => a.at - b.at),
-    async refused() {
-      const response = await fetch(`${platformUrl}/_report`);
-      const { connections } = (await response.json()) as { connections: { refused: number }[] };
-      return connections.reduce((sum, { refused }) => sum + refused, 0);
+    calls: platform.calls,
+    stored: readStore,
+    async operate(command, customer) {
+      const send = async () =>
+        (await fetch(`${urlOf(customer)}/${command}`, { method: "POST" })).ok;
+      // An election on a busy machine makes a node refuse commands for a moment.
+      await until(`a node accepts the ${command}`, send);
+    },
+    async waiting(customer, niceness) {
+      const response = await fetch(urlOf(customer));
+      const body = (await response.json()) as { waiting?: { niceness: number; count: number }[] };
+      return body.waiting?.find((level) => level.niceness === niceness)?.count ?? 0;
     },
   };
+}
+
+function readStore(): Record<string, unknown> {
+  const files = readdirSync(STORE).filter((file) => file.endsWith(".json"));
+  const read = (file: string): unknown => JSON.parse(readFileSync(`${STORE}/${file}`, "utf8"));
+  return Object.fromEntries(files.map((file) => [file.slice(0, -".json".length), read(file)]));
 }
 
 async function startTemporal(program: string, address: string): Promise<Client> {
@@ -78,18 +97,20 @@ async function startTemporal(program: string, address: string): Promise<Client> 
   return new Client({ connection: await until("Temporal serves", connect) });
 }
 
-/** Returns the URL of a platform that answers 429 to every call beyond a customer's limit. */
-async function startPlatform(customers: string[]): Promise<string> {
-  const entries = customers.map(crm).map(({ platform, connection, rateLimit }) => {
-    const { requestCount, windowSeconds } = rateLimit;
-    const limit = `{ requests = ${requestCount}, window_seconds = ${windowSeconds} }`;
-    const names = `platform = "${platform}"\nconnection = "${connection}"`;
-    return `[[connection]]\n${names}\nlimits = [${limit}]\n`;
-  });
-  const file = `${LOGS}/platform.toml`;
-  writeFileSync(file, entries.join(""));
-  const program = process.env["TURNSTILE_BIN"] ?? "turnstile";
-  const { lines } = start([program, "platform", "--limits", file], `${LOGS}/platform.log`);
-  const line = await until("the platform serves", () => lines[0]);
-  return `http://${(JSON.parse(line) as { listening: string }).listening}`;
+async function startPlatform(plan: PlatformPlan): Promise<{ url: string; calls: () => Call[] }> {
+  const program = fileURLToPath(new URL("platform.js", import.meta.url));
+  const { lines } = start(
+    [process.execPath, program, JSON.stringify(plan)],
+    `${LOGS}/platform.log`,
+  );
+  const { url } = JSON.parse(await until("the platform serves", () => lines[0])) as { url: string };
+  const parse = (line: string) => JSON.parse(line) as Call;
+  return {
+    url,
+    calls: () =>
+      lines
+        .slice(1)
+        .map(parse)
+        .sort((a, b) => a.at - b.at),
+  };
 }

@@ -5,6 +5,7 @@ export function crm(customer: string): ConnectionWithLimit {
   return {
     platform: "crm",
     connection: customer,
-    rateLimit: { requestCount: 10, windowSeconds: 3 },
+    // A busy pod starts its calls late. With a shorter bound, it would lose their slots.
+    rateLimit: { requestCount: 10, windowSeconds: 3, deliveryBoundSeconds: 3 },
   };
 }

@@ -2,17 +2,17 @@ import { proxyActivities } from "@temporalio/workflow";
 
 import type * as activities from "./activities.js";
 
-const { fetchRecord, checkRecord } = proxyActivities<typeof activities>({
+const { importList } = proxyActivities<typeof activities>({
   startToCloseTimeout: "10 minutes",
   heartbeatTimeout: "10 seconds",
 });
 
-/** Fetches the records that a user waits for. */
-export async function fetchNewData(customer: string, count: number): Promise<void> {
-  await Promise.all(Array.from({ length: count }, (_, id) => fetchRecord(customer, id)));
+/** Imports the lists of changes that a user waits for. */
+export async function fetchNewData(customer: string, ids: number[]): Promise<void> {
+  await Promise.all(ids.map((id) => importList(customer, `changes-${id}`)));
 }
 
-/** Checks which of the stored records still exist. */
-export async function collectGarbage(customer: string, count: number): Promise<void> {
-  await Promise.all(Array.from({ length: count }, (_, id) => checkRecord(customer, id)));
+/** Imports whole lists, which show the stored records that no longer exist. */
+export async function collectGarbage(customer: string, ids: number[]): Promise<void> {
+  await Promise.all(ids.map((id) => importList(customer, `records-${id}`)));
 }
