@@ -74,8 +74,8 @@ def create_app(url: str, client: Turnstile | None) -> Celery:
 
     @task(name="describe_models")
     def describe_models(_, account, models):
+        import anthropic
         import httpx2
-        import openai
 
         from turnstile.adaptors.httpx2 import ThrottlingTransport
 
@@ -84,11 +84,12 @@ def create_app(url: str, client: Turnstile | None) -> Celery:
             transport = ThrottlingTransport(client, account["connection"], transport)
         http = httpx2.Client(transport=transport, trust_env=False)
         found = {}
-        with openai.OpenAI(api_key=account["key"], base_url=account["url"], http_client=http) as ai:
+        settings = {"auth_token": account["key"], "base_url": account["url"], "http_client": http}
+        with anthropic.Anthropic(**settings) as ai:
             for model in models:
                 try:
                     found[model] = ai.models.retrieve(model).path
-                except openai.APIError as error:
+                except anthropic.APIError as error:
                     found[model] = type(error).__name__
         return found
 

@@ -144,13 +144,13 @@ def test_a_handler_that_skips_failed_items(compare):
 
 def test_an_sdk_that_retries_and_wraps_errors(compare):
     def program(run):
-        run.platform.answer = lambda call: Answer(404) if call.path == "/models/b" else None
+        run.platform.answer = lambda call: Answer(404) if call.path == "/v1/models/b" else None
         task = run.service.send("describe_models", run.account, ["a", "b", "c"])
         run.make_room()
         return run.service.outcome(task)
 
     _, result = compare(program, room=2, in_order=True, reruns=True)
-    assert result == {"a": "/models/a", "b": "NotFoundError", "c": "/models/c"}
+    assert result == {"a": "/v1/models/a", "b": "NotFoundError", "c": "/v1/models/c"}
 
 
 def fail_once(platform, path):
