@@ -111,11 +111,12 @@ def test_the_callbacks_of_an_adaptor_have_the_context(either, name, platform, li
         return asyncio.sleep(0) if HTTPX[library].is_async else None
 
     request = {"extensions": {"trace": on_trace}} if library in HTTPX else {}
+    request["timeout"] = 60
     for it in "ab":
         as_customer(
             it, lambda: LIBRARIES[library].call(either, connection_of, platform.url, **request)
         )
-    callbacks = ("connection", "inner") if request else ("connection",)
+    callbacks = ("connection", "inner") if library in HTTPX else ("connection",)
     assert seen == {(callback, it, it) for callback in callbacks for it in "ab"}
 
 
