@@ -21,7 +21,7 @@ import sdk from "../src/temporal/sdk.cjs";
 import { FakeTurnstile } from "../src/testing/index.js";
 import { freed, holdOf, isFull, places } from "./support/holds.js";
 import { labelsOf, startNode, until, waitersOf } from "./support/processes.js";
-import { heartbeatsOf, skip, startTemporal, workflowsPath } from "./support/temporal.js";
+import { heartbeatsOf, promoting, skip, startTemporal, workflowsPath } from "./support/temporal.js";
 
 const HOUR = 3600;
 const FAST = { heartbeatSeconds: 0.1 };
@@ -284,6 +284,23 @@ test("activities of Temporal", { skip, concurrency: 6, timeout: 240_000 }, async
     await permit.giveBack();
     await queue.work(work);
     assert.deepEqual(await workflow.result(), ["called"]);
+  });
+
+  it("are not deferred twice if a deferral discards all of their progress", async (t) => {
+    const [fake, one, queue] = [new FakeTurnstile(), connection(1, HOUR), taskQueue(t)];
+    const idle = connection(9, HOUR);
+    await fake.acquire(one);
+    const work = async () => {
+      await fake.acquire(idle);
+      await fake.acquire(one).catch(() => undefined);
+      heartbeat("after the deferral");
+      return [activityInfo().attempt, activityInfo().heartbeatDetails ?? null] as unknown[];
+    };
+    await queue.work(work, {}, (options) => promoting(withTurnstile(options)));
+    const workflow = await queue.start(["a"], { activity: { startToCloseTimeout: "30m" } });
+    await until("the second attempt waits", () => fake.waiting.length === 1, 60_000);
+    await fake.advance(2 * HOUR);
+    assert.deepEqual(await workflow.result(), [[2, null]]);
   });
 
   it("stay cancelled if they catch the error of their wait", async (t) => {

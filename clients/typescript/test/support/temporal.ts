@@ -5,7 +5,7 @@ import type { TestContext } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 
-import type { DataConverter } from "@temporalio/common";
+import { ApplicationFailure, type DataConverter } from "@temporalio/common";
 import { Client, type WorkflowHandle, type WorkflowOptions } from "@temporalio/client";
 import {
   bundleWorkflowCode,
@@ -13,6 +13,7 @@ import {
   NativeConnection,
   Runtime,
   Worker,
+  type ActivityInterceptorsFactory,
   type WorkerOptions,
 } from "@temporalio/worker";
 import type { ActivityOptions } from "@temporalio/workflow";
@@ -31,7 +32,7 @@ export const skip = !existsSync(TEMPORAL_CLI) && "TEMPORAL_CLI does not name Tem
 
 export const workflowsPath = fileURLToPath(new URL("temporal_workflows.js", import.meta.url));
 
-type StartOptions = Pick<WorkflowOptions, "memo" | "priority"> & {
+type StartOptions = Partial<Pick<WorkflowOptions, "memo" | "priority" | "workflowId">> & {
   workflow?: "each" | "parent" | "local";
   activity?: ActivityOptions;
 };
@@ -43,11 +44,11 @@ export interface TaskQueue {
   readonly address: string;
   /** The code of the workflows, for a worker in another process. */
   readonly bundle: string;
-  /** Runs a worker until the test ends. With the options `null`, it runs without Turnstile. */
+  /** Runs a worker until the test ends. A function takes the place of `withTurnstile`. */
   work(
     work: (name: string) => Promise<unknown>,
     worker?: Partial<WorkerOptions>,
-    options?: TemporalOptions | null,
+    options?: TemporalOptions | ((worker: WorkerOptions) => WorkerOptions),
   ): Promise<Worker>;
   /** Starts a workflow with one activity for each name. */
   start(names: string[], options?: StartOptions): Promise<WorkflowHandle>;
@@ -62,6 +63,9 @@ export async function startTemporal(
   const [port] = await freePorts(1);
   const flags = ["--headless", "--ip", "127.0.0.1", "--port", String(port), "--log-level", "never"];
   flags.push("--dynamic-config-value", "frontend.enableServerVersionCheck=false");
+  // Each partition of a new task queue costs writes, and an overloaded server loses tasks.
+  for (const kind of ["Read", "Write"])
+    flags.push("--dynamic-config-value", `matching.numTaskqueue${kind}Partitions=1`);
   const env = environment({ TEMPORAL_VERSION_CHECK_DISABLED: "1" });
   start(suite, TEMPORAL_CLI, ["server", "start-dev", ...flags], { env });
   const workflowBundle = await bundleWorkflowCode({
@@ -84,7 +88,9 @@ export async function startTemporal(
         const workflows = more?.workflowsPath === undefined && { workflowBundle };
         const activities = { work };
         const all = { connection, taskQueue, dataConverter, ...workflows, activities, ...more };
-        const worker = await Worker.create(options === null ? all : withTurnstile(all, options));
+        const worker = await Worker.create(
+          typeof options === "function" ? options(all) : withTurnstile(all, options),
+        );
         const running = worker.run();
         t.after(async () => {
           if (worker.getState() === "RUNNING") worker.shutdown();
@@ -98,6 +104,26 @@ export async function startTemporal(
       },
     };
   };
+}
+
+/** Makes a worker retry a deferred activity immediately, so that no test waits for a window. */
+export function promoting(
+  worker: WorkerOptions,
+  onDeferral?: (workflowId: string | undefined) => unknown,
+): WorkerOptions {
+  const promote: ActivityInterceptorsFactory = ({ info }) => ({
+    inbound: {
+      execute: (input, next) =>
+        next(input).catch(async (error: unknown) => {
+          if (!(error instanceof ApplicationFailure) || error.type !== "TurnstileDeferred")
+            throw error;
+          await onDeferral?.(info.workflowExecution?.workflowId);
+          throw Object.assign(error, { nextRetryDelay: 1 });
+        }),
+    },
+  });
+  const activity = [promote, ...(worker.interceptors?.activity ?? [])];
+  return { ...worker, interceptors: { ...worker.interceptors, activity } };
 }
 
 /** Waits until the server has recorded `count` further heartbeats of a workflow's activity. */
