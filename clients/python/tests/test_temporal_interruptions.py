@@ -17,7 +17,7 @@ from unittest import mock
 import pytest
 from temporalio import activity
 from temporalio.client import WorkflowFailureError, WorkflowHandle
-from temporalio.exceptions import ApplicationError, CancelledError
+from temporalio.exceptions import ApplicationError
 from temporalio.testing import ActivityEnvironment
 
 import turnstile
@@ -85,6 +85,7 @@ async def test_a_wait_repeats_the_details_as_they_were_sent_or_inherited(rig: Ri
             call("page")
             activity.heartbeat(progress)
 
+    rig.pause()
     async with rig.worker(work=as_activity(rig, body)):
         handle = await rig.start(Work("pages"))
         for page in (1, 2):
@@ -255,9 +256,10 @@ async def test_a_cancellation_that_only_a_wait_has_raised_is_no_success(rig: Rig
         handle = await rig.start(Work("cancelled"))
         await rig.until_waiting(1)
         await handle.cancel()
-        with pytest.raises(WorkflowFailureError) as raised:
+        with pytest.raises(WorkflowFailureError):
             await handle.result()
-    assert isinstance(raised.value.cause, CancelledError)
+    events = (await handle.fetch_history()).events
+    assert any(event.HasField("activity_task_canceled_event_attributes") for event in events)
 
 
 @with_rig
