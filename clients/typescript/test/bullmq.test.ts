@@ -245,13 +245,15 @@ test("wrong arguments and an unsupported BullMQ are refused at the start", (t) =
   refused({}, /BullMQ 4.18.2 is not supported.*install bullmq 5 or later/);
 });
 
-test("the code on the page about BullMQ is from the example", async () => {
-  const read = async (path: string) => await readFile(new URL(path, import.meta.url), "utf8");
+test("the code on the page about BullMQ is from the example, or from a test", async () => {
+  const read = async (path: string) =>
+    (await readFile(new URL(path, import.meta.url), "utf8")).replaceAll(/^ +/gm, "");
   const page = await read("../../../../docs/job-systems/bullmq.md");
   const example = await read("../../examples/bullmq_worker.ts");
-  const [, code] = page.split(/^```\w*\n/m);
-  assert.ok(code !== undefined);
+  const [, code, , dismissal] = page.split(/^```\w*\n/m);
+  assert.ok(code !== undefined && dismissal !== undefined);
   for (const part of code.split("\n\n")) assert.ok(example.includes(part), part);
+  assert.ok((await read("../../test/bullmq_interruptions.test.ts")).includes(dismissal));
 });
 
 test("a job frees its place when it fails, and leaves no hold behind", WITH_REDIS, async (t) => {

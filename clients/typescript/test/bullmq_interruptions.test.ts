@@ -98,6 +98,25 @@ for (const [name, sdkAt] of Object.entries({ Octokit: octokitAt, "Graph's client
 test("a job that dismisses its deferral completes with its progress", WITH_REDIS, async (t) => {
   const { fake, queue, work, stored, rest } = await hourly(t);
   await fake.acquire(github);
+  const [throttle, fetchAvatar] = [fake.throttle.bind(fake), () => "avatar.png"];
+  work(
+    withTurnstile(async (job) => {
+      const avatar = await throttle(github, fetchAvatar).catch((error: unknown) => {
+        if (!dismissDeferral(error)) throw error;
+      });
+      await job.updateData({ avatar: avatar ?? "skipped" });
+      await job.updateProgress(100);
+    }),
+  );
+  const job = await queue.add("profile", {});
+  assert.equal(await rest(job), "completed");
+  const { data, progress } = await stored(job);
+  assert.deepEqual([data, progress], [{ avatar: "skipped" }, 100]);
+});
+
+test("progress between a deferral and its dismissal counts", WITH_REDIS, async (t) => {
+  const { fake, queue, work, stored, rest } = await hourly(t);
+  await fake.acquire(github);
   work(
     withTurnstile(async (job) => {
       const error = await fake.acquire(github).catch((cause: unknown) => new Error("", { cause }));

@@ -1,5 +1,7 @@
 /** The processors that run without Turnstile and with it. None of them knows which it is. */
 import { AsyncLocalStorage } from "node:async_hooks";
+import { Agent, get as httpGet } from "node:http";
+import { json } from "node:stream/consumers";
 
 import { UnrecoverableError, type Job, type Processor } from "bullmq";
 
@@ -45,6 +47,18 @@ function get<T>(url: string): Promise<T> {
   return getJson<T>(url, currentKey.getStore() ?? "no key");
 }
 
+const agent = new Agent({ keepAlive: true, maxSockets: 20 });
+
+/** As `get`, but through a pool. `fetch` would open a socket for each call of a fan-out. */
+function getPooled(url: string): Promise<unknown> {
+  const headers = { authorization: `Bearer ${currentKey.getStore() ?? "no key"}` };
+  return new Promise((resolve, reject) => {
+    httpGet(url, { agent, headers }, (response) => {
+      resolve(json(response));
+    }).on("error", reject);
+  });
+}
+
 function numbers(count: number): number[] {
   return Array.from({ length: count }, (_, index) => index + 1);
 }
@@ -69,7 +83,7 @@ export const fanOut: Program =
   ({ url, call }) =>
   ({ name, data }: Job<{ count: number }>) =>
     currentKey.run(name, () =>
-      Promise.all(numbers(data.count).map((id) => call(() => get(`${url}/users/${id}`)))),
+      Promise.all(numbers(data.count).map((id) => call(() => getPooled(`${url}/users/${id}`)))),
     );
 
 /** Calls two platforms in parallel with request ids, and reports which calls have failed. */
