@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { test, type TestContext } from "node:test";
+import { setTimeout } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 
 import { startLocalNode } from "@turnstile/client/dev";
@@ -29,6 +30,12 @@ test("jobs of BullMQ", { skip: !hasRedis && "redis-server is not installed" }, a
     Array.from({ length: PAGES }, (_, page) => ({ name: "page", data: { page } })),
   );
 
+  const operate = async (command: string) => {
+    const url = `http://${node.address}/v1/connections/github/acme/${command}`;
+    assert.equal((await fetch(url, { method: "POST" })).status, 204);
+  };
+  await operate("pause");
+
   const program = fileURLToPath(new URL("../bullmq_worker.js", import.meta.url));
   const worker = spawn(process.execPath, [program], {
     stdio: ["ignore", "pipe", "inherit"],
@@ -40,11 +47,15 @@ test("jobs of BullMQ", { skip: !hasRedis && "redis-server is not installed" }, a
   });
   const ended = once(worker, "exit");
   t.after(() => worker.kill("SIGKILL"));
+  while ((await queue.getDelayedCount()) === 0) {
+    assert.equal(worker.exitCode, null);
+    await setTimeout(20);
+  }
+  const resumedAt = performance.now();
+  await operate("resume");
   const printed: string[] = [];
-  const printedAt: number[] = [];
   for await (const line of createInterface({ input: worker.stdout })) {
     printed.push(line);
-    printedAt.push(performance.now());
     if (printed.length === PAGES) worker.kill("SIGTERM");
   }
   assert.deepEqual(await ended, [0, null]);
@@ -52,9 +63,7 @@ test("jobs of BullMQ", { skip: !hasRedis && "redis-server is not installed" }, a
     printed.sort(),
     [0, 1, 2, 3, 4, 5].map((page) => `page ${page}`),
   );
-  // Two per second. The first line may have been read late.
-  const [first = 0] = printedAt;
-  assert.ok((printedAt.at(-1) ?? 0) - first > 1500, String(printedAt));
+  assert.ok(performance.now() - resumedAt >= 2000, "more than two calls were made per second");
 
   let starts = 0;
   for (const { id = "" } of jobs) starts += (await queue.getJob(id))?.attemptsStarted ?? 0;
