@@ -84,20 +84,13 @@ where
         let mut ready = std::mem::replace(&mut self.inner, clone);
         let (throttler, connection) = (self.throttler.clone(), (self.connection_of)(&request));
         Box::pin(async move {
-            let permit = match connection {
-                Some(connection) => {
-                    Some(throttler.acquire(&connection).await.map_err(ThrottledError::NotGranted)?)
-                }
-                None => None,
+            let Some(connection) = connection else {
+                return ready.call(request).await.map_err(ThrottledError::Service);
             };
-            let call = ready.call(request);
-            let called = match permit {
-                Some(permit) => {
-                    permit.run(call, Result::is_ok).await.map_err(|_| ThrottledError::HoldLost)?
-                }
-                None => call.await,
-            };
-            called.map_err(ThrottledError::Service)
+            let permit =
+                throttler.acquire(&connection).await.map_err(ThrottledError::NotGranted)?;
+            let call = permit.run(&connection, ready.call(request), Result::is_ok);
+            call.await.map_err(|_| ThrottledError::HoldLost)?.map_err(ThrottledError::Service)
         })
     }
 }

@@ -49,7 +49,7 @@ impl BlockingThrottler {
         connection: &Connection,
         call: impl FnOnce() -> R,
     ) -> Result<R, AcquireError> {
-        Ok(self.acquire(connection)?.run_blocking(call))
+        Ok(self.acquire(connection)?.run_blocking(connection, call))
     }
 
     /// Runs `call` once if there is a slot now. Otherwise returns `None`: at once, or within a
@@ -63,7 +63,7 @@ impl BlockingThrottler {
         call: impl FnOnce() -> R,
     ) -> Result<Option<R>, AcquireError> {
         match self.block_on(self.throttler.request(connection).try_acquire())? {
-            Ok(Some(permit)) => Ok(Some(permit.run_blocking(call))),
+            Ok(Some(permit)) => Ok(Some(permit.run_blocking(connection, call))),
             Ok(None) | Err(AcquireError::Unavailable { .. } | AcquireError::Unreachable { .. }) => {
                 Ok(None)
             }

@@ -10,7 +10,8 @@ use std::time::Duration;
 
 use futures_util::future::{Either, select};
 
-use super::{AcquireError, Permit};
+use super::nesting::Outer;
+use super::{AcquireError, Connection, Permit};
 use crate::clock;
 use crate::engine::grant::CallReport;
 
@@ -48,22 +49,25 @@ impl Permit {
     /// [`AcquireError::HoldLost`]. The call is not polled any more.
     pub(crate) async fn run<F: Future>(
         mut self,
+        connection: &Connection,
         call: F,
         has_arrived: impl FnOnce(&F::Output) -> bool,
     ) -> Result<F::Output, AcquireError> {
-        self.run_held(pin!(call), has_arrived).await
+        self.run_held(connection, pin!(call), has_arrived).await
     }
 
     /// As [`Permit::run`], for a caller that needs the permit afterwards.
     pub(crate) async fn run_held<F: Future>(
         &mut self,
+        connection: &Connection,
         call: Pin<&mut F>,
         has_arrived: impl FnOnce(&F::Output) -> bool,
     ) -> Result<F::Output, AcquireError> {
         let lost = self.hold().map(|hold| Box::pin(hold.lost()));
+        let outer = Outer::of::<F>(self, connection);
         let call = pin!(self.run_reporting(call, has_arrived));
-        let Some(lost) = lost else { return Ok(call.await) };
-        match select(call, lost).await {
+        let Some((lost, outer)) = lost.zip(outer) else { return Ok(call.await) };
+        match select(Box::pin(outer.around(call)), lost).await {
             Either::Left((output, _)) => Ok(output),
             Either::Right(_) => Err(AcquireError::HoldLost),
         }
@@ -97,8 +101,21 @@ impl Permit {
         call.await
     }
 
-    /// Runs a call that blocks, and reports it at its end.
-    pub(super) fn run_blocking<R>(mut self, call: impl FnOnce() -> R) -> R {
+    /// Runs a call that blocks, and returns when its hold has ended.
+    pub(super) fn run_blocking<R, C: FnOnce() -> R>(
+        mut self,
+        connection: &Connection,
+        call: C,
+    ) -> R {
+        let Some((outer, hold)) = Outer::of::<C>(&self, connection).zip(self.take_hold()) else {
+            return self.run_blocking_reporting(call);
+        };
+        let output = outer.around_blocking(|| self.run_blocking_reporting(call));
+        hold.end_blocking();
+        output
+    }
+
+    fn run_blocking_reporting<R>(mut self, call: impl FnOnce() -> R) -> R {
         if self.report_within().is_zero() {
             return call();
         }

@@ -138,6 +138,14 @@ pub enum AcquireError {
         /// What is missing, and the remedy.
         message: String,
     },
+    /// The request can never get a place of a limit on concurrent calls. It was made inside another
+    /// call, and all places belong to calls that wait for inner ones.
+    #[error("{message}")]
+    #[non_exhaustive]
+    NestedCall {
+        /// The outer call, the limit and the remedy.
+        message: String,
+    },
 }
 
 impl AcquireError {
@@ -211,6 +219,7 @@ impl AcquireError {
             | Self::AlreadyGranted
             | Self::Superseded
             | Self::HoldLost
+            | Self::NestedCall { .. }
             | Self::InScope { .. }
             | Self::UpgradeNeeded { .. }
             | Self::Refused { .. } => false,

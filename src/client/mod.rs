@@ -16,6 +16,7 @@ mod hold;
 #[cfg(feature = "client")]
 mod log;
 mod many;
+mod nesting;
 mod permit;
 #[cfg(feature = "node")]
 mod permit_ref;
@@ -53,6 +54,7 @@ use self::hold::Keeper;
 #[cfg(feature = "server")]
 pub(crate) use self::hold::Renewal;
 pub use self::many::Permits;
+use self::nesting::NestedRequests;
 pub use self::permit::{Permit, PermitMargin};
 #[cfg(feature = "node")]
 pub(crate) use self::permit_ref::PermitRef;
@@ -85,6 +87,7 @@ pub(crate) const MAX_PAUSE: Duration = Duration::from_secs(7 * 24 * 3600);
 pub struct Throttler {
     backend: Backend,
     keeper: Keeper,
+    nested: NestedRequests,
 }
 
 impl Throttler {
@@ -94,7 +97,7 @@ impl Throttler {
     }
 
     fn of(backend: Backend) -> Self {
-        Self { backend, keeper: Keeper::default() }
+        Self { backend, keeper: Keeper::default(), nested: NestedRequests::default() }
     }
 
     /// The router of the node in this process. `None` if the nodes are in other processes.
@@ -111,6 +114,9 @@ impl Throttler {
     ///
     /// An error that `call` returns does not release the slot, because the request may have reached
     /// the platform. Dropping the future before `call` runs leaves the queue.
+    ///
+    /// The [`Hold`] of the call is ended in the background, because the output need not be `Send`,
+    /// and so cannot be kept over an await. [`Throttler::flush`] waits for that end.
     ///
     /// # Errors
     /// [`AcquireError`] if there is no slot; `call` has not run. After [`AcquireError::HoldLost`],

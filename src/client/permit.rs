@@ -175,7 +175,6 @@ impl Permit {
         &self.slot
     }
 
-    #[cfg(feature = "cli")]
     pub(crate) const fn request_id(&self) -> RequestId {
         self.grant.request
     }

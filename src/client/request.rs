@@ -3,6 +3,7 @@
 use std::future::Future;
 use std::time::Duration;
 
+use super::nesting::Inner;
 use super::{AcquireError, Connection, Permit, Throttler};
 use crate::engine::acquire_request::{AcquireRequest, WaitBounds};
 use crate::engine::cost::TokenEstimate;
@@ -163,6 +164,11 @@ impl<'a> Request<'a> {
     /// [`AcquireError`] if there is no slot.
     pub async fn acquire(self) -> Result<Permit, AcquireError> {
         let (throttler, request) = (self.throttler, self.prepare(self.patience()?)?);
+        if let Some(inner) = Inner::of(&request) {
+            // Boxed, so that other requests do not have room for this future.
+            let waiting = Box::pin(inner.during(throttler, wait(throttler, &request)));
+            return Ok(waiting.await?.kept_by(throttler));
+        }
         Ok(wait(throttler, &request).await?.kept_by(throttler))
     }
 
@@ -190,8 +196,9 @@ impl<'a> Request<'a> {
         C: FnOnce() -> F,
         F: Future,
     {
+        let connection = self.connection;
         let permit = self.acquire().await?;
-        permit.run(call(), |_| true).await
+        permit.run(connection, call(), |_| true).await
     }
 
     /// Runs `call` once if there is a slot now. Otherwise returns `None` at once. If the
@@ -205,9 +212,9 @@ impl<'a> Request<'a> {
         C: FnOnce() -> F,
         F: Future,
     {
-        let on_unreachable = self.on_unreachable;
+        let Self { connection, on_unreachable, .. } = self;
         match self.try_acquire().await {
-            Ok(Some(permit)) => permit.run(call(), |_| true).await.map(Some),
+            Ok(Some(permit)) => permit.run(connection, call(), |_| true).await.map(Some),
             Ok(None) => Ok(None),
             Err(error) if on_unreachable == OnUnreachable::Open && error.is_unreachable() => {
                 Ok(Some(call().await))

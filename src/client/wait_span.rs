@@ -99,6 +99,7 @@ impl WaitSpan {
             AcquireError::RequestIdReused => "request_id_reused",
             AcquireError::AlreadyGranted => "already_granted",
             AcquireError::Superseded => "superseded",
+            AcquireError::NestedCall { .. } => "nested_call",
             AcquireError::UpgradeNeeded { .. } => "upgrade_needed",
             AcquireError::Unavailable { .. } | AcquireError::Unreachable { .. } => "unavailable",
             AcquireError::Stopped { .. } | AcquireError::Disconnected => "closed",

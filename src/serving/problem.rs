@@ -183,6 +183,9 @@ impl Problem {
             AcquireError::Unreachable { .. } | AcquireError::Disconnected => {
                 Self::unavailable("UNREACHABLE", message)
             }
+            AcquireError::NestedCall { .. } => {
+                Self::new(ProblemKind::Precondition, "NESTED_CALL", message)
+            }
             AcquireError::Refused { .. } => {
                 Self::new(ProblemKind::Precondition, "REFUSED", message)
             }

@@ -25,6 +25,8 @@ mod relay;
 mod request_ids;
 mod rust_client;
 mod rust_holds;
+mod rust_nesting;
+mod rust_same_result;
 mod rust_scopes;
 mod scopes;
 mod scripted_node;

@@ -47,8 +47,13 @@ async fn a_hold_ends_with_its_call_also_on_an_error_a_panic_or_a_cancellation() 
 async fn a_slow_call_keeps_its_place_beyond_the_lease() {
     embedded_and_remote(NodeConfig::in_memory(), async |throttler, _| {
         let connection = one_place(2 * SECOND);
-        let other = || throttler.request(&connection).timeout(3 * SECOND).acquire();
-        let waited = throttler.throttle(&connection, other).await.unwrap();
+        let other = || {
+            let (throttler, connection) = (throttler.clone(), connection.clone());
+            tokio::spawn(async move {
+                throttler.request(&connection).timeout(3 * SECOND).acquire().await
+            })
+        };
+        let waited = throttler.throttle(&connection, other).await.unwrap().unwrap();
         assert!(matches!(waited, Err(AcquireError::DeadlineExceeded { .. })), "{waited:?}");
     })
     .await;
@@ -89,5 +94,22 @@ async fn a_call_that_cannot_renew_is_stopped_before_its_place_goes_to_another() 
     let ((result, stopped_at), next_at) = soon(async { tokio::join!(cut_off, next) }).await;
     assert_eq!(result, Err(AcquireError::HoldLost));
     assert!(stopped_at <= next_at);
+    node.shutdown().await;
+}
+
+#[tokio::test]
+async fn the_place_of_a_blocking_call_is_free_although_its_process_freezes_afterwards() {
+    let node = Node::start(NodeConfig::in_memory()).await.unwrap();
+    let front = Front::of(&node).await;
+    let address = front.address.to_string();
+    let function = std::thread::spawn(move || {
+        let runtime = tokio::runtime::Runtime::new().unwrap();
+        let throttler = runtime.block_on(Throttler::connect([address]).into_future()).unwrap();
+        throttler.blocking().throttle(&one_place(HOUR), || ()).unwrap();
+        runtime.shutdown_background();
+    });
+    tokio::task::spawn_blocking(|| function.join().unwrap()).await.unwrap();
+    soon(node.throttler().acquire(&one_place(HOUR))).await.unwrap().done();
+    front.stop().await;
     node.shutdown().await;
 }

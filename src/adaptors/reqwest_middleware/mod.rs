@@ -108,7 +108,7 @@ where
             self.acquire(&connection, &mut request).await.map_err(Error::middleware)?;
         let url = request.url().clone();
         let response = permit
-            .run_held(pin!(next.run(request, extensions)), Result::is_ok)
+            .run_held(&connection, pin!(next.run(request, extensions)), Result::is_ok)
             .await
             .map_err(Error::middleware)??;
         let hold = permit.take_hold();

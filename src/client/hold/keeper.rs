@@ -150,8 +150,14 @@ impl Keeper {
         }
     }
 
-    /// Ends a hold in the background.
-    pub(super) fn end_later(&self, backend: &Backend, permit: Vec<u8>, lease: Duration) {
+    /// Ends a hold in the background, and then drops `guard`.
+    pub(super) fn end_later(
+        &self,
+        backend: &Backend,
+        permit: Vec<u8>,
+        lease: Duration,
+        guard: impl Send + 'static,
+    ) {
         struct Ending(Keeper);
 
         impl Drop for Ending {
@@ -166,7 +172,7 @@ impl Keeper {
             if let Err(error) = end(&owned, &permit, lease).await {
                 tracing::debug!(%error, "could not end a hold; its lease ends it");
             }
-            drop(ending);
+            drop((ending, guard));
         });
     }
 

@@ -6,7 +6,7 @@
 mod keeper;
 
 use std::fmt;
-use std::sync::Arc;
+use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
 use base64::Engine as _;
@@ -20,6 +20,9 @@ use crate::engine::time::Timestamp;
 
 /// How long [`Throttler::take_over`] tries to reach the owner of the connection.
 const TAKE_OVER_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// How long a thread waits for the end of its call's hold. After that, it goes on in the background.
+const BLOCKING_END_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The delay before a renewal or an end is sent again.
 const RETRY_DELAY: Duration = Duration::from_millis(100);
@@ -89,6 +92,16 @@ impl Hold {
         ended
     }
 
+    /// Ends the hold, and blocks until its place is free. A process that is frozen or ends after
+    /// its call would otherwise keep the place for a lease.
+    pub(super) fn end_blocking(self) {
+        let (Throttler { backend, keeper, .. }, (ending, ended)) =
+            (&self.throttler, mpsc::sync_channel::<()>(0));
+        keeper.end_later(backend, self.kept.permit().to_vec(), self.lease(), ending);
+        self.release();
+        ended.recv_timeout(BLOCKING_END_TIMEOUT).unwrap_or_default();
+    }
+
     /// Stops renewing the hold without ending it. Returns its permit, with which any process can
     /// [take it over](Throttler::take_over) before the lease runs out.
     #[must_use]
@@ -105,10 +118,10 @@ impl Hold {
 
 impl Drop for Hold {
     fn drop(&mut self) {
-        let Throttler { backend, keeper } = &self.throttler;
+        let Throttler { backend, keeper, .. } = &self.throttler;
         keeper.forget(&self.kept);
         if !self.is_released {
-            keeper.end_later(backend, self.kept.permit().to_vec(), self.lease());
+            keeper.end_later(backend, self.kept.permit().to_vec(), self.lease(), ());
         }
     }
 }
@@ -154,6 +167,6 @@ impl Throttler {
     /// Ends the hold of a permit in the background.
     #[cfg(feature = "server")]
     pub(crate) fn end_hold_later(&self, permit: Vec<u8>, lease: Duration) {
-        self.keeper.end_later(&self.backend, permit, lease);
+        self.keeper.end_later(&self.backend, permit, lease, ());
     }
 }
