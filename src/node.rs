@@ -6,7 +6,6 @@ mod runs;
 mod start_error;
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use tokio::sync::{oneshot, watch};
@@ -22,14 +21,12 @@ use crate::config::{NodeConfig, Storage};
 pub use crate::consensus::{LogDamage, StorageError};
 use crate::engine::grant::NodeId;
 pub use crate::engine::ledger::{Level, UnknownLevel, UpgradeNeeded};
+use crate::engine::membership::HAND_OVER_TIMEOUT;
 pub use crate::peers::BindError;
 use crate::router::Router;
 pub use crate::stop_reason::StopReason;
 use crate::telemetry;
 pub use crate::wire::codec::CodecError;
-
-/// How long a shutdown may take to hand over connections and replicas.
-const HAND_OVER_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A running node. Dropping it stops it at once. [`Node::shutdown`] first hands its connections
 /// over, and waits until all of its tasks have ended.

@@ -19,7 +19,7 @@ mod rights;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-pub use self::departure::{Departing, Departure, DepartureStep};
+pub use self::departure::{Departing, Departure, DepartureStep, HAND_OVER_TIMEOUT};
 pub use self::following::{FollowTurn, REPLICA_TIMEOUT, RING_HEARTBEAT_INTERVAL};
 pub use self::leader::{LEADER_CHECK_INTERVAL, LeaderStep, is_caught_up, next_leader, next_step};
 pub use self::newcomer::{NEWCOMER_TIMEOUT, awaits_voters};

@@ -20,6 +20,7 @@
 //! not: look up names, ping, or change a node's storage.
 
 mod census;
+mod hand_over;
 mod lapse;
 mod mandate;
 mod succession;

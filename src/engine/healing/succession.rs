@@ -1,14 +1,15 @@
 //! When a node gives its cluster up, and what it does then.
 //!
 //! Promises: a node drops its log only for a cluster that grants, for an heir whose ledger is at
-//! least as long, or for one that an operator has chosen. Must not: be relied on for safety. That
-//! is the job of the mandate.
+//! least as long, for one that an operator has chosen, or after a [`HandOver`] that has broken off.
+//! Must not: be relied on for safety. That is the job of the mandate.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroUsize;
 use std::time::Duration;
 
+use super::hand_over::HandOver;
 use super::{
     Census, LEFT_LASTS, LOST_AFTER, LogPosition, Predecessor, RECENT, RESTARTING_FOR, Report,
     STARTING_FOR,
@@ -90,6 +91,8 @@ pub struct Succession {
     /// Otherwise the cluster may have taken in nodes that this one has never heard of.
     knows_all: bool,
     is_lost: bool,
+    /// `None` for a node that has found its cluster in its storage.
+    hand_over: Option<HandOver>,
 }
 
 impl Succession {
@@ -107,6 +110,7 @@ impl Succession {
             stepped_at: now,
             knows_all: false,
             is_lost: false,
+            hand_over: (origin == Origin::New).then(HandOver::default),
         }
     }
 
@@ -140,7 +144,7 @@ impl Succession {
         if down_for < LOST_AFTER {
             return Step::Stay;
         }
-        if !has_left && has_successor(census) {
+        if !has_left && (has_successor(census) || self.has_hand_over_broken_off(census)) {
             return Step::StartAsNewNode;
         }
         if let Some(obstacle) = self.obstacle(census, down_for) {
@@ -176,6 +180,10 @@ impl Succession {
             && !was_paused
             && !census.contacts.keys().any(is_missing);
         self.stepped_at = now;
+        // Healing continues such a cluster, and keeps its ledger.
+        if let Some(hand_over) = self.hand_over.as_mut().filter(|_| !own.healing.heals) {
+            hand_over.observe(census);
+        }
     }
 
     const fn patience(&self, usual: Duration) -> Duration {
@@ -185,6 +193,11 @@ impl Succession {
     /// Whether the cluster has ended before this node got anything from it.
     fn has_binding_lapsed(&self, now: Timestamp) -> bool {
         !self.has_served && now >= self.log_seen_at + self.patience(RECENT)
+    }
+
+    fn has_hand_over_broken_off<A: Ord>(&self, census: &Census<'_, A>) -> bool {
+        let hand_over = self.hand_over.as_ref();
+        hand_over.is_some_and(|it| it.has_broken_off(census, self.worked_at, self.expect))
     }
 
     fn obstacle<A: Ord>(&self, census: &Census<'_, A>, down_for: Duration) -> Option<Obstacle> {

@@ -289,6 +289,40 @@ fn a_node_without_a_ledger_starts_anew() {
     }
 }
 
+/// Voters that end together can leave before they have made new nodes a majority.
+#[test]
+fn a_new_node_that_does_not_heal_starts_anew_if_the_hand_over_to_it_breaks_off() {
+    let (anew, waits) = (Step::StartAsNewNode, Step::Wait(Obstacle::HealingOff));
+    let broken_off: History<'_> = &[(1, "ohhnn"), (1, "oeenn"), (60, "oSSnn")];
+    let cases: [(Origin, History<'_>, _); 9] = [
+        (Origin::New, broken_off, (8, anew.clone())),
+        // One voter has ended without announcing it, and another new node has started anew.
+        (Origin::New, &[(1, "ohhnn"), (1, "oehnn"), (60, "oSRnu")], (9, anew.clone())),
+        // A voter still tries to hand over.
+        (Origin::New, &[(1, "ohhnn"), (10, "oeenn"), (60, "oRRnn")], (11, anew)),
+        // The voters have crashed, and may return with their logs.
+        (Origin::New, &[(1, "ohhnn"), (60, "orrnn")], (3, waits.clone())),
+        // A voter may be cut off.
+        (Origin::New, &[(1, "ohhnn"), (1, "oehnn"), (60, "oSsnn")], (5, waits.clone())),
+        // The node has been a member for a while.
+        (Origin::New, &[(14, "ohhnn"), (1, "oeenn"), (60, "oSSnn")], (16, waits.clone())),
+        (Origin::Restarted, broken_off, (3, waits.clone())),
+        // Too few nodes are left for a new cluster.
+        (Origin::New, &[(1, "ohhn"), (1, "oeen"), (60, "oSSn")], (3, waits)),
+        // The hand-over has succeeded.
+        (Origin::New, &[(1, "ohhnn"), (1, "oeenn"), (60, "oSShn")], (0, Step::Stay)),
+    ];
+    for (origin, history, expected) in cases {
+        let mut succession = succession(origin);
+        succession.on_serving();
+        let mut steps = changes(0, history, |mut census| {
+            census.own.healing.heals = false;
+            next(&mut succession, census)
+        });
+        assert_eq!(steps.pop(), Some(expected), "{origin:?} {history:?}");
+    }
+}
+
 #[test]
 fn an_empty_cluster_is_on_probation_until_it_has_waited_like_an_heir() {
     let founder = Duty { is_untried: true, ..FOUNDER };

@@ -11,6 +11,9 @@ use crate::engine::time::Timestamp;
 /// that could make it a replica has ended.
 const OBSERVER_LEAVE_DELAY: Duration = Duration::from_millis(1500);
 
+/// How long a shutdown may take to hand over connections and replicas.
+pub const HAND_OVER_TIMEOUT: Duration = Duration::from_secs(10);
+
 /// The state of a node that is leaving.
 #[derive(Debug, Clone, Copy)]
 pub struct Departing {
