@@ -3,7 +3,7 @@
  * `throttle<Result>` and `throttle<Argument, Result>`.
  *
  * Overloads would be simpler, but programs that replace or decorate `throttle` lose their inferred
- * types with them.
+ * types with them. With a union of function types, generic functions lose theirs.
  */
 /* eslint-disable @typescript-eslint/no-explicit-any -- `unknown` would refuse such programs. */
 import type { Permit } from "./permit.js";
@@ -11,31 +11,38 @@ import type { Permit } from "./permit.js";
 /** A result, or its promise. */
 export type ResultOf<T> = T | PromiseLike<T>;
 
-/** What a function gets, and what it may return besides its result. */
-export interface Signature {
-  argument: any;
-  ignored: any;
-}
-
 type Invariant<T> = (value: T) => T;
 
 /** `U` is `ResultOf<T>` unless the caller has stated two type arguments. */
-export type SignatureOf<T, U> =
-  Invariant<U> extends Invariant<ResultOf<T>>
-    ? // eslint-disable-next-line @typescript-eslint/no-invalid-void-type -- `throttle<void>` takes any function
-      { argument: Permit; ignored: [T] extends [void] ? unknown : never }
-    : { argument: T; ignored: never };
+type IfBothStated<T, U, Then, Else> = Invariant<U> extends Invariant<ResultOf<T>> ? Else : Then;
 
 /**
- * A function that declares the types of its parameters itself. Because of the second signature, the
- * compiler does not infer the parameters of other functions from this type.
+ * `T` if both type arguments are stated, and otherwise `Permit`. While `U` is generic, the compiler
+ * ignores a branch that is `any`, and takes this for `T`.
  */
-interface Declared<R> {
-  (argument: any, second?: any): R;
-  // eslint-disable-next-line @typescript-eslint/no-unused-vars, @typescript-eslint/no-unnecessary-type-parameters -- see above
-  <_>(argument: any, second?: any): R;
+export type ArgumentOf<T, U> = { stated: T; [other: number]: Permit }[IfBothStated<
+  T,
+  U,
+  "stated",
+  any
+>];
+
+/** What a function may return. For `throttle<void>` that is anything, as for other callbacks. */
+export type ReturnOf<T, U> =
+  | ResultOf<U>
+  // eslint-disable-next-line @typescript-eslint/no-invalid-void-type -- as programs write it
+  | ([T] extends [void] ? IfBothStated<T, U, never, any> : never);
+
+/**
+ * Further arguments that a function must accept. A caller has none, and a replacement of `throttle`,
+ * for which the type is generic, may pass any.
+ */
+export interface Slack<Argument = any> {
+  argument: Argument;
 }
 
-/** The function of `throttle`. Whatever type it declares, its first argument is the permit. */
-export type ThrottledFunction<S extends Signature, R> =
-  ((permit: S["argument"], signal?: AbortSignal) => R) | Declared<R | S["ignored"]>;
+/** The function of `throttle`. Whatever types it declares, it gets the permit and the signal. */
+export type ThrottledFunction<A, B, R, S extends Slack> = (
+  permit: A | S["argument"],
+  signal?: B | S["argument"],
+) => R;

@@ -22,7 +22,13 @@ import {
   type ConnectionKey,
   type ParsedRequest,
 } from "./request.js";
-import type { ResultOf, Signature, SignatureOf, ThrottledFunction } from "./throttled_function.js";
+import type {
+  ArgumentOf,
+  ResultOf,
+  ReturnOf,
+  Slack,
+  ThrottledFunction,
+} from "./throttled_function.js";
 
 /** The options of `tryThrottle`. */
 export interface TryThrottleOptions extends TryOptions {
@@ -122,9 +128,16 @@ export abstract class Throttler implements AsyncDisposable {
    * @throws HoldLostError as soon as the hold is lost, even if `fn` still runs.
    * @throws NestedCallError if it can never get a place, because calls around it have them all.
    */
-  async throttle<T, U = ResultOf<T>, R = ResultOf<U>, S extends Signature = SignatureOf<T, U>>(
+  async throttle<
+    T,
+    U = ResultOf<T>,
+    R = ReturnOf<T, U>,
+    A = ArgumentOf<T, U>,
+    B = AbortSignal,
+    S extends Slack = Slack<never>,
+  >(
     connection: AnyConnection,
-    fn: ThrottledFunction<S, R>,
+    fn: ThrottledFunction<A, B, R, S>,
     options: AcquireOptions = {},
   ): Promise<Awaited<R>> {
     parseFunction(fn);

@@ -70,6 +70,9 @@ test("programs with no or one type argument keep their types", async () => {
   await throttle<void>(slack, (permit) => permit.requestId);
   const withRetries = (_permit: Permit, retries = 1) => retries;
   await check(ONE, throttle(slack, withRetries));
+  const load = <T = number>() => one() as Promise<T>;
+  await check(ONE, throttle(slack, load));
+  assert.equal((await throttle(slack, <T>(value: T) => value, options)).requestId, "id");
   // @ts-expect-error -- The result is not a string.
   await throttle<string>(slack, () => 1);
   // @ts-expect-error -- A permit has no such property.
