@@ -44,7 +44,7 @@ def attach_receipts(task_class: type) -> None:
         if not isinstance(request.task, task_class):
             return
         # The command line and remote control set these limits in the main process only.
-        sources = [request.task]
+        sources: list[Any] = [request.task]
         if type(sender.pool).__module__ not in _POOLS_WITHOUT_TIME_LIMITS:
             sources.append(sender.controller)
         hard = next(filter(None, (source.time_limit for source in sources)), None)
@@ -101,7 +101,7 @@ class Message:
         request = copy.copy(self._request)
         if self._receipt is not None:
             body, content_type, encoding, _ = self._receipt
-            payload = serialization.loads(body, content_type, encoding, accept=[content_type])
+            payload = serialization.loads(body, content_type, encoding, accept=[content_type])  # type: ignore[no-untyped-call]
             if isinstance(payload, Mapping):
                 # Version 1 of the protocol.
                 request.args, request.kwargs = payload.get("args", ()), payload.get("kwargs", {})
