@@ -79,7 +79,7 @@ type Enter<T, R> = (request: ParsedRequest, start: Start<T>) => Promise<R>;
 
 const storage = new AsyncLocalStorage<Job>();
 
-/** Returns the job of the caller. Work that outlives its job has none, unless the job runs again. */
+/** Returns the job of the caller. Work that outlives its job has none, unless it is retried. */
 export function currentJob(): Job | undefined {
   const job = storage.getStore();
   return job?.isInCharge === true ? job : undefined;

@@ -75,7 +75,7 @@ export class Interruptions<P> {
     return keys.length > 0;
   }
 
-  /** Whether the first interruption has ended the code with `thrown`, so that it skipped nothing. */
+  /** Whether the first interruption has ended the code with `thrown`, and so skipped nothing. */
   hasPropagated(thrown: unknown): boolean {
     return !this.#wasEchoed && causesOf(thrown).some((cause) => cause === this.first?.error);
   }

@@ -167,7 +167,7 @@ export class Attempt {
     this.#endLoan = undefined;
   }
 
-  /** Returns the failure of an interrupted attempt. Temporal retries a deferral at the job's turn. */
+  /** Returns the failure of an interrupted attempt. Temporal retries a deferral at its turn. */
   #handBack(job: Job, outcome: Interrupted<unknown>): unknown {
     const { kind, error, delaySeconds, rollback } = outcome;
     const isDeferred = kind === "deferred" || this.#mustLeaveWorker;

@@ -53,7 +53,7 @@ export function amendCommands(): boolean {
 
 /**
  * Makes the activities of a task queue reach this process only by polling. For eager dispatch, the
- * SDK asks a custom slot supplier once for each activity, and blocks a task of Tokio on each answer.
+ * SDK asks a custom slot supplier once for each activity, and blocks a Tokio task on each answer.
  * After 128 answers that task has used its budget and must yield, which it cannot, so it hangs.
  */
 export function avoidEagerDispatch(taskQueue: string): void {

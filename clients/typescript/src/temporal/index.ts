@@ -32,7 +32,7 @@ export interface TemporalOptions {
    */
   heartbeatSeconds?: number | undefined;
   /**
-   * Niceness of activities that have neither a priority key nor a niceness in their workflow's memo.
+   * Niceness of activities that have neither a priority key nor a niceness in the memo.
    * Default: 2, which matches Temporal's default key 3.
    */
   defaultNiceness?: number | undefined;
@@ -67,7 +67,7 @@ export function withTurnstile(worker: WorkerOptions, options: TemporalOptions = 
     warnOnce(
       "TURNSTILE_NO_LENDING",
       `with @temporalio/worker ${version}, a waiting activity keeps its slot and can hold up ` +
-        `urgent ones: install 1.${MIN_LENDING_MINOR} or later to lend the slots of waiting activities`,
+        `urgent ones: install 1.${MIN_LENDING_MINOR} or later, which lends that slot`,
     );
   }
   const { payloadConverterPath, payloadCodecs = [] } = worker.dataConverter ?? {};
@@ -158,7 +158,7 @@ function withLending(worker: WorkerOptions, maxLent: number) {
     rest: {
       ...rest,
       tuner: { ...tuner, activityTaskSlotSupplier: slots },
-      // Only recent SDKs know this option. `avoidEagerDispatch` has the reason, and covers the rest.
+      // Only recent SDKs know this option. `avoidEagerDispatch` has the reason.
       maxEagerActivityReservationsPerWorkflowTask: 0,
     },
   };
