@@ -75,11 +75,13 @@ await until("the platform has reported all calls", () => {
 const stored = service.stored();
 const answered = (status: number) => service.calls().filter((call) => call.status === status);
 const overtakers = garbageBeforeUrgentCalls();
+const slowest = Math.max(...service.calls().map(({ latency }) => latency));
 const share = `${shareOf(beforeKill)} % until the kill, ${shareOf(callsOf(BUSY))} % in all`;
 print({
   "stored pages": `${Object.keys(stored).length} of ${Object.keys(expected).length}`,
   "calls with a wrong key": answered(401).length,
   "refused calls": answered(429).length,
+  "longest way to the platform": `${slowest.toFixed(2)} s`,
   "garbage before urgent calls": overtakers,
   ...figures,
   ...(form === "long" && { "share of the limit used": share }),

@@ -24,6 +24,8 @@ export interface Call {
   readonly status: 200 | 401 | 429;
   /** In seconds, by the monotonic clock of the machine. */
   readonly at: number;
+  /** Seconds from its sending to its arrival. Beyond the guard, it can cause a refusal. */
+  readonly latency: number;
 }
 
 const { keys, countsAt } = JSON.parse(process.argv[2] ?? "") as PlatformPlan;
@@ -41,10 +43,12 @@ await once(server, "listening");
 console.log(JSON.stringify({ url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` }));
 
 function judge({ url = "", headers }: IncomingMessage): Call {
-  const nanos = countsAt === "sending" ? headers["x-sent-at"] : process.hrtime.bigint();
+  const sending = Number(headers["x-sent-at"]) / 1e9;
+  const arrival = Number(process.hrtime.bigint()) / 1e9;
+  const times = { at: { sending, arrival }[countsAt], latency: arrival - sending };
   const { pathname, searchParams } = new URL(url, "http://127.0.0.1");
   const [, customer = "", list = ""] = pathname.split("/");
-  const call = { customer, list, page: Number(searchParams.get("page")), at: Number(nanos) / 1e9 };
+  const call = { customer, list, page: Number(searchParams.get("page")), ...times };
   if (headers.authorization !== `Bearer ${keys[customer]}`) return { ...call, status: 401 };
   return { ...call, status: admit(customer, call.at) ? 200 : 429 };
 }
