@@ -119,7 +119,7 @@ schemathesis:
 CLIENT_TESTS_BIN = $(abspath $(or $(TURNSTILE_BIN),target/debug/turnstile))
 
 .PHONY: test-clients
-test-clients: test-clients-python test-clients-typescript test-conformance test-connectors-worker lint-scripts test-sdks test-platforms test-holders test-packages lint-page test-page ## Test the clients in other languages with a binary that is built (TURNSTILE_BIN=target/debug/turnstile)
+test-clients: test-clients-python test-clients-typescript test-same-result test-conformance test-connectors-worker lint-scripts test-sdks test-platforms test-holders test-packages lint-page test-page ## Test the clients in other languages with a binary that is built (TURNSTILE_BIN=target/debug/turnstile)
 
 .PHONY: test-clients-binary
 test-clients-binary:
@@ -158,6 +158,17 @@ lint-typescript-client: typescript-client
 .PHONY: test-clients-typescript
 test-clients-typescript: test-clients-binary lint-typescript-client $(TEMPORAL) ## Install, lint, build and test the TypeScript client (needs Node 20 or later)
 	cd clients/typescript && export TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" TEMPORAL_CLI="$(TEMPORAL_CLI)" && npm test && npm test --prefix examples
+
+SAME_RESULT = TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" TEMPORAL_CLI="$(TEMPORAL_CLI)"
+
+.PHONY: test-same-result
+test-same-result: test-clients-binary clients/python/.venv/installed typescript-client $(TEMPORAL) ## Run realistic programs without Turnstile and with it, and compare their results
+	cd clients/typescript && npm run pretest:same-result
+	$(SAME_RESULT) tests/same_result/run.sh clients/python/.venv clients/typescript
+
+.PHONY: same-result
+same-result: $(if $(TURNSTILE_BIN),,binary) $(TEMPORAL) ## The long form of these programs, on the oldest and the newest version of each framework (VERSIONS=oldest)
+	$(SAME_RESULT) tests/same_result/versions.sh $(or $(VERSIONS),oldest newest)
 
 CONFORMANCE = $(PYTHON_TOOLS)/python tests/conformance/run.py $(if $(ONLY),--only "$(ONLY)")
 ADAPTERS := tests/conformance/adapters

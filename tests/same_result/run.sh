@@ -1,0 +1,17 @@
+#!/usr/bin/env bash
+# Runs the differential programs of both clients side by side. Those in TypeScript must be compiled.
+#
+# usage: run.sh PYTHON_ENVIRONMENT TYPESCRIPT_CLIENT
+set -euo pipefail
+environment=$(realpath "$1")
+typescript=$(realpath "$2")
+cd "$(dirname "$0")/../../clients/python"
+
+log=$(mktemp)
+trap 'rm "$log"' EXIT
+npm run --prefix "$typescript" --ignore-scripts test:same-result >"$log" 2>&1 &
+status=0
+"$environment/bin/pytest" tests/same_result || status=$?
+wait $! || status=$?
+cat "$log"
+exit "$status"
