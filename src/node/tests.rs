@@ -3,6 +3,8 @@
 mod formats;
 mod layout;
 
+use std::time::Duration;
+
 use tokio::task::JoinHandle;
 
 use super::*;
