@@ -106,6 +106,14 @@ def handling(self, connection, handler, items=("a",), done=()):
     return done
 
 
+@app.task(name="closed", **ONCE)
+def closed(self, connection):
+    client = turnstile.Turnstile()
+    client.close()
+    with suppress(turnstile.Closed):
+        client.acquire(connection)
+
+
 @app.task(name="expecting", **QUICK)
 def expecting(connection, is_caught):
     try:

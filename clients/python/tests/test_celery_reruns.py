@@ -185,6 +185,12 @@ def test_a_task_that_dismisses_its_deferral_completes(jobs, name):
     assert jobs.result(jobs.send("handling", limited(name), "dismiss")) == [True]
 
 
+def test_a_task_that_swallows_the_error_of_a_closed_client_fails(jobs, name):
+    task = jobs.send("closed", limited(name))
+    wait_until(lambda: jobs.store.hget("states", task), 60, "the end of the run")
+    assert jobs.store.hget("states", task) == b"FAILURE"
+
+
 @pytest.mark.usefixtures("blocker")
 def test_a_task_that_raises_ignore_is_not_sent_back(jobs, name):
     task = jobs.send("handling", limited(name), "ignore")

@@ -106,6 +106,25 @@ def test_a_dismissed_deferral_lets_the_job_complete(client: Turnstile, full: Con
     assert not dismiss_deferral(wrapper)
 
 
+def test_a_job_runs_again_unless_it_dismisses_the_deferral_of_each_call(client, full) -> None:
+    job = ImpatientJob()
+    with job.running():
+        skipped, optional = deferred(client, full), deferred(client, full)
+        for _ in range(2):
+            assert dismiss_deferral(optional)
+            assert job.is_interrupted
+        assert dismiss_deferral(skipped)
+    assert job.reason_to_rerun(None) is None
+
+
+def test_a_call_that_a_closed_client_has_ended_stays_on_record(client, name) -> None:
+    job = Job()
+    client.close()
+    with job.running(), pytest.raises(Closed) as raised:
+        client.acquire(ample(name))
+    assert job.interruption is raised.value
+
+
 def test_code_that_outlives_a_run_that_was_handed_back_makes_no_calls(client, name) -> None:
     job = Job()
     with job.running():

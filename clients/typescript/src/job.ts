@@ -87,7 +87,8 @@ export function currentJob(): Job | undefined {
 
 /**
  * Lets the running job complete without a call that its integration has deferred. Otherwise the job
- * runs again, even if it catches the error. Later calls of that connection are sent again.
+ * runs again, even if it catches the error. Once the errors of all deferred calls of a connection
+ * are dismissed, its later calls are sent again.
  *
  * @param error The error of the call, or an error that has it among its causes.
  * @returns Whether the error is such a deferral. Outside a job, it is always `false`.

@@ -67,6 +67,24 @@ test("a job that dismisses its deferral completes", async () => {
   assert.equal(dismissDeferral(deferred(await settle(call)).error), false);
 });
 
+test("a job runs again unless it dismisses the deferral of each call", async () => {
+  const { call } = await setUp();
+  const [skipped, optional] = [() => call().catch(String), () => call().catch(dismissDeferral)];
+  for (const calls of [
+    [skipped, optional],
+    [optional, skipped],
+  ]) {
+    deferred(await settle(() => Promise.all(calls.map((one) => one()))));
+    deferred(
+      await settle(async () => {
+        for (const one of calls) await one();
+      }),
+    );
+  }
+  const both = await settle(() => Promise.all([optional(), optional()]));
+  assert.deepEqual(both, { kind: "returned", value: [true, true] });
+});
+
 test("after a deferral, only calls of other connections are made", async () => {
   const { fake, idle, call } = await setUp();
   const errors: unknown[] = [];

@@ -72,7 +72,8 @@ test("programs with no or one type argument keep their types", async () => {
   await check(ONE, throttle(slack, withRetries));
   const load = <T = number>() => one() as Promise<T>;
   await check(ONE, throttle(slack, load));
-  assert.equal((await throttle(slack, <T>(value: T) => value, options)).requestId, "id");
+  const permit = await throttle(slack, <T>(value: T) => value, { requestId: "other" });
+  assert.equal(permit.requestId, "other");
   // @ts-expect-error -- The result is not a string.
   await throttle<string>(slack, () => 1);
   // @ts-expect-error -- A permit has no such property.

@@ -19,7 +19,7 @@ from ._celery_inheritance import niceness_of
 from ._celery_message import Message
 from ._celery_state import store_retry
 from ._job import Job, current_job, to_label
-from .errors import Deferred
+from .errors import Closed, Deferred
 
 _TICKETS_HEADER = "turnstile_tickets"
 _STAYS_HEADER = "turnstile_stays"
@@ -186,6 +186,11 @@ class TaskRun(Job):
             return _Reason(deferral.error, max(delay - deferral.age, 0))
         if self._retried is not None:
             return self._retried[0]
+        if isinstance(self.interruption, Closed):
+            # A client that stays closed would send the task back for ever.
+            if error is None:
+                raise self.interruption
+            return None
         return None if self.interruption is None else _Reason(self.interruption, 0)
 
     def _send(self, signature: Any) -> None:

@@ -8,8 +8,10 @@ from __future__ import annotations
 
 import copy
 import random
+import threading
 import time
 import weakref
+from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import TypeAlias
@@ -72,6 +74,10 @@ class Deferrals:
         )
         self.imposed: dict[str, Deferral] = {}
         """The first imposed deferral of each connection, oldest first."""
+        self._counts: Counter[str] = Counter()
+        """How many errors of each connection are not dismissed. Each may be a skipped call."""
+        self._dismissed: weakref.WeakSet[BaseException] = weakref.WeakSet()
+        self._lock = threading.Lock()
 
     def note(self, error: DeferralError, defer_after: float, imposed_on: str | None) -> None:
         """Adds the error of a request that could wait for ``defer_after`` seconds."""
@@ -84,7 +90,7 @@ class Deferrals:
         deferral = Deferral(error, delay)
         self._origins[error] = _Origin(delay, deferral.at, imposed_on)
         if imposed_on is not None:
-            self.imposed.setdefault(imposed_on, deferral)
+            self._impose(imposed_on, deferral)
 
     def echo(self, key: str) -> DeferralError | None:
         """A fresh copy of the connection's imposed deferral, unless that is too old."""
@@ -93,7 +99,13 @@ class Deferrals:
             return None
         error = copy.copy(first.error)
         self._origins[error] = _Origin(first.delay, first.at, key)
+        self._impose(key, first)
         return error
+
+    def _impose(self, key: str, deferral: Deferral) -> None:
+        with self._lock:
+            self._counts[key] += 1
+            self.imposed.setdefault(key, deferral)
 
     def find(self, error: BaseException | None) -> Deferral | None:
         """The deferral that is ``error`` or one of its causes, or the latest of a group of
@@ -115,11 +127,19 @@ class Deferrals:
         """Takes the imposed deferrals behind an error off the record, and returns whether there
         are any.
         """
-        origins = (self._origins.get(it) for it in related(error) if isinstance(it, DeferralError))
-        keys = [it.imposed_on for it in origins if it is not None and it.imposed_on is not None]
-        for key in keys:
-            self.imposed.pop(key, None)
-        return bool(keys)
+        is_deferral = False
+        for cause in related(error):
+            origin = self._origins.get(cause) if isinstance(cause, DeferralError) else None
+            if origin is None or (key := origin.imposed_on) is None:
+                continue
+            is_deferral = True
+            with self._lock:
+                if cause not in self._dismissed:
+                    self._dismissed.add(cause)
+                    self._counts[key] -= 1
+                    if not self._counts[key]:
+                        del self.imposed[key]
+        return is_deferral
 
 
 def latest(deferrals: list[Deferral]) -> Deferral | None:

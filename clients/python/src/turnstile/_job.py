@@ -62,7 +62,7 @@ def dismiss_deferral(error: BaseException) -> bool:
 
     A job runs again after a deferral even if its code catches the error, because it has skipped a
     call. Dismiss the deferral if the job can do without that call. This is not needed for a call
-    with its own ``max_wait`` or ``defer_after``.
+    with its own ``max_wait`` or ``defer_after``. Each deferred call must be dismissed.
 
     :param error: the error of the call, or an error that it has caused.
     :returns: whether a deferral was dismissed; ``False`` for other errors, and outside a job.
@@ -325,6 +325,9 @@ class Job:
                 if self.tickets.get(key) == ticket:
                     self.tickets.pop(key, None)
                 return
+            if isinstance(error, Closed) and not request.pending.is_try:
+                # A process that shuts down may close its client before its jobs have ended.
+                self.record(error)
             if isinstance(error, DeferralError) and not request.pending.is_try:
                 if isinstance(error, Deferred):
                     self.tickets[key] = error.ticket

@@ -24,6 +24,9 @@ export class Interruptions<P> {
   readonly #open = new Map<string, Interruption<P>>();
   /** The connection of each error that stands for an imposed deferral. */
   readonly #keys = new WeakMap<object, string>();
+  /** How many of these errors are not dismissed, by connection. Each may be a skipped call. */
+  readonly #counts = new Map<string, number>();
+  readonly #dismissed = new WeakSet();
   #wasEchoed = false;
   #wasOutlasted = false;
 
@@ -45,7 +48,7 @@ export class Interruptions<P> {
   }
 
   addDeferral(key: string, deferral: Deferral): void {
-    this.#keys.set(deferral.error, key);
+    this.#count(deferral.error, key);
     this.#add(key, deferral.error, deferral);
   }
 
@@ -63,21 +66,35 @@ export class Interruptions<P> {
       return undefined;
     }
     const { error } = deferral.echo();
-    this.#keys.set(error, key);
+    this.#count(error, key);
     return error;
   }
 
   /** Forgets the deferral that `error` is, or that has caused it. Returns whether there is one. */
   dismiss(error: unknown): boolean {
-    const keys = causesOf(error).flatMap((cause) => this.#keys.get(cause) ?? []);
-    for (const key of keys) this.#open.delete(key);
+    let isDeferral = false;
+    for (const cause of causesOf(error)) {
+      const key = this.#keys.get(cause);
+      isDeferral ||= key !== undefined;
+      if (key === undefined || this.#dismissed.has(cause)) continue;
+      this.#dismissed.add(cause);
+      const left = (this.#counts.get(key) ?? 0) - 1;
+      this.#counts.set(key, left);
+      if (left === 0) this.#open.delete(key);
+    }
     if (this.#open.size === 0) this.#wasEchoed = this.#wasOutlasted = false;
-    return keys.length > 0;
+    return isDeferral;
   }
 
   /** Whether the first interruption has ended the code with `thrown`, and so skipped nothing. */
   hasPropagated(thrown: unknown): boolean {
     return !this.#wasEchoed && causesOf(thrown).some((cause) => cause === this.first?.error);
+  }
+
+  #count(error: object, key: string): void {
+    if (this.#keys.has(error)) return;
+    this.#keys.set(error, key);
+    this.#counts.set(key, (this.#counts.get(key) ?? 0) + 1);
   }
 
   #add(key: string, error: unknown, deferral: Deferral | undefined): void {
