@@ -1,4 +1,4 @@
-//! Finds a call inside a call that can never get a place, because the calls around it have them all.
+//! Finds a call inside a call that can never get a place, because outer calls have them all.
 //!
 //! Only the owner knows the limits in force, so a nested request that waits asks it for the cause.
 //!

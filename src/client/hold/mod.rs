@@ -21,7 +21,7 @@ use crate::engine::time::Timestamp;
 /// How long [`Throttler::take_over`] tries to reach the owner of the connection.
 const TAKE_OVER_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// How long a thread waits for the end of its call's hold. After that, it goes on in the background.
+/// How long a thread waits for the end of its call's hold. The end goes on in the background.
 const BLOCKING_END_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The delay before a renewal or an end is sent again.

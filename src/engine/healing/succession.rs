@@ -182,6 +182,9 @@ impl Succession {
         self.stepped_at = now;
         // Healing continues such a cluster, and keeps its ledger.
         if let Some(hand_over) = self.hand_over.as_mut().filter(|_| !own.healing.heals) {
+            if was_paused {
+                hand_over.on_pause(now);
+            }
             hand_over.observe(census);
         }
     }

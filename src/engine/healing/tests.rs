@@ -294,7 +294,7 @@ fn a_node_without_a_ledger_starts_anew() {
 fn a_new_node_that_does_not_heal_starts_anew_if_the_hand_over_to_it_breaks_off() {
     let (anew, waits) = (Step::StartAsNewNode, Step::Wait(Obstacle::HealingOff));
     let broken_off: History<'_> = &[(1, "ohhnn"), (1, "oeenn"), (60, "oSSnn")];
-    let cases: [(Origin, History<'_>, _); 9] = [
+    let cases: [(Origin, History<'_>, _); 10] = [
         (Origin::New, broken_off, (8, anew.clone())),
         // One voter has ended without announcing it, and another new node has started anew.
         (Origin::New, &[(1, "ohhnn"), (1, "oehnn"), (60, "oSRnu")], (9, anew.clone())),
@@ -302,6 +302,8 @@ fn a_new_node_that_does_not_heal_starts_anew_if_the_hand_over_to_it_breaks_off()
         (Origin::New, &[(1, "ohhnn"), (10, "oeenn"), (60, "oRRnn")], (11, anew)),
         // The voters have crashed, and may return with their logs.
         (Origin::New, &[(1, "ohhnn"), (60, "orrnn")], (3, waits.clone())),
+        // The voters have crashed after another node has left (simulator, seed 98).
+        (Origin::New, &[(1, "ohhnnn"), (5, "ohhnne"), (60, "orrnnS")], (8, waits.clone())),
         // A voter may be cut off.
         (Origin::New, &[(1, "ohhnn"), (1, "oehnn"), (60, "oSsnn")], (5, waits.clone())),
         // The node has been a member for a while.
