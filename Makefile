@@ -161,9 +161,13 @@ test-clients-typescript: test-clients-binary lint-typescript-client $(TEMPORAL) 
 
 SAME_RESULT = TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" TEMPORAL_CLI="$(TEMPORAL_CLI)"
 
-.PHONY: test-same-result
-test-same-result: test-clients-binary clients/python/.venv/installed typescript-client $(TEMPORAL) ## Run realistic programs without Turnstile and with it, and compare their results
+# test-clients-typescript compiles these programs too.
+.PHONY: same-result-build
+same-result-build: typescript-client
 	cd clients/typescript && npm run pretest:same-result
+
+.PHONY: test-same-result
+test-same-result: test-clients-binary clients/python/.venv/installed same-result-build $(TEMPORAL) ## Run realistic programs without Turnstile and with it, and compare their results
 	$(SAME_RESULT) tests/same_result/run.sh clients/python/.venv clients/typescript
 
 .PHONY: same-result
