@@ -28,7 +28,7 @@ test("the package installs into an empty project, and the READMEs' programs run"
   const isSource = (path: string) => !/^(node_modules|dist|build)$/.test(relative(HERE, path));
   await cp(HERE, source, { recursive: true, filter: isSource });
   await symlink(join(HERE, "node_modules"), join(source, "node_modules"));
-  const tarball = join(source, "turnstile-client-0.2.0.tgz");
+  const tarball = join(source, "turnstile-client-0.3.0.tgz");
   const project = await folder(t);
   const env = await quietNpm(await folder(t));
   await run("npm", ["pack"], { cwd: source, env });

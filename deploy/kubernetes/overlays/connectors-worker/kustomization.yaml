@@ -9,4 +9,4 @@ components:
 images:
   - name: turnstile
     newName: turnstile
-    newTag: 0.2.0
+    newTag: 0.3.0

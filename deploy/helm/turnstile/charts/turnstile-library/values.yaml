@@ -6,7 +6,7 @@ expect: 0
 
 image:
   repository: turnstile
-  tag: 0.2.0
+  tag: 0.3.0
   pullPolicy: IfNotPresent
 
 # The names of two secrets: one with tls.crt, tls.key and ca.crt, as cert-manager makes it, and one
