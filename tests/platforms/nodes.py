@@ -9,7 +9,7 @@ from contextlib import AbstractContextManager
 from pathlib import Path
 from unittest.mock import patch
 
-from tests.support import Cluster, NodeProcess, wait_until
+from harness import Cluster, NodeProcess, wait_until
 
 PATIENCE = 60
 """The longest wait for a step of a run, in seconds."""

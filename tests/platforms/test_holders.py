@@ -17,7 +17,7 @@ from dataclasses import dataclass, field
 from itertools import count
 
 import pytest
-from tests.support import IS_LONG, MEASUREMENTS, wait_until
+from harness import IS_LONG, MEASUREMENTS, wait_until
 
 import holder_worker
 from emulator import Account, Emulator, Refusal

@@ -19,7 +19,7 @@ from dataclasses import asdict, dataclass
 from datetime import datetime
 
 import pytest
-from tests.support import IS_LONG, MEASUREMENTS, NodeProcess, wait_until
+from harness import IS_LONG, MEASUREMENTS, NodeProcess, wait_until
 
 import backlog_worker
 from backlog_worker import Assignment

@@ -11,7 +11,7 @@ from subprocess import PIPE, Popen
 from types import ModuleType
 from typing import Any
 
-from tests.support import environment
+from harness import environment
 
 from nodes import PATIENCE
 

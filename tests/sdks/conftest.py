@@ -4,19 +4,12 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
-from tests.support import MEASUREMENTS, Cluster, NodeProcess
+from harness import Cluster, NodeProcess
 
 from emulator import Emulator, Reply, Seen
 from gateway import Gateway
 
 ALLOW_EMULATOR = ["--gateway-allow-hosts", "127.0.0.1"]
-
-
-def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
-    """Prints the measurements."""
-    if MEASUREMENTS:
-        terminalreporter.section("measurements")
-        terminalreporter.write_line("\n".join(MEASUREMENTS))
 
 
 @pytest.fixture(scope="session")

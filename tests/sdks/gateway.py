@@ -8,7 +8,7 @@ import urllib.request
 from dataclasses import dataclass
 from typing import Any
 
-from tests.support import BINARY, environment
+from harness import BINARY, environment
 
 from emulator import Emulator, EmulatorProcess
 from platforms.vendor import Scale

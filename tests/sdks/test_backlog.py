@@ -20,7 +20,7 @@ from pathlib import Path
 from subprocess import PIPE, Popen
 
 import pytest
-from tests.support import IS_LONG, MEASUREMENTS
+from harness import IS_LONG, MEASUREMENTS
 
 from emulator import Reply
 from gateway import Gateway

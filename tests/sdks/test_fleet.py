@@ -8,8 +8,8 @@ import statistics
 import time
 from collections.abc import Sequence
 
+from harness import IS_LONG, Cluster, NodeProcess
 from openai import AsyncOpenAI, DefaultAsyncHttpxClient
-from tests.support import IS_LONG, Cluster, NodeProcess
 
 from emulator import EmulatorProcess
 from gateway import Gateway

@@ -8,8 +8,8 @@ from collections.abc import Callable
 
 import openai
 import pytest
+from harness import Cluster, wait_until
 from openai import AsyncOpenAI, OpenAI
-from tests.support import Cluster, wait_until
 
 from emulator import Emulator, Reply, complete
 from gateway import Gateway, limit

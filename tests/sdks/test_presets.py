@@ -20,7 +20,7 @@ from multiprocessing import get_context
 from statistics import fmean
 
 import pytest
-from tests.support import BINARY, IS_LONG, MEASUREMENTS
+from harness import BINARY, IS_LONG, MEASUREMENTS
 
 from emulator import Seen
 from gateway import Gateway

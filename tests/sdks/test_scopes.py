@@ -26,7 +26,7 @@ from itertools import count
 from subprocess import PIPE, Popen
 
 import pytest
-from tests.support import IS_LONG, MEASUREMENTS, Cluster, NodeProcess, environment, wait_until
+from harness import IS_LONG, MEASUREMENTS, Cluster, NodeProcess, environment, wait_until
 
 import scoped_worker
 from platforms import Platform

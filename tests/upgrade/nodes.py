@@ -9,7 +9,7 @@ import tempfile
 from contextlib import ExitStack
 from pathlib import Path
 
-from tests.support import environment, free_ports, wait_until
+from harness import environment, free_ports, wait_until
 
 TIMEOUT = 60
 

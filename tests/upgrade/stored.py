@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import tarfile
 
-from tests.support import wait_until
+from harness import wait_until
 
 from nodes import free_addresses
 from releases import TODAY

@@ -7,7 +7,7 @@ import re
 import subprocess
 
 import pytest
-from tests.support import environment, wait_until
+from harness import environment, wait_until
 
 from releases import ROOT, TODAY
 from surface import arguments

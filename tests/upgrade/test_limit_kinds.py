@@ -5,7 +5,7 @@ from __future__ import annotations
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timezone
 
-from tests.support import wait_until
+from harness import wait_until
 
 from nodes import TIMEOUT, run
 from releases import FORMER, TODAY

@@ -10,7 +10,7 @@ from contextlib import contextmanager
 
 import grpc
 import pytest
-from tests.support import wait_until
+from harness import wait_until
 
 from nodes import TIMEOUT, field, files_in, free_addresses, run
 from releases import FORMER, TODAY

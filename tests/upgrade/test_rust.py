@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
-from tests.support import NodeProcess, environment
+from harness import NodeProcess, environment
 
 from releases import RELEASES, ROOT, TODAY, Release
 from rust_library import Library, enabled, features_of

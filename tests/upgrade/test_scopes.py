@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from concurrent.futures import ThreadPoolExecutor
 
-from tests.support import wait_until
+from harness import wait_until
 
 from nodes import TIMEOUT, run
 from releases import FORMER, TODAY

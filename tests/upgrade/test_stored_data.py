@@ -10,7 +10,7 @@ import subprocess
 import zlib
 
 import pytest
-from tests.support import wait_until
+from harness import wait_until
 
 from nodes import Processes, files_in, run
 from releases import FORMER, RELEASES, TODAY

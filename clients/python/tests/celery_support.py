@@ -17,8 +17,7 @@ from typing import Any
 import pytest
 import redis
 from celery import Celery
-
-from .support import environment, free_ports, wait_until
+from harness import environment, free_ports, wait_until
 
 Event = dict[str, Any]
 Process = subprocess.Popen[bytes]

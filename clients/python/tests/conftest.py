@@ -3,28 +3,20 @@ from __future__ import annotations
 import os
 import uuid
 from collections.abc import Iterator
-from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
+from harness import Cluster, NodeProcess
 
 from turnstile import BlockingThrottling, Connection, RateLimit, Turnstile
 from turnstile.testing import FakeTurnstile
 
 from .http_platform import Platform, running_platform
-from .support import MEASUREMENTS, Cluster, NodeProcess
 
 # The search for doctests would import them.
 collect_ignore = ["celery_app.py", "celery_jobs.py", "celery_reruns.py", "forked_app.py"]
 # The differential suite is a stage of its own: `pytest tests/same_result`.
 collect_ignore += ["same_result"]
-
-
-def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
-    """Prints the measurements."""
-    if MEASUREMENTS:
-        terminalreporter.section("measurements")
-        terminalreporter.write_line("\n".join(MEASUREMENTS))
 
 
 @pytest.fixture(autouse=True)
@@ -33,22 +25,10 @@ def start_with_first_node(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("turnstile._session.randrange", lambda _: 0)
 
 
-@contextmanager
-def running_node() -> Iterator[NodeProcess]:
-    """Runs a node during a ``with`` block."""
-    node = NodeProcess(["--memory"])
-    try:
-        node.spawn()
-        node.wait_until_serving()
-        yield node
-    finally:
-        node.end()
-
-
 @pytest.fixture(scope="session")
 def shared_node() -> Iterator[NodeProcess]:
     """A node for all tests, which must not stop it."""
-    with running_node() as node:
+    with NodeProcess(["--memory"]) as node:
         yield node
 
 
@@ -65,7 +45,7 @@ def temporal() -> Iterator[str]:
 @pytest.fixture
 def node() -> Iterator[NodeProcess]:
     """A node for one test, which may stop it."""
-    with running_node() as node:
+    with NodeProcess(["--memory"]) as node:
         yield node
 
 

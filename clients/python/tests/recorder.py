@@ -7,6 +7,7 @@ from typing import TypeVar, cast
 
 from google.protobuf.any_pb2 import Any as AnyMessage
 from google.rpc import error_details_pb2, status_pb2
+from harness import wait_until
 
 from turnstile import Connection, RateLimit
 from turnstile._answer import Answer
@@ -15,8 +16,6 @@ from turnstile._link import Link
 from turnstile._pending import PendingAcquire
 from turnstile._session_protocol import SessionProtocol
 from turnstile.v1 import throttle_pb2 as v1
-
-from .support import wait_until
 
 T = TypeVar("T")
 

@@ -15,13 +15,13 @@ from functools import partial
 from typing import Any
 
 import pytest
+from harness import BINARY, environment
 from temporalio import activity, client, worker
 from temporalio.client import Client
 
 from turnstile import Connection, RateLimit, Turnstile
 from turnstile.temporal import TurnstilePlugin
 
-from .support import BINARY, environment
 from .temporal_server import until
 from .temporal_workflows import RunAll, RunInChild, Work
 

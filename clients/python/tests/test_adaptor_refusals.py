@@ -12,6 +12,7 @@ from importlib.resources import files
 import httpx
 import pytest
 import requests
+from harness import ROOT
 
 from turnstile.adaptors._refusal import may_refuse, read_refusal
 from turnstile.adaptors.httpx import ThrottlingTransport
@@ -20,7 +21,6 @@ from turnstile.testing import FakeTurnstile
 
 from .http_answers import Answer
 from .http_platform import LIBRARIES, Requests, hourly, pause_of
-from .support import ROOT
 
 SHARED = json.loads((ROOT / "tests/refusals/cases.json").read_text())
 DRIVE = b'{"error": {"errors": [{"reason": "userRateLimitExceeded"}]}}'

@@ -11,6 +11,7 @@ import anthropic
 import httpx2
 import openai
 import pytest
+from harness import ROOT
 
 from turnstile import Connection, Headroom, RateLimit, TokenCount
 from turnstile.adaptors._tokens import Meter, estimate, uses_tokens
@@ -18,7 +19,6 @@ from turnstile.adaptors.httpx2 import AsyncThrottlingTransport, ThrottlingTransp
 
 from .http_answers import Answer, events
 from .http_platform import LIBRARIES, check_used, hourly, pause_of
-from .support import ROOT
 
 # `{{TEXT*N}}` stands for N times TEXT.
 FILE = (ROOT / "tests/tokens/cases.json").read_text()

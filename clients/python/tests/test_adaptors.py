@@ -10,6 +10,7 @@ import httpx
 import httpx2
 import pytest
 import requests
+from harness import metric, wait_until
 from urllib3 import Retry, Timeout
 
 from turnstile import Connection, InvalidInput, NotNow, RateLimit, Turnstile
@@ -19,7 +20,6 @@ from turnstile.testing import FakeTurnstile
 
 from .http_answers import Answer
 from .http_platform import HTTPX, LIBRARIES, Requests, check_used, hourly, pause_of
-from .support import metric, wait_until
 
 each_library = pytest.mark.parametrize("library", LIBRARIES.values(), ids=LIBRARIES)
 each_httpx = pytest.mark.parametrize("library", HTTPX.values(), ids=HTTPX)

@@ -9,10 +9,9 @@ import urllib.request
 from functools import partial
 
 import pytest
+from harness import NodeProcess, wait_until
 
 from turnstile import AllocationClient, Closed, CostOverLimit, InvalidInput, Superseded
-
-from .support import NodeProcess, wait_until
 
 
 def set_rate(node: NodeProcess, name: str, rate: float) -> None:

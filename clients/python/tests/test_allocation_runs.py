@@ -11,10 +11,10 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 import pytest
+from harness import BINARY, NodeProcess, environment, wait_until
 
 from turnstile import AllocationClient, Closed, Superseded, _run_file
 
-from .support import BINARY, NodeProcess, environment, wait_until
 from .test_fork import exit_code, fork
 
 HOLDER = """

@@ -6,6 +6,7 @@ import time
 from typing import Any
 
 import pytest
+from harness import MEASUREMENTS, NodeProcess, free_ports, metric, wait_until
 
 from turnstile import (
     AsyncTurnstile,
@@ -18,8 +19,6 @@ from turnstile import (
     WrongType,
     throttle,
 )
-
-from .support import MEASUREMENTS, NodeProcess, free_ports, metric, wait_until
 
 SPACING = 0.3
 

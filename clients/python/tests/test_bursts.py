@@ -8,9 +8,9 @@ import sys
 import threading
 import time
 
-from turnstile import Connection, RateLimit, Turnstile
+from harness import MEASUREMENTS, NodeProcess, environment
 
-from .support import MEASUREMENTS, NodeProcess, environment
+from turnstile import Connection, RateLimit, Turnstile
 
 # The threads wait for a signal. Otherwise the calls would come one by one, as the threads start,
 # and the tests would measure how fast this machine starts threads.

@@ -14,6 +14,7 @@ from functools import partial
 from typing import Any
 
 import pytest
+from harness import wait_until
 
 import turnstile
 from turnstile import (
@@ -31,8 +32,6 @@ from turnstile import (
 )
 from turnstile._pending import HeldSlot
 from turnstile._session_protocol import SessionProtocol
-
-from .support import wait_until
 
 SPACING = 0.3
 

@@ -13,7 +13,7 @@ from contextlib import contextmanager
 from itertools import pairwise
 from pathlib import Path
 
-from .support import IS_LONG, MEASUREMENTS, NodeProcess, environment, wait_until
+from harness import IS_LONG, MEASUREMENTS, NodeProcess, environment, wait_until
 
 CHILDREN = 4
 TASKS = 200

@@ -6,11 +6,11 @@ import time
 from pathlib import Path
 
 import pytest
+from harness import IS_LONG, MEASUREMENTS, Cluster, wait_until
 
 from turnstile import Turnstile
 
 from .celery_support import running_jobs
-from .support import IS_LONG, MEASUREMENTS, Cluster, wait_until
 
 JOBS, COUNT, WINDOW = (2000, 100, 10) if IS_LONG else (100, 20, 2)
 CHILDREN = 4

@@ -7,8 +7,7 @@ from pathlib import Path
 
 import pytest
 from celery.contrib.testing.worker import start_worker
-
-from .support import NodeProcess, wait_until
+from harness import NodeProcess, wait_until
 
 PAGES = 6
 

@@ -8,6 +8,7 @@ from pathlib import Path
 
 import celery
 import pytest
+from harness import labels, wait_until
 from kombu import serialization
 from kombu.compression import decompress
 from kombu.transport.virtual import Base64
@@ -15,7 +16,6 @@ from kombu.transport.virtual import Base64
 from turnstile import Deferred
 
 from .celery_support import running_jobs
-from .support import labels, wait_until
 from .test_celery_task import limited
 
 TIME_LIMIT = 400

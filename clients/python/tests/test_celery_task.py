@@ -14,6 +14,7 @@ from celery import Celery
 from celery.app.trace import trace_task
 from celery.backends.cache import CacheBackend
 from celery.exceptions import Reject
+from harness import ROOT, NodeProcess, environment, labels, wait_until
 
 from turnstile import Connection, InvalidInput, RateLimit, Turnstile
 from turnstile._job import current_job
@@ -21,7 +22,6 @@ from turnstile.celery import TurnstileTask
 from turnstile.testing import FakeTurnstile
 
 from .celery_support import Jobs, running_jobs, running_redis, running_worker
-from .support import ROOT, NodeProcess, environment, labels, wait_until
 
 WINDOW = 1000
 

@@ -12,6 +12,14 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
+from harness import (
+    BINARY,
+    IS_LONG,
+    MEASUREMENTS,
+    Cluster,
+    metric,
+    wait_until,
+)
 
 from turnstile import (
     AsyncTurnstile,
@@ -25,15 +33,6 @@ from turnstile import (
     throttle,
 )
 from turnstile._link import Link
-
-from .support import (
-    BINARY,
-    IS_LONG,
-    MEASUREMENTS,
-    Cluster,
-    metric,
-    wait_until,
-)
 
 
 def test_waiting_requests_keep_order_and_limit_after_the_owner_is_killed(

@@ -10,6 +10,7 @@ from contextlib import suppress
 from contextvars import Context, ContextVar, copy_context
 
 import pytest
+from harness import wait_until
 from opentelemetry import trace
 from opentelemetry.sdk.trace import TracerProvider
 
@@ -25,7 +26,6 @@ from turnstile import (
 from turnstile.testing import FakeTurnstile
 
 from .http_platform import HTTPX, LIBRARIES, hourly
-from .support import wait_until
 from .test_holds import places
 
 customer = ContextVar("customer", default=None)

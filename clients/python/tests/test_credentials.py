@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from harness import BINARY, NodeProcess, environment
 
 from turnstile import (
     AllocationClient,
@@ -18,8 +19,6 @@ from turnstile import (
     Refused,
     Turnstile,
 )
-
-from .support import BINARY, NodeProcess, environment
 
 CONNECTION = Connection("test", "tls", rate_limit=RateLimit(100, 1))
 

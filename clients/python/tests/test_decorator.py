@@ -7,11 +7,10 @@ from collections.abc import AsyncIterator, Callable, Iterator
 from typing import Any
 
 import pytest
+from harness import free_ports
 
 from turnstile import Connection, InvalidInput, RateLimit, Turnstile, WrongType, throttle
 from turnstile.testing import FakeTurnstile, installed
-
-from .support import free_ports
 
 ONCE = RateLimit(1, 60)
 

@@ -8,13 +8,11 @@ import pickle
 from collections.abc import Callable, Iterator
 
 import pytest
+from harness import BINARY, NodeProcess, free_ports
 
 from turnstile import Connection, RateLimit, Turnstile, default_client, throttle
 from turnstile.decorator import replace_default_client
 from turnstile.testing import installed
-
-from .conftest import running_node
-from .support import BINARY, NodeProcess, free_ports
 
 HOURLY = RateLimit(1, 3600)
 
@@ -76,7 +74,7 @@ def test_nodes_in_the_environment_go_before_the_embedded_node(
 def test_the_default_address_is_used_while_there_is_no_embedded_node(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    with running_node() as node:
+    with NodeProcess(["--memory"]) as node:
         monkeypatch.setattr("turnstile._process.DEFAULT_NODE", node.address)
         assert job("job")() == "ran"
         with Turnstile.embedded(log="error"):

@@ -12,6 +12,7 @@ from contextlib import ExitStack, contextmanager
 import h2.config
 import h2.connection
 import pytest
+from harness import NodeProcess, free_ports, wait_until
 
 from turnstile import (
     Closed,
@@ -27,7 +28,6 @@ from turnstile._grpc import GrpcConnection
 from turnstile._pending import PendingAcquire
 
 from .recorder import settled
-from .support import NodeProcess, free_ports, wait_until
 
 SLOW = RateLimit(1, 60)
 

@@ -12,6 +12,7 @@ from itertools import count
 
 import httpx
 import pytest
+from harness import NodeProcess, wait_until
 
 from turnstile import (
     AllocationClient,
@@ -27,7 +28,6 @@ from turnstile.v1 import throttle_pb2 as v1
 
 from .recorder import failed, granted
 from .scripted_node import Server, Stream, scripted_node, web_server
-from .support import NodeProcess, wait_until
 from .test_allocation import set_rate
 from .test_ends import fake_server, unused_address
 

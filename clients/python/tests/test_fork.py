@@ -13,6 +13,7 @@ from concurrent.futures import ProcessPoolExecutor
 from multiprocessing import get_context
 
 import pytest
+from harness import MEASUREMENTS, NodeProcess, metric, wait_until
 
 from turnstile import (
     AsyncTurnstile,
@@ -27,7 +28,6 @@ from turnstile._log import ClientLog
 from turnstile._pending import PendingAcquire, UnaryCall
 from turnstile._session import Session
 
-from .support import MEASUREMENTS, NodeProcess, metric, wait_until
 from .test_asyncio import wait_until_queued
 
 pytestmark = pytest.mark.skipif(not hasattr(os, "fork"), reason="this system has no fork")

@@ -19,8 +19,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-
-from .support import BINARY, IS_LONG, MEASUREMENTS, environment, free_ports, wait_until
+from harness import BINARY, IS_LONG, MEASUREMENTS, environment, free_ports, wait_until
 
 HOLD_SECONDS = 1
 HEALED_WITHIN_SECONDS = 20

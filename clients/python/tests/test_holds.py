@@ -12,6 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextvars import Context
 
 import pytest
+from harness import MEASUREMENTS, environment
 
 from turnstile import (
     Connection,
@@ -28,7 +29,6 @@ from turnstile import (
 )
 from turnstile._lease import to_text
 
-from .support import MEASUREMENTS, environment
 from .test_fork import exit_code, fork
 
 

@@ -8,9 +8,9 @@ import sys
 import time
 from subprocess import PIPE
 
-from turnstile._interrupt import InterruptWatch
+from harness import MEASUREMENTS, NodeProcess, environment
 
-from .support import MEASUREMENTS, NodeProcess, environment
+from turnstile._interrupt import InterruptWatch
 
 PROGRAM = r"""
 import signal, sys

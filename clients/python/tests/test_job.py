@@ -9,13 +9,12 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 
 import pytest
+from harness import wait_until
 
 from turnstile import Connection, Deferred, Headroom, NotNow, RateLimit, Turnstile
 from turnstile._deferrals import Deferral
 from turnstile._job import Job, current_job
 from turnstile.testing import FakeTurnstile
-
-from .support import wait_until
 
 
 class RecordingJob(Job):

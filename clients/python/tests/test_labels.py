@@ -8,13 +8,13 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 
 import pytest
+from harness import labels, wait_until
 
 from turnstile import Connection, InvalidInput, RateLimit, Superseded, WrongType
 from turnstile._job import Job, to_label
 from turnstile.testing import FakeTurnstile
 
 from .http_platform import LIBRARIES
-from .support import labels, wait_until
 
 LIMIT = RateLimit(1, 3600)
 

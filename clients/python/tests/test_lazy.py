@@ -7,11 +7,11 @@ import gc
 import inspect
 
 import pytest
+from harness import labels, wait_until
 
 from turnstile import Connection, RateLimit, current_hold
 from turnstile.testing import FakeTurnstile
 
-from .support import labels, wait_until
 from .test_holds import check_free, places
 
 each_method = pytest.mark.parametrize("method", ["throttle", "try_throttle"])

@@ -10,6 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 
 import pytest
+from harness import IS_LONG, NodeProcess, metric, wait_until
 
 from turnstile import (
     AllocationClient,
@@ -21,8 +22,6 @@ from turnstile import (
     Turnstile,
     WrongType,
 )
-
-from .support import IS_LONG, NodeProcess, metric, wait_until
 
 SECRET = Credentials(token="not-for-any-log")
 

@@ -14,6 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 from types import SimpleNamespace
 
 import pytest
+from harness import BINARY, environment, labels, wait_until
 
 from turnstile import (
     Connection,
@@ -30,7 +31,6 @@ from turnstile._job import Job
 from turnstile.testing import FakeTurnstile
 
 from .http_platform import LIBRARIES
-from .support import BINARY, environment, labels, wait_until
 from .test_adaptor_holds import go_on, streaming  # noqa: F401
 from .test_fork import exit_code, fork
 from .test_holds import check_free, places

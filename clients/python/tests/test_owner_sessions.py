@@ -5,10 +5,9 @@ from __future__ import annotations
 import threading
 
 import pytest
+from harness import Cluster, metric, wait_until
 
 from turnstile import AlreadyGranted, Connection, RateLimit, Turnstile
-
-from .support import Cluster, metric, wait_until
 
 CONNECTIONS = [
     Connection("owners", str(number), rate_limit=RateLimit(1_000_000, 1)) for number in range(60)

@@ -9,11 +9,10 @@ import sys
 from pathlib import Path
 
 import pytest
+from harness import BINARY, environment
 
 import turnstile.dev
 from turnstile import Connection, RateLimit, Unavailable
-
-from .support import BINARY, environment
 
 PROJECT = Path(__file__).parents[1]
 

@@ -7,11 +7,10 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 
 import pytest
+from harness import BINARY, Cluster, free_ports, wait_until
 
 from turnstile import Connection, Credentials, DeadlineExceeded, RateLimit, Turnstile, Unavailable
 from turnstile._json_call import call_http
-
-from .support import BINARY, Cluster, free_ports, wait_until
 
 CALLS = Connection("test", "readiness", rate_limit=RateLimit(1, 3600))
 

@@ -17,9 +17,9 @@ from pathlib import Path
 import pytest
 import redis
 from celery import Celery
+from harness import BINARY, NodeProcess, environment, free_ports, metric, wait_until
 
 from .celery_support import Jobs, _process, running_redis
-from .support import BINARY, NodeProcess, environment, free_ports, metric, wait_until
 from .test_allocation import set_rate
 
 REQUESTS = 12

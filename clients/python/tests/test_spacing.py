@@ -18,8 +18,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-
-from .support import (
+from harness import (
     IS_LONG,
     MEASUREMENTS,
     Cluster,

@@ -14,10 +14,9 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from harness import BINARY, environment, free_ports, wait_until
 
 from turnstile import Connection, InvalidInput, RateLimit, Turnstile, Unavailable
-
-from .support import BINARY, environment, free_ports, wait_until
 
 PROGRAM = """
 import sys, time

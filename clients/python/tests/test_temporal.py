@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from harness import ROOT, NodeProcess, labels, wait_until
 from temporalio.client import WorkflowFailureError
 from temporalio.common import Priority
 from temporalio.exceptions import ActivityError, ApplicationError, CancelledError
@@ -23,7 +24,6 @@ from turnstile import DeadlineExceeded, Deferred, InvalidInput, RateLimit
 from turnstile._job import scoped
 from turnstile.temporal import DEFERRED_ERROR_TYPE, TurnstilePlugin
 
-from .support import ROOT, NodeProcess, labels, wait_until
 from .temporal_rig import Rig, with_both_kinds, with_rig
 from .temporal_server import until
 from .temporal_workflows import RunAll, Work

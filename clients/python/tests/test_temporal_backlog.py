@@ -20,11 +20,11 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from harness import BINARY, IS_LONG, MEASUREMENTS, environment, free_ports, wait_until
 from temporalio.client import Client, WorkflowHandle
 
 from turnstile import Connection, RateLimit, Turnstile
 
-from .support import BINARY, IS_LONG, MEASUREMENTS, environment, free_ports, wait_until
 from .temporal_rig import run_cli, waiting
 from .temporal_server import running_temporal, until
 from .temporal_workflows import RunAll, Work

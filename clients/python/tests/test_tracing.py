@@ -11,6 +11,7 @@ from dataclasses import replace
 from unittest.mock import create_autospec
 
 import pytest
+from harness import ROOT, free_ports, wait_until
 from opentelemetry import trace
 from opentelemetry.exporter.otlp.proto.http.trace_exporter import OTLPSpanExporter
 from opentelemetry.proto.trace.v1.trace_pb2 import Span, Status
@@ -38,7 +39,6 @@ from turnstile._tracing import WaitSpan
 from .http_platform import LIBRARIES, hourly
 from .otlp_receiver import attributes_of, running_receiver
 from .recorder import CONNECTION, STREAM, connected_protocol
-from .support import ROOT, free_ports, wait_until
 from .test_package import programs, run
 
 

@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from tests.support import environment, free_ports, wait_until
+from harness import environment, free_ports, wait_until
 
 TIMEOUT_SECONDS = 60
 

@@ -1,6 +1,6 @@
 """Records the surface of a release from its program, once, in its folder of tests/releases.
 
-cd tests/upgrade && PYTHONPATH=../../clients/python python3 -m surface.record COMMIT
+cd tests/upgrade && PYTHONPATH=../python python3 -m surface.record COMMIT
 """
 
 from __future__ import annotations

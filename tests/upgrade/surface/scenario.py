@@ -15,7 +15,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from tests.support import wait_until
+from harness import wait_until
 
 from surface import facts
 from surface.facts import Section

@@ -15,10 +15,10 @@ from pathlib import Path
 import pytest
 import redis
 from celery import Celery, chain
+from harness import wait_until
 
 from ..celery_support import running_redis, running_worker
 from ..http_answers import Answer
-from ..support import wait_until
 from .celery_programs import create_app
 from .support import PAGES, PATIENCE, assert_same, recording_platform
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 from functools import partial
 
 import pytest
+from harness import IS_LONG
 
 from turnstile.testing import FakeTurnstile
 
-from ..support import IS_LONG
 from .http_programs import Http, Moody, retry_with_requests, stream_from_openai
 from .programs import PROGRAMS, Unthrottled, fan_out
 from .support import assert_same

@@ -20,6 +20,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from harness import IS_LONG, NodeProcess, environment, labels
 from temporalio.api.common.v1 import WorkflowExecution
 from temporalio.api.workflowservice.v1 import PauseActivityRequest, UnpauseActivityRequest
 from temporalio.client import Client, WorkflowFailureError, WorkflowHandle
@@ -27,7 +28,6 @@ from temporalio.client import Client, WorkflowFailureError, WorkflowHandle
 from turnstile import Turnstile
 from turnstile.temporal import DEFERRED_ERROR_TYPE
 
-from ..support import IS_LONG, NodeProcess, environment, labels
 from ..temporal_rig import run_cli
 from ..temporal_server import until
 from .support import (

@@ -1,0 +1,28 @@
+"""What all tests in Python share: the launcher of nodes, polling, ports and a pytest plugin.
+
+The package needs only the standard library, and :mod:`harness.plugin` only pytest.
+"""
+
+from .cluster import Cluster
+from .measurements import MEASUREMENTS
+from .node import NodeProcess, labels, metric
+from .polling import until, wait_until
+from .ports import free_addresses, free_ports
+from .settings import BINARY, IS_LONG, PATIENCE, ROOT, environment
+
+__all__ = [
+    "BINARY",
+    "IS_LONG",
+    "MEASUREMENTS",
+    "PATIENCE",
+    "ROOT",
+    "Cluster",
+    "NodeProcess",
+    "environment",
+    "free_addresses",
+    "free_ports",
+    "labels",
+    "metric",
+    "until",
+    "wait_until",
+]
