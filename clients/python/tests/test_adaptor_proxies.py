@@ -65,6 +65,15 @@ def test_the_proxy_of_an_inner_transport(library, client, platform, proxy, name,
 
 
 @each_httpx
+def test_an_inner_transport_ignores_the_proxy_of_the_environment(
+    library, client, platform, proxy, name, monkeypatch
+):
+    monkeypatch.setenv("HTTP_PROXY", proxy.url)
+    library.call(client, hourly(name), platform.url)
+    assert (len(platform.seen), len(proxy.seen)) == (1, 0)
+
+
+@each_httpx
 def test_a_proxy_keeps_nested_limits(library, client, platform, proxy, name):
     inner = library.transport(client, hourly(f"{name}-inner"), library.plain())
     ours = library.transport(client, hourly(name), inner)

@@ -100,7 +100,9 @@ def test_a_pause_reaches_the_node(library, client, platform, name):
 
 
 @each_library
-@pytest.mark.parametrize(("options", "pause"), [({}, 3600), ({"max_pause": 5}, 5)])
+@pytest.mark.parametrize(
+    ("options", "pause"), [({}, 3600), ({"max_pause": 5}, 5), ({"max_pause": 604800}, 604800)]
+)
 def test_a_pause_is_capped_with_a_warning(library, platform, options, pause, caplog):
     fake = FakeTurnstile()
     platform.answers.append(Answer(429, {"retry-after": "2592000"}))

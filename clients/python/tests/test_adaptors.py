@@ -5,12 +5,13 @@ from __future__ import annotations
 import asyncio
 import socket
 import threading
+from concurrent.futures import ThreadPoolExecutor, wait
 
 import httpx
 import httpx2
 import pytest
 import requests
-from harness import metric, wait_until
+from harness import labels, metric, wait_until
 from urllib3 import Retry, Timeout
 
 from turnstile import Connection, InvalidInput, NotNow, RateLimit, Turnstile
@@ -92,7 +93,42 @@ def test_only_a_timeout_of_the_program_ends_the_wait(library, platform):
     assert waited(library, platform, timeout=5.0) == 5
     assert waited(library, platform) == 100
     assert waited(library, platform, timeout=None) == 100
-    assert waited(library, platform, {"timeout_ends_wait": False}, timeout=30) == 100
+
+
+WAITING = {"timeout_ends_wait": False}
+
+
+@each_library
+def test_without_timeout_ends_wait_each_request_waits_for_its_turn(library, platform):
+    fake = FakeTurnstile()
+    fake.acquire(hourly("a", 1)).done()
+    platform.answers.append(Answer(307, {"location": "/b"}))
+    assert library.call(fake, hourly("a", 1), platform.url, WAITING, timeout=60).status_code == 200
+    assert fake.clock.now == 7200
+
+
+def test_without_timeout_ends_wait_a_retry_waits_for_its_turn(platform):
+    fake, options = FakeTurnstile(), {"max_retries": Retry(1, status_forcelist=[500]), **WAITING}
+    platform.answers.append(Answer(500))
+    response = Requests().call(fake, hourly("a", 1), platform.url, options, timeout=Timeout(60))
+    assert (response.status_code, fake.clock.now) == (200, 3600)
+
+
+@each_library
+def test_without_timeout_ends_wait_the_timeout_begins_after_the_wait_at_a_node(
+    library, client, name
+):
+    blocker = client.acquire(hourly(name, 1))
+    with socket.create_server(("127.0.0.1", 0)) as silent, ThreadPoolExecutor() as pool:
+        url = f"http://127.0.0.1:{silent.getsockname()[1]}"
+        call = pool.submit(library.call, client, hourly(name, 1), url, WAITING, timeout=0.01)
+        wait_until(lambda: call.done() or labels(client.nodes[0], f"test/{name}"))
+        assert not wait([call], 0.1).done
+        blocker.give_back()
+        error = call.exception()
+    assert type(error).__name__.endswith("Timeout")
+    assert "no room" not in str(error)
+    assert client.try_acquire(hourly(name, 1)) is None
 
 
 @each_httpx

@@ -233,6 +233,23 @@ def test_an_eager_task_passes_its_niceness_to_its_replacement_and_its_callees() 
     assert outer.apply([False], headers={"turnstile_niceness": 2}).get() == 2
 
 
+@pytest.mark.parametrize(("inherits", "expected"), [(True, (9, True)), (False, (None, False))])
+def test_a_task_may_decline_its_inheritance(inherits: bool, expected: object) -> None:
+    app = Celery(broker="memory://", backend="cache+memory://", set_as_current=False)
+
+    @app.task(base=TurnstileTask, shared=False, inherits=inherits)
+    def later() -> object:
+        return current_job().niceness, current_job().scoping is not None
+
+    @app.task(base=TurnstileTask, shared=False, inherits=inherits)
+    def first() -> object:
+        assert (current_job().niceness, current_job().scoping.fairness_key) == (9, "acme")
+        return later.apply().get()
+
+    headers = {"turnstile_niceness": 9, "turnstile_scoping": {"fairnessKey": "acme"}}
+    assert first.apply(headers=headers).get() == expected
+
+
 @pytest.mark.parametrize(
     ("acks_late", "redelivered", "error"),
     [(True, False, Reject), (True, True, ConnectionError), (False, False, ConnectionError)],
@@ -253,7 +270,13 @@ def test_a_task_that_can_not_be_sent_back_is_requeued_once_or_fails(
 
 @pytest.mark.parametrize(
     ("option", "value"),
-    [("niceness", -1), ("defer_after", "1s"), ("max_countdown", 0), ("return_queue", 1)],
+    [
+        ("niceness", -1),
+        ("defer_after", "1s"),
+        ("max_countdown", 0),
+        ("return_queue", 1),
+        ("inherits", 1),
+    ],
 )
 def test_a_wrong_option_is_refused_when_the_task_is_registered(option: str, value: object) -> None:
     with pytest.raises(InvalidInput, match=f"^{option}: is {value!r}: must be"):

@@ -6,6 +6,7 @@ import asyncio
 import concurrent.futures
 import contextvars
 import gc
+import pickle
 import subprocess
 import sys
 import threading
@@ -69,6 +70,11 @@ def test_the_error_names_the_outer_call_and_the_limit_of_an_operator(shared_node
     assert [part for part in named if part not in str(raised.value)] == []
     check_free(client, connection)
     assert labels(shared_node.address, f"test/{name}") == []
+
+
+def test_the_handler_for_the_timeout_of_an_inner_call_applies(either, name):
+    with either.acquire(places(name)), pytest.raises(DeadlineExceeded, match="never get a place"):
+        call(either, places(name))
 
 
 @pytest.mark.parametrize("outer", ["throttle", "try_throttle", "block", "decorator", "generator"])
@@ -310,8 +316,11 @@ def test_a_request_fails_while_its_thread_reads_another_response(either, name, p
             read()
             library.call(either, places(name), platform.url, timeout=PATIENCE)
 
-    with pytest.raises(NestedCall, match="request whose response is open"):
+    with pytest.raises(NestedCall, match="request whose response is open") as raised:
         asyncio.run(nest_async()) if getattr(library, "is_async", False) else nest()
+    assert isinstance(raised.value, library.timeout_error)
+    assert raised.value.request.method == "GET"
+    assert str(pickle.loads(pickle.dumps(raised.value))) == str(raised.value)
 
 
 @pytest.mark.usefixtures("go_on")

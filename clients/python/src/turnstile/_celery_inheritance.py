@@ -43,13 +43,13 @@ def inheritance(request: Any, *, is_subtask: bool, is_replacement: bool) -> dict
     return {name: value for name, value in passed.items() if value is not None}
 
 
-def niceness_of(headers: Mapping[str, Any], option: int | None) -> int | None:
+def niceness_of(headers: Mapping[str, Any], option: int | None, *, inherits: bool) -> int | None:
     """The niceness of a run, from the headers of its message and the option of its task."""
     if NICENESS_HEADER in headers:
         stated = _check.optional_integer(NICENESS_HEADER, headers[NICENESS_HEADER], 0)
         return option if stated is None else stated
     inherited = _inherited(headers)
-    if option is None or inherited.get("overrides"):
+    if inherits and (option is None or inherited.get("overrides")):
         # A wrong value has failed the task that stated it. Its error callbacks must still run.
         with suppress(InvalidInput):
             return _check.integer(INHERITED_HEADER, inherited.get("niceness"), 0)

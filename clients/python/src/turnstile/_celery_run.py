@@ -64,7 +64,7 @@ class TaskRun(Job):
             with suppress(TypeError, ValueError):
                 handover = json.loads(stored)
         self._message = Message(task)
-        super().__init__(niceness_of(headers, task.niceness), handover)
+        super().__init__(niceness_of(headers, task.niceness, inherits=task.inherits), handover)
         self.label = to_label(f"{task.name}/{request.id}")
         self.caller = current_job()
         """The job whose code has called ``apply``."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import inspect
 import uuid
 import warnings
+from contextlib import suppress
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
@@ -106,6 +107,14 @@ class UuidText(str):
     def __reduce__(self) -> tuple[type[str], tuple[str]]:
         # A process that reads the pickle need not have this package.
         return str, (str(self),)
+
+
+def as_uuid(request_id: str) -> Any:
+    """The ``uuid.UUID`` whose text is this request id. Returns any other id unchanged."""
+    with suppress(ValueError):
+        if str(parsed := uuid.UUID(request_id)) == request_id:
+            return parsed
+    return request_id
 
 
 def from_former_request_id(value: object) -> object:

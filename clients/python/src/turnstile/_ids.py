@@ -1,14 +1,30 @@
-"""Random request ids and attempts.
+"""Random request ids and attempts, and a client's options for request ids.
 
-They come from the operating system, so that forks and copies of a process never repeat them.
+The random values come from the operating system, so that forks and copies of a process never
+repeat them.
 """
 
 from __future__ import annotations
 
 import os
+from dataclasses import dataclass
+
+from . import _check
 
 _UUID_BYTES = 16
 _ATTEMPT_BYTES = 8
+
+
+@dataclass(frozen=True, slots=True)
+class IdOptions:
+    """How a client treats request ids. :class:`~turnstile.Turnstile` describes the fields."""
+
+    supersede: bool = True
+    uuid_ids: bool = False
+
+    def __post_init__(self) -> None:
+        _check.boolean("supersede", self.supersede)
+        _check.boolean("uuid_ids", self.uuid_ids)
 
 
 def new_ids() -> tuple[str, int]:

@@ -80,6 +80,8 @@ class PendingAcquire:
     defer_after_seconds: float | None = None
     has_own_bound: bool = False
     """Whether the caller, and not its job, has set ``max_wait`` or ``defer_after``."""
+    supersedes: bool = True
+    """Whether it may take the place of a waiting request of its session with the same id."""
     began_at: int = field(default_factory=time.monotonic_ns)
     """In nanoseconds of the monotonic clock."""
     inherited_nanos: int = 0

@@ -12,6 +12,7 @@ from typing import TypeAlias
 
 from . import _check
 from ._hold_calls import FLUSH_SECONDS
+from ._ids import IdOptions
 from ._link import split_address
 from ._locks import after_fork, new_lock
 from ._log import ClientLog, Logger, check_logger
@@ -56,12 +57,14 @@ class SessionHandle:
         credentials: Credentials | None = None,
         logger: Logger | None = None,
         own_node: OwnNode | None = None,
+        ids: IdOptions | None = None,
     ) -> None:
         """``own_node`` is stopped when the handle is closed.
 
         Raises :class:`~turnstile.InvalidInput` if an address or a file is not valid.
         """
         checked = check_nodes(nodes)
+        self.ids = ids or IdOptions()
         self._own_node = own_node
         self._logger = check_logger(logger)
         self._target = (checked, check_credentials(credentials, checked), id(self._logger))
@@ -107,7 +110,9 @@ class SessionHandle:
         nodes, credentials, _ = self._target
         # A `logging.Logger` is pickled by its name. Other loggers may hold files or locks.
         logger = self._logger if isinstance(self._logger, logging.Logger) else None
-        return SessionHandle, (tuple(map(address_for_others, nodes)), credentials, logger)
+        arguments = (tuple(map(address_for_others, nodes)), credentials, logger)
+        # A process of a former release can read a client that has the default options.
+        return SessionHandle, arguments if self.ids == IdOptions() else (*arguments, None, self.ids)
 
     def penalize(self, penalty: Penalty) -> None:
         """Pauses a connection or a scope: see :func:`~turnstile._penalty.penalize`."""

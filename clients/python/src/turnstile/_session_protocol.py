@@ -133,10 +133,14 @@ class SessionProtocol:
 
     def acquire(self, pending: PendingAcquire) -> None:
         """Adds an acquire or a try. A retry takes the place of the earlier call."""
-        if pending.request_id in self._held_ids:
+        earlier = self._pending.get(pending.request_id)
+        is_held = pending.request_id in self._held_ids
+        if not pending.supersedes and (is_held or earlier is not None):
+            pending.fail(RequestIdReused("another request of this process uses this request id"))
+            return
+        if is_held:
             pending.fail(AlreadyGranted("a request with this id holds its slot"))
             return
-        earlier = self._pending.get(pending.request_id)
         if earlier is not None:
             if earlier.arguments != pending.arguments:
                 pending.fail(RequestIdReused("the id waits with other arguments"))

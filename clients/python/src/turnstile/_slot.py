@@ -30,7 +30,13 @@ class SessionSlot:
     """Implements :class:`~turnstile.permit.Slot` for a slot of a session."""
 
     def __init__(
-        self, session: Session, held: HeldSlot, waited: float, keeper: Session | None = None
+        self,
+        session: Session,
+        held: HeldSlot,
+        waited: float,
+        keeper: Session | None = None,
+        *,
+        has_uuid_id: bool = False,
     ) -> None:
         """``keeper`` is the session that renews all holds of the process. Default: ``session``."""
         self._keeper = keeper or session
@@ -38,6 +44,7 @@ class SessionSlot:
         self._session = session
         self._held = held
         self.request_id = held.request_id
+        self.has_uuid_id = has_uuid_id
         self.grant = held.grant
         self.waited = waited
 

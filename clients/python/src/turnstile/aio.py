@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from types import TracebackType
 
 from ._check import NANOS
+from ._ids import IdOptions
 from ._lease import Lease
 from ._log import Logger
 from ._loop_inbox import completion
@@ -35,8 +36,10 @@ class AsyncTurnstile(AsyncThrottling):
         credentials: Credentials | None = None,
         *,
         logger: Logger | None = None,
+        supersede: bool = True,
+        uuid_ids: bool = False,
     ) -> None:
-        self._handle = SessionHandle(nodes, credentials, logger)
+        self._handle = SessionHandle(nodes, credentials, logger, ids=IdOptions(supersede, uuid_ids))
 
     @classmethod
     def sharing(cls, handle: SessionHandle) -> AsyncTurnstile:
@@ -84,7 +87,8 @@ class AsyncTurnstile(AsyncThrottling):
         return session.keep_hold(permit, await asyncio.wrap_future(session.take_over(permit)))
 
     async def _acquire(self, pending: PendingAcquire) -> Slot:
-        sessions = self._handle.sessions
+        sessions, ids = self._handle.sessions, self._handle.ids
+        pending.supersedes = ids.supersede
         first = sessions.first
         inner = InnerCall.of(pending, first.cluster, blocks=False)
         session = first if inner is not None and inner.outers else sessions.session_for(pending)
@@ -112,4 +116,5 @@ class AsyncTurnstile(AsyncThrottling):
         finally:
             if inner is not None:
                 first.unwatch(inner)
-        return SessionSlot(session, held, pending.waited_nanos() / NANOS, sessions.first)
+        waited = pending.waited_nanos() / NANOS
+        return SessionSlot(session, held, waited, sessions.first, has_uuid_id=ids.uuid_ids)

@@ -91,6 +91,8 @@ class TurnstileTask(celery.Task):  # type: ignore[misc]
     """The niceness of calls that have none, and whose connection has 0. The header
     ``turnstile_niceness`` of a message replaces it, also in the later tasks of its canvas.
     """
+    inherits: bool = True
+    """Whether the task takes the niceness and the scoping of the task that has caused it."""
     defer_after: float = 0
     """The longest time for which a call waits in the worker, in seconds. It is at least 0.25 after
     the task has returned, and 1 after it has made a call. It is at most half of what is left of the
@@ -113,6 +115,7 @@ class TurnstileTask(celery.Task):  # type: ignore[misc]
     def bind(cls, app: Any) -> Any:
         """Checks the attributes when Celery registers the task."""
         _check.optional_integer("niceness", cls.niceness, 0)
+        _check.boolean("inherits", cls.inherits)
         _check.seconds("defer_after", cls.defer_after, 0, _check.MAX_WAIT_SECONDS)
         _check.optional_seconds(
             "max_countdown", cls.max_countdown, _check.SHORTEST_SECONDS, _check.MAX_WAIT_SECONDS
@@ -155,8 +158,8 @@ class TurnstileTask(celery.Task):  # type: ignore[misc]
             run.scoping = JobScoping.of(stated, SCOPING_HEADER)
         else:
             own = JobScoping.of(self.scoping(*args, **kwargs), "scoping")
-            run.scoping = own or inherited_scoping(headers)
-        if self.request.is_eager and run.caller is not None:
+            run.scoping = own or (inherited_scoping(headers) if self.inherits else None)
+        if self.inherits and self.request.is_eager and run.caller is not None:
             run.niceness = run.caller.niceness if run.niceness is None else run.niceness
             run.scoping = run.scoping or run.caller.scoping
         return run

@@ -5,11 +5,14 @@ from __future__ import annotations
 import os
 import threading
 from collections.abc import Sequence
+from dataclasses import asdict
 from types import TracebackType
+from typing import Any
 
 from ._check import NANOS
 from ._default_handle import add_embedded
 from ._embedded_node import EmbeddedNode
+from ._ids import IdOptions
 from ._interrupt import blocks_exit
 from ._lease import Lease
 from ._log import ClientLog, Logger
@@ -39,6 +42,10 @@ class Turnstile(BlockingThrottling):
     <turnstile.Credentials.from_environment>`. ``logger`` gets reports of long waits, failovers and
     a lost cluster; the default is ``logging.getLogger("turnstile")``.
 
+    With ``supersede=False``, a call raises :class:`~turnstile.RequestIdReused` while another call
+    of the process waits with its request id, or holds a permit with it. With ``uuid_ids=True``,
+    ``Permit.request_id`` is a ``uuid.UUID``, unless the caller has passed another text.
+
     The client connects at its first call. All clients of one process with the same nodes and logger
     share one session, which ends when the last of them is closed. A forked process starts its own
     session. A busy process also connects to the other nodes, and sends each request to the node
@@ -51,12 +58,19 @@ class Turnstile(BlockingThrottling):
         credentials: Credentials | None = None,
         *,
         logger: Logger | None = None,
+        supersede: bool = True,
+        uuid_ids: bool = False,
     ) -> None:
-        self._handle = SessionHandle(nodes, credentials, logger)
+        self._handle = SessionHandle(nodes, credentials, logger, ids=IdOptions(supersede, uuid_ids))
 
     @classmethod
     def local(
-        cls, data: str | os.PathLike[str] | None = None, *, logger: Logger | None = None
+        cls,
+        data: str | os.PathLike[str] | None = None,
+        *,
+        logger: Logger | None = None,
+        supersede: bool = True,
+        uuid_ids: bool = False,
     ) -> Turnstile:
         """Creates a client of the node that all programs of this user share on this machine. The
         first program starts it. It ends when no program has used it for 10 minutes, and no call
@@ -68,8 +82,11 @@ class Turnstile(BlockingThrottling):
         Raises ``FileNotFoundError`` if the ``turnstile`` program is missing.
         """
         nodes = [LOCAL if data is None else f"{LOCAL}:{os.path.abspath(path(data))}"]
-        # The constructor of a subclass may take no logger.
-        return cls(nodes) if logger is None else cls(nodes, logger=logger)
+        # The constructor of a subclass may take none of these options.
+        options: dict[str, Any] = {} if logger is None else {"logger": logger}
+        if (ids := IdOptions(supersede, uuid_ids)) != IdOptions():
+            options |= asdict(ids)
+        return cls(nodes, **options)
 
     @classmethod
     def embedded(
@@ -77,6 +94,8 @@ class Turnstile(BlockingThrottling):
         peers: str | Sequence[str] | None = None,
         *,
         logger: Logger | None = None,
+        supersede: bool = True,
+        uuid_ids: bool = False,
         **settings: object,
     ) -> Turnstile:
         """Starts a node that belongs to this process, and creates its client.
@@ -95,6 +114,7 @@ class Turnstile(BlockingThrottling):
         Raises ``FileNotFoundError`` if the ``turnstile`` program is missing, and
         :class:`~turnstile.Unavailable` if the node does not start.
         """
+        ids = IdOptions(supersede, uuid_ids)
         if peers is not None:
             settings["peers"] = peers
 
@@ -113,7 +133,7 @@ class Turnstile(BlockingThrottling):
         except BaseException:
             node.stop()
             raise
-        handle = SessionHandle([node.name], logger=logger, own_node=node)
+        handle = SessionHandle([node.name], logger=logger, own_node=node, ids=ids)
         add_embedded(handle)
         return cls._with_handle(handle)
 
@@ -166,7 +186,8 @@ class Turnstile(BlockingThrottling):
         return session.keep_hold(permit, session.take_over(permit).result())
 
     def _acquire(self, pending: PendingAcquire) -> Slot:
-        sessions = self._handle.sessions
+        sessions, ids = self._handle.sessions, self._handle.ids
+        pending.supersedes = ids.supersede
         first = sessions.first
         inner = InnerCall.of(pending, first.cluster, blocks=True)
         session = first if inner is not None and inner.outers else sessions.session_for(pending)
@@ -193,4 +214,5 @@ class Turnstile(BlockingThrottling):
         finally:
             if inner is not None:
                 first.unwatch(inner)
-        return SessionSlot(session, held, pending.waited_nanos() / NANOS, sessions.first)
+        waited = pending.waited_nanos() / NANOS
+        return SessionSlot(session, held, waited, sessions.first, has_uuid_id=ids.uuid_ids)

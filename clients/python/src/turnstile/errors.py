@@ -91,7 +91,9 @@ class LimitsDiffer(TurnstileError):
 
 
 class RequestIdReused(TurnstileError):
-    """The request id belongs to a request with other arguments, such as its cost or scopes."""
+    """The request id belongs to a request with other arguments, such as its cost or scopes. With
+    ``supersede=False``, it may also belong to another open request of this process.
+    """
 
 
 class AlreadyGranted(TurnstileError):
@@ -116,10 +118,12 @@ class HoldLost(TurnstileError):
     """
 
 
-class NestedCall(TurnstileError):
+class NestedCall(DeadlineExceeded):
     """The call waits inside another call of its connection, and such outer calls hold all places of
     a limit on concurrent calls. Nothing was charged. Make the call after the outer one has ended,
     or raise the limit.
+
+    It is a :class:`DeadlineExceeded`, because the call could only end by its timeout.
     """
 
     reason = "NESTED_CALL"

@@ -11,7 +11,7 @@ from typing import Protocol
 
 from . import _check
 from ._check import NANOS
-from ._deprecated import PermitAliases, ReconciledAliases, overage_of
+from ._deprecated import PermitAliases, ReconciledAliases, as_uuid, overage_of
 from ._hold_end import wait_written, written
 from ._lease import CancelOnLoss, Lease
 from ._messages import Grant
@@ -71,6 +71,8 @@ class Slot(Protocol):
     """A granted slot, of a node or of a fake."""
 
     request_id: str
+    has_uuid_id: bool
+    """Whether the permit returns its request id as a ``uuid.UUID``."""
     grant: Grant
     waited: float
     """The time that the request waited, in seconds."""
@@ -136,8 +138,11 @@ class BasePermit(PermitAliases):
 
     @property
     def request_id(self) -> str:
-        """The id of the request: the caller's own, or a random UUID."""
-        return self._slot.request_id
+        """The id of the request: the caller's own, or a random UUID. It is a ``uuid.UUID`` if the
+        client has the option ``uuid_ids``.
+        """
+        slot = self._slot
+        return as_uuid(slot.request_id) if slot.has_uuid_id else slot.request_id
 
     @property
     def start_within(self) -> float | None:

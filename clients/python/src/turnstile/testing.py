@@ -116,6 +116,7 @@ class _FakeSlot:
     grant: Grant
     waited: float
     lease: FakeLease | None
+    has_uuid_id: bool
 
     def keep_hold(self) -> Lease | None:
         """The hold, which the fake renews whenever its clock advances."""
@@ -225,6 +226,8 @@ class FakeTurnstile(BlockingThrottling):
     """Set this to ``False`` to make every call raise :class:`~turnstile.Unavailable`. Holds are
     then lost when the clock has advanced by 90 % of their lease.
     """
+    uuid_ids: bool = field(default=False, kw_only=True)
+    """Same as for :class:`~turnstile.Turnstile`."""
     _states: dict[tuple[str, str, str | None], FakeConnection] = field(default_factory=dict)
     """By platform, connection and scope."""
     _orders: ScopeOrders = field(default_factory=ScopeOrders)
@@ -376,7 +379,9 @@ class FakeTurnstile(BlockingThrottling):
             granted_at=0,
         )
         waited = (now - waiter.began_at) / 1e9
-        return _FakeSlot(self, parts, waiter.pending.request_id, grant, waited, lease)
+        return _FakeSlot(
+            self, parts, waiter.pending.request_id, grant, waited, lease, self.uuid_ids
+        )
 
     def _begin_hold(self, connection: Connection) -> FakeLease | None:
         leases = [span_of(limit) for limit in all_limits(connection) if limit.max_concurrent]

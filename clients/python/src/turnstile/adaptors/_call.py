@@ -11,6 +11,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import asdict, dataclass
+from functools import cache, partial
 from typing import Any, TypeAlias, TypeVar
 
 from .. import _check
@@ -20,7 +21,7 @@ from .._lease import CancelOnLoss, Lease
 from .._penalty import MAX_PAUSE_SECONDS
 from .._threads import is_session_thread
 from ..connection import Connection, ConnectionLike
-from ..errors import DeadlineExceeded, NotNow, NotOpen, TurnstileError
+from ..errors import DeadlineExceeded, NestedCall, NotNow, NotOpen, TurnstileError
 from ..permit import AsyncPermit, BasePermit, Permit, TokenCount, report_start
 from ..throttling import AsyncThrottling, BlockingThrottling
 from ._refusal import may_refuse, read_refusal
@@ -78,8 +79,18 @@ class Outgoing:
     """``None`` if reading it would consume it."""
     timeout: float | None
     """The library's timeout that applies to the wait, in seconds."""
-    timeout_error: Callable[[str], Exception]
+    timeout_error: partial[Any]
     """Creates the library's error for that timeout, from a message."""
+
+
+@cache
+def _nested_call_of(timeout_error: type) -> type[NestedCall]:
+    """A :class:`~turnstile.NestedCall` that is also the timeout error of a library. The request
+    could only end by its timeout, so the program's handler for that must apply.
+    """
+    # Pickle could not find this class by its name.
+    members = {"__module__": NestedCall.__module__, "__reduce__": lambda it: (NestedCall, it.args)}
+    return type(NestedCall.__name__, (timeout_error, NestedCall), members)
 
 
 class _BaseCall(ABC):
@@ -186,6 +197,11 @@ class _BaseCall(ABC):
             options["timeout"] = min(timeout, _check.MAX_WAIT_SECONDS)
         try:
             yield options
+        except NestedCall as error:
+            if timeout is None:
+                raise
+            create = self._request.timeout_error
+            raise _nested_call_of(create.func)(str(error), **create.keywords) from error
         except (DeadlineExceeded, NotNow) as error:
             if timeout is None or (isinstance(error, NotNow) and not allows_no_wait):
                 raise
