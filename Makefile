@@ -140,7 +140,7 @@ lint-python-client: clients/python/.venv/installed
 
 .PHONY: test-clients-python
 test-clients-python: test-clients-binary clients/python/.venv/installed lint-python-client $(TEMPORAL) ## Format, lints, types and tests of the Python client (TURNSTILE_TEST_LONG=1)
-	cd clients/python && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" TEMPORAL_CLI="$(TEMPORAL_CLI)" .venv/bin/pytest
+	cd clients/python && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" TEMPORAL_CLI="$(TEMPORAL_CLI)" .venv/bin/pytest $(if $(TURNSTILE_TEST_LONG),-n0)
 
 # The packages work without their install scripts.
 NPM_CI := npm ci --no-audit --no-fund --ignore-scripts

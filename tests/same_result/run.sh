@@ -11,7 +11,7 @@ log=$(mktemp)
 trap 'rm "$log"' EXIT
 npm run --prefix "$typescript" --ignore-scripts test:same-result >"$log" 2>&1 &
 status=0
-"$environment/bin/pytest" tests/same_result || status=$?
+"$environment/bin/pytest" -n2 tests/same_result || status=$?
 wait $! || status=$?
 cat "$log"
 exit "$status"

@@ -40,12 +40,12 @@ class WorkerResult:
     """
 
 
-def work(seed: int, seconds: float, window: float, nodes: Sequence[str]) -> WorkerResult:
+def work(seed: int, seconds: float, rate: RateLimit, nodes: Sequence[str]) -> WorkerResult:
     """Calls the function repeatedly in one worker."""
     pauses = random.Random(seed)
     result = WorkerResult([], [])
 
-    @throttle("examples/sync-all", rate=RateLimit(1, window), client=Turnstile(nodes))
+    @throttle("examples/sync-all", rate=rate, client=Turnstile(nodes))
     def sync_all() -> bool:
         result.starts.append(time.monotonic_ns())
         print(f"worker {seed} syncs", flush=True)
@@ -62,6 +62,8 @@ def work(seed: int, seconds: float, window: float, nodes: Sequence[str]) -> Work
 
 def run(arguments: argparse.Namespace, nodes: Sequence[str]) -> list[WorkerResult]:
     """Runs the workers, each in its own process. If a call raises, the error ends the program."""
+    margin = arguments.margin
+    rate = RateLimit(1, arguments.window, delivery_bound_seconds=margin, guard_seconds=margin)
     with ProcessPoolExecutor(arguments.workers) as pool:
         # Each worker has another order of the nodes.
         orders = [
@@ -69,7 +71,7 @@ def run(arguments: argparse.Namespace, nodes: Sequence[str]) -> list[WorkerResul
             for first in (seed % len(nodes) for seed in range(arguments.workers))
         ]
         futures = [
-            pool.submit(work, seed, arguments.seconds, arguments.window, order)
+            pool.submit(work, seed, arguments.seconds, rate, order)
             for seed, order in enumerate(orders)
         ]
         return [future.result() for future in futures]
@@ -114,6 +116,11 @@ def main() -> int:
         type=float,
         default=3,
         help="window in seconds, in which the function starts at most once (default: 3)",
+    )
+    parser.add_argument(
+        "--margin",
+        type=float,
+        help="delivery bound and guard in seconds, for a busy machine (default: those of the node)",
     )
     parser.add_argument(
         "--nodes",

@@ -14,7 +14,8 @@ from celery.signals import worker_init, worker_process_init, worker_ready
 from turnstile import Connection, RateLimit, Turnstile, throttle
 
 WINDOW = float(os.environ["WINDOW"])
-TASKS = int(os.environ["TASKS"])
+MARGIN = float(os.environ["MARGIN"]) if "MARGIN" in os.environ else None
+LIMIT = RateLimit(1, WINDOW, delivery_bound_seconds=MARGIN, guard_seconds=MARGIN)
 BUSY = Connection("test", "celery-parent", rate_limit=RateLimit(1_000_000, 1))
 
 client = Turnstile()
@@ -22,6 +23,8 @@ is_ready = threading.Event()
 
 app = Celery("tests", broker="memory://")
 app.conf.update(broker_transport_options={"polling_interval": 0.01}, worker_prefetch_multiplier=16)
+# A child that starts slowly would be replaced.
+app.conf.worker_proc_alive_timeout = 60
 
 
 def log_event(event: str) -> None:
@@ -30,9 +33,7 @@ def log_event(event: str) -> None:
         log.write(f"{event} {os.getpid()} {time.monotonic_ns()}\n".encode())
 
 
-@throttle(
-    "celery", rate=RateLimit(1, WINDOW), on_throttled=lambda: log_event("throttled"), client=client
-)
+@throttle("celery", rate=LIMIT, on_throttled=lambda: log_event("throttled"), client=client)
 def sync() -> None:
     """The body of the task."""
     log_event("started")
@@ -48,12 +49,14 @@ def keep_session_busy() -> None:
 
 
 def send_tasks() -> None:
-    """Sends the tasks at random times. Runs in the worker's main process, whose memory has the
-    queue.
+    """Sends tasks at random times until the file ``stop`` exists. Runs in the worker's main
+    process, whose memory has the queue.
     """
-    for _ in range(TASKS):
+    while not Path("stop").exists():
         task.delay()
+        log_event("sent")
         time.sleep(random.uniform(0, 0.02))
+    log_event("stopped")
 
 
 def on_worker_init(**_: object) -> None:

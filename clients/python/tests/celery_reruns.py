@@ -73,7 +73,7 @@ def patient_without_limit(connection):
     return fetch(connection, "response")
 
 
-@app.task(name="bounded", soft_time_limit=3)
+@app.task(name="bounded", soft_time_limit=6)
 def bounded(connection):
     note_run()
     with suppress(SoftTimeLimitExceeded):

@@ -19,6 +19,8 @@ import redis
 from celery import Celery
 from harness import environment, free_ports, wait_until
 
+from .patience import PATIENT
+
 Event = dict[str, Any]
 Process = subprocess.Popen[bytes]
 
@@ -89,7 +91,7 @@ def running_redis(folder: Path) -> Iterator[str]:
                 return bool(store.ping())
             return False
 
-        wait_until(answers, 30, "Redis")
+        wait_until(answers, what="Redis")
         yield url
 
 
@@ -107,7 +109,8 @@ def running_worker(
         shutil.copy(Path(__file__).with_name(f"{module}.py"), folder)
     flags = ["--concurrency", str(children), "--without-gossip", "--without-mingle", *flags]
     command = [sys.executable, "-m", "celery", "--app", module, "worker", *flags]
-    command += ["--queues", "celery,returns"]
+    (folder / "patient.py").write_text(PATIENT)
+    command += ["--queues", "celery,returns", "--include", "patient"]
     # Without the last one, a worker that accepts pickle refuses to run as root, as in a container.
     variables = {"REDIS_URL": url, "TURNSTILE_NODES": ",".join(nodes), "C_FORCE_ROOT": "1"}
     with _process(command, folder / "worker.log", **variables) as process:

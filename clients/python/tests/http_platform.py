@@ -13,6 +13,7 @@ from time import monotonic
 import httpx
 import httpx2
 import requests
+from harness import PATIENCE
 
 import turnstile.adaptors.httpx
 import turnstile.adaptors.httpx2
@@ -130,7 +131,7 @@ def check_used(client, connection, used):
     """Checks that exactly so many units or tokens are charged. It takes the rest."""
     (limit,) = connection.rate_limits
     option = "cost" if limit.dimension == "units" else "tokens"
-    client.acquire(connection, timeout=20, **{option: limit.request_count - used}).done()
+    client.acquire(connection, timeout=PATIENCE, **{option: limit.request_count - used}).done()
     assert client.try_acquire(connection) is None
 
 

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import time
+from types import ModuleType
 from typing import TypeVar, cast
 
+import pytest
 from google.protobuf.any_pb2 import Any as AnyMessage
 from google.rpc import error_details_pb2, status_pb2
 from harness import wait_until
@@ -55,6 +57,38 @@ class Recorder:
         """Removes the recorded messages and returns their kinds. A timestamp has no kind."""
         sent, self.sent = self.sent, []
         return [request.WhichOneof("message") for request in sent]
+
+
+class ManualTime:
+    """Replaces the module ``time``. Each reading takes a microsecond, and ``sleep`` skips ahead."""
+
+    def __init__(self) -> None:
+        self._nanos = 1000 * 10**9
+
+    def monotonic_ns(self) -> int:
+        self._nanos += 1000
+        return self._nanos
+
+    def monotonic(self) -> float:
+        return self.monotonic_ns() / 1e9
+
+    def sleep(self, seconds: float) -> None:
+        self._nanos += round(seconds * 1e9)
+
+
+def install_manual_time(monkeypatch: pytest.MonkeyPatch, tests: ModuleType) -> None:
+    """Makes the ages of requests and grants independent of the speed of the machine."""
+    clock, create = ManualTime(), PendingAcquire.__init__
+    for module in ("_link", "_messages", "_pending", "_session_protocol", "_slot"):
+        monkeypatch.setattr(f"turnstile.{module}.time", clock)
+    monkeypatch.setattr(f"{__name__}.time", clock)
+    monkeypatch.setattr(tests, "time", clock, raising=False)
+    # The default of this field is bound to the real clock.
+    monkeypatch.setattr(
+        PendingAcquire,
+        "__init__",
+        lambda self, **fields: create(self, began_at=clock.monotonic_ns(), **fields),
+    )
 
 
 def connected_protocol() -> tuple[SessionProtocol, Recorder]:

@@ -15,6 +15,7 @@ import h2.config
 import h2.connection
 import h2.events
 import h2.exceptions
+from harness import free_ports
 
 from turnstile.v1 import throttle_pb2 as v1
 
@@ -105,7 +106,8 @@ def web_server(answer: Callable[[], tuple[int, str]]) -> Server:
 
 @contextmanager
 def serving(handler: type[socketserver.BaseRequestHandler]) -> Iterator[str]:
-    with socketserver.ThreadingTCPServer(("127.0.0.1", 0), handler) as server:
+    # Clients may outlive the server, so no other one must get its port.
+    with socketserver.ThreadingTCPServer(("127.0.0.1", *free_ports(1)), handler) as server:
         server.daemon_threads = True
         threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
         try:

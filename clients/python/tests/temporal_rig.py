@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import json
 import subprocess
+import urllib.request
 import uuid
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -15,14 +16,14 @@ from functools import partial
 from typing import Any
 
 import pytest
-from harness import BINARY, environment
+from harness import BINARY, PATIENCE, environment, until
 from temporalio import activity, client, worker
 from temporalio.client import Client
 
 from turnstile import Connection, RateLimit, Turnstile
 from turnstile.temporal import TurnstilePlugin
 
-from .temporal_server import until
+from .patience import with_margins
 from .temporal_workflows import RunAll, RunInChild, Work
 
 
@@ -33,7 +34,7 @@ class Rig:
     temporal: client.Client
     turnstile: Turnstile
     is_threaded: bool
-    limit: RateLimit = field(default_factory=lambda: RateLimit(1, 0.1, delivery_bound_seconds=5))
+    limit: RateLimit = field(default_factory=lambda: with_margins(1, 0.1))
     queue: str = field(default_factory=lambda: uuid.uuid4().hex)
     on_start: Callable[[str, int], dict[str, Any] | None] = lambda _name, _attempt: None
     """Called in a thread when an attempt begins. It may return arguments for ``throttle``."""
@@ -97,6 +98,8 @@ class Rig:
                 sticky_queue_schedule_to_start_timeout=timedelta(seconds=1),
                 # The sandbox takes long to start. The other tests with Temporal use it.
                 workflow_runner=worker.UnsandboxedWorkflowRunner(),
+                # On a busy machine, the SDK would take a stall for a deadlock.
+                debug_mode=True,
                 **options,
             ) as running:
                 yield running
@@ -156,7 +159,7 @@ def with_rig(
     def run_test(temporal: str, client: Turnstile, kind: str) -> None:
         async def main() -> None:
             rig = Rig(await Client.connect(temporal), client, is_threaded=kind == "threaded")
-            await asyncio.wait_for(test(rig), 90)
+            await asyncio.wait_for(test(rig), 3 * PATIENCE)
 
         asyncio.run(main())
 
@@ -169,13 +172,14 @@ with_both_kinds = partial(with_rig, kinds=("async", "threaded"))
 def run_cli(node: str, *arguments: str) -> str:
     """Runs a subcommand of the binary, and returns its output."""
     command = [BINARY, *arguments, "--node", node]
-    return subprocess.check_output(command, text=True, env=environment(), timeout=30)
+    return subprocess.check_output(command, text=True, env=environment(), timeout=PATIENCE)
 
 
 def waiting(node: str, connection: str) -> list[int]:
     """The niceness of each request in the queue of ``PLATFORM/CONNECTION``."""
-    shown = json.loads(run_cli(node, "connections", "show", connection, "--json"))
-    return [level["niceness"] for level in shown["waiting"] for _ in range(level["count"])]
+    url = f"http://{node}/v1/connections/{connection}/waiters?count=1000"
+    with urllib.request.urlopen(url, timeout=PATIENCE) as response:
+        return sorted(waiter["niceness"] for waiter in json.load(response)["waiters"])
 
 
 class _HeartbeatRecorder(client.Interceptor, worker.Interceptor):

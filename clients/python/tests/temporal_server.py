@@ -6,7 +6,7 @@ import asyncio
 import os
 import subprocess
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import contextmanager
 
 import pytest
@@ -51,11 +51,3 @@ async def _wait_until_serving(address: str, server: subprocess.Popen[bytes]) -> 
             await asyncio.sleep(0.1)
         else:
             return
-
-
-async def until(condition: Callable[[], object], within: float = 60) -> None:
-    """Waits until a condition holds. The condition may block."""
-    ends_at = time.monotonic() + within
-    while not await asyncio.to_thread(condition):
-        assert time.monotonic() < ends_at, f"timeout of {within} s while waiting for a condition"
-        await asyncio.sleep(0.05)

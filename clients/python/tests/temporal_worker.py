@@ -21,13 +21,13 @@ from turnstile.temporal import TurnstilePlugin
 
 from .temporal_workflows import RunAll, Work
 
-SLOTS = 25
-
 
 async def serve(temporal: str, platform: str, turnstile: Turnstile) -> None:
     """Prints its node's address when it is ready, and the time, name and status of each call."""
     limit = RateLimit(10, float(os.environ["WINDOW"]))
-    http = httpx.AsyncClient(base_url=f"http://{platform}/crm", trust_env=False, timeout=60)
+    http = httpx.AsyncClient(
+        base_url=f"http://{platform}/crm", trust_env=False, verify=False, timeout=60
+    )
 
     @activity.defn(name="work")
     async def work(work: Work) -> None:
@@ -38,10 +38,10 @@ async def serve(temporal: str, platform: str, turnstile: Turnstile) -> None:
 
     worker = Worker(
         await Client.connect(temporal),
-        task_queue="connectors",
+        task_queue=os.environ["TASK_QUEUE"],
         workflows=[RunAll],
         activities=[work],
-        max_concurrent_activities=SLOTS,
+        max_concurrent_activities=int(os.environ["SLOTS"]),
         plugins=[TurnstilePlugin()],
         # On a busy machine, the SDK would take the start of many activities for a deadlock.
         debug_mode=True,

@@ -9,6 +9,9 @@ from datetime import timedelta
 from temporalio import workflow
 from temporalio.common import Priority, RetryPolicy
 
+REPEAT_AFTER = 30
+"""A heartbeat timeout after which the server repeats a task that it gave to a stopping worker."""
+
 
 @dataclass
 class Work:

@@ -9,6 +9,7 @@ from contextlib import contextmanager
 import httpx
 import pytest
 import requests
+from harness import PATIENCE
 from urllib3 import Retry
 
 from turnstile import Connection, HoldLost, RateLimit
@@ -68,7 +69,7 @@ def go_on(platform):
 
     def body():
         yield b"first"
-        event.wait(30)
+        event.wait(PATIENCE)
         yield b"last"
 
     platform.answers.append(Answer(headers={"content-type": "audio/mpeg"}, body=body()))

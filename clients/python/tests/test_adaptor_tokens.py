@@ -6,12 +6,11 @@ import asyncio
 import gzip
 import json
 import re
+from importlib import import_module
 
-import anthropic
 import httpx2
-import openai
 import pytest
-from harness import ROOT
+from harness import PATIENCE, ROOT
 
 from turnstile import Connection, Headroom, RateLimit, TokenCount
 from turnstile.adaptors._tokens import Meter, estimate, uses_tokens
@@ -117,8 +116,16 @@ def test_reading_a_stored_answer_is_not_charged_its_usage(
     check_used(client, connection, used)
 
 
-class OpenAI:
-    module, blocking, asynchronous = openai, openai.OpenAI, openai.AsyncOpenAI
+class Sdk:
+    def __init__(self):
+        # Importing an SDK takes a second, which only the worker of these tests should spend.
+        name = type(self).__name__
+        self.module = import_module(name.lower())
+        self.blocking = getattr(self.module, name)
+        self.asynchronous = getattr(self.module, f"Async{name}")
+
+
+class OpenAI(Sdk):
     answer, stream = {"usage": USAGE}, (*CHUNKS, "[DONE]")
 
     @staticmethod
@@ -126,8 +133,7 @@ class OpenAI:
         return sdk.chat.completions.create(**ASK, **options)
 
 
-class Anthropic:
-    module, blocking, asynchronous = anthropic, anthropic.Anthropic, anthropic.AsyncAnthropic
+class Anthropic(Sdk):
     answer, stream = MESSAGE, MESSAGE_EVENTS
 
     @staticmethod
@@ -135,10 +141,12 @@ class Anthropic:
         return sdk.messages.create(**ASK, **options)
 
 
-each_sdk = pytest.mark.parametrize("sdk", [OpenAI, Anthropic])
+@pytest.fixture(params=[OpenAI, Anthropic])
+def sdk(request):
+    return request.param()
 
 
-@each_sdk
+@pytest.mark.xdist_group("sdks")
 @pytest.mark.parametrize("is_own_client", [False, True])
 def test_an_sdk_is_charged_its_usage(sdk, is_own_client, client, platform, name):
     connection = hourly(name, 1000, "tokens")
@@ -146,17 +154,21 @@ def test_an_sdk_is_charged_its_usage(sdk, is_own_client, client, platform, name)
     platform.answers += [Answer(429, {"retry-after-ms": "1"}), Answer(body=sdk.answer)]
     platform.answers.append(events(*sdk.stream))
     kind = sdk.module.DefaultHttpxClient if is_own_client else httpx2.Client
-    http = kind(transport=ThrottlingTransport(client, connection, tokens="usage", max_wait=30))
+    http = kind(
+        transport=ThrottlingTransport(client, connection, tokens="usage", max_wait=PATIENCE)
+    )
     with sdk.blocking(api_key="none", base_url=platform.url, http_client=http) as api:
         assert sdk.create(api).usage is not None
         assert len(list(sdk.create(api, stream=True))) >= 2
     check_used(client, connection, 74)
 
 
-@each_sdk
+@pytest.mark.xdist_group("sdks")
 def test_an_sdk_for_asyncio_is_charged_its_usage(sdk, client, platform, name):
     async def call():
-        transport = AsyncThrottlingTransport(client.aio, connection, tokens="usage", max_wait=30)
+        transport = AsyncThrottlingTransport(
+            client.aio, connection, tokens="usage", max_wait=PATIENCE
+        )
         http = sdk.module.DefaultAsyncHttpxClient(transport=transport)
         async with sdk.asynchronous(api_key="none", base_url=platform.url, http_client=http) as api:
             assert (await sdk.create(api)).usage is not None
@@ -168,7 +180,7 @@ def test_an_sdk_for_asyncio_is_charged_its_usage(sdk, client, platform, name):
     check_used(client, connection, 74)
 
 
-@each_sdk
+@pytest.mark.xdist_group("sdks")
 def test_an_sdk_raises_its_own_errors(sdk, client, platform, name):
     platform.answers.append(Answer(429, body={"error": {"message": "Please try again in 5m."}}))
     http = httpx2.Client(transport=ThrottlingTransport(client, hourly(name)))

@@ -11,16 +11,17 @@ import httpx
 import httpx2
 import pytest
 import requests
-from harness import labels, metric, wait_until
+from harness import PATIENCE, labels, until, wait_until
 from urllib3 import Retry, Timeout
 
-from turnstile import Connection, InvalidInput, NotNow, RateLimit, Turnstile
+from turnstile import Connection, InvalidInput, NotNow, RateLimit
 from turnstile.adaptors.httpx import AsyncThrottlingTransport, ThrottlingTransport
 from turnstile.adaptors.requests import ThrottlingAdapter
 from turnstile.testing import FakeTurnstile
 
 from .http_answers import Answer
 from .http_platform import HTTPX, LIBRARIES, Requests, check_used, hourly, pause_of
+from .patience import with_margins
 
 each_library = pytest.mark.parametrize("library", LIBRARIES.values(), ids=LIBRARIES)
 each_httpx = pytest.mark.parametrize("library", HTTPX.values(), ids=HTTPX)
@@ -29,8 +30,7 @@ ASYNC = {name: library for name, library in HTTPX.items() if library.is_async}
 
 @each_library
 def test_requests_wait_for_the_limit(library, client, platform, name):
-    # On a busy machine, the way to the platform may take longer than the default guard.
-    limited = Connection("test", name, rate_limit=RateLimit(2, 0.5, guard_seconds=2))
+    limited = Connection("test", name, rate_limit=with_margins(2, 0.5))
     for _ in range(4):
         assert library.call(client, lambda _: limited, platform.url).status_code == 200
     first, second, third, fourth = (seen.at for seen in platform.seen)
@@ -52,28 +52,25 @@ def test_a_timeout_ends_the_wait_and_nothing_is_sent(library, client, platform, 
         library.call(client, connection, platform.url, method="POST", timeout=0.05)
     assert caught.value.request.method == "POST"
     held.give_back()
-    client.acquire(connection, timeout=20).done()
+    client.acquire(connection, timeout=PATIENCE).done()
     assert platform.seen == []
 
 
 @pytest.mark.parametrize("library", ASYNC.values(), ids=ASYNC)
-def test_cancelling_a_task_ends_the_wait_and_nothing_is_sent(library, node, platform, name):
-    async def cancel(client):
+def test_cancelling_a_task_ends_the_wait_and_nothing_is_sent(library, client, platform, name):
+    async def cancel():
         transport = library.transport(client, hourly(name, 1))
         async with library.library.AsyncClient(transport=transport) as http:
             task = asyncio.create_task(http.post(platform.url))
-            await asyncio.to_thread(
-                wait_until, lambda: metric(node, "turnstile_queued_requests") == 1
-            )
+            await until(lambda: labels(client.nodes[0], f"test/{name}"))
             task.cancel()
             with pytest.raises(asyncio.CancelledError):
                 await task
 
-    with Turnstile([node.address]) as client:
-        held = client.acquire(hourly(name, 1))
-        asyncio.run(cancel(client))
-        held.give_back()
-        client.acquire(hourly(name, 1), timeout=20).done()
+    held = client.acquire(hourly(name, 1))
+    asyncio.run(cancel())
+    held.give_back()
+    client.acquire(hourly(name, 1), timeout=PATIENCE).done()
     assert platform.seen == []
 
 

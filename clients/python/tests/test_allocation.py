@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import json
-import threading
 import time
 import urllib.request
-from functools import partial
+from collections import deque
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from harness import NodeProcess, wait_until
+from harness import PATIENCE, NodeProcess, wait_until
 
 from turnstile import AllocationClient, Closed, CostOverLimit, InvalidInput, Superseded
 
@@ -21,33 +21,32 @@ def set_rate(node: NodeProcess, name: str, rate: float) -> None:
         {"Content-Type": "application/json"},
         method="PUT",
     )
-    urllib.request.urlopen(request, timeout=10).close()
+    urllib.request.urlopen(request, timeout=PATIENCE).close()
 
 
 def test_a_client_spends_its_share_in_order(shared_node: NodeProcess, name: str) -> None:
     set_rate(shared_node, name, 100)
-    order: list[int] = []
+    arrived: list[object] = []
+    served: list[object] = []
+
+    class RecordedQueue(deque[object]):
+        def append(self, turn: object) -> None:
+            arrived.append(turn)
+            super().append(turn)
+
+        def remove(self, turn: object) -> None:
+            served.append(turn)
+            super().remove(turn)
+
+    began = time.monotonic()
     with AllocationClient(name, [shared_node.address]) as client:
         resource = client.resource(name)
-        resource.acquire()
-        began = time.monotonic()
-
-        def call(number: int) -> None:
-            resource.acquire(10)
-            order.append(number)
-
-        def is_queued(number: int) -> bool:
-            return len(resource._share()._waiting) + len(order) > number
-
-        threads = []
-        for number in range(5):
-            threads.append(threading.Thread(target=call, args=(number,)))
-            threads[-1].start()
-            wait_until(partial(is_queued, number))
-        for thread in threads:
-            thread.join()
-        assert time.monotonic() - began > 0.35, "50 calls at 100 per second"
-        assert sorted(order) == order
+        with resource._share()._changed():
+            resource._share()._waiting = RecordedQueue()
+        with ThreadPoolExecutor(5) as pool:
+            list(pool.map(resource.acquire, [30, 1, 10, 1, 8]))
+        assert time.monotonic() - began >= 0.5, "50 calls at 100 per second"
+        assert (served, len(served)) == (arrived, 5)
         assert resource.rate == 100
         with pytest.raises(CostOverLimit, match="can save up 100"):
             resource.acquire(101)
@@ -64,7 +63,7 @@ def test_the_older_of_two_clients_with_one_id_learns_why(
         older.resource(name).acquire()
         with AllocationClient(name, [shared_node.address]) as newer:
             wait_until(lambda: newer._run._is_registered)
-            older._run._wake.set()
+            wait_until(lambda: older._run._wake.set() or older._run.error)
             with pytest.raises(Superseded):
                 older.resource(name).acquire(100)
 

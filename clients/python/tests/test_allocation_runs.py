@@ -30,15 +30,10 @@ sys.stdin.read()
 @pytest.fixture
 def nodes() -> Iterator[list[str]]:
     """A node on which no lease and no window ends during a test."""
-    node = NodeProcess(["--memory", "--client-timeout=10m"])
-    try:
-        node.spawn()
-        node.wait_until_serving()
+    with NodeProcess(["--memory", "--client-timeout=10m"]) as node:
         command = [BINARY, "allocations", "set", "api", "--limit=60000/10m", "--node", node.address]
         subprocess.run(command, check=True, capture_output=True, env=environment())
         yield [node.address]
-    finally:
-        node.end()
 
 
 @contextmanager
@@ -58,12 +53,12 @@ def beat(client: AllocationClient) -> None:
     share = client._run.share("api")
     answered_at = share._refilled_at
     client._run._wake.set()
-    wait_until(lambda: share._refilled_at > answered_at or client._run.error, 30, "a heartbeat")
+    wait_until(lambda: share._refilled_at > answered_at or client._run.error, what="a heartbeat")
 
 
 def wait_for_rate(client: AllocationClient, rate: float) -> None:
     api = client.resource("api")
-    wait_until(lambda: beat(client) or api.rate == rate, 30, "the share")
+    wait_until(lambda: beat(client) or api.rate == rate, what="the share")
 
 
 def test_a_restarted_process_gets_the_share_of_the_killed_one(nodes: list[str], name: str) -> None:
@@ -71,14 +66,14 @@ def test_a_restarted_process_gets_the_share_of_the_killed_one(nodes: list[str], 
         assert rate > 90
     with AllocationClient(name, nodes) as client:
         api = client.resource("api")
-        wait_until(lambda: api.rate == rate, 30, "the share")
+        wait_until(lambda: api.rate == rate, what="the share")
 
 
 def test_a_restarted_process_gets_the_share_of_the_stopped_one(nodes: list[str], name: str) -> None:
     for _ in range(2):
         with AllocationClient(name, nodes) as client:
             api = client.resource("api")
-            wait_until(lambda: api.rate > 90, 30, "the share")  # noqa: B023
+            wait_until(lambda: api.rate > 90, what="the share")  # noqa: B023
 
 
 def test_a_former_process_that_is_only_silent_keeps_its_share(nodes: list[str], name: str) -> None:
@@ -134,8 +129,8 @@ def test_a_forked_child_inherits_no_share(nodes: list[str], name: str) -> None:
                 api.acquire()
 
         # The second child replaces the first, and so gets its id.
-        assert [exit_code(fork(child), 30) for _ in range(2)] == [0, 0]
-        assert exit_code(fork(client.stop), 30) == 0
+        assert [exit_code(fork(child)) for _ in range(2)] == [0, 0]
+        assert exit_code(fork(client.stop)) == 0
         beat(client)
         assert api.rate > rate / 3
 
@@ -154,7 +149,7 @@ def test_a_child_without_a_folder_is_named_after_its_process(
             assert client.resource("api").rate == 0
             assert client._run._id == f"{name}#pid{os.getpid()}"
 
-        assert exit_code(fork(child), 30) == 0
+        assert exit_code(fork(child)) == 0
 
 
 def test_a_share_cannot_be_passed_to_a_spawned_process(nodes: list[str], name: str) -> None:

@@ -9,6 +9,7 @@ from types import FrameType
 from typing import Any
 
 import pytest
+from harness import PATIENCE
 
 from turnstile._answer import Answer
 
@@ -72,7 +73,7 @@ def test_a_cancellation_wakes_the_caller_and_stays() -> None:
     with ThreadPoolExecutor(1) as pool:
         waiting = pool.submit(answer.result)
         assert answer.cancel()
-        assert isinstance(waiting.exception(10), CancelledError)
+        assert isinstance(waiting.exception(PATIENCE), CancelledError)
     answer.fail(OSError())
     assert answer.cancel()
 

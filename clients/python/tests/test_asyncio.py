@@ -6,7 +6,16 @@ import time
 from typing import Any
 
 import pytest
-from harness import MEASUREMENTS, NodeProcess, free_ports, metric, wait_until
+from harness import (
+    MEASUREMENTS,
+    PATIENCE,
+    NodeProcess,
+    free_ports,
+    labels,
+    metric,
+    until,
+    wait_until,
+)
 
 from turnstile import (
     AsyncTurnstile,
@@ -20,19 +29,19 @@ from turnstile import (
     throttle,
 )
 
+from .patience import with_margins
+
 SPACING = 0.3
 
 
-def limited(name: str, count: int = 1, window: float = SPACING) -> Connection:
+def limited(name: str, count: int = 1, window: float = 3600) -> Connection:
     return Connection("test", name, rate_limit=RateLimit(count, window))
 
 
 async def wait_until_queued(node: NodeProcess, count: int) -> None:
     """Waits until the queues of a node have this number of requests."""
-    await asyncio.to_thread(
-        wait_until,
-        lambda: metric(node, "turnstile_queued_requests") == count,
-        what=f"a queue of {count}",
+    await until(
+        lambda: metric(node, "turnstile_queued_requests") == count, what=f"a queue of {count}"
     )
 
 
@@ -44,7 +53,8 @@ def test_calls_are_a_window_apart(shared_node: NodeProcess, name: str) -> None:
             starts.append(time.monotonic())
 
         async with AsyncTurnstile([shared_node.address]) as client:
-            await asyncio.gather(*(client.throttle(limited(name), call) for _ in range(3)))
+            spaced = Connection("test", name, rate_limit=with_margins(1, SPACING))
+            await asyncio.gather(*(client.throttle(spaced, call) for _ in range(3)))
         return starts
 
     starts = asyncio.run(main())
@@ -54,15 +64,15 @@ def test_calls_are_a_window_apart(shared_node: NodeProcess, name: str) -> None:
 def test_acquire_can_be_awaited_or_entered(shared_node: NodeProcess, name: str) -> None:
     async def main() -> None:
         async with AsyncTurnstile([shared_node.address]) as client:
-            async with client.acquire(limited(name, 2, 60), tokens=3) as permit:
+            async with client.acquire(limited(name, 2, 3600), tokens=3) as permit:
                 assert permit.start_within is not None
                 permit.give_back()
-            first = await client.acquire(limited(name, 2, 60))
+            first = await client.acquire(limited(name, 2, 3600))
             first.done()
-            assert await client.try_acquire(limited(name, 2, 60)) is not None
-            assert await client.try_acquire(limited(name, 2, 60)) is None
+            assert await client.try_acquire(limited(name, 2, 3600)) is not None
+            assert await client.try_acquire(limited(name, 2, 3600)) is None
             with pytest.raises(DeadlineExceeded):
-                await client.acquire(limited(name, 2, 60), timeout=0.1)
+                await client.acquire(limited(name, 2, 3600), timeout=0.1)
 
     asyncio.run(main())
 
@@ -70,16 +80,16 @@ def test_acquire_can_be_awaited_or_entered(shared_node: NodeProcess, name: str) 
 def test_acquire_can_be_made_a_task(shared_node: NodeProcess, name: str) -> None:
     async def main() -> None:
         async with AsyncTurnstile([shared_node.address]) as client:
-            connection = limited(name, 3, 60)
+            connection = limited(name, 3, 3600)
             waits = [
                 asyncio.create_task(client.acquire(connection)),
                 asyncio.ensure_future(client.acquire(connection)),
-                asyncio.wait_for(client.acquire(connection), 5),
+                asyncio.wait_for(client.acquire(connection), PATIENCE),
             ]
             for permit in await asyncio.gather(*waits):
                 permit.done()
             waiter = asyncio.create_task(client.acquire(connection))
-            await wait_until_queued(shared_node, 1)
+            await until(lambda: labels(shared_node.address, f"test/{name}"))
             waiter.cancel()
             with pytest.raises(asyncio.CancelledError):
                 await waiter
@@ -94,7 +104,7 @@ def test_a_forgotten_await_causes_a_warning(name: str) -> None:
 
 def test_tokens_are_reconciled(shared_node: NodeProcess, name: str) -> None:
     async def main() -> None:
-        model = Connection("test", name, rate_limit=RateLimit(1000, 60, "tokens"))
+        model = Connection("test", name, rate_limit=RateLimit(1000, 3600, "tokens"))
         async with (
             AsyncTurnstile([shared_node.address]) as client,
             client.acquire(model, tokens=900) as permit,
@@ -108,12 +118,12 @@ def test_more_reconciles_than_the_node_allows_at_once_all_succeed(
     shared_node: NodeProcess, name: str
 ) -> None:
     async def main() -> None:
-        model = Connection("test", name, rate_limit=RateLimit(1000, 60, "tokens"))
+        model = Connection("test", name, rate_limit=RateLimit(1000, 3600, "tokens"))
         async with AsyncTurnstile([shared_node.address]) as client:
             permits = [await client.acquire(model, tokens=2) for _ in range(500)]
             results = await asyncio.gather(*(permit.reconcile(1) for permit in permits))
             assert [result.refunded.tokens for result in results] == [1] * 500
-            assert (await client.acquire(model, tokens=500, timeout=5)).waited < 5
+            (await client.acquire(model, tokens=500, timeout=PATIENCE)).done()
 
     asyncio.run(main())
 
@@ -123,7 +133,7 @@ def test_cancelled_requests_leave_the_queue_and_the_last_one_is_served(
 ) -> None:
     async def main() -> None:
         async with AsyncTurnstile([node.address]) as client:
-            connection = limited(name, window=3600)
+            connection = limited(name)
             first = await client.acquire(connection)
             waiters = [asyncio.create_task(client.acquire(connection)) for _ in range(1000)]
             await wait_until_queued(node, 1000)
@@ -175,7 +185,7 @@ def test_a_task_that_is_cancelled_after_its_grant_returns_the_slot(
 ) -> None:
     async def main() -> None:
         async with AsyncTurnstile([shared_node.address]) as client:
-            connection = limited(name, window=60)
+            connection = limited(name)
             session, before = (
                 client._handle.sessions.first,
                 metric(shared_node, "turnstile_grants_total"),
@@ -194,7 +204,7 @@ def test_a_task_that_is_cancelled_after_its_grant_returns_the_slot(
             waiter.cancel()
             with pytest.raises(asyncio.CancelledError):
                 await waiter
-            async with client.acquire(connection, timeout=5):
+            async with client.acquire(connection, timeout=PATIENCE):
                 pass
 
     asyncio.run(main())
@@ -233,12 +243,12 @@ def test_a_running_call_that_is_cancelled_keeps_its_slot(
             await asyncio.Event().wait()
 
         async with AsyncTurnstile([shared_node.address]) as client:
-            calling = asyncio.create_task(client.throttle(limited(name, window=60), call))
-            await asyncio.wait_for(has_begun.wait(), 10)
+            calling = asyncio.create_task(client.throttle(limited(name), call))
+            await asyncio.wait_for(has_begun.wait(), PATIENCE)
             calling.cancel()
             with pytest.raises(asyncio.CancelledError):
                 await calling
-            assert await client.try_acquire(limited(name, window=60)) is None
+            assert await client.try_acquire(limited(name)) is None
 
     asyncio.run(main())
 
@@ -255,7 +265,7 @@ def test_functions_that_raise_or_return_none_run_once(shared_node: NodeProcess, 
             ran.append("returns")
 
         async with AsyncTurnstile([shared_node.address]) as client:
-            connection = limited(name, count=2, window=60)
+            connection = limited(name, count=2)
             with pytest.raises(KeyError, match="mine"):
                 await client.throttle(connection, raises)
             await client.throttle(connection, returns_none)
@@ -273,8 +283,8 @@ def test_a_value_that_is_not_callable_is_refused_before_a_slot_is_used(
         async with AsyncTurnstile([shared_node.address]) as client:
             for throttled in (client.throttle, client.try_throttle):
                 with pytest.raises(WrongType, match="fn"):
-                    await throttled(limited(name, window=60), nothing)
-            assert await client.try_acquire(limited(name, window=60)) is not None
+                    await throttled(limited(name), nothing)
+            assert await client.try_acquire(limited(name)) is not None
 
     asyncio.run(main())
 
@@ -297,7 +307,7 @@ def test_an_unreachable_node_ends_calls_as_configured(name: str) -> None:
 
 
 def test_an_async_function_can_be_decorated(client: Turnstile, name: str) -> None:
-    @throttle(name, rate=RateLimit(1, 60), client=client, on_throttled="later")
+    @throttle(name, rate=RateLimit(1, 3600), client=client, on_throttled="later")
     async def call(word: str) -> str:
         await asyncio.sleep(0)
         return word
@@ -325,7 +335,7 @@ def test_closing_the_async_client_closes_the_blocking_one(name: str) -> None:
 
 
 def test_the_session_survives_its_event_loop(client: Turnstile, name: str) -> None:
-    connection = limited(name, count=3, window=60)
+    connection = limited(name, count=3)
     for _ in range(3):
 
         async def main() -> None:

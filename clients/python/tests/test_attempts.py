@@ -15,6 +15,8 @@ from turnstile.v1 import throttle_pb2 as v1
 
 from .recorder import CONNECTION, Recorder, answer, connected_protocol, granted, settled
 
+pytestmark = pytest.mark.usefixtures("manual_time")
+
 CHOSEN = "order-1234"
 
 

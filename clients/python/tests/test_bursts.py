@@ -7,26 +7,30 @@ import subprocess
 import sys
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 
-from harness import MEASUREMENTS, NodeProcess, environment
+from harness import IS_LONG, MEASUREMENTS, PATIENCE, NodeProcess, environment
 
 from turnstile import Connection, RateLimit, Turnstile
 
-# The threads wait for a signal. Otherwise the calls would come one by one, as the threads start,
-# and the tests would measure how fast this machine starts threads.
-PROGRAM = """
+WHOLE_WINDOW, STARVED = (2700, 500) if IS_LONG else (500, 200)
+"""The numbers of calls. A wasted slot would make one of them wait for an hour."""
+
+# The threads wait for a signal. Otherwise the calls would come one by one, as the threads start.
+PROGRAM = f"""
 import sys, threading, time
 from turnstile import Connection, RateLimit, Turnstile
 
 def call():
     go.wait()
-    client.throttle(connection, lambda: None)
+    client.throttle(connection, lambda: calls.append(1), timeout={PATIENCE})
 
 with Turnstile([sys.argv[1]]) as client:
-    connection = Connection("test", sys.argv[2], rate_limit=RateLimit(500, 60))
+    limit = RateLimit({STARVED}, 3600, delivery_bound_seconds=3)
+    connection = Connection("test", sys.argv[2], rate_limit=limit)
     client.acquire(connection).give_back()
-    go = threading.Event()
-    threads = [threading.Thread(target=call) for _ in range(500)]
+    go, calls = threading.Event(), []
+    threads = [threading.Thread(target=call) for _ in range({STARVED})]
     for thread in threads:
         thread.start()
     print("ready", flush=True)
@@ -34,28 +38,26 @@ with Turnstile([sys.argv[1]]) as client:
     go.set()
     for thread in threads:
         thread.join()
-    print(time.monotonic() - began)
+    print(len(calls), time.monotonic() - began)
 """
 
 
 def test_a_burst_of_a_whole_window_runs_at_once(client: Turnstile, name: str) -> None:
-    connection = Connection("test", name, rate_limit=RateLimit(2700, 900))
+    connection = Connection("test", name, rate_limit=RateLimit(WHOLE_WINDOW, 3600))
     go = threading.Event()
 
-    def call() -> None:
+    def call(number: int) -> int:
         go.wait()
-        client.throttle(connection, lambda: None)
+        return client.throttle(connection, lambda: number, timeout=PATIENCE)
 
-    threads = [threading.Thread(target=call) for _ in range(2700)]
-    for thread in threads:
-        thread.start()
-    began = time.monotonic()
-    go.set()
-    for thread in threads:
-        thread.join()
-    took = time.monotonic() - began
-    MEASUREMENTS.append(f"2,700 calls at once took {took:.2f} s")
-    assert took < 10
+    with ThreadPoolExecutor(WHOLE_WINDOW) as pool:
+        results = pool.map(call, range(WHOLE_WINDOW))
+        began = time.monotonic()
+        go.set()
+        assert list(results) == list(range(WHOLE_WINDOW))
+        took = time.monotonic() - began
+    MEASUREMENTS.append(f"{WHOLE_WINDOW:,} calls at once took {took:.2f} s")
+    assert not IS_LONG or took < 10
     assert client.try_acquire(connection) is None
 
 
@@ -67,14 +69,14 @@ def test_a_process_with_a_quarter_of_a_core_wastes_no_slot(
         try:
             assert program.stdout is not None
             assert program.stdout.readline() == "ready\n"
-            ends_at = time.monotonic() + 20
-            while program.poll() is None and time.monotonic() < ends_at:
+            while program.poll() is None:
                 program.send_signal(signal.SIGSTOP)
                 time.sleep(0.075)
                 program.send_signal(signal.SIGCONT)
                 time.sleep(0.025)
         finally:
             program.kill()
-        took = float(program.stdout.read())
-    MEASUREMENTS.append(f"500 calls at once with a quarter of a core took {took:.2f} s")
-    assert took < 5
+        calls, took = map(float, program.stdout.read().split())
+    MEASUREMENTS.append(f"{STARVED} calls at once with a quarter of a core took {took:.2f} s")
+    assert calls == STARVED
+    assert not IS_LONG or took < 5

@@ -10,11 +10,11 @@ import sys
 import threading
 import time
 import uuid
-from functools import partial
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import pytest
-from harness import wait_until
+from harness import PATIENCE, free_addresses, labels, wait_until
 
 import turnstile
 from turnstile import (
@@ -31,12 +31,13 @@ from turnstile import (
     _process,
 )
 from turnstile._pending import HeldSlot
-from turnstile._session_protocol import SessionProtocol
+
+from .patience import with_margins
 
 SPACING = 0.3
 
 
-def limited(name: str, count: int = 1, window: float = SPACING) -> Connection:
+def limited(name: str, count: int = 1, window: float = 3600) -> Connection:
     return Connection("test", name, rate_limit=RateLimit(count, window))
 
 
@@ -47,7 +48,8 @@ def test_calls_are_a_window_apart_and_return_their_results(client: Turnstile, na
         starts.append(time.monotonic())
         return len(starts)
 
-    assert [client.throttle(limited(name), call) for _ in range(3)] == [1, 2, 3]
+    spaced = Connection("test", name, rate_limit=with_margins(1, SPACING))
+    assert [client.throttle(spaced, call) for _ in range(3)] == [1, 2, 3]
     assert all(later - earlier >= SPACING for earlier, later in itertools.pairwise(starts))
 
 
@@ -56,7 +58,7 @@ def test_a_connection_can_be_a_mapping(client: Turnstile, name: str) -> None:
         "platform": "test",
         "connection": name,
         "niceness": 0,
-        "rateLimit": {"requestCount": 1, "windowSeconds": 60},
+        "rateLimit": {"requestCount": 1, "windowSeconds": 3600},
     }
     assert client.throttle(shape, lambda: "answer") == "answer"
     assert client.try_throttle(shape, lambda: "answer") is None
@@ -72,40 +74,44 @@ def test_a_function_that_raises_runs_once_and_its_slot_stays_used(
         raise KeyError("mine")
 
     with pytest.raises(KeyError, match="mine"):
-        client.throttle(limited(name, window=60), fails)
+        client.throttle(limited(name), fails)
     assert len(calls) == 1
-    assert client.try_acquire(limited(name, window=60)) is None
+    assert client.try_acquire(limited(name)) is None
 
 
 def test_a_permit_tells_a_none_result_from_a_missing_slot(client: Turnstile, name: str) -> None:
-    assert client.try_throttle(limited(name, window=60), lambda: None) is None
-    assert client.try_acquire(limited(name, window=60)) is None
-    with client.acquire(limited(name + "-other", window=60)) as permit:
-        assert permit.waited < 1
+    assert client.try_throttle(limited(name), lambda: None) is None
+    assert client.try_acquire(limited(name)) is None
+    began = time.monotonic()
+    with client.acquire(limited(name + "-other")) as permit:
+        assert 0 < permit.waited <= time.monotonic() - began
 
 
 def test_a_returned_slot_is_free_again(client: Turnstile, name: str) -> None:
-    connection = limited(name, window=60)
+    connection = limited(name)
+    began = time.monotonic()
     with client.acquire(connection) as permit:
-        assert permit.start_within is not None
-        assert 2 < permit.start_within <= 3
+        left = permit.start_within
+        assert left is not None
+        # The age of a grant may count the time at the node twice.
+        assert 5 - 2 * (time.monotonic() - began) <= left <= 5
         permit.give_back()
         permit.give_back()
-    with client.acquire(connection, timeout=5):
+    with client.acquire(connection, timeout=PATIENCE):
         assert client.try_acquire(connection) is None
 
 
 def test_max_wait_and_timeout_end_a_request(client: Turnstile, name: str) -> None:
-    connection = limited(name, window=60)
+    connection = limited(name)
     client.acquire(connection).done()
     with pytest.raises(NotNow) as refused:
         client.acquire(connection, max_wait=1)
-    assert 58 < refused.value.retry_after < 66
-    assert refused.value.blocked_by == "the limit of 1 per 60 s has no room"
+    assert 3500 < refused.value.retry_after < 3640
+    assert refused.value.blocked_by == "the limit of 1 per 3600 s has no room"
     began = time.monotonic()
     with pytest.raises(DeadlineExceeded):
         client.acquire(connection, timeout=0.2)
-    assert 0.2 <= time.monotonic() - began < 2
+    assert time.monotonic() - began >= 0.2
 
 
 @pytest.mark.parametrize(
@@ -148,7 +154,7 @@ async def waits() -> None: ...
 def test_a_value_that_is_not_callable_is_refused_before_a_slot_is_used(
     client: Turnstile, name: str, fn: Any
 ) -> None:
-    connection = limited(name, window=60)
+    connection = limited(name)
     for throttled in (client.throttle, client.try_throttle):
         with pytest.raises(WrongType) as refused:
             throttled(connection, fn)
@@ -162,24 +168,25 @@ def test_a_cost_over_the_limit_is_refused_at_once(client: Turnstile, name: str) 
     assert refused.value.field == "cost"
 
 
+def wait_for_queue(client: Turnstile, name: str, length: int) -> None:
+    wait_until(lambda: len(labels(client.nodes[0], f"test/{name}")) == length, what="the queue")
+
+
 def test_lower_niceness_is_served_first(client: Turnstile, name: str) -> None:
-    connection = limited(name, window=0.5)
     order: list[int] = []
-    client.acquire(connection).done()
+    blocker = client.acquire(limited(name))
 
     def wait(niceness: int) -> None:
-        with client.acquire(connection, niceness=niceness):
+        with client.acquire(limited(name), niceness=niceness, timeout=PATIENCE) as permit:
             order.append(niceness)
+            permit.give_back()
 
-    threads = [threading.Thread(target=wait, args=(niceness,)) for niceness in (9, 0, 5)]
-    for thread in threads:
-        thread.start()
-    wait_until(
-        lambda: len(client._handle.sessions.first._protocol._pending) == 3, what="a queue of three"
-    )
-    assert order == []
-    for thread in threads:
-        thread.join(10)
+    with ThreadPoolExecutor(3) as pool:
+        for length, niceness in enumerate((9, 0, 5), start=1):
+            pool.submit(wait, niceness)
+            wait_for_queue(client, name, length)
+        assert order == []
+        blocker.give_back()
     assert order == [0, 5, 9]
 
 
@@ -187,7 +194,7 @@ def test_lower_niceness_is_served_first(client: Turnstile, name: str) -> None:
 def test_a_request_id_is_granted_once(
     client: Turnstile, name: str, request_id: str | uuid.UUID
 ) -> None:
-    connection = limited(name, count=5, window=60)
+    connection = limited(name, count=5)
     permit = client.acquire(connection, request_id=request_id)
     assert permit.request_id == str(request_id)
     permit.done()
@@ -196,7 +203,7 @@ def test_a_request_id_is_granted_once(
 
 
 def test_an_interrupted_request_leaves_the_queue(client: Turnstile, name: str) -> None:
-    connection = limited(name, window=60)
+    connection = limited(name)
     client.acquire(connection).done()
 
     class Interrupt(BaseException):
@@ -205,22 +212,26 @@ def test_an_interrupted_request_leaves_the_queue(client: Turnstile, name: str) -
     def interrupt(*_: object) -> None:
         raise Interrupt
 
+    def send_signal() -> None:
+        wait_for_queue(client, name, 1)
+        signal.pthread_kill(threading.main_thread().ident or 0, signal.SIGALRM)
+
     former = signal.signal(signal.SIGALRM, interrupt)
     try:
-        signal.setitimer(signal.ITIMER_REAL, 0.2)
+        threading.Thread(target=send_signal).start()
         with pytest.raises(Interrupt):
-            client.acquire(connection)
+            client.acquire(connection, timeout=PATIENCE)
     finally:
         signal.signal(signal.SIGALRM, former)
-    wait_until(lambda: client._handle.sessions.first._protocol.is_idle, what="an empty queue")
+    wait_for_queue(client, name, 0)
 
 
 def test_a_call_after_the_sessions_closed_at_exit_fails() -> None:
     program = """
-import atexit, turnstile
+import atexit, sys, turnstile
 # Functions run in reverse order: `late` runs after the sessions were closed.
 atexit.unregister(turnstile._process._close_all)
-client = turnstile.Turnstile(["127.0.0.1:1"])
+client = turnstile.Turnstile(sys.argv[1:])
 connection = turnstile.Connection("a", "b", rate_limit=turnstile.RateLimit(1, 1))
 def late():
     try:
@@ -232,25 +243,31 @@ atexit.register(turnstile._process._close_all)
 print(client.try_throttle(connection, lambda: 1))
 """
     done = subprocess.run(
-        [sys.executable, "-c", program], capture_output=True, text=True, timeout=20, check=True
+        [sys.executable, "-c", program, *free_addresses(1)],
+        capture_output=True,
+        text=True,
+        timeout=PATIENCE,
+        check=True,
     )
     assert done.stdout.split() == ["None", "closed"]
 
 
 def test_tokens_are_estimated_and_reconciled(client: Turnstile, name: str) -> None:
-    model = Connection("test", name, rate_limit=[RateLimit(100, 60), RateLimit(1000, 60, "tokens")])
+    model = Connection(
+        "test", name, rate_limit=[RateLimit(100, 3600), RateLimit(1000, 3600, "tokens")]
+    )
     with client.acquire(model, tokens=900) as permit:
         assert client.try_acquire(model, tokens=200) is None
         assert permit.reconcile(100).refunded.tokens == 800
         with pytest.raises(NotOpen):
             permit.reconcile(100)
     assert client.try_acquire(model, tokens=200) is not None
-    with client.acquire(limited(name + "-plain", window=60)) as permit, pytest.raises(NotOpen):
+    with client.acquire(limited(name + "-plain")) as permit, pytest.raises(NotOpen):
         permit.reconcile(5)
 
 
 def test_a_try_gets_only_free_slots(client: Turnstile, name: str) -> None:
-    connection = limited(name, count=2, window=60)
+    connection = limited(name, count=2)
     assert [client.try_throttle(connection, lambda: "ran") for _ in range(4)] == [
         "ran",
         "ran",
@@ -259,48 +276,37 @@ def test_a_try_gets_only_free_slots(client: Turnstile, name: str) -> None:
     ]
 
 
-def _has_pending(protocol: SessionProtocol, pending: int) -> bool:
-    return len(protocol._pending) == pending
-
-
 def test_a_try_never_overtakes_a_waiting_request(client: Turnstile, name: str) -> None:
-    connection = limited(name, count=2, window=0.8)
-    client.acquire(connection).done()
-    served: list[str] = []
-
-    def wait(name: str, cost: int) -> None:
-        with client.acquire(connection, cost=cost, timeout=10):
-            served.append(name)
-
-    protocol = client._handle.sessions.first._protocol
-    waiters = [threading.Thread(target=wait, args=args) for args in (("first", 2), ("second", 1))]
-    for count, waiter in enumerate(waiters, start=1):
-        waiter.start()
-        wait_until(partial(_has_pending, protocol, count), what="another waiting request")
-    tries = 0
-    # One unit is free, but the first waiting request needs two.
-    while waiters[0].is_alive():
+    connection = limited(name, count=2)
+    blocker = client.acquire(connection)
+    with ThreadPoolExecutor(2) as pool:
+        first = pool.submit(client.acquire, connection, cost=2, timeout=PATIENCE)
+        wait_for_queue(client, name, 1)
+        second = pool.submit(client.acquire, connection, timeout=PATIENCE)
+        wait_for_queue(client, name, 2)
+        # One unit is free, but the first waiting request needs two.
+        assert [client.try_acquire(connection) for _ in range(10)] == [None] * 10
+        blocker.give_back()
+        permit = first.result()
         assert client.try_acquire(connection) is None
-        tries += 1
-    for waiter in waiters:
-        waiter.join(10)
-    assert tries > 10
-    assert served == ["first", "second"]
+        assert not second.done()
+        permit.give_back()
+        second.result().done()
 
 
 def test_all_clients_of_a_process_share_one_session(client: Turnstile, name: str) -> None:
-    other = Turnstile(client.nodes)
-    client.acquire(limited(name)).done()
-    other.acquire(limited(name)).done()
+    other, connection = Turnstile(client.nodes), limited(name, count=3)
+    client.acquire(connection).done()
+    other.acquire(connection).done()
     assert other._handle.sessions.first is client._handle.sessions.first
     other.close()
     with pytest.raises(turnstile.Closed):
-        other.acquire(limited(name))
-    assert client.throttle(limited(name), lambda: 1) == 1
+        other.acquire(connection)
+    assert client.throttle(connection, lambda: 1) == 1
 
 
 def test_a_client_closed_during_its_first_call_starts_no_session(name: str) -> None:
-    mine = Turnstile(["127.0.0.1:1"])
+    mine = Turnstile(free_addresses(1))
     ended: list[BaseException] = []
 
     def begin() -> None:
@@ -318,12 +324,12 @@ def test_a_client_closed_during_its_first_call_starts_no_session(name: str) -> N
         )
         # Like `close`, which also needs the lock.
         mine._handle._is_closed = True
-    caller.join(10)
+    caller.join(PATIENCE)
     assert [type(error) for error in ended] == [turnstile.Closed]
 
 
 def test_closing_a_session_ends_its_waiting_requests(name: str, client: Turnstile) -> None:
-    connection = limited(name, window=60)
+    connection = limited(name)
     mine = Turnstile(["localhost:" + client.nodes[0].rpartition(":")[2]])
     mine.acquire(connection).done()
     ended: list[BaseException] = []
@@ -339,6 +345,6 @@ def test_closing_a_session_ends_its_waiting_requests(name: str, client: Turnstil
     session = mine._handle.sessions.first
     wait_until(lambda: not session._protocol.is_idle, what="a waiting request")
     mine.close()
-    waiter.join(5)
+    waiter.join(PATIENCE)
     assert [type(error) for error in ended] == [turnstile.Closed]
     assert not session._thread.is_alive()

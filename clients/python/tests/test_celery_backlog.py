@@ -11,9 +11,11 @@ from harness import IS_LONG, MEASUREMENTS, Cluster, wait_until
 from turnstile import Turnstile
 
 from .celery_support import running_jobs
+from .patience import MARGIN
+from .test_cluster import owner_of
 
-JOBS, COUNT, WINDOW = (2000, 100, 10) if IS_LONG else (100, 20, 2)
-CHILDREN = 4
+JOBS, COUNT, WINDOW = (2000, 100, 10) if IS_LONG else (40, 10, 1)
+CHILDREN = 4 if IS_LONG else 2
 PAUSE = 70 if IS_LONG else 2
 """The connection is paused at first, so that the tasks are deferred before any has its turn."""
 
@@ -23,13 +25,17 @@ def test_deferred_tasks_survive_the_death_of_their_owner(
     cluster: Cluster, tmp_path: Path, pace: bool
 ) -> None:
     limit = {"requestCount": COUNT, "windowSeconds": WINDOW, "headroom": {"pace": pace}}
+    if not IS_LONG:
+        limit["deliveryBoundSeconds"] = MARGIN
     connection = {"platform": "celery", "connection": "backlog", "rateLimit": limit, "niceness": 1}
     with running_jobs(tmp_path, cluster.addresses, CHILDREN) as jobs:
 
-        def wait_for_calls(count: int) -> None:
-            wait_until(lambda: int(jobs.store.get("calls") or 0) >= count, 300, f"{count} calls")
+        def calls_made() -> int:
+            return int(jobs.store.get("calls") or 0)
 
-        owner = cluster.node_at(cluster.owner("celery", "backlog"))
+        def wait_for_calls(count: int) -> None:
+            wait_until(lambda: calls_made() >= count, 300, f"{count} calls")
+
         began = time.monotonic()
         with Turnstile(cluster.addresses) as client:
             # The pause is renewed until it has had an effect, however slow the worker is.
@@ -37,11 +43,12 @@ def test_deferred_tasks_survive_the_death_of_their_owner(
             while not jobs.store.get("deferreds") and len(sent) < JOBS:
                 client.penalize(connection, PAUSE)
                 sent.append(jobs.send("backlog", connection))
+                wait_until(lambda: jobs.store.get("deferreds") or calls_made() == len(sent))
         sent += [jobs.send("backlog", connection) for _ in range(JOBS - len(sent))]
         # A new owner knows no tickets yet, so tasks that arrive later would pass the deferred ones.
         wait_until(lambda: jobs.store.scard("arrived") == JOBS, 300, "the first run of all tasks")
         wait_for_calls(JOBS // 2)
-        owner.kill()
+        owner_of(cluster, "celery", "backlog").kill()
         wait_for_calls(JOBS)
         assert [jobs.result(task) for task in sent] == ["response"] * JOBS
         runs, calls = jobs.events("run"), jobs.events("call")

@@ -2,28 +2,38 @@
 
 from __future__ import annotations
 
+import json
 import sys
 from pathlib import Path
 
-import pytest
-from celery.contrib.testing.worker import start_worker
-from harness import NodeProcess, wait_until
+from harness import PATIENCE, ROOT, NodeProcess
+
+from .test_package import run
 
 PAGES = 6
 
+# The worker has a process of its own, because it changes the logging of its process.
+PROGRAM = f"""
+import sys, time
+from pathlib import Path
+from celery.contrib.testing.worker import start_worker
+from celery_tasks import app, called_at, import_page
 
-def test_tasks_return_to_their_queue_until_there_is_room(
-    node: NodeProcess, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setenv("TURNSTILE_NODES", node.address)
-    monkeypatch.syspath_prepend(str(Path(__file__).parents[1] / "examples"))
-    import celery_tasks
+app.conf.broker_transport_options = {{"polling_interval": 0.05}}
+options = {{"pool": "threads", "perform_ping_check": False, "shutdown_timeout": {PATIENCE}}}
+with start_worker(app, concurrency=2, **options):
+    began = time.monotonic()
+    for page in range({PAGES}):
+        import_page.delay(page)
+    while len(called_at) < {PAGES}:
+        time.sleep(0.05)
+Path(sys.argv[1]).write_text(str([at - began for at in sorted(called_at)]))
+"""
 
-    with start_worker(celery_tasks.app, pool="threads", concurrency=2, perform_ping_check=False):
-        for page in range(PAGES):
-            celery_tasks.import_page.delay(page)
-        wait_until(lambda: len(celery_tasks.called_at) == PAGES, within=30, what="all pages")
-    celery_tasks.client.close()
-    del sys.modules["celery_tasks"]
-    called_at = celery_tasks.called_at
-    assert all(third - first >= 0.5 for first, third in zip(called_at, called_at[2:], strict=False))
+
+def test_tasks_return_to_their_queue_until_there_is_room(node: NodeProcess, tmp_path: Path) -> None:
+    examples, result = ROOT / "clients/python/examples", tmp_path / "result"
+    run(sys.executable, "-B", "-c", PROGRAM, result, cwd=examples, TURNSTILE_NODES=node.address)
+    called_after = json.loads(result.read_text())
+    assert len(called_after) == PAGES
+    assert all(seconds >= number // 2 * 0.5 for number, seconds in enumerate(called_after))

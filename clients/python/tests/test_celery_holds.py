@@ -22,7 +22,7 @@ app.conf.worker_max_tasks_per_child = 1
 
 @app.task(name="fail")
 def fail(connection):
-    kept.append(client.acquire(connection, max_wait=20))
+    kept.append(client.acquire(connection, max_wait=60))
     raise ValueError("failed")
 
 @app.task(name="call")

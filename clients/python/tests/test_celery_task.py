@@ -59,7 +59,7 @@ def test_a_waiting_task_is_labelled_with_its_name_and_id(
     connection = limited(name, windowSeconds=40)
     blocker = client.acquire(connection)
     task = jobs.send("patient", connection)
-    wait_until(lambda: labels(client.nodes[0], f"celery/{name}") == [f"patient/{task}"], 30)
+    wait_until(lambda: labels(client.nodes[0], f"celery/{name}") == [f"patient/{task}"])
     blocker.give_back()
     assert jobs.result(task) == "response"
 

@@ -52,7 +52,7 @@ def as_customer(name, function):
 
 
 def check_collected(reference):
-    wait_until(lambda: (gc.collect(), reference() is None)[1], 30, "the end of the context")
+    wait_until(lambda: (gc.collect(), reference() is None)[1], what="the end of the context")
 
 
 @each_limit

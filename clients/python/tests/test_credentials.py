@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from harness import BINARY, NodeProcess, environment
+from harness import BINARY, PATIENCE, NodeProcess, environment
 
 from turnstile import (
     AllocationClient,
@@ -43,10 +43,9 @@ def node(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[NodeProces
     Path(access).write_text(line.strip())
     monkeypatch.setenv("TURNSTILE_TLS_CA", cert)
     monkeypatch.setenv("TURNSTILE_TOKEN", token.strip())
-    node = NodeProcess(["--memory", "--tls-cert", cert, "--tls-key", key, "--access-file", access])
-    node.spawn()
-    yield node
-    node.end()
+    flags = ["--memory", "--tls-cert", cert, "--tls-key", key, "--access-file", access]
+    with NodeProcess(flags) as node:
+        yield node
 
 
 def test_an_embedded_node_may_have_tls(
@@ -55,7 +54,7 @@ def test_an_embedded_node_may_have_tls(
     monkeypatch.setenv("TURNSTILE_BIN", BINARY)
     cert, key = tmp_path / "cert", tmp_path / "key"
     with Turnstile.embedded(tls_cert=cert, tls_key=key, log="error") as turnstile:
-        assert turnstile.throttle(CONNECTION, lambda: "called", timeout=20) == "called"
+        assert turnstile.throttle(CONNECTION, lambda: "called", timeout=PATIENCE) == "called"
 
 
 def test_a_client_has_the_credentials_of_its_environment(
@@ -63,7 +62,9 @@ def test_a_client_has_the_credentials_of_its_environment(
 ) -> None:
     address = f"https://{node.address}"
     with Turnstile([address]) as turnstile:
-        granted = [turnstile.throttle(CONNECTION, lambda: "called", timeout=20) for _ in range(50)]
+        granted = [
+            turnstile.throttle(CONNECTION, lambda: "called", timeout=PATIENCE) for _ in range(50)
+        ]
     assert granted == ["called"] * 50
 
     set_rate = [BINARY, "allocations", "set", "api", "--rate", "100", "--node", address]
@@ -75,12 +76,12 @@ def test_a_client_has_the_credentials_of_its_environment(
     own = Credentials.from_environment()
     monkeypatch.setenv("TURNSTILE_TOKEN", "unknown")
     with Turnstile([address], own) as turnstile:
-        assert turnstile.throttle(CONNECTION, lambda: "called", timeout=20) == "called"
+        assert turnstile.throttle(CONNECTION, lambda: "called", timeout=PATIENCE) == "called"
     with AllocationClient("worker-2", [address], own) as client:
         client.resource("api").acquire()
     unknown = "the token is not one of this node's callers"
     with Turnstile([address]) as turnstile, pytest.raises(Refused, match=unknown):
-        turnstile.throttle(CONNECTION, lambda: None, timeout=20)
+        turnstile.throttle(CONNECTION, lambda: None, timeout=PATIENCE)
     with AllocationClient("worker-3", [address]) as client, pytest.raises(Refused, match=unknown):
         client.resource("api").acquire()
     # Without the CA, and without TLS.
@@ -110,7 +111,7 @@ def test_a_bundle_and_variables_are_read_however_they_were_saved(
     for encoding in ("utf-8-sig", "utf-16"):
         (tmp_path / "saved").write_text(f"# Zürich\n{ca}", encoding, newline="\r\n")
         with Turnstile() as turnstile:
-            assert turnstile.throttle(CONNECTION, lambda: "called", timeout=20) == "called"
+            assert turnstile.throttle(CONNECTION, lambda: "called", timeout=PATIENCE) == "called"
     (tmp_path / "saved").write_text("")
     with pytest.raises(InvalidInput, match="can't be used"):
         Turnstile()

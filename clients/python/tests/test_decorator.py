@@ -7,7 +7,7 @@ from collections.abc import AsyncIterator, Callable, Iterator
 from typing import Any
 
 import pytest
-from harness import free_ports
+from harness import PATIENCE, free_ports
 
 from turnstile import Connection, InvalidInput, RateLimit, Turnstile, WrongType, throttle
 from turnstile.testing import FakeTurnstile, installed
@@ -152,11 +152,11 @@ def test_a_cancelled_call_keeps_its_slot_despite_give_back_on_error() -> None:
 
     async def main() -> None:
         first = asyncio.create_task(call())
-        await asyncio.wait_for(has_begun.wait(), 10)
+        await asyncio.wait_for(has_begun.wait(), PATIENCE)
         first.cancel()
         with pytest.raises(asyncio.CancelledError):
             await first
-        assert await asyncio.wait_for(call(), 1) is None
+        assert await asyncio.wait_for(call(), PATIENCE) is None
 
     asyncio.run(main())
 

@@ -8,7 +8,7 @@ import pickle
 from collections.abc import Callable, Iterator
 
 import pytest
-from harness import BINARY, NodeProcess, free_ports
+from harness import BINARY, PATIENCE, NodeProcess, free_ports
 
 from turnstile import Connection, RateLimit, Turnstile, default_client, throttle
 from turnstile.decorator import replace_default_client
@@ -48,7 +48,7 @@ def test_a_default_client_that_was_made_before_uses_the_embedded_node() -> None:
         return "ran"
 
     with Turnstile.embedded(log="error") as embedded:
-        early.acquire(Connection("function", "kept", rate_limit=HOURLY), timeout=5).done()
+        early.acquire(Connection("function", "kept", rate_limit=HOURLY), timeout=PATIENCE).done()
         early.penalize(Connection("function", "paused", rate_limit=HOURLY), 60)
         assert (job("plain")(), asyncio.run(later())) == ("ran", "ran")
         assert all(is_used(embedded, name) for name in ("kept", "paused", "plain", "async"))

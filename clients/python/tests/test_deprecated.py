@@ -32,20 +32,15 @@ from turnstile import (
 from turnstile.testing import FakeTurnstile
 
 
-@pytest.fixture(params=["node", "fake"])
-def any_client(request: pytest.FixtureRequest, client: Turnstile) -> BlockingThrottling:
-    return client if request.param == "node" else FakeTurnstile()
-
-
 @pytest.fixture
 def model(name: str) -> Connection:
-    return Connection("test", name, rate_limit=RateLimit(1000, 60, "tokens"))
+    return Connection("test", name, rate_limit=RateLimit(1000, 3600, "tokens"))
 
 
 def test_permits_have_their_former_attributes(
-    any_client: BlockingThrottling, model: Connection
+    either: BlockingThrottling, model: Connection
 ) -> None:
-    for permit in (any_client.acquire(model), asyncio.run(any_client.aio.acquire(model))):
+    for permit in (either.acquire(model), asyncio.run(either.aio.acquire(model))):
         with pytest.warns(DeprecationWarning, match="release is deprecated: use grant_number"):
             assert permit.release == permit.grant_number
         with pytest.warns(DeprecationWarning, match="use owner_generation") as caught:
@@ -68,9 +63,9 @@ def test_release_on_error_gives_the_slot_back() -> None:
 
 
 def test_the_result_of_a_reconcile_has_its_former_name(
-    any_client: BlockingThrottling, model: Connection
+    either: BlockingThrottling, model: Connection
 ) -> None:
-    reconciled = any_client.acquire(model, tokens=10).reconcile(15)
+    reconciled = either.acquire(model, tokens=10).reconcile(15)
     with pytest.warns(DeprecationWarning, match="use overage"):
         assert reconciled.owed.tokens == 5
     with pytest.warns(DeprecationWarning, match="use overage"):
@@ -87,10 +82,10 @@ def test_not_now_needs_only_the_time() -> None:
 
 
 def test_a_request_id_is_a_text_that_also_works_as_a_uuid(
-    any_client: BlockingThrottling, model: Connection
+    either: BlockingThrottling, model: Connection
 ) -> None:
     chosen = uuid.uuid4()
-    request_id: Any = any_client.acquire(model, request_id=chosen).request_id
+    request_id: Any = either.acquire(model, request_id=chosen).request_id
     assert issubclass(type(request_id), str)
     assert {str(chosen): 1}[request_id] == 1
     assert json.dumps(request_id) == f'"{chosen}"'
@@ -105,7 +100,7 @@ def test_a_request_id_is_a_text_that_also_works_as_a_uuid(
         assert (request_id.hex, request_id.bytes) == (chosen.hex, chosen.bytes)
     # Some serializers refuse subclasses, so all other ids are plain.
     for other in ("order-1", str(uuid.uuid4()), None):
-        assert type(any_client.acquire(model, request_id=other).request_id) is str
+        assert type(either.acquire(model, request_id=other).request_id) is str
 
 
 def test_16_bytes_are_the_same_request_id_as_their_uuid(

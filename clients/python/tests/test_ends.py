@@ -7,12 +7,13 @@ import threading
 import time
 import uuid
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
 
 import h2.config
 import h2.connection
 import pytest
-from harness import NodeProcess, free_ports, wait_until
+from harness import IS_LONG, PATIENCE, NodeProcess, free_addresses, labels, wait_until
 
 from turnstile import (
     Closed,
@@ -27,14 +28,21 @@ from turnstile import (
 from turnstile._grpc import GrpcConnection
 from turnstile._pending import PendingAcquire
 
+from .patience import lengthen_timeouts, restore_answer_timeout
 from .recorder import settled
+from .test_logger import Recorded
 
-SLOW = RateLimit(1, 60)
+SLOW = RateLimit(1, 3600)
 
 
 def unused_address() -> str:
     """An address without a server."""
-    return f"127.0.0.1:{free_ports(1)[0]}"
+    return free_addresses(1)[0]
+
+
+def reports_of(log: Recorded) -> list[str]:
+    """The levels of the messages about the loss of all nodes and their return."""
+    return [line.partition(":")[0] for line in log if " is available" in line]
 
 
 @contextmanager
@@ -80,7 +88,9 @@ def accept_and_end_session() -> bytes:
     return server.data_to_send()
 
 
-def test_unreachable_nodes_fail_a_try_at_once_and_other_calls_in_time(name: str) -> None:
+def test_unreachable_nodes_fail_a_try_at_once_and_other_calls_in_time(
+    name: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
     with Turnstile([unused_address(), unused_address()]) as client:
         connection = Connection("test", name, rate_limit=SLOW)
         began = time.monotonic()
@@ -88,8 +98,9 @@ def test_unreachable_nodes_fail_a_try_at_once_and_other_calls_in_time(name: str)
         assert client.try_throttle(connection, lambda: 1, on_unreachable="open") == 1
         with pytest.raises(Unavailable) as refused:
             client.try_acquire(connection)
-        assert time.monotonic() - began < 1
+        assert time.monotonic() - began < PATIENCE, "a try has waited for its timeout"
         assert refused.value.retry_after == 1
+        restore_answer_timeout(monkeypatch)
         with pytest.raises(DeadlineExceeded, match="refused"):
             client.acquire(connection, timeout=0.2)
         with pytest.raises(Unavailable, match="refused"):
@@ -99,6 +110,7 @@ def test_unreachable_nodes_fail_a_try_at_once_and_other_calls_in_time(name: str)
 def test_a_silent_address_of_a_host_name_is_skipped(
     shared_node: NodeProcess, name: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    restore_answer_timeout(monkeypatch)
     # The backlog of this server is full, so it does not answer further connections.
     with (
         socket.create_server(("127.0.0.1", 0), backlog=0) as silent,
@@ -111,7 +123,7 @@ def test_a_silent_address_of_a_host_name_is_skipped(
         ]
         monkeypatch.setattr(socket, "getaddrinfo", lambda *_, **__: found)
         with Turnstile([f"several.test:{port}"]) as client:
-            client.acquire(Connection("test", name, rate_limit=SLOW), timeout=5).done()
+            client.acquire(Connection("test", name, rate_limit=SLOW), timeout=PATIENCE).done()
 
 
 def test_connecting_is_retried_while_no_thread_can_start(
@@ -129,71 +141,65 @@ def test_connecting_is_retried_while_no_thread_can_start(
     monkeypatch.setattr(threading.Thread, "start", start_some)
     # Another spelling of the address, so that this client has its own session.
     with Turnstile([shared_node.address.replace("127.0.0.1", "localhost")]) as client:
-        client.acquire(Connection("test", name, rate_limit=SLOW), timeout=5).done()
+        client.acquire(Connection("test", name, rate_limit=SLOW), timeout=PATIENCE).done()
     assert len(refused) == 3
 
 
-def test_the_loss_of_all_nodes_and_their_return_are_logged_once(
-    name: str, caplog: pytest.LogCaptureFixture
-) -> None:
-    node = NodeProcess(["--memory"], address=unused_address())
-    with (
-        Turnstile([unused_address(), node.address]) as client,
-        caplog.at_level("INFO", "turnstile"),
-    ):
+def test_the_loss_of_all_nodes_and_their_return_are_logged_once(name: str) -> None:
+    node, log = NodeProcess(["--memory"], address=unused_address()), Recorded()
+    with Turnstile([unused_address(), node.address], logger=log) as client:
         connection = Connection("test", name, rate_limit=SLOW)
         for _ in range(3):
             assert client.try_throttle(connection, lambda: 1) is None
-        (record,) = caplog.records
-        assert record.levelname == "WARNING"
-        assert f"{node.address}: " in record.getMessage()
-        node.spawn()
-        try:
-            node.wait_until_serving()
-            client.acquire(connection, timeout=10).done()
-        finally:
-            node.end()
-        # The call can return before the message is logged.
-        wait_until(lambda: len(caplog.records) >= 2, what="a second log message")
-        assert [record.levelname for record in caplog.records[:2]] == ["WARNING", "INFO"]
+        (warning,) = log
+        assert warning.startswith(f"warning: no node is available; last error: {node.address}: ")
+        with node:
+            client.acquire(connection, timeout=PATIENCE).done()
+            # The call can return before the message is logged.
+            wait_until(lambda: len(reports_of(log)) >= 2, what="a second log message")
+            assert reports_of(log) == ["warning", "info"]
 
 
+@pytest.mark.parametrize("nodes", [1, 2])
 def test_nodes_that_end_every_session_are_retried_with_growing_pauses(
-    name: str, caplog: pytest.LogCaptureFixture
+    name: str, nodes: int
 ) -> None:
-    for nodes in (1, 2):
-        caplog.clear()
-        sessions: list[socket.socket] = []
-        with ExitStack() as stack, caplog.at_level("INFO", "turnstile"):
-            addresses = [
-                stack.enter_context(fake_server(accept_and_end_session(), sessions))
-                for _ in range(nodes)
-            ]
-            client = stack.enter_context(Turnstile(addresses))
-            with pytest.raises(DeadlineExceeded, match="stopping"):
-                client.acquire(Connection("test", name, rate_limit=SLOW), timeout=2)
-        # The pauses are 0.04, 0.08, 0.16, 0.32 and then 0.5 s.
-        assert 3 * nodes < len(sessions) < 10 * nodes
-        assert [record.levelname for record in caplog.records] == ["WARNING"]
+    sessions: list[socket.socket] = []
+    connection, log = Connection("test", name, rate_limit=SLOW), Recorded()
+
+    def time_out() -> str:
+        with pytest.raises(DeadlineExceeded) as raised:
+            client.acquire(connection, timeout=0.5)
+        return str(raised.value)
+
+    with ExitStack() as stack:
+        addresses = [
+            stack.enter_context(fake_server(accept_and_end_session(), sessions))
+            for _ in range(nodes)
+        ]
+        client = stack.enter_context(Turnstile(addresses, logger=log))
+        began = time.monotonic()
+        # The error has no reason if the timeout passes during a session.
+        wait_until(lambda: "stopping" in time_out() and len(sessions) >= 6 * nodes)
+        took = time.monotonic() - began
+    # The pauses are 0.04, 0.08, 0.16, 0.32 and then 0.5 s.
+    assert took >= 1.1
+    assert not IS_LONG or took < 3
+    assert reports_of(log) == ["warning"]
 
 
 def test_an_idle_session_counts_as_available_while_its_node_answers_pings(
-    node: NodeProcess, name: str, caplog: pytest.LogCaptureFixture
+    node: NodeProcess, name: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    connection = Connection("test", name, rate_limit=SLOW)
-    with (
-        Turnstile([unused_address(), node.address]) as client,
-        caplog.at_level("INFO", "turnstile"),
-    ):
-        client.acquire(connection).done()
-        session = client._handle.sessions.first
+    log = Recorded()
+    with Turnstile([unused_address(), node.address], logger=log) as client:
+        client.acquire(Connection("test", name, rate_limit=SLOW)).done()
+        restore_answer_timeout(monkeypatch)
         node.kill()
-        wait_until(lambda: session._failed_attempts >= 2, what="the loss of all nodes")
+        wait_until(lambda: reports_of(log), what="the loss of all nodes")
         node.spawn()
         node.wait_until_serving()
-        wait_until(lambda: session._failed_attempts == 0, within=20, what="answers to pings")
-        wait_until(lambda: len(caplog.records) == 2, what="a second log message")
-        assert [record.levelname for record in caplog.records] == ["WARNING", "INFO"]
+        wait_until(lambda: reports_of(log)[:2] == ["warning", "info"], what="answers to pings")
 
 
 def test_a_waiting_request_is_served_when_the_node_starts(name: str) -> None:
@@ -209,7 +215,7 @@ def test_a_waiting_request_is_served_when_the_node_starts(name: str) -> None:
         node.spawn()
         try:
             node.wait_until_serving()
-            waiter.join(10)
+            waiter.join(PATIENCE)
             assert not waiter.is_alive()
         finally:
             node.end()
@@ -217,81 +223,79 @@ def test_a_waiting_request_is_served_when_the_node_starts(name: str) -> None:
 
 @pytest.mark.parametrize("reply", [b"", b"HTTP/1.1 400 Bad Request\r\n\r\n", b"\0" * 64])
 def test_a_server_that_is_silent_or_speaks_another_protocol_is_skipped(
-    shared_node: NodeProcess, name: str, reply: bytes
+    shared_node: NodeProcess, name: str, reply: bytes, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    if not reply:
+        restore_answer_timeout(monkeypatch)
+    connection, began = Connection("test", name, rate_limit=SLOW), time.monotonic()
     with fake_server(reply) as address, Turnstile([address, shared_node.address]) as client:
-        began = time.monotonic()
-        assert client.throttle(Connection("test", name, rate_limit=SLOW), lambda: 1) == 1
-        assert time.monotonic() - began < 3
-    with fake_server(reply) as address, Turnstile([address]) as client:
-        began = time.monotonic()
-        with pytest.raises(Refused if reply else Unavailable):
-            client.try_acquire(Connection("test", name, rate_limit=SLOW))
-        assert time.monotonic() - began < 1.5
+        assert client.throttle(connection, lambda: 1, timeout=PATIENCE) == 1
+    with (
+        fake_server(reply) as address,
+        Turnstile([address]) as client,
+        pytest.raises(Refused if reply else Unavailable),
+    ):
+        client.try_acquire(connection)
+    assert not IS_LONG or time.monotonic() - began < 4.5
 
 
 def test_a_waiting_request_survives_a_restart_of_its_node(node: NodeProcess, name: str) -> None:
-    connection = Connection("test", name, rate_limit=RateLimit(1, 2))
+    connection = Connection("test", name, rate_limit=SLOW)
     with Turnstile([node.address]) as client:
         client.acquire(connection).done()
         served = threading.Event()
         waiter = threading.Thread(target=lambda: client.throttle(connection, served.set))
         waiter.start()
         session = client._handle.sessions.first
-        wait_until(lambda: session._protocol._pending, what="a waiting request")
+        wait_until(lambda: labels(node.address, f"test/{name}"), what="a waiting request")
         node.kill()
         wait_until(lambda: session._link is None, what="the loss of the node")
         assert not served.is_set()
         node.spawn()
         node.wait_until_serving()
-        assert served.wait(10)
-        waiter.join(10)
+        assert served.wait(PATIENCE)
+        waiter.join(PATIENCE)
 
 
 def test_the_client_leaves_a_suspended_node(
-    node: NodeProcess, shared_node: NodeProcess, name: str
+    node: NodeProcess, shared_node: NodeProcess, name: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     connection = Connection("test", name, rate_limit=SLOW)
     with Turnstile([node.address, shared_node.address]) as client:
         client.acquire(connection).done()
-        node.pause()
         began = time.monotonic()
+        node.pause()
+        restore_answer_timeout(monkeypatch)
         # The other node has granted nothing yet, because the two are not a cluster.
-        client.acquire(connection, timeout=10).done()
-        assert 0.5 < time.monotonic() - began < 4
+        client.acquire(connection, timeout=PATIENCE).done()
+        took = time.monotonic() - began
+    assert took > 0.5
+    assert not IS_LONG or took < 4
 
 
 def test_a_timeout_also_ends_a_request_without_a_node(node: NodeProcess, name: str) -> None:
     connection = Connection("test", name, rate_limit=SLOW)
     with Turnstile([node.address]) as client:
         client.acquire(connection).done()
-        ended: list[tuple[float, BaseException]] = []
         began = time.monotonic()
-
-        def wait() -> None:
-            with pytest.raises(DeadlineExceeded) as refused:
-                client.acquire(connection, timeout=1)
-            ended.append((time.monotonic() - began, refused.value))
-
-        waiter = threading.Thread(target=wait)
-        waiter.start()
-        wait_until(
-            lambda: client._handle.sessions.first._protocol._pending, what="a waiting request"
-        )
-        node.kill()
-        waiter.join(5)
-        assert len(ended) == 1
-        assert 1 <= ended[0][0] < 3
+        with ThreadPoolExecutor() as pool:
+            waiter = pool.submit(client.acquire, connection, timeout=2)
+            wait_until(lambda: waiter.done() or labels(node.address, f"test/{name}"))
+            node.kill()
+            assert isinstance(waiter.exception(PATIENCE), DeadlineExceeded)
+        assert time.monotonic() - began >= 2
 
 
 def test_reconciles_of_a_lost_session_are_sent_in_the_next_one(
-    node: NodeProcess, name: str
+    node: NodeProcess, name: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    model = Connection("test", name, rate_limit=RateLimit(1000, 60, "tokens"))
+    model = Connection("test", name, rate_limit=RateLimit(1000, 3600, "tokens"))
     with Turnstile([node.address]) as client:
         permits = [client.acquire(model, tokens=2) for _ in range(300)]
         session = client._handle.sessions.first
+        lost = session._protocol._session_number
         node.pause()
+        restore_answer_timeout(monkeypatch)
         refunds: list[int] = []
         threads = [
             threading.Thread(
@@ -301,12 +305,13 @@ def test_reconciles_of_a_lost_session_are_sent_in_the_next_one(
         ]
         for thread in threads:
             thread.start()
-        wait_until(lambda: session._link is None, what="the loss of the suspended node")
+        wait_until(lambda: session._protocol._session_number > lost, what="the next session")
+        lengthen_timeouts(monkeypatch)
         node.resume()
         for thread in threads:
-            thread.join(10)
+            thread.join(PATIENCE)
         # Each reconcile counts once, even if it was sent twice.
-        client.acquire(model, tokens=700, timeout=5).done()
+        client.acquire(model, tokens=700, timeout=PATIENCE).done()
         assert client.try_acquire(model) is None
         assert refunds == [1] * 300
 
@@ -320,13 +325,13 @@ def test_a_slot_can_be_given_back_in_a_later_session(node: NodeProcess, name: st
         assert session._link is not None
         session._link.socket.shutdown(socket.SHUT_RDWR)
         wait_until(
-            lambda: session._protocol._session_number == 2 and session._protocol.is_open,
+            lambda: session._protocol._session_number >= 2 and session._protocol.is_open,
             what="the next session",
         )
         with pytest.raises(NotNow):
             client.acquire(connection, max_wait=1)
         permit.give_back()
-        client.acquire(connection, timeout=5).done()
+        client.acquire(connection, timeout=PATIENCE).done()
 
 
 def test_a_late_grant_of_a_lost_session_is_granted_again(node: NodeProcess, name: str) -> None:
@@ -336,22 +341,22 @@ def test_a_late_grant_of_a_lost_session_is_granted_again(node: NodeProcess, name
             Connection("test", name, rate_limit=SLOW), request_id=uuid.uuid4()
         )
         session.acquire(pending)
-        held = settled(pending.answer, within=5)
+        held = settled(pending.answer, within=PATIENCE)
         assert session._link is not None
         session._link.socket.shutdown(socket.SHUT_RDWR)
         wait_until(
-            lambda: session._protocol._session_number == 2 and session._protocol.is_open,
+            lambda: session._protocol._session_number >= 2 and session._protocol.is_open,
             what="the next session",
         )
         session.reacquire(pending, held)
-        assert settled(pending.answer, within=5).request_id == held.request_id
+        assert settled(pending.answer, within=PATIENCE).request_id == held.request_id
 
 
 def test_closing_a_client_during_other_calls_loses_no_message(node: NodeProcess, name: str) -> None:
     busy = Connection("test", f"{name}-busy", rate_limit=RateLimit(1_000_000, 1))
     # Another spelling of the address, so that this client has its own session.
     with Turnstile([node.address.replace("127.0.0.1", "localhost")]) as other:
-        for number in range(40):
+        for number in range(40 if IS_LONG else 10):
             connection = Connection("test", f"{name}-{number}", rate_limit=SLOW)
             with Turnstile([node.address]) as client:
                 permit = client.acquire(connection)
@@ -363,8 +368,8 @@ def test_closing_a_client_during_other_calls_loses_no_message(node: NodeProcess,
                     thread.start()
                 permit.give_back()
             for thread in threads:
-                thread.join(10)
-            other.acquire(connection, timeout=5).done()
+                thread.join(PATIENCE)
+            other.acquire(connection, timeout=PATIENCE).done()
 
 
 def call_until_closed(client: Turnstile, connection: Connection) -> None:
@@ -375,10 +380,15 @@ def call_until_closed(client: Turnstile, connection: Connection) -> None:
         return
 
 
-def test_closing_a_client_does_not_wait_for_a_suspended_node(node: NodeProcess, name: str) -> None:
+def test_closing_a_client_does_not_wait_for_a_suspended_node(
+    node: NodeProcess, name: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
     client = Turnstile([node.address])
     client.acquire(Connection("test", name, rate_limit=SLOW)).give_back()
+    session = client._handle.sessions.first
     node.pause()
+    restore_answer_timeout(monkeypatch)
     began = time.monotonic()
     client.close()
-    assert time.monotonic() - began < 1.5
+    assert not session._thread.is_alive()
+    assert not IS_LONG or time.monotonic() - began < 1.5

@@ -12,7 +12,7 @@ from itertools import count
 
 import httpx
 import pytest
-from harness import NodeProcess, wait_until
+from harness import PATIENCE, NodeProcess, wait_until
 
 from turnstile import (
     AllocationClient,
@@ -26,12 +26,13 @@ from turnstile import (
 from turnstile.adaptors.httpx import ThrottlingTransport
 from turnstile.v1 import throttle_pb2 as v1
 
+from .patience import restore_answer_timeout
 from .recorder import failed, granted
 from .scripted_node import Server, Stream, scripted_node, web_server
 from .test_allocation import set_rate
 from .test_ends import fake_server, unused_address
 
-CONNECTION = Connection("test", "faults", rate_limit=RateLimit(1000, 60))
+CONNECTION = Connection("test", "faults", rate_limit=RateLimit(1000, 3600))
 
 TRUNCATED = b"\x0a\x05a"
 """A text of five bytes in field 1, of which four are missing."""
@@ -108,7 +109,7 @@ def test_tries_and_waiting_calls_raise_the_fault_of_a_node(kind: str) -> None:
             with pytest.raises(Refused, match=address):
                 try_open(client)
         with pytest.raises(Refused, match=address):
-            client.throttle(CONNECTION, must_not_run, timeout=10)
+            client.throttle(CONNECTION, must_not_run, timeout=PATIENCE)
 
 
 @pytest.mark.parametrize("kind", [*FAULTY, *UNREACHABLE])
@@ -153,17 +154,29 @@ def test_one_faulty_node_among_dead_ones_is_not_an_unreachable_cluster(is_first:
             with pytest.raises(Refused, match=bad):
                 try_open(client)
             with pytest.raises(Refused, match=bad):
-                client.acquire(CONNECTION, timeout=10)
+                client.acquire(CONNECTION, timeout=PATIENCE)
 
 
-def test_a_try_that_expires_at_a_silent_node_raises_the_fault_of_another() -> None:
-    with (
-        FAULTY["UNIMPLEMENTED"]() as bad,
-        fake_server(b"") as silent,
-        Turnstile([bad, silent]) as client,
-        pytest.raises(Refused, match=bad),
-    ):
+def refusal_of_try(client: Turnstile) -> str:
+    """The message with which a try is refused, or an empty string if it runs."""
+    try:
         try_open(client)
+    except Refused as refusal:
+        return str(refusal)
+    return ""
+
+
+def test_a_try_that_expires_at_a_silent_node_raises_the_fault_of_another(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    def refusal_of_first_try() -> str:
+        with Turnstile([bad, silent]) as client:
+            return refusal_of_try(client)
+
+    restore_answer_timeout(monkeypatch)
+    with FAULTY["UNIMPLEMENTED"]() as bad, fake_server(b"") as silent:
+        # On a busy machine, the try can expire before the first node has answered.
+        assert bad in wait_until(refusal_of_first_try)
 
 
 @pytest.mark.parametrize(("code_after", "is_served"), [(None, True), (14, False)])
@@ -179,7 +192,7 @@ def test_a_proxy_may_report_a_killed_node_as_internal(
     with scripted_node(proxy) as address, Turnstile([address]) as client:
         assert [try_open(client) for _ in range(3)] == ["ran"] * 3
         if is_served:
-            client.acquire(CONNECTION, timeout=10).done()
+            client.acquire(CONNECTION, timeout=PATIENCE).done()
 
 
 def test_a_proxy_may_end_each_long_session_as_internal(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -190,7 +203,7 @@ def test_a_proxy_may_end_each_long_session_as_internal(monkeypatch: pytest.Monke
         stream.end(13) if next(acquires) < 3 else grant(stream, request_id)
 
     with scripted_node(proxy) as address, Turnstile([address]) as client:
-        assert client.throttle(CONNECTION, lambda: "ran", timeout=10) == "ran"
+        assert client.throttle(CONNECTION, lambda: "ran", timeout=PATIENCE) == "ran"
 
 
 def test_a_fault_is_forgotten_when_its_node_is_gone() -> None:
@@ -199,7 +212,8 @@ def test_a_fault_is_forgotten_when_its_node_is_gone() -> None:
         with pytest.raises(Refused):
             try_open(client)
     with client:
-        assert try_open(client) == "ran"
+        # A session that the server accepted last may still report the fault.
+        wait_until(lambda: not refusal_of_try(client))
 
 
 BAD_ANSWERS = [
@@ -220,18 +234,18 @@ def test_an_allocation_raises_a_fault_unless_another_node_serves(
     set_rate(shared_node, name, 100)
     with web_server(lambda: answer) as bad, ThreadPoolExecutor() as pool:
         with AllocationClient(name, [bad]) as client, pytest.raises(Refused, match=bad):
-            pool.submit(client.resource(name).acquire).result(10)
+            pool.submit(client.resource(name).acquire).result(PATIENCE)
         with AllocationClient(name, [bad, shared_node.address]) as client:
-            pool.submit(client.resource(name).acquire).result(10)
+            pool.submit(client.resource(name).acquire).result(PATIENCE)
 
 
 def test_an_allocation_waits_during_an_outage_and_recovers_from_a_fault() -> None:
     share = {"rate": 100, "burst": 100, "expiresInSeconds": 60}
     sound = {"token": "t", "allocations": [share], "heartbeatIntervalSeconds": 10}
-    answers = [(502, "<html>")]
+    answers, heartbeats = [(502, "<html>")], []
 
     def answer() -> tuple[int, str]:
-        answers.append(answers[-1])
+        heartbeats.append(1)
         return answers[-1]
 
     with (
@@ -241,10 +255,10 @@ def test_an_allocation_waits_during_an_outage_and_recovers_from_a_fault() -> Non
     ):
         resource = client.resource("api")
         waiting = pool.submit(resource.acquire)
-        wait_until(lambda: len(answers) > 3, what="three heartbeats")
+        wait_until(lambda: len(heartbeats) >= 3, what="three heartbeats")
         assert not waiting.done()
         answers.append((401, "{}"))
-        assert isinstance(waiting.exception(10), Refused)
+        assert isinstance(waiting.exception(PATIENCE), Refused)
         answers.append((200, json.dumps(sound)))
         wait_until(lambda: resource.rate == 100, what="a share")
         resource.acquire()

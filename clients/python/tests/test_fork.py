@@ -6,14 +6,13 @@ import asyncio
 import os
 import signal
 import threading
-import time
 import traceback
 from collections.abc import Callable
 from concurrent.futures import ProcessPoolExecutor
 from multiprocessing import get_context
 
 import pytest
-from harness import MEASUREMENTS, NodeProcess, metric, wait_until
+from harness import IS_LONG, MEASUREMENTS, PATIENCE, NodeProcess, metric, wait_until
 
 from turnstile import (
     AsyncTurnstile,
@@ -28,7 +27,10 @@ from turnstile._log import ClientLog
 from turnstile._pending import PendingAcquire, UnaryCall
 from turnstile._session import Session
 
+from .patience import with_margins
 from .test_asyncio import wait_until_queued
+
+FORKS = 20 if IS_LONG else 6
 
 pytestmark = pytest.mark.skipif(not hasattr(os, "fork"), reason="this system has no fork")
 
@@ -46,22 +48,24 @@ def fork(child: Callable[[], None]) -> int:
     os._exit(0)
 
 
-def exit_code(pid: int, within: float = 10) -> int:
+def exit_code(pid: int) -> int:
     """Waits for a child, and returns its exit code."""
-    ends_at = time.monotonic() + within
-    while True:
+
+    def statuses() -> list[int]:
         ended, status = os.waitpid(pid, os.WNOHANG)
-        if ended:
-            return os.waitstatus_to_exitcode(status)
-        if time.monotonic() > ends_at:
-            os.kill(pid, signal.SIGKILL)
-            os.waitpid(pid, 0)
-            raise AssertionError(f"the child did not exit within {within} s")
-        time.sleep(0.01)
+        return [status] if ended else []
+
+    try:
+        (status,) = wait_until(statuses, what="the end of a child")
+    except AssertionError:
+        os.kill(pid, signal.SIGKILL)
+        os.waitpid(pid, 0)
+        raise
+    return os.waitstatus_to_exitcode(status)
 
 
 def test_forks_during_calls_disturb_neither_parent_nor_child(node: NodeProcess, name: str) -> None:
-    busy = Connection("test", name, rate_limit=RateLimit(1_000_000, 1))
+    busy = Connection("test", name, rate_limit=with_margins(1_000_000, 1))
     with Turnstile([node.address]) as client:
         is_over = threading.Event()
         made: list[int] = []
@@ -71,7 +75,7 @@ def test_forks_during_calls_disturb_neither_parent_nor_child(node: NodeProcess, 
             try:
                 calls = 0
                 while not is_over.is_set():
-                    client.acquire(busy, timeout=5).done()
+                    client.acquire(busy, timeout=PATIENCE).done()
                     calls += 1
                 made.append(calls)
             except BaseException as error:
@@ -81,7 +85,7 @@ def test_forks_during_calls_disturb_neither_parent_nor_child(node: NodeProcess, 
         for thread in threads:
             thread.start()
         session = client._handle.sessions.first
-        for _ in range(20):
+        for _ in range(FORKS):
 
             def child() -> None:
                 assert client.throttle(busy, lambda: "child") == "child"
@@ -90,19 +94,19 @@ def test_forks_during_calls_disturb_neither_parent_nor_child(node: NodeProcess, 
             assert exit_code(fork(child)) == 0
         is_over.set()
         for thread in threads:
-            thread.join(10)
+            thread.join(PATIENCE)
         assert not errors
         assert len(made) == 4
         # The parent still has its first session.
         assert client._handle.sessions.first is session
         assert session._protocol._session_number == 1
-        MEASUREMENTS.append(f"20 forks while {sum(made)} calls were made")
+        MEASUREMENTS.append(f"{FORKS} forks while {sum(made)} calls were made")
 
 
 def test_a_fork_does_not_affect_a_waiting_request_of_the_parent(
     node: NodeProcess, name: str
 ) -> None:
-    connection = Connection("test", name, rate_limit=RateLimit(1, 1))
+    connection = Connection("test", name, rate_limit=RateLimit(1, 3600))
     with Turnstile([node.address]) as client:
         held = client.acquire(connection)
         served = threading.Event()
@@ -116,18 +120,20 @@ def test_a_fork_does_not_affect_a_waiting_request_of_the_parent(
             client.close()
 
         assert exit_code(fork(child)) == 0
-        assert not served.is_set()
-        assert served.wait(5)
-        waiter.join(10)
-        held.done()
-        assert metric(node, "turnstile_grants_total") == 2
+        assert client.try_acquire(connection) is None
+        assert metric(node, "turnstile_queued_requests") == 1
         assert metric(node, "turnstile_returned_slots_total") == 0
+        assert not served.is_set()
+        held.give_back()
+        assert served.wait(PATIENCE)
+        waiter.join()
+        assert metric(node, "turnstile_grants_total") == 2
 
 
 def test_the_session_of_a_killed_parent_ends_while_its_child_lives(
     node: NodeProcess, name: str
 ) -> None:
-    connection = Connection("test", name, rate_limit=RateLimit(1, 60))
+    connection = Connection("test", name, rate_limit=RateLimit(1, 3600))
     read, write = os.pipe()
 
     def parent() -> None:
@@ -135,7 +141,13 @@ def test_the_session_of_a_killed_parent_ends_while_its_child_lives(
         client.acquire(connection).done()
         threading.Thread(target=lambda: client.acquire(connection), daemon=True).start()
         wait_until(lambda: metric(node, "turnstile_queued_requests") == 1, what="a waiting request")
-        os.write(write, b"%d" % fork(signal.pause))
+        link = client._handle.sessions.first._link
+
+        def child() -> None:
+            os.write(write, b"%d %d" % (os.getpid(), link.socket.fileno()))
+            signal.pause()
+
+        fork(child)
         signal.pause()
 
     pid = fork(parent)
@@ -143,17 +155,14 @@ def test_the_session_of_a_killed_parent_ends_while_its_child_lives(
     os.close(write)
     output = os.read(read, 20)
     assert output, f"the parent exited with code {exit_code(pid)}"
-    grandchild = int(output)
+    grandchild, inherited_socket = map(int, output.split())
     try:
         os.kill(pid, signal.SIGKILL)
         assert exit_code(pid) == -signal.SIGKILL
-        # The closed socket ends the session. A silent one would end it after about 4 s.
-        wait_until(
-            lambda: metric(node, "turnstile_queued_requests") == 0, within=2, what="an empty queue"
-        )
-        wait_until(
-            lambda: metric(node, "turnstile_sessions") == 0, within=2, what="the end of the session"
-        )
+        # With an open copy of the socket, only the node's pings would end the session.
+        assert inherited_socket == -1
+        wait_until(lambda: metric(node, "turnstile_queued_requests") == 0, what="an empty queue")
+        wait_until(lambda: metric(node, "turnstile_sessions") == 0, what="the end of the session")
     finally:
         os.kill(grandchild, signal.SIGKILL)
         os.close(read)
@@ -165,7 +174,9 @@ def test_a_lock_held_during_a_fork_does_not_block_the_child() -> None:
 
     def child() -> None:
         session.abandon()
-        session.acquire(PendingAcquire.of(Connection("test", "fork", rate_limit=RateLimit(1, 60))))
+        session.acquire(
+            PendingAcquire.of(Connection("test", "fork", rate_limit=RateLimit(1, 3600)))
+        )
 
     is_held, is_over = threading.Event(), threading.Event()
 
@@ -177,9 +188,9 @@ def test_a_lock_held_during_a_fork_does_not_block_the_child() -> None:
     # The thread does not exist in the child, where its lock stays held.
     holder = threading.Thread(target=hold)
     holder.start()
-    assert is_held.wait(10)
+    assert is_held.wait(PATIENCE)
     try:
-        assert exit_code(fork(child), within=3) == 0
+        assert exit_code(fork(child)) == 0
     finally:
         is_over.set()
         holder.join()
@@ -189,7 +200,7 @@ def test_a_lock_held_during_a_fork_does_not_block_the_child() -> None:
 def test_decorated_functions_are_throttled_over_parent_and_children(
     client: Turnstile, name: str
 ) -> None:
-    @throttle(name, rate=RateLimit(1, 60), client=client)
+    @throttle(name, rate=RateLimit(1, 3600), client=client)
     def once() -> str:
         return "ran"
 
@@ -206,26 +217,21 @@ def test_decorated_functions_are_throttled_over_parent_and_children(
 def test_an_event_loop_survives_a_fork_and_the_child_runs_its_own(
     node: NodeProcess, name: str
 ) -> None:
-    connection = Connection("test", name, rate_limit=RateLimit(1, 1))
+    connection = Connection("test", name, rate_limit=RateLimit(2, 3600))
 
     async def main() -> None:
         async with AsyncTurnstile([node.address]) as client:
-
-            async def once() -> float:
-                async with client.acquire(connection) as permit:
-                    return permit.waited
-
-            assert await once() < 1
-            waiter = asyncio.create_task(once())
+            blocker = await client.acquire(connection, cost=2)
+            waiter = asyncio.create_task(client.throttle(connection, call, timeout=PATIENCE))
             await wait_until_queued(node, 1)
-            child = fork(
-                lambda: asyncio.run(asyncio.wait_for(client.throttle(connection, once_more), 8))
-            )
-            assert await waiter < 1.5
+            child = fork(lambda: asyncio.run(client.throttle(connection, call, timeout=PATIENCE)))
+            await wait_until_queued(node, 2)
+            blocker.give_back()
+            await waiter
             assert await asyncio.to_thread(exit_code, child) == 0
             assert metric(node, "turnstile_grants_total") == 3
 
-    async def once_more() -> None: ...
+    async def call() -> None: ...
 
     asyncio.run(main())
 
@@ -234,19 +240,19 @@ def test_an_event_loop_survives_a_fork_and_the_child_runs_its_own(
 def test_a_client_can_be_passed_to_a_process_of_any_start_method(
     shared_node: NodeProcess, name: str, method: str
 ) -> None:
-    connection = Connection("test", name, rate_limit=RateLimit(1, 60))
+    connection = Connection("test", name, rate_limit=RateLimit(1, 3600))
     with (
         Turnstile([shared_node.address]) as client,
         ProcessPoolExecutor(1, get_context(method)) as pool,
     ):
         client.acquire(connection).done()
-        refused = pool.submit(Turnstile.acquire, client, connection, max_wait=1).exception(30)
+        refused = pool.submit(Turnstile.acquire, client, connection, max_wait=1).exception(PATIENCE)
         assert isinstance(refused, NotNow)
-        assert 50 < refused.retry_after < 61
+        assert 3400 < refused.retry_after < 3640
 
 
 def test_a_grandchild_has_its_own_session(client: Turnstile, name: str) -> None:
-    connection = Connection("test", name, rate_limit=RateLimit(3, 60))
+    connection = Connection("test", name, rate_limit=RateLimit(3, 3600))
     client.acquire(connection).done()
 
     def child() -> None:

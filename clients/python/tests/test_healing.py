@@ -13,29 +13,33 @@ import subprocess
 import sys
 import threading
 import time
+import urllib.error
 import urllib.request
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 import pytest
-from harness import BINARY, IS_LONG, MEASUREMENTS, environment, free_ports, wait_until
+from harness import BINARY, IS_LONG, MEASUREMENTS, PATIENCE, environment, free_ports, wait_until
 
 HOLD_SECONDS = 1
 HEALED_WITHIN_SECONDS = 20
 
 WORKER = """
 import sys
-from turnstile import Connection, RateLimit, Turnstile
+from turnstile import Connection, NotNow, RateLimit, Turnstile
 with Turnstile.embedded() as client:
     print("ready", flush=True)
     for line in sys.stdin:
         verb, name, count, seconds = line.split()
-        connection = Connection("test", name, rate_limit=RateLimit(int(count), int(seconds)))
-        if verb == "try":
-            print("granted" if client.try_acquire(connection) else "refused", flush=True)
-        else:
-            client.throttle(connection, lambda: print("granted", flush=True))
+        limit = RateLimit(int(count), int(seconds), delivery_bound_seconds=2)
+        # Unlike a try, a longest wait outlasts an election.
+        max_wait = 600 if verb == "try" else None
+        try:
+            client.acquire(Connection("test", name, rate_limit=limit), max_wait=max_wait).done()
+            print("granted", flush=True)
+        except NotNow:
+            print("refused", flush=True)
 """
 
 
@@ -61,8 +65,17 @@ class Pod:
         return self.read()
 
     def get(self, path: str) -> Any:
-        with urllib.request.urlopen(f"http://{self.address}{path}", timeout=10) as response:
-            return json.load(response)
+        """Waits for a successful answer, because a stall can cause an election."""
+
+        def answer() -> Any:
+            try:
+                with urllib.request.urlopen(url, timeout=PATIENCE) as response:
+                    return json.load(response)
+            except urllib.error.HTTPError as error:
+                error.close()
+
+        url = f"http://{self.address}{path}"
+        return wait_until(answer, what=url)
 
     def kill(self) -> None:
         """Kills the worker and its node, so that neither hands anything over."""
@@ -128,12 +141,21 @@ def test_embedded_nodes_heal_with_their_windows_and_limits(
 ) -> None:
     pods = deployment.start(4)
     assert [pod.read() for pod in pods] == ["ready"] * 4
-    wait_until(lambda: all(len(pod.get("/v1/cluster")["members"]) == 4 for pod in pods), 30)
-    voters = [pod for pod in pods if pod.get("/v1/cluster")["role"] == "voter"]
+    wait_until(lambda: all(len(pod.get("/v1/cluster")["members"]) == 4 for pod in pods))
+
+    def three_voters() -> list[Pod]:
+        voters = [pod for pod in pods if pod.get("/v1/cluster")["role"] == "voter"]
+        return voters if len(voters) == 3 else []
+
+    voters = wait_until(three_voters)
     survivor = voters[2]
     assert survivor.ask("throttle daily 1 86400") == "granted"
     limit = ["--platform=test", "--connection=strict", "--limit=1/1h", f"--node={survivor.address}"]
-    subprocess.run([BINARY, "limits", "set", *limit], check=True, env=environment())
+    command = [BINARY, "limits", "set", *limit]
+    wait_until(lambda: subprocess.run(command, env=environment()).returncode == 0)
+    # The two other voters are a majority, so the survivor may not have the entries yet.
+    committed = max(pod.get("/v1/cluster")["appliedIndex"] for pod in voters)
+    wait_until(lambda: survivor.get("/v1/cluster")["appliedIndex"] >= committed)
     limits = survivor.get("/v1/limits")
 
     began = time.monotonic()

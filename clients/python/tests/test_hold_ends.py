@@ -65,8 +65,6 @@ def check_free_while_frozen(client, connection, program, count=1):
     """Runs a program that freezes its process, whose session is slow to write."""
 
     def child():
-        # On a busy machine, the usual bound could pass.
-        _write_barriers.FLUSH_SECONDS = _hold_end.FLUSH_SECONDS = 60
         write = Link.write
         Link.write = lambda link: (time.sleep(0.02), write(link))
         client.acquire(places("warm-up", 1000)).done()
@@ -86,7 +84,6 @@ def check_free_while_frozen(client, connection, program, count=1):
 @pytest.mark.parametrize(
     "way", ["throttle", "error", "try_throttle", "block", "take_over", "give_back"]
 )
-@pytest.mark.usefixtures("patient_client")
 def test_a_thread_may_be_frozen_after_its_call(client, name, way):
     def program():
         with suppress(OSError):
@@ -139,6 +136,8 @@ def test_a_call_returns_without_a_node(node, name, monkeypatch):
     # Not even this bound must pass.
     for module in (_write_barriers, _hold_end):
         monkeypatch.setattr(module, "FLUSH_SECONDS", 3600)
+    # No node will confirm the end when the client closes.
+    monkeypatch.setattr("turnstile._session.FLUSH_SECONDS", 0)
     with Turnstile([node.address]) as client:
         assert client.throttle(places(name), lambda: node.kill() or "result") == "result"
 

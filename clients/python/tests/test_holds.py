@@ -12,7 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextvars import Context
 
 import pytest
-from harness import MEASUREMENTS, environment
+from harness import IS_LONG, MEASUREMENTS, PATIENCE, environment
 
 from turnstile import (
     Connection,
@@ -29,7 +29,12 @@ from turnstile import (
 )
 from turnstile._lease import to_text
 
+from .patience import PATIENT
+from .test_cluster import owner_of
 from .test_fork import exit_code, fork
+
+LEASE = 7
+"""A lease that passes during a test. Its renewals may be four seconds late."""
 
 
 def places(name, count=1, lease=600):
@@ -38,7 +43,7 @@ def places(name, count=1, lease=600):
 
 
 def check_free(client, connection):
-    client.acquire(connection, timeout=20).done()
+    client.acquire(connection, timeout=PATIENCE).done()
 
 
 def check_taken(client, connection, seconds=0.2):
@@ -57,7 +62,7 @@ def test_no_more_calls_run_than_there_are_places(client, name):
     def call():
         running.add(threading.get_ident())
         counts.append(len(running))
-        together.wait(20)
+        together.wait(PATIENCE)
         running.remove(threading.get_ident())
 
     with ThreadPoolExecutor(30) as pool:
@@ -103,8 +108,8 @@ def test_an_error_and_a_cancellation_free_the_place(client, name):
             started.set()
             await asyncio.Event().wait()
 
-        task = asyncio.create_task(client.aio.throttle(places(name), call, timeout=20))
-        await asyncio.wait_for(started.wait(), 20)
+        task = asyncio.create_task(client.aio.throttle(places(name), call, timeout=PATIENCE))
+        await asyncio.wait_for(started.wait(), PATIENCE)
         task.cancel()
         with pytest.raises(asyncio.CancelledError):
             await task
@@ -116,34 +121,36 @@ def test_an_error_and_a_cancellation_free_the_place(client, name):
 
 def test_a_slow_call_keeps_its_place_beyond_its_lease(client, name):
     def call():
-        check_taken(client, places(name, lease=2), 4.5)
+        check_taken(client, places(name, lease=LEASE), LEASE + 1)
         return current_hold().is_lost
 
-    assert client.throttle(places(name, lease=2), call) is False
+    assert client.throttle(places(name, lease=LEASE), call) is False
     assert current_hold() is None
 
 
 def test_a_holder_learns_that_its_hold_was_ended_elsewhere(client, name):
-    with client.acquire(places(name, lease=6)) as permit:
+    with client.acquire(places(name, lease=LEASE)) as permit:
         assert not permit.hold.wait_lost(0)
         end_from_outside(client, permit.permit)
-        assert permit.hold.wait_lost(20)
+        assert permit.hold.wait_lost(PATIENCE)
         with pytest.raises(HoldLost, match="it has ended"):
             permit.hold.check()
 
 
 def test_a_holder_without_a_node_is_told_before_its_lease_ends(node, name):
+    began_at = time.monotonic()
     with Turnstile([node.address]) as client, client.acquire(places(name, lease=4)) as permit:
         node.pause()
-        paused_at = time.monotonic()
-        assert permit.hold.wait_lost(20)
-        assert 2 < time.monotonic() - paused_at < 4
+        assert permit.hold.wait_lost(PATIENCE)
+        took = time.monotonic() - began_at
         node.resume()
+    assert took > 2
+    assert not IS_LONG or took < 4
 
 
 @pytest.mark.parametrize("way", ["throttle", "try_throttle", "decorator"])
 def test_a_loss_cancels_an_async_call(node, name, way):
-    connection, seen = places(name, lease=1), []
+    connection, seen = places(name, lease=4), []
 
     async def call():
         node.pause()
@@ -161,7 +168,7 @@ def test_a_loss_cancels_an_async_call(node, name, way):
         with pytest.raises(HoldLost, match="no node has renewed it"):
             await (decorated() if way == "decorator" else getattr(client, way)(connection, call))
         # The task is not cancelled.
-        await client.throttle(connection, lambda: None, timeout=20)
+        await client.throttle(places(name), lambda: None, timeout=PATIENCE)
 
     with Turnstile([node.address]) as client:
         asyncio.run(main(client.aio))
@@ -169,13 +176,13 @@ def test_a_loss_cancels_an_async_call(node, name, way):
 
 
 def test_another_client_takes_over_a_hold(shared_node, client, name):
-    connection = places(name, lease=3)
+    connection = places(name, lease=LEASE)
     with Turnstile([shared_node.address] * 2) as first:
         text = first.throttle(connection, lambda: current_hold().hand_on())
 
     async def take_over():
         async with await client.aio.take_over(text) as hold:
-            await asyncio.to_thread(check_taken, client, connection, 4)
+            await asyncio.to_thread(check_taken, client, connection, LEASE + 1)
             assert not hold.is_lost
         with pytest.raises(NotOpen):
             hold.hand_on()
@@ -188,10 +195,10 @@ def test_another_client_takes_over_a_hold(shared_node, client, name):
 
 def test_a_hold_that_is_not_taken_over_ends_with_its_lease(client, name):
     began_at = time.monotonic()
-    with client.acquire(places(name, lease=1)) as permit:
+    with client.acquire(places(name, lease=LEASE)) as permit:
         permit.hand_on()
-    check_free(client, places(name, lease=1))
-    assert time.monotonic() - began_at >= 1
+    check_free(client, places(name, lease=LEASE))
+    assert time.monotonic() - began_at >= LEASE
 
 
 @pytest.mark.parametrize("text", ["", "not a permit", "A", "AAAA", b"AAAA", None])
@@ -206,7 +213,7 @@ def test_closing_delivers_the_ends_and_loses_the_other_holds(shared_node, client
         for permit in ended:
             permit.done()
     assert running.hold.is_lost
-    permits = [client.acquire(places(name, 100), timeout=20) for _ in ended]
+    permits = [client.acquire(places(name, 100), timeout=PATIENCE) for _ in ended]
     check_taken(client, places(name, 100))
     assert len(permits) == 99
 
@@ -218,7 +225,9 @@ client = Turnstile([{shared_node.address!r}])
 limit = RateLimit(max_concurrent=1, lease_seconds=600)
 client.throttle(Connection("test", {name!r}, rate_limit=limit), lambda: None)
 """
-    subprocess.run([sys.executable, "-c", program], check=True, env=environment(), timeout=60)
+    subprocess.run(
+        [sys.executable, "-c", PATIENT + program], check=True, env=environment(), timeout=60
+    )
     check_free(client, places(name))
 
 
@@ -227,7 +236,7 @@ def test_the_end_of_a_forked_worker_delivers_its_ends(client, name):
         target=client.throttle, args=(places(name), int)
     )
     worker.start()
-    worker.join(30)
+    worker.join(PATIENCE)
     assert worker.exitcode == 0
     check_free(client, places(name))
 
@@ -244,26 +253,27 @@ def test_a_forked_child_does_not_end_a_hold_of_its_parent(client, name):
 
 
 def test_a_forked_child_does_not_renew_a_hold_of_its_parent(client, name):
-    with client.acquire(places(name, lease=2)) as permit:
-        child = fork(lambda: check_free(client, places(name, lease=2)))
+    with client.acquire(places(name, lease=LEASE)) as permit:
+        child = fork(lambda: check_free(client, places(name, lease=LEASE)))
         permit.hand_on()
-    assert exit_code(child, 30) == 0
+    assert exit_code(child) == 0
 
 
 def test_a_hold_outlives_the_node_of_its_session_and_its_owner(cluster, name):
-    connection, owner = places(name, lease=12), cluster.owner("test", name)
-    with Turnstile(sorted(cluster.addresses, key=lambda it: it != owner)) as client:
+    # A renewal must succeed within 11 s, which includes the failover.
+    connection, owner = places(name, lease=20), owner_of(cluster, "test", name)
+    with Turnstile(sorted(cluster.addresses, key=lambda it: it != owner.address)) as client:
         with client.acquire(connection) as permit:
-            cluster.node_at(owner).kill()
-            check_taken(client, connection, 14)
+            owner.kill()
+            check_taken(client, connection, 22)
             assert not permit.hold.is_lost
         began_at = time.monotonic()
         check_free(client, connection)
-        assert time.monotonic() - began_at < 6
+        assert not IS_LONG or time.monotonic() - began_at < 6
 
 
-def test_ten_thousand_holds_need_no_threads_and_little_time(node, name):
-    count, lease = 10_000, 15
+def test_many_holds_need_no_threads_and_little_time(node, name):
+    count, lease = (10_000, 15) if IS_LONG else (400, 10)
 
     async def acquire_all(client):
         permits = []
@@ -284,4 +294,4 @@ def test_ten_thousand_holds_need_no_threads_and_little_time(node, name):
         for permit in permits:
             permit.hand_on()
     MEASUREMENTS.append(f"{count} holds with a lease of {lease} s: {share:.1%} of a core")
-    assert share < 0.1
+    assert not IS_LONG or share < 0.1

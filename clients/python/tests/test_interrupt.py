@@ -6,11 +6,15 @@ import signal
 import subprocess
 import sys
 import time
+from functools import partial
+from pathlib import Path
 from subprocess import PIPE
 
-from harness import MEASUREMENTS, NodeProcess, environment
+from harness import IS_LONG, MEASUREMENTS, NodeProcess, environment, labels, wait_until
 
 from turnstile._interrupt import InterruptWatch
+
+from .patience import without_slowness
 
 PROGRAM = r"""
 import signal, sys
@@ -19,8 +23,9 @@ from turnstile import Connection, RateLimit, Turnstile
 
 # Shells ignore it for what they run in the background, such as these tests.
 signal.signal(signal.SIGINT, signal.default_int_handler)
-address, name = sys.argv[1:]
-slack = Connection("test", name, rate_limit=RateLimit(2, 60))
+address, name, count = sys.argv[1:]
+numbers = range(int(count))
+slack = Connection("test", name, rate_limit=RateLimit(2, 3600))
 
 def call(number):
     # One write, because several threads print.
@@ -30,7 +35,7 @@ def call(number):
 
 IN_BLOCKS = """
 with Turnstile([address]) as client, ThreadPoolExecutor(4) as pool:
-    calls = [pool.submit(client.throttle, slack, lambda: call(number)) for number in range(10_000)]
+    calls = [pool.submit(client.throttle, slack, lambda: call(number)) for number in numbers]
     print("submitted", flush=True)
     for done in calls:
         done.result()
@@ -38,7 +43,7 @@ with Turnstile([address]) as client, ThreadPoolExecutor(4) as pool:
 
 IN_FINALLY = """
 client, pool = Turnstile([address]), ThreadPoolExecutor(4)
-calls = pool.map(lambda number: client.throttle(slack, lambda: call(number)), range(10_000))
+calls = pool.map(lambda number: client.throttle(slack, lambda: call(number)), numbers)
 print("submitted", flush=True)
 try:
     list(calls)
@@ -48,7 +53,7 @@ finally:
 
 WITHOUT_BLOCKS = """
 client, pool = Turnstile([address]), ThreadPoolExecutor(4)
-calls = pool.map(lambda number: client.throttle(slack, lambda: call(number)), range(10_000))
+calls = pool.map(lambda number: client.throttle(slack, lambda: call(number)), numbers)
 print("submitted", flush=True)
 list(calls)
 """
@@ -62,7 +67,7 @@ def retry():
             print(error)
 
 with Turnstile([address]) as client, ThreadPoolExecutor(4) as pool:
-    calls = [pool.submit(retry) for _ in range(10_000)]
+    calls = [pool.submit(retry) for _ in numbers]
     print("submitted", flush=True)
     for done in calls:
         done.result()
@@ -72,12 +77,18 @@ with Turnstile([address]) as client, ThreadPoolExecutor(4) as pool:
 def communicate(program: subprocess.Popen[str]) -> tuple[str, str]:
     """The output and errors of a program. If it does not end, the error has its stacks."""
     try:
-        # Its 10,000 calls fail one by one, which takes seconds on a busy machine.
+        # Its calls fail one by one, which takes seconds on a busy machine.
         return program.communicate(timeout=60)
     except subprocess.TimeoutExpired:
         program.send_signal(signal.SIGABRT)
         _, errors = program.communicate()
         raise AssertionError(f"{program.args!r} did not end:\n{errors}") from None
+
+
+def is_waiting(program: subprocess.Popen[str], node: NodeProcess, connection: str) -> bool:
+    """Whether all threads of the pool wait for slots, and the main thread sleeps."""
+    status = Path(f"/proc/{program.pid}/status")
+    return len(labels(node.address, connection)) == 4 and "\nState:\tS" in status.read_text()
 
 
 def test_one_interrupt_ends_programs_whose_thread_pools_wait(
@@ -94,17 +105,18 @@ def test_one_interrupt_ends_programs_whose_thread_pools_wait(
                 PROGRAM + main,
                 shared_node.address,
                 f"{name}-{number}",
+                str(10_000 if IS_LONG else 500),
             ]
             programs.append(
                 subprocess.Popen(command, stdout=PIPE, stderr=PIPE, text=True, env=environment())
             )
-        for program in programs:
+        for number, program in enumerate(programs):
             assert program.stdout is not None
             lines = sorted(program.stdout.readline()[:4] for _ in range(3))
             assert lines == ["call", "call", "subm"]
-        # Until all threads wait. An interrupt while the main thread is at work in a `with` block
-        # can leave a lock of the pool locked: https://github.com/python/cpython/issues/74174.
-        time.sleep(0.5)
+            # An interrupt while the main thread is at work in a `with` block can leave a lock of
+            # the pool locked: https://github.com/python/cpython/issues/74174.
+            wait_until(partial(is_waiting, program, shared_node, f"test/{name}-{number}"))
         for program in programs:
             program.send_signal(signal.SIGINT)
         began = time.monotonic()
@@ -116,9 +128,9 @@ def test_one_interrupt_ends_programs_whose_thread_pools_wait(
             program.communicate()
     MEASUREMENTS.append(f"{len(programs)} programs ended {took:.2f} s after Ctrl-C")
     assert [program.returncode for program in programs] == [-signal.SIGINT] * len(programs)
-    assert [(output, errors.rstrip().rpartition("\n")[2]) for output, errors in ended] == [
-        ("", "KeyboardInterrupt")
-    ] * len(programs)
+    assert [
+        (output, without_slowness(errors).rstrip().rpartition("\n")[2]) for output, errors in ended
+    ] == [("", "KeyboardInterrupt")] * len(programs)
 
 
 def test_an_interrupt_that_the_program_handles_ends_no_request() -> None:

@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 
 import pytest
-from harness import wait_until
+from harness import PATIENCE, wait_until
 
 from turnstile import Connection, Deferred, Headroom, NotNow, RateLimit, Turnstile
 from turnstile._deferrals import Deferral
@@ -78,7 +78,7 @@ def test_an_interruption_ends_the_wait(client: Turnstile, name: str, is_async: b
         wait_until(lambda: job.events)
         job.interrupt(LookupError("stop"))
         with pytest.raises(LookupError, match="stop"):
-            ended.result(10)
+            ended.result(PATIENCE)
     assert job.events == ["begin", "end"]
 
 

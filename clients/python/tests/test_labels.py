@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 
 import pytest
-from harness import labels, wait_until
+from harness import PATIENCE, labels, wait_until
 
 from turnstile import Connection, InvalidInput, RateLimit, Superseded, WrongType
 from turnstile._job import Job, to_label
@@ -46,7 +46,9 @@ def test_a_retry_may_have_another_label(client, shared_node, name):
     connection = Connection("test", name, rate_limit=LIMIT)
     blocker = client.acquire(connection)
     with ThreadPoolExecutor() as pool:
-        call = partial(pool.submit, client.throttle, connection, list, request_id=name, timeout=30)
+        call = partial(
+            pool.submit, client.throttle, connection, list, request_id=name, timeout=PATIENCE
+        )
         first = call(label="first")
         wait_until(lambda: labels(shared_node.address, f"test/{name}") == ["first"])
         second = call(label="second")
@@ -59,7 +61,9 @@ def test_an_adaptor_sends_the_label_of_its_connection(client, shared_node, platf
     connection = Connection("test", name, rate_limit=LIMIT, label="crawler")
     blocker = client.acquire(connection)
     with ThreadPoolExecutor() as pool:
-        call = pool.submit(LIBRARIES["requests"].call, client, connection, platform.url, timeout=30)
+        call = pool.submit(
+            LIBRARIES["requests"].call, client, connection, platform.url, timeout=PATIENCE
+        )
         wait_until(lambda: labels(shared_node.address, f"test/{name}") == ["crawler"])
         blocker.give_back()
         assert call.result().status_code == 200

@@ -6,6 +6,7 @@ import pickle
 from dataclasses import replace
 
 import pytest
+from harness import PATIENCE
 
 from turnstile import Connection, Headroom, InvalidInput, NotNow, RateLimit, WrongType
 from turnstile._messages import describe_blocker, explain_refusal, to_duration, to_limit
@@ -102,7 +103,7 @@ def test_the_refusal_of_a_former_release_names_the_missing_kind():
 def test_a_node_counts_a_calendar_quota(client, name):
     monthly = RateLimit(2, per="month", time_zone="america/los_angeles")
     connection = Connection("test", name, rate_limit=[monthly, RateLimit(9, 366 * 86400)])
-    with client.acquire(connection, cost=2, timeout=20) as permit:
+    with client.acquire(connection, cost=2, timeout=PATIENCE) as permit:
         assert (permit.hold, permit.hand_on()) == (None, None)
     with pytest.raises(NotNow, match="2 per calendar month in America/Los_Angeles") as raised:
         client.acquire(connection, max_wait=0)
@@ -112,4 +113,4 @@ def test_a_node_counts_a_calendar_quota(client, name):
 def test_a_node_refuses_an_unknown_zone(client, name):
     limit = RateLimit(1, per="day", time_zone="Mars/Olympus")
     with pytest.raises(InvalidInput, match=r"time_zone.*Mars/Olympus"):
-        client.acquire(Connection("test", name, rate_limit=limit), timeout=20)
+        client.acquire(Connection("test", name, rate_limit=limit), timeout=PATIENCE)

@@ -60,10 +60,10 @@ def test_many_long_waits_are_one_warning(
             )
             log.clear()
             monkeypatch.setattr("turnstile._log.LONG_WAIT_SECONDS", 0)
-            await asyncio.to_thread(wait_until, lambda: log, 30)
+            await asyncio.to_thread(wait_until, lambda: log)
             stalls = client._handle.sessions.first._stalls
             check_at = stalls._check_at
-            await asyncio.to_thread(wait_until, lambda: stalls._check_at > check_at + 0.2, 30)
+            await asyncio.to_thread(wait_until, lambda: stalls._check_at > check_at + 0.2)
         await asyncio.gather(*waiters, return_exceptions=True)
 
     asyncio.run(main())
@@ -77,11 +77,8 @@ def test_many_long_waits_are_one_warning(
 def test_a_failover_a_lost_cluster_and_its_return_are_reported(
     kind: type, node: NodeProcess, log: Recorded, name: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    other = NodeProcess(["--memory", "--client-timeout=1s"])
     arguments = [] if kind is Turnstile else [name]
-    try:
-        other.spawn()
-        other.wait_until_serving()
+    with NodeProcess(["--memory", "--client-timeout=1s"]) as other:
         monkeypatch.setattr("random.randrange", lambda _: 0)
         with kind(*arguments, [node.address, other.address], SECRET, logger=log) as client:
 
@@ -96,16 +93,14 @@ def test_a_failover_a_lost_cluster_and_its_return_are_reported(
                 client.acquire(Connection("test", name, rate_limit=RateLimit(9, 1))).done()
             else:
                 share = client._run.share("api")
-                wait_until(lambda began=share._refilled_at: share._refilled_at > began, 30)
+                wait_until(lambda began=share._refilled_at: share._refilled_at > began)
             node.kill()
-            wait_until(lambda: has_reported(1), 30)
+            wait_until(lambda: has_reported(1))
             other.kill()
-            wait_until(lambda: has_reported(2), 30)
+            wait_until(lambda: has_reported(2))
             other.spawn()
             other.wait_until_serving()
-            wait_until(lambda: has_reported(3) and log[-1].startswith("info"), 30)
-    finally:
-        other.end()
+            wait_until(lambda: has_reported(3) and log[-1].startswith("info"))
     assert log[0].startswith(f"warning: failed over from {node.address} to {other.address}: ")
     assert log[1].startswith("warning: no node is available; last error: 127.0.0.1:")
     # The client may find the node while it starts.
@@ -121,7 +116,7 @@ def test_a_long_wait_for_a_share_is_reported(
     with ThreadPoolExecutor() as pool, suppress(Closed):
         with AllocationClient(name, [shared_node.address], logger=log) as client:
             waiter = pool.submit(client.resource(name).acquire)
-            wait_until(lambda: client._run._wake.set() or log, 30)
+            wait_until(lambda: client._run._wake.set() or log)
         waiter.result()
     assert re.fullmatch(rf"warning: a call has waited \d+ s for '{name}'; waiting: 1", log[0])
 

@@ -9,6 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
 import pytest
+from harness import PATIENCE
 
 from turnstile._answer import Answer
 from turnstile._loop_inbox import completion
@@ -25,7 +26,7 @@ def test_each_burst_of_answers_wakes_the_loop_once() -> None:
                 waiters = [completion(answer) for answer in answers]
                 for answer in answers:
                     answer.succeed(1)
-                await asyncio.wait_for(asyncio.gather(*waiters), 10)
+                await asyncio.wait_for(asyncio.gather(*waiters), PATIENCE)
                 assert wake.call_count == burst
 
     asyncio.run(main())
@@ -38,7 +39,7 @@ def test_a_cancelled_waiter_does_not_hold_up_the_next() -> None:
         for answer in answers:
             answer.succeed(1)
         cancelled.cancel()
-        await asyncio.wait_for(other, 10)
+        await asyncio.wait_for(other, PATIENCE)
 
     asyncio.run(main())
 

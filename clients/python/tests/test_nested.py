@@ -15,7 +15,7 @@ from concurrent.futures import ThreadPoolExecutor
 from types import SimpleNamespace
 
 import pytest
-from harness import BINARY, environment, labels, wait_until
+from harness import BINARY, IS_LONG, PATIENCE, environment, labels, wait_until
 
 from turnstile import (
     Connection,
@@ -36,8 +36,7 @@ from .test_adaptor_holds import go_on, streaming  # noqa: F401
 from .test_fork import exit_code, fork
 from .test_holds import check_free, places
 
-PATIENCE = 60
-"""Ends the wait of an inner call that should have failed. The leases are much longer."""
+FAN_OUT = 1000 if IS_LONG else 200
 
 CHECKS = 0.3
 """Long enough for several checks of a waiting call that must not fail."""
@@ -165,11 +164,11 @@ def test_an_inner_call_that_a_thread_waits_for_fails(either, name, way):
 
 def test_all_calls_of_a_fan_out_fail(either, name):
     async def outer():
-        calls = (either.aio.throttle(places(name), lambda: None) for _ in range(1000))
+        calls = (either.aio.throttle(places(name), lambda: None) for _ in range(FAN_OUT))
         return await asyncio.gather(*calls, return_exceptions=True)
 
     results = asyncio.run(asyncio.wait_for(either.aio.throttle(places(name), outer), PATIENCE))
-    assert [type(result) for result in results] == [NestedCall] * 1000
+    assert [type(result) for result in results] == [NestedCall] * FAN_OUT
 
 
 def test_only_one_of_the_outer_calls_that_fill_a_limit_fails(either, name):
@@ -294,7 +293,7 @@ def test_a_forked_child_waits_for_the_place_of_its_parent(shared_node, client, n
         child = fork(lambda: call(client, places(name)))
         wait_until(lambda: labels(shared_node.address, f"test/{name}"), PATIENCE)
         time.sleep(CHECKS)
-    assert exit_code(child, PATIENCE) == 0
+    assert exit_code(child) == 0
 
 
 @pytest.mark.usefixtures("go_on")

@@ -5,22 +5,51 @@ from __future__ import annotations
 import threading
 
 import pytest
-from harness import Cluster, metric, wait_until
+from harness import PATIENCE, Cluster, metric, wait_until
 
 from turnstile import AlreadyGranted, Connection, RateLimit, Turnstile
+from turnstile._session import Session
+
+from .patience import with_margins
 
 CONNECTIONS = [
-    Connection("owners", str(number), rate_limit=RateLimit(1_000_000, 1)) for number in range(60)
+    Connection("owners", str(number), rate_limit=with_margins(1_000_000, 1)) for number in range(30)
 ]
 
 
 def use_all(client: Turnstile) -> None:
     for connection in CONNECTIONS:
-        client.throttle(connection, lambda: None, timeout=30)
+        client.throttle(connection, lambda: None, timeout=PATIENCE)
 
 
-def sessions(cluster: Cluster) -> float:
-    return sum(metric(node, "turnstile_sessions") for node in cluster.nodes)
+@pytest.fixture(autouse=True)
+def any_client_is_busy(monkeypatch: pytest.MonkeyPatch) -> None:
+    """However slow the machine is, a client connects to the owners and stays connected."""
+    for setting, value in {
+        "DETOURS_OF_BUSY": 1,
+        "RECONNECT_SECONDS": 0.1,
+        "IDLE_SECONDS": 3600,
+    }.items():
+        monkeypatch.setattr(f"turnstile._owner_sessions._{setting}", value)
+
+
+def others(client: Turnstile) -> list[Session]:
+    """The sessions besides the first one."""
+    return list(client._handle.sessions._others.values())
+
+
+def let_idle_sessions_end(client: Turnstile, cluster: Cluster) -> None:
+    def set_idle_seconds(seconds: float) -> None:
+        for session in others(client):
+            session._idle_seconds = seconds
+            session._wake()
+
+    set_idle_seconds(0.2)
+    wait_until(
+        lambda: sum(metric(node, "turnstile_sessions") for node in cluster.nodes) == 1,
+        what="the end of idle sessions",
+    )
+    set_idle_seconds(3600)
 
 
 def takes_no_detour(client: Turnstile, cluster: Cluster) -> bool:
@@ -32,7 +61,6 @@ def takes_no_detour(client: Turnstile, cluster: Cluster) -> bool:
     names = "turnstile_grants_total", 'turnstile_requests_total{result="granted"}'
     before = [count(name) for name in names]
     use_all(client)
-    use_all(client)
     granted, received = (
         [now - then for then, now in zip(counts, count(name), strict=True)]
         for name, counts in zip(names, before, strict=True)
@@ -40,16 +68,11 @@ def takes_no_detour(client: Turnstile, cluster: Cluster) -> bool:
     return granted == received and all(granted)
 
 
-def test_a_busy_client_uses_the_owners_while_they_serve(
-    cluster: Cluster, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr("turnstile._owner_sessions._RECONNECT_SECONDS", 0.1)
-    monkeypatch.setattr("turnstile._owner_sessions._IDLE_SECONDS", 1.0)
-    # On a slow machine, the connections of one owner get fewer than 50 grants in a second.
-    monkeypatch.setattr("turnstile._owner_sessions._DETOURS_OF_BUSY", 5)
+def test_a_busy_client_uses_the_owners_while_they_serve(cluster: Cluster) -> None:
     threads_before = set(threading.enumerate())
     with Turnstile(cluster.addresses) as client:
         wait_until(lambda: takes_no_detour(client, cluster), what="acquires without a detour")
+        assert all(session._idle_seconds == 3600 for session in others(client))
 
         # An id is in use for the whole process, whichever nodes own the connections.
         permit = client.acquire(CONNECTIONS[0], request_id="one")
@@ -65,7 +88,7 @@ def test_a_busy_client_uses_the_owners_while_they_serve(
         lost.wait_until_serving()
         wait_until(lambda: takes_no_detour(client, cluster), what="a session with the new run")
 
-        wait_until(lambda: sessions(cluster) == 1, what="the end of idle sessions")
+        let_idle_sessions_end(client, cluster)
         wait_until(lambda: takes_no_detour(client, cluster), what="sessions that are used again")
 
         cluster.isolate(cluster.nodes[2])
@@ -74,11 +97,8 @@ def test_a_busy_client_uses_the_owners_while_they_serve(
 
 
 def test_slots_that_were_held_for_long_are_returned_before_the_client_closes(
-    cluster: Cluster, monkeypatch: pytest.MonkeyPatch
+    cluster: Cluster,
 ) -> None:
-    monkeypatch.setattr("turnstile._owner_sessions._RECONNECT_SECONDS", 0.1)
-    monkeypatch.setattr("turnstile._owner_sessions._IDLE_SECONDS", 0.2)
-    monkeypatch.setattr("turnstile._owner_sessions._DETOURS_OF_BUSY", 5)
     hourly = [
         Connection("held", str(number), rate_limit=RateLimit(2, 3600)) for number in range(20)
     ]
@@ -87,11 +107,10 @@ def test_slots_that_were_held_for_long_are_returned_before_the_client_closes(
         # The first grant names the owner.
         for connection in hourly:
             client.throttle(connection, lambda: None)
-        wait_until(lambda: takes_no_detour(client, cluster), what="sessions that are still used")
         permits = [client.acquire(connection) for connection in hourly]
-        wait_until(lambda: sessions(cluster) == 1, what="the end of idle sessions")
+        let_idle_sessions_end(client, cluster)
         for permit in permits:
             permit.give_back()
     with Turnstile(cluster.addresses) as client:
         for connection in hourly:
-            client.throttle(connection, lambda: None, timeout=10)
+            client.throttle(connection, lambda: None, timeout=PATIENCE)

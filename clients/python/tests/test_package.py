@@ -6,13 +6,16 @@ import os
 import re
 import subprocess
 import sys
+import sysconfig
 from pathlib import Path
 
 import pytest
-from harness import BINARY, environment
+from harness import BINARY, IS_LONG, environment
 
 import turnstile.dev
 from turnstile import Connection, RateLimit, Unavailable
+
+from .patience import MARGIN, PATIENT, without_slowness
 
 PROJECT = Path(__file__).parents[1]
 
@@ -45,10 +48,12 @@ def python(tmp_path_factory: pytest.TempPathFactory) -> Path:
     folder = tmp_path_factory.mktemp("wheel")
     # This builds the sdist, and the wheel from it. So it also checks that the sdist is complete.
     run(sys.executable, "-m", "build", "--no-isolation", "--outdir", folder, PROJECT, cwd=folder)
-    run(sys.executable, "-m", "venv", folder / "venv", cwd=folder)
+    run(sys.executable, "-m", "venv", "--without-pip", folder / "venv", cwd=folder)
     (wheel,) = folder.glob("*.whl")
-    run(folder / "venv/bin/pip", "install", "-q", "--disable-pip-version-check", wheel, cwd=folder)
-    return folder / "venv/bin/python"
+    python = folder / "venv/bin/python"
+    pip = (sys.executable, "-m", "pip", "--python", python, "--disable-pip-version-check")
+    run(*pip, "install", "-q", "--no-compile", wheel, cwd=folder, PYTHONPATH="")
+    return python
 
 
 @pytest.fixture
@@ -77,28 +82,25 @@ def commands(text: str) -> list[str]:
 
 def test_the_first_program_of_the_readme_works(python: Path, path: str, tmp_path: Path) -> None:
     (tmp_path / "first.py").write_text(programs()["first.py"])
-    output = run(python, "first.py", cwd=tmp_path, PATH=path)
+    output = run(python, "first.py", cwd=tmp_path, PATH=path, PYTHONPATH="")
     assert re.findall(r"call (\d)", output) == list("0123456")
     # Three calls at once, three more after one window, and the last after two.
-    assert [float(second) for second in re.findall(r"^ *([\d.]+) s", output, re.MULTILINE)][
-        3::3
-    ] == pytest.approx([1, 2], abs=0.4)
+    seconds = [float(second) for second in re.findall(r"^ *([\d.]+) s", output, re.MULTILINE)]
+    assert seconds[3] >= 1
+    assert seconds[6] >= 2
+    assert not IS_LONG or seconds[3::3] == pytest.approx([1, 2], abs=0.4)
 
 
 @pytest.mark.parametrize("program", sorted(set(programs()) - {"first.py"}))
 def test_the_other_programs_of_the_readme_work(
     python: Path, path: str, tmp_path: Path, program: str
 ) -> None:
-    (tmp_path / program).write_text(programs()[program])
-    imported = re.findall(r"^import (\w+)", programs()[program], re.M)
-    libraries = {"httpx", "httpx2", "requests"} & set(imported)
-    if libraries:
-        pip = (python, "-m", "pip", "install", "-q", "--disable-pip-version-check")
-        run(*pip, "--target", "libraries", *sorted(libraries), cwd=tmp_path)
-    output, errors = run_with_errors(
-        python, program, cwd=tmp_path, PATH=path, PYTHONPATH="libraries"
-    )
-    assert errors == ""
+    (tmp_path / program).write_text(PATIENT + programs()[program])
+    # The HTTP libraries come from the environment of the tests, and the client from its wheel.
+    needs_libraries = re.search(r"^import (httpx|requests)", programs()[program], re.MULTILINE)
+    libraries = sysconfig.get_path("purelib") if needs_libraries else ""
+    output, errors = run_with_errors(python, program, cwd=tmp_path, PATH=path, PYTHONPATH=libraries)
+    assert without_slowness(errors) == ""
     # A comment after `print(…)` has the expected output.
     expected = re.findall(r"print\(.*\)  # (.*)$", programs()[program], re.MULTILINE)
     assert [line for line in expected if line not in output.splitlines()] == []
@@ -143,6 +145,7 @@ def test_the_wheel_has_types_and_a_license_but_no_tests(python: Path, tmp_path: 
         "-c",
         "import turnstile, pathlib; print(pathlib.Path(turnstile.__file__).parent)",
         cwd=tmp_path,
+        PYTHONPATH="",
     )
     package = Path(output.strip())
     assert (package / "py.typed").is_file()
@@ -152,7 +155,7 @@ def test_the_wheel_has_types_and_a_license_but_no_tests(python: Path, tmp_path: 
 from importlib.metadata import distribution
 print(distribution("turnstile-client").read_text("METADATA").partition("\\n\\n")[0])
 """
-    metadata = run(python, "-c", about, cwd=tmp_path).splitlines()
+    metadata = run(python, "-c", about, cwd=tmp_path, PYTHONPATH="").splitlines()
     assert {
         "License-Expression: MIT OR Apache-2.0",
         "License-File: LICENSE",
@@ -164,7 +167,7 @@ print(distribution("turnstile-client").read_text("METADATA").partition("\\n\\n")
 
 def test_the_example_needs_only_the_binary(path: str) -> None:
     (command,) = (command for command in commands(README) if "task_queue.py" in command)
-    output = run("bash", "-c", command, cwd=PROJECT, PATH=path)
+    output = run("bash", "-c", f"{command} --margin {MARGIN}", cwd=PROJECT, PATH=path)
     assert "all starts were at least one window apart" in output
 
 

@@ -8,6 +8,7 @@ import threading
 from collections.abc import Iterator
 
 import pytest
+from harness import PATIENCE, free_addresses
 
 from turnstile import Unavailable, _process
 from turnstile._pending import UnaryCall
@@ -23,14 +24,17 @@ def own_registry(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     _process._close_all()
 
 
+UNUSED = free_addresses(1)
+
+
 def nowhere() -> SessionHandle:
-    return SessionHandle(["127.0.0.1:1"])
+    return SessionHandle(UNUSED)
 
 
 def break_down(session: Session) -> None:
     """Ends the session's thread with an unexpected error."""
     session._post(lambda: 1 // 0)  # type: ignore[arg-type]
-    session._thread.join(10)
+    session._thread.join(PATIENCE)
     assert not session._thread.is_alive()
 
 
@@ -64,7 +68,7 @@ def test_calls_in_a_closed_session_fail() -> None:
     handle = nowhere()
     session = handle.sessions.first
     handle.close()
-    assert session.call(UnaryCall("Release", b"", 0)).exception(10) is not None
+    assert session.call(UnaryCall("Release", b"", 0)).exception(PATIENCE) is not None
 
 
 def test_a_session_that_could_not_start_is_tried_again(

@@ -5,20 +5,22 @@ from __future__ import annotations
 import json
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
+from typing import Any
 
 import pytest
-from harness import BINARY, Cluster, free_ports, wait_until
+from harness import BINARY, PATIENCE, Cluster, free_ports, wait_until
 
-from turnstile import Connection, Credentials, DeadlineExceeded, RateLimit, Turnstile, Unavailable
+from turnstile import Connection, DeadlineExceeded, RateLimit, Turnstile, Unavailable
 from turnstile._json_call import call_http
 
+from .patience import restore_answer_timeout
+
 CALLS = Connection("test", "readiness", rate_limit=RateLimit(1, 3600))
+NO_GRANTS = "requests get no slots, because the cluster can't grant: "
 
 
 @pytest.fixture(autouse=True)
-def check_often(monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture) -> None:
-    # The Celery worker of an earlier test raises the level of the root logger.
-    caplog.set_level("WARNING", "turnstile")
+def check_often(monkeypatch: pytest.MonkeyPatch) -> None:
     for module in ("_readiness", "_embedded_node"):
         monkeypatch.setattr(f"turnstile.{module}.CHECK_SECONDS", 0.1)
 
@@ -27,16 +29,39 @@ def warnings(caplog: pytest.LogCaptureFixture, start: str) -> list[str]:
     return [message for message in caplog.messages if message.startswith(start)]
 
 
-def reason_of(address: str) -> str:
-    """The address and what ``/readyz`` reports there."""
-    _, body = call_http(address, Credentials(), "GET", "/readyz", None)
-    return f"{address}: {json.loads(body)['detail']}"
+@pytest.fixture
+def reasons(monkeypatch: pytest.MonkeyPatch) -> list[str]:
+    """The address and the detail of each answer of ``/readyz``; empty for a node that is ready."""
+    seen: list[str] = []
+
+    def record(address: str, *arguments: Any) -> tuple[int, bytes]:
+        status, body = call_http(address, *arguments)
+        seen.append("" if status == 200 else f"{address}: {json.loads(body)['detail']}")
+        return status, body
+
+    monkeypatch.setattr("turnstile._readiness.call_http", record)
+    return seen
 
 
-def test_a_lost_majority_is_logged_once_and_a_full_limit_never(
-    cluster: Cluster, caplog: pytest.LogCaptureFixture
+def test_a_full_limit_is_not_logged(
+    client: Turnstile, reasons: list[str], caplog: pytest.LogCaptureFixture
 ) -> None:
-    start = "requests get no slots, because the cluster can't grant: "
+    def was_checked_twice() -> bool:
+        with pytest.raises(DeadlineExceeded):
+            client.acquire(CALLS, timeout=0.2)
+        return reasons.count("") >= 2
+
+    client.acquire(CALLS).done()
+    wait_until(was_checked_twice)
+    assert warnings(caplog, NO_GRANTS) == []
+
+
+def test_a_lost_majority_is_logged_once(
+    cluster: Cluster,
+    reasons: list[str],
+    caplog: pytest.LogCaptureFixture,
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     survivor, *others = cluster.nodes
     # Another spelling of the address gives the second client a session of its own.
     with (
@@ -44,10 +69,7 @@ def test_a_lost_majority_is_logged_once_and_a_full_limit_never(
         Turnstile([f"http://{survivor.address}"]) as trying,
     ):
         waiting.acquire(CALLS).done()
-        with pytest.raises(DeadlineExceeded):
-            waiting.acquire(CALLS, timeout=0.4)
-        assert warnings(caplog, start) == []
-
+        restore_answer_timeout(monkeypatch)
         for node in others:
             node.kill()
 
@@ -59,13 +81,13 @@ def test_a_lost_majority_is_logged_once_and_a_full_limit_never(
 
         def have_both_warned() -> bool:
             call()
-            return len(warnings(caplog, start)) >= 2
+            return len(warnings(caplog, NO_GRANTS)) >= 2
 
-        wait_until(have_both_warned, within=30)
+        wait_until(have_both_warned)
         call()
-        assert sorted(warnings(caplog, start)) == [
-            start + reason_of(address) for address in (*waiting.nodes, *trying.nodes)
-        ]
+        quoted = sorted(it.removeprefix(NO_GRANTS) for it in warnings(caplog, NO_GRANTS))
+        assert [reason.partition(": ")[0] for reason in quoted] == [*waiting.nodes, *trying.nodes]
+        assert set(quoted) <= set(reasons)
 
 
 def test_an_embedded_node_that_waits_for_its_peers_is_quoted(
@@ -77,9 +99,9 @@ def test_an_embedded_node_that_waits_for_its_peers_is_quoted(
     with ThreadPoolExecutor() as pool:
         first = pool.submit(Turnstile.embedded, peers, peer_listen=peers[0], log="error")
         try:
-            wait_until(lambda: warnings(caplog, start), within=30)
+            wait_until(lambda: warnings(caplog, start))
             [warning] = warnings(caplog, start)
             assert warning.removeprefix(start).split(": ")[1].startswith("the node is starting")
         finally:
             with Turnstile.embedded(peers, peer_listen=peers[1], log="error"):
-                first.result(30).close()
+                first.result(PATIENCE).close()

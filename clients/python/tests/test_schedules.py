@@ -8,7 +8,8 @@ from typing import Any
 
 import pytest
 
-from turnstile import InvalidInput, RateLimit, Turnstile, WrongType, throttle
+from turnstile import Connection, InvalidInput, NotNow, RateLimit, Turnstile, WrongType, throttle
+from turnstile._schedule import once_every
 from turnstile.testing import FakeTurnstile
 
 DAY = 24 * 3600
@@ -33,6 +34,16 @@ def test_a_daily_job_runs_once_every_day() -> None:
     assert runs == list(range(7))
 
 
+@pytest.mark.parametrize("period", [600, DAY])
+def test_a_node_has_room_before_the_next_period(client: Turnstile, name: str, period: int) -> None:
+    job, began = throttle(name, every=period, client=client)(lambda: "ran"), time.monotonic()
+    assert [job(), job()] == ["ran", None]
+    with pytest.raises(NotNow) as refused:
+        client.acquire(Connection("function", name, rate_limit=once_every(period)), max_wait=0)
+    assert 0.9 * period - (time.monotonic() - began) <= refused.value.retry_after < 0.95 * period
+
+
+@pytest.mark.long
 def test_a_scheduled_job_runs_once_per_period(client: Turnstile, name: str) -> None:
     runs: list[int] = []
 

@@ -30,11 +30,6 @@ JIRA = {
 }
 
 
-@pytest.fixture(params=["node", "fake"])
-def either(request):
-    return request.getfixturevalue("client") if request.param == "node" else FakeTurnstile()
-
-
 def app(name: str, *scopes: str, count: int = 100, window: float = HOUR) -> Connection:
     limit = RateLimit(count, window)
     return Connection("test", name, rate_limit=limit, scopes=[Scope(it) for it in scopes])

@@ -20,6 +20,7 @@ from celery import Celery
 from harness import BINARY, NodeProcess, environment, free_ports, metric, wait_until
 
 from .celery_support import Jobs, _process, running_redis
+from .patience import without_slowness
 from .test_allocation import set_rate
 
 REQUESTS = 12
@@ -29,14 +30,9 @@ REQUESTS = 12
 def variables(tmp_path: Path) -> Iterator[dict[str, str]]:
     """The environment of ``forked_app.py``, with a node that divides its shares anew quickly."""
     shutil.copy(Path(__file__).with_name("forked_app.py"), tmp_path)
-    node = NodeProcess(["--memory", "--client-timeout=1s"])
-    try:
-        node.spawn()
-        node.wait_until_serving()
+    with NodeProcess(["--memory", "--client-timeout=1s"]) as node:
         set_rate(node, "api", 1000)
         yield {"TURNSTILE_NODES": node.address, "CLIENT_ID": uuid.uuid4().hex}
-    finally:
-        node.end()
 
 
 def check_own_ids(answers: list[list[object]], parent_id: str) -> None:
@@ -59,7 +55,7 @@ def run(program: str, folder: Path, variables: dict[str, str], *arguments: str) 
         timeout=90,
         check=False,
     )
-    assert (done.returncode, done.stderr) == (0, "")
+    assert (done.returncode, without_slowness(done.stderr)) == (0, "")
     return done.stdout
 
 
@@ -179,7 +175,7 @@ while not waiting():
     gevent.sleep(0.01)
 session = client._handle.sessions.first
 if os.fork() == 0:
-    client.acquire(Connection("test", "other", rate_limit=RateLimit(1, 1))).done()
+    client.acquire(Connection("test", "other", rate_limit=RateLimit(1, 3600))).done()
     while session._selector.get_map() is not None:
         gevent.sleep(0.01)
     os._exit(0 if waiting() and not waiter.dead and api.rate == 0 else 1)

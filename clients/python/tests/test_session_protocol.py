@@ -2,26 +2,29 @@
 
 from __future__ import annotations
 
+import socket
 import time
 from concurrent.futures import CancelledError
-from typing import cast
+from typing import Any, cast
 
 import pytest
 
 from turnstile import (
     Connection,
+    Credentials,
     DeadlineExceeded,
     NotNow,
     RateLimit,
     Scope,
     Unavailable,
 )
-from turnstile._grpc import Ended, Opened
+from turnstile._grpc import Ended, NodeFailed, Opened
 from turnstile._link import Link
 from turnstile._messages import to_limit
 from turnstile._pending import PendingAcquire, UnaryCall
 from turnstile.v1 import throttle_pb2 as v1
 
+from .patience import restore_answer_timeout
 from .recorder import (
     CONNECTION,
     STREAM,
@@ -33,6 +36,8 @@ from .recorder import (
     granted,
     settled,
 )
+
+pytestmark = pytest.mark.usefixtures("manual_time")
 
 
 def test_a_grant_for_a_cancelled_request_is_returned() -> None:
@@ -98,6 +103,48 @@ def test_expiries_of_answered_requests_are_dropped_early() -> None:
     protocol.poll(time.monotonic())
     with pytest.raises(DeadlineExceeded):
         settled(late.answer)
+
+
+@pytest.mark.parametrize(
+    ("options", "is_connected", "seconds", "error"),
+    [
+        ({"is_try": True}, True, 1, Unavailable),
+        ({"timeout": 10}, True, 10.5, DeadlineExceeded),
+        ({"timeout": 10}, False, 10, DeadlineExceeded),
+        ({"max_wait": 10}, True, 11, Unavailable),
+        ({"max_wait": 0}, False, 1, Unavailable),
+    ],
+)
+def test_a_request_without_an_answer_ends_in_time(
+    options: dict[str, Any],
+    is_connected: bool,
+    seconds: float,
+    error: type[Exception],
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    restore_answer_timeout(monkeypatch)
+    protocol, _ = connected_protocol()
+    if not is_connected:
+        protocol.disconnected("killed")
+    pending = PendingAcquire.of(CONNECTION, **options)
+    protocol.acquire(pending)
+    time.sleep(seconds - 0.01)
+    assert protocol.poll(time.monotonic()) <= time.monotonic() + 0.01
+    assert not pending.answer.done()
+    time.sleep(0.01)
+    protocol.poll(time.monotonic())
+    with pytest.raises(error):
+        settled(pending.answer)
+
+
+def test_a_node_has_failed_after_two_seconds_of_silence(monkeypatch: pytest.MonkeyPatch) -> None:
+    restore_answer_timeout(monkeypatch)
+    with socket.socket() as unused:
+        link = Link(unused, "node:1", Credentials())
+        now = time.monotonic()
+        assert link.check_liveness(now + 1) == link.check_liveness(now + 1.99) == now + 1 + 1
+        with pytest.raises(NodeFailed, match="sent nothing for 2"):
+            link.check_liveness(now + 1 + 1)
 
 
 def test_the_next_node_gets_pending_requests_in_order_with_their_ages() -> None:

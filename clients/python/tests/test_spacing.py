@@ -1,4 +1,8 @@
-"""The example of a task queue: four processes start a function once per window."""
+"""The example of a task queue: four processes start a function once per window.
+
+The short form has margins that cover a stall, and checks the shortest gap between two starts. The
+long form has the default margins, and also bounds the longest gap and the latency.
+"""
 
 from __future__ import annotations
 
@@ -6,6 +10,7 @@ import json
 import math
 import os
 import re
+import select
 import signal
 import subprocess
 import sys
@@ -21,13 +26,18 @@ import pytest
 from harness import (
     IS_LONG,
     MEASUREMENTS,
+    PATIENCE,
     Cluster,
     NodeProcess,
     environment,
+    wait_until,
 )
 
+from .patience import MARGIN
+from .test_cluster import owner_of
+
 EXAMPLE = Path(__file__).parents[1] / "examples/task_queue.py"
-SECONDS, WINDOW = (60.0, 3.0) if IS_LONG else (7.5, 1.5)
+SECONDS, WINDOW = (60.0, 3.0) if IS_LONG else (4.0, 0.5)
 
 
 def longest_gap(commit_seconds: float, delay: SchedulingDelay) -> float:
@@ -43,7 +53,7 @@ def longest_gap(commit_seconds: float, delay: SchedulingDelay) -> float:
 
 def slowest_commit(node: str) -> float:
     """An upper bound of the slowest commit of a node, in seconds."""
-    with urllib.request.urlopen(f"http://{node}/metrics", timeout=5) as response:
+    with urllib.request.urlopen(f"http://{node}/metrics", timeout=PATIENCE) as response:
         return slowest(response.read().decode())
 
 
@@ -83,18 +93,19 @@ def start(nodes: list[str]) -> Iterator[subprocess.Popen[str]]:
         "--workers",
         "4",
         "--json",
+        *([] if IS_LONG else ["--margin", str(MARGIN)]),
     ]
     command = [sys.executable, "-u", str(EXAMPLE), *flags]
     # A process group of their own, so that the test can kill the workers, too.
     example = subprocess.Popen(
         command, stdout=subprocess.PIPE, text=True, env=environment(), start_new_session=True
     )
-    overdue = threading.Timer(SECONDS + 60, os.killpg, (example.pid, signal.SIGKILL))
+    overdue = threading.Timer(SECONDS + PATIENCE, os.killpg, (example.pid, signal.SIGKILL))
     overdue.start()
     try:
         with example:
             yield example
-            assert example.wait(10) == 0
+            assert example.wait(PATIENCE) == 0
     finally:
         overdue.cancel()
         if example.poll() is None:
@@ -150,7 +161,36 @@ def check_report(lines: list[str], commit_seconds: float, delay: SchedulingDelay
     return report
 
 
+def has_spaced_starts(example: subprocess.Popen[str]) -> bool:
+    """Checks the gaps of a run. Returns whether it had any, because a stall can use up its time."""
+    assert example.stdout is not None
+    report = json.loads(example.stdout.readlines()[-1])
+    assert report["isSpaced"]
+    return bool(report["shortestGapSeconds"] >= WINDOW and report["throttled"])
+
+
+def runs_spaced(nodes: list[str]) -> bool:
+    with start(nodes) as example:
+        return has_spaced_starts(example)
+
+
 def test_four_processes_start_a_function_once_per_window(shared_node: NodeProcess) -> None:
+    wait_until(lambda: runs_spaced([shared_node.address]), 2 * SECONDS + PATIENCE)
+
+
+def test_starts_stay_spaced_and_go_on_after_the_owner_is_killed(cluster: Cluster) -> None:
+    owner = owner_of(cluster, "function", "examples/sync-all")
+    with start(cluster.addresses) as example:
+        assert example.stdout is not None
+        # The first byte belongs to the first start, or else to the report.
+        select.select([example.stdout], [], [], SECONDS + PATIENCE)
+        owner.kill()
+        has_gone_on = has_spaced_starts(example)
+    wait_until(lambda: has_gone_on or runs_spaced(cluster.addresses), 2 * SECONDS + PATIENCE)
+
+
+@pytest.mark.long
+def test_starts_are_not_late_and_throttled_calls_are_quick(shared_node: NodeProcess) -> None:
     with start([shared_node.address]) as example:
         assert example.stdout is not None
         with SchedulingDelay() as delay:
@@ -161,7 +201,8 @@ def test_four_processes_start_a_function_once_per_window(shared_node: NodeProces
     assert report["throttledSecondsP99"] < 0.02 + 4 * delay.seconds
 
 
-def test_the_spacing_of_starts_survives_a_killed_owner(cluster: Cluster) -> None:
+@pytest.mark.long
+def test_a_killed_owner_delays_no_start(cluster: Cluster) -> None:
     began = time.monotonic()
     owner = cluster.node_at(cluster.owner("function", "examples/sync-all"))
     with start(cluster.addresses) as example:

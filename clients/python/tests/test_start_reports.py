@@ -19,6 +19,8 @@ from turnstile.permit import report_start
 
 from .recorder import CONNECTION, Recorder, answer, connected_protocol, granted, settled
 
+pytestmark = pytest.mark.usefixtures("manual_time")
+
 MILLISECOND = 1_000_000
 
 
@@ -67,7 +69,6 @@ def test_starts_close_together_are_reported_in_one_message() -> None:
 def test_start_reports_fit_the_message_size_of_the_nodes() -> None:
     protocol, link = connected_protocol()
     longest_ids = [f"{number:0256}" for number in range(2700)]
-    # A pause of the machine must not make a grant stale.
     permits = [
         acquire_permit(protocol, request_id=each, delivery=60, report_start=True)
         for each in longest_ids

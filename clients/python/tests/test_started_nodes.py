@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import os
-import re
 import signal
 import subprocess
 import sys
@@ -12,19 +11,21 @@ import threading
 import time
 from collections.abc import Iterator
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
 import pytest
-from harness import BINARY, environment, free_ports, wait_until
+from harness import BINARY, IS_LONG, PATIENCE, environment, free_ports, wait_until
 
 from turnstile import Connection, InvalidInput, RateLimit, Turnstile, Unavailable
+
+from .patience import PATIENT, without_slowness
+from .test_tickets import is_granted
 
 PROGRAM = """
 import sys, time
 from turnstile import Connection, RateLimit, Turnstile
 with Turnstile.local() as client:
-    # Connects first: a try does not wait for long.
-    client.acquire(Connection("test", "connects", rate_limit=RateLimit(1000, 1)))
-    permit = client.try_acquire(Connection("test", "shared", rate_limit=RateLimit(3, 60)))
+    permit = client.try_acquire(Connection("test", "shared", rate_limit=RateLimit(3, 3600)))
     print("granted" if permit else "refused", flush=True)
     sys.stdin.read()
 """
@@ -67,34 +68,35 @@ def kill(pid: int) -> None:
 
 
 @pytest.fixture
-def runtime(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
+def runtime(monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
     """A runtime directory for this test. Its node ends with the test."""
-    for name, value in user_at(tmp_path).items():
-        monkeypatch.setenv(name, value)
-    monkeypatch.setenv("TURNSTILE_BIN", BINARY)
-    yield tmp_path
-    kill(int(running_node(tmp_path)["pid"]))
+    # The path of a socket has at most 107 bytes, which one in `tmp_path` can exceed.
+    with TemporaryDirectory() as directory:
+        for name, value in user_at(Path(directory)).items():
+            monkeypatch.setenv(name, value)
+        monkeypatch.setenv("TURNSTILE_BIN", BINARY)
+        yield Path(directory)
+        kill(int(running_node(Path(directory))["pid"]))
 
 
-def test_fifty_processes_that_start_at_once_share_one_node_and_one_limit(runtime: Path) -> None:
+def test_processes_that_start_at_once_share_one_node_and_one_limit(runtime: Path) -> None:
+    count = 50 if IS_LONG else 10
     programs = [
         subprocess.Popen(
-            [sys.executable, "-c", PROGRAM],
+            [sys.executable, "-c", PATIENT + PROGRAM],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             stderr=subprocess.PIPE,
             text=True,
             env=environment() | user_at(runtime) | {"TURNSTILE_BIN": BINARY},
         )
-        for _ in range(50)
+        for _ in range(count)
     ]
     ended = [program.communicate() for program in programs]
-    assert sorted(output for output, _ in ended) == ["granted\n"] * 3 + ["refused\n"] * 47
+    assert sorted(output for output, _ in ended) == ["granted\n"] * 3 + ["refused\n"] * (count - 3)
     address = running_node(runtime)["listening"]
     told = f"limits are shared only by this user's programs on this machine ({address})\n"
-    # Fifty programs can keep a small machine so busy that the node is slow to accept one.
-    slow = re.compile(r"^(no node is available; last error: local:|a call has waited) .*\n", re.M)
-    assert {slow.sub("", errors) for _, errors in ended} == {told}
+    assert {without_slowness(errors) for _, errors in ended} == {told}
 
 
 def test_requests_that_wait_survive_the_shared_node(runtime: Path) -> None:
@@ -102,6 +104,8 @@ def test_requests_that_wait_survive_the_shared_node(runtime: Path) -> None:
         calls = connection(2, 1)
         for _ in range(2):
             client.throttle(calls, lambda: None)
+        # Only the node that is killed knows this pause.
+        client.penalize(calls, 3600)
         served: list[int] = []
         waiting = [
             threading.Thread(target=client.throttle, args=(calls, lambda: served.append(1)))
@@ -109,10 +113,11 @@ def test_requests_that_wait_survive_the_shared_node(runtime: Path) -> None:
         ]
         for thread in waiting:
             thread.start()
+        wait_until(lambda: len(client._handle.sessions.first._protocol.pending_acquires) == 4)
         began = time.monotonic()
         kill(int(running_node(runtime)["pid"]))
         for thread in waiting:
-            thread.join(20)
+            thread.join(PATIENCE)
         assert len(served) == 4
         # The new node does not know the calls of the former one, so it waits for their window.
         assert time.monotonic() - began >= 2
@@ -128,13 +133,10 @@ def test_the_variable_for_nodes_can_name_the_shared_node(
 
 def test_the_shared_node_of_a_directory_keeps_a_daily_limit(runtime: Path) -> None:
     data = runtime / "my däta"
-    for expected in ("called", None):
+    for expected in (True, False):
         try:
             with Turnstile.local(data) as client:
-                client.acquire(
-                    Connection("test", "connects", rate_limit=RateLimit(9, 1)), timeout=20
-                )
-                assert client.try_throttle(connection(1, 86400), lambda: "called") == expected
+                assert is_granted(client, connection(1, 86400)) == expected
         finally:
             kill(int(running_node(runtime, "--data", str(data))["pid"]))
 
@@ -154,11 +156,10 @@ def test_an_embedded_node_joins_its_peers_and_ends_with_its_client(
     for thread in threads:
         thread.start()
     for thread in threads:
-        thread.join(30)
+        thread.join(PATIENCE)
     one, other = clients
-    calls = connection(1, 60)
-    assert one.try_throttle(calls, lambda: "called") == "called"
-    assert other.try_throttle(calls, lambda: "called") is None
+    calls = connection(1, 3600)
+    assert (is_granted(one, calls), is_granted(other, calls)) == (True, False)
     node = one._handle._own_node
     assert node is not None
     pid = node.pid
@@ -176,7 +177,7 @@ def test_an_embedded_node_that_was_killed_starts_again(monkeypatch: pytest.Monke
         assert node is not None
         address = node.address()
         os.kill(node.pid, signal.SIGKILL)
-        assert client.throttle(connection(1, 0.1), lambda: 2, timeout=20) == 2
+        assert client.throttle(connection(1, 0.1), lambda: 2, timeout=PATIENCE) == 2
         # Forked processes know only this address.
         assert node.address() == address
 

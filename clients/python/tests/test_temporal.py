@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import re
 import subprocess
 import sys
 import threading
@@ -14,7 +15,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from harness import ROOT, NodeProcess, labels, wait_until
+from harness import PATIENCE, ROOT, NodeProcess, labels, until, wait_until
 from temporalio.client import WorkflowFailureError
 from temporalio.common import Priority
 from temporalio.exceptions import ActivityError, ApplicationError, CancelledError
@@ -25,8 +26,7 @@ from turnstile._job import scoped
 from turnstile.temporal import DEFERRED_ERROR_TYPE, TurnstilePlugin
 
 from .temporal_rig import Rig, with_both_kinds, with_rig
-from .temporal_server import until
-from .temporal_workflows import RunAll, Work
+from .temporal_workflows import REPEAT_AFTER, RunAll, Work
 from .test_package import programs, run
 
 
@@ -82,7 +82,7 @@ async def test_activities_end_their_holds_also_if_they_fail(rig: Rig) -> None:
     async with rig.worker():
         await (await rig.start(Work("leaves"), Work("fails"), Work("returns"))).result()
     assert sorted(rig.calls) == ["fails", "fails", "leaves", "returns"]
-    (await rig.turnstile.aio.acquire(rig.connection(), timeout=20)).done()
+    (await rig.turnstile.aio.acquire(rig.connection(), timeout=PATIENCE)).done()
 
 
 @with_rig
@@ -95,7 +95,7 @@ async def test_activities_that_do_not_wait_are_bounded_by_the_slots(rig: Rig) ->
         await rig.until_waiting(3)
         await rig.resume()
         await first.result()
-        rig.on_start = lambda _name, _attempt: None if release.wait(30) else {}
+        rig.on_start = lambda _name, _attempt: None if release.wait(PATIENCE) else {}
         second = await rig.start(*[Work("runs", [])] * 5)
         await until(lambda: len(rig.attempts_of("runs")) >= 2)
         await (await rig.start()).result()
@@ -119,7 +119,8 @@ async def test_activities_beyond_the_bound_are_deferred(rig: Rig) -> None:
             pending = (await handle.describe()).raw_description.pending_activities
             return sorted(one.last_failure.application_failure_info.type for one in pending)
 
-        assert await failures() == ["", "", *[DEFERRED_ERROR_TYPE] * 3]
+        loop, expected = asyncio.get_running_loop(), ["", "", *[DEFERRED_ERROR_TYPE] * 3]
+        await until(lambda: asyncio.run_coroutine_threadsafe(failures(), loop).result() == expected)
 
 
 @with_both_kinds
@@ -156,7 +157,7 @@ async def test_an_activity_is_not_deferred_if_no_time_is_left_for_a_retry(rig: R
     rig.pause()
     async with rig.worker(TurnstilePlugin(heartbeat_interval=60)):
         await (await rig.start()).result()
-        await rig.start(Work("short", total_timeout=4))
+        await rig.start(Work("short", total_timeout=10))
         await until(lambda: rig.errors)
     assert isinstance(rig.errors[0], DeadlineExceeded)
 
@@ -198,13 +199,14 @@ def overtake_after_deferral(rig: Rig, pool: ThreadPoolExecutor) -> None:
 
     def on_start(_name: str, attempt: int) -> dict[str, Any] | None:
         if attempt == 1:
-            rig.pause(2)
+            # The request must arrive during the pause.
+            rig.pause(5)
             return {"defer_after": 0}
         if attempt == 2:
             rig.pause()
             call = partial(rig.calls.append, "other")
             pool.submit(rig.turnstile.throttle, rig.connection(), call, timeout=60, niceness=2)
-            wait_until(rig.waiting, within=30)
+            wait_until(rig.waiting)
         return None
 
     rig.on_start = on_start
@@ -257,7 +259,7 @@ async def test_a_retry_after_a_failed_call_is_a_new_request(rig: Rig) -> None:
 async def test_waiting_activities_move_to_another_worker_when_the_grace_time_ends(rig: Rig) -> None:
     rig.pause()
     async with rig.worker(graceful_shutdown_timeout=timedelta(seconds=0.2)):
-        handle = await rig.start(Work("moved"))
+        handle = await rig.start(Work("moved", heartbeat_timeout=REPEAT_AFTER))
         await rig.until_waiting(1)
     await rig.until_waiting(0)
     await rig.resume()
@@ -272,7 +274,7 @@ async def test_an_activity_keeps_its_ticket_at_a_shutdown_without_grace(rig: Rig
     with ThreadPoolExecutor() as pool:
         overtake_after_deferral(rig, pool)
         async with rig.worker():
-            handle = await rig.start(Work("moved"))
+            handle = await rig.start(Work("moved", heartbeat_timeout=REPEAT_AFTER))
             await rig.until_waiting(2)
         await rig.until_waiting(1)
         async with rig.worker():
@@ -287,8 +289,8 @@ async def test_heartbeats_keep_a_waiting_activity_alive_and_repeat_its_details(r
     rig.pause()
     async with rig.worker():
         began = time.monotonic()
-        handle = await rig.start(Work("waits", heartbeat_timeout=4, details=["page", "7"]))
-        await until(lambda: len(rig.heartbeats) > 22)
+        handle = await rig.start(Work("waits", heartbeat_timeout=7, details=["page", "7"]))
+        await until(lambda: len(rig.heartbeats) > 37)
         assert len(rig.heartbeats) <= (time.monotonic() - began) / 0.2 + 1
         await rig.resume()
         await handle.result()
@@ -301,9 +303,9 @@ async def test_the_heartbeat_timeout_sets_the_rate_if_it_is_short(rig: Rig) -> N
     rig.pause()
     async with rig.worker(TurnstilePlugin(heartbeat_interval=60)):
         began = time.monotonic()
-        await rig.start(Work("short", heartbeat_timeout=1.5), Work("no timeout"))
+        await rig.start(Work("short", heartbeat_timeout=6), Work("no timeout"))
         await until(lambda: len(rig.heartbeats) >= 2)
-        assert len(rig.heartbeats) <= (time.monotonic() - began) / 0.5
+        assert len(rig.heartbeats) <= (time.monotonic() - began) / 2
 
 
 @with_rig
@@ -391,7 +393,11 @@ def test_the_program_of_the_page_works(
         (tmp_path / name).write_text(code)
     variables = {"TEMPORAL_ADDRESS": temporal, "TURNSTILE_NODES": shared_node.address}
     output = run(sys.executable, "main.py", cwd=tmp_path, **variables)
-    assert output.splitlines() == ["urgent: 5 pages", "garbage: 20 pages"]
+    # The SDK logs to the same output.
+    assert re.findall(r"^\w+: \d+ pages$", output, re.MULTILINE) == [
+        "urgent: 5 pages",
+        "garbage: 20 pages",
+    ]
 
 
 @pytest.mark.parametrize(

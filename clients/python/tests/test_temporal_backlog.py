@@ -1,7 +1,7 @@
-"""Urgent work behind a backlog: four workers with embedded nodes, and one task queue.
+"""Urgent work behind a backlog: workers with embedded nodes, and one task queue.
 
-The platform allows 10 calls per 3 s. The short form checks the order of the calls. The long form
-runs until the backlog is done, and prints its figures.
+The short form checks the order of the calls. In the long form, the platform allows 10 calls per
+3 s. It runs until the backlog is done, and prints its figures.
 """
 
 from __future__ import annotations
@@ -11,27 +11,39 @@ import json
 import subprocess
 import sys
 import time
+import urllib.error
 import uuid
 from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass
 from datetime import timedelta
 from pathlib import Path
 from typing import Any
 
 import pytest
-from harness import BINARY, IS_LONG, MEASUREMENTS, environment, free_ports, wait_until
+from harness import (
+    BINARY,
+    IS_LONG,
+    MEASUREMENTS,
+    PATIENCE,
+    environment,
+    free_ports,
+    until,
+    wait_until,
+)
 from temporalio.client import Client, WorkflowHandle
 
 from turnstile import Connection, RateLimit, Turnstile
 
 from .temporal_rig import run_cli, waiting
-from .temporal_server import running_temporal, until
-from .temporal_workflows import RunAll, Work
+from .temporal_workflows import REPEAT_AFTER, RunAll, Work
 
-WORKERS = 4
+WORKERS, SLOTS = (4, 25) if IS_LONG else (2, 5)
 COUNT = 10
-WINDOW = 3
+WINDOW = 3 if IS_LONG else 30
+"""In the short form, the backlog gets no slot before all urgent calls are logged."""
+
+BACKLOG = WORKERS * SLOTS + 10
 
 
 @dataclass(frozen=True, order=True)
@@ -60,7 +72,7 @@ def running(command: list[str], log: Path, **variables: str) -> Iterator[None]:
             assert process.stdin is not None
             process.stdin.close()
             try:
-                process.wait(30)
+                process.wait(PATIENCE)
             finally:
                 process.kill()
 
@@ -90,7 +102,7 @@ def start_platform(stack: ExitStack, folder: Path) -> str:
         )
     )
     stack.enter_context(running([BINARY, "platform", "--limits", str(limits)], log))
-    wait_until(lambda: lines(log), within=30, what="the platform")
+    wait_until(lambda: lines(log), what="the platform")
     return str(json.loads(lines(log)[0])["listening"])
 
 
@@ -98,30 +110,34 @@ def start_workers(stack: ExitStack, folder: Path, temporal: str, platform: str) 
     """Starts the workers, and returns their logs."""
     peers = [f"127.0.0.1:{port}" for port in free_ports(WORKERS)]
     logs = [folder / f"worker-{index}.log" for index in range(WORKERS)]
+    variables = {"WINDOW": str(WINDOW), "SLOTS": str(SLOTS), "TASK_QUEUE": folder.name}
     for own, log in zip(peers, logs, strict=True):
         command = [sys.executable, "-m", "tests.temporal_worker", temporal, platform, own, *peers]
-        stack.enter_context(running(command, log, TURNSTILE_BIN=BINARY, WINDOW=str(WINDOW)))
+        stack.enter_context(running(command, log, TURNSTILE_BIN=BINARY, **variables))
     wait_until(lambda: len(rows(logs, "ready ")) == WORKERS, within=120, what="the workers")
     return logs
 
 
 @pytest.fixture
-def service(tmp_path: Path) -> Iterator[tuple[str, list[Path]]]:
+def service(temporal: str, tmp_path: Path) -> Iterator[tuple[str, list[Path]]]:
     """The address of Temporal, and the logs of the workers."""
     with ExitStack() as stack:
-        temporal = stack.enter_context(running_temporal())
         yield temporal, start_workers(stack, tmp_path, temporal, start_platform(stack, tmp_path))
 
 
-async def start(client: Client, name: str, count: int) -> WorkflowHandle[Any, None]:
+async def start(
+    client: Client, logs: list[Path], name: str, count: int
+) -> WorkflowHandle[Any, None]:
     """Starts a workflow. The idle one is not urgent, so Temporal's priority does not help it."""
     # By the heartbeat timeout, Temporal repeats a task that never reached its worker.
-    work = Work(name, ["idle" if name == "idle" else "busy"], timeout=3600, heartbeat_timeout=30)
+    work = Work(
+        name, ["idle" if name == "idle" else "busy"], timeout=3600, heartbeat_timeout=REPEAT_AFTER
+    )
     return await client.start_workflow(
         RunAll.run,
         [work] * count,
         id=uuid.uuid4().hex,
-        task_queue="connectors",
+        task_queue=logs[0].parent.name,
         task_timeout=timedelta(minutes=1),
         memo={"niceness": 0 if name == "urgent" else 10},
     )
@@ -135,35 +151,49 @@ def test_urgent_work_overtakes_a_backlog_that_exceeds_all_slots(
     with Turnstile([node]) as turnstile:
         turnstile.penalize(Connection("crm", "busy", rate_limit=RateLimit(COUNT, WINDOW)), 600)
 
+    # A stall can cause an election, during which the node reports errors.
+    def queue() -> list[int]:
+        try:
+            return waiting(node, "crm/busy")
+        except urllib.error.HTTPError as error:
+            error.close()
+            return []
+
+    def resume() -> bool:
+        with suppress(subprocess.CalledProcessError):
+            return bool(run_cli(node, "resume", "crm/busy", "--json"))
+        return False
+
     async def run() -> None:
         client = await Client.connect(temporal)
-        await start(client, "garbage", 110)
-        await until(lambda: len(waiting(node, "crm/busy")) == 110, within=120)
-        await (await start(client, "idle", 1)).result()
-        urgent = await start(client, "urgent", COUNT)
-        await until(lambda: waiting(node, "crm/busy").count(0) == COUNT, within=120)
-        await asyncio.to_thread(run_cli, node, "resume", "crm/busy")
+        garbage = await start(client, logs, "garbage", BACKLOG)
+        await until(lambda: len(queue()) == BACKLOG, within=120)
+        await (await start(client, logs, "idle", 1)).result()
+        urgent = await start(client, logs, "urgent", COUNT)
+        await until(lambda: queue().count(0) == COUNT, within=120)
+        await until(resume)
         await urgent.result()
+        await garbage.terminate()
 
     asyncio.run(asyncio.wait_for(run(), 300))
     assert [call.name for call in calls(logs)][: COUNT + 1] == ["idle", *["urgent"] * COUNT]
 
 
-@pytest.mark.skipif(not IS_LONG, reason="needs TURNSTILE_TEST_LONG=1")
+@pytest.mark.long
 def test_a_backlog_uses_the_limit_and_delays_nothing_else(service: tuple[str, list[Path]]) -> None:
     temporal, logs = service
 
     async def run() -> tuple[float, float]:
         client = await Client.connect(temporal)
-        garbage = await start(client, "garbage", 300)
+        garbage = await start(client, logs, "garbage", 300)
         # The worst moment for urgent work: the backlog has just used up a window.
         await until(lambda: len(calls(logs)) >= 2 * COUNT, within=120)
         began = time.monotonic()
-        urgent = await start(client, "urgent", 20)
+        urgent = await start(client, logs, "urgent", 20)
         await urgent.result()
         urgent_seconds = time.monotonic() - began
         idle_began = time.monotonic()
-        await (await start(client, "idle", 1)).result()
+        await (await start(client, logs, "idle", 1)).result()
         await garbage.result()
         return urgent_seconds, idle_began
 

@@ -8,6 +8,7 @@ import dataclasses
 from collections.abc import Sequence
 
 import pytest
+from harness import PATIENCE, until
 from temporalio.api.common.v1 import Payload
 from temporalio.client import Client, WorkflowFailureError
 from temporalio.common import HeaderCodecBehavior
@@ -19,7 +20,6 @@ from turnstile._job import scoped
 from turnstile.temporal import TurnstilePlugin
 
 from .temporal_rig import Rig, with_rig
-from .temporal_server import until
 from .temporal_workflows import RunAll, Work
 
 TENANT = "tenant-initech"
@@ -83,7 +83,7 @@ def test_a_history_does_not_name_the_tenant(
             workflow_runner=UnsandboxedWorkflowRunner(),
         ).replay_workflow(history)
 
-    asyncio.run(asyncio.wait_for(main(), 90))
+    asyncio.run(asyncio.wait_for(main(), 3 * PATIENCE))
 
 
 @with_rig

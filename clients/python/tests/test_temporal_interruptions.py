@@ -15,6 +15,7 @@ from typing import Any
 from unittest import mock
 
 import pytest
+from harness import until
 from temporalio import activity
 from temporalio.client import WorkflowFailureError, WorkflowHandle
 from temporalio.exceptions import ApplicationError
@@ -26,8 +27,7 @@ from turnstile.temporal import DEFERRED_ERROR_TYPE, TurnstilePlugin, _plugin, _s
 from turnstile.temporal._heartbeats import _snapshot
 
 from .temporal_rig import Rig, with_both_kinds, with_rig
-from .temporal_server import until
-from .temporal_workflows import Work
+from .temporal_workflows import REPEAT_AFTER, Work
 
 Call = Callable[..., None]
 
@@ -182,7 +182,7 @@ async def test_calls_go_on_during_the_grace_time(rig: Rig) -> None:
 async def swallow_the_end_of_the_grace_time(rig: Rig, work: Callable[..., Any]) -> None:
     rig.pause()
     async with rig.worker(work=work):
-        handle = await rig.start(Work("skips"))
+        handle = await rig.start(Work("skips", heartbeat_timeout=REPEAT_AFTER))
         await rig.until_waiting(1)
     assert rig.calls == ["clean-up"]
     await rig.resume()

@@ -8,6 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime
 
 import pytest
+from harness import PATIENCE
 
 from turnstile import (
     Connection,
@@ -66,14 +67,15 @@ def test_threads_wait_for_the_places_of_each_other(fake):
 
     def call():
         counts.append(fake.in_flight)
-        together.wait(20)
+        together.wait(PATIENCE)
 
     with ThreadPoolExecutor(10) as pool:
         list(pool.map(lambda _: fake.throttle(limited(max_concurrent=2), call), range(10)))
     assert (max(counts), fake.clock.now) == (2, 0)
 
 
-def test_tasks_get_places_by_niceness_while_holders_take_real_time(fake):
+def test_tasks_get_places_by_niceness_while_holders_take_real_time(fake, monkeypatch):
+    monkeypatch.setattr("turnstile._fake_tasks.PATIENCE_SECONDS", PATIENCE)
     served = []
 
     async def call(niceness):

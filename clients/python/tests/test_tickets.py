@@ -110,10 +110,10 @@ def test_an_answer_without_a_ticket_is_no_deferral() -> None:
     assert refused.type is NotNow
 
 
-def is_granted(client: Turnstile, connection: Connection, niceness: int) -> bool:
-    """Unlike a try, this does not give up if a busy node takes a second to answer."""
+def is_granted(client: Turnstile, connection: Connection, **options: Any) -> bool:
+    """Unlike a try, this does not give up during an election."""
     try:
-        return client.throttle(connection, lambda: True, niceness=niceness, max_wait=60)
+        return client.throttle(connection, lambda: True, max_wait=60, **options)
     except NotNow:
         return False
 
@@ -123,14 +123,14 @@ def test_only_urgent_calls_use_the_reserve(client: Turnstile, name: str) -> None
     connection = Connection("test", name, rate_limit=limit)
     with pytest.raises(CostOverLimit):
         client.acquire(connection, niceness=2, cost=2)
-    calls = [is_granted(client, connection, each) for each in (2, 2, 1, 0, 0)]
+    calls = [is_granted(client, connection, niceness=each) for each in (2, 2, 1, 0, 0)]
     assert calls == [True, False, True, True, False]
 
 
 def test_pace_delays_only_calls_that_are_not_urgent(client: Turnstile, name: str) -> None:
     limit = RateLimit(3, WINDOW, headroom=Headroom(pace=True))
     connection = Connection("test", name, rate_limit=limit)
-    calls = [is_granted(client, connection, each) for each in (1, 1, 0)]
+    calls = [is_granted(client, connection, niceness=each) for each in (1, 1, 0)]
     assert calls == [True, False, True]
 
 

@@ -176,7 +176,7 @@ def test_a_long_wait_has_its_cause(traces, client, name, is_async):
             found.update(attributes_of(traces.take()[-1]))
             return "cause" in found
 
-        wait_until(has_cause, 30, "a cause")
+        wait_until(has_cause, what="a cause")
         return found
 
     site = Scope("site", RateLimit(1, 3600))

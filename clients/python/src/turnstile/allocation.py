@@ -64,6 +64,7 @@ class AllocationClient:
     A forked child inherits no share. At its first call, it becomes a client of its own, with an id
     such as ``worker-7#1``.
 
+    >>> from turnstile import AllocationClient
     >>> with AllocationClient("worker-7") as client:  # doctest: +SKIP
     ...     client.resource("slack/acme").acquire()
     """

@@ -10,8 +10,8 @@ from dataclasses import dataclass
 
 import httpx
 import httpx2
-import openai
 import requests
+from harness import IS_LONG
 from requests.adapters import HTTPAdapter
 from urllib3 import Retry
 
@@ -124,7 +124,8 @@ def fan_out_with_httpx(url, http: Http):
     async def main():
         sockets = asyncio.Semaphore(8)
         async with http.asynchronous(auth=sign, follow_redirects=True) as client:
-            return await asyncio.gather(*(get(client, number, sockets) for number in range(300)))
+            numbers = range(300 if IS_LONG else 100)
+            return await asyncio.gather(*(get(client, number, sockets) for number in numbers))
 
     return asyncio.run(main())
 
@@ -159,6 +160,8 @@ def _question(text):
 
 def ask_openai(url, http: Http):
     """The SDK retries each failure twice."""
+    import openai
+
     answers = []
     with openai.OpenAI(api_key="a", base_url=url, http_client=http.blocking(httpx2)) as sdk:
         for number, mood in enumerate(["fine", "flaky", "broken"] * 2):
@@ -172,6 +175,7 @@ def ask_openai(url, http: Http):
 
 def stream_from_openai(url, http: Http):
     """Each customer's stream needs a retry. Half of the tasks are cancelled in the middle of it."""
+    import openai
 
     async def chat(sdk, customer, words):
         own = sdk.with_options(api_key=customer)

@@ -12,6 +12,8 @@ from contextvars import ContextVar
 from functools import partial
 from urllib.parse import urlsplit
 
+from harness import IS_LONG
+
 from turnstile import Connection
 
 from .support import fetch
@@ -76,7 +78,7 @@ def paginate_in_threads(url, client, crm: Connection):
         return list(pool.map(sync, CUSTOMERS))
 
 
-def fan_out(url, client, crm: Connection, count=1000):
+def fan_out(url, client, crm: Connection, count=1000 if IS_LONG else 200):
     async def get(number, sockets):
         key.set(CUSTOMERS[number % len(CUSTOMERS)])
 

@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 import redis
 from celery import Celery, chain
-from harness import wait_until
+from harness import IS_LONG, wait_until
 
 from ..celery_support import running_redis, running_worker
 from ..http_answers import Answer
@@ -30,7 +30,7 @@ app = create_worker_app()
 """
 
 LIMIT = 100_000
-FAN_OUT = 1000
+FAN_OUT = 1000 if IS_LONG else 100
 
 
 class Service:

@@ -2,15 +2,12 @@
 
 from __future__ import annotations
 
-from functools import partial
-
 import pytest
-from harness import IS_LONG
 
 from turnstile.testing import FakeTurnstile
 
 from .http_programs import Http, Moody, retry_with_requests, stream_from_openai
-from .programs import PROGRAMS, Unthrottled, fan_out
+from .programs import PROGRAMS, Unthrottled
 from .support import assert_same
 from .tight_limit import WINDOWS, assert_kept, run, tight
 
@@ -24,9 +21,6 @@ def assert_kept_by(fake, connection, throttled):
 
 @pytest.mark.parametrize("program", PROGRAMS)
 def test_a_program_does_the_same_at_the_fake(name, program):
-    if program is fan_out and not IS_LONG:
-        # The fake sorts all waiting tasks for each grant.
-        program = partial(fan_out, count=200)
     without = run(lambda url: program(url, Unthrottled(), None))
     fake, crm = FakeTurnstile(), tight(name, without, 3600)
     throttled = run(lambda url: program(url, fake, crm), clock=lambda: fake.clock.now)

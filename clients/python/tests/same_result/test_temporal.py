@@ -20,7 +20,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from harness import IS_LONG, NodeProcess, environment, labels
+from harness import IS_LONG, NodeProcess, environment, labels, until
 from temporalio.api.common.v1 import WorkflowExecution
 from temporalio.api.workflowservice.v1 import PauseActivityRequest, UnpauseActivityRequest
 from temporalio.client import Client, WorkflowFailureError, WorkflowHandle
@@ -29,7 +29,6 @@ from turnstile import Turnstile
 from turnstile.temporal import DEFERRED_ERROR_TYPE
 
 from ..temporal_rig import run_cli
-from ..temporal_server import until
 from .support import (
     PAGES,
     PATIENCE,
@@ -274,7 +273,7 @@ def test_a_killed_worker_loses_no_page(outcomes) -> None:
 
 
 def test_a_fan_out_runs_although_no_slot_is_free_at_its_start(sides: list[Side]) -> None:
-    shards = 1000 if IS_LONG else 200
+    shards = 1000 if IS_LONG else 60
 
     async def scenario(run: Run) -> object:
         release = threading.Event()
@@ -307,10 +306,12 @@ def test_a_fan_out_runs_although_no_slot_is_free_at_its_start(sides: list[Side])
 
 
 def test_frequent_heartbeats_do_not_freeze_a_worker(sides: list[Side]) -> None:
+    count = 100 if IS_LONG else 40
+
     async def scenario(run: Run) -> object:
         run.account.calls_per_window = 10
-        return await (await run.start("report_progress", count=100)).result()
+        return await (await run.start("report_progress", count=count)).result()
 
     without, throttled = run_on(sides, scenario)
-    assert len(without.result) == 100
+    assert len(without.result) == count
     assert_same(without, throttled, reruns=True)
