@@ -7,7 +7,9 @@ from collections.abc import Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass
 
+from harness import IS_LONG
 from turnstile import Connection, Turnstile
+from vendors.margins import WIDE_MARGINS
 
 from backlogs import BACKLOGS, Backlog, Job
 from emulator import Link
@@ -24,7 +26,6 @@ class Assignment:
     is_control: bool
     """Whether the callers state twice the limit that binds."""
     nodes: str
-    has_wide_margins: bool
 
     @property
     def backlog(self) -> Backlog:
@@ -37,18 +38,12 @@ class Assignment:
     def connection(self, job: Job) -> Connection:
         statement = filled_in(statements()[self.backlog.platform][job.kind], job.call.fields)
         statement["connection"] += f"/{self.account}"
+        scale = self.backlog.scale(is_control=self.is_control)
         for limit in limits_of(statement):
-            limit.update(self.backlog.scale.limit(limit, excess=2 if self.is_control else 1))
-            if self.has_wide_margins and "windowSeconds" in limit:
-                limit.update(wide_margins(limit))
+            limit.update(scale.limit(limit, excess=2 if self.is_control else 1))
+            if not IS_LONG and "maxConcurrent" not in limit:
+                limit.update(WIDE_MARGINS)
         return Connection.of(statement)
-
-
-def wide_margins(limit: Json) -> Json:
-    """Margins for a machine that is busy with other tests."""
-    # A window of tokens counts the whole guard, however quick a call is.
-    is_costly = "dimension" in limit and "algorithm" not in limit
-    return {"deliveryBoundSeconds": 1, "guardSeconds": 0.5 if is_costly else 1.5}
 
 
 async def perform(client: Turnstile, assignment: Assignment, job: Job, link: Link) -> bool:

@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
-from rules import Call, Rule
-from scale import Scale
-from vendors import VENDORS
+from vendors.limits import LIMITS
+from vendors.rules import Call, Rule
+
+from scale import CONTROL_WINDOW, WINDOW, Scale
 
 
 @dataclass(frozen=True)
@@ -40,11 +41,11 @@ class Backlog:
 
     @property
     def rule(self) -> Rule:
-        return next(rule for rule in VENDORS[self.platform] if rule.name == self.rule_name)
+        return next(rule for rule in LIMITS[self.platform] if rule.name == self.rule_name)
 
-    @property
-    def scale(self) -> Scale:
-        return Scale(self.rule.figure, self.divisor, self.divides_others)
+    def scale(self, *, is_control: bool) -> Scale:
+        window = CONTROL_WINDOW if is_control else WINDOW
+        return Scale(self.rule.figure, window, self.divisor, self.divides_others)
 
 
 NAMES = dict.fromkeys(

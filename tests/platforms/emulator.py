@@ -8,14 +8,13 @@ from __future__ import annotations
 
 import asyncio
 import json
-import re
 import threading
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Hashable, Mapping, Sequence
 from dataclasses import asdict, dataclass
 
-from meters import Meter, meter_for
-from rules import Call, Rule
+from vendors.meters import Meter, meter_for
+from vendors.rules import Call, Rule
 
 ACCEPTED, REFUSED = b"accepted\n", b"refused\n"
 
@@ -27,8 +26,8 @@ class Refusal:
     rule_name: str
     after: float
     """The seconds since the account was opened."""
-    early_by: float | None
-    """The seconds until there was room, if at most 10. A few milliseconds point to latency."""
+    early_by: float
+    """The seconds until there was room. A few milliseconds point to latency."""
 
 
 class Account:
@@ -38,7 +37,7 @@ class Account:
         self.accepted = 0
         self.refusals: list[Refusal] = []
         self._rules = rules
-        self._meters: dict[tuple[str, ...], Meter] = {}
+        self._meters: dict[tuple[str, Hashable], Meter] = {}
         self._epoch = time.time() + offset - time.monotonic()
         self._opened = self.now()
 
@@ -53,9 +52,9 @@ class Account:
     def begin(self, call: Call) -> Callable[[], None] | None:
         """Returns the function that ends the call, or ``None`` if a rule refuses it."""
         now = self.now()
-        rules = [rule for rule in self._rules if re.fullmatch(rule.on, call.operation)]
+        rules = [rule for rule in self._rules if call.matches(rule.on)]
         meters = [self._meter(rule, call) for rule in rules]
-        if full := [meter for meter in meters if not meter.has_room(call, now)]:
+        if full := [meter for meter in meters if meter.wait(call, now)]:
             self.refusals.extend(self._refusal(meter, call, now) for meter in full)
             return None
         self.accepted += 1
@@ -68,12 +67,10 @@ class Account:
         return end
 
     def _refusal(self, meter: Meter, call: Call, now: float) -> Refusal:
-        waits = (0.001, 0.003, 0.01, 0.03, 0.1, 0.3, 1, 3, 10)
-        early_by = next((wait for wait in waits if meter.has_room(call, now + wait)), None)
-        return Refusal(meter.rule.name, round(now - self._opened, 2), early_by)
+        return Refusal(meter.rule.name, round(now - self._opened, 2), meter.wait(call, now))
 
     def _meter(self, rule: Rule, call: Call) -> Meter:
-        key = (rule.name, *(call.fields[name] for name in rule.per))
+        key = (rule.name, rule.per(call))
         if key not in self._meters:
             self._meters[key] = meter_for(rule)
         return self._meters[key]

@@ -7,16 +7,17 @@ import random
 from contextlib import suppress
 from functools import partial
 
+from harness import IS_LONG
 from turnstile import Connection, HoldLost, Turnstile
+from vendors.rules import Call
 
 from emulator import Link
-from rules import Call
 from workers import take_orders, until_input_ends
 
 PLATFORM, ACCOUNT = "holders", "acme"
 PLACES = 5
-LEASE = 2
-"""In seconds. The longest calls outlast it, and so depend on renewals."""
+LEASE = 2 if IS_LONG else 10
+"""In seconds. In the long form the longest calls outlast it, and so depend on renewals."""
 SHORTEST, LONGEST = 0.01, 3
 CALLERS = 2
 

@@ -10,7 +10,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from rules import Figure
+from vendors.rules import Figure
 
 PAGE = Path(__file__).resolve().parents[2] / "docs/platforms.md"
 

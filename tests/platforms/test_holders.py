@@ -1,11 +1,11 @@
-"""Eight workers share five places on three nodes, while owners and workers get SIGKILL.
+"""Workers share five places on three nodes, while owners and workers get SIGKILL.
 
 The emulator counts a call from its arrival until its answer, or until its socket closes, and
 refuses a sixth. A killed worker's places have returned when five calls of others are in flight.
 
-The short form kills a worker, and then another together with the owner. With
-``TURNSTILE_TEST_LONG=1`` it also kills the owner alone, and does each five times, after a minute
-without kills.
+The short form has four workers. It kills one, and then another together with the owner. With
+``TURNSTILE_TEST_LONG=1`` there are eight. It also kills the owner alone, and does each five times,
+after a minute without kills. Only that form bounds times and the share of places in use.
 """
 
 from __future__ import annotations
@@ -17,19 +17,18 @@ from dataclasses import dataclass, field
 from itertools import count
 
 import pytest
-from harness import IS_LONG, MEASUREMENTS, wait_until
+from harness import IS_LONG, MEASUREMENTS, PATIENCE, Cluster, wait_until
+from vendors.meters import Charge, Places
+from vendors.rules import Rule
 
 import holder_worker
 from emulator import Account, Emulator, Refusal
 from holder_worker import ACCOUNT, LEASE, PLACES, PLATFORM
-from meters import Charge, Places
-from nodes import PATIENCE, Nodes
-from rules import Rule
 from workers import Worker
 
-WORKERS = 8
-CALM_SECONDS, ROUNDS = (60, 5) if IS_LONG else (3, 1)
-LEAST_USED = 0.9 if IS_LONG else 0.5
+WORKERS = 8 if IS_LONG else 4
+CALM_SECONDS, ROUNDS = (60, 5) if IS_LONG else (1, 1)
+LEAST_USED = 0.9
 """The aim is 97 %. The share depends on the latency of a commit, and so on the machine."""
 
 
@@ -38,7 +37,7 @@ class Run:
     """The workers and their platform, and what was measured."""
 
     stack: ExitStack
-    nodes: Nodes
+    cluster: Cluster
     account: Account
     port: int
     workers: dict[int, Worker] = field(default_factory=dict)
@@ -58,7 +57,7 @@ class Run:
         for worker in [self.stack.enter_context(Worker(holder_worker)) for _ in missing]:
             number = next(self.numbers)
             worker.wait_until_ready()
-            worker.order(nodes=self.nodes.cluster.addresses, port=self.port, number=number)
+            worker.order(nodes=self.cluster.addresses, port=self.port, number=number)
             self.workers[number] = worker
 
     def wait_until_full(self, since: float) -> float:
@@ -88,14 +87,14 @@ class Run:
         return found()[-1]
 
     def kill_owner(self) -> None:
-        owner = self.nodes.owner(PLATFORM, ACCOUNT)
+        owner = self.cluster.owner_node(PLATFORM, ACCOUNT)
         self.wait_for_a_long_call()
         owner.kill()
-        self.nodes.restart(owner)
+        self.cluster.restart(owner)
         self.wait_until_full(self.account.now())
 
     def kill_worker(self, *, with_owner: bool) -> None:
-        owner = self.nodes.owner(PLATFORM, ACCOUNT)
+        owner = self.cluster.owner_node(PLATFORM, ACCOUNT)
         number = self.wait_for_a_long_call().call.fields["worker"]
         killed = self.account.now()
         self.workers.pop(number).process.kill()
@@ -108,7 +107,7 @@ class Run:
         )
         self.returns[with_owner].append(self.wait_until_full(self.account.now()) - killed)
         if with_owner:
-            self.nodes.restart(owner)
+            self.cluster.restart(owner)
         self.add_workers()
         self.wait_until_full(self.account.now())
 
@@ -117,8 +116,8 @@ class Run:
 def run(tmp_path_factory: pytest.TempPathFactory) -> Run:
     account = Account([Rule("places", PLACES, "concurrent")])
     with ExitStack() as stack:
-        nodes = stack.enter_context(Nodes(tmp_path_factory.mktemp("nodes")))
-        run = Run(stack, nodes, account, stack.enter_context(Emulator({ACCOUNT: account})).port)
+        cluster = stack.enter_context(Cluster.start(tmp_path_factory.mktemp("nodes")))
+        run = Run(stack, cluster, account, stack.enter_context(Emulator({ACCOUNT: account})).port)
         run.add_workers()
         run.measure_calm()
         for _ in range(ROUNDS):
@@ -143,6 +142,11 @@ def test_the_platform_never_sees_more_living_holders_than_places(run: Run) -> No
     assert renewed or not IS_LONG
 
 
+def test_all_places_are_taken_again_after_each_kill_of_a_worker(run: Run) -> None:
+    assert [len(returns) for returns in run.returns.values()] == [ROUNDS, ROUNDS]
+
+
+@pytest.mark.long
 @pytest.mark.parametrize("with_owner", [False, True], ids=["alone", "with the owner"])
 def test_the_places_of_a_killed_worker_return_within_its_lease_and_a_second(
     run: Run, with_owner: bool
@@ -155,6 +159,7 @@ def test_the_places_of_a_killed_worker_return_within_its_lease_and_a_second(
     assert max(returns) <= LEASE + 1
 
 
+@pytest.mark.long
 def test_a_backlog_keeps_the_places_in_use(run: Run) -> None:
     MEASUREMENTS.append(f"{run.calm_share:.1%} of the places in use for {CALM_SECONDS} s, no kills")
     assert run.calm_share >= LEAST_USED

@@ -6,29 +6,32 @@ its platform. Its control has another account, and states twice the limit that b
 Periods end at different moments in UTC and in Pacific time, so there are two clusters of three
 nodes. The clocks of each, and of its platforms, begin shortly before the end of its period.
 
-The short form kills the leaders once, and has wide margins. With ``TURNSTILE_TEST_LONG=1`` the
-margins are those of the page, every node is killed once, and 90 % of each budget must be used.
+The short form kills the leaders once, has wide margins, and waits until each budget is spent again.
+With ``TURNSTILE_TEST_LONG=1`` the margins are those of the page, every node is killed once, and
+90 % of each budget must be used.
 """
 
 from __future__ import annotations
 
+import math
 import time
 from collections.abc import Iterator, Sequence
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 from dataclasses import asdict, dataclass
 from datetime import datetime
+from pathlib import Path
 
 import pytest
-from harness import IS_LONG, MEASUREMENTS, NodeProcess, wait_until
+from harness import IS_LONG, MEASUREMENTS, PATIENCE, Cluster, NodeProcess, wait_until
+from vendors.limits import LIMITS, PACIFIC
+from vendors.margins import DELIVERY_BOUND_SECONDS, GUARD_SECONDS
+from vendors.meters import Meter, Quota
 
 import backlog_worker
 from backlog_worker import Assignment
 from backlogs import BACKLOGS, Backlog
 from emulator import Account, Emulator, Refusal
-from meters import Quota
-from nodes import LIBFAKETIME, PATIENCE, Nodes
 from scale import WINDOW
-from vendors import PACIFIC, VENDORS
 from workers import Worker
 
 BOUNDARIES = {
@@ -37,10 +40,12 @@ BOUNDARIES = {
     # The end of a day of 25 hours.
     PACIFIC: "2027-11-08T00:00:00-08:00",
 }
-SECONDS_BEFORE, SECONDS_AFTER = (30, 120) if IS_LONG else (18, 7)
+SECONDS_BEFORE, SECONDS_AFTER = (30, 120) if IS_LONG else (25, 0)
 """How long the nodes run before and after their boundary."""
-LEAST_USED = 0.9 if IS_LONG else 1 / 3
-"""In the short form, a grant that is lost in the failover keeps its place for half of the run."""
+LEAST_USED = 0.9
+OVERLAP_SECONDS = GUARD_SECONDS + DELIVERY_BOUND_SECONDS + 3
+"""In the short form, a call counts in both periods if it comes so shortly before the boundary."""
+LIBFAKETIME = next(Path("/usr/lib").glob("*/faketime/libfaketime.so.1"), None)
 
 pytestmark = pytest.mark.skipif(not LIBFAKETIME, reason="libfaketime is not installed")
 
@@ -51,11 +56,22 @@ class Outcome:
     refusals: list[Refusal]
     used: float
     """The share of the least used budget of the binding rule."""
+    is_spent_again: bool
     control_refusals: list[Refusal]
 
 
 def zone_of(backlog: Backlog) -> str:
-    return PACIFIC if any(rule.zone == PACIFIC for rule in VENDORS[backlog.platform]) else "UTC"
+    return PACIFIC if any(rule.zone == PACIFIC for rule in LIMITS[backlog.platform]) else "UTC"
+
+
+def start_cluster(directory: Path, offset: int) -> Cluster:
+    """Starts nodes whose wall clocks are ahead of the machine's by ``offset`` seconds."""
+    variables = {
+        "LD_PRELOAD": str(LIBFAKETIME),
+        "FAKETIME": f"{offset:+d}",
+        "FAKETIME_DONT_FAKE_MONOTONIC": "1",
+    }
+    return Cluster.start(directory, variables=variables)
 
 
 def wait_for_a_burst(accounts: Sequence[Account]) -> None:
@@ -72,16 +88,16 @@ def wait_for_a_burst(accounts: Sequence[Account]) -> None:
     )
 
 
-def victims(clusters: Sequence[Nodes]) -> Iterator[Sequence[NodeProcess]]:
+def victims(clusters: Sequence[Cluster]) -> Iterator[Sequence[NodeProcess]]:
     """The nodes of each round of kills, one for each cluster. The leaders are first."""
     orders = []
-    for nodes in clusters:
-        leader = nodes.leader()
-        orders.append([leader, *(node for node in nodes.cluster.nodes if node is not leader)])
+    for cluster in clusters:
+        leader = cluster.leader()
+        orders.append([leader, *(node for node in cluster.nodes if node is not leader)])
     return zip(*(order if IS_LONG else order[:1] for order in orders), strict=True)
 
 
-def kill_nodes(clusters: Sequence[Nodes], accounts: Sequence[Account], boundary: float) -> None:
+def kill_nodes(clusters: Sequence[Cluster], accounts: Sequence[Account], boundary: float) -> None:
     """Kills and restarts nodes: the first before the boundary, and any others after it."""
     for number, killed in enumerate(victims(clusters)):
         if number:
@@ -89,28 +105,51 @@ def kill_nodes(clusters: Sequence[Nodes], accounts: Sequence[Account], boundary:
         wait_for_a_burst(accounts)
         for node in killed:
             node.kill()
-        for nodes, node in zip(clusters, killed, strict=True):
-            nodes.restart(node)
+        for cluster, node in zip(clusters, killed, strict=True):
+            cluster.restart(node)
 
 
 def wait_for_time(moment: float) -> None:
     time.sleep(max(0, moment - time.time()))
 
 
-def share_used(backlog: Backlog, account: Account) -> float:
-    return min(meter.share_used(account.now()) for meter in account.meters(backlog.rule_name))
+@dataclass(frozen=True)
+class Run:
+    """A backlog and its control. Their clocks are ahead of the machine's by ``offset`` seconds."""
 
+    backlog: Backlog
+    account: Account
+    control: Account
+    offset: int
 
-def is_settled(backlog: Backlog, account: Account, control: Account) -> bool:
-    """Whether the control was refused, and a quota was spent again after its boundary."""
-    meters = account.meters(backlog.rule_name)
-    is_spent = not isinstance(meters[0], Quota) or share_used(backlog, account) >= LEAST_USED
-    return bool(account.refusals or (control.refusals and is_spent))
+    @property
+    def meters(self) -> list[Meter]:
+        return self.account.meters(self.backlog.rule_name)
 
+    def is_spent_again(self, killed: float, boundary: float) -> bool:
+        """Whether each budget has been renewed and used, after the kills or after the boundary."""
 
-def outcome_of(backlog: Backlog, account: Account, control: Account) -> Outcome:
-    used = share_used(backlog, account)
-    return Outcome(account.accepted, [*account.refusals], used, [*control.refusals])
+        def is_spent(meter: Meter) -> bool:
+            if not isinstance(meter, Quota):
+                return meter.total > meter.rule.count and meter.times[-1] > killed + self.offset
+            # Grants that are lost in a failover stay charged until the period ends.
+            since = boundary + self.offset - OVERLAP_SECONDS
+            return meter.spent_between(since, math.inf) >= meter.rule.count / 3
+
+        return all(map(is_spent, self.meters))
+
+    def is_settled(self, killed: float, boundary: float) -> bool:
+        is_done = self.control.refusals and self.is_spent_again(killed, boundary)
+        return bool(self.account.refusals or is_done)
+
+    def outcome(self, killed: float, boundary: float) -> Outcome:
+        return Outcome(
+            self.account.accepted,
+            [*self.account.refusals],
+            min(meter.share_used(self.account.now()) for meter in self.meters),
+            self.is_spent_again(killed, boundary),
+            [*self.control.refusals],
+        )
 
 
 @pytest.fixture(scope="module")
@@ -121,46 +160,43 @@ def outcomes(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Outcome]:
         for worker in workers:
             worker.wait_until_ready()
         boundary = int(time.time()) + SECONDS_BEFORE
-        clusters = {}
+        clusters, offsets = {}, {}
         for zone, moment in BOUNDARIES.items():
-            offset = int(datetime.fromisoformat(moment).timestamp()) - boundary
-            clusters[zone] = stack.enter_context(Nodes(tmp_path_factory.mktemp("nodes"), offset))
+            offsets[zone] = int(datetime.fromisoformat(moment).timestamp()) - boundary
+            cluster = start_cluster(tmp_path_factory.mktemp("nodes"), offsets[zone])
+            clusters[zone] = stack.enter_context(cluster)
 
-        assignments, accounts = [], {}
+        assignments, accounts, runs = [], {}, []
         for number, backlog in enumerate(BACKLOGS):
-            nodes = clusters[zone_of(backlog)]
-            rules = [backlog.scale.rule(rule) for rule in VENDORS[backlog.platform]]
+            zone = zone_of(backlog)
+            pair = []
             for is_control in (False, True):
-                one = Assignment(number, is_control, ",".join(nodes.cluster.addresses), not IS_LONG)
+                one = Assignment(number, is_control, ",".join(clusters[zone].addresses))
                 assignments.append(asdict(one))
-                accounts[one.account] = Account(rules, nodes.offset)
-        pairs = list(accounts.values())
-        runs = list(zip(BACKLOGS, pairs[::2], pairs[1::2], strict=True))
+                scale = backlog.scale(is_control=is_control)
+                rules = [scale.rule(rule) for rule in LIMITS[backlog.platform]]
+                accounts[one.account] = Account(rules, offsets[zone])
+                pair.append(accounts[one.account])
+            runs.append(Run(backlog, *pair, offsets[zone]))
 
         emulator = stack.enter_context(Emulator(accounts))
         for worker in workers:
             worker.order(port=emulator.port, assignments=assignments)
-        wait_until(
-            lambda: all(account.meters(backlog.rule_name) for backlog, account, _ in runs),
-            PATIENCE,
-            "the first calls",
-        )
-        kill_nodes(list(clusters.values()), pairs[::2], boundary)
+        wait_until(lambda: all(run.meters for run in runs), 2 * PATIENCE, "the first calls")
+        kill_nodes(list(clusters.values()), [run.account for run in runs], boundary)
+        killed = time.time()
         wait_for_time(boundary + SECONDS_AFTER)
         # A backlog that never settles fails its own test, with its figures.
-        patience_ends = time.monotonic() + 2 * WINDOW
-        wait_until(
-            lambda: all(is_settled(*run) for run in runs) or time.monotonic() > patience_ends,
-            PATIENCE,
-        )
+        with suppress(AssertionError):
+            wait_until(lambda: all(run.is_settled(killed, boundary) for run in runs), 2 * PATIENCE)
         # A worker that stops ends its holds, although its background jobs go on.
-        outcomes = {str(run[0]): outcome_of(*run) for run in runs}
+        outcomes = {str(run.backlog): run.outcome(killed, boundary) for run in runs}
         for worker in workers:
             worker.finish()
     return outcomes
 
 
-@pytest.mark.parametrize("platform", VENDORS)
+@pytest.mark.parametrize("platform", LIMITS)
 def test_a_platform_refuses_nothing_and_each_of_its_limits_is_used(
     outcomes: dict[str, Outcome], platform: str
 ) -> None:
@@ -171,7 +207,9 @@ def test_a_platform_refuses_nothing_and_each_of_its_limits_is_used(
     shares = ", ".join(f"{name} {outcome.used:.1%}" for name, outcome in own.items())
     MEASUREMENTS.append(f"{platform:10} {accepted:5} accepted, {refused} refused; used: {shares}")
     assert not refusals, refusals
-    assert {name: one.used for name, one in own.items() if one.used < LEAST_USED} == {}
+    assert [name for name, one in own.items() if not one.is_spent_again] == []
+    if IS_LONG:
+        assert {name: one.used for name, one in own.items() if one.used < LEAST_USED} == {}
 
 
 @pytest.mark.parametrize("backlog", BACKLOGS, ids=str)

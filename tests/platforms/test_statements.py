@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 from turnstile import Connection
+from vendors.limits import LIMITS
 
 from backlogs import BACKLOGS
 from statements import figure_of, limits_of, statements
-from vendors import VENDORS
 
 OUT_OF_REACH = {"intercom": {"workspace"}}
 """The rules that one integration cannot reach, and therefore does not state."""
@@ -16,15 +16,15 @@ CHOSEN = {"slack": {(300, 60)}, "airtable": {(10_000, 1)}}
 
 
 def reachable_rules(platform: str) -> list:
-    return [rule for rule in VENDORS[platform] if rule.name not in OUT_OF_REACH.get(platform, ())]
+    return [rule for rule in LIMITS[platform] if rule.name not in OUT_OF_REACH.get(platform, ())]
 
 
 def test_the_page_has_the_16_platforms_of_the_emulator() -> None:
-    assert list(statements()) == list(VENDORS)
-    assert len(VENDORS) == 16
+    assert list(statements()) == list(LIMITS)
+    assert len(LIMITS) == 16
 
 
-@pytest.mark.parametrize("platform", VENDORS)
+@pytest.mark.parametrize("platform", LIMITS)
 def test_the_page_states_the_figures_of_the_vendor(platform: str) -> None:
     stated = {
         (figure_of(limit), limit.get("timeZone", "UTC"))
@@ -35,13 +35,13 @@ def test_the_page_states_the_figures_of_the_vendor(platform: str) -> None:
     assert stated == {(rule.figure, rule.zone) for rule in reachable_rules(platform)}
 
 
-@pytest.mark.parametrize("platform", VENDORS)
+@pytest.mark.parametrize("platform", LIMITS)
 def test_every_statement_is_valid_without_scaling(platform: str) -> None:
     for statement in statements()[platform].values():
         Connection.of(statement)
 
 
-@pytest.mark.parametrize("platform", VENDORS)
+@pytest.mark.parametrize("platform", LIMITS)
 def test_every_statement_runs_and_every_rule_binds(platform: str) -> None:
     backlogs = [backlog for backlog in BACKLOGS if backlog.platform == platform]
     assert {job.kind for one in backlogs for job in one.jobs} == set(statements()[platform])

@@ -11,9 +11,7 @@ from subprocess import PIPE, Popen
 from types import ModuleType
 from typing import Any
 
-from harness import environment
-
-from nodes import PATIENCE
+from harness import IS_LONG, PATIENCE, environment
 
 
 class Worker:
@@ -21,6 +19,7 @@ class Worker:
 
     def __init__(self, program: ModuleType) -> None:
         variables = {**environment(), "PYTHONPATH": os.pathsep.join(sys.path)}
+        variables["TURNSTILE_TEST_LONG"] = "1" if IS_LONG else ""
         command = [sys.executable, program.__file__]
         self.process = Popen(command, stdin=PIPE, stdout=PIPE, text=True, env=variables)
 

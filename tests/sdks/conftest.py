@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 from harness import Cluster, NodeProcess
+from vendors.http.emulator import Emulator, Reply, Seen
 
-from emulator import Emulator, Reply, Seen
 from gateway import Gateway
 
 ALLOW_EMULATOR = ["--gateway-allow-hosts", "127.0.0.1"]
@@ -15,21 +15,15 @@ ALLOW_EMULATOR = ["--gateway-allow-hosts", "127.0.0.1"]
 @pytest.fixture(scope="session")
 def gateway() -> Iterator[Gateway]:
     """A single node for all tests. Each registers its platform under a name of its own."""
-    node = NodeProcess(["--memory", *ALLOW_EMULATOR])
-    try:
-        node.spawn()
-        node.wait_until_serving()
+    with NodeProcess(["--memory", *ALLOW_EMULATOR]) as node:
         yield Gateway(node.address)
-    finally:
-        node.end()
 
 
 @pytest.fixture
 def cluster(tmp_path: Path) -> Iterator[Cluster]:
     """A cluster of three nodes for one test."""
-    cluster = Cluster.start(tmp_path, ALLOW_EMULATOR)
-    yield cluster
-    cluster.end()
+    with Cluster.start(tmp_path, ALLOW_EMULATOR) as cluster:
+        yield cluster
 
 
 @pytest.fixture

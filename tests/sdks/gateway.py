@@ -4,14 +4,18 @@ from __future__ import annotations
 
 import json
 import subprocess
+import urllib.error
 import urllib.request
 from dataclasses import dataclass
+from http import HTTPStatus
 from typing import Any
 
-from harness import BINARY, environment
+from harness import BINARY, IS_LONG, PATIENCE, environment, wait_until
+from vendors.http.emulator import Emulator, EmulatorProcess
+from vendors.http.vendor import Scale
+from vendors.margins import WIDE_MARGINS
 
-from emulator import Emulator, EmulatorProcess
-from platforms.vendor import Scale
+MARGINS = {} if IS_LONG else WIDE_MARGINS
 
 
 @dataclass(frozen=True)
@@ -29,7 +33,7 @@ class Gateway:
             {"Content-Type": "application/json"},
             method="PUT",
         )
-        urllib.request.urlopen(request, timeout=10).close()
+        wait_until(lambda: _is_accepted(request), what=f"the registration of {name}")
         return self.url(name)
 
     def register_preset(self, name: str, preset: str, emulator: Emulator, scale: Scale) -> str:
@@ -37,13 +41,13 @@ class Gateway:
         flags = ["--preset", preset, "--url", emulator.url, "--node", self.address]
         command = [BINARY, "upstreams", "set", name, *flags]
         done = subprocess.run(
-            command, capture_output=True, text=True, env=environment(), timeout=60
+            command, capture_output=True, text=True, env=environment(), timeout=PATIENCE
         )
         assert done.returncode == 0, done.stderr
-        if scale == Scale():
+        if IS_LONG:
             return self.url(name)
         url = f"http://{self.address}/v1/upstreams/{name}"
-        with urllib.request.urlopen(url, timeout=10) as response:
+        with urllib.request.urlopen(url, timeout=PATIENCE) as response:
             fields = json.load(response, object_hook=lambda part: _scaled(part, scale))
         del fields["name"]
         return self.register(name, emulator, **fields)
@@ -51,7 +55,7 @@ class Gateway:
     def waiting(self, name: str) -> int:
         """How many requests wait for their turn at an upstream with one connection."""
         path = f"/v1/connections/{name}/{name}"
-        with urllib.request.urlopen(f"http://{self.address}{path}", timeout=10) as response:
+        with urllib.request.urlopen(f"http://{self.address}{path}", timeout=PATIENCE) as response:
             return int(json.load(response)["waiters"])
 
     def url(self, name: str) -> str:
@@ -61,7 +65,18 @@ class Gateway:
 
 def limit(count: int, seconds: float, **fields: object) -> dict[str, object]:
     """The fields of an upstream with one limit."""
-    return {"rateLimits": [{"requestCount": count, "windowSeconds": seconds}], **fields}
+    return {"rateLimits": [{"requestCount": count, "windowSeconds": seconds, **MARGINS}], **fields}
+
+
+def _is_accepted(request: urllib.request.Request) -> bool:
+    """Sends a request. A cluster on a busy machine may be without a leader for a moment."""
+    try:
+        urllib.request.urlopen(request, timeout=PATIENCE).close()
+    except urllib.error.HTTPError as error:
+        if error.code not in (HTTPStatus.SERVICE_UNAVAILABLE, HTTPStatus.GATEWAY_TIMEOUT):
+            raise
+        return False
+    return True
 
 
 def _scaled(part: dict[str, Any], scale: Scale) -> dict[str, Any]:
@@ -69,4 +84,5 @@ def _scaled(part: dict[str, Any], scale: Scale) -> dict[str, Any]:
         part["requestCount"] = scale.count(part["requestCount"])
     if "windowSeconds" in part:
         part["windowSeconds"] = scale.seconds(part["windowSeconds"])
+        part.update(MARGINS)
     return part

@@ -13,20 +13,30 @@ from http.client import HTTPConnection
 from itertools import cycle
 
 from turnstile import Closed, Connection, RateLimit, Scope, Turnstile
+from vendors.http.vendor import Scale
+from vendors.margins import DELIVERY_BOUND_SECONDS, GUARD_SECONDS
+from vendors.rules import MINUTE
 
-from platforms.vendor import MINUTE, Scale
 from scoped_workloads import BACKLOGS, Backlog, Job, Limit, Step
 from workloads import Request
 
 CALLERS = 3
 """Of each job, in each worker."""
-SHORT_WINDOW = 3
+SHORT_WINDOW = 6
+CONTROL_WINDOW = 30
+"""A busy machine needs a longer window to exceed its count."""
 
 
+@dataclass(frozen=True)
 class ShortScale(Scale):
     """Gives seconds and minutes one length. An hour is judged by its first budget."""
 
+    control_seconds: float = 0
+    """Windows of this length last at least ``CONTROL_WINDOW`` instead."""
+
     def seconds(self, seconds: float) -> float:
+        if seconds == self.control_seconds:
+            return max(CONTROL_WINDOW, seconds)
         return SHORT_WINDOW if seconds <= MINUTE else seconds
 
 
@@ -49,10 +59,13 @@ class Assignment:
 
     def limit(self, limit: Limit) -> RateLimit:
         count, seconds = limit
-        scale = scale_of(self.backlog, self.is_short)
+        scale = scale_of(self.backlog, self.is_short, self.is_control)
         if self.is_short:
             # The machine may be busy with other tests. Quick calls pay nothing for these margins.
-            margins = {"guard_seconds": 3, "delivery_bound_seconds": 2}
+            margins = {
+                "guard_seconds": GUARD_SECONDS,
+                "delivery_bound_seconds": DELIVERY_BOUND_SECONDS,
+            }
         else:
             # The manual advises this guard for a window of a second.
             margins = {"guard_seconds": 0.5} if seconds == 1 else {}
@@ -76,12 +89,13 @@ class Assignment:
         )
 
 
-def scale_of(backlog: Backlog, is_short: bool) -> Scale:
+def scale_of(backlog: Backlog, is_short: bool, is_control: bool) -> Scale:
     if not is_short:
         return Scale()
     # The payments of an hour must be used up within seconds.
     divisor = 100 if backlog.rule == "payment" else backlog.integration.count_divisor
-    return ShortScale(counts=divisor)
+    binding = backlog.integration.vendor.rule(backlog.rule)
+    return ShortScale(counts=divisor, control_seconds=binding.span if is_control else 0)
 
 
 def send(link: HTTPConnection, request: Request) -> int:

@@ -8,8 +8,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
-from platforms.scoped import DRIVE_PROJECT, NOTION_WORKSPACE, STRIPE_ACCOUNT
-from platforms.vendor import DAY, HOUR, MINUTE, Vendor
+from vendors.http.scoped import DRIVE_PROJECT, NOTION_WORKSPACE, STRIPE_ACCOUNT
+from vendors.http.vendor import Vendor
+from vendors.rules import DAY, HOUR, MINUTE
+
 from workloads import Request
 
 Limit = tuple[int, float]

@@ -8,8 +8,9 @@ from collections.abc import Callable
 import anthropic
 import pytest
 from anthropic import Anthropic
+from vendors.http.emulator import Emulator, Reply, Seen
+from vendors.rules import HOUR
 
-from emulator import Emulator, Reply, Seen
 from gateway import Gateway, limit
 
 MESSAGE = {
@@ -28,17 +29,17 @@ def event(name: str, **fields: object) -> str:
     return f"event: {name}\ndata: {json.dumps({'type': name, **fields})}\n\n"
 
 
-def stream(texts: list[str], pause: float = 0) -> list[tuple[float, str]]:
+def stream(texts: list[str]) -> list[str]:
     """The events of a message that is streamed in parts."""
     block = {"index": 0, "content_block": {"type": "text", "text": ""}}
     deltas = [{"index": 0, "delta": {"type": "text_delta", "text": text}} for text in texts]
     return [
-        (0, event("message_start", message={**MESSAGE, "content": [], "stop_reason": None})),
-        (0, event("content_block_start", **block)),
-        *((pause, event("content_block_delta", **delta)) for delta in deltas),
-        (0, event("content_block_stop", index=0)),
-        (0, event("message_delta", delta={"stop_reason": "end_turn"}, usage={"output_tokens": 3})),
-        (0, event("message_stop")),
+        event("message_start", message={**MESSAGE, "content": [], "stop_reason": None}),
+        event("content_block_start", **block),
+        *(event("content_block_delta", **delta) for delta in deltas),
+        event("content_block_stop", index=0),
+        event("message_delta", delta={"stop_reason": "end_turn"}, usage={"output_tokens": 3}),
+        event("message_stop"),
     ]
 
 
@@ -68,7 +69,7 @@ def test_a_refusal_is_an_error_that_the_client_knows(
     gateway: Gateway, emulate: Callable[..., Emulator]
 ) -> None:
     emulator = emulate(reply)
-    base = gateway.register("anthropic-refusing", emulator, **limit(1, 60, maxWaitSeconds=0))
+    base = gateway.register("anthropic-refusing", emulator, **limit(1, HOUR))
     call = {"model": "claude-x", "max_tokens": 9, "messages": [{"role": "user", "content": "hi"}]}
     with Anthropic(base_url=base, api_key="a", max_retries=0) as client:
         client.messages.create(**call)

@@ -4,19 +4,24 @@ from __future__ import annotations
 
 import json
 import subprocess
-import time
-from collections.abc import Callable
+import threading
+from collections.abc import Callable, Iterator
 from pathlib import Path
 
-from emulator import Emulator, Reply, Seen, complete
+from harness import PATIENCE, wait_until
+from vendors.http.emulator import Emulator, Reply, Seen, complete
+from vendors.rules import HOUR
+
 from gateway import Gateway, limit
 from test_anthropic import stream
+
+SCRIPTS = Path(__file__).parent / "js"
 
 
 def run(script: str, url: str) -> object:
     """Runs a script in ``js`` and returns the JSON that it prints."""
-    file = Path(__file__).parent / "js" / f"{script}.js"
-    done = subprocess.run(["node", file, url], capture_output=True, text=True, timeout=60)
+    file = SCRIPTS / f"{script}.js"
+    done = subprocess.run(["node", file, url], capture_output=True, text=True, timeout=PATIENCE)
     assert done.returncode == 0, done.stderr
     return json.loads(done.stdout)
 
@@ -24,23 +29,34 @@ def run(script: str, url: str) -> object:
 def test_02_events_are_passed_on_at_once(
     gateway: Gateway, emulate: Callable[..., Emulator]
 ) -> None:
-    emulator = emulate(lambda _: Reply(events=stream(["a"] * 5, pause=0.2)))
-    arrived = run("anthropic", gateway.register("anthropic-js", emulator))
-    # The first two events begin the message.
-    delays = [at - sent for at, sent in zip(arrived, emulator.sent_at[2:], strict=False)]
-    assert len(delays) == 5
-    assert max(delays) < 0.05
+    texts = list("abcde")
+    arrivals = threading.Semaphore(0)
+
+    def events() -> Iterator[str]:
+        """Sends the next event only when the client has the former text."""
+        for event in stream(texts):
+            yield event
+            if "text_delta" in event and not arrivals.acquire(timeout=PATIENCE):
+                return
+
+    url = gateway.register("anthropic-js", emulate(lambda _: Reply(events=events())))
+    command = ["node", SCRIPTS / "anthropic.js", url]
+    arrived = []
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as client:
+        for line in client.stdout:
+            arrived.append(line.strip())
+            arrivals.release()
+    assert (client.returncode, arrived) == (0, texts)
 
 
 def test_08_a_wait_that_is_too_long_is_refused_at_once(
     gateway: Gateway, emulate: Callable[..., Emulator]
 ) -> None:
     emulator = emulate(lambda _: Reply({"object": "user", "id": "u"}))
-    base = gateway.register("notion", emulator, **limit(1, 50, maxWaitSeconds=30))
+    # The script does not live long enough to wait for this maximum.
+    base = gateway.register("notion", emulator, **limit(1, HOUR, maxWaitSeconds=10 * PATIENCE))
     assert run("notion", base) == {"id": "u"}
-    began = time.monotonic()
     assert run("notion", base) == {"status": 429, "code": "rate_limited"}
-    assert time.monotonic() - began < 5
     assert len(emulator.seen) == 1
 
 
@@ -61,14 +77,16 @@ def test_19_all_pages_go_through_the_gateway(
 def test_22_a_platform_that_is_silent_is_called_once(
     gateway: Gateway, emulate: Callable[..., Emulator]
 ) -> None:
-    def answer(seen: Seen) -> Reply:
-        if len(emulator.seen) > 1:
-            time.sleep(3)
+    has_ended = threading.Event()
+
+    def stay_silent(seen: Seen) -> Reply:
+        has_ended.wait(2 * PATIENCE)
         return complete(seen)
 
-    emulator = emulate(answer)
-    base = gateway.register("silent", emulator, **limit(1, 3, firstByteSeconds=1))
+    base = gateway.register("answering", emulate(complete))
     assert run("openai", f"{base}/v1") == {"content": "Hello"}
-    ended = run("openai", f"{base}/v1")
+    emulator = emulate(stay_silent)
+    ended = run("openai", f"{gateway.register('silent', emulator, firstByteSeconds=1)}/v1")
+    has_ended.set()
     assert (ended["status"], ended["code"]) == (504, "UPSTREAM_TIMEOUT")
-    assert len(emulator.seen) == 2
+    assert len(wait_until(lambda: emulator.seen, what="the call")) == 1

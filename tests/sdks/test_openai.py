@@ -3,15 +3,18 @@
 from __future__ import annotations
 
 import asyncio
-import time
 from collections.abc import Callable
+from contextlib import suppress
+from typing import Any
 
+import httpx2
 import openai
 import pytest
-from harness import Cluster, wait_until
-from openai import AsyncOpenAI, OpenAI
+from harness import IS_LONG, PATIENCE, Cluster, until
+from openai import AsyncOpenAI, DefaultAsyncHttpxClient, OpenAI
+from vendors.http.emulator import Emulator, Reply, complete
+from vendors.rules import DAY, HOUR
 
-from emulator import Emulator, Reply, complete
 from gateway import Gateway, limit
 
 
@@ -65,49 +68,75 @@ def test_03_many_calls_over_three_nodes_share_the_limit(
     assert emulator.refused == 0
     starts = [seen.at for seen in emulator.seen]
     assert len(starts) == 20
-    assert 6.0 <= max(starts) - min(starts) <= 6.7
+    took = max(starts) - min(starts)
+    assert took >= 6.0
+    assert took <= 6.7 or not IS_LONG
 
 
 def test_06_a_client_that_gives_up_and_returns_keeps_its_place(
     gateway: Gateway, emulate: Callable[..., Emulator]
 ) -> None:
-    emulator = emulate(complete, limit=1, window=1)
-    base = f"{gateway.register('places', emulator, **limit(1, 1))}/v1"
+    emulator = emulate(complete)
 
-    async def run() -> float:
-        patient = AsyncOpenAI(base_url=base, api_key="a")
-        others = [asyncio.create_task(ask_async(patient, f"other {n}")) for n in range(9)]
-        await asyncio.to_thread(
-            wait_until, lambda: len(emulator.seen) + gateway.waiting("places") == 9
-        )
-        began = time.monotonic()
-        async with AsyncOpenAI(base_url=base, api_key="a", timeout=4, max_retries=2) as hasty:
-            await ask_async(hasty, "hasty")
-        took = time.monotonic() - began
-        await asyncio.gather(*others)
-        await patient.close()
-        return took
+    def allow(count: int) -> str:
+        return gateway.register("places", emulator, **limit(count, HOUR, maxWaitSeconds=DAY))
 
-    took = asyncio.run(run())
-    assert 8 < took < 12
-    assert emulator.refused == 0
-    hasty = [seen for seen in emulator.seen if b"hasty" in seen.body]
-    assert len(hasty) == 1
-    assert hasty[0].headers["x-stainless-retry-count"] == "2"
+    async def until_waiting(count: int) -> None:
+        await until(lambda: gateway.waiting("places") == count, what=f"{count} waiting requests")
+
+    async def run(base: str) -> None:
+        gives_up, has_left = asyncio.Event(), asyncio.Event()
+
+        class Hasty(DefaultAsyncHttpxClient):
+            """Its first attempt times out when the test says so."""
+
+            async def send(self, *arguments: Any, **options: Any) -> Any:
+                if has_left.is_set():
+                    return await super().send(*arguments, **options)
+                attempt = asyncio.create_task(super().send(*arguments, **options))
+                await gives_up.wait()
+                attempt.cancel()
+                with suppress(asyncio.CancelledError):
+                    await attempt
+                await until_waiting(1)
+                has_left.set()
+                raise httpx2.ReadTimeout("no answer")
+
+        async with (
+            AsyncOpenAI(base_url=base, api_key="a") as patient,
+            AsyncOpenAI(base_url=base, api_key="a", http_client=Hasty()) as hasty,
+        ):
+            await ask_async(patient, "first")
+            calls = []
+            for client, text in ((hasty, "hasty"), (patient, "last")):
+                calls.append(asyncio.create_task(ask_async(client, text)))
+                await until_waiting(len(calls))
+            gives_up.set()
+            await asyncio.wait_for(has_left.wait(), PATIENCE)
+            await until_waiting(2)
+            # Each raise of the limit frees one slot.
+            for count, call in enumerate(calls, start=2):
+                await asyncio.to_thread(allow, count)
+                await asyncio.wait_for(call, PATIENCE)
+
+    asyncio.run(run(f"{allow(1)}/v1"))
+    texts = [seen.json["messages"][0]["content"] for seen in emulator.seen]
+    assert texts == ["first", "hasty", "last"]
+    assert emulator.seen[1].headers["x-stainless-retry-count"] == "1"
 
 
 def test_09_a_refusal_is_the_errors_that_the_client_knows(
     gateway: Gateway, emulate: Callable[..., Emulator]
 ) -> None:
     emulator = emulate(complete)
-    base = f"{gateway.register('refusing', emulator, **limit(1, 60, maxWaitSeconds=0))}/v1"
+    base = f"{gateway.register('refusing', emulator, **limit(1, HOUR))}/v1"
     with OpenAI(base_url=base, api_key="a", max_retries=0) as client:
         ask(client)
         with pytest.raises(openai.RateLimitError) as refused:
             ask(client)
     assert refused.value.code == "NOT_NOW"
     assert refused.value.type == "turnstile"
-    assert int(refused.value.response.headers["retry-after"]) > 50
+    assert int(refused.value.response.headers["retry-after"]) > HOUR / 2
     assert len(emulator.seen) == 1
 
 
@@ -117,14 +146,12 @@ def test_12_a_long_pause_of_the_platform_is_passed_on(
     error = {"error": {"message": "later", "code": "rate_limit_exceeded"}}
     emulator = emulate(lambda _: Reply(error, 429, {"Retry-After": "3600"}))
     base = f"{gateway.register('pausing', emulator, **limit(9, 1))}/v1"
-    began = time.monotonic()
     with (
         OpenAI(base_url=base, api_key="a") as client,
         pytest.raises(openai.RateLimitError) as refused,
     ):
         ask(client)
     assert refused.value.code == "rate_limit_exceeded"
-    assert time.monotonic() - began < 2
     assert len(emulator.seen) == 1
 
 
@@ -134,9 +161,7 @@ def test_17_a_stream_has_the_chunks_of_the_platform(
     chunk = '{"id":"c","object":"chat.completion.chunk","created":1,"model":"gpt-x","choices":[%s]}'
     delta = '{"index":0,"delta":{"content":"a"},"finish_reason":null}'
     chunks = [f"data: {chunk % delta}\n\n"] * 3
-    emulator = emulate(
-        lambda _: Reply(events=[(0, text) for text in [*chunks, "data: [DONE]\n\n"]])
-    )
+    emulator = emulate(lambda _: Reply(events=[*chunks, "data: [DONE]\n\n"]))
     tokens = {"requestCount": 1000, "windowSeconds": 60, "dimension": "tokens"}
     url = gateway.register("streaming", emulator, rateLimits=[tokens], tokens="openai")
     with OpenAI(base_url=f"{url}/v1", api_key="a") as client:

@@ -1,9 +1,9 @@
 """Each preset, with only its URL changed, against an emulator of its vendor's rules.
 
-The short form judges the first budget of each rule, and ends when the gateway would make a caller
-wait for the next. A busy machine cannot spend a budget of thousands of calls within its window, so
-the short form divides those, in the platform and in the preset alike. With
-``TURNSTILE_TEST_LONG=1`` no figure changes, and all workloads run together for three minutes.
+The short form judges the first budget of a rule. Its window lasts for hours, in the platform and in
+the preset alike, and a workload ends when the gateway refers its callers to the next one. Budgets
+of thousands of calls are divided. With ``TURNSTILE_TEST_LONG=1`` no figure changes, and all
+workloads run together for three minutes.
 """
 
 from __future__ import annotations
@@ -14,32 +14,51 @@ import time
 from collections.abc import Iterator
 from concurrent.futures import Future, ProcessPoolExecutor, ThreadPoolExecutor
 from contextlib import closing
+from dataclasses import dataclass
 from http.client import HTTPConnection, HTTPResponse
 from itertools import count
 from multiprocessing import get_context
 from statistics import fmean
 
 import pytest
-from harness import BINARY, IS_LONG, MEASUREMENTS
+from harness import BINARY, IS_LONG, MEASUREMENTS, PATIENCE, wait_until
+from vendors.http import VENDORS, Platform
+from vendors.http.emulator import Seen
+from vendors.http.platform import Interruption, Tally
+from vendors.http.vendor import Call, Scale
+from vendors.meters import Rate
+from vendors.rules import HOUR
 
-from emulator import Seen
 from gateway import Gateway
-from platforms import VENDORS, Platform
-from platforms.meter import Meter
-from platforms.platform import Interruption, Tally
-from platforms.vendor import Call, Scale
 from selection import selected
 from workloads import WORKLOADS, Request, Workload
 
-HORIZON = 180 if IS_LONG else 2
+HORIZON = 180
 """A backlog has the first budget, what the rule allows in so many seconds, and one more call."""
 CALLERS = 4
 """Of each request."""
 NUMBERS = count(1)
+SHORT_WAIT = 1
+"""The short form's longest wait, in seconds. The gateway may use all of it before it refuses."""
+LASTING_WINDOW = 12 * HOUR
+"""So long that even a bucket takes minutes to regain one call."""
+
+
+@dataclass(frozen=True)
+class LastingScale(Scale):
+    """Lets no window pass that is at least as long as the one that binds."""
+
+    binding_seconds: float = 0
+
+    def seconds(self, seconds: float) -> float:
+        return seconds if seconds < self.binding_seconds else max(seconds, LASTING_WINDOW)
 
 
 def send(link: HTTPConnection, upstream: str, request: Request, max_wait: float) -> HTTPResponse:
-    method, path = request.line.replace("NUMBER", str(next(NUMBERS))).split()
+    number = next(NUMBERS)
+    method, path = request.line.replace("NUMBER", str(number)).split()
+    # An equal request would take the place of one that gave up, and wait instead of being refused.
+    path += f"{'&' if '?' in path else '?'}call={number}"
     headers = {"Content-Type": "application/json", "Turnstile-Max-Wait": str(max_wait)}
     link.request(
         method, f"/proxy/{upstream}{path}", request.encoded or None, {**headers, **request.headers}
@@ -49,17 +68,17 @@ def send(link: HTTPConnection, upstream: str, request: Request, max_wait: float)
     return response
 
 
-def meter_of(platform: Platform, rule: str, request: Request) -> Meter:
+def meter_of(platform: Platform, rule: str, request: Request) -> Rate:
     method, path = request.line.split()
-    return platform.meter(rule, Call(Seen(0, method, path, {}, request.encoded)))
+    return platform.meter(rule, Call.of(Seen(0, method, path, {}, request.encoded)))
 
 
-def share_used(meters: list[Meter]) -> float:
+def share_used(meters: list[Rate]) -> float:
     """The mean share that was used of these budgets, which all belong to one rule."""
     rule = meters[0].rule
-    if rule.seconds > HORIZON:
+    if rule.span > HORIZON:
         share = fmean(min(1, meter.total / rule.count) for meter in meters)
-    elif IS_LONG and all(meter.total > rule.count for meter in meters):
+    elif all(meter.total > rule.count for meter in meters):
         share = fmean(meter.utilisation() for meter in meters)
     else:
         # Budgets that the gateway mistakes for one are never full at the same moment.
@@ -72,35 +91,45 @@ def run(gateway: Gateway, number: int) -> tuple[Tally, float]:
     """Runs a workload. Returns how its calls ended, and the share of the limit that it used."""
     workload, upstream = WORKLOADS[number], f"workload-{number}"
 
-    def repeat(request: Request) -> None:
+    def repeat(request: Request, *, is_persistent: bool = False) -> None:
         meter = meter_of(platform, workload.rule, request)
-        goal = meter.rule.count * (1 + HORIZON / meter.rule.seconds)
-        with closing(HTTPConnection(gateway.address, timeout=HORIZON + 60)) as link:
+        goal = meter.rule.count * (1 + HORIZON / meter.rule.span)
+        with closing(HTTPConnection(gateway.address, timeout=HORIZON + PATIENCE)) as link:
             while meter.total <= goal and not platform.tally.over_limit:
-                # The long form ends even if the machine is far slower than the rule.
-                max_wait = ends_at - time.monotonic() if IS_LONG else HORIZON
-                if max_wait <= 0:
+                # A workload ends even if the machine is far slower than the rule.
+                left = ends_at - time.monotonic()
+                if left <= 0:
                     return
-                response = send(link, upstream, request, round(max_wait, 1))
-                if response.status != 200:
-                    assert response.status == 429 or platform.tally.over_limit, response.headers
+                response = send(link, upstream, request, round(left, 1) if IS_LONG else SHORT_WAIT)
+                if response.status == 200:
+                    continue
+                assert response.status == 429 or platform.tally.over_limit, response.headers
+                if not is_persistent or int(response.getheader("Retry-After", 0)) > PATIENCE:
                     return
+                time.sleep(SHORT_WAIT)
 
-    scale = Scale() if IS_LONG else Scale(counts=workload.count_divisor)
+    binding = VENDORS[workload.preset].rule(workload.rule)
+    lasting = LastingScale(counts=workload.count_divisor, binding_seconds=binding.span)
+    scale = Scale() if IS_LONG else lasting
     with Platform(VENDORS[workload.preset].scaled(scale)) as platform:
         gateway.register_preset(upstream, workload.preset, platform.emulator, scale)
         meters = [meter_of(platform, workload.rule, request) for request in workload.requests]
         ends_at = time.monotonic() + HORIZON + 30
         with ThreadPoolExecutor(len(meters) * CALLERS) as callers:
             list(callers.map(repeat, [*workload.requests] * CALLERS))
+        if not IS_LONG:
+            # Concurrent callers are also refused for estimates, or for a shorter window.
+            for request in workload.requests:
+                repeat(request, is_persistent=True)
     return platform.tally, share_used(meters)
 
 
 @pytest.fixture(scope="module")
 def runs(gateway: Gateway, request: pytest.FixtureRequest) -> Iterator[dict[str, Future]]:
-    """Starts the selected workloads. Each has a process, so that none delays another's emulator."""
+    """Starts the selected workloads. In the long form, a process for each keeps it punctual."""
     workloads = selected(request, "workload")
-    with ProcessPoolExecutor(len(workloads) if IS_LONG else 4, get_context("spawn")) as pool:
+    spawn = get_context("spawn")
+    with ProcessPoolExecutor(len(workloads), spawn) if IS_LONG else ThreadPoolExecutor(3) as pool:
         yield {str(one): pool.submit(run, gateway, WORKLOADS.index(one)) for one in workloads}
 
 
@@ -120,14 +149,25 @@ def test_a_backlog_uses_the_limit_and_never_exceeds_it(
 def test_one_call_meets_a_block_of_the_platform(gateway: Gateway, preset: str) -> None:
     vendor, upstream = VENDORS[preset], f"blocked-{preset}"
     workload = next(one for one in WORKLOADS if one.preset == preset and one.rule != "tier 1")
-    seconds = vendor.rule(workload.rule).penalty or 40
+    seconds = vendor.rule(workload.rule).penalty or 600
+    # The gateway passes a refusal on if its pause is longer than this. It guesses a pause of 1 s.
+    max_wait = seconds / 3 if vendor.is_wait_known else 0.5
+
+    def call() -> HTTPResponse:
+        return send(link, upstream, workload.requests[0], max_wait)
+
+    def call_platform() -> HTTPResponse | None:
+        response = call()
+        return response if platform.tally.met_block else None
+
     with (
         Platform(vendor, [Interruption(workload.rule, seconds)]) as platform,
-        closing(HTTPConnection(gateway.address, timeout=60)) as link,
+        closing(HTTPConnection(gateway.address, timeout=PATIENCE)) as link,
     ):
         gateway.register_preset(upstream, preset, platform.emulator, Scale())
         began = time.monotonic()
-        first, *later = (send(link, upstream, workload.requests[0], 0.5) for _ in range(21))
+        first = wait_until(call_platform, what="a call that reaches the platform")
+        later = [call() for _ in range(20 if IS_LONG else 3)]
         took = time.monotonic() - began
     assert first.status in (403, 429)
     assert first.getheader("Turnstile-Error") is None

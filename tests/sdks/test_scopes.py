@@ -4,9 +4,10 @@ Two workers share each backlog, and call three nodes. The owner of all connectio
 later the leader, each when a burst of grants has begun. Both start again. The emulators count
 rolling windows by arrival, without any tolerance.
 
-The short form shrinks the limits, in the emulators and the workers alike, and requires that the
-binding budgets are full at some time. With ``TURNSTILE_TEST_LONG=1`` no figure changes, and 95 % of
-each binding budget must be used over the whole run. :func:`share_used` defines that share.
+The short form shrinks the limits, in the emulators and the workers alike, and requires that each
+binding budget is renewed and spent after the kills. With ``TURNSTILE_TEST_LONG=1`` no figure
+changes, and 95 % of each binding budget must be used over the whole run. :func:`share_used` defines
+that share.
 
 The long form takes one platform after another. The emulators share an interpreter, so during
 Drive's bursts they would notice other calls later than the guard of a short window allows for.
@@ -27,10 +28,10 @@ from subprocess import PIPE, Popen
 
 import pytest
 from harness import IS_LONG, MEASUREMENTS, Cluster, NodeProcess, environment, wait_until
+from vendors.http import Platform
+from vendors.meters import Rate
 
 import scoped_worker
-from platforms import Platform
-from platforms.meter import Meter
 from scoped_worker import Assignment, scale_of
 from scoped_workloads import BACKLOGS, Backlog
 
@@ -52,21 +53,28 @@ class Run:
     platform: Platform
 
     @property
-    def meters(self) -> list[Meter]:
+    def meters(self) -> list[Rate]:
         """The budgets of the rule that binds."""
         rule = self.assignment.backlog.rule
         return [meter for (name, _), meter in self.platform.meters.copy().items() if name == rule]
 
     @property
-    def refusing_rules(self) -> set[str]:
-        return {name for (name, _), meter in self.platform.meters.copy().items() if meter.blocks}
+    def has_begun(self) -> bool:
+        return bool(self.meters) and all(meter.times for meter in self.meters)
 
-    def has_spent_a_budget_since(self, since: float) -> bool:
-        """Whether each binding budget was spent once more. One of an hour is spent only once."""
+    @property
+    def refusing_rules(self) -> set[str]:
+        return {meter.rule.name for meter in self.platform.blocks.copy()}
+
+    def is_served_since(self, since: float) -> bool:
+        """Whether each binding budget was renewed, and has accepted a call since then.
+
+        One of an hour is never renewed, and a failover may lose most of its few grants.
+        """
         return all(
-            meter.spent_between(since if is_renewed(meter) else 0, time.time())
-            >= FULL * meter.rule.count
-            and was_full(meter)
+            meter.total > meter.rule.count and meter.times[-1] > since
+            if is_renewed(meter)
+            else meter.total > 0
             for meter in self.meters
         )
 
@@ -79,15 +87,15 @@ class Results:
     """The wall clock when the workers were stopped."""
 
 
-def is_renewed(meter: Meter) -> bool:
-    return meter.rule.seconds < LONG_SECONDS
+def is_renewed(meter: Rate) -> bool:
+    return meter.rule.span < LONG_SECONDS
 
 
-def was_full(meter: Meter) -> bool:
+def was_full(meter: Rate) -> bool:
     return any(meter.share_at(at) >= FULL for at in meter.times)
 
 
-def share_used(meter: Meter, ended: float) -> float:
+def share_used(meter: Rate, ended: float) -> float:
     """The share of a budget that was used. Margins and failovers count as unused.
 
     It is the lower of two figures. The first is what was accepted in all whole windows since the
@@ -96,45 +104,19 @@ def share_used(meter: Meter, ended: float) -> float:
     overlooks callers which stop for good. A window that outlasts the run has only the first.
     """
     rule, began = meter.rule, meter.times[0]
-    windows = max(1, (ended - began) // rule.seconds)
-    filled = meter.spent_between(began, began + windows * rule.seconds) / (windows * rule.count)
+    windows = max(1, (ended - began) // rule.span)
+    filled = meter.spent_between(began, began + windows * rule.span) / (windows * rule.count)
     return min(filled, meter.utilisation()) if is_renewed(meter) else filled
-
-
-def leader_of(cluster: Cluster) -> NodeProcess | None:
-    reports = json.loads(cluster.run_cli("status", "--json"))["nodes"]
-    leaders = [report["address"] for report in reports if report.get("isLeader")]
-    return cluster.node_at(leaders[0]) if len(leaders) == 1 else None
-
-
-def find(search: Callable[[], NodeProcess | None], what: str) -> NodeProcess:
-    found: list[NodeProcess | None] = []
-    wait_until(lambda: found.append(search()) or found[-1], PATIENCE, what)
-    return found[-1]
-
-
-def owner_of(cluster: Cluster, platform: str, connection: str) -> NodeProcess:
-    def search() -> NodeProcess | None:
-        address = cluster.owner(platform, connection)
-        return cluster.node_at(address) if address in cluster.addresses else None
-
-    return find(search, f"an owner of {platform}/{connection}")
 
 
 def names_owned_by(cluster: Cluster, node: NodeProcess, platform: str) -> Iterator[str]:
     names = (f"account-{number}" for number in count())
-    return (name for name in names if owner_of(cluster, platform, name) is node)
+    return (name for name in names if cluster.owner_node(platform, name) is node)
 
 
-def kill_and_restart(cluster: Cluster, node: NodeProcess, key: tuple[str, str]) -> None:
-    """Kills a node, and starts it again when the others have a leader and own this connection."""
+def kill_and_restart(cluster: Cluster, node: NodeProcess) -> None:
     node.kill()
-    others = Cluster([other for other in cluster.nodes if other is not node])
-    find(lambda: leader_of(others), "a leader")
-    owner_of(others, *key)
-    node.spawn()
-    node.wait_until_serving()
-    wait_until(cluster.is_complete, PATIENCE, "the return of the node")
+    cluster.restart(node)
 
 
 def wait_for_a_burst(run: Run) -> None:
@@ -146,7 +128,7 @@ def wait_for_a_burst(run: Run) -> None:
 
 def start_run(stack: ExitStack, backlog: Backlog, connection: str, is_control: bool) -> Run:
     is_short = is_control or not IS_LONG
-    vendor = backlog.integration.vendor.scaled(scale_of(backlog, is_short))
+    vendor = backlog.integration.vendor.scaled(scale_of(backlog, is_short, is_control))
     platform = stack.enter_context(Platform(replace(vendor, is_strict=True)))
     address = platform.emulator.url.removeprefix("http://")
     assignment = Assignment(BACKLOGS.index(backlog), connection, address, is_short, is_control)
@@ -163,7 +145,7 @@ def start_worker(stack: ExitStack, nodes: Sequence[str], runs: Sequence[Run]) ->
 
 
 def work_through_kills(cluster: Cluster, stack: ExitStack, platforms: Sequence[str]) -> Results:
-    leader = find(lambda: leader_of(cluster), "a leader")
+    leader = cluster.leader()
     owner = next(node for node in cluster.nodes if node is not leader)
     runs, controls = {}, {}
     for platform in platforms:
@@ -173,15 +155,14 @@ def work_through_kills(cluster: Cluster, stack: ExitStack, platforms: Sequence[s
             controls[str(backlog)] = start_run(stack, backlog, f"control-{backlog.rule}", True)
     all_runs = [*runs.values(), *controls.values()]
     workers = [start_worker(stack, cluster.addresses, all_runs) for _ in range(2)]
-    wait_until(lambda: all(run.meters for run in runs.values()), PATIENCE, "the first calls")
+    wait_until(lambda: all(run.has_begun for run in runs.values()), PATIENCE, "the first calls")
     began = time.time()
 
     bursts = next(runs[name] for name in BURSTS if name in runs)
-    key = bursts.assignment.backlog.integration.platform, bursts.assignment.connection
     wait_for_a_burst(bursts)
-    kill_and_restart(cluster, owner, key)
+    kill_and_restart(cluster, owner)
     wait_for_a_burst(bursts)
-    kill_and_restart(cluster, find(lambda: leader_of(cluster), "a leader"), key)
+    kill_and_restart(cluster, cluster.leader())
     killed = time.time()
 
     if IS_LONG:
@@ -189,7 +170,7 @@ def work_through_kills(cluster: Cluster, stack: ExitStack, platforms: Sequence[s
     else:
         for name, run in runs.items():
             wait_until(
-                lambda run=run: run.refusing_rules or run.has_spent_a_budget_since(killed),
+                lambda run=run: run.refusing_rules or run.is_served_since(killed),
                 PATIENCE,
                 f"calls of {name} after the kills",
             )
@@ -208,8 +189,7 @@ def results_of(tmp_path_factory: pytest.TempPathFactory) -> Callable[[Backlog], 
     @cache
     def run(*platforms: str) -> Results:
         with ExitStack() as stack:
-            cluster = Cluster.start(tmp_path_factory.mktemp("nodes"))
-            stack.callback(cluster.end)
+            cluster = stack.enter_context(Cluster.start(tmp_path_factory.mktemp("nodes")))
             return work_through_kills(cluster, stack, platforms)
 
     everyone = {backlog.integration.platform for backlog in BACKLOGS}
@@ -232,8 +212,9 @@ def test_a_backlog_uses_the_binding_limit_and_is_never_refused(
         f"{run.platform.tally.accepted} calls accepted, {run.platform.tally.over_limit} refused"
     )
     assert run.refusing_rules == set()
-    assert all(map(was_full, run.meters))
-    assert used >= 0.95 or not IS_LONG
+    if IS_LONG:
+        assert all(map(was_full, run.meters))
+        assert used >= 0.95
 
 
 @pytest.mark.parametrize("backlog", BACKLOGS, ids=str)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import subprocess
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -72,10 +72,9 @@ class Cluster:
 
     def is_complete(self) -> bool:
         """Whether all nodes report the same ring with three members."""
-        reports = json.loads(self.run_cli("status", "--json") or "{}").get("nodes", [])
         rings = {
             (node.get("cluster"), node.get("epoch"), len(node.get("members", [])))
-            for node in reports
+            for node in self._reports()
         }
         return len(rings) == 1 and all(members == 3 for _, _, members in rings)
 
@@ -83,6 +82,31 @@ class Cluster:
         """The address of the node that owns a connection, or an empty string without an owner."""
         output = self.run_cli("owner", "--platform", platform, "--connection", connection, "--json")
         return str(json.loads(output)["address"]) if output else ""
+
+    def leader(self) -> NodeProcess:
+        """Waits until one running node leads, and returns it."""
+
+        def search(running: Cluster) -> str:
+            leaders = [report["address"] for report in running._reports() if report.get("isLeader")]
+            return str(leaders[0]) if len(leaders) == 1 else ""
+
+        return self._find(search, "a leader")
+
+    def owner_node(self, platform: str, connection: str) -> NodeProcess:
+        """Waits until a running node owns a connection, and returns it."""
+        what = f"an owner of {platform}/{connection}"
+        return self._find(lambda running: running.owner(platform, connection), what)
+
+    def restart(self, node: NodeProcess) -> None:
+        """Starts a killed node again, once the others have taken over its connections."""
+
+        def is_replaced() -> bool:
+            return {len(report.get("members", ())) for report in self._running()._reports()} == {2}
+
+        wait_until(is_replaced, what="a ring without the killed node")
+        node.spawn()
+        node.wait_until_serving()
+        wait_until(self.is_complete, what="the return of the node")
 
     def isolate(self, node: NodeProcess) -> None:
         """Cuts a node off from the others. Clients still reach it."""
@@ -98,3 +122,14 @@ class Cluster:
         """Ends all nodes."""
         for node in self.nodes:
             node.end()
+
+    def _running(self) -> Cluster:
+        return Cluster([node for node in self.nodes if node.is_running])
+
+    def _reports(self) -> list[dict[str, Any]]:
+        return list(json.loads(self.run_cli("status", "--json") or "{}").get("nodes", []))
+
+    def _find(self, search: Callable[[Cluster], str], what: str) -> NodeProcess:
+        running = self._running()
+        by_address = {node.address: node for node in running.nodes}
+        return wait_until(lambda: by_address.get(search(running)), what=what)

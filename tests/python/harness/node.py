@@ -90,6 +90,10 @@ class NodeProcess:
         assert line, f"the node exited while it started:\n{self.output}"
         return line
 
+    def get(self, path: str) -> str:
+        """The body of the node's answer to a GET request."""
+        return _get(self.address, path)
+
     def terminate(self) -> int:
         """Sends SIGTERM, and returns the exit code."""
         self.process.terminate()
@@ -128,13 +132,16 @@ class NodeProcess:
 
 def metric(node: NodeProcess, name: str) -> float:
     """The sum of a metric of a node over all labels."""
-    with _DIRECT.open(f"http://{node.address}/metrics", timeout=PATIENCE) as response:
-        lines = response.read().decode().splitlines()
+    lines = node.get("/metrics").splitlines()
     return sum(float(line.rpartition(" ")[2]) for line in lines if line.startswith(name))
 
 
 def labels(address: str, connection: str) -> list[str]:
     """The label of each request in the queue of ``PLATFORM/CONNECTION``."""
-    url = f"http://{address}/v1/connections/{connection}/waiters"
-    with _DIRECT.open(url, timeout=PATIENCE) as response:
-        return [waiter.get("label") or "" for waiter in json.load(response)["waiters"]]
+    waiters = json.loads(_get(address, f"/v1/connections/{connection}/waiters"))["waiters"]
+    return [waiter.get("label") or "" for waiter in waiters]
+
+
+def _get(address: str, path: str) -> str:
+    with _DIRECT.open(f"http://{address}{path}", timeout=PATIENCE) as response:
+        return str(response.read().decode())

@@ -1,4 +1,4 @@
-// Streams a message with Anthropic's client, and prints when each part arrived.
+// Streams a message with Anthropic's client, and prints each part as it arrives.
 import Anthropic from "@anthropic-ai/sdk";
 
 const client = new Anthropic({ baseURL: process.argv[2], apiKey: "a" });
@@ -9,8 +9,6 @@ const stream = await client.messages.create({
   messages,
   stream: true,
 });
-const arrived = [];
 for await (const event of stream) {
-  if (event.type === "content_block_delta") arrived.push(Date.now() / 1000);
+  if (event.type === "content_block_delta") console.log(event.delta.text);
 }
-console.log(JSON.stringify(arrived));

@@ -1,7 +1,7 @@
 """Emulators of real platforms, which count and refuse calls as their vendors document it.
 
-Every figure and every refusal here comes from the vendor's page that its entry names. None may be
-taken from a preset or from the gateway, because the tests compare those with this package.
+Every path and every refusal here comes from the vendor's page that its entry names, and so does
+every figure that :mod:`vendors.limits` lacks.
 """
 
 from . import models, scoped, services

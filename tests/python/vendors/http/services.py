@@ -4,18 +4,19 @@ from __future__ import annotations
 
 import re
 
-from emulator import Reply
-
-from .vendor import DAY, HOUR, MINUTE, Call, Refusal, Rule, Vendor, page
+from ..limits import figure, rolling_day
+from ..rules import DAY, HOUR, MINUTE, Rule
+from .emulator import Reply
+from .vendor import Call, Refusal, Vendor, page
 
 # Slack: docs.slack.dev/apis/web-api/rate-limits, for an internal app. The page of each method names
 # its tier, and each method has a budget of its own.
 
 SLACK_TIERS = {
-    1: "rtm.connect|apps.connections.open",
-    20: "users.list|conversations.list|search.messages|pins.add",
-    50: "conversations.history|conversations.replies|chat.update|reactions.add",
-    100: "users.info|conversations.members|views.open",
+    "tier 1": "rtm.connect|apps.connections.open",
+    "tier 2": "users.list|conversations.list|search.messages|pins.add",
+    "tier 3": "conversations.history|conversations.replies|chat.update|reactions.add",
+    "tier 4": "users.info|conversations.members|views.open",
 }
 
 
@@ -29,10 +30,15 @@ def slack_answer(call: Call) -> Reply:
 SLACK = Vendor(
     [
         *(
-            Rule(f"tier {tier}", count, MINUTE, rf"\w+ /api/({methods})", lambda call: call.path)
-            for tier, (count, methods) in enumerate(SLACK_TIERS.items(), 1)
+            Rule(tier, *figure("slack", tier), rf"\w+ /api/({methods})", lambda call: call.path)
+            for tier, methods in SLACK_TIERS.items()
         ),
-        Rule("posts", 1, 1, "POST /api/chat.postMessage", lambda call: call.fields["channel"]),
+        Rule(
+            "posts",
+            *figure("slack", "channel"),
+            "POST /api/chat.postMessage",
+            lambda call: call.fields["channel"],
+        ),
     ],
     lambda refusal: Reply({"ok": False, "error": "ratelimited"}, 429, refusal.retry_after),
     slack_answer,
@@ -59,7 +65,7 @@ def notion_overload(refusal: Refusal) -> Reply:
     return notion_refusal(refusal, 529, "service_overload")
 
 
-NOTION = Vendor([Rule("requests", 180, MINUTE)], notion_refusal, notion_answer)
+NOTION = Vendor([Rule("requests", *figure("notion", "integration"))], notion_refusal, notion_answer)
 
 # GitHub: docs.github.com/rest/using-the-rest-api/rate-limits-for-the-rest-api, for a user's token.
 # The primary limits are named after their resource, and an answer of 304 does not count for them.
@@ -142,7 +148,7 @@ SEARCH = "POST /crm/.*/search"
 
 
 def hubspot_refusal(refusal: Refusal) -> Reply:
-    policy = {1: "SECONDLY", 10: "TEN_SECONDLY_ROLLING", DAY: "DAILY"}[int(refusal.rule.seconds)]
+    policy = {1: "SECONDLY", 10: "TEN_SECONDLY_ROLLING", DAY: "DAILY"}[int(refusal.rule.span)]
     message = f"You have reached your {policy.lower()} limit."
     error = {"status": "error", "message": message, "errorType": "RATE_LIMIT", "policyName": policy}
     headers = {
@@ -155,9 +161,9 @@ def hubspot_refusal(refusal: Refusal) -> Reply:
 
 HUBSPOT = Vendor(
     [
-        Rule("requests", 190, 10, f"(?!{SEARCH}).*"),
-        Rule("requests a day", 625_000, DAY),
-        Rule("search", 5, 1, SEARCH),
+        Rule("requests", *figure("hubspot", "app"), f"(?!{SEARCH}).*"),
+        Rule("requests a day", *rolling_day("hubspot", "day")),
+        Rule("search", *figure("hubspot", "search"), SEARCH),
     ],
     hubspot_refusal,
     is_wait_known=False,
@@ -177,14 +183,19 @@ def intercom_refusal(refusal: Refusal) -> Reply:
     return Reply({"type": "error.list", "errors": errors}, 429, headers)
 
 
-INTERCOM = Vendor([Rule("requests", 10_000 // 6, 10)], intercom_refusal)
+INTERCOM = Vendor([Rule("requests", *figure("intercom", "app"))], intercom_refusal)
 
 # Airtable: airtable.com/developers/web/api/rate-limits. Only that page states the penalty.
 
 AIRTABLE = Vendor(
     [
-        Rule("base", 5, 1, per=lambda call: call.path.split("/")[2], penalty=30),
-        Rule("user", 50, 1, penalty=30),
+        Rule(
+            "base",
+            *figure("airtable", "base"),
+            per=lambda call: call.path.split("/")[2],
+            penalty=30,
+        ),
+        Rule("user", *figure("airtable", "user"), penalty=30),
     ],
     lambda _: Reply({"errors": [{"error": "RATE_LIMIT_REACHED", "message": "Try later"}]}, 429),
 )
@@ -208,7 +219,9 @@ def drive_refusal(_: Refusal) -> Reply:
 
 
 DRIVE = Vendor(
-    [Rule("units", 325_000, MINUTE, cost=drive_units)], drive_refusal, is_wait_known=False
+    [Rule("units", *figure("google", "Drive user"), cost=drive_units)],
+    drive_refusal,
+    is_wait_known=False,
 )
 
 # Zendesk: developer.zendesk.com/api-reference/introduction/rate-limits, for the plan Professional.
@@ -216,10 +229,15 @@ DRIVE = Vendor(
 
 ZENDESK = Vendor(
     [
-        Rule("account", 400, MINUTE),
-        Rule("exports", 10, MINUTE, "GET /api/v2/incremental/.*"),
-        Rule("updates", 100, MINUTE, r"PUT /api/v2/tickets/\d+(\.json)?"),
-        Rule("ticket", 30, 10 * MINUTE, r"PUT /api/v2/tickets/\d+", lambda call: call.path),
+        Rule("account", *figure("zendesk", "account")),
+        Rule("exports", *figure("zendesk", "exports"), "GET /api/v2/incremental/.*"),
+        Rule("updates", *figure("zendesk", "updates"), r"PUT /api/v2/tickets/\d+(\.json)?"),
+        Rule(
+            "ticket",
+            *figure("zendesk", "ticket"),
+            r"PUT /api/v2/tickets/\d+",
+            lambda call: call.path,
+        ),
     ],
     lambda refusal: Reply({"error": "APIRateLimitExceeded"}, 429, refusal.retry_after),
 )
@@ -234,7 +252,9 @@ def salesforce_refusal(refusal: Refusal) -> Reply:
     return Reply([error], 403, {"Sforce-Limit-Info": f"api-usage={count}/{count}"})
 
 
-SALESFORCE = Vendor([Rule("requests", 15_000, DAY)], salesforce_refusal, is_wait_known=False)
+SALESFORCE = Vendor(
+    [Rule("requests", *figure("salesforce", "day"))], salesforce_refusal, is_wait_known=False
+)
 
 # Shopify: shopify.dev/docs/api/admin-rest/usage/rate-limits, for the REST API of a standard store.
 # The bucket holds 40 calls and leaks 2 a second.
@@ -245,7 +265,7 @@ def shopify_refusal(refusal: Refusal) -> Reply:
     return Reply({"errors": "Exceeded 2 calls per second for api client."}, 429, headers)
 
 
-SHOPIFY = Vendor([Rule("requests", 40, 20, is_bucket=True)], shopify_refusal)
+SHOPIFY = Vendor([Rule("requests", *figure("shopify", "REST"), is_bucket=True)], shopify_refusal)
 
 VENDORS = {
     "slack": SLACK,

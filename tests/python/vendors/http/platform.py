@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 import threading
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Hashable, Sequence
 from dataclasses import dataclass, replace
 
-from emulator import Emulator, Reply, Seen
-
-from .meter import Block, Meter
+from ..meters import Block, Rate, meter_for
+from .emulator import Emulator, Reply, Seen
 from .vendor import Call, Refusal, Vendor
 
 SILENT_BLOCK = 1.0
@@ -54,7 +53,9 @@ class Platform:
     ) -> None:
         self.vendor = vendor
         self.tally = Tally()
-        self.meters: dict[tuple[str, str], Meter] = {}
+        self.meters: dict[tuple[str, Hashable], Rate] = {}
+        self.blocks: dict[Rate, list[Block]] = {}
+        """Of each budget that has refused a call."""
         self._interruptions = list(interruptions)
         self._flight_seconds = flight_seconds
         self._refuse = vendor.refuse
@@ -69,39 +70,39 @@ class Platform:
     def __exit__(self, *_: object) -> None:
         self.emulator.stop()
 
-    def meter(self, rule_name: str, call: Call) -> Meter:
+    def meter(self, rule_name: str, call: Call) -> Rate:
         """The budget of a rule that a call counts against."""
         rule = self.vendor.rule(rule_name)
-        unused = Meter(rule, self.vendor.is_strict)
-        return self.meters.setdefault((rule.name, rule.per(call)), unused)
+        return self.meters.setdefault((rule.name, rule.per(call)), meter_for(rule))
 
     def answer(self, seen: Seen) -> Reply:
         """Counts a call, and accepts or refuses it."""
         with self._lock:
             # Threads may overtake each other between the arrival and the lock.
             self._now = max(self._now, seen.at)
-            call = Call(replace(seen, at=self._now))
+            call = Call.of(replace(seen, at=self._now))
             prefix = self.vendor.prefix(call)
-            call.is_prefix_cached = bool(prefix) and prefix in self._prefixes
+            call = replace(call, is_prefix_cached=bool(prefix) and prefix in self._prefixes)
             self.tally.bypassed += "turnstile-hop" not in seen.headers
-            charges = [
-                (self.meter(rule.name, call), cost)
+            meters = [
+                self.meter(rule.name, call)
                 for rule in self.vendor.rules
-                if call.matches(rule.on) and (cost := rule.cost(call))
+                if call.matches(rule.on) and rule.cost(call)
             ]
-            if refusal := self._in_block(call, charges) or self._new_block(call, charges):
+            if refusal := self._in_block(call, meters) or self._new_block(call, meters):
                 return self._refuse(refusal)
-            for meter, cost in charges:
-                meter.charge(self._now, cost)
+            for meter in meters:
+                meter.begin(call, self._now)
             self._prefixes.add(prefix)
             reply = self.vendor.answer(call)
             self.tally.accepted += 1
             self.tally.cached += call.is_prefix_cached or reply.status == 304
             return reply
 
-    def _in_block(self, call: Call, charges: list[tuple[Meter, int]]) -> Refusal | None:
-        for meter, _ in charges:
-            if block := meter.block_at(self._now):
+    def _in_block(self, call: Call, meters: list[Rate]) -> Refusal | None:
+        for meter in meters:
+            blocks = self.blocks.get(meter, [])
+            if block := next((one for one in blocks if self._now < one.ends), None):
                 if self._now < block.began + self._flight_seconds:
                     self.tally.in_flight += 1
                 else:
@@ -109,22 +110,28 @@ class Platform:
                 return Refusal(call, meter.rule, block.ends - self._now)
         return None
 
-    def _new_block(self, call: Call, charges: list[tuple[Meter, int]]) -> Refusal | None:
-        for meter, cost in charges:
+    def _new_block(self, call: Call, meters: list[Rate]) -> Refusal | None:
+        for meter in meters:
             if interruption := self._take_interruption(meter):
                 self.tally.met_block += 1
                 wait, self._refuse = interruption.seconds, interruption.refuse or self.vendor.refuse
-            elif wait := meter.wait(self._now, cost):
+            elif wait := self._wait(meter, call):
                 self.tally.over_limit += 1
                 self._refuse = self.vendor.refuse
             else:
                 continue
             announced = wait if self.vendor.is_wait_known else SILENT_BLOCK
-            meter.blocks.append(Block(self._now, self._now + announced))
+            self.blocks.setdefault(meter, []).append(Block(self._now, self._now + announced))
             return Refusal(call, meter.rule, wait)
         return None
 
-    def _take_interruption(self, meter: Meter) -> Interruption | None:
+    def _wait(self, meter: Rate, call: Call) -> float:
+        # A thread may see its call late, and thus close to the next window.
+        lateness = 0 if self.vendor.is_strict else min(meter.rule.span / 4, 0.5)
+        wait = meter.wait(call, self._now)
+        return max(wait, meter.rule.penalty) if wait > lateness else 0
+
+    def _take_interruption(self, meter: Rate) -> Interruption | None:
         for one in self._interruptions:
             if one.rule == meter.rule.name and len(meter.times) >= one.after_calls:
                 self._interruptions.remove(one)

@@ -5,10 +5,11 @@ from __future__ import annotations
 import re
 from dataclasses import replace
 
-from emulator import Reply
-
+from ..limits import figure
+from ..rules import DAY, HOUR, MINUTE, Rule
+from .emulator import Reply
 from .services import DRIVE, NOTION, drive_refusal, drive_units, notion_refusal
-from .vendor import DAY, HOUR, MINUTE, Call, Refusal, Rule, Vendor
+from .vendor import Call, Refusal, Vendor
 
 
 def credential(call: Call) -> str:
@@ -35,9 +36,11 @@ def notion_workspace_refusal(refusal: Refusal) -> Reply:
 NOTION_WORKSPACE = replace(
     NOTION,
     rules=[
-        Rule("queries", 3, 1, "POST /v1/data_sources/[^/]+/query", credential),
-        Rule("integration", 180, MINUTE, per=credential),
-        Rule("workspace", 600, MINUTE),
+        Rule(
+            "queries", *figure("notion", "queries"), "POST /v1/data_sources/[^/]+/query", credential
+        ),
+        Rule("integration", *figure("notion", "integration"), per=credential),
+        Rule("workspace", *figure("notion", "workspace")),
     ],
     refuse=notion_workspace_refusal,
 )
@@ -57,8 +60,8 @@ def drive_project_refusal(refusal: Refusal) -> Reply:
 DRIVE_PROJECT = replace(
     DRIVE,
     rules=[
-        Rule("user", 325_000, MINUTE, per=credential, cost=drive_units),
-        Rule("project", 1_000_000, MINUTE, cost=drive_units),
+        Rule("user", *figure("google", "Drive user"), per=credential, cost=drive_units),
+        Rule("project", *figure("google", "Drive project"), cost=drive_units),
     ],
     refuse=drive_project_refusal,
 )
@@ -87,7 +90,12 @@ def subscription_rule(name: str, count: int, seconds: float) -> Rule:
 
 STRIPE_ACCOUNT = Vendor(
     [
-        Rule("payment", 1000, HOUR, "POST /v1/payment_intents/[^/]+", lambda call: call.path),
+        Rule(
+            "payment",
+            *figure("stripe", "payment"),
+            "POST /v1/payment_intents/[^/]+",
+            lambda call: call.path,
+        ),
         subscription_rule("invoices", 10, MINUTE),
         subscription_rule("invoices a day", 20, DAY),
         Rule(
@@ -102,8 +110,10 @@ STRIPE_ACCOUNT = Vendor(
         Rule("search", 20, 1, "GET /v1/[^/]+/search"),
         Rule("payouts", 15, 1, "POST /v1/payouts"),
         Rule("new accounts", 30, 1, "POST /v1/accounts"),
-        Rule("endpoint", 25, 1, "(?!POST /v1/accounts$).*", stripe_endpoint),
-        Rule("account", 100, 1),
+        Rule(
+            "endpoint", *figure("stripe", "endpoint"), "(?!POST /v1/accounts$).*", stripe_endpoint
+        ),
+        Rule("account", *figure("stripe", "account")),
     ],
     stripe_refusal,
     is_wait_known=False,

@@ -8,12 +8,13 @@ from __future__ import annotations
 
 import math
 from abc import ABC, abstractmethod
-from bisect import bisect_right
+from bisect import bisect_left, bisect_right
+from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from zoneinfo import ZoneInfo
 
-from rules import Call, Rule
+from .rules import Call, Rule
 
 
 @dataclass
@@ -26,12 +27,24 @@ class Charge:
     ended: float = math.inf
 
 
+@dataclass(frozen=True)
+class Block:
+    """A span in which a platform has announced that it refuses calls."""
+
+    began: float
+    ends: float
+
+
 class Meter(ABC):
     """Counts the calls that share one budget of a rule."""
 
     def __init__(self, rule: Rule) -> None:
         self.rule = rule
         self.charges: list[Charge] = []
+        self.times: list[float] = []
+        """When each call was accepted."""
+        self._totals = [0]
+        """What was spent before each call, and after the last."""
 
     @abstractmethod
     def spent(self, now: float) -> float:
@@ -41,23 +54,71 @@ class Meter(ABC):
     def share_used(self, end: float) -> float:
         """The share of the budget that was used until then. Margins and failovers reduce it."""
 
-    def has_room(self, call: Call, now: float) -> bool:
-        return self.spent(now) + self.rule.cost(call) <= self.rule.count
+    @property
+    def total(self) -> int:
+        return self._totals[-1]
+
+    def wait(self, call: Call, now: float) -> float:
+        """The seconds until there is room for a call: 0 if there is, and infinite if unknown."""
+        return 0 if self.spent(now) + self.rule.cost(call) <= self.rule.count else math.inf
 
     def begin(self, call: Call, now: float) -> Charge:
-        self.charges.append(Charge(call, self.rule.cost(call), now))
-        return self.charges[-1]
+        charge = Charge(call, self.rule.cost(call), now)
+        # In this order, another thread finds a total for each time.
+        self._totals.append(self.total + charge.cost)
+        self.times.append(now)
+        self.charges.append(charge)
+        return charge
 
     def end(self, charge: Charge, now: float) -> None:
         charge.ended = now
 
+    def spent_between(self, begin: float, end: float) -> int:
+        """What was spent from one time until just before another."""
+        first, last = (bisect_left(self.times, at) for at in (begin, end))
+        return self._totals[last] - self._totals[first]
 
-class Window(Meter):
+
+class Rate(Meter):
+    """Allows the count for each span of seconds."""
+
+    def share_at(self, now: float) -> float:
+        """The share of the budget that was spent in the span that ends now."""
+        return self._spent_in_span(now) / self.rule.count
+
+    def utilisation(self, blocks: Sequence[Block] = ()) -> float:
+        """The share of the rule's rate that was used, over more than one span.
+
+        Each call is compared with the call whose expiry made room for it: ideally a whole budget
+        and exactly one span lie between them. Time that a block added is left out. The burst of a
+        bucket earns nothing, because a shorter distance counts as one span.
+        """
+        count, seconds = self.rule.figure
+        spent, allowed = 0, 0.0
+        for at, total in zip(self.times, self._totals[1:], strict=True):
+            if expired := bisect_left(self._totals, total - count):
+                room_at = self.times[expired - 1] + seconds
+                blocked = sum(overlap(room_at, at, block.began, block.ends) for block in blocks)
+                spent += total - self._totals[expired]
+                allowed += count * (1 + max(0, at - room_at - blocked) / seconds)
+        return spent / allowed if allowed else 0
+
+    def _spent_in_span(self, now: float) -> int:
+        begin, end = (bisect_right(self.times, at) for at in (now - self.rule.span, now))
+        return self._totals[end] - self._totals[begin]
+
+
+class Window(Rate):
     """Allows the count in any span of the window's length."""
 
     def spent(self, now: float) -> float:
-        first = bisect_right(self.charges, now - self.rule.span, key=lambda charge: charge.began)
-        return sum(charge.cost for charge in self.charges[first:])
+        return self._spent_in_span(now)
+
+    def wait(self, call: Call, now: float) -> float:
+        cost, count = self.rule.cost(call), self.rule.count
+        assert cost <= count, f"a call costs {cost} of the {count} of {self.rule.name}"
+        expiring = bisect_left(self._totals, self.total + cost - count)
+        return max(0, self.times[expiring - 1] + self.rule.span - now) if expiring else 0
 
     def share_used(self, end: float) -> float:
         """How full the window was on average over time, after the first window had passed."""
@@ -69,7 +130,7 @@ class Window(Meter):
         return filled / (self.rule.count * (end - begin))
 
 
-class Bucket(Meter):
+class Bucket(Rate):
     """Allows the count at once, and drains at an even rate."""
 
     def __init__(self, rule: Rule) -> None:
@@ -79,6 +140,9 @@ class Bucket(Meter):
 
     def spent(self, now: float) -> float:
         return max(0, self._level - (now - self._level_at) * self._rate)
+
+    def wait(self, call: Call, now: float) -> float:
+        return max(0, self.spent(now) + self.rule.cost(call) - self.rule.count) / self._rate
 
     def begin(self, call: Call, now: float) -> Charge:
         self._add(self.rule.cost(call), now)

@@ -6,9 +6,10 @@ import re
 from datetime import datetime, timezone
 from typing import Any
 
-from emulator import Reply, complete
-
-from .vendor import DAY, MINUTE, Call, Refusal, Rule, Vendor, page
+from ..limits import figure, rolling_day
+from ..rules import DAY, MINUTE, Rule
+from .emulator import Reply, complete
+from .vendor import Call, Refusal, Vendor, page
 
 OUTPUT = 20
 """The tokens of an answer."""
@@ -86,11 +87,10 @@ def openai_refusal(refusal: Refusal) -> Reply:
 
 OPENAI = Vendor(
     [
-        Rule("requests", 500, MINUTE, CHAT, model),
+        Rule("requests", *figure("openai", "requests"), CHAT, model),
         Rule(
             "tokens",
-            30_000,
-            MINUTE,
+            *figure("openai", "tokens"),
             CHAT,
             model,
             lambda c: max(prompt_tokens(c), maximum_output(c)),
@@ -222,10 +222,22 @@ def anthropic_overload(refusal: Refusal) -> Reply:
 
 ANTHROPIC = Vendor(
     [
-        Rule("requests", 50, MINUTE, MESSAGES, model_class, is_bucket=True),
-        Rule("input tokens", 30_000, MINUTE, MESSAGES, model_class, uncached_input, is_bucket=True),
+        Rule("requests", *figure("anthropic", "requests"), MESSAGES, model_class, is_bucket=True),
         Rule(
-            "output tokens", 8000, MINUTE, MESSAGES, model_class, anthropic_output, is_bucket=True
+            "input tokens",
+            *figure("anthropic", "input"),
+            MESSAGES,
+            model_class,
+            uncached_input,
+            is_bucket=True,
+        ),
+        Rule(
+            "output tokens",
+            *figure("anthropic", "output"),
+            MESSAGES,
+            model_class,
+            anthropic_output,
+            is_bucket=True,
         ),
         Rule("counting", 100, MINUTE, f"{MESSAGES}/count_tokens", is_bucket=True),
     ],
@@ -255,7 +267,7 @@ def gemini_answer(call: Call) -> Reply:
 
 
 def gemini_refusal(refusal: Refusal) -> Reply:
-    period = "Day" if refusal.rule.seconds == DAY else "Minute"
+    period = "Day" if refusal.rule.span == DAY else "Minute"
     violation = {"quotaId": f"GenerateRequestsPer{period}PerProjectPerModel-FreeTier"}
     details = [
         {"@type": "type.googleapis.com/google.rpc.QuotaFailure", "violations": [violation]},
@@ -269,9 +281,9 @@ def gemini_refusal(refusal: Refusal) -> Reply:
 
 GEMINI = Vendor(
     [
-        Rule("requests", 10, MINUTE, GENERATE, gemini_model),
-        Rule("requests a day", 250, DAY, GENERATE, gemini_model),
-        Rule("input tokens", 250_000, MINUTE, GENERATE, gemini_model, prompt_tokens),
+        Rule("requests", *figure("gemini", "requests"), GENERATE, gemini_model),
+        Rule("requests a day", *rolling_day("gemini", "day"), GENERATE, gemini_model),
+        Rule("input tokens", *figure("gemini", "input"), GENERATE, gemini_model, prompt_tokens),
     ],
     gemini_refusal,
     gemini_answer,

@@ -4,63 +4,38 @@ from __future__ import annotations
 
 import json
 import math
-import re
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
-from functools import cached_property
-from typing import Any
 from urllib.parse import parse_qsl, urlsplit
 
-from emulator import Reply, Seen
+from .. import rules
+from ..rules import Rule
+from .emulator import Reply, Seen
 
-MINUTE, HOUR, DAY = 60, 3600, 86_400
 
-
-@dataclass
-class Call:
-    """A request, with what the platform knows about it."""
+@dataclass(frozen=True, kw_only=True)
+class Call(rules.Call):
+    """An HTTP request. Its operation is ``METHOD /path``."""
 
     seen: Seen
     is_prefix_cached: bool = False
     """Whether the platform has processed the start of this prompt before."""
 
-    @cached_property
-    def path(self) -> str:
-        return urlsplit(self.seen.path).path
-
-    @cached_property
-    def fields(self) -> dict[str, Any]:
-        """The parameters of the query and of the body, which is JSON or a form."""
-        body = self.seen.body.decode()
+    @classmethod
+    def of(cls, seen: Seen) -> Call:
+        """Its fields are the parameters of the query and of the body, which is JSON or a form."""
+        url, body = urlsplit(seen.path), seen.body.decode()
         sent = json.loads(body) if body.startswith("{") else dict(parse_qsl(body))
-        return {**dict(parse_qsl(urlsplit(self.seen.path).query)), **sent}
+        return cls(f"{seen.method} {url.path}", {**dict(parse_qsl(url.query)), **sent}, seen=seen)
+
+    @property
+    def path(self) -> str:
+        return self.operation.partition(" ")[2]
 
     @property
     def origin(self) -> str:
         """The platform's own origin, for the URLs in its answers."""
         return f"http://{self.seen.headers['host']}"
-
-    def matches(self, pattern: str) -> bool:
-        """Whether a regular expression matches all of ``METHOD /path``."""
-        return re.fullmatch(pattern, f"{self.seen.method} {self.path}") is not None
-
-
-@dataclass(frozen=True)
-class Rule:
-    """A limit of ``count`` in any span of ``seconds``."""
-
-    name: str
-    count: int
-    seconds: float
-    on: str = ".*"
-    """The calls that count, as a pattern for :meth:`Call.matches`."""
-    per: Callable[[Call], str] = lambda _: ""
-    """Calls share a budget if this is equal for them."""
-    cost: Callable[[Call], int] = lambda _: 1
-    is_bucket: bool = False
-    """Whether the budget refills continuously. All other windows roll, which is the strictest."""
-    penalty: float = 0
-    """How long the platform refuses all calls after one was over the limit."""
 
 
 @dataclass(frozen=True)
@@ -104,11 +79,11 @@ class Vendor:
         return next(rule for rule in self.rules if rule.name == name)
 
     def scaled(self, scale: Scale) -> Vendor:
-        rules = [
-            replace(rule, count=scale.count(rule.count), seconds=scale.seconds(rule.seconds))
+        scaled = [
+            replace(rule, count=scale.count(rule.count), span=scale.seconds(rule.span))
             for rule in self.rules
         ]
-        return replace(self, rules=rules)
+        return replace(self, rules=scaled)
 
 
 @dataclass(frozen=True)

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+import re
+from collections.abc import Callable, Hashable, Mapping
 from dataclasses import dataclass, field
 from typing import Any, Literal
 
@@ -27,6 +28,10 @@ class Call:
     job_seconds: float = 0
     """How long the platform goes on working after its answer."""
 
+    def matches(self, pattern: str) -> bool:
+        """Whether a regular expression matches the whole operation."""
+        return re.fullmatch(pattern, self.operation) is not None
+
 
 @dataclass(frozen=True)
 class Rule:
@@ -37,8 +42,8 @@ class Rule:
     span: Span
     on: str = ".*"
     """A regular expression for the operations that count."""
-    per: tuple[str, ...] = ()
-    """Calls share a budget if these fields are equal."""
+    per: Callable[[Call], Hashable] = lambda _: ""
+    """Calls share a budget if this is equal for them."""
     cost: Callable[[Call], int] = lambda _: 1
     is_bucket: bool = False
     """Whether the budget refills continuously, within the span."""
@@ -46,6 +51,8 @@ class Rule:
     """What returns to a bucket when a call ends."""
     zone: str = "UTC"
     """The time zone of a period."""
+    penalty: float = 0
+    """How long the platform refuses all calls after one was over the limit."""
 
     @property
     def figure(self) -> Figure:

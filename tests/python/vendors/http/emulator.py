@@ -7,7 +7,7 @@ import sys
 import threading
 import time
 from collections import deque
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from subprocess import PIPE, Popen
@@ -33,12 +33,12 @@ class Seen:
 
 @dataclass(frozen=True)
 class Reply:
-    """A response. ``events`` are streamed, each after a pause in seconds."""
+    """A response. Each of ``events`` is streamed before the next is taken."""
 
     body: object = None
     status: int = 200
     headers: dict[str, str] = field(default_factory=dict)
-    events: Sequence[tuple[float, str]] = ()
+    events: Iterable[str] = ()
 
 
 class Emulator:
@@ -49,8 +49,6 @@ class Emulator:
     ) -> None:
         self.seen: list[Seen] = []
         self.refused = 0
-        self.sent_at: list[float] = []
-        """When each event was sent."""
         self._reply = reply
         self._limit, self._window = limit, window
         self._accepted: deque[float] = deque()
@@ -123,9 +121,7 @@ def _handler(emulator: Emulator) -> type[BaseHTTPRequestHandler]:
             self.send_header("Content-Type", "text/event-stream")
             self.send_header("Transfer-Encoding", "chunked")
             self.end_headers()
-            for pause, event in reply.events:
-                time.sleep(pause)
-                emulator.sent_at.append(time.time())
+            for event in reply.events:
                 self.wfile.write(f"{len(event.encode()):x}\r\n{event}\r\n".encode())
             self.wfile.write(b"0\r\n\r\n")
 
@@ -150,14 +146,14 @@ class EmulatorProcess:
     """A platform in a process of its own, which completes chats. Busy clients do not delay it."""
 
     def __init__(self, limit: int, window: float) -> None:
-        command = [sys.executable, __file__, str(limit), str(window)]
+        command = [sys.executable, "-I", __file__, str(limit), str(window)]
         self._process = Popen(command, stdin=PIPE, stdout=PIPE, text=True)
         assert self._process.stdout is not None
         self.url = self._process.stdout.readline().strip()
 
     def stop(self) -> tuple[int, list[float]]:
         """Ends the platform. Returns how many calls it refused, and when the others came."""
-        output, _ = self._process.communicate(timeout=10)
+        output, _ = self._process.communicate(timeout=60)
         refused, times = json.loads(output)
         return refused, times
 
