@@ -6,18 +6,13 @@ import asyncio
 import json
 import os
 import signal
-import time
 from collections.abc import Callable
 from contextlib import suppress
 from itertools import count
 from typing import Any
 
 from journal import CaseFailed
-
-PING_SECONDS = 0.05
-
-STALL_SECONDS = 0.25
-"""A delay that can make a correct client give up on a node: its time limits begin at 1 s."""
+from stalls import Stalls
 
 START_SECONDS = 120
 
@@ -33,7 +28,7 @@ class Adapter:
         self._acks: dict[int, asyncio.Future[None]] = {}
         self._tasks: list[asyncio.Task[None]] = []
         self._end: str | None = None
-        self._stalled_at = self._ping_due_at = 0.0
+        self._stalls = Stalls()
 
     @classmethod
     async def start(cls, command: list[str]) -> Adapter:
@@ -53,8 +48,8 @@ class Adapter:
             await adapter.stop()
             rule = 'must be JSON with the optional parts, such as {"parts": []}'
             raise CaseFailed(f"the adapter's first line is {line!r}: {rule}") from error
-        adapter._ping_due_at = time.monotonic()
-        adapter._tasks = [asyncio.create_task(job) for job in (adapter._read(), adapter._watch())]
+        watch = adapter._stalls.watch(lambda: asyncio.shield(adapter.send("ping")))
+        adapter._tasks = [asyncio.create_task(job) for job in (adapter._read(), watch)]
         return adapter
 
     def send(self, do: str, **fields: Any) -> asyncio.Future[None]:
@@ -74,10 +69,17 @@ class Adapter:
 
     def has_stalled_since(self, at: float) -> bool:
         """Whether the machine has held up this process or the adapter."""
-        is_stalled = time.monotonic() > self._ping_due_at + STALL_SECONDS
-        return self._end is None and (is_stalled or self._stalled_at >= at)
+        return self._end is None and self._stalls.has_any_since(at)
 
-    def signal(self, number: signal.Signals) -> None:
+    def suspend(self) -> None:
+        self._stalls.excuse()
+        self._signal(signal.SIGSTOP)
+
+    def resume(self) -> None:
+        self._signal(signal.SIGCONT)
+        self._stalls.expect_answer()
+
+    def _signal(self, number: signal.Signals) -> None:
         if self._process.returncode is None:
             with suppress(ProcessLookupError):
                 os.killpg(self._process.pid, number)
@@ -85,7 +87,7 @@ class Adapter:
     async def stop(self) -> None:
         for task in self._tasks:
             task.cancel()
-        self.signal(signal.SIGKILL)
+        self._signal(signal.SIGKILL)
         await self._process.communicate()
 
     async def _read_line(self) -> bytes:
@@ -107,12 +109,3 @@ class Adapter:
             self._end = f"the adapter wrote {line!r}: must be JSON with an ack or a result"
         for ack in self._acks.values():
             ack.set_result(None)
-
-    async def _watch(self) -> None:
-        while self._end is None:
-            await asyncio.shield(self.send("ping"))
-            now = time.monotonic()
-            if now > self._ping_due_at + STALL_SECONDS:
-                self._stalled_at = now
-            self._ping_due_at = now + PING_SECONDS
-            await asyncio.sleep(PING_SECONDS)

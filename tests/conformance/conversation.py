@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import signal
 import time
 from typing import Any
 
@@ -68,9 +67,12 @@ class Conversation:
                 await asyncio.sleep(step.options["seconds"])
             case "fake" if self._adapter.fake is not None:
                 await self._program.advance(step.options["seconds"])
+            case "process" if step.verb == "suspend":
+                self._program.is_suspended = True
+                self._adapter.suspend()
             case "process":
-                self._program.is_suspended = step.verb == "suspend"
-                self._adapter.signal(signal.SIGSTOP if step.verb == "suspend" else signal.SIGCONT)
+                self._program.is_suspended = False
+                self._adapter.resume()
 
     def _check_result(self, call: Call, found: dict[str, Any], step: Step) -> None:
         fields = {key: value for key, value in step.options.items() if key != "by_clock"}

@@ -6,7 +6,9 @@ import argparse
 import asyncio
 import sys
 import time
+from contextlib import closing
 from dataclasses import dataclass, field
+from http.client import HTTPConnection
 from pathlib import Path
 
 from turnstile import dev
@@ -16,10 +18,11 @@ from case import PARTS, Case, load
 from cluster import Cluster
 from conversation import Conversation
 from journal import CaseFailed
+from stalls import Stalls
 
 CASES = Path(__file__).parent / "cases"
 CONCURRENT_CASES = 12
-MAX_RUNS = 5
+MAX_RUNS = 10
 SHOWN_LINES = 40
 
 
@@ -37,9 +40,11 @@ class Run:
     skipped: int = 0
     repeats: int = 0
     _clusters: list[Cluster] = field(default_factory=list)
+    _node_stalls: Stalls = field(default_factory=Stalls)
 
     async def play(self, cases: list[Case]) -> None:
         adapter = await Adapter.start(self.command)
+        node_watch = asyncio.create_task(self._watch_real_node())
         try:
             if unknown := adapter.parts - PARTS:
                 raise CaseFailed(f"unknown parts {sorted(unknown)}: must be in {sorted(PARTS)}")
@@ -49,10 +54,23 @@ class Run:
             room = asyncio.Semaphore(CONCURRENT_CASES)
             await asyncio.gather(*(self._judge(case, adapter, room) for case in chosen))
         finally:
+            node_watch.cancel()
             await adapter.stop()
             # Only now, or a client of an earlier case could reach a later one at the same port.
             for cluster in self._clusters:
                 cluster.close()
+
+    async def _watch_real_node(self) -> None:
+        if self.real_node is None:
+            return
+        host, _, port = self.real_node.rpartition(":")
+        with closing(HTTPConnection(host, int(port), timeout=self.patience)) as link:
+
+            def ping() -> None:
+                link.request("GET", "/livez")
+                link.getresponse().read()
+
+            await self._node_stalls.watch(lambda: asyncio.to_thread(ping))
 
     def _applies(self, case: Case, adapter: Adapter) -> bool:
         if not adapter.parts.issuperset(case.needs):
@@ -67,30 +85,32 @@ class Run:
         """
         async with room:
             for runs in range(1, MAX_RUNS + 1):
-                began_at = time.monotonic()
-                report = await self._play(case, adapter)
+                report, has_stalled = await self._play(case, adapter)
                 if report is None:
                     self.passed.append(case)
                     return
-                if runs == MAX_RUNS or not adapter.has_stalled_since(began_at):
+                if runs == MAX_RUNS or not has_stalled:
                     self.failed[case.name] = report
                     return
                 self.repeats += 1
 
-    async def _play(self, case: Case, shared: Adapter) -> str | None:
-        """Returns the report of a failure."""
+    async def _play(self, case: Case, shared: Adapter) -> tuple[str | None, bool]:
+        """Returns the report of a failure, and whether a process has stalled before it."""
         adapter = await Adapter.start(self.command) if case.has_actor("process") else shared
         conversation = Conversation(case, adapter, self.patience, self.real_node)
         self._clusters.append(conversation.cluster)
+        began_at = time.monotonic()
         try:
             await conversation.play()
         except CaseFailed as failure:
             lines = conversation.journal.lines[-SHOWN_LINES:]
-            return "\n    ".join([str(failure), *lines])
+            has_stalled = adapter.has_stalled_since(began_at)
+            has_stalled |= self._node_stalls.has_any_since(began_at)
+            return "\n    ".join([str(failure), *lines]), has_stalled
         finally:
             if adapter is not shared:
                 await adapter.stop()
-        return None
+        return None, False
 
 
 def play_and_print(title: str, run: Run, cases: list[Case]) -> bool:
