@@ -7,28 +7,20 @@ from __future__ import annotations
 
 import json
 import secrets
-import socket
 import ssl
 import subprocess
-from contextlib import ExitStack, suppress
+from contextlib import suppress
 from pathlib import Path
 from urllib.request import HTTPSHandler, ProxyHandler, Request, build_opener
 
 import yaml
+from harness import free_ports, wait_until
 
 from manifests import Resource
-from programs import PATIENCE_SECONDS, find, run, wait_for
+from programs import PATIENCE_SECONDS, find, run
 
 PROGRAMS = ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl")
 CONTROLLERS = "deployment,replicaset,statefulset,serviceaccount"
-
-
-def free_ports(count: int) -> list[int]:
-    with ExitStack() as stack:
-        servers = [
-            stack.enter_context(socket.create_server(("127.0.0.1", 0))) for _ in range(count)
-        ]
-        return [server.getsockname()[1] for server in servers]
 
 
 class ControlPlane:
@@ -71,7 +63,7 @@ class ControlPlane:
             # Without kubelets, machines would stay tainted as not ready.
             "--disable-admission-plugins=TaintNodesByCondition",
         )
-        wait_for("the API server", self._is_ready)
+        wait_until(self._is_ready, 2 * PATIENCE_SECONDS, "the API server")
 
     def start_controllers(self) -> None:
         common = ("--kubeconfig=kubeconfig", "--secure-port=0", "--leader-elect=false")

@@ -9,8 +9,9 @@ from pathlib import Path
 from typing import Any
 
 import yaml
+from harness import ROOT
 
-from programs import ROOT, run
+from programs import run
 
 Resource = dict[str, Any]
 

@@ -6,19 +6,13 @@ import os
 import re
 import shutil
 import subprocess
-import time
-from collections.abc import Callable
 from pathlib import Path
-from typing import TypeVar
 
 import pytest
+from harness import ROOT
 
-ROOT = Path(__file__).resolve().parents[2]
-TURNSTILE = Path(os.environ.get("TURNSTILE_BIN", ROOT / "target/debug/turnstile"))
 VERSION = re.findall(r'^version = "(.*)"', (ROOT / "Cargo.toml").read_text(), re.MULTILINE)[0]
 PATIENCE_SECONDS = 120
-
-T = TypeVar("T")
 
 
 class ProgramError(Exception):
@@ -56,12 +50,3 @@ def run(
     if ended.returncode != 0:
         raise ProgramError(f"{program} has failed:\n{ended.stdout}{ended.stderr}")
     return ended.stdout
-
-
-def wait_for(what: str, look: Callable[[], T | None]) -> T:
-    """Returns the first result of `look` that is true."""
-    deadline = time.monotonic() + PATIENCE_SECONDS
-    while not (found := look()):
-        assert time.monotonic() < deadline, f"waited {PATIENCE_SECONDS} s for {what}"
-        time.sleep(0.1)
-    return found

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from harness import wait_until
 
 from control_plane import ControlPlane
 from manifests import (
@@ -20,7 +21,7 @@ from manifests import (
     own_deployment,
     workload,
 )
-from programs import VERSION, wait_for
+from programs import PATIENCE_SECONDS, VERSION
 
 # By its own rules, the scheduler fills the large machine, which is empty and has the images.
 MACHINES = {"large": ("640", "2560Gi"), "small-1": ("40", "80Gi"), "small-2": ("40", "80Gi")}
@@ -67,7 +68,7 @@ def check_pods(kubernetes: ControlPlane, namespace: str, count: int) -> None:
         pods = [pod for pod in kubernetes.get("pods", namespace) if "nodeName" in pod["spec"]]
         return pods if len(pods) == count else None
 
-    pods = wait_for(f"{count} scheduled pods", scheduled)
+    pods = wait_until(scheduled, PATIENCE_SECONDS, f"{count} scheduled pods")
     assert {pod["spec"]["nodeName"] for pod in pods} == MACHINES.keys()
     services = [each["spec"] for each in kubernetes.get("services", namespace)]
     (peers,) = (service for service in services if service["clusterIP"] == "None")

@@ -4,13 +4,12 @@ from __future__ import annotations
 
 import json
 import re
-import subprocess
-import urllib.request
 from pathlib import Path
 
 import pytest
+from harness import ROOT, NodeProcess
 
-from programs import PATIENCE_SECONDS, ROOT, TURNSTILE, find, run
+from programs import run
 
 DASHBOARD = json.loads((ROOT / "deploy/grafana-dashboard.json").read_text())
 PANELS = [panel for panel in DASHBOARD["panels"] if panel["type"] != "row"]
@@ -25,14 +24,8 @@ SELECTOR = re.compile(r"(turnstile_\w+)(?:\{(.*?)\})?")
 @pytest.fixture(scope="module")
 def exported() -> dict[str, dict[str, set[str]]]:
     """The metrics of a node, each with the values of its labels."""
-    flags = ["--memory", "--listen", "127.0.0.1:0", "--log", "error", "--until-input-ends"]
-    pipe = subprocess.PIPE
-    with subprocess.Popen([find(TURNSTILE), "node", *flags], stdin=pipe, stdout=pipe, env={}) as it:
-        url = f"http://{json.loads(it.stdout.readline())['listening']}/metrics"
-        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        with direct.open(url, timeout=PATIENCE_SECONDS) as response:
-            text = response.read().decode()
-        it.communicate(timeout=PATIENCE_SECONDS)
+    with NodeProcess(["--memory"]) as node:
+        text = node.get("/metrics")
     metrics = {}
     for series in filter(None, map(SELECTOR.match, text.splitlines())):
         labels = metrics.setdefault(series[1], {})

@@ -14,8 +14,9 @@ from pathlib import Path
 import pytest
 import yaml
 from docker.utils.build import exclude_paths
+from harness import BINARY, ROOT
 
-from programs import ROOT, TURNSTILE, find, run
+from programs import find, run
 
 DOCKERFILE = ROOT / "deploy/Dockerfile"
 
@@ -56,7 +57,7 @@ def test_the_steps_build_the_program_that_the_image_starts(context: Path, tmp_pa
         **os.environ,
         "PATH": f"{tmp_path}:{os.environ['PATH']}",
         "REAL_CARGO": find("cargo"),
-        "TURNSTILE_BIN": str(TURNSTILE),
+        "TURNSTILE_BIN": BINARY,
         # Taking a profile would need 40 s.
         "LLVM_PROFDATA": os.devnull,
     }

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import os
 import re
 import signal
@@ -10,12 +9,13 @@ import subprocess
 from pathlib import Path
 
 import pytest
+from harness import BINARY, ROOT, NodeProcess, wait_until
 
-from programs import ROOT, TURNSTILE, ProgramError, run, wait_for
+from programs import ProgramError, run
 
 
 def make(cluster: Path, *words: str) -> list[str]:
-    variables = [f"CLUSTER_DIRECTORY={cluster}", f"CLUSTER_PROGRAM={TURNSTILE}"]
+    variables = [f"CLUSTER_DIRECTORY={cluster}", f"CLUSTER_PROGRAM={BINARY}"]
     return ["make", "--no-print-directory", *variables, *words]
 
 
@@ -61,9 +61,9 @@ def test_logs_are_followed(tmp_path: Path) -> None:
             make(tmp_path, "logs"), cwd=ROOT, stdout=file, start_new_session=True
         )
     try:
-        wait_for("the old line", lambda: "old" in shown.read_text())
+        wait_until(lambda: "old" in shown.read_text(), what="the old line")
         log(tmp_path, 1, "new\n")
-        wait_for("the new line", lambda: "new" in shown.read_text())
+        wait_until(lambda: "new" in shown.read_text(), what="the new line")
         assert shown.read_text() == "node 1 | old\nnode 1 | new\n"
     finally:
         os.killpg(process.pid, signal.SIGKILL)
@@ -71,12 +71,6 @@ def test_logs_are_followed(tmp_path: Path) -> None:
 
 
 def test_top_shows_the_nodes_of_the_cluster(tmp_path: Path) -> None:
-    command = [str(TURNSTILE), "node", "--memory", "--listen=127.0.0.1:0"]
-    with subprocess.Popen(command, env={}, stdout=subprocess.PIPE) as process:
-        try:
-            assert process.stdout is not None
-            node = json.loads(process.stdout.readline())
-            (tmp_path / "nodes").write_text(f"1 {node['listening'].split(':')[1]} 0\n")
-            assert node["node"] in run(*make(tmp_path, "top", "TOP_FLAGS=--json"))
-        finally:
-            process.kill()
+    with NodeProcess(["--memory"]) as node:
+        (tmp_path / "nodes").write_text(f"1 {node.address.split(':')[1]} 0\n")
+        assert node.wait_until_serving()["node"] in run(*make(tmp_path, "top", "TOP_FLAGS=--json"))

@@ -6,6 +6,7 @@ import re
 from pathlib import Path
 
 import pytest
+from harness import BINARY, ROOT
 
 from manifests import (
     CHART,
@@ -20,7 +21,7 @@ from manifests import (
     variables,
     workload,
 )
-from programs import ROOT, TURNSTILE, VERSION, run
+from programs import VERSION, run
 
 SETTINGS = "max_keys = 4711\n"
 OTHERS = ["own with settings", "standalone with settings", "chart", "chart with TLS", "example"]
@@ -74,8 +75,8 @@ def settings(rendered: list[Resource], tmp_path_factory: pytest.TempPathFactory)
         given["TURNSTILE_MEMORY"] = "true"
         if "TURNSTILE_LISTEN" not in given:
             given["TURNSTILE_INSECURE"] = "true"
-    run(TURNSTILE, "config", "check", "--no-files", variables=given)
-    shown = run(TURNSTILE, "config", "show", variables=given)
+    run(BINARY, "config", "check", "--no-files", variables=given)
+    shown = run(BINARY, "config", "show", variables=given)
     return dict(re.findall(r"^(\w+) +(\S+)", shown, re.MULTILINE))
 
 
