@@ -33,9 +33,16 @@ EOF
     (cd "$work/platform" && npm pack --loglevel=error --pack-destination "$target" >/dev/null)
 fi
 
-cd "$client"
-# The compiler is a development dependency, which NODE_ENV=production would leave out.
-[ -d node_modules ] || npm ci --include=dev --ignore-scripts --no-audit --no-fund --loglevel=error
+# A copy, so that the checkout stays as it is for whatever else uses it.
+mkdir "$work/build"
+tar -C "$client" --exclude=node_modules --exclude=./dist --exclude=./build -c . | tar -C "$work/build" -x
+cd "$work/build"
+if [ -d "$client/node_modules" ]; then
+    ln -s "$client/node_modules" .
+else
+    # The compiler is a development dependency, which NODE_ENV=production would leave out.
+    npm ci --include=dev --ignore-scripts --no-audit --no-fund --loglevel=error
+fi
 npm run --silent build
 mkdir "$work/client"
 cp -r dist package.json README.md LICENSE "$work/client/"

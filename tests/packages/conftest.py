@@ -7,8 +7,22 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from harness import BINARY
 
-from first_programs import BINARY
+LAUNCHER = """
+#include <unistd.h>
+
+int main(int count, char **arguments) { return execv(PROGRAM, arguments); }
+"""
+
+
+@pytest.fixture(scope="session")
+def launcher(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """A small program that runs the real one. Compressing that for each package takes minutes."""
+    path = tmp_path_factory.mktemp("launcher") / "turnstile"
+    command = ["cc", f"-DPROGRAM={json.dumps(BINARY)}", "-xc", "-", "-o", path]
+    subprocess.run(command, input=LAUNCHER, text=True, check=True)
+    return path
 
 
 @pytest.fixture

@@ -1,13 +1,12 @@
 """The first programs of the README, which every installation must be able to run."""
 
-import os
 import re
 import subprocess
 import time
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
-BINARY = os.environ["TURNSTILE_BIN"]
+from harness import ROOT
+
 CALLS = [f"call {call}" for call in range(7)]
 
 

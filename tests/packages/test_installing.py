@@ -1,8 +1,9 @@
 """The commands of docs/installing.md, with a file:// URL and in a folder outside the checkout.
 
 pip, npm, git and cargo are the real ones. In the short form, short_cargo.sh stops cargo before it
-compiles, and supplies a program that is already built. With TURNSTILE_TEST_LONG=1, which `make
-test-install` sets, cargo compiles the program, and npm 10 and 11 are both tried.
+compiles, and supplies a program that is already built. The clone also links to the checkout's
+node_modules. With TURNSTILE_TEST_LONG=1, which `make test-install` sets, cargo compiles the
+program, npm installs the compiler of TypeScript, and npm 10 and 11 are both tried.
 """
 
 import os
@@ -12,11 +13,12 @@ import subprocess
 import sys
 from pathlib import Path
 
+import harness
 import pytest
+from harness import IS_LONG, ROOT
 
-from first_programs import BINARY, ROOT, check_program, first_program
+from first_programs import check_program, first_program
 
-IS_LONG = os.environ.get("TURNSTILE_TEST_LONG") == "1"
 PYTHON = Path(sys.base_prefix, "bin/python3")
 # Without the user's Rust and program. The other variables configure the package managers.
 PATH = [
@@ -24,9 +26,8 @@ PATH = [
     for folder in os.get_exec_path()
     if not any(Path(folder, name).exists() for name in ("cargo", "turnstile"))
 ]
-VARIABLES = {name: value for name, value in os.environ.items() if not name.startswith("TURNSTILE_")}
-
-only_long = pytest.mark.skipif(not IS_LONG, reason="a rare case, which make test-install runs")
+VARIABLES = harness.environment()
+NODE_MODULES = "clients/typescript/node_modules"
 
 
 def documented(part, page="docs/installing.md"):
@@ -43,16 +44,19 @@ def url(tmp_path_factory):
     git = ["git", "--git-dir", folder / ".git", "--work-tree", ROOT, "-c", "commit.gpgsign=false"]
     git += ["-c", "user.name=test", "-c", "user.email=test@localhost"]
     subprocess.run([*git, "add", "--all"], cwd=ROOT, check=True)
+    if not IS_LONG and (ROOT / NODE_MODULES).is_dir():
+        (folder / NODE_MODULES).parent.mkdir(parents=True)
+        (folder / NODE_MODULES).symlink_to(ROOT / NODE_MODULES)
+        subprocess.run(["git", "add", "--force", NODE_MODULES], cwd=folder, check=True)
     subprocess.run([*git, "commit", "-q", "-m", "test"], cwd=ROOT, check=True)
     return folder.as_uri()
 
 
 @pytest.fixture(scope="session")
-def builds(tmp_path_factory):
+def builds(tmp_path_factory, launcher):
     """The folder in which all tests compile, so that they share the compiled dependencies."""
     folder = tmp_path_factory.mktemp("builds")
-    # The program of the short form is a launcher, because compressing the real one is slow.
-    (folder / "turnstile").write_text(f'#!/bin/sh\nexec "{BINARY}" "$@"\n')
+    shutil.copy(launcher, folder / "turnstile")
     # Cargo's home for clones, with the user's downloads and settings. All tests use the same one,
     # because cargo compiles a dependency again if its path changes.
     (folder / "home").mkdir()
@@ -149,7 +153,7 @@ def test_without_cargo_pip_installs_a_client_that_says_how_to_get_the_program(us
     user.follow_advice(program, environment)
 
 
-@only_long
+@pytest.mark.long
 def test_pip_compiles_only_if_the_program_is_wanted_and_survives_a_failure(user):
     user.start_python_project()
     user.get_rust(compiles=False)
@@ -181,7 +185,7 @@ def test_the_command_for_npm_installs_the_client_and_the_program(npm, user, envi
     user.follow_advice(program, environment)
 
 
-@only_long
+@pytest.mark.long
 def test_the_command_for_npm_can_install_only_the_client(user):
     user.start_npm_project()
     output = user.run(documented("npm-install.sh"))

@@ -1,4 +1,7 @@
-"""The packages of a release, installed where there is no Rust, npm registry or package index."""
+"""The packages of a release, installed where there is no Rust, npm registry or package index.
+
+Only with TURNSTILE_TEST_LONG=1 they contain the program itself, and not a launcher of it.
+"""
 
 from __future__ import annotations
 
@@ -8,15 +11,18 @@ import tarfile
 from pathlib import Path
 
 import pytest
+from harness import BINARY, IS_LONG, ROOT
 
-from first_programs import BINARY, ROOT, check_program, first_program
+from first_programs import check_program, first_program
 
 
 @pytest.fixture(scope="session")
-def packages(tmp_path_factory: pytest.TempPathFactory) -> Path:
+def packages(tmp_path_factory: pytest.TempPathFactory, launcher: Path) -> Path:
     folder = tmp_path_factory.mktemp("packages")
     # Like the binary of a release. The symbols of a test build would take a minute to compress.
-    subprocess.run(["strip", "-o", folder / "turnstile", BINARY], check=True)
+    subprocess.run(
+        ["strip", "-o", folder / "turnstile", BINARY if IS_LONG else launcher], check=True
+    )
     build = [ROOT / "deploy/packages/build.sh", folder / "turnstile", folder / "target"]
     subprocess.run(build, check=True)
     return folder / "target"
@@ -60,7 +66,7 @@ def test_the_archive_has_the_program_its_manual_and_completions(
         "share/man/man1/turnstile-node.1",
     ):
         assert (root / file).stat().st_size > 0, file
-    command = [root / "bin/turnstile", "try", "--node", "local", "--limit", "1/60s"]
+    command = [root / "bin/turnstile", "try", "--node", "local", "--limit", "1/1h"]
     command += ["--platform", "test", "--connection", "archive"]
     codes = [subprocess.run(command, env=environment, check=False).returncode for _ in range(2)]
     assert codes == [0, 1]
