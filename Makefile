@@ -106,20 +106,29 @@ PROTO_GENERATOR := cargo run --quiet --locked --manifest-path proto/generator/Ca
 proto-check: toolchain
 	@$(PROTO_GENERATOR) --check
 
-# Tries the HTTP surface by its description.
+# Succeeds if Python can create environments. Debian has that part in a package of its own.
+HAS_VENV := { python3 -c 'import ensurepip' 2>/dev/null || \
+	{ command -v python3 >/dev/null && [ "$$(id -u)" = 0 ] && apt-get update -qq && apt-get install -qqy python3-venv; }; }
+
+# Tries the HTTP surface by its description. `make test` installs nothing else, and needs no Python.
 SCHEMATHESIS := target/schemathesis
 .PHONY: schemathesis
 schemathesis:
-	@[ -x $(SCHEMATHESIS)/bin/schemathesis ] || { \
-		{ python3 -m venv $(SCHEMATHESIS) || { [ "$$(id -u)" = 0 ] && apt-get update -qq && apt-get install -qqy python3-venv && python3 -m venv $(SCHEMATHESIS); }; } && \
+	@if cmp -s tests/http/requirements.txt $(SCHEMATHESIS)/installed; then :; \
+	elif $(HAS_VENV); then \
+		python3 -m venv $(SCHEMATHESIS); \
 		$(SCHEMATHESIS)/bin/pip install -q --disable-pip-version-check -r tests/http/requirements.txt; \
-	} || echo "make: schemathesis can't be installed; its test will say that it was skipped" >&2
+		cp tests/http/requirements.txt $(SCHEMATHESIS)/installed; \
+	else \
+		echo "make: schemathesis needs Python 3.10 with venv; its test will be skipped" >&2; \
+		[ "$${TURNSTILE_TEST_STRICT:-}" != 1 ]; \
+	fi
 
 # A binary that was built before: the tests of clients try what is there.
 CLIENT_TESTS_BIN = $(abspath $(or $(TURNSTILE_BIN),target/debug/turnstile))
 
 .PHONY: test-clients
-test-clients: test-clients-python test-clients-typescript test-same-result test-conformance test-connectors-worker lint-scripts test-sdks test-platforms test-holders test-packages lint-page test-page ## Test the clients in other languages with a binary that is built (TURNSTILE_BIN=target/debug/turnstile)
+test-clients: test-clients-python test-clients-typescript test-same-result test-conformance test-connectors-worker lint-scripts test-harness test-sdks test-platforms test-holders test-packages lint-page test-page ## Test the clients in other languages with a binary that is built (TURNSTILE_BIN=target/debug/turnstile)
 
 .PHONY: test-clients-binary
 test-clients-binary:
@@ -130,9 +139,9 @@ test-clients-binary:
 TEMPORAL := target/temporal/bin/temporal
 TEMPORAL_CLI = $(abspath $(TEMPORAL))
 $(TEMPORAL):
-	@{ command -v micromamba >/dev/null && \
+	@if command -v micromamba >/dev/null; then \
 		micromamba create -qy -p $(abspath target/temporal) --override-channels -c conda-forge temporalio-cli=1.7.0; \
-	} || echo "make: Temporal's dev server can't be installed with micromamba; tests that need it will be skipped" >&2
+	else echo "make: Temporal's dev server needs micromamba; tests that need it will be skipped" >&2; fi
 
 .PHONY: lint-python-client
 lint-python-client: clients/python/.venv/installed
@@ -179,12 +188,21 @@ ADAPTERS := tests/conformance/adapters
 
 # With the profile of the tests, the adapter in Rust is already built after `make test`.
 .PHONY: test-conformance
-test-conformance: toolchain test-clients-binary clients/python/.venv/installed typescript-client test-minimal-client ## Check the three clients and the fakes against the session protocol (ONLY="a retry")
+test-conformance: $(addprefix test-conformance-,rust python typescript) test-minimal-client ## Check the three clients and the fakes against the session protocol (ONLY="a retry")
+
+.PHONY: test-conformance-rust
+test-conformance-rust: toolchain test-clients-binary clients/python/.venv/installed
 	cargo build --profile test $(CARGO_FLAGS) --example conformance
 	$(CONFORMANCE) --node "$(CLIENT_TESTS_BIN)" target/debug/examples/conformance
+
+.PHONY: test-conformance-python
+test-conformance-python: test-clients-binary clients/python/.venv/installed
 	$(CONFORMANCE) --node "$(CLIENT_TESTS_BIN)" $(PYTHON_TOOLS)/python $(ADAPTERS)/python_client.py
-	$(CONFORMANCE) --node "$(CLIENT_TESTS_BIN)" node $(ADAPTERS)/typescript_client.mjs clients/typescript/dist
 	$(CONFORMANCE) $(PYTHON_TOOLS)/python $(ADAPTERS)/python_client.py fake
+
+.PHONY: test-conformance-typescript
+test-conformance-typescript: test-clients-binary clients/python/.venv/installed typescript-client
+	$(CONFORMANCE) --node "$(CLIENT_TESTS_BIN)" node $(ADAPTERS)/typescript_client.mjs clients/typescript/dist
 	$(CONFORMANCE) node $(ADAPTERS)/typescript_client.mjs clients/typescript/dist fake
 
 # An environment without the Python client, and messages that are generated as a user would do it.
@@ -200,7 +218,7 @@ test-minimal-client: test-clients-binary clients/python/.venv/installed $(MINIMA
 	MYPYPATH="$(MINIMAL_PATH)" $(PYTHON_TOOLS)/mypy --strict --allow-any-generics --cache-dir $(MINIMAL)/mypy \
 		--python-executable $(MINIMAL)/bin/python examples/minimal-client $(MINIMAL_ADAPTER)
 	$(CONFORMANCE) $(MINIMAL_PYTHON) $(MINIMAL_ADAPTER)
-	$(if $(ONLY),,TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" $(MINIMAL_PYTHON) -m pytest -q -p no:cacheprovider tests/minimal_client)
+	$(if $(ONLY),,TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" $(MINIMAL_PYTHON) -m pytest -q tests/minimal_client)
 
 $(MINIMAL)/installed: tests/minimal_client/requirements.txt
 	@python3 -m venv $(MINIMAL)
@@ -220,14 +238,24 @@ connectors-worker-build: typescript-client $(TEMPORAL)
 
 # The clients of platforms, which know nothing of Turnstile. npm shows errors only: a dependency of
 # Octokit asks for Node 22, although Octokit supports Node 20.
-SDKS := target/sdks
 .PHONY: sdks
-sdks: $(SDKS)/installed
+sdks: clients/python/.venv/installed tests/sdks/node_modules/installed
+
+tests/sdks/node_modules/installed: tests/sdks/package-lock.json
 	cd tests/sdks && $(NPM_CI) --loglevel=error
+	@touch $@
+
+PYTEST = TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" $(PYTHON_TOOLS)/pytest
+# Runs so many files side by side. The long forms measure, so they run one file at a time.
+side_by_side = $(if $(TURNSTILE_TEST_LONG),,-n $(1) --dist loadfile)
+
+.PHONY: test-harness
+test-harness: clients/python/.venv/installed
+	cd tests/python && $(PYTEST)
 
 .PHONY: test-sdks
 test-sdks: test-clients-binary sdks ## Test the gateway with the real clients of platforms (TURNSTILE_TEST_LONG=1)
-	cd tests/sdks && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" $(abspath $(SDKS))/bin/pytest
+	cd tests/sdks && $(PYTEST) $(call side_by_side,4)
 
 PAGE_TOOLS := tests/ui/node_modules/.bin
 tests/ui/node_modules/installed: tests/ui/package-lock.json
@@ -249,7 +277,7 @@ test-page: test-clients-binary tests/ui/node_modules/installed ## Test the page 
 screenshots: test-clients-binary tests/ui/node_modules/installed ## Take pictures of the page, wide and narrow, light and dark, in target/screenshots
 	TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" node tests/ui/screenshots.js target/screenshots
 
-PLATFORM_TESTS = cd tests/platforms && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" $(PYTHON_TOOLS)/pytest
+PLATFORM_TESTS = cd tests/platforms && $(PYTEST)
 
 .PHONY: test-platforms
 test-platforms: test-clients-binary clients/python/.venv/installed ## Run the short form of platforms
@@ -260,12 +288,12 @@ test-holders: test-clients-binary clients/python/.venv/installed ## Run the shor
 	$(PLATFORM_TESTS) test_holders.py
 
 .PHONY: test-packages
-test-packages: test-clients-binary $(SDKS)/installed ## Install the packages of a release, and from a git URL without compiling; run the first programs
-	cd tests/packages && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" $(abspath $(SDKS))/bin/pytest
+test-packages: toolchain test-clients-binary clients/python/.venv/installed ## Install the packages of a release, and from a git URL without compiling; run the first programs
+	cd tests/packages && $(PYTEST) $(call side_by_side,2)
 
 .PHONY: test-install
-test-install: toolchain test-clients-binary $(SDKS)/installed ## Install from a git URL with cargo, pip and npm, with several optimised builds (ONLY=pip)
-	cd tests/packages && TURNSTILE_TEST_LONG=1 TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" $(abspath $(SDKS))/bin/pytest test_installing.py -k "$(ONLY)"
+test-install: toolchain test-clients-binary clients/python/.venv/installed ## Install real packages, and from a git URL with cargo, pip and npm, with several optimised builds (ONLY=pip)
+	cd tests/packages && TURNSTILE_TEST_LONG=1 $(PYTEST) -k "$(ONLY)"
 
 # The environment of the Python client has all that its former releases need, too.
 PYTHON_TOOLS := $(abspath clients/python/.venv/bin)
@@ -273,16 +301,12 @@ PYTHON_TOOLS := $(abspath clients/python/.venv/bin)
 test-upgrade: toolchain test-clients-binary clients/python/.venv/installed ## Test with former releases: their data, nodes, clients and names (ONLY=rolling)
 	cd tests/upgrade && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" $(PYTHON_TOOLS)/pytest -k "$(ONLY)"
 
-$(SDKS)/installed: tests/sdks/requirements.txt
-	@python3 -m venv $(SDKS)
-	@$(SDKS)/bin/pip install -q --disable-pip-version-check -r $<
-	@touch $@
-
-clients/python/.venv/installed: clients/python/pyproject.toml
-	@command -v python3 >/dev/null || { echo "make: python3 is not installed (3.10 or later)" >&2; exit 1; }
-	@python3 -m venv clients/python/.venv || { [ "$$(id -u)" = 0 ] && apt-get update -qq && apt-get install -qqy python3-venv && python3 -m venv clients/python/.venv; }
+# The environment of all tests and lints in Python, except for schemathesis and the minimal client.
+clients/python/.venv/installed: clients/python/pyproject.toml tests/python/requirements.txt
+	@$(HAS_VENV) || { echo "make: Python 3.10 or later is needed, with venv" >&2; exit 1; }
+	@python3 -m venv clients/python/.venv
 	@clients/python/.venv/bin/python -m pip install -q --disable-pip-version-check --upgrade 'pip>=25.1'
-	@cd clients/python && .venv/bin/pip install -q --disable-pip-version-check --editable . --group dev
+	@cd clients/python && .venv/bin/pip install -q --disable-pip-version-check --editable . --group dev -r ../../tests/python/requirements.txt
 	@touch $@
 
 # promtool comes from Debian's package, which is unpacked and not installed. Kubernetes and Helm come
@@ -290,23 +314,22 @@ clients/python/.venv/installed: clients/python/pyproject.toml
 DEPLOY_CHECK := $(abspath target/deploy-check)
 KUBERNETES_PACKAGES := kubernetes-server=1.34.3 kubernetes-client=1.34.3 kubernetes-helm=4.2.0 etcd=3.4.16
 .PHONY: deploy-check
-deploy-check: test-clients-binary $(DEPLOY_CHECK)/installed kubernetes-programs ## Apply the overlays and charts to a real API server; check the image's steps and the alerts (ONLY=helm)
-	cd tests/deploy && PATH="$(DEPLOY_CHECK)/bin:$(DEPLOY_CHECK)/usr/bin:$(DEPLOY_CHECK)/kubernetes/bin:$$PATH" \
-		TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" $(DEPLOY_CHECK)/bin/pytest -k "$(ONLY)"
+deploy-check: test-clients-binary clients/python/.venv/installed $(DEPLOY_CHECK)/installed kubernetes-programs ## Apply the overlays and charts to a real API server; check the image's steps and the alerts (ONLY=helm)
+	cd tests/deploy && PATH="$(PYTHON_TOOLS):$(DEPLOY_CHECK)/usr/bin:$(DEPLOY_CHECK)/kubernetes/bin:$$PATH" \
+		$(PYTEST) -k "$(ONLY)"
 
-$(DEPLOY_CHECK)/installed: tests/deploy/requirements.txt
-	@python3 -m venv $(DEPLOY_CHECK)
-	@$(DEPLOY_CHECK)/bin/pip install -q --disable-pip-version-check -r $<
-	@cd $(DEPLOY_CHECK) && { apt-get download -qq prometheus || { apt-get update -qq && apt-get download -qq prometheus; }; } 2>/dev/null && dpkg -x prometheus_*.deb .
+$(DEPLOY_CHECK)/installed:
+	@mkdir -p $(DEPLOY_CHECK)
+	@cd $(DEPLOY_CHECK) && { apt-get download -qq prometheus || { apt-get update -qq && apt-get download -qq prometheus; }; } && dpkg -x prometheus_*.deb .
 	@touch $@
 
 .PHONY: kubernetes-programs
 kubernetes-programs:
-	@grep -qsFx '$(KUBERNETES_PACKAGES)' $(DEPLOY_CHECK)/kubernetes/installed || { \
-		command -v micromamba >/dev/null && \
-		micromamba create -qy -p $(DEPLOY_CHECK)/kubernetes --override-channels -c conda-forge $(KUBERNETES_PACKAGES) && \
+	@if grep -qsFx '$(KUBERNETES_PACKAGES)' $(DEPLOY_CHECK)/kubernetes/installed; then :; \
+	elif command -v micromamba >/dev/null; then \
+		micromamba create -qy -p $(DEPLOY_CHECK)/kubernetes --override-channels -c conda-forge $(KUBERNETES_PACKAGES); \
 		echo '$(KUBERNETES_PACKAGES)' >$(DEPLOY_CHECK)/kubernetes/installed; \
-	} || echo "make: Kubernetes and Helm can't be installed with micromamba; tests that find none on the PATH will be skipped" >&2
+	else echo "make: Kubernetes and Helm need micromamba; tests that find none on the PATH will be skipped" >&2; fi
 
 # The tools of the tests that are installed only once.
 .PHONY: test-tools
