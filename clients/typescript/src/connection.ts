@@ -1,3 +1,5 @@
+import type { ByOption } from "./type_options.js";
+
 /** The quantity that a limit counts. */
 export type Dimension = "units" | "tokens" | "input_tokens" | "output_tokens";
 
@@ -138,7 +140,16 @@ export interface PenalizeOptions {
   wholeConnection?: boolean | undefined;
 }
 
-interface ConnectionBase extends Scoping {
+interface Priority {
+  /**
+   * Priority: requests with lower niceness are served first. An integer, 0 to 4,294,967,295.
+   * Default: 0.
+   */
+  niceness?: number | undefined;
+}
+
+interface ConnectionBase
+  extends Tenant, ByOption<"optionalNiceness", Priority, { niceness: number }> {
   /** Name of the platform, such as `"slack"`; 1 to 256 bytes of UTF-8 without NUL. */
   platform: string;
   /**
@@ -146,11 +157,8 @@ interface ConnectionBase extends Scoping {
    * without NUL.
    */
   connection: string;
-  /**
-   * Priority: requests with lower niceness are served first. An integer, 0 to 4,294,967,295.
-   * Default: 0.
-   */
-  niceness?: number | undefined;
+  /** The scopes of all calls on the connection, as `Scoping` describes them. */
+  scopes?: ByOption<"connectionScopes", Scoping["scopes"], unknown>;
 }
 
 /** A connection with one limit. */
@@ -202,6 +210,12 @@ export interface TryOptions extends Scoping {
    * call rejects with `SupersededError`. Default: a new UUID for each call.
    */
   requestId?: string | undefined;
+  /**
+   * Whether the call takes the place of a waiting call of this client that has its `requestId`.
+   * With `false`, that call goes on, and this one rejects with `RequestIdReusedError`. Default:
+   * `true`.
+   */
+  supersede?: boolean | undefined;
   /**
    * Text that operators see beside the waiting request: at most 256 bytes of UTF-8. Default: the
    * label of the running job, which an empty text suppresses.

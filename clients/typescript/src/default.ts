@@ -1,5 +1,5 @@
 /** The plain functions. They share one client, which the first call creates. */
-import type { AcquireOptions, AnyConnection, TryOptions } from "./connection.js";
+import type { AcquireOptions, AnyConnection } from "./connection.js";
 import type { Hold } from "./hold.js";
 import type { Permit } from "./permit.js";
 import { parseFunction } from "./request.js";
@@ -41,10 +41,10 @@ export function replaceInstalled(throttler: Throttler | undefined): Throttler | 
   return former;
 }
 
-/**
- * Calls `Turnstile.throttle` of the shared client. It has the type of that method, because the
- * replacement of a method may take a narrower type of connection.
- */
+// These functions have the types of the methods, because the replacement of a method may take a
+// narrower type of connection.
+
+/** Calls `Turnstile.throttle` of the shared client. */
 export const throttle: Throttler["throttle"] = async <T>(
   connection: AnyConnection,
   fn: (permit: Permit, signal?: AbortSignal) => T,
@@ -52,44 +52,34 @@ export const throttle: Throttler["throttle"] = async <T>(
 ): Promise<Awaited<T>> => await defaultTurnstile().throttle(connection, fn, options);
 
 /** Calls `Turnstile.tryThrottle` of the shared client. */
-export async function tryThrottle<T>(
+export const tryThrottle: Throttler["tryThrottle"] = async <T>(
   connection: AnyConnection,
   fn: (permit: Permit | null, signal?: AbortSignal) => T,
   options?: TryThrottleOptions,
-): Promise<Awaited<T> | null> {
-  return await defaultTurnstile().tryThrottle(connection, fn, options);
-}
+): Promise<Awaited<T> | null> => await defaultTurnstile().tryThrottle(connection, fn, options);
 
 /**
  * Wraps a function like `Turnstile.wrap` of the shared client. The client is created by the first
  * call of the wrapped function, so a module can wrap before its program sets `TURNSTILE_NODES`.
  */
-export function wrap<This, A extends unknown[], T>(
+export const wrap: Throttler["wrap"] = <This, A extends unknown[], T>(
   connection: AnyConnection | ((...args: A) => AnyConnection),
   fn: (this: This, ...args: A) => T,
   options?: AcquireOptions,
-): (this: This, ...args: A) => Promise<Awaited<T>> {
+) => {
   parseFunction(fn);
   return async function (this: This, ...args: A): Promise<Awaited<T>> {
     return await defaultTurnstile().wrap(connection, fn, options).apply(this, args);
   };
-}
+};
 
 /** Calls `Turnstile.acquire` of the shared client. */
-export async function acquire(
-  connection: AnyConnection,
-  options?: AcquireOptions,
-): Promise<Permit> {
-  return await defaultTurnstile().acquire(connection, options);
-}
+export const acquire: Throttler["acquire"] = async (connection, options) =>
+  await defaultTurnstile().acquire(connection, options);
 
 /** Calls `Turnstile.tryAcquire` of the shared client. */
-export async function tryAcquire(
-  connection: AnyConnection,
-  options?: TryOptions,
-): Promise<Permit | null> {
-  return await defaultTurnstile().tryAcquire(connection, options);
-}
+export const tryAcquire: Throttler["tryAcquire"] = async (connection, options) =>
+  await defaultTurnstile().tryAcquire(connection, options);
 
 /** Calls `Turnstile.takeOver` of the shared client. */
 export async function takeOver(permit: string): Promise<Hold> {

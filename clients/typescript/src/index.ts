@@ -60,4 +60,5 @@ export { dismissDeferral } from "./job.js";
 export type { Logger } from "./log.js";
 export type { Permit, PermitOrder, Reconciled, TokenCount } from "./permit.js";
 export { Throttler, type TryThrottleOptions } from "./throttler.js";
+export type { TypeOptions } from "./type_options.js";
 export { Turnstile, type NodeSettings, type TurnstileOptions } from "./turnstile.js";

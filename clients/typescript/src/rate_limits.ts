@@ -9,7 +9,17 @@ import type {
   RateLimit,
 } from "./connection.js";
 import { nanosOf } from "./duration.js";
-import { duration, integer, name, object, oneOf, optional, refuseUnknown, show } from "./values.js";
+import {
+  boolean,
+  duration,
+  integer,
+  name,
+  object,
+  oneOf,
+  optional,
+  refuseUnknown,
+  show,
+} from "./values.js";
 
 const MAX_LIMITS = 8;
 const MAX_MARGIN_SECONDS = 60;
@@ -220,9 +230,7 @@ function headroom(
     );
   }
   const upToNiceness = integer(`${field}.upToNiceness`, fields["upToNiceness"] ?? 0, 0);
-  const pace = fields["pace"] ?? false;
-  if (typeof pace !== "boolean")
-    throw new TypeError(`${field}.pace is ${show(pace)}: it must be true or false`);
+  const pace = boolean(`${field}.pace`, fields["pace"] ?? false);
   return { reserve, upToNiceness, pace };
 }
 

@@ -17,6 +17,7 @@ import type { OuterCall } from "./nesting/outer_call.js";
 import { parseLimits, type ParsedLimit } from "./rate_limits.js";
 import { parseScoping, type ParsedJobScoping, type ParsedScoping } from "./scoping.js";
 import {
+  boolean,
   duration,
   integer,
   name,
@@ -41,6 +42,7 @@ const TRY_OPTIONS: readonly (keyof TryOptions)[] = [
   "inputTokens",
   "outputTokens",
   "requestId",
+  "supersede",
   "scopes",
   "fairnessKey",
   "fairnessWeight",
@@ -80,6 +82,8 @@ export interface ParsedRequest {
   readonly chosenId?: string;
   /** Whether the caller has set the id. Otherwise it is random. */
   readonly hasCallerId: boolean;
+  /** Whether it may take the place of a waiting request of its client that has its id. */
+  readonly supersedes: boolean;
   /** Empty if it has none. */
   readonly label: string;
   readonly signal: AbortSignal | undefined;
@@ -146,6 +150,7 @@ function parse(
     ticket: optional(extra["ticket"], ticket),
     requestId: optional(extra["requestId"], (value) => text("requestId", value)) ?? randomUUID(),
     hasCallerId: extra["requestId"] !== undefined,
+    supersedes: boolean("supersede", extra["supersede"] ?? true),
     label: optional(extra["label"], parseLabel) ?? "",
     signal: optional(extra["signal"], signal),
   };
@@ -214,9 +219,8 @@ export function parsePenalty(
     connection: name("connection", fields["connection"]),
   };
   const extra = parseOptions(options, ["scope", "wholeConnection"]);
-  const { wholeConnection = false } = extra;
-  if (typeof wholeConnection !== "boolean")
-    throw new TypeError(`wholeConnection is ${show(wholeConnection)}: it must be true or false`);
+  const { wholeConnection: stated = false } = extra;
+  const wholeConnection = boolean("wholeConnection", stated);
   const named = optional(extra["scope"], (value) => name("scope", value));
   if (wholeConnection && named !== undefined)
     throw new TypeError("scope and wholeConnection are both set: a pause has only one of them");

@@ -3,10 +3,11 @@
  * `throttle<Result>` and `throttle<Argument, Result>`.
  *
  * Overloads would be simpler, but programs that replace or decorate `throttle` lose their inferred
- * types with them. With a union of function types, generic functions lose theirs.
+ * types with them. With a plain union of function types, generic functions lose theirs.
  */
 /* eslint-disable @typescript-eslint/no-explicit-any -- `unknown` would refuse such programs. */
 import type { Permit } from "./permit.js";
+import type { ByOption } from "./type_options.js";
 
 /** A result, or its promise. */
 export type ResultOf<T> = T | PromiseLike<T>;
@@ -41,8 +42,38 @@ export interface Slack<Argument = any> {
   argument: Argument;
 }
 
+/**
+ * A function whose further parameters are optional. The two signatures differ in their type
+ * parameters, so the compiler does not use this type for the parameters of an inline function.
+ */
+interface OfPermitOnly<A, R> {
+  /* eslint-disable-next-line @typescript-eslint/no-unused-vars,
+    @typescript-eslint/no-unnecessary-type-parameters -- see above */
+  <Unused>(permit: A): R;
+  (permit: A): R;
+}
+
+/**
+ * The default of `K`, which makes a conditional type the union of its branches. No call infers `K`.
+ */
+export type Both = any;
+
+/**
+ * `F`, or for a caller also a function that has an optional second parameter of its own. While `K`
+ * is generic, as it is in a replacement and during inference, the compiler takes this for `F`.
+ */
+type OrOfPermitOnly<F, A, R, K extends true> = K extends true ? F : OfPermitOnly<A, R>;
+
 /** The function of `throttle`. Whatever types it declares, it gets the permit and the signal. */
-export type ThrottledFunction<A, B, R, S extends Slack> = (
-  permit: A | S["argument"],
-  signal?: B | S["argument"],
-) => R;
+export type ThrottledFunction<A, B, R, S extends Slack, K extends true> = ByOption<
+  "signalParameter",
+  OrOfPermitOnly<(permit: A | S["argument"], signal?: B | S["argument"]) => R, A, R, K>,
+  (permit: A | S["argument"]) => R
+>;
+
+/** The function of `tryThrottle`. */
+export type TriedFunction<R, K extends true> = ByOption<
+  "signalParameter",
+  OrOfPermitOnly<(permit: Permit | null, signal?: AbortSignal) => R, Permit | null, R, K>,
+  (permit: Permit | null) => R
+>;

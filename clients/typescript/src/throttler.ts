@@ -24,10 +24,12 @@ import {
 } from "./request.js";
 import type {
   ArgumentOf,
+  Both,
   ResultOf,
   ReturnOf,
   Slack,
   ThrottledFunction,
+  TriedFunction,
 } from "./throttled_function.js";
 
 /** The options of `tryThrottle`. */
@@ -135,9 +137,10 @@ export abstract class Throttler implements AsyncDisposable {
     A = ArgumentOf<T, U>,
     B = AbortSignal,
     S extends Slack = Slack<never>,
+    K extends true = Both,
   >(
     connection: AnyConnection,
-    fn: ThrottledFunction<A, B, R, S>,
+    fn: ThrottledFunction<A, B, R, S, K>,
     options: AcquireOptions = {},
   ): Promise<Awaited<R>> {
     parseFunction(fn);
@@ -150,15 +153,15 @@ export abstract class Throttler implements AsyncDisposable {
    *
    * @throws TypeError, RangeError or ThrottleError as `throttle` does.
    */
-  async tryThrottle<T>(
+  async tryThrottle<T, K extends true = Both>(
     connection: AnyConnection,
-    fn: (permit: Permit | null, signal?: AbortSignal) => T,
+    fn: TriedFunction<T, K>,
     options: TryThrottleOptions = {},
   ): Promise<Awaited<T> | null> {
     parseFunction(fn);
     const { request, onUnreachable } = parseTryThrottle(connection, options, currentJob()?.scoping);
     const tried = await this.tryEnterInJob(request, connection, options, (permit) =>
-      run(permit, fn),
+      run<T>(permit, fn),
     );
     if (!("noSlot" in tried)) return tried.started;
     return tried.noSlot === "unreachable" && onUnreachable === "open" ? await fn(null) : null;

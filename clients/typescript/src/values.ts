@@ -95,3 +95,8 @@ export function show(value: unknown): string {
   if (typeof value === "object" && value !== null) return "an object";
   return typeof value === "function" ? "a function" : String(value);
 }
+
+export function boolean(field: string, value: unknown): boolean {
+  if (typeof value === "boolean") return value;
+  throw new TypeError(`${field} is ${show(value)}: it must be true or false`);
+}

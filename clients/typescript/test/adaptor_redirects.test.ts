@@ -132,6 +132,18 @@ test("a redirect has its own connection, or else that of its request", async (t)
   }
 });
 
+test("without throttleRedirects, a request and its redirects have one slot", async (t) => {
+  for (const library of ["fetch", "axios"]) {
+    const { url, seen } = await startPlatform(t, redirect(302, "/b"), redirect(307, "/c"));
+    const [fake, one, options] = [new FakeTurnstile(), hourly(1), { throttleRedirects: false }];
+    const of = t.mock.fn(() => one);
+    const adapter = throttledAdapter(fake, of, http, options);
+    if (library === "fetch") await throttledFetch(fake, of, options)(url);
+    else await axios.get(url, { adapter, proxy: false });
+    assert.deepEqual([seen.length, of.mock.callCount(), fake.grants.length], [3, 1, 1]);
+  }
+});
+
 test("axios keeps its proxy and the limit, also for redirects", async (t) => {
   const [platform, proxy] = [await startPlatform(t), await startPlatform(t)];
   setVariables(t, { http_proxy: proxy.url, no_proxy: "", NO_PROXY: "" });

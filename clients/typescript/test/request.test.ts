@@ -103,6 +103,7 @@ const invalidArguments: [string, unknown, unknown, typeof TypeError | typeof Ran
   ["requestId", good, { requestId: "" }, RangeError],
   ["requestId", good, { requestId: "ü".repeat(129) }, RangeError],
   ["requestId", good, { requestId: "\udc00" }, RangeError],
+  ["supersede", good, { supersede: 0 }, TypeError],
   ["signal", good, { signal: {} }, TypeError],
   ["options", good, null, TypeError],
   ["options.timeout", good, { timeout: 5 }, TypeError],

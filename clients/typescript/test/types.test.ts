@@ -3,7 +3,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { throttle, type AnyConnection, type Connection, type Permit } from "../src/index.js";
+import {
+  acquire,
+  throttle,
+  tryAcquire,
+  tryThrottle,
+  wrap,
+  type AnyConnection,
+  type Connection,
+  type Permit,
+} from "../src/index.js";
 import { FakeTurnstile, installFake } from "../src/testing/index.js";
 
 const slack: Connection = {
@@ -103,4 +112,90 @@ test("programs can replace, override and decorate throttle", async () => {
   ];
   for (const replacement of replacements) await check(ONE, replacement(slack, one));
   await check(ONE, new Counting().throttle(slack, one));
+});
+
+test("a function may have an optional second parameter of its own", async () => {
+  using installed = installFake();
+  const { fake } = installed;
+  const withDefault = (_permit: Permit | null, retries = 1) => Promise.resolve(retries);
+  const withOptional = (_permit: unknown, page?: { size: number }) => page?.size ?? ONE;
+  const withRest = (_permit: unknown, ...pages: number[]) => pages.length + 1;
+  await check(ONE, throttle<Promise<number>>(slack, withDefault));
+  await check(ONE, throttle<number>(slack, withOptional));
+  await check(ONE, throttle<number>(slack, withRest));
+  await check(ONE, throttle<Permit, number>(slack, withDefault));
+  await check(ONE, fake.throttle<Promise<number>>(slack, withDefault));
+  await check(
+    ONE,
+    throttle(slack, (permit, page?: number) => page ?? Math.sign(permit.requestId.length)),
+  );
+  await check(
+    ONE,
+    throttle<number>(slack, (permit, page?: number) => page ?? Math.sign(permit.requestId.length)),
+  );
+  const tried = ONE as number | null;
+  await check(tried, tryThrottle(slack, withDefault));
+  await check(tried, tryThrottle<number>(slack, withOptional));
+  await check(tried, fake.tryThrottle(slack, withRest));
+  await check(
+    tried,
+    tryThrottle(slack, (permit, page?: number) => page ?? Number(permit !== null)),
+  );
+  // @ts-expect-error -- No call would pass the page.
+  await throttle<number>(slack, (_permit: Permit, page: number) => page);
+  // @ts-expect-error -- The result is not a string.
+  await throttle<string>(slack, withOptional);
+});
+
+test("the second parameter of an inline function is the signal", async () => {
+  using installed = installFake();
+  const [none] = [] as AbortSignal[];
+  await check(
+    none,
+    throttle(slack, (_, signal) => signal),
+  );
+  await check(
+    none,
+    throttle(slack, (_, signal?) => signal),
+  );
+  await check(
+    none,
+    throttle(slack, (...args) => args[1]),
+  );
+  await check(
+    none,
+    throttle<typeof none>(slack, (_, signal) => signal),
+  );
+  await check(
+    none as typeof none | null,
+    installed.fake.tryThrottle(slack, (_, signal) => signal),
+  );
+  // @ts-expect-error -- A signal has no such property.
+  await throttle<boolean>(slack, (_, signal) => signal?.missing === undefined);
+  const permit = await tryThrottle(slack, <T>(value: T) => value, { requestId: "id" });
+  assert.equal(permit?.requestId, "id");
+});
+
+test("programs can replace the other plain functions", async () => {
+  using installed = installFake();
+  const { fake } = installed;
+  const tries: (typeof tryThrottle)[] = [
+    (_, fn) => Promise.resolve(fn(null)),
+    (_, fn) => Promise.resolve(fn(null, AbortSignal.abort())),
+    (connection, fn, options) => tryThrottle(connection, fn, options),
+    <T>(to: Connection, fn: (permit: Permit | null) => T) => fake.tryThrottle(to, fn),
+    <T>(to: AnyConnection, fn: (permit: Permit | null, signal?: AbortSignal) => T) =>
+      tryThrottle<T>(to, fn),
+  ];
+  for (const replacement of tries) await check(ONE as number | null, replacement(slack, one));
+  const acquires: [typeof acquire, typeof tryAcquire] = [
+    (to: Connection) => acquire(to),
+    (to: Connection) => tryAcquire(to),
+  ];
+  for (const replacement of acquires) assert.ok(await replacement(slack));
+  const wraps: typeof wrap = <This, A extends unknown[], T>(
+    to: Connection | ((...args: A) => Connection),
+    fn: (this: This, ...args: A) => T,
+  ) => wrap(to, fn);
+  await check(ONE, wraps(slack, one)());
 });

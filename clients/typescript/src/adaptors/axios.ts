@@ -7,6 +7,7 @@ import { bindToCaller } from "../context.js";
 import { DeadlineExceededError } from "../errors.js";
 import { MAX_WAIT_SECONDS, parseFunction, parseOptions } from "../request.js";
 import type { Throttler } from "../throttler.js";
+import { boolean } from "../values.js";
 import { holdRedirect, type RedirectOptions } from "./axios_redirects.js";
 import { axiosError, readResponse, type AxiosAnswer } from "./axios_response.js";
 import {
@@ -67,16 +68,13 @@ export function throttledAdapter<C extends { signal?: unknown }, R extends Axios
 ): (config: C) => Promise<R> {
   parseFunction(adapter);
   const { timeoutEndsWait = true } = parseOptions(options, [...OPTIONS, "timeoutEndsWait"]);
-  if (typeof timeoutEndsWait !== "boolean") {
-    throw new TypeError(`timeoutEndsWait is a ${typeof timeoutEndsWait}: it must be true or false`);
-  }
   const limit = new Limit(throttler, options);
   // The configuration passes through with all that it has.
   const settings = {
     limit,
     connectionOf: connection,
     adapter,
-    timeoutEndsWait,
+    timeoutEndsWait: boolean("timeoutEndsWait", timeoutEndsWait),
   } as unknown as Settings;
   return async (config) => (await new AxiosCall(settings, config).run()) as R;
 }
@@ -186,15 +184,16 @@ class AxiosCall {
     this.#attempt.redirected();
     this.#config.beforeRedirect?.(options, ...details);
     const [method, url] = [options.method.toLowerCase(), options.href];
-    const { connectionOf, limit } = this.#settings;
+    const { connectionOf, limit, timeoutEndsWait } = this.#settings;
     const connection = connectionFor(connectionOf, { ...this.#config, method, url }, this.#first);
     this.#attempt = new Attempt(limit, connection);
-    holdRedirect(options, async (send) => {
+    const wait = async (send: () => void) => {
       await this.#inTurn(method, url, send).catch((error: unknown) => {
         if (!this.#waits.signal.aborted) this.#failure = { error };
         throw error;
       });
-    });
+    };
+    holdRedirect(options, wait, timeoutEndsWait ? undefined : Number(this.#config.timeout));
   }
 
   /** The configuration with which the inner adapter does the rest. */
@@ -207,7 +206,8 @@ class AxiosCall {
     const rest = timeout && { timeout, timeoutErrorMessage: this.#timeoutMessage() };
     const [signal, detach] = lost === undefined ? [] : either(this.#config.signal, lost);
     this.#detachSignal = detach;
-    return Object.assign(copy, this.#config, { beforeRedirect, ...(signal && { signal }) }, rest);
+    const hook = this.#settings.limit.throttlesRedirects && { beforeRedirect };
+    return Object.assign(copy, this.#config, { ...hook, ...(signal && { signal }) }, rest);
   }
 
   /** Interceptors repeat a request with the configuration in its response or error. */

@@ -3,6 +3,7 @@
  * methods, bodies, credentials and proxies. Its hook `beforeRedirect` cannot wait, but an agent
  * can: Node sends nothing until the agent has given the request a socket.
  */
+import type { EventEmitter } from "node:events";
 import http from "node:http";
 import https from "node:https";
 
@@ -19,10 +20,19 @@ interface Agent {
   addRequest(request: http.ClientRequest, options: object): void;
 }
 
-/** Passes the request of a redirect to `wait`, which must call `send` or reject. */
+/** The private parts of the package `follow-redirects`, in which axios' timeout runs. */
+interface Redirected {
+  _redirectable?: EventEmitter & { _timeout?: NodeJS.Timeout | null };
+}
+
+/**
+ * Passes the request of a redirect to `wait`, which must call `send` or reject. With `timeoutMs`,
+ * axios' timeout stops during the wait, and begins anew after it.
+ */
 export function holdRedirect(
   options: RedirectOptions,
   wait: (send: () => void) => Promise<void>,
+  timeoutMs: number | undefined,
 ): void {
   const { agent: ownAgent, agents } = options;
   const scheme = options.protocol.slice(0, -1);
@@ -33,7 +43,9 @@ export function holdRedirect(
     // The next redirect begins with the same options.
     Object.assign(options, { agent: ownAgent, agents });
     Object.assign(request, { agent });
+    const resumeTimeout = timeoutMs ? suspendTimeout(request as Redirected, timeoutMs) : undefined;
     wait(() => {
+      resumeTimeout?.();
       // Proxy agents would otherwise look for the module `https` on the call stack.
       agent.addRequest(request, Object.assign(settings, { secureEndpoint: scheme === "https" }));
     }).catch((cause: unknown) => {
@@ -47,4 +59,20 @@ export function holdRedirect(
       name === "addRequest" ? addRequest : Reflect.get(target, name),
   });
   options.agents = { ...agents, [scheme]: holding };
+}
+
+/** Stops the timer of a request. The returned function starts it anew. */
+function suspendTimeout(request: Redirected, timeoutMs: number): () => void {
+  let isResumed = false;
+  // The request is still in its constructor, and learns of its `_redirectable` after that.
+  queueMicrotask(() => {
+    if (!isResumed) clearTimeout(request._redirectable?._timeout ?? undefined);
+  });
+  return () => {
+    isResumed = true;
+    const owner = request._redirectable;
+    if (!owner?._timeout) return;
+    clearTimeout(owner._timeout);
+    owner._timeout = setTimeout(() => owner.emit("timeout"), timeoutMs);
+  };
 }

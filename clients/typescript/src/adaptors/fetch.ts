@@ -43,7 +43,7 @@ export function throttledFetch(
   parseFunction(send);
   const limit = new Limit(throttler, fields);
   return async (input, init) => {
-    let request = new FetchRequest(input, init);
+    let request = new FetchRequest(input, init, limit.throttlesRedirects);
     const first = connectionFor(connection, request.url);
     const waits = new AbortController();
     const stopForwarding = forwardAbort(request.signal, waits);

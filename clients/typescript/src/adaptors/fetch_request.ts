@@ -28,6 +28,8 @@ export class FetchRequest {
   constructor(
     input: Input,
     init: RequestInit | undefined,
+    /** With `false`, `fetch` follows the redirects. */
+    throttlesRedirects: boolean,
     /** The number of redirects that led to this request. */
     readonly redirects = 0,
   ) {
@@ -42,7 +44,7 @@ export class FetchRequest {
     // `fetch` would compare the hash with the body of the redirect.
     const hasHash = Boolean(init?.integrity ?? request?.integrity);
     const redirect = init?.redirect ?? request?.redirect ?? "follow";
-    this.#followsRedirects = redirect === "follow" && !hasHash;
+    this.#followsRedirects = throttlesRedirects && redirect === "follow" && !hasHash;
     // Spreading a `Request` would lose all of its options.
     if (init instanceof Request) {
       this.#input = this.#request = new Request(this.#input, init);
@@ -99,7 +101,7 @@ export class FetchRequest {
       body: becomesGet ? null : ((await this.body()) ?? null),
       signal: (this.signal ?? null) as AbortSignal | null,
     };
-    return new FetchRequest(target.href, init, this.redirects + 1);
+    return new FetchRequest(target.href, init, true, this.redirects + 1);
   }
 
   #target({ headers }: Response): URL {

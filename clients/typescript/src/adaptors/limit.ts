@@ -18,7 +18,7 @@ import {
   parseRequest,
 } from "../request.js";
 import type { Throttler } from "../throttler.js";
-import { duration, oneOf, optional } from "../values.js";
+import { boolean, duration, oneOf, optional } from "../values.js";
 import { readAhead, watched, type Source } from "./body.js";
 import { held } from "./held_body.js";
 import { mayRefuse, readRefusal, type Head, type Refusal } from "./refusal.js";
@@ -39,6 +39,11 @@ export interface AdaptorOptions {
   tokens?: Accounting | undefined;
   /** Text that operators see beside each waiting request. Default: that of the running job. */
   label?: string | undefined;
+  /**
+   * Whether each redirect has a slot and a connection of its own. With `false`, a request takes one
+   * slot together with its redirects. Default: `true`.
+   */
+  throttleRedirects?: boolean | undefined;
 }
 
 /** The names of the options. */
@@ -47,6 +52,7 @@ export const OPTIONS: readonly (keyof AdaptorOptions)[] = [
   "maxPauseSeconds",
   "tokens",
   "label",
+  "throttleRedirects",
 ];
 
 /**
@@ -87,11 +93,13 @@ export class Limit {
   readonly maxPauseSeconds: number;
   readonly tokens: Accounting | undefined;
   readonly label: string | undefined;
+  readonly throttlesRedirects: boolean;
 
   constructor(
     readonly throttler: Throttler,
-    { maxWaitSeconds, maxPauseSeconds = DEFAULT_MAX_PAUSE_SECONDS, tokens, label }: AdaptorOptions,
+    options: AdaptorOptions,
   ) {
+    const { maxWaitSeconds, maxPauseSeconds = DEFAULT_MAX_PAUSE_SECONDS, tokens, label } = options;
     if (maxWaitSeconds !== undefined)
       duration("maxWaitSeconds", maxWaitSeconds, 0, MAX_WAIT_SECONDS);
     duration("maxPauseSeconds", maxPauseSeconds, 0, MAX_PAUSE_SECONDS);
@@ -99,6 +107,7 @@ export class Limit {
     this.maxPauseSeconds = maxPauseSeconds;
     this.tokens = tokens === undefined ? undefined : oneOf("tokens", tokens, ACCOUNTINGS);
     this.label = optional(label, parseLabel);
+    this.throttlesRedirects = boolean("throttleRedirects", options.throttleRedirects ?? true);
   }
 }
 

@@ -20,14 +20,17 @@ export function superseded(): ThrottleError {
   return throttleError(message, { code: "ABORTED", reason: "SUPERSEDED" });
 }
 
-/** @throws RequestIdReusedError unless `request` repeats the earlier one with its id. */
+/** @throws RequestIdReusedError unless `request` may replace the earlier one with its id. */
 export function checkRetry(request: ParsedRequest, earlier: ParsedRequest): void {
   const fields = ["platform", "connection", "limits", "niceness", "cost", "scoping"] as const;
-  if (fields.every((field) => isDeepStrictEqual(request[field], earlier[field]))) return;
-  const id = JSON.stringify(request.requestId);
-  const message = `requestId is ${id}: it belongs to a request with other arguments`;
-  const details = { reason: "REQUEST_ID_REUSED", field: "requestId" };
-  throw throttleError(message, { code: "ALREADY_EXISTS", ...details });
+  const isSame = fields.every((field) => isDeepStrictEqual(request[field], earlier[field]));
+  if (isSame && request.supersedes) return;
+  const cause = request.supersedes
+    ? "it belongs to a request with other arguments"
+    : "a request with this id waits in this process";
+  const message = `requestId is ${JSON.stringify(request.requestId)}: ${cause}`;
+  const reason = request.supersedes ? "REQUEST_ID_REUSED" : "REQUEST_ID_IN_USE";
+  throw throttleError(message, { code: "ALREADY_EXISTS", reason, field: "requestId" });
 }
 
 /** The attempts without an answer. Their grants may be lost, so retries continue them. */
