@@ -154,26 +154,51 @@ test-clients-python: test-clients-binary clients/python/.venv/installed lint-pyt
 # The packages work without their install scripts.
 NPM_CI := npm ci --no-audit --no-fund --ignore-scripts
 
+# Each installation and build is a file with its prerequisites, so it runs once for all targets, and
+# no test writes what another one reads. Folders are prerequisites too, for files that are deleted.
+TYPESCRIPT := clients/typescript
+TYPESCRIPT_SOURCES := $(shell find $(TYPESCRIPT)/src) $(TYPESCRIPT)/tsconfig.json $(TYPESCRIPT)/node_modules/installed
+TYPESCRIPT_DIST := $(TYPESCRIPT)/dist/package.json
+TYPESCRIPT_TESTS := $(TYPESCRIPT)/build/built
+TYPESCRIPT_EXAMPLES := $(TYPESCRIPT)/examples/build/built
+NODE_PROJECTS := $(TYPESCRIPT) $(TYPESCRIPT)/examples examples/connectors-worker tests/ui
+
 # npm shows errors only: the tests use OpenAI's client, which asks for Node 22 but runs on Node 20.
-.PHONY: typescript-client
-typescript-client:
+$(NODE_PROJECTS:=/node_modules/installed): %/node_modules/installed: %/package.json %/package-lock.json
 	@node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)' || { echo "make: Node 20 or later is needed, with npm; here is: $$(node --version || echo none)" >&2; exit 1; }
-	cd clients/typescript && $(NPM_CI) --loglevel=error && npm run build
+	cd $* && $(NPM_CI) --loglevel=error
+	@touch $@
+
+$(TYPESCRIPT_DIST): $(TYPESCRIPT_SOURCES) $(TYPESCRIPT)/tsconfig.build.json
+	cd $(TYPESCRIPT) && npm run --silent build
+
+# This build also checks the package's types, and has the launcher of nodes for all tests in Node.
+$(TYPESCRIPT_TESTS): $(TYPESCRIPT_SOURCES) $(shell find $(TYPESCRIPT)/test)
+	cd $(TYPESCRIPT) && npm run --silent build:tests
+	@touch $@
+
+$(TYPESCRIPT_EXAMPLES): $(TYPESCRIPT_DIST) $(TYPESCRIPT)/examples/node_modules/installed $(wildcard $(TYPESCRIPT)/examples/*.ts) $(TYPESCRIPT)/examples/tsconfig.json
+	cd $(TYPESCRIPT)/examples && npm run --silent build
+	@touch $@
+
+.PHONY: typescript-client
+typescript-client: $(TYPESCRIPT_DIST)
+
+.PHONY: typescript-tests-build
+typescript-tests-build: $(TYPESCRIPT_DIST) $(TYPESCRIPT_TESTS) $(TYPESCRIPT_EXAMPLES)
 
 .PHONY: lint-typescript-client
-lint-typescript-client: typescript-client
-	cd clients/typescript && $(NPM_CI) --prefix examples && npm run lint
+lint-typescript-client: $(TYPESCRIPT_DIST) $(TYPESCRIPT)/examples/node_modules/installed
+	cd $(TYPESCRIPT) && npm run lint
 
 .PHONY: test-clients-typescript
-test-clients-typescript: test-clients-binary lint-typescript-client $(TEMPORAL) ## Install, lint, build and test the TypeScript client (needs Node 20 or later)
-	cd clients/typescript && export TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" TEMPORAL_CLI="$(TEMPORAL_CLI)" && npm test && npm test --prefix examples
+test-clients-typescript: test-clients-binary lint-typescript-client typescript-tests-build $(TEMPORAL) ## Install, lint, build and test the TypeScript client (needs Node 20 or later)
+	cd $(TYPESCRIPT) && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" TEMPORAL_CLI="$(TEMPORAL_CLI)" npm test
 
 SAME_RESULT = TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" TEMPORAL_CLI="$(TEMPORAL_CLI)"
 
-# test-clients-typescript compiles these programs too.
 .PHONY: same-result-build
-same-result-build: typescript-client
-	cd clients/typescript && npm run pretest:same-result
+same-result-build: $(TYPESCRIPT_TESTS)
 
 .PHONY: test-same-result
 test-same-result: test-clients-binary clients/python/.venv/installed same-result-build $(TEMPORAL) ## Run realistic programs without Turnstile and with it, and compare their results
@@ -233,8 +258,11 @@ test-connectors-worker: test-clients-binary connectors-worker-build ## Run the s
 	$(RUN_CONNECTORS_WORKER) short
 
 .PHONY: connectors-worker-build
-connectors-worker-build: typescript-client $(TEMPORAL)
-	cd $(CONNECTORS_WORKER) && $(NPM_CI) && npm run --silent build
+connectors-worker-build: $(CONNECTORS_WORKER)/build/built $(TEMPORAL)
+
+$(CONNECTORS_WORKER)/build/built: $(TYPESCRIPT_DIST) $(TYPESCRIPT_TESTS) $(CONNECTORS_WORKER)/node_modules/installed $(shell find $(addprefix $(CONNECTORS_WORKER)/,src scenario tsconfig.json))
+	cd $(CONNECTORS_WORKER) && npm run --silent build
+	@touch $@
 
 # The clients of platforms, which know nothing of Turnstile. npm shows errors only: a dependency of
 # Octokit asks for Node 22, although Octokit supports Node 20.
@@ -258,9 +286,6 @@ test-sdks: test-clients-binary sdks ## Test the gateway with the real clients of
 	cd tests/sdks && $(PYTEST) $(call side_by_side,4)
 
 PAGE_TOOLS := tests/ui/node_modules/.bin
-tests/ui/node_modules/installed: tests/ui/package-lock.json
-	cd tests/ui && $(NPM_CI) --loglevel=error
-	@touch $@
 
 .PHONY: lint-page
 lint-page: tests/ui/node_modules/installed ## Check the formatting, types and lints of the page at /ui
@@ -270,11 +295,11 @@ lint-page: tests/ui/node_modules/installed ## Check the formatting, types and li
 	$(PAGE_TOOLS)/eslint --config tests/ui/eslint.config.js src/api/http/ui tests/ui
 
 .PHONY: test-page
-test-page: test-clients-binary tests/ui/node_modules/installed ## Test the page in Chromium, with real nodes (TURNSTILE_TEST_LONG=1 also measures its cost)
-	cd tests/ui && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" node --test --test-reporter=spec --test-concurrency=2 *.test.js
+test-page: test-clients-binary tests/ui/node_modules/installed $(TYPESCRIPT_TESTS) ## Test the page in Chromium, with real nodes (TURNSTILE_TEST_LONG=1 also measures its cost)
+	TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" node $(TYPESCRIPT)/build/test/support/run.js tests/ui/*.test.js
 
 .PHONY: screenshots
-screenshots: test-clients-binary tests/ui/node_modules/installed ## Take pictures of the page, wide and narrow, light and dark, in target/screenshots
+screenshots: test-clients-binary tests/ui/node_modules/installed $(TYPESCRIPT_TESTS) ## Take pictures of the page, wide and narrow, light and dark, in target/screenshots
 	TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" node tests/ui/screenshots.js target/screenshots
 
 PLATFORM_TESTS = cd tests/platforms && $(PYTEST)

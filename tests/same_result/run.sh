@@ -9,7 +9,7 @@ cd "$(dirname "$0")/../../clients/python"
 
 log=$(mktemp)
 trap 'rm "$log"' EXIT
-npm run --prefix "$typescript" --ignore-scripts test:same-result >"$log" 2>&1 &
+npm run --prefix "$typescript" test:same-result >"$log" 2>&1 &
 status=0
 "$environment/bin/pytest" -n2 tests/same_result || status=$?
 wait $! || status=$?

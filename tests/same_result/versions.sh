@@ -41,6 +41,7 @@ for versions in "$@"; do
         # The types are those of the locked versions, so the tests are compiled first.
         npx tsc -p tsconfig.json
         npm install "${quiet[@]}" --save-dev --save-exact --force "${typescript[@]}"
+        npm run --silent build:bundle
         npm ls --depth=0 | grep -E 'temporalio/worker|bullmq|axios'
     )
 

@@ -3,11 +3,10 @@ import { readdirSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { browserTests, rows } from "./support/browser.js";
-import { acquire, enqueue, get, HOURLY, until } from "./support/callers.js";
-import { startNode } from "./support/processes.js";
+import { acquire, enqueue, get, HOURLY } from "./support/callers.js";
+import { IS_LONG, startNode, until } from "./support/processes.js";
 
 const test = browserTests();
-const skip = !process.env.TURNSTILE_TEST_LONG && "set TURNSTILE_TEST_LONG=1";
 const CONNECTIONS = 1000;
 const MEASURE_MS = 15_000;
 
@@ -53,4 +52,4 @@ async function measure(t, open) {
   t.diagnostic(`first contentful paint, empty cache: ${paints.sort((a, b) => a - b).join(" ")} ms`);
 }
 
-test("the cost of the page", measure, skip);
+if (IS_LONG) test("the cost of the page", measure);

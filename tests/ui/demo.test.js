@@ -1,14 +1,12 @@
 /** The questions of a new user, asked of the demo's cluster. */
-import assert from "node:assert/strict";
-
 import { assertFits, browserTests, rows } from "./support/browser.js";
-import { until } from "./support/callers.js";
-import { outputOf, start } from "./support/processes.js";
+import { outputOf, start, TURNSTILE, until } from "./support/processes.js";
 
 const test = browserTests();
 
 test("the page shows the busiest connection, why it waits, and a node's death", async (t, open) => {
-  const demo = start(t, ["demo", "--ui", "--seconds", "10"], "SIGINT");
+  const args = ["demo", "--ui", "--seconds", "10", "--workers", "1"];
+  const demo = start(t, TURNSTILE, args, { endsBy: "SIGINT" });
   const page = await open(await outputOf(demo, /http:\/\/127\.0\.0\.1:\d+\/ui/));
 
   // On a busy machine, a living node can be shown as down for a moment.
@@ -24,7 +22,10 @@ test("the page shows the busiest connection, why it waits, and a node's death", 
 
   const waits = page.getByRole("region", { name: "Wait times" });
   await waits.getByText("Show as a table").click();
-  assert.match(await rows(page, "Wait times").first().textContent(), /\d m?s/);
+  await rows(page, "Wait times")
+    .first()
+    .filter({ hasText: /\d m?s/ })
+    .waitFor();
 
   await rows(page, "Connections").first().getByRole("link").press("Enter");
   await rows(page, "Waiting requests")

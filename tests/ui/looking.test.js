@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 
 import { assertFits, browserTests, button, connectionUrl, link, rows } from "./support/browser.js";
-import { acquire, enqueue, get, HOURLY, until } from "./support/callers.js";
-import { startNode, stop } from "./support/processes.js";
+import { acquire, enqueue, get, HOURLY } from "./support/callers.js";
+import { kill, startNode, until } from "./support/processes.js";
 
 const test = browserTests();
 const ACME = { platform: "slack", connection: "acme", rateLimit: HOURLY };
@@ -147,15 +147,15 @@ test("the page reports that its node is gone, and goes on when it is back", asyn
   const node = await startNode(t);
   const page = await open(`${node.url}/ui`, { provoked: /net::ERR_/ });
   await page.getByText(`Served by node ${node.id}`).waitFor();
-  await stop(node.child);
+  await kill(node.child, "SIGKILL");
   await page.getByRole("alert").getByText("This node does not answer").waitFor();
-  const successor = await startNode(t, ["--memory"], node.address);
+  const successor = await startNode(t, node.address);
   await page.getByText(`Served by node ${successor.id}`).waitFor();
   assert.equal(await page.locator("#trouble").textContent(), "");
 });
 
 test("a viewer too many waits for a place, and then sees a new cluster's hold", async (t, open) => {
-  const node = await startNode(t, ["--memory", "--cold-start-hold", "10m"]);
+  const node = await startNode(t, undefined, ["--cold-start-hold", "10m"]);
   enqueue(node, ACME);
   const headers = { Accept: "text/event-stream" };
   const viewers = await Promise.all(

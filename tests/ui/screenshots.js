@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 
 import { button, connectionUrl, launch, NARROW, openPage, rows, WIDE } from "./support/browser.js";
-import { acquire, enqueue, get, until } from "./support/callers.js";
-import { start, startCluster, stop } from "./support/processes.js";
+import { acquire, enqueue, get } from "./support/callers.js";
+import { kill, start, startCluster, TURNSTILE, until } from "./support/processes.js";
 
 const CRM = { platform: "hubspot", connection: "acme-crm" };
 const MAIL = { platform: "outlook", connection: "acme" };
@@ -51,14 +51,14 @@ async function prepareCluster(t) {
   const leader = (await get(nodes[0], "/v1/overview")).nodes.find(({ isLeader }) => isLeader);
   const node = nodes.find(({ id }) => id !== leader.id);
   for (const load of LOADS) {
-    start(t, ["load", ...load.split(" "), "--seconds", "10m", "--node", node.address]);
+    start(t, TURNSTILE, ["load", ...load.split(" "), "--seconds", "10m", "--node", node.address]);
   }
   syncContacts(node);
   sendMail(node);
   const hasRunFor = (seconds) => async () =>
     (await get(node, "/v1/overview")).grantsBySecond.filter(Boolean).length >= seconds;
   await until("the load runs", hasRunFor(10));
-  await stop(nodes.find(({ id }) => id === leader.id).child);
+  await kill(nodes.find(({ id }) => id === leader.id).child, "SIGKILL");
   await until("the load goes on", hasRunFor(20));
   return node;
 }
@@ -96,5 +96,5 @@ try {
   await shoot(browser, node, process.argv[2] ?? "screenshots");
 } finally {
   await browser.close();
-  for (const cleanup of cleanups) await cleanup();
+  for (const cleanup of cleanups.reverse()) await cleanup();
 }

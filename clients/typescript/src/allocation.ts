@@ -7,8 +7,8 @@ import { ClientLog, NodeLog, type Logger } from "./log.js";
 import { RunSocket } from "./run_socket.js";
 import { parseAddresses } from "./session/node_list.js";
 import { callNode } from "./started/started_nodes.js";
+import { timeouts } from "./timeouts.js";
 
-const REPLY_TIMEOUT_MS = 2000;
 const FIRST_PAUSE_MS = 100;
 const LONGEST_PAUSE_MS = 10_000;
 
@@ -336,7 +336,8 @@ export class AllocationClient {
   async #send(method: string, path: string, body?: unknown): Promise<JsonAnswer> {
     return await callNode(
       this.#node,
-      async (found) => await callJson(found, this.#identity, method, path, body, REPLY_TIMEOUT_MS),
+      async (found) =>
+        await callJson(found, this.#identity, method, path, body, 2 * timeouts.answerMs),
     );
   }
 

@@ -7,8 +7,8 @@ import { callJson, faultOfAnswer } from "./json_call.js";
 import type { ConnectionKey } from "./request.js";
 import { noNode } from "./session/node_calls.js";
 import { callNode } from "./started/started_nodes.js";
+import { timeouts } from "./timeouts.js";
 
-const CALL_TIMEOUT_MS = 2000;
 const TRY_FOR_MS = 5000;
 const RETRY_DELAY_MS = 100;
 
@@ -30,7 +30,7 @@ export async function pauseConnection(
     for (const address of addresses) {
       try {
         const call = async (node: string) =>
-          await callJson(node, identity, "POST", path, body, CALL_TIMEOUT_MS);
+          await callJson(node, identity, "POST", path, body, 2 * timeouts.answerMs);
         const answer = await callNode(address, call);
         if (answer.status < 300) return;
         const fault = faultOfAnswer(answer);

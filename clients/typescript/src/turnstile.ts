@@ -23,6 +23,7 @@ import { findBinary } from "./started/binary.js";
 import { addEmbedded, removeEmbedded } from "./started/embedded_nodes.js";
 import { LOCAL, OwnNode } from "./started/started_nodes.js";
 import { Throttler, type NoSlot } from "./throttler.js";
+import { timeouts } from "./timeouts.js";
 import { lookUpCause } from "./tracing/causes.js";
 import { WaitSpan } from "./tracing/wait_span.js";
 
@@ -46,20 +47,14 @@ export interface TurnstileOptions {
 /** The settings of `turnstile node`, such as `expect: 3` and `peerListen: "10.0.0.1:7978"`. */
 export type NodeSettings = Readonly<Record<string, string | number | boolean | readonly string[]>>;
 
-/** How long a try waits for a node. */
-const TRY_TIMEOUT_NANOS = 1_000_000_000n;
-
 /**
  * Number of successive timers that measure the timeout of a try. A process reads no answers while
  * it is busy. With several timers, this costs it at most one part of the timeout.
  */
 const TRY_TIMERS = 4;
 
-/** How long after `maxWaitSeconds` a node's answer may arrive. */
-const MAX_WAIT_GRACE_NANOS = 1_000_000_000n;
-
-/** How long after `deferAfterSeconds` it may arrive. A node waits 5 s for an owner. */
-const DEFER_GRACE_NANOS = 6_000_000_000n;
+/** How long a node waits for an owner before it defers a request. */
+const OWNER_WAIT_NANOS = 5_000_000_000n;
 
 /** How long a node may take to report what blocks a nested call. */
 const EXPLAIN_TIMEOUT_MS = 1000;
@@ -244,7 +239,7 @@ export class Turnstile extends Throttler {
           if (fault === undefined) wait.unreachable();
           else wait.failed(fault);
         };
-        wait.addCleanup(startTimer(TRY_TIMEOUT_NANOS, onTimeout, TRY_TIMERS));
+        wait.addCleanup(startTimer(answerNanos(), onTimeout, TRY_TIMERS));
       }
       if (timeoutNanos !== undefined) {
         const onTimeout = () => {
@@ -256,7 +251,7 @@ export class Turnstile extends Throttler {
       const patience = maxWaitNanos ?? deferAfterNanos;
       if (patience !== undefined) {
         // The node refuses the request itself. This timer is for the case that no node answers.
-        const grace = maxWaitNanos === undefined ? DEFER_GRACE_NANOS : MAX_WAIT_GRACE_NANOS;
+        const grace = answerNanos() + (maxWaitNanos === undefined ? OWNER_WAIT_NANOS : 0n);
         const onTimeout = () => {
           const within = patienceOption(request) + causeSuffix(session.lastError);
           cancel();
@@ -285,6 +280,10 @@ function defaults(settings: NodeSettings): NodeSettings {
     ...(isSet("listen") ? {} : { listen: "127.0.0.1:0" }),
     ...(isSet("peers") && !isSet("peerListen") ? { peerListen: "0.0.0.0:7978" } : {}),
   };
+}
+
+function answerNanos(): bigint {
+  return BigInt(timeouts.answerMs) * 1_000_000n;
 }
 
 function kebabCase(name: string): string {

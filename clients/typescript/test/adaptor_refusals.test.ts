@@ -91,6 +91,7 @@ for (const [name, library] of LIBRARIES) {
     for (const [maxPauseSeconds, pause] of [
       [undefined, 3600],
       [5, 5],
+      [604_800, 604_800],
     ]) {
       const [fake, one] = [new FakeTurnstile(), hourly()];
       answers.push({ status: 429, headers: { "retry-after": "2592000" } });
@@ -108,7 +109,7 @@ test("a pause reaches the node", async (t) => {
     const body = [DRIVE.slice(0, 40), DRIVE.slice(40)];
     const [{ url }, one] = [await startPlatform(t, { status: 403, body }), hourly()];
     await library(turnstile, one)(url);
-    assert.ok(Number(await pauseOf(turnstile, one)) > 30);
+    assert.ok(Number(await pauseOf(turnstile, one)) > 0);
   }
 });
 

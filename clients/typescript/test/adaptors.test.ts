@@ -1,7 +1,9 @@
 /** The adaptors wait for their slots, and stop waiting as their library does. */
 import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
-import { test } from "node:test";
+import { PassThrough } from "node:stream";
+import { test, type TestContext } from "node:test";
+import { setImmediate } from "node:timers/promises";
 
 import axios, { AxiosError, CanceledError, type AxiosRequestConfig } from "axios";
 
@@ -12,6 +14,7 @@ import { LIBRARIES, hourly, redirect, startPlatform } from "./support/http_platf
 import { startNode, until, waitersOf } from "./support/processes.js";
 
 const http = axios.getAdapter("http");
+const TIMEOUT_MS = 600_000;
 
 /** A signal of a polyfill. */
 function foreignSignal() {
@@ -60,7 +63,7 @@ test("adaptors of HTTP libraries", async (t) => {
     }
     await rejected;
     await held.giveBack();
-    await turnstile.throttle(one, () => 0, { timeoutSeconds: 20 });
+    await turnstile.throttle(one, () => 0, { timeoutSeconds: 60 });
     assert.ok(platform.seen.length <= redirects);
   }
 
@@ -68,7 +71,7 @@ test("adaptors of HTTP libraries", async (t) => {
     await t.test(`${name} waits for the limit`, async (t) => {
       const platform = await startPlatform(t);
       // On a busy machine, the way to the platform may take longer than the default guard.
-      const rateLimit = { requestCount: 2, windowSeconds: 0.5, guardSeconds: 2 };
+      const rateLimit = { requestCount: 2, windowSeconds: 0.5, guardSeconds: 30 };
       const call = library(turnstile, { ...hourly(), rateLimit });
       await Promise.all([1, 2, 3, 4].map(() => call(platform.url)));
       const [first = 0, second = 0, third = 0, fourth = 0] = platform.seen.map(({ at }) => at);
@@ -135,15 +138,39 @@ test("adaptors of HTTP libraries", async (t) => {
   }
 });
 
-test("the timeout of axios can leave the wait out", async () => {
-  const [fake, one] = [new FakeTurnstile(), hourly()];
-  await fake.penalize(one, 100);
-  const inner = ({ timeout }: { timeout: number; signal?: unknown }) =>
-    Promise.resolve({ status: 200, headers: {}, timeout });
-  const response = throttledAdapter(fake, one, inner, { timeoutEndsWait: false })({ timeout: 30 });
-  await fake.advance(100);
-  assert.equal((await response).timeout, 30);
-});
+for (const [redirects, what] of ["request", "redirect"].entries()) {
+  /** Lets a request or its redirect wait for longer than its timeout. */
+  const afterLongWait = async (t: TestContext, url: string) => {
+    t.mock.timers.enable({ apis: ["setTimeout"] });
+    const [fake, one] = [new FakeTurnstile(), connection(1, 3600)];
+    if (redirects === 0) await fake.acquire(one);
+    const adapter = throttledAdapter(fake, one, http, { timeoutEndsWait: false });
+    const response = axios.get(url, { adapter, timeout: TIMEOUT_MS, proxy: false });
+    await until("it waits", () => fake.waiting.length === 1);
+    t.mock.timers.tick(2 * TIMEOUT_MS);
+    await fake.advance(3600);
+    return { response };
+  };
+
+  test(`without timeoutEndsWait, a ${what} waits for longer than its timeout`, async (t) => {
+    const { url } = await startPlatform(t, ...[redirect(302, "/b")].slice(0, redirects));
+    const { status, config } = await (await afterLongWait(t, url)).response;
+    assert.deepEqual([status, config.timeout], [200, TIMEOUT_MS]);
+  });
+
+  test(`without timeoutEndsWait, a ${what} has its whole timeout after the wait`, async (t) => {
+    // The headers leave with the first part of the body, which never comes.
+    const answers = [redirect(302, "/b"), { body: new PassThrough() }].slice(1 - redirects);
+    const { url, seen } = await startPlatform(t, ...answers);
+    const { response } = await afterLongWait(t, url);
+    await until("it has arrived", () => seen.length > redirects);
+    t.mock.timers.tick(TIMEOUT_MS - 1);
+    assert.equal(await Promise.race([response, setImmediate("runs")]), "runs");
+    t.mock.timers.tick(1);
+    const message = `timeout of ${TIMEOUT_MS}ms exceeded`;
+    await assert.rejects(response, { code: "ECONNABORTED", message });
+  });
+}
 
 test("a response has the program's configuration, and no listener stays", async (t) => {
   const { url } = await startPlatform(t);
@@ -172,6 +199,7 @@ test("a wrong option is named", () => {
     maxPauseSeconds: "1h",
     tokens: true,
     timeoutEndsWait: 0,
+    throttleRedirects: 0,
     maxWait: 1,
   })) {
     const named = new RegExp(`${name} is `);

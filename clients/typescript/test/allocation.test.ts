@@ -22,19 +22,19 @@ async function setRate(node: TestNode, rate: number): Promise<void> {
 test("a client spends its share in order", async (t) => {
   const node = await startNode(t);
   await setRate(node, 100);
+  const began = performance.now();
   const client = start(t, node, "worker");
   const api = client.resource("api");
   await api.acquire();
-  const began = performance.now();
   const order: number[] = [];
   const calls = [0, 1, 2, 3, 4].map(async (number) => {
-    await api.acquire(10);
+    await api.acquire(40);
     order.push(number);
   });
   assert.equal(api.tryAcquire(), false, "others wait");
   await Promise.all(calls);
   assert.deepEqual(order, [0, 1, 2, 3, 4]);
-  assert.ok(performance.now() - began > 350, "50 calls at 100 per second");
+  assert.ok(performance.now() - began > 1000, "200 calls at 100 per second, and 100 saved up");
   assert.equal(api.rate, 100);
   await assert.rejects(api.acquire(101), /can save up 100 calls/);
   const waiting = assert.rejects(api.acquire(100), ClosedError);

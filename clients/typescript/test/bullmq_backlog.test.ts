@@ -10,15 +10,13 @@ import { fileURLToPath } from "node:url";
 import { startJobs, WITH_REDIS } from "./support/bullmq.js";
 import type { JobEvent, WorkerPlan } from "./support/bullmq_worker.js";
 import { client } from "./support/client.js";
-import { kill, ownerOf, start, startCluster, until } from "./support/processes.js";
+import { IS_LONG, kill, ownerOf, start, startCluster, until } from "./support/processes.js";
 
-const IS_LONG = process.env["TURNSTILE_TEST_LONG"] === "1";
 const { count, requestCount, windowSeconds, pauseSeconds, deferAfterSeconds } = IS_LONG
   ? { count: 2000, requestCount: 100, windowSeconds: 3, pauseSeconds: 20 }
   : { count: 120, requestCount: 20, windowSeconds: 1, pauseSeconds: 2, deferAfterSeconds: 1 };
 const WORKERS = IS_LONG ? 4 : 2;
 const WORKER = fileURLToPath(new URL("support/bullmq_worker.js", import.meta.url));
-const WITHIN_MS = 120_000;
 
 // On a busy machine, expired grants would change the order of the calls.
 const limit = { requestCount, windowSeconds, deliveryBoundSeconds: 1 };
@@ -48,15 +46,21 @@ async function runBacklog(t: TestContext, pace: boolean): Promise<void> {
     });
   }
   const areReady = async () => (await queue.getWorkersCount()) >= WORKERS;
-  await until("the workers are ready", areReady, WITHIN_MS);
+  await until("the workers are ready", areReady);
 
   // BullMQ puts a job that is due behind all jobs that have never run. So all are deferred first.
   await producer.penalize(github, pauseSeconds);
   const names = Array.from({ length: count }, (_, page) => `page ${page}`);
   await queue.addBulk(names.map((name) => ({ name, data: {} })));
-  await until("half of the calls are made", () => events.call.length >= count / 2, WITHIN_MS);
+  await until("a job is deferred", async () => {
+    if ((await queue.getDelayedCount()) > 0) return true;
+    // On a busy machine, the pause could end before any job has run.
+    await producer.penalize(github, pauseSeconds);
+    return false;
+  });
+  await until("half of the calls are made", () => events.call.length >= count / 2);
   await kill(owner.child, "SIGKILL");
-  await until("all calls are made", () => events.call.length >= count, WITHIN_MS);
+  await until("all calls are made", () => events.call.length >= count);
   await reach("completed", count);
 
   const runs = events.run.length / count;

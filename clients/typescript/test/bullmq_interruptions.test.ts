@@ -18,7 +18,6 @@ import { until } from "./support/processes.js";
 import { graphAt, octokitAt } from "./support/sdks.js";
 
 const HOUR = 3600;
-const WITHIN_MS = 60_000;
 const rateLimit = { requestCount: 1, windowSeconds: HOUR };
 const github = { platform: "github", connection: "acme", rateLimit };
 
@@ -37,7 +36,7 @@ async function hourly(t: TestContext) {
   const rest = async (job: Job) => {
     let state = "";
     const rests = async () => /^(completed|failed|delayed)$/.test((state = await job.getState()));
-    await until("the job has run", rests, WITHIN_MS);
+    await until("the job has run", rests);
     return state;
   };
   /** Runs a job that must be delayed again, an hour later. */
@@ -46,7 +45,7 @@ async function hourly(t: TestContext) {
     await fake.advance(HOUR);
     await job.promote();
   };
-  const waits = () => until("the job waits", () => fake.waiting.length === 1, WITHIN_MS);
+  const waits = () => until("the job waits", () => fake.waiting.length === 1);
   return { ...jobs, fake, stored, rest, rerun, waits };
 }
 
@@ -85,7 +84,7 @@ for (const [name, sdkAt] of Object.entries({ Octokit: octokitAt, "Graph's client
     void fake.acquire(github, { label: "newer" });
     await waits();
     await job.promote();
-    await until("the job waits too", () => fake.waiting.length === 2, WITHIN_MS);
+    await until("the job waits too", () => fake.waiting.length === 2);
     await fake.advance(1);
     assert.equal(await rest(job), "completed");
     assert.deepEqual(
@@ -245,7 +244,7 @@ test("a job that moves itself after a swallowed deferral skips no step", WITH_RE
   assert.equal(Math.round(delay / 1000 / HOUR), 5);
   assert.match(JSON.stringify(data), /^{"next":1,"__turnstile":{"tickets":{".+/);
   await rerun(job);
-  await until("the step is saved", async () => (await stored(job)).data["next"] === 2, WITHIN_MS);
+  await until("the step is saved", async () => (await stored(job)).data["next"] === 2);
   await rerun(job);
   assert.equal(await rest(job), "completed");
   assert.deepEqual(called, [1]);
@@ -268,7 +267,7 @@ test("a deferred job repeats its request ids, and a failed one does not", WITH_R
   await rerun(job);
   assert.equal(await rest(job), "completed");
   await queue.add("fails", {}, { attempts: 2 });
-  await until("both attempts have failed", () => errors.length === 2, WITHIN_MS);
+  await until("both attempts have failed", () => errors.length === 2);
   assert.ok(errors[1] instanceof AlreadyGrantedError);
 });
 
@@ -321,7 +320,7 @@ test("the handovers of the former release are read, and it reads ours", WITH_RED
   await waits();
   work(withTurnstile(async (job: Job<unknown>) => await fake.throttle(github, () => job.data)));
   const job = await queue.add("old", { __turnstile: { tickets, repeatsCalls: true, data: [1] } });
-  await until("the job waits too", () => fake.waiting.length === 2, WITHIN_MS);
+  await until("the job waits too", () => fake.waiting.length === 2);
   await fake.advance(HOUR);
   assert.equal(await rest(job), "completed");
   assert.deepEqual((await stored(job)).returnvalue, [1]);

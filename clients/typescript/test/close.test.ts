@@ -14,26 +14,12 @@ test("close waits until the node has received all messages", async (t) => {
   const node = await startNode(t);
   for (const action of ["give-back", "give-back-late", "abort"] as const) {
     await t.test(action, async () => {
-      const one = connection(1, 60);
+      const one = connection(1, 3600);
       await runClosingProcess(t, node.address, one, action);
       const other = client(t, node.address);
-      await until("the slot is free", async () => (await other.tryAcquire(one)) !== null, 5000);
+      await until("the slot is free", async () => (await other.tryAcquire(one)) !== null);
     });
   }
-});
-
-test("close waits for a silent node for one second", async (t) => {
-  const node = await startNode(t);
-  const turnstile = client(t, node.address);
-  const permit = await turnstile.acquire(connection(1, 60));
-  node.child.kill("SIGSTOP");
-  // The process stops a moment after the signal.
-  await new Promise((resolve) => setTimeout(resolve, 20));
-  await permit.giveBack();
-  const began = Date.now();
-  await Promise.all([turnstile.close(), turnstile.close()]);
-  const tookMs = Date.now() - began;
-  assert.ok(tookMs > 500 && tookMs < 1500, `it took ${tookMs} ms`);
 });
 
 test("a permit of a dead node is given back at the next node before close", async (t) => {

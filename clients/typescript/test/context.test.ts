@@ -42,13 +42,7 @@ describe("the context of its caller reaches", { concurrency: true }, () => {
     const one = connection(2, 0.1);
     assert.deepEqual(await forEachCustomer(() => turnstile.throttle(one, current)), CUSTOMERS);
     assert.deepEqual(await forEachCustomer(turnstile.wrap(places(1), current)), CUSTOMERS);
-    const tried = await forEachCustomer(async () => {
-      // A try gives up after a second, which a busy machine can exceed.
-      for (;;) {
-        const seen = await turnstile.tryThrottle(hourly(), current);
-        if (seen !== null) return seen;
-      }
-    });
+    const tried = await forEachCustomer(() => turnstile.tryThrottle(hourly(), current));
     assert.deepEqual(tried, CUSTOMERS);
   });
 
@@ -90,7 +84,7 @@ describe("the context of its caller reaches", { concurrency: true }, () => {
     await kill(node.child, "SIGKILL");
     let seen: unknown;
     void Promise.all(losses).then((all) => (seen = all));
-    await until("the holds are lost", () => seen !== undefined, 60_000);
+    await until("the holds are lost", () => seen !== undefined);
     assert.deepEqual(seen, CUSTOMERS);
   });
 
@@ -117,7 +111,7 @@ describe("the context of its caller reaches", { concurrency: true }, () => {
     const one = hourly(1);
     await customer.run("first", () => turnstile.acquire(one));
     customer.run("waiting", () => turnstile.acquire(one)).catch(() => undefined);
-    await until("the wait is reported", () => seen.length > 0, 60_000);
+    await until("the wait is reported", () => seen.length > 0);
     assert.deepEqual(seen, ["waiting"]);
   });
 });

@@ -28,7 +28,7 @@ test("a client has the credentials of its environment", async (t) => {
   const [, token = "", , line = ""] = stdout.split("\n");
   await writeFile(access, line.trim());
   const tls = ["--tls-cert", cert, "--tls-key", key, "--access-file", access];
-  const node = await startNode(t, "127.0.0.1:0", tls);
+  const node = await startNode(t, undefined, tls);
   const address = `https://${node.address}`;
 
   const credentials = { TURNSTILE_TLS_CA: cert, TURNSTILE_TOKEN: token.trim() };
@@ -58,7 +58,7 @@ test("a client has the credentials of its environment", async (t) => {
   await second.resource("api").acquire();
   await second.stop();
   const unknown = new Turnstile({ nodes: [address] });
-  const refused = unknown.throttle(connection, () => undefined, { timeoutSeconds: 20 });
+  const refused = unknown.throttle(connection, () => undefined, { timeoutSeconds: 60 });
   const error = { code: "UNAUTHENTICATED", message: /the token is not one of this node's callers/ };
   await assert.rejects(refused, error);
   await unknown.close();

@@ -7,7 +7,7 @@ import { ClosedError, Turnstile } from "../src/index.js";
 import { SharedTurnstile } from "../src/shared_turnstile.js";
 import { installFake } from "../src/testing/index.js";
 import { client, connection } from "./support/client.js";
-import { TURNSTILE, freePorts, setVariables, startNode } from "./support/processes.js";
+import { TURNSTILE, freeAddresses, setVariables, startNode } from "./support/processes.js";
 
 const called = () => "called";
 
@@ -28,7 +28,7 @@ test("a shared client that was made before uses the embedded node", async (t) =>
   const node = await embedded(t);
   const hourly = () => connection(1, 3600);
   const all = [hourly(), hourly(), hourly(), hourly()] as const;
-  assert.equal(await plain.throttle(all[0], called, { timeoutSeconds: 5 }), "called");
+  assert.equal(await plain.throttle(all[0], called, { timeoutSeconds: 60 }), "called");
   assert.equal(await plain.wrap(all[1], called)(), "called");
   assert.equal(await early.tryThrottle(all[2], called), "called");
   await early.penalize(all[3], 60);
@@ -46,14 +46,14 @@ test("a shared client that was made before uses the embedded node", async (t) =>
 });
 
 test("a call that waits for the default address moves to the embedded node", async (t) => {
-  const nodes = (await freePorts(1)).map((port) => `127.0.0.1:${port}`);
+  const nodes = await freeAddresses(1);
   await using shared = new SharedTurnstile({
     nodes,
     prefersEmbedded: true,
     installed: () => undefined,
   });
   const one = connection(1, 3600);
-  const waiting = shared.throttle(one, called, { timeoutSeconds: 20 });
+  const waiting = shared.throttle(one, called, { timeoutSeconds: 60 });
   const node = await embedded(t);
   assert.equal(await waiting, "called");
   assert.equal(await node.tryAcquire(one), null);

@@ -4,6 +4,7 @@ import { test, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { fromDuration, secondsOf } from "../src/duration.js";
+import { NodeLink } from "../src/session/node_link.js";
 import { grant } from "./support/answers.js";
 import { client, connection } from "./support/client.js";
 import { until } from "./support/processes.js";
@@ -20,6 +21,11 @@ interface Report {
 
 /** Starts a node that grants every request. Returns its client, and the reports that it gets. */
 async function reporting(t: TestContext, reportStart: boolean, reportWithinMs?: bigint) {
+  // The client notes a start in the next turn. After a stall, the session would end before that.
+  const disconnect = Reflect.get(NodeLink.prototype, "disconnectWhenIdle");
+  t.mock.method(NodeLink.prototype, "disconnectWhenIdle", function (this: NodeLink) {
+    setImmediate(() => setImmediate(disconnect.bind(this)));
+  });
   const reports: Report[] = [];
   const address = await startScriptedNode(t, (request, respond) => {
     const { message } = request;

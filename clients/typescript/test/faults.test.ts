@@ -13,6 +13,8 @@ import {
 } from "../src/index.js";
 import { acquireOf, fail, grant } from "./support/answers.js";
 import { client, connection } from "./support/client.js";
+import { simulateTime } from "./support/clock.js";
+import { impatiently } from "./support/patience.js";
 import { until } from "./support/processes.js";
 import { startProxy } from "./support/proxy.js";
 import {
@@ -114,7 +116,7 @@ async function tryOpen(turnstile: Turnstile): Promise<string | null> {
   return await turnstile.tryThrottle(connection(1, 1), call, { onUnreachable: "open" });
 }
 
-async function wait(turnstile: Turnstile, timeoutSeconds = 5): Promise<string> {
+async function wait(turnstile: Turnstile, timeoutSeconds = 60): Promise<string> {
   return await turnstile.throttle(connection(1, 1), () => "granted", { timeoutSeconds });
 }
 
@@ -141,7 +143,7 @@ test(
         const lost = await start(t);
         const turnstile = client(t, lost);
         const waited = assert.rejects(wait(turnstile, 1), DeadlineExceededError);
-        assert.equal(await tryOpen(turnstile), "unthrottled");
+        assert.equal(await impatiently(() => tryOpen(turnstile)), "unthrottled");
         await waited;
         assert.equal(await wait(client(t, lost, await startSound(t))), "granted");
       }),
@@ -156,18 +158,23 @@ test("adaptors reject with the code and the message of a fault", async (t) => {
   await assert.rejects(fetch(`http://${bad}/`), { code: "INVALID_ARGUMENT", message: /scripted/ });
 });
 
-test("one faulty node among dead or silent ones is not an unreachable cluster", async (t) => {
-  const [bad, dead] = [await FAULTY.INTERNAL(t), await deadAddress(t)];
+test("one faulty node among dead ones is not an unreachable cluster", async (t) => {
+  const [bad, dead] = [await FAULTY.INTERNAL(t), await deadAddress()];
   for (const turnstile of [client(t, bad, dead), client(t, dead, bad)]) {
     await assert.rejects(tryOpen(turnstile), faultOf(bad));
     await assert.rejects(wait(turnstile), faultOf(bad));
   }
-  const silent = await startProxy(t, await startSound(t));
+});
+
+test("one faulty node among silent ones is not an unreachable cluster", async (t) => {
+  const runTime = simulateTime(t);
+  const [bad, silent] = [await FAULTY.INTERNAL(t), await startProxy(t, await startSound(t))];
   silent.mute();
-  await assert.rejects(tryOpen(client(t, bad, silent.address)), faultOf(bad));
+  await runTime(assert.rejects(tryOpen(client(t, bad, silent.address)), faultOf(bad)));
 });
 
 test("a proxy may report a killed node as INTERNAL", async (t) => {
+  const runTime = simulateTime(t);
   let sessions = 0;
   const proxy = await startHttp2Server(t, (stream) => {
     sessions += 1;
@@ -175,8 +182,9 @@ test("a proxy may report a killed node as INTERNAL", async (t) => {
   });
   const turnstile = client(t, proxy);
   const waited = assert.rejects(wait(turnstile, 1), DeadlineExceededError);
-  assert.equal(await tryOpen(turnstile), "unthrottled");
-  await waited;
+  const tried = tryOpen(turnstile);
+  await runTime(Promise.all([tried, waited]));
+  assert.equal(await tried, "unthrottled");
 });
 
 test("only a certain fault is confirmed at the end of a long session", (t) => {
@@ -223,7 +231,7 @@ for (const answer of [
   [403, '{"reason": "FORBIDDEN", "detail": "no"}'],
 ] as const) {
   const name = `an allocation rejects with a fault, unless another node serves: ${answer.join(" ")}`;
-  test(name, { timeout: 5000 }, async (t) => {
+  test(name, async (t) => {
     const bad = await startWebServer(t, () => answer);
     const sound = await startWebServer(t, () => [200, SHARES]);
     await assert.rejects(allocationClient(t, bad).resource("api").acquire(), faultOf(bad));
@@ -231,23 +239,19 @@ for (const answer of [
   });
 }
 
-test(
-  "an allocation waits during an outage, and recovers from a fault",
-  { timeout: 20_000 },
-  async (t) => {
-    let answer: [number, string] = [502, "<html>"];
-    let heartbeats = 0;
-    const address = await startWebServer(t, () => {
-      heartbeats += 1;
-      return answer;
-    });
-    const resource = allocationClient(t, address).resource("api");
-    const waited = assert.rejects(resource.acquire(), { code: "UNAUTHENTICATED" });
-    await until("three heartbeats", () => heartbeats >= 3);
-    answer = [401, "{}"];
-    await waited;
-    answer = [200, SHARES];
-    await until("a share", () => resource.rate === 100);
-    await resource.acquire();
-  },
-);
+test("an allocation waits during an outage, and recovers from a fault", async (t) => {
+  let answer: [number, string] = [502, "<html>"];
+  let heartbeats = 0;
+  const address = await startWebServer(t, () => {
+    heartbeats += 1;
+    return answer;
+  });
+  const resource = allocationClient(t, address).resource("api");
+  const waited = assert.rejects(resource.acquire(), { code: "UNAUTHENTICATED" });
+  await until("three heartbeats", () => heartbeats >= 3);
+  answer = [401, "{}"];
+  await waited;
+  answer = [200, SHARES];
+  await until("a share", () => resource.rate === 100);
+  await resource.acquire();
+});

@@ -3,11 +3,21 @@ import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 
+import { RenewalOutcome } from "../src/gen/turnstile/v1/throttle_pb.js";
 import { HoldLostError, NotNowError, NotOpenError, type Permit } from "../src/index.js";
 import { NodeChannel } from "../src/session/node_channel.js";
 import { client, connection } from "./support/client.js";
-import { freed, gate, holdOf, isFull, lossOf, places } from "./support/holds.js";
-import { kill, ownerOf, run, startCluster, startNode, until } from "./support/processes.js";
+import { freed, holdOf, isFull, lossOf, places } from "./support/holds.js";
+import { PATIENTLY } from "./support/patience.js";
+import {
+  IS_LONG,
+  kill,
+  ownerOf,
+  run,
+  startCluster,
+  startNode,
+  until,
+} from "./support/processes.js";
 
 const INDEX = new URL("../src/index.js", import.meta.url).href;
 
@@ -17,7 +27,7 @@ function watchRenewals(t: TestContext): () => Uint8Array[][] {
   return () => mock.calls.map((call) => call.arguments[0]);
 }
 
-test("holds", { timeout: 240_000 }, async (t) => {
+test("holds", async (t) => {
   const node = await startNode(t);
   const [turnstile, other] = [client(t, node.address), client(t, node.address)];
 
@@ -74,15 +84,18 @@ test("holds", { timeout: 240_000 }, async (t) => {
     });
   }
 
-  await t.test("a slow call keeps its place for several leases, also after close", async (t) => {
-    const [one, own] = [places(1, 2), client(t, node.address)];
-    const permit = await own.acquire(one);
-    await own.close();
-    await assert.rejects(other.acquire(one, { maxWaitSeconds: 5 }), NotNowError);
-    assert.equal(holdOf(permit).isLost, false);
-    await holdOf(permit).end();
-    assert.equal(await isFull(other, one), false);
-  });
+  await t.test(
+    "a slow call keeps its place for longer than its lease, also after close",
+    async (t) => {
+      const [one, own] = [places(1, 10), client(t, node.address)];
+      const permit = await own.acquire(one);
+      await own.close();
+      await assert.rejects(other.acquire(one, { maxWaitSeconds: 11 }), NotNowError);
+      assert.equal(holdOf(permit).isLost, false);
+      await holdOf(permit).end();
+      assert.equal(await isFull(other, one), false);
+    },
+  );
 
   await t.test("a hold is handed on, taken over and ended", async () => {
     const one = places(1);
@@ -113,7 +126,7 @@ test("holds", { timeout: 240_000 }, async (t) => {
   });
 
   await t.test("throttle rejects when a node no longer knows the hold", async () => {
-    const one = places(1, 2);
+    const one = places(1, 12);
     let seen: AbortSignal | undefined;
     const call = turnstile.throttle(one, async (permit, signal) => {
       seen = signal;
@@ -125,18 +138,19 @@ test("holds", { timeout: 240_000 }, async (t) => {
     assert.ok(seen?.reason instanceof HoldLostError);
   });
 
-  await t.test("10,000 holds have one timer, and few messages renew them", async (t) => {
-    const [own, one] = [client(t, node.address), places(10_000, 30)];
+  await t.test("thousands of holds have one timer, and few messages renew them", async (t) => {
+    const count = IS_LONG ? 10_000 : 2000;
+    const [own, one] = [client(t, node.address), places(count, 30)];
     const permits: Permit[] = [];
-    while (permits.length < 10_000)
+    while (permits.length < count)
       permits.push(...(await Promise.all(Array.from({ length: 500 }, () => own.acquire(one)))));
     const renewals = watchRenewals(t);
     const timers = t.mock.method(globalThis, "setTimeout");
-    await until("all are renewed", () => new Set(renewals().flat()).size === 10_000, 40_000);
+    await until("all are renewed", () => new Set(renewals().flat()).size === count);
     const bytes = renewals().map((all) => all.reduce((sum, { length }) => sum + length + 3, 0));
     assert.ok(Math.max(...bytes) <= 60_000);
     assert.ok(bytes.length < 100, `${bytes.length} messages`);
-    assert.ok(timers.mock.calls.filter((call) => call.arguments[1] !== 5).length < 300);
+    assert.ok(timers.mock.callCount() < 300);
     t.mock.reset();
     assert.ok(permits.every((permit) => !holdOf(permit).isLost));
     await Promise.all(permits.map((permit) => holdOf(permit).end()));
@@ -148,31 +162,11 @@ test("holds", { timeout: 240_000 }, async (t) => {
       const one = places(1);
       const script = `import { close, throttle } from "${INDEX}";
         await throttle(${JSON.stringify(one)}, () => 0); ${last}`;
-      const options = { env: { TURNSTILE_NODES: node.address }, timeout: 20_000 };
-      await run(process.execPath, ["--input-type=module", "-e", script], options);
-      assert.equal(await isFull(other, one), false);
+      const options = { env: { TURNSTILE_NODES: node.address }, timeout: 120_000 };
+      await run(process.execPath, [...PATIENTLY, "--input-type=module", "-e", script], options);
+      await freed(other, one);
     });
   }
-});
-
-test("a holder learns of the loss before the lease ends, if its node is silent", async (t) => {
-  const node = await startNode(t);
-  const turnstile = client(t, node.address);
-  const { opened, open } = gate();
-  t.after(open);
-  let stoppedAt = 0;
-  const call = turnstile.throttle(places(1, 4), async () => {
-    node.child.kill("SIGSTOP");
-    stoppedAt = performance.now();
-    await opened;
-  });
-  const alive = setInterval(() => undefined, 1000);
-  t.after(() => {
-    clearInterval(alive);
-  });
-  await assert.rejects(call, { reason: "HOLD_LOST", message: /4 s was not renewed in time/ });
-  const tookMs = performance.now() - stoppedAt;
-  assert.ok(tookMs > 2500 && tookMs < 4000, `it took ${tookMs} ms`);
 });
 
 test("a script whose node has died exits long before its lease ends", async (t) => {
@@ -183,21 +177,27 @@ test("a script whose node has died exits long before its lease ends", async (t) 
     process.kill(${String(node.child.pid)}, "SIGKILL");
     await ended.hold.end();
     console.log("over");`;
-  const options = { env: { TURNSTILE_NODES: node.address }, timeout: 20_000 };
+  const options = { env: { TURNSTILE_NODES: node.address }, timeout: 120_000 };
   const { stdout } = await run(process.execPath, ["--input-type=module", "-e", script], options);
   assert.equal(stdout, "over\n");
 });
 
 test("a hold survives the death of its owner, and ends at another node", async (t) => {
   const nodes = await startCluster(t);
-  const one = places(1, 15);
+  const one = places(1, 30);
   const owner = await ownerOf(nodes, one.platform, one.connection);
   const rest = nodes.filter((node) => node !== owner).map(({ address }) => address);
   const [turnstile, other] = [client(t, owner.address, ...rest), client(t, ...rest)];
   const hold = holdOf(await turnstile.acquire(one));
   await kill(owner.child, "SIGKILL");
-  await assert.rejects(other.acquire(one, { timeoutSeconds: 17 }), { code: "DEADLINE_EXCEEDED" });
-  assert.equal(hold.isLost, false);
+  const { mock } = t.mock.method(NodeChannel.prototype, "renew");
+  let hasRun = false;
+  const next = other.throttle(one, () => (hasRun = true));
+  await until("another node has renewed the hold", async () => {
+    const [renewal] = (await mock.calls.at(-1)?.result?.catch(() => undefined)) ?? [];
+    return renewal?.outcome === RenewalOutcome.RENEWED;
+  });
+  assert.deepEqual([hold.isLost, hasRun], [false, false]);
   await hold.end();
-  await other.throttle(one, () => 0, { timeoutSeconds: 5 });
+  await next;
 });

@@ -5,7 +5,7 @@ import { test } from "node:test";
 
 import { AllocationClient, Turnstile, type Logger } from "../src/index.js";
 import { connection } from "./support/client.js";
-import { kill, startNode, until, waitersOf } from "./support/processes.js";
+import { IS_LONG, kill, startNode, until, waitersOf } from "./support/processes.js";
 
 const credentials = { token: "not-for-any-log" };
 
@@ -20,7 +20,7 @@ function recorded(): { logger: Logger; lines: string[] } {
 }
 
 test("many long waits are one warning", async (t) => {
-  const count = process.env["TURNSTILE_TEST_LONG"] === undefined ? 500 : 100_000;
+  const count = IS_LONG ? 100_000 : 500;
   const { logger, lines } = recorded();
   const { address } = await startNode(t);
   const turnstile = new Turnstile({ nodes: [address], credentials, logger });
@@ -62,16 +62,12 @@ test("a failover, a lost cluster and its return are reported", async (t) => {
   // A client may find a node while it starts.
   const told = (lines: string[]) => lines.filter((line) => !line.includes("the node is starting"));
   const reports = (count: number) =>
-    until(
-      `${count} reports`,
-      async () => {
-        // A new resource ends the pause before the next heartbeat.
-        shares.resource(randomUUID());
-        await turnstile.tryThrottle(connection(1, 1), () => undefined);
-        return told(ofCalls.lines).length >= count && told(ofShares.lines).length >= count;
-      },
-      40_000,
-    );
+    until(`${count} reports`, async () => {
+      // A new resource ends the pause before the next heartbeat.
+      shares.resource(randomUUID());
+      await turnstile.acquire(connection(1, 1), { timeoutSeconds: 0.5 }).catch(() => undefined);
+      return told(ofCalls.lines).length >= count && told(ofShares.lines).length >= count;
+    });
   await kill(first.child, "SIGKILL");
   await reports(1);
   await kill(second.child, "SIGKILL");

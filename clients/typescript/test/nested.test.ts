@@ -153,7 +153,7 @@ test("nested calls at a node", { concurrency: true }, async (t) => {
       const other = client(t, address);
       const outer = turnstile.throttle(one, () => other.acquire(one, PATIENT));
       await assert.rejects(outer, isNested);
-      await until("the call has left", async () => (await waitersOf(address, one)) === 0, 60_000);
+      await until("the call has left", async () => (await waitersOf(address, one)) === 0);
     },
   };
   await Promise.all(Object.entries(rules).map(([name, rule]) => t.test(name, rule)));

@@ -5,7 +5,8 @@ import { test, type TestContext } from "node:test";
 import type { SessionRequest } from "../src/gen/turnstile/v1/throttle_pb.js";
 import type { ConnectionWithLimit } from "../src/index.js";
 import { acquireOf, fail, grant } from "./support/answers.js";
-import { client, connection } from "./support/client.js";
+import { client, connection, keepSessionsOpen } from "./support/client.js";
+import { stopClocks } from "./support/clock.js";
 import { until } from "./support/processes.js";
 import { startProxy } from "./support/proxy.js";
 import { startScriptedNode, type Respond } from "./support/scripted_node.js";
@@ -20,6 +21,8 @@ const FAILING = connection(1_000_000, 1);
 
 /** Starts the nodes, and a client that is busy until it has used the owner. */
 async function busyClient(t: TestContext) {
+  // A client counts its detours for a second, and a busy machine makes few calls in that time.
+  const advance = stopClocks(t);
   const arrivals: { node: bigint; cost: number }[] = [];
   const endedSessions: bigint[] = [];
   const start = (node: bigint) => {
@@ -48,22 +51,24 @@ async function busyClient(t: TestContext) {
   };
   const one = connection(1_000_000, 1);
   await useOwner(one);
-  return { turnstile, one, first, owner, arrivals, endedSessions, useOwner };
+  return { turnstile, one, first, owner, arrivals, endedSessions, useOwner, advance };
 }
 
 test("a client that is no longer busy does not depend on the former owner", async (t) => {
+  const letSessionsEnd = keepSessionsOpen(t);
   const { turnstile, one, owner, endedSessions } = await busyClient(t);
+  letSessionsEnd();
+  await turnstile.throttle(one, () => 0);
   await until("the idle session has ended", () => endedSessions.includes(OWNER));
   owner.mute();
   assert.equal(await turnstile.tryThrottle(one, () => "ran"), "ran");
 });
 
 test("a request for the owner does not overtake those that are not sent yet", async (t) => {
-  const { turnstile, one, arrivals } = await busyClient(t);
+  keepSessionsOpen(t);
+  const { turnstile, arrivals } = await busyClient(t);
   const wait = (of: ConnectionWithLimit, cost: number) =>
     void turnstile.throttle(of, () => 0, { cost }).catch(() => undefined);
-  // It keeps the session with the owner open.
-  wait(one, WAITING_COST);
   const [other, earlier, LAST_COST] = [connection(1_000_000, 1), 5000, WAITING_COST + 1];
   const learnsOwner = turnstile.throttle(other, () => 0);
   for (let sent = 0; sent < earlier; sent++) wait(other, WAITING_COST);
@@ -77,15 +82,12 @@ test("a request for the owner does not overtake those that are not sent yet", as
 });
 
 test("sessions that were replaced leave no connection open", async (t) => {
-  const { turnstile, first, useOwner } = await busyClient(t);
-  const now = performance.now.bind(performance);
-  let skippedMs = 0;
-  t.mock.method(performance, "now", () => now() + skippedMs);
+  const { turnstile, first, useOwner, advance } = await busyClient(t);
   // Each time, a session moves from the owner to the first node, and is replaced later.
   for (let failures = 0; failures < 3; failures++) {
     await useOwner(FAILING);
-    skippedMs += 10_000;
+    advance(10_000);
   }
   await turnstile.close();
-  await until("no connection is open", async () => (await first.connections()) === 0, 5000);
+  await until("no connection is open", async () => (await first.connections()) === 0);
 });

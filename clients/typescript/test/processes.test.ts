@@ -22,7 +22,7 @@ async function nodeWithResource(t: TestContext, clientTimeout: string): Promise<
 /** All workers had one limit, and each got the whole share of the one before it. */
 function check(reports: Report[]): void {
   const calls = reports.reduce((sum, report) => sum + report.calls, 0);
-  assert.ok(calls >= 1 && calls <= 3, `${calls} of 6 calls under a limit of 3`);
+  assert.equal(calls, 3);
   assert.deepEqual(
     reports.map(({ rate }) => rate > 90),
     [true, true, true],
@@ -49,7 +49,7 @@ test("a worker thread gets the share of the terminated one", { timeout: 120_000 
 });
 
 test("a living former run keeps its share until its next heartbeat", async (t) => {
-  const options = { nodes: [await nodeWithResource(t, "6s")], clientId: randomUUID() };
+  const options = { nodes: [await nodeWithResource(t, "15s")], clientId: randomUUID() };
   const [older, newer] = [new AllocationClient(options), new AllocationClient(options)];
   t.after(() => Promise.all([older.stop(), newer.stop()]));
   const former = older.resource("api");

@@ -6,7 +6,7 @@ import { Turnstile } from "../src/index.js";
 import { client, connection } from "./support/client.js";
 import {
   TURNSTILE,
-  freePorts,
+  freeAddresses,
   kill,
   setVariables,
   startCluster,
@@ -36,20 +36,31 @@ describe("warnings", { concurrency: true }, () => {
     const full = client(t, healthy.address);
     await full.throttle(one, () => undefined);
     await Promise.all(others.map((node) => kill(node.child, "SIGKILL")));
+    const details: unknown[] = [];
+    // The node's reason changes while it learns of the loss.
+    const noteDetail = async () => {
+      const response = await fetch(`${survivor.url}/readyz`);
+      const { detail } = (await response.json().catch(() => ({}))) as { detail?: string };
+      return !response.ok && details.push(`${survivor.address}: ${String(detail)}`);
+    };
+    await until("the node is not ready", noteDetail);
     for (const turnstile of [full, client(t, survivor.address)]) {
       // The end of the test closes the client.
       turnstile.acquire(one).catch(() => undefined);
     }
-    await until("a warning", () => reasons.length > 0);
-    const response = await fetch(`http://${survivor.address}/readyz`);
-    const { detail } = (await response.json()) as { detail: string };
-    assert.deepEqual(reasons, [`${survivor.address}: ${detail}`]);
+    await until("a warning", async () => {
+      const hasWarned = reasons.length > 0;
+      await noteDetail();
+      return hasWarned;
+    });
+    assert.equal(reasons.length, 1);
+    assert.ok(details.includes(reasons[0]), reasons[0]);
   });
 
   test("an embedded node that waits for its peers is quoted", async (t) => {
     setVariables(t, { TURNSTILE_BIN: TURNSTILE });
     const reasons = warningsOf(t, "waiting for the embedded node to start: ");
-    const peers = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
+    const peers = await freeAddresses(2);
     const start = (peerListen = "") => Turnstile.embedded({ peers, peerListen, log: "error" });
     const first = start(peers[0]);
     try {

@@ -1,11 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
 
 import { ClosedError, RequestIdReusedError, SupersededError } from "../src/index.js";
 import { fromDuration, toDuration } from "../src/duration.js";
 import type { SessionRequest } from "../src/gen/turnstile/v1/throttle_pb.js";
 import { confirmEnd, fail, grant, MILLISECOND } from "./support/answers.js";
-import { client, connection } from "./support/client.js";
+import { client, connection, keepSessionsOpen } from "./support/client.js";
+import { stopClocks } from "./support/clock.js";
 import { until } from "./support/processes.js";
 import { startScriptedNode, type Respond } from "./support/scripted_node.js";
 
@@ -16,6 +18,7 @@ function spin(ms: bigint): void {
 }
 
 test("a grant that expires while the process is busy is returned", async (t) => {
+  const advance = stopClocks(t);
   let returns = 0;
   const address = await startScriptedNode(t, (request, respond) => {
     if (request.message.case === "giveBack") {
@@ -31,15 +34,15 @@ test("a grant that expires while the process is busy is returned", async (t) => 
   await turnstile.throttle(one, () => 0);
   await Promise.all([
     turnstile.throttle(one, () => {
-      spin(30n);
+      advance(30);
     }),
     turnstile.throttle(one, (permit) => left.push(permit.startWithinSeconds)),
   ]);
-  assert.ok(returns > 0);
-  assert.ok((left[0] ?? 0) > 0, `it started ${left.join()} s before the grant expired`);
+  assert.deepEqual([returns, left], [1, [0.02]]);
 });
 
 test("starts are reported together, with ages that include synchronous work", async (t) => {
+  const advance = stopClocks(t);
   const unanswered: [SessionRequest, Respond][] = [];
   const reports: SessionRequest["message"][] = [];
   const address = await startScriptedNode(t, (request, respond) => {
@@ -51,9 +54,12 @@ test("starts are reported together, with ages that include synchronous work", as
   });
   const turnstile = client(t, address);
   const one = connection(8, 1);
+  keepSessionsOpen(t);
+  const batches = () =>
+    reports.flatMap((report) => (report.case === "started" ? [report.value.calls] : []));
   const call = async (place: number) => {
-    if (place === 0) spin(5n);
-    await new Promise((resolve) => setTimeout(resolve, 50));
+    if (place === 0) advance(5);
+    await until("the node has received all starts", () => batches().flat().length === 8);
   };
   await Promise.all(
     Array.from({ length: 8 }, (_, place) => turnstile.throttle(one, () => call(place))),
@@ -62,9 +68,7 @@ test("starts are reported together, with ages that include synchronous work", as
     "the node has received all ends",
     () => reports.filter((end) => end.case === "done").length === 8,
   );
-  const started = reports.flatMap((report) =>
-    report.case === "started" ? [report.value.calls] : [],
-  );
+  const started = batches();
   assert.equal(started.flat().length, 8);
   assert.ok(started.length < 8, `there were ${started.length} reports`);
   const age = started[0]?.[0]?.age;
@@ -73,6 +77,7 @@ test("starts are reported together, with ages that include synchronous work", as
 });
 
 test("the end of a call reports its start if that was not reported before", async (t) => {
+  const advance = stopClocks(t);
   const ages: bigint[] = [];
   const address = await startScriptedNode(t, (request, respond) => {
     const { message } = request;
@@ -82,21 +87,20 @@ test("the end of a call reports its start if that was not reported before", asyn
   });
   const turnstile = client(t, address);
   const one = connection(3, 1);
+  keepSessionsOpen(t);
   await turnstile.throttle(one, () => 0);
-  await turnstile.throttle(one, () => new Promise((resolve) => setTimeout(resolve, 50)));
+  // The client measures the age of a grant in the turn after the start.
+  const work = (ms: number) => setImmediate(ms).then(advance);
+  await turnstile.throttle(one, () => work(50));
   // A permit without `start` counts as started at the delivery bound of 80 ms.
   for (const isReported of [false, true]) {
     const permit = await turnstile.acquire(one);
     if (isReported) permit.start();
-    await new Promise((resolve) => setTimeout(resolve, 90));
+    await work(90);
     permit.done(); // eslint-disable-line @typescript-eslint/no-unsafe-call
   }
   await until("the node has received all ends", () => ages.length === 4);
-  const [quick = 0n, slow = 0n, unreported = 0n, reported = 0n] = ages;
-  for (const age of [quick, slow, reported]) {
-    assert.ok(age >= MILLISECOND && age < 50n * MILLISECOND, `${age} ns`);
-  }
-  assert.equal(unreported, 80n * MILLISECOND);
+  assert.deepEqual(ages, [MILLISECOND, MILLISECOND, 80n * MILLISECOND, MILLISECOND]);
 });
 
 test("calls that work for long before their requests leave start one by one", async (t) => {
@@ -113,7 +117,7 @@ test("calls that work for long before their requests leave start one by one", as
   const events: string[] = [];
   const call = async () => {
     events.push("start");
-    await new Promise(setImmediate);
+    await setImmediate();
     events.push("send");
     spin(12n);
   };

@@ -3,7 +3,7 @@ import { test, type TestContext } from "node:test";
 
 import { Turnstile } from "../src/index.js";
 import { connection } from "./support/client.js";
-import { TURNSTILE, folder, freePorts, run, setVariables, until } from "./support/processes.js";
+import { TURNSTILE, folder, freeAddresses, run, setVariables, until } from "./support/processes.js";
 
 async function isRunning(pid: number): Promise<boolean> {
   const { stdout } = await run("ps", ["-o", "stat=", "-p", String(pid)]).catch(() => ({
@@ -39,7 +39,9 @@ test("the node that all programs of a user share", async (t) => {
     await using second = new Turnstile({ nodes: ["local"] });
     const one = connection(1, 1);
     assert.equal(await first.throttle(one, () => "called"), "called");
-    assert.equal(await second.tryAcquire(one), null);
+    const hourly = connection(1, 3600);
+    await first.acquire(hourly);
+    assert.equal(await second.tryAcquire(hourly), null);
     // Requests that wait survive the node. A new one starts, and holds back one window.
     const waiting = [first, second].map((client) => client.throttle(one, () => performance.now()));
     await kill();
@@ -59,7 +61,7 @@ test("the shared node of a directory keeps a daily limit", async (t) => {
   for (const expected of ["called", null]) {
     try {
       await using turnstile = Turnstile.local({ data });
-      await turnstile.throttle(connection(1, 1), () => "connected", { timeoutSeconds: 20 });
+      await turnstile.throttle(connection(1, 1), () => "connected", { timeoutSeconds: 60 });
       assert.equal(await turnstile.tryThrottle(daily, () => "called"), expected);
     } finally {
       await kill("--data", data);
@@ -69,13 +71,13 @@ test("the shared node of a directory keeps a daily limit", async (t) => {
 
 test("an embedded node joins its peers, and ends with its client", async (t) => {
   setVariables(t, { TURNSTILE_BIN: TURNSTILE, TURNSTILE_COLD_START_HOLD: "0s" });
-  const peers = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
+  const peers = await freeAddresses(2);
   const [first, second] = await Promise.all(
     peers.map((peerListen) => Turnstile.embedded({ peers, peerListen, log: "error" })),
   );
   assert.ok(first !== undefined && second !== undefined);
-  const one = connection(1, 60);
-  assert.equal(await first.tryThrottle(one, () => "called"), "called");
+  const one = connection(1, 3600);
+  assert.equal(await first.throttle(one, () => "called"), "called");
   assert.equal(await second.tryThrottle(one, () => "called"), null);
   await Promise.all([first.close(), second.close()]);
 });

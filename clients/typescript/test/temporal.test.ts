@@ -20,8 +20,16 @@ import { withTurnstile, type TemporalOptions } from "../src/temporal/index.js";
 import sdk from "../src/temporal/sdk.cjs";
 import { FakeTurnstile } from "../src/testing/index.js";
 import { freed, holdOf, isFull, places } from "./support/holds.js";
+import { despiteLostTasks } from "./support/lost_tasks.js";
 import { labelsOf, startNode, until, waitersOf } from "./support/processes.js";
-import { heartbeatsOf, promoting, skip, startTemporal, workflowsPath } from "./support/temporal.js";
+import {
+  bundlePath,
+  heartbeatsOf,
+  promoting,
+  skip,
+  startTemporal,
+  workflowsPath,
+} from "./support/temporal.js";
 
 const HOUR = 3600;
 const FAST = { heartbeatSeconds: 0.1 };
@@ -45,23 +53,22 @@ const flipBits: PayloadCodec = {
     ),
 };
 
-test("activities of Temporal", { skip, concurrency: 6, timeout: 240_000 }, async (suite) => {
+test("activities of Temporal", { skip, concurrency: 6 }, async (suite) => {
   const node = await startNode(suite);
   const turnstile = new Turnstile({ nodes: [node.address] });
   suite.after(() => turnstile.close());
-  const taskQueue = await startTemporal(suite);
+  const queueWithWorkflows = await startTemporal(suite);
+  const shared = queueWithWorkflows(suite);
+  const sharedWorker = await shared.work(() => Promise.resolve());
+  const taskQueue = (t: TestContext) => queueWithWorkflows(t, { workflowQueue: shared.name });
 
   /** Returns a connection whose only slot is taken, until the test gives the permit back. */
-  const blocked = async (windowSeconds = HOUR): Promise<[Connection, Permit]> => {
-    const one = connection(1, windowSeconds);
+  const blocked = async (): Promise<[Connection, Permit]> => {
+    const one = connection(1, HOUR);
     return [one, await turnstile.acquire(one)];
   };
   const waiters = (one: Connection, count: number) =>
-    until(
-      `${count} requests wait`,
-      async () => (await waitersOf(node.address, one)) === count,
-      60_000,
-    );
+    until(`${count} requests wait`, async () => (await waitersOf(node.address, one)) === count);
   /** Passes the slot on, so that a whole queue runs in order without a wait for windows. */
   const pass = (one: Connection, note: () => void) =>
     turnstile.throttle(one, async (permit) => {
@@ -70,8 +77,22 @@ test("activities of Temporal", { skip, concurrency: 6, timeout: 240_000 }, async
     });
   const subtests: Promise<void>[] = [];
   const it = (name: string, body: (t: TestContext) => Promise<void>) => {
-    subtests.push(suite.test(name, body));
+    subtests.push(suite.test(name, (t) => despiteLostTasks(t, body)));
   };
+
+  let runsWithLoss = 0;
+  it("are tested anew if the server loses their task", async (t) => {
+    const [queue, isLost] = [taskQueue(t), ++runsWithLoss === 1];
+    await queue.work(() => Promise.resolve(0));
+    // No worker polls the other queue, so this poll gets the task.
+    const other = { name: randomUUID() };
+    const workflow = await queue.start(["a"], {
+      activity: isLost ? { taskQueue: other.name } : {},
+    });
+    const poll = { namespace: "default", taskQueue: other };
+    if (isLost) await queue.client.workflowService.pollActivityTaskQueue(poll);
+    assert.deepEqual(await workflow.result(), [0]);
+  });
 
   it("leave their slots to urgent work and to other connections while they wait", async (t) => {
     const [[busy, permit], idle, queue] = [await blocked(), connection(1, HOUR), taskQueue(t)];
@@ -115,7 +136,7 @@ test("activities of Temporal", { skip, concurrency: 6, timeout: 240_000 }, async
   });
 
   it("have the tenant and the scopes of the memo", async (t) => {
-    const [fake, one, queue] = [new FakeTurnstile(), connection(9, HOUR), taskQueue(t)];
+    const [fake, one, queue] = [new FakeTurnstile(), connection(9, HOUR), queueWithWorkflows(t)];
     await queue.work(() => fake.throttle(one, () => 0));
     const turnstileScoping = {
       fairnessKey: "acme",
@@ -157,8 +178,8 @@ test("activities of Temporal", { skip, concurrency: 6, timeout: 240_000 }, async
   });
 
   for (const [which, activity] of [
-    ["last attempt", { startToCloseTimeout: 3000, retry: { maximumAttempts: 1 } }],
-    ["whole activity", { scheduleToCloseTimeout: 12_000 }],
+    ["last attempt", { startToCloseTimeout: 10_000, retry: { maximumAttempts: 1 } }],
+    ["whole activity", { scheduleToCloseTimeout: 20_000 }],
   ] as const) {
     it(`leave the queue when the ${which} times out`, async (t) => {
       const [[busy], queue] = [await blocked(), taskQueue(t)];
@@ -189,13 +210,15 @@ test("activities of Temporal", { skip, concurrency: 6, timeout: 240_000 }, async
       // The context of the activity is also there in a call that has waited.
       return await turnstile.throttle(busy, () => activityInfo().attempt);
     };
-    await queue.work(work, { interceptors: { activity: [spy] } }, { heartbeatSeconds: 60 });
-    const workflow = await queue.start(["a"], { activity: { heartbeatTimeout: 6000 } });
-    await until("the wait has outlasted the time-out", () => beats.length >= 5, 60_000);
+    // By default, the SDK would hold heartbeats back for most of the time-out.
+    const worker = { interceptors: { activity: [spy] }, maxHeartbeatThrottleInterval: 100 };
+    await queue.work(work, worker, { heartbeatSeconds: 60 });
+    const workflow = await queue.start(["a"], { activity: { heartbeatTimeout: 12_000 } });
+    await until("the wait has outlasted the time-out", () => beats.length >= 5);
     await permit.giveBack();
     assert.deepEqual(await workflow.result(), [1]);
     assert.ok(beats.every(({ details }) => details === "page 7"));
-    assert.ok((beats[4]?.at ?? 0) - (beats[0]?.at ?? 0) > 7900);
+    assert.ok((beats[4]?.at ?? 0) - (beats[0]?.at ?? 0) > 15_900);
   });
 
   it("send the details of their last heartbeat, however the code changes them", async (t) => {
@@ -215,7 +238,7 @@ test("activities of Temporal", { skip, concurrency: 6, timeout: 240_000 }, async
     await queue.work(work, {}, FAST);
     const workflow = await queue.start(["a"], { activity: { retry: { initialInterval: 1 } } });
     for (const attempt of [1, 2]) {
-      await until("the attempt waits", () => stops[attempt] !== undefined, 60_000);
+      await until("the attempt waits", () => stops[attempt] !== undefined);
       await heartbeatsOf(workflow, 2);
       stops[attempt]?.abort(new Error("the attempt fails"));
     }
@@ -262,7 +285,7 @@ test("activities of Temporal", { skip, concurrency: 6, timeout: 240_000 }, async
     const workflow = await queue.start(["a"], { activity: { retry: { initialInterval: "1h" } } });
     await waiters(busy, 1);
     first.shutdown();
-    await until("the first worker has stopped", () => first.getState() === "STOPPED", 60_000);
+    await until("the first worker has stopped", () => first.getState() === "STOPPED");
     await queue.work(work);
     await permit.giveBack();
     assert.deepEqual(await workflow.result(), [["a", "b"]]);
@@ -280,7 +303,7 @@ test("activities of Temporal", { skip, concurrency: 6, timeout: 240_000 }, async
     const workflow = await queue.start(["a"], { activity: { retry: { maximumAttempts: 1 } } });
     await waiters(busy, 1);
     first.shutdown();
-    await until("the grace time is over", () => signals[0]?.aborted === true, 60_000);
+    await until("the grace time is over", () => signals[0]?.aborted === true);
     await permit.giveBack();
     await queue.work(work);
     assert.deepEqual(await workflow.result(), ["called"]);
@@ -298,7 +321,7 @@ test("activities of Temporal", { skip, concurrency: 6, timeout: 240_000 }, async
     };
     await queue.work(work, {}, (options) => promoting(withTurnstile(options)));
     const workflow = await queue.start(["a"], { activity: { startToCloseTimeout: "30m" } });
-    await until("the second attempt waits", () => fake.waiting.length === 1, 60_000);
+    await until("the second attempt waits", () => fake.waiting.length === 1);
     await fake.advance(2 * HOUR);
     assert.deepEqual(await workflow.result(), [[2, null]]);
   });
@@ -318,7 +341,7 @@ test("activities of Temporal", { skip, concurrency: 6, timeout: 240_000 }, async
     const [fake, one, queue] = [
       new FakeTurnstile(),
       connection(9, HOUR),
-      taskQueue(t, dataConverter),
+      queueWithWorkflows(t, { dataConverter }),
     ];
     const scopes = { [one.platform]: [{ name: "site/acme", rateLimit: one.rateLimit }] };
     await queue.work(async () => {
@@ -341,19 +364,18 @@ test("activities of Temporal", { skip, concurrency: 6, timeout: 240_000 }, async
     assert.deepEqual(seen, ["acme site/acme", "acme site/acme"]);
     for (const workflow of [local, deferred, bad])
       assert.doesNotMatch(textOf(await workflow.fetchHistory()), /acme/);
-    const replay = { workflowBundle: { code: queue.bundle }, dataConverter };
+    const replay = { workflowBundle: { codePath: bundlePath }, dataConverter };
     await Worker.runReplayHistory(replay, await deferred.fetchHistory());
   });
 
   it("keep their place and their details when the wait outlasts the time-out", async (t) => {
-    const [one, queue] = [connection(1, 8), taskQueue(t)];
+    const [[one, permit], queue] = [await blocked(), taskQueue(t)];
     const [details, errors]: [unknown[], unknown[]] = [[], []];
     const recorder = new RecordingTurnstile({ nodes: [node.address] });
     t.after(() => recorder.close());
-    await queue.work(async () => {
+    const work = async () => {
       details.push(activityInfo().heartbeatDetails);
       heartbeat(Uint8Array.of(7));
-      if (errors.length === 0) await turnstile.throttle(one, () => undefined);
       // The client of a platform wraps the errors of its `fetch`.
       await recorder
         .throttle(one, () => undefined)
@@ -361,30 +383,40 @@ test("activities of Temporal", { skip, concurrency: 6, timeout: 240_000 }, async
           errors.push(cause);
           throw new Error("connection error", { cause });
         });
-    });
+    };
+    const delays: unknown[] = [];
+    await queue.work(work, {}, (options) =>
+      promoting(withTurnstile(options), async (_, { nextRetryDelay }) => {
+        delays.push(Math.round(Number(nextRetryDelay) / 1000 / HOUR));
+        await permit.giveBack();
+      }),
+    );
     // Only the delay of the deferral can bring the activity back in time.
-    const activity = { startToCloseTimeout: 6000, retry: { initialInterval: "1 hour" } } as const;
+    const activity = { startToCloseTimeout: "30m", retry: { initialInterval: "1 hour" } } as const;
     await (await queue.start(["a"], { activity })).result();
     assert.ok(errors[0] instanceof DeferredError);
+    assert.deepEqual(delays, [1]);
     assert.deepEqual(recorder.tickets.slice(0, 2), [undefined, errors[0].ticket]);
     assert.deepEqual(details.slice(0, 2), [undefined, Uint8Array.of(7)]);
   });
 
   it("make a new request after a failed call", async (t) => {
-    const [one, queue] = [connection(1, 3), taskQueue(t)];
+    const [[one, held], queue] = [await blocked(), taskQueue(t)];
     const recorder = new RecordingTurnstile({ nodes: [node.address] });
     t.after(() => recorder.close());
     const calls: (string | undefined)[] = [];
-    await queue.work(async () => {
+    const work = async () => {
       const isFirst = activityInfo().attempt === 1;
-      if (isFirst) await turnstile.throttle(one, () => undefined);
       const call = async (permit: Permit) => {
         calls.push(recorder.tickets.at(-1));
         await permit.giveBack();
         if (calls.length === 1) throw new Error("the platform has failed");
       };
       await recorder.throttle(one, call, isFirst ? { deferAfterSeconds: 0 } : {});
-    });
+    };
+    await queue.work(work, {}, (options) =>
+      promoting(withTurnstile(options), () => held.giveBack()),
+    );
     await (await queue.start(["a"], { activity: { retry: { initialInterval: 1 } } })).result();
     assert.deepEqual(
       calls.map((ticket) => typeof ticket),
@@ -446,8 +478,8 @@ test("activities of Temporal", { skip, concurrency: 6, timeout: 240_000 }, async
   await Promise.all(subtests);
 
   // This one runs alone, because its worker bundles the workflows, which blocks the process.
-  await suite.test("get niceness from the memo or the priority, and pass it on", async (t) => {
-    const [fake, queue] = [new FakeTurnstile(), taskQueue(t)];
+  it("get niceness from the memo or the priority, and pass it on", async (t) => {
+    const [fake, queue] = [new FakeTurnstile(), queueWithWorkflows(t)];
     await queue.work(
       async (name) => {
         const one = { ...connection(1, 1), connection: name };
@@ -472,6 +504,10 @@ test("activities of Temporal", { skip, concurrency: 6, timeout: 240_000 }, async
     const { message } = await rootCause(run("bad", { memo: { niceness: "high" } }));
     assert.match(message, /^niceness in the workflow's memo is "high": it must be an integer/);
   });
+  await Promise.all(subtests);
+  // Its connection cannot close before.
+  sharedWorker.shutdown();
+  await until("the worker has stopped", () => sharedWorker.getState() === "STOPPED");
 });
 
 test("withTurnstile refuses what it cannot work with", (t) => {
@@ -551,7 +587,8 @@ function textOf(value: unknown): string {
 }
 
 function connection(requestCount: number, windowSeconds: number): ConnectionWithLimit {
-  const rateLimit = { requestCount, windowSeconds };
+  // On a busy machine, expired grants would change the order of the calls.
+  const rateLimit = { requestCount, windowSeconds, deliveryBoundSeconds: 60 };
   return { platform: "slack", connection: randomUUID(), rateLimit };
 }
 

@@ -28,7 +28,8 @@ import loader from "../src/tracing/api.cjs";
 import { lookUpCause } from "../src/tracing/causes.js";
 import { client, connection } from "./support/client.js";
 import { startReceiver, type ReceivedSpan } from "./support/otlp_receiver.js";
-import { environment, freePorts, run, startNode, until } from "./support/processes.js";
+import { impatiently } from "./support/patience.js";
+import { environment, freeAddresses, run, startNode, until } from "./support/processes.js";
 
 const HOUR = 3600;
 /** The numbers of OTLP. */
@@ -129,8 +130,8 @@ test("the spans of waits", async (suite) => {
     for (const options of [{ deferAfterSeconds: 0 }, { timeoutSeconds: 0.01 }, { cost: 2 }])
       await assert.rejects(turnstile.acquire(one, options));
     await assert.rejects(turnstile.acquire(one, { signal: AbortSignal.timeout(1) }));
-    const lost = client(t, `127.0.0.1:${String(await freePorts(1))}`);
-    await lost.tryAcquire(one);
+    const lost = client(t, ...(await freeAddresses(1)));
+    await impatiently(() => lost.tryAcquire(one));
     await lost.close();
     await assert.rejects(lost.acquire(one));
     assert.deepEqual(

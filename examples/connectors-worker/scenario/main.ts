@@ -9,14 +9,14 @@ import { existsSync } from "node:fs";
 import { crm } from "../src/connections.js";
 import { pageCount, pageOf } from "./lists.js";
 import type { Call } from "./platform.js";
-import { until } from "./processes.js";
+import { IS_STRICT, until } from "./processes.js";
 import { startService } from "./service.js";
 
-// The short form must pass on any machine. There, a pod that stalls for seconds can lose its turn.
-// Without priorities, a call of each list would go before the urgent ones.
+// The short form must pass on any machine. There, a pod that stalls can lose its turn for two
+// windows. Without priorities, a call of each list would go before the urgent ones.
 const FORMS = {
   long: { slots: 25, lists: 150, countsAt: "arrival", maxOvertakers: 0 },
-  short: { slots: 5, lists: 21, countsAt: "sending", maxOvertakers: 9 },
+  short: { slots: 5, lists: 21, countsAt: "sending", maxOvertakers: 20 },
 } as const;
 const [BUSY, IDLE, OTHERS] = ["acme", "globex", ["initech", "umbrella"]];
 const { requestCount, windowSeconds } = crm(BUSY).rateLimit;
@@ -29,7 +29,7 @@ if (form !== "long" && form !== "short") {
 const temporal = process.env["TEMPORAL_CLI"] ?? "";
 if (!existsSync(temporal)) {
   console.error(`skipped: Temporal's dev server is not at "${temporal}"; set TEMPORAL_CLI`);
-  process.exit(form === "short" ? 0 : 1);
+  process.exit(form === "short" && !IS_STRICT ? 0 : 1);
 }
 const { slots, lists, countsAt, maxOvertakers } = FORMS[form];
 

@@ -1,10 +1,13 @@
 /** Starts the processes of the scenario. All of them end with this one. */
 import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { existsSync, openSync, readFileSync, writeSync } from "node:fs";
-import { createServer, type AddressInfo } from "node:net";
 import { createInterface } from "node:readline";
-import { setTimeout } from "node:timers/promises";
+
+import type * as launcher from "../../../clients/typescript/build/test/support/processes.js";
+
+// The compiled file is one folder deeper than this one, so a static import cannot reach the module.
+const LAUNCHER = "../../../../clients/typescript/build/test/support/processes.js";
+export const { freeAddresses, IS_STRICT, until } = (await import(LAUNCHER)) as typeof launcher;
 
 /** A program and the processes that it has started. */
 export interface Pod {
@@ -55,27 +58,4 @@ export function start(command: string[], log: string, variables: Record<string, 
 function childrenOf(pid: number): number[] {
   const file = `/proc/${pid}/task/${pid}/children`;
   return existsSync(file) ? (readFileSync(file, "utf8").match(/\d+/g) ?? []).map(Number) : [];
-}
-
-/** Returns addresses with free ports on loopback. */
-export async function freeAddresses(count: number): Promise<string[]> {
-  const servers = Array.from({ length: count }, () => createServer().listen(0, "127.0.0.1"));
-  await Promise.all(servers.map((server) => once(server, "listening")));
-  const ports = servers.map((server) => (server.address() as AddressInfo).port);
-  await Promise.all(servers.map((server) => once(server.close(), "close")));
-  return ports.map((port) => `127.0.0.1:${port}`);
-}
-
-/** Repeats `attempt` until it has a result, for at most two minutes. */
-export async function until<T>(
-  what: string,
-  attempt: () => T | false | undefined | Promise<T | false | undefined>,
-): Promise<T> {
-  const end = Date.now() + 120_000;
-  while (Date.now() < end) {
-    const result = await attempt();
-    if (result !== false && result !== undefined) return result;
-    await setTimeout(50);
-  }
-  throw new Error(`not within two minutes: ${what}`);
 }

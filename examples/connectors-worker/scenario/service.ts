@@ -90,6 +90,9 @@ async function startTemporal(program: string, address: string): Promise<Client> 
   const [ip = "", port = ""] = address.split(":");
   const flags = ["--headless", "--ip", ip, "--port", port];
   flags.push("--dynamic-config-value", "frontend.enableServerVersionCheck=false");
+  // Each partition of a task queue costs writes, and an overloaded server loses tasks.
+  for (const kind of ["Read", "Write"])
+    flags.push("--dynamic-config-value", `matching.numTaskqueue${kind}Partitions=1`);
   start([program, "server", "start-dev", ...flags], `${LOGS}/temporal.log`, {
     TEMPORAL_VERSION_CHECK_DISABLED: "1",
   });

@@ -7,7 +7,7 @@ import { after, test } from "node:test";
 
 import { chromium } from "playwright-core";
 
-import { PATIENCE_MS } from "./callers.js";
+import { PATIENCE_MS, until } from "./processes.js";
 
 export const SOURCES = new URL("../../../src/api/http/ui/", import.meta.url);
 export const WIDE = { width: 1280, height: 800 };
@@ -21,15 +21,15 @@ const MISSING = "there is no chromium on the PATH: apt-get install chromium";
 
 export function launch() {
   assert.ok(CHROMIUM, MISSING);
-  return chromium.launch({ executablePath: CHROMIUM });
+  return chromium.launch({ executablePath: CHROMIUM, timeout: PATIENCE_MS });
 }
 
 /** Returns a function like `test`. Its tests share a browser, and also get a function `open`. */
 export function browserTests() {
   let launched;
   after(async () => (await launched)?.close());
-  return (name, body, skip = false) =>
-    test(name, { skip: CHROMIUM ? skip : MISSING }, async (t) => {
+  return (name, body) =>
+    test(name, { skip: !CHROMIUM && MISSING }, async (t) => {
       const browser = await (launched ??= launch());
       const pages = [];
       try {
@@ -99,11 +99,15 @@ export function rows(page, name) {
 export async function assertFits(page) {
   for (const size of [NARROW, WIDE]) {
     await page.setViewportSize(size);
-    const overflowing = await page.evaluate(() =>
-      [document.documentElement, ...document.querySelectorAll(".card, dialog")]
-        .filter((element) => element.scrollWidth > element.clientWidth)
-        .map((element) => element.ariaLabel ?? element.tagName),
-    );
-    assert.deepEqual(overflowing, [], `at ${size.width} px`);
+    const overflowing = () =>
+      page.evaluate(() =>
+        [document.documentElement, ...document.querySelectorAll(".card, dialog")]
+          .filter((element) => element.scrollWidth > element.clientWidth)
+          .map((element) => element.ariaLabel ?? element.tagName),
+      );
+    // A chart takes its new size in a later frame.
+    await until("the page fits", async () => (await overflowing()).length === 0).catch(async () => {
+      assert.deepEqual(await overflowing(), [], `at ${size.width} px`);
+    });
   }
 }

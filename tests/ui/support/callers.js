@@ -1,8 +1,6 @@
 /** Calls a node over HTTP, as the workers whose requests the page shows. */
 import assert from "node:assert/strict";
 
-/** A browser can be starved for a long time on a machine that also compiles. */
-export const PATIENCE_MS = 120_000;
 export const HOURLY = { requestCount: 1, windowSeconds: 3600 };
 
 function post(node, path, body) {
@@ -24,13 +22,4 @@ export function enqueue(node, request, count = 1) {
 
 export async function get(node, path) {
   return (await fetch(node.url + path)).json();
-}
-
-/** Waits until a condition holds. */
-export async function until(what, condition) {
-  const end = performance.now() + PATIENCE_MS;
-  while (!(await condition())) {
-    assert.ok(performance.now() < end, `not within ${PATIENCE_MS} ms: ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 25));
-  }
 }

@@ -21,22 +21,20 @@ import {
   NodeFault,
   UNAVAILABLE_HTTP_STATUSES,
 } from "../faults.js";
+import { timeouts } from "../timeouts.js";
 import { FrameReader, frame } from "./frames.js";
 import { GrpcError, statusIn } from "./status.js";
 
 /** Flow-control window of each stream and of the connection. */
 const WINDOW_BYTES = 1024 * 1024;
 
-/**
- * Interval in which the silence of a server is measured. Intervals are counted instead of clock
- * time: a process that was stopped could not receive anything, and counts one interval for it.
- */
-const INTERVAL_MS = 200;
-
 /** Number of silent intervals after which the client sends a ping. */
 const PING_AFTER_INTERVALS = 2;
 
-/** Number of silent intervals after which the connection is closed. */
+/**
+ * Number of silent intervals after which the connection is closed. Intervals are counted instead of
+ * clock time: a process that was stopped could not receive anything, and counts one for it.
+ */
 const CLOSE_AFTER_INTERVALS = 5;
 
 const HTTP2_FRAME_HEADER_BYTES = 9;
@@ -156,15 +154,14 @@ export class GrpcConnection {
   #startWatchdog(): void {
     this.#session.ref();
     this.#silentIntervals = 0;
+    const { answerMs } = timeouts;
     this.#timer = setInterval(() => {
       this.#silentIntervals += 1;
       if (this.#silentIntervals === PING_AFTER_INTERVALS) this.#ping();
       if (this.#silentIntervals < CLOSE_AFTER_INTERVALS) return;
-      this.#failure ??= GrpcError.unavailable(
-        `no answer within ${CLOSE_AFTER_INTERVALS * INTERVAL_MS} ms`,
-      );
+      this.#failure ??= GrpcError.unavailable(`no answer within ${answerMs} ms`);
       this.#session.destroy();
-    }, INTERVAL_MS).unref();
+    }, answerMs / CLOSE_AFTER_INTERVALS).unref();
   }
 
   /** Node detects another protocol only after a whole frame header. A TLS alert is shorter. */

@@ -5,10 +5,10 @@
  * alive for about `FLUSH_MS`, so that a script which ends by itself frees its places.
  */
 import { FLUSH_MS, type Ending } from "../hold.js";
+import { timeouts } from "../timeouts.js";
 import type { HoldNodes } from "./hold_nodes.js";
 import { nowMs, type LeasedHold } from "./leased_hold.js";
 
-const CALL_TIMEOUT_MS = 1000;
 const RETRY_DELAY_MS = 100;
 
 /** Further calls would time out while they wait for a stream of the connection. */
@@ -63,7 +63,7 @@ export class Ends {
   async #call(end: End): Promise<void> {
     this.#calls += 1;
     try {
-      await this.#nodes.call((node) => node.endHold(end.hold.token, CALL_TIMEOUT_MS, end.onSent));
+      await this.#nodes.call((node) => node.endHold(end.hold.token, timeouts.answerMs, end.onSent));
       end.resolve();
       // The nodes answer again, so the others need not wait for their round.
       if (this.#retried.has(end)) this.#retry(1);

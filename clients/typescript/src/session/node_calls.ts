@@ -3,13 +3,11 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { detached } from "../context.js";
 import { ClosedError, UnavailableError } from "../errors.js";
 import { NodeFault, NodeFaults } from "../faults.js";
+import { timeouts } from "../timeouts.js";
 import type { NodeChannel } from "./node_channel.js";
 import type { NodeList } from "./node_list.js";
 import type { UnconfirmedSends } from "./unconfirmed_sends.js";
 import { errorOfCall } from "./wire_error.js";
-
-/** Timeout of a call to one node. */
-const CALL_TIMEOUT_MS = 1000;
 
 /** Time for which a call is retried, over all nodes. */
 const RETRY_FOR_MS = 10_000;
@@ -51,7 +49,7 @@ export class NodeCalls {
       try {
         await this.#nodes.find();
         node = this.#nodes.current();
-        return await call(node, CALL_TIMEOUT_MS);
+        return await call(node, timeouts.answerMs);
       } catch (thrown) {
         const error = thrown instanceof NodeFault ? thrown : errorOfCall(thrown);
         const isLost = error.code === "UNAVAILABLE" || error.code === "DEADLINE_EXCEEDED";

@@ -7,14 +7,12 @@
  */
 import { NodeFault } from "../faults.js";
 import type { GrpcStream } from "../grpc/connection.js";
+import { timeouts } from "../timeouts.js";
 import type { NodeList } from "./node_list.js";
 import { Outbox } from "./outbox.js";
 import type { WriteMessage } from "./session_codec.js";
 import type { UnconfirmedSends } from "./unconfirmed_sends.js";
 import { failureOfSession } from "./wire_error.js";
-
-/** Time within which a node must accept a session. */
-const ACCEPT_TIMEOUT_MS = 1000;
 
 /** Time for which a session without waiting requests stays open for the next request. */
 const IDLE_TIMEOUT_MS = 100;
@@ -174,8 +172,8 @@ export class NodeLink {
       },
     });
     const timer = setTimeout(() => {
-      this.failOver(new Error(`no answer within ${ACCEPT_TIMEOUT_MS} ms`));
-    }, ACCEPT_TIMEOUT_MS);
+      this.failOver(new Error(`no answer within ${timeouts.answerMs} ms`));
+    }, timeouts.answerMs);
     this.#state = { is: "opening", stream, timer };
   }
 

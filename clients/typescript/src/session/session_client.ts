@@ -23,6 +23,7 @@ import type { ClientLog } from "../log.js";
 import { random } from "../random.js";
 import type { ReadinessWatch } from "../readiness.js";
 import { allLimits, type ParsedRequest } from "../request.js";
+import { timeouts } from "../timeouts.js";
 import type { AcquireSender, SendAcquire } from "./acquire_sender.js";
 import { describeBlocker } from "./blocker.js";
 import { decode } from "./decode.js";
@@ -44,9 +45,6 @@ import { errorOfStatus } from "./wire_error.js";
 
 /** Time after which a request that waits for a node is queued by its age at the next node. */
 const KEEPS_PLACE_AFTER_NANOS = 1_000_000_000n;
-
-/** Time for which `close` waits until the nodes have confirmed all messages. */
-const CLOSE_TIMEOUT_MS = 1000;
 
 /** What all sessions of a client share. */
 export interface SessionContext {
@@ -332,7 +330,7 @@ export class SessionClient implements LinkListener {
       pending.listener.failed(new ClosedError());
     }
     this.#link.close();
-    await this.#context.unconfirmed.settled(CLOSE_TIMEOUT_MS);
+    await this.#context.unconfirmed.settled(timeouts.answerMs);
     this.#calls.close();
     this.#nodes.close();
   }

@@ -13,20 +13,29 @@ import { FlowProducer, Queue, Worker, type Job } from "bullmq";
 import { Redis } from "ioredis";
 
 import type { ConnectionWithLimit, Throttler } from "../../src/index.js";
-import { startJobs } from "../support/bullmq.js";
+import { startJobs, WITH_REDIS } from "../support/bullmq.js";
 import { client } from "../support/client.js";
-import { firstLine, kill, start, startNode, until, waitersOf } from "../support/processes.js";
+import {
+  IS_LONG,
+  firstLine,
+  kill,
+  start,
+  startNode,
+  until,
+  waitersOf,
+} from "../support/processes.js";
 import * as programs from "./bullmq_programs.js";
 import type { WorkerPlan } from "./bullmq_worker.js";
 import {
   assertSameResult,
+  FAN_OUT,
   startMockPlatform,
   type Expected,
   type Outcome,
   type Route,
 } from "./support.js";
 
-const FILES = process.env["TURNSTILE_TEST_LONG"] === "1" ? 1000 : 20;
+const FILES = IS_LONG ? 1000 : 20;
 const WORKER = fileURLToPath(new URL("bullmq_worker.js", import.meta.url));
 const POLL_MS = 100;
 const WITHIN_MS = 180_000;
@@ -72,13 +81,13 @@ const SCENARIOS: Record<string, Scenario> = {
     serve: inProcess(programs.paginate),
     endings: are(12, 12, 12),
   },
-  "a job fans out into 1,000 calls": {
-    callsPerHour: 250,
-    calls: 1000,
-    add: jobs(["acme"], { count: 1000 }),
+  "a job fans out into hundreds of calls": {
+    callsPerHour: FAN_OUT / 4,
+    calls: FAN_OUT,
+    add: jobs(["acme"], { count: FAN_OUT }),
     serve: inProcess(programs.fanOut),
     endings: ([users]) => {
-      assert.equal((users as unknown[]).length, 1000);
+      assert.equal((users as unknown[]).length, FAN_OUT);
     },
   },
   "parallel calls with request ids settle, and some of them fail": {
@@ -127,23 +136,27 @@ const SCENARIOS: Record<string, Scenario> = {
   },
 };
 
-test("BullMQ does the same with Turnstile as without it", { concurrency: true }, async (t) => {
-  const { port } = await startJobs(t);
-  const { address: node } = await startNode(t);
-  const servers = { redis: { host: "127.0.0.1", port }, node, throttler: client(t, node) };
-  const compare = (scenario: Scenario) => async (t: TestContext) => {
-    const rateLimit = { requestCount: scenario.callsPerHour, windowSeconds: 3600 };
-    const tight = { platform: "tight", connection: randomUUID(), rateLimit };
-    const [without, throttled] = await Promise.all([
-      run(t, servers, scenario, undefined),
-      run(t, servers, scenario, tight),
-    ]);
-    scenario.endings(without.result.map(({ ending }) => ending));
-    assertSameResult(without, throttled, { ...scenario, runsAgain: true });
-    assert.ok(throttled.runs > without.runs, "no job was deferred");
-  };
-  await Promise.all(Object.entries(SCENARIOS).map(([name, one]) => t.test(name, compare(one))));
-});
+test(
+  "BullMQ does the same with Turnstile as without it",
+  { ...WITH_REDIS, concurrency: true },
+  async (t) => {
+    const { port } = await startJobs(t);
+    const { address: node } = await startNode(t);
+    const servers = { redis: { host: "127.0.0.1", port }, node, throttler: client(t, node) };
+    const compare = (scenario: Scenario) => async (t: TestContext) => {
+      const rateLimit = { requestCount: scenario.callsPerHour, windowSeconds: 3600 };
+      const tight = { platform: "tight", connection: randomUUID(), rateLimit };
+      const [without, throttled] = await Promise.all([
+        run(t, servers, scenario, undefined),
+        run(t, servers, scenario, tight),
+      ]);
+      scenario.endings(without.result.map(({ ending }) => ending));
+      assertSameResult(without, throttled, { ...scenario, runsAgain: true });
+      assert.ok(throttled.runs > without.runs, "no job was deferred");
+    };
+    await Promise.all(Object.entries(SCENARIOS).map(([name, one]) => t.test(name, compare(one))));
+  },
+);
 
 /** Runs a scenario until all its jobs have ended. */
 async function run(t: TestContext, servers: Servers, scenario: Scenario, tight: Stage["tight"]) {

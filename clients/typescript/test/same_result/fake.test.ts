@@ -25,7 +25,7 @@ for (const program of PROGRAMS) {
       if (fake.inFlight === 0) await fake.advance(60);
       return isOver;
     };
-    const [result] = await Promise.all([running, until("the program ends", advanced, 60_000)]);
+    const [result] = await Promise.all([running, until("the program ends", advanced)]);
     assertSameResult(without, { result, calls: platform.calls }, program);
     const windows = Math.ceil(program.calls / requestCount);
     assert.ok((fake.grants.at(-1)?.atSeconds ?? 0) >= windows * 60);

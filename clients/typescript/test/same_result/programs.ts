@@ -2,7 +2,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 
 import { gate } from "../support/holds.js";
-import { getJson, type Expected, type Page, type Route } from "./support.js";
+import { FAN_OUT, getJson, type Expected, type Page, type Route } from "./support.js";
 
 /** `throttle` for one connection, or a function that only calls `fn`. */
 export type Limited = <T>(fn: () => T, signal?: AbortSignal) => Promise<Awaited<T>>;
@@ -54,10 +54,10 @@ export const PROGRAMS: readonly Program[] = [
       }),
   },
   {
-    name: "a fan-out of 1,000 calls of ten customers",
-    calls: 1000,
+    name: `a fan-out of ${FAN_OUT} calls of ten customers`,
+    calls: FAN_OUT,
     run: async (url, limited) => {
-      // As the pool of an HTTP library does, lanes keep the program from opening 1,000 sockets.
+      // As the pool of an HTTP library does, lanes bound the number of sockets.
       const lanes: Promise<unknown>[] = [];
       const get = (id: number) => {
         const key = keyOfCustomer();
@@ -65,7 +65,7 @@ export const PROGRAMS: readonly Program[] = [
         return (lanes[id % 25] = lane.then(() => getJson(`${url}/items/${id}`, key)));
       };
       return await forCustomers(10, () =>
-        Promise.all(numbers(100).map((id) => limited(() => get(id)))),
+        Promise.all(numbers(FAN_OUT / 10).map((id) => limited(() => get(id)))),
       );
     },
   },

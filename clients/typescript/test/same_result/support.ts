@@ -12,6 +12,11 @@ import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import type { TestContext } from "node:test";
 
+import { IS_LONG } from "../support/processes.js";
+
+/** The number of calls of a fan-out. */
+export const FAN_OUT = IS_LONG ? 1000 : 200;
+
 /** A request that has reached the platform. */
 export interface Call {
   /** The bearer token, or `""`. */

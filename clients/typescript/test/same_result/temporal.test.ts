@@ -1,8 +1,6 @@
 /** Runs the activities of a service on Temporal's server, without Turnstile and with it. */
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
-import { writeFile } from "node:fs/promises";
-import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
@@ -16,7 +14,6 @@ import { withTurnstile } from "../../src/temporal/index.js";
 import { gate } from "../support/holds.js";
 import {
   firstLine,
-  folder,
   kill,
   start,
   startNode,
@@ -25,6 +22,7 @@ import {
   type Child,
 } from "../support/processes.js";
 import {
+  bundlePath,
   heartbeatsOf,
   promoting,
   skip,
@@ -33,6 +31,7 @@ import {
 } from "../support/temporal.js";
 import {
   assertSameResult,
+  FAN_OUT,
   startMockPlatform,
   type Expected,
   type Outcome,
@@ -43,8 +42,6 @@ import type { Settings } from "./temporal_worker.js";
 
 const HOUR = 3600;
 const PATIENCE_MS = 240_000;
-/** The fan-out makes 1,000 calls in this many activities. */
-const FAN_OUT = process.env["TURNSTILE_TEST_LONG"] === "1" ? 1000 : 200;
 const WORKER = fileURLToPath(new URL("temporal_worker.js", import.meta.url));
 /** An overloaded server can lose a task that it has started. Only a time-out brings that back. */
 const RETRIED = {
@@ -60,7 +57,7 @@ interface Side {
   readonly queue: TaskQueue;
 }
 
-test("programs on Temporal", { skip, concurrency: true, timeout: 600_000 }, async (suite) => {
+test("programs on Temporal", { skip, concurrency: true }, async (suite) => {
   const [node, taskQueue] = await Promise.all([startNode(suite), startTemporal(suite)]);
   const client = new Turnstile({ nodes: [node.address] });
   suite.after(() => client.close());
@@ -121,7 +118,11 @@ test("programs on Temporal", { skip, concurrency: true, timeout: 600_000 }, asyn
           await (deferrals === 1 ? three : rest)?.giveBack();
         });
         const task = taskOf({ program, url, size: 5, connection });
-        const activity = { ...RETRIED, startToCloseTimeout: "30m" } as const;
+        const activity = {
+          ...RETRIED,
+          heartbeatTimeout: "30s",
+          startToCloseTimeout: "30m",
+        } as const;
         const result = (await queue.start([task], { workflowId, activity })).result();
         let isOver = false;
         void result.catch(() => undefined).then(() => (isOver = true));
@@ -219,38 +220,42 @@ test("programs on Temporal", { skip, concurrency: true, timeout: 600_000 }, asyn
     await Promise.all(programs);
 
     // This one runs alone, because it saturates the server.
-    compare("a fan-out that begins while no slot is free", { calls: 1008 }, async (t, side) => {
-      const { open, opened } = gate();
-      const { url, calls } = await startMockPlatform(t, () => opened.then(() => undefined));
-      const queue = taskQueue(t);
-      const codePath = join(await folder(t), "workflows.js");
-      await writeFile(codePath, queue.bundle);
-      const options = { taskQueue: queue.name, workflowBundle: { codePath } };
-      const worker = spawn(t, side, { ...options, maxConcurrentActivityTaskExecutions: 8 });
-      const connection = limit(400, 1);
-      const tasks = (name: string, count: number, size: number) =>
-        range(count).map((at) =>
-          taskOf({ program: "batch", url, size, connection }, name + String(at)),
-        );
-      const blockers = await queue.start(tasks("blocker", 8, 1), { activity: RETRIED });
-      await until("all slots are in use", () => calls.length === 8, PATIENCE_MS);
-      const fanOut = await queue.start(tasks("customer", FAN_OUT, 1000 / FAN_OUT), {
-        activity: RETRIED,
-      });
-      await hasScheduled(fanOut);
-      open();
-      const result: unknown = await Promise.all([blockers.result(), fanOut.result()]);
-      worker.kill("SIGTERM");
-      await hasEnded(worker);
-      return { result, calls };
-    });
+    compare(
+      "a fan-out that begins while no slot is free",
+      { calls: 8 + FAN_OUT },
+      async (t, side) => {
+        const { open, opened } = gate();
+        const { url, calls } = await startMockPlatform(t, () => opened.then(() => undefined));
+        const queue = taskQueue(t);
+        const options = { taskQueue: queue.name, workflowBundle: { codePath: bundlePath } };
+        const worker = spawn(t, side, { ...options, maxConcurrentActivityTaskExecutions: 8 });
+        const connection = limit(0.4 * FAN_OUT, 1);
+        const tasks = (name: string, count: number) =>
+          range(count).map((at) =>
+            taskOf({ program: "batch", url, size: 1, connection }, name + String(at)),
+          );
+        const blockers = await queue.start(tasks("blocker", 8), { activity: RETRIED });
+        await until("all slots are in use", () => calls.length === 8, PATIENCE_MS);
+        const fanOut = await queue.start(tasks("customer", FAN_OUT), {
+          activity: RETRIED,
+        });
+        await hasScheduled(fanOut);
+        open();
+        const result: unknown = await Promise.all([blockers.result(), fanOut.result()]);
+        worker.kill("SIGTERM");
+        await hasEnded(worker);
+        return { result, calls };
+      },
+    );
 
     await Promise.all(programs);
   });
 });
 
 function limit(requestCount: number, windowSeconds: number): AnyConnection {
-  return { platform: "crm", connection: randomUUID(), rateLimit: { requestCount, windowSeconds } };
+  // On a busy machine, grants with the default bound would expire again and again.
+  const rateLimit = { requestCount, windowSeconds, deliveryBoundSeconds: 5 };
+  return { platform: "crm", connection: randomUUID(), rateLimit };
 }
 
 function taskOf(task: Omit<Task, "key">, key = "acme"): string {

@@ -4,6 +4,7 @@ import type { WorkerOptions } from "@temporalio/worker";
 
 import { Turnstile } from "../../src/index.js";
 import { withTurnstile } from "../../src/temporal/index.js";
+import "../support/patience.js";
 import { activity } from "./temporal_activities.js";
 
 /** The argument of the process, as JSON. */

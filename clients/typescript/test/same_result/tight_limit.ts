@@ -43,7 +43,7 @@ export async function runAtNode(
     Array.from({ length: maxConcurrent }, () => turnstile.acquire(connection)),
   );
   const holdBack = async () => {
-    await until("it waits", async () => (await waitersOf(address, connection)) > 0, 60_000);
+    await until("it waits", async () => (await waitersOf(address, connection)) > 0);
     assert.deepEqual(platform.calls, []);
     for (const permit of others) await permit.giveBack();
   };

@@ -15,14 +15,18 @@ interface GrantOptions {
   reportStart?: boolean;
   reportWithinMs?: bigint | undefined;
   ownerNode?: bigint;
+  leaseMs?: bigint;
 }
 
 export function grant(respond: Respond, request: SessionRequest, options: GrantOptions = {}): void {
-  const { ageMs = 0n, deliveryMs = 1000n, grantNumber = 0n, reportStart = false } = options;
+  const { ageMs = 0n, deliveryMs = 60_000n, grantNumber = 0n, reportStart = false } = options;
   const { requestId } = acquireOf(request);
   const margin = { delivery: toDuration(deliveryMs * MILLISECOND), guard: toDuration(0n) };
+  const lease = options.leaseMs !== undefined && {
+    lease: toDuration(options.leaseMs * MILLISECOND),
+  };
   const granted = {
-    grant: { requestId, margin, grantNumber },
+    grant: { requestId, margin, grantNumber, ...lease },
     age: toDuration(ageMs * MILLISECOND),
     reportStart,
     ...(options.reportWithinMs !== undefined && {

@@ -10,7 +10,6 @@ import { freePorts, kill, until } from "./processes.js";
 /** The options of a test that needs Redis. */
 export const WITH_REDIS = {
   skip: spawnSync("redis-server", ["--version"]).status !== 0 && "redis-server is not installed",
-  timeout: 300_000,
 };
 
 export interface Jobs {
@@ -51,7 +50,7 @@ export async function startJobs(t: TestContext): Promise<Jobs> {
     },
     reach: async (state, count) => {
       const hasReached = async () => (await queue.getJobCountByTypes(state)) >= count;
-      await until(`${count} jobs are ${state}`, hasReached, 60_000);
+      await until(`${count} jobs are ${state}`, hasReached);
     },
   };
 }

@@ -2,6 +2,7 @@
 import { once } from "node:events";
 
 import { Turnstile, type ConnectionWithLimit } from "../../src/index.js";
+import "./patience.js";
 
 /** The arguments of the process. */
 export interface Burst {

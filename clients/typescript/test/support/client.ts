@@ -1,6 +1,8 @@
 import type { TestContext } from "node:test";
 
 import { Turnstile, type ConnectionWithLimit } from "../../src/index.js";
+import { NodeLink } from "../../src/session/node_link.js";
+import { impatiently } from "./patience.js";
 
 let connections = 0;
 
@@ -20,11 +22,11 @@ export function connection(
 }
 
 /**
- * Returns the connection with a longer delivery bound. On a busy machine, expired grants would
+ * Returns the connection with the longest delivery bound. On a busy machine, expired grants would
  * change the order of the calls.
  */
 export function withLongDeliveryBound(connection: ConnectionWithLimit): ConnectionWithLimit {
-  return { ...connection, rateLimit: { ...connection.rateLimit, deliveryBoundSeconds: 0.4 } };
+  return { ...connection, rateLimit: { ...connection.rateLimit, deliveryBoundSeconds: 60 } };
 }
 
 /** Creates a client that is closed after the test. It uses the first node first. */
@@ -34,7 +36,19 @@ export function client(t: TestContext, ...nodes: string[]): Turnstile {
   const turnstile = new Turnstile({ nodes });
   random.mock.restore();
   t.after(async () => {
-    await turnstile.close();
+    // Some nodes of tests never confirm the end of a session.
+    await impatiently(() => turnstile.close());
   });
   return turnstile;
+}
+
+/**
+ * Keeps sessions open while no request waits, until the end of the test or a call of the returned
+ * function. They would end after 100 ms, which is less than a stall on a busy machine.
+ */
+export function keepSessionsOpen(t: TestContext): () => void {
+  const { mock } = t.mock.method(NodeLink.prototype, "disconnectWhenIdle", () => undefined);
+  return () => {
+    mock.restore();
+  };
 }

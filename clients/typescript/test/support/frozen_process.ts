@@ -7,6 +7,7 @@ import {
   throttledFetch,
   type AnyConnection,
 } from "../../src/index.js";
+import "./patience.js";
 
 const [node = "", url = "", text = ""] = process.argv.slice(2);
 const ways = JSON.parse(text) as [way: string, connection: AnyConnection][];

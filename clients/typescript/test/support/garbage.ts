@@ -17,5 +17,5 @@ export async function collectUntil(
     await new Promise((resolve) => setTimeout(resolve, 20));
     return await condition();
   };
-  await until(what, check, 60_000);
+  await until(what, check);
 }

@@ -16,7 +16,7 @@ export async function isFull(throttler: Throttler, one: AnyConnection): Promise<
 
 /** Waits until a place is free. */
 export async function freed(throttler: Throttler, one: AnyConnection): Promise<void> {
-  await throttler.throttle(one, () => 0, { timeoutSeconds: 20 });
+  await throttler.throttle(one, () => 0, { timeoutSeconds: 60 });
 }
 
 /** Returns the hold of a permit that must have one. */

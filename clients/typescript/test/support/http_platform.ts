@@ -58,6 +58,8 @@ export async function startPlatform(t: TestContext, ...answers: Answer[]): Promi
     };
     text(request).then(answer, () => response.destroy());
   }).listen(0, "127.0.0.1");
+  // On a busy machine, a client may reuse a connection just when the server closes it.
+  server.keepAliveTimeout = 0;
   await once(server, "listening");
   t.after(() => {
     server.close().closeAllConnections();
@@ -126,7 +128,7 @@ export function hourly(count = 10, dimension: "units" | "tokens" = "units"): Con
 export async function checkUsed(throttler: Throttler, one: ConnectionWithLimit, used: number) {
   const { requestCount, dimension } = one.rateLimit;
   const rest = { [dimension === "tokens" ? "tokens" : "cost"]: requestCount - used };
-  await throttler.throttle(one, () => 0, { ...rest, timeoutSeconds: 20 });
+  await throttler.throttle(one, () => 0, { ...rest, timeoutSeconds: 60 });
   assert.equal(await throttler.tryAcquire(one), null);
 }
 

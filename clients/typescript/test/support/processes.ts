@@ -1,17 +1,36 @@
-/** Starts processes for tests. Each ends with its test. */
+/**
+ * Starts nodes and other processes for the tests of the client, the page and the examples. Each
+ * ends with its test.
+ */
 import { execFile, spawn, type ChildProcessByStdio } from "node:child_process";
+import { randomInt } from "node:crypto";
+import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
-import { createServer, type AddressInfo } from "node:net";
+import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import type { Readable, Writable } from "node:stream";
 import type { TestContext } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
+
+import "./patience.js";
 
 /** The binary under test. */
 export const TURNSTILE = process.env["TURNSTILE_BIN"] ?? "turnstile";
+
+/** Whether the long forms of the tests run. */
+export const IS_LONG = process.env["TURNSTILE_TEST_LONG"] === "1";
+
+/** Whether a skipped test fails. */
+export const IS_STRICT = process.env["TURNSTILE_TEST_STRICT"] === "1";
+
+/** How long a test waits for a condition. A machine that also compiles can be very slow. */
+export const PATIENCE_MS = 120_000;
+
+const MAX_POLL_MS = 50;
 
 /** Makes a node end with its test, even if the test is killed. */
 const UNTIL_INPUT_ENDS = "--until-input-ends";
@@ -31,6 +50,8 @@ export interface StartOptions {
   env?: NodeJS.ProcessEnv;
   /** Whether the process writes its errors to our standard error. Default: it writes none. */
   inheritStderr?: boolean;
+  /** The signal that ends the process after the test. Default: SIGKILL. */
+  endsBy?: NodeJS.Signals;
 }
 
 /** Starts a process. It is killed at the end of the test. */
@@ -40,14 +61,14 @@ export function start(
   args: string[],
   options: StartOptions = {},
 ): Child {
-  const { cwd, env = environment(), inheritStderr = false } = options;
+  const { cwd, env = environment(), inheritStderr = false, endsBy = "SIGKILL" } = options;
   const child = spawn(program, args, {
     stdio: ["pipe", "pipe", inheritStderr ? "inherit" : "ignore"],
     cwd,
     env,
   });
   t.after(async () => {
-    await kill(child, "SIGKILL");
+    await kill(child, endsBy);
   });
   return child;
 }
@@ -79,46 +100,25 @@ export interface TestNode {
   readonly child: Child;
   readonly id: string;
   readonly address: string;
+  readonly url: string;
 }
 
 /** Starts a single node, by default at a free port. */
 export async function startNode(
   t: TestContext,
-  listen = "127.0.0.1:0",
+  listen?: string,
   flags: string[] = [],
 ): Promise<TestNode> {
-  return await ready(
-    start(t, TURNSTILE, ["node", "--memory", "--listen", listen, UNTIL_INPUT_ENDS, ...flags]),
-  );
+  return await launch(t, ["--memory", ...flags], listen);
 }
 
 /** Starts a cluster of three nodes. */
 export async function startCluster(t: TestContext): Promise<TestNode[]> {
-  const peers = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+  const peers = await freeAddresses(3);
+  const flags = ["--peers", peers.join(","), "--expect", "3", "--cold-start-hold", "0s"];
   const nodes = peers.map(async (peer) => {
-    const data = await folder(t);
-    const args = [
-      "node",
-      "--data",
-      data,
-      "--listen",
-      "127.0.0.1:0",
-      "--peer-listen",
-      peer,
-      UNTIL_INPUT_ENDS,
-    ];
-    return await ready(
-      start(t, TURNSTILE, [
-        ...args,
-        "--peers",
-        peers.join(","),
-        "--expect",
-        "3",
-        "--cold-start-hold",
-        "0s",
-        "--enable-fault-injection",
-      ]),
-    );
+    const own = ["--data", await folder(t), "--peer-listen", peer];
+    return await launch(t, [...own, ...flags, "--enable-fault-injection"]);
   });
   return await Promise.all(nodes);
 }
@@ -129,19 +129,24 @@ export async function ownerOf(
   platform: string,
   connection: string,
 ): Promise<TestNode> {
-  const [first] = nodes;
-  const { stdout } = await run(TURNSTILE, [
-    "owner",
-    "--platform",
-    platform,
-    "--connection",
-    connection,
-    "--node",
-    first?.address ?? "",
-  ]);
-  const owner = nodes.find((node) => stdout.includes(node.id));
-  if (owner === undefined) throw new Error(`no node owns ${platform}/${connection}: ${stdout}`);
-  return owner;
+  const args = ["owner", "--platform", platform, "--connection", connection];
+  args.push("--node", nodes[0]?.address ?? "");
+  return await until(`a node owns ${platform}/${connection}`, async () => {
+    // The command fails during an election.
+    const { stdout } = await run(TURNSTILE, args).catch(() => ({ stdout: "" }));
+    return nodes.find((node) => stdout.includes(node.id));
+  });
+}
+
+/** Pauses or resumes a connection, as an operator would. */
+export async function operate(
+  address: string,
+  command: "pause" | "resume",
+  { platform, connection }: { platform: string; connection: string },
+): Promise<void> {
+  const url = `http://${address}/v1/connections/${platform}/${connection}/${command}`;
+  // A node refuses commands during an election.
+  await until(`the ${command} is accepted`, async () => (await fetch(url, { method: "POST" })).ok);
 }
 
 /** Returns the number of sessions of a node. */
@@ -164,14 +169,14 @@ export async function acquiresOf(address: string): Promise<number> {
   return Number(found?.[1] ?? 0);
 }
 
-/** Returns the number of requests that wait for a connection. */
+/** Returns the number of requests that wait for a connection, or NaN if its owner is silent. */
 export async function waitersOf(
   address: string,
   { platform, connection }: { platform: string; connection: string },
 ): Promise<number> {
   const response = await fetch(`http://${address}/v1/connections/${platform}/${connection}`);
-  const { waiting } = (await response.json()) as { waiting: { count: number }[] };
-  return waiting.reduce((sum, { count }) => sum + count, 0);
+  const { waiting } = (await response.json()) as { waiting?: { count: number }[] };
+  return waiting?.reduce((sum, { count }) => sum + count, 0) ?? NaN;
 }
 
 /** Returns the label of each request in the queue of a connection. */
@@ -197,44 +202,69 @@ export async function run(
 export async function folder(t: TestContext): Promise<string> {
   const path = await mkdtemp(join(tmpdir(), "turnstile-client-"));
   t.after(async () => {
-    await rm(path, { recursive: true, force: true });
+    // A node that a later hook ends may still write to it.
+    await rm(path, { recursive: true, force: true, maxRetries: 10 });
   });
   return path;
 }
 
-/** Returns free ports of this machine. */
+/**
+ * Returns ports below the range that systems use for port 0, so that they stay free until the test
+ * uses them. No launcher of any language returns them again while this process runs.
+ */
 export async function freePorts(count: number): Promise<number[]> {
-  const servers = await Promise.all(
-    Array.from({ length: count }, async () => {
-      const server = createServer().listen(0, "127.0.0.1");
-      await once(server, "listening");
-      return server;
-    }),
-  );
-  const ports = servers.map((server) => (server.address() as AddressInfo).port);
-  await Promise.all(servers.map((server) => promisify(server.close.bind(server))()));
+  const ports: number[] = [];
+  while (ports.length < count) {
+    const port = randomInt(10_000, 32_768);
+    if (await claim(port)) ports.push(port);
+  }
   return ports;
 }
 
-/** Waits until a condition holds. `what` describes it in the error. */
-export async function until(
+/** Returns addresses on loopback with the ports of `freePorts`. */
+export async function freeAddresses(count: number): Promise<string[]> {
+  return (await freePorts(count)).map((port) => `127.0.0.1:${port}`);
+}
+
+/** Repeats `attempt` until it has a result, and returns that. `what` describes it in the error. */
+export async function until<T>(
   what: string,
-  condition: () => boolean | Promise<boolean>,
-  withinMs = 20_000,
-): Promise<void> {
+  attempt: () => T | false | undefined | Promise<T | false | undefined>,
+  withinMs = PATIENCE_MS,
+): Promise<T> {
   const end = Date.now() + withinMs;
-  while (!(await condition())) {
+  for (let pauseMs = 1; ; pauseMs = Math.min(2 * pauseMs, MAX_POLL_MS)) {
+    const result = await attempt();
+    if (result !== false && result !== undefined) return result;
     if (Date.now() > end) throw new Error(`not within ${withinMs} ms: ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 5));
+    await sleep(pauseMs);
   }
 }
 
-async function ready(child: Child): Promise<TestNode> {
+/** The UDP port of the same number marks a port as taken until this process ends. */
+async function claim(port: number): Promise<boolean> {
+  const [socket, server] = [createSocket("udp4").unref(), createServer()];
+  try {
+    const bound = once(socket, "listening");
+    socket.bind(port, "127.0.0.1");
+    await bound;
+    await once(server.listen(port, "127.0.0.1"), "listening");
+  } catch {
+    socket.close();
+    return false;
+  }
+  await once(server.close(), "close");
+  return true;
+}
+
+async function launch(t: TestContext, flags: string[], listen?: string): Promise<TestNode> {
+  const address = listen ?? (await freeAddresses(1)).join();
+  const child = start(t, TURNSTILE, ["node", "--listen", address, UNTIL_INPUT_ENDS, ...flags]);
   const { node, listening } = JSON.parse(await firstLine(child)) as {
     node: string;
     listening: string;
   };
-  return { child, id: node, address: listening };
+  return { child, id: node, address: listening, url: `http://${listening}` };
 }
 
 /** Sets variables of this process until the end of the test. */

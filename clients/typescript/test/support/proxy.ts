@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { connect, createServer, type AddressInfo } from "node:net";
+import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 import type { TestContext } from "node:test";
 import { promisify } from "node:util";
 
@@ -8,15 +8,19 @@ export interface Proxy {
   readonly address: string;
   /** Drops all data from the node from now on. */
   mute(): void;
+  /** Breaks all connections, and accepts no further one. */
+  cut(): void;
   /** Returns the number of open connections. */
   connections(): Promise<number>;
 }
 
 export async function startProxy(t: TestContext, node: string): Promise<Proxy> {
   let isMuted = false;
+  const clients: Socket[] = [];
   const [host = "", port = ""] = node.split(":");
   const server = createServer((client) => {
     const upstream = connect(Number(port), host);
+    clients.push(client);
     client.pipe(upstream);
     upstream.on("data", (data: Buffer) => {
       if (!isMuted) client.write(data);
@@ -29,14 +33,17 @@ export async function startProxy(t: TestContext, node: string): Promise<Proxy> {
     }
   }).listen(0, "127.0.0.1");
   await once(server, "listening");
-  t.after(() => {
+  const cut = () => {
     server.close();
-  });
+    for (const client of clients) client.destroy();
+  };
+  t.after(cut);
   return {
     address: `127.0.0.1:${(server.address() as AddressInfo).port}`,
     mute: () => {
       isMuted = true;
     },
+    cut,
     connections: promisify(server.getConnections.bind(server)),
   };
 }

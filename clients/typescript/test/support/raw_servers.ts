@@ -5,6 +5,8 @@ import { createServer, type OutgoingHttpHeaders, type ServerHttp2Stream } from "
 import type { AddressInfo, Server, Socket } from "node:net";
 import type { TestContext } from "node:test";
 
+import { freeAddresses } from "./processes.js";
+
 export const GRPC_HEADERS = { ":status": 200, "content-type": "application/grpc" };
 
 /** Starts an HTTP/2 server. */
@@ -54,12 +56,9 @@ export async function startWebServer(
   return await listen(t, server);
 }
 
-/** Returns the address of a server that has stopped. */
-export async function deadAddress(t: TestContext): Promise<string> {
-  const server = createServer();
-  const address = await listen(t, server);
-  server.close();
-  return address;
+/** Returns an address at which no server listens. */
+export async function deadAddress(): Promise<string> {
+  return (await freeAddresses(1)).join();
 }
 
 async function listen(t: TestContext, server: Server): Promise<string> {

@@ -6,6 +6,7 @@ import cluster from "node:cluster";
 import { isMainThread, parentPort } from "node:worker_threads";
 
 import { AllocationClient, tryThrottle } from "../../src/index.js";
+import "./patience.js";
 
 export interface Report {
   readonly calls: number;

@@ -1,4 +1,4 @@
-/** Runs Temporal's dev server on loopback, and workers for it. */
+/** Runs workers and workflows on Temporal's dev server. */
 import { randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
 import type { TestContext } from "node:test";
@@ -8,7 +8,6 @@ import { fileURLToPath } from "node:url";
 import { ApplicationFailure, type DataConverter } from "@temporalio/common";
 import { Client, type WorkflowHandle, type WorkflowOptions } from "@temporalio/client";
 import {
-  bundleWorkflowCode,
   DefaultLogger,
   NativeConnection,
   Runtime,
@@ -18,32 +17,36 @@ import {
 } from "@temporalio/worker";
 import type { ActivityOptions } from "@temporalio/workflow";
 
-import {
-  withTurnstile,
-  workflowInterceptorModule,
-  type TemporalOptions,
-} from "../../src/temporal/index.js";
-import { environment, freePorts, start, until } from "./processes.js";
-
-const TEMPORAL_CLI = process.env["TEMPORAL_CLI"] ?? "";
+import { withTurnstile, type TemporalOptions } from "../../src/temporal/index.js";
+import { watches } from "./lost_tasks.js";
+import { until } from "./processes.js";
+import { startServer, TEMPORAL_CLI } from "./temporal_server.js";
 
 /** The option `skip` of a test that needs the server. */
 export const skip = !existsSync(TEMPORAL_CLI) && "TEMPORAL_CLI does not name Temporal's dev server";
 
 export const workflowsPath = fileURLToPath(new URL("temporal_workflows.js", import.meta.url));
 
+/** The bundle of these workflows, which `npm run build:bundle` writes. */
+export const bundlePath = fileURLToPath(new URL("temporal_workflows.bundle.js", import.meta.url));
+
 type StartOptions = Partial<Pick<WorkflowOptions, "memo" | "priority" | "workflowId">> & {
   workflow?: "each" | "parent" | "local";
   activity?: ActivityOptions;
 };
+
+interface QueueOptions {
+  readonly dataConverter?: DataConverter;
+  /** Another queue that runs the workflow `each`. A worker without workflows starts much sooner. */
+  readonly workflowQueue?: string;
+}
 
 /** A task queue of one test. */
 export interface TaskQueue {
   readonly name: string;
   /** The address of the server. */
   readonly address: string;
-  /** The code of the workflows, for a worker in another process. */
-  readonly bundle: string;
+  readonly client: Client;
   /** Runs a worker until the test ends. A function takes the place of `withTurnstile`. */
   work(
     work: (name: string) => Promise<unknown>,
@@ -57,40 +60,32 @@ export interface TaskQueue {
 /** Starts the server. The returned function creates a task queue. */
 export async function startTemporal(
   suite: TestContext,
-): Promise<(t: TestContext, dataConverter?: DataConverter) => TaskQueue> {
+): Promise<(t: TestContext, options?: QueueOptions) => TaskQueue> {
   const logger = new DefaultLogger("ERROR");
   Runtime.install({ logger, telemetryOptions: { logging: { filter: "OFF" } } });
-  const [port] = await freePorts(1);
-  const flags = ["--headless", "--ip", "127.0.0.1", "--port", String(port), "--log-level", "never"];
-  flags.push("--dynamic-config-value", "frontend.enableServerVersionCheck=false");
-  // Each partition of a new task queue costs writes, and an overloaded server loses tasks.
-  for (const kind of ["Read", "Write"])
-    flags.push("--dynamic-config-value", `matching.numTaskqueue${kind}Partitions=1`);
-  const env = environment({ TEMPORAL_VERSION_CHECK_DISABLED: "1" });
-  start(suite, TEMPORAL_CLI, ["server", "start-dev", ...flags], { env });
-  const workflowBundle = await bundleWorkflowCode({
-    workflowsPath,
-    workflowInterceptorModules: [workflowInterceptorModule],
-    logger,
-  });
-  const address = `127.0.0.1:${String(port)}`;
-  const connection = await connect(address);
+  const address = await startServer(suite);
+  const connection = await until("Temporal serves", () =>
+    NativeConnection.connect({ address }).catch(() => undefined),
+  );
+  const workflowBundle = { codePath: bundlePath };
   suite.after(() => connection.close());
 
-  return (t, dataConverter = {}) => {
+  return (t, { dataConverter = {}, workflowQueue } = {}) => {
     const taskQueue = randomUUID();
     const client = new Client({ connection, dataConverter });
+    const watch = watches.get(t);
     return {
       name: taskQueue,
       address,
-      bundle: workflowBundle.code,
+      client,
       async work(work, more, options) {
-        const workflows = more?.workflowsPath === undefined && { workflowBundle };
+        const workflows = (more?.workflowsPath ?? workflowQueue) === undefined && {
+          workflowBundle,
+        };
         const activities = { work };
         const all = { connection, taskQueue, dataConverter, ...workflows, activities, ...more };
-        const worker = await Worker.create(
-          typeof options === "function" ? options(all) : withTurnstile(all, options),
-        );
+        const own = typeof options === "function" ? options(all) : withTurnstile(all, options);
+        const worker = await Worker.create(watch ? intercepted(own, watch.interceptor) : own);
         const running = worker.run();
         t.after(async () => {
           if (worker.getState() === "RUNNING") worker.shutdown();
@@ -99,8 +94,16 @@ export async function startTemporal(
         return worker;
       },
       async start(names, { workflow = "each", activity = {}, ...options } = {}) {
-        const all = { taskQueue, workflowId: randomUUID(), args: [names, activity], ...options };
-        return await client.workflow.start(workflow, all);
+        const args = [names, { taskQueue, ...activity }];
+        const all = {
+          taskQueue: workflowQueue ?? taskQueue,
+          workflowId: randomUUID(),
+          args,
+          ...options,
+        };
+        const handle = await client.workflow.start(workflow, all);
+        watch?.workflows.set(handle.workflowId, client);
+        return handle;
       },
     };
   };
@@ -109,7 +112,7 @@ export async function startTemporal(
 /** Makes a worker retry a deferred activity immediately, so that no test waits for a window. */
 export function promoting(
   worker: WorkerOptions,
-  onDeferral?: (workflowId: string | undefined) => unknown,
+  onDeferral?: (workflowId: string | undefined, failure: ApplicationFailure) => unknown,
 ): WorkerOptions {
   const promote: ActivityInterceptorsFactory = ({ info }) => ({
     inbound: {
@@ -117,12 +120,17 @@ export function promoting(
         next(input).catch(async (error: unknown) => {
           if (!(error instanceof ApplicationFailure) || error.type !== "TurnstileDeferred")
             throw error;
-          await onDeferral?.(info.workflowExecution?.workflowId);
+          await onDeferral?.(info.workflowExecution?.workflowId, error);
           throw Object.assign(error, { nextRetryDelay: 1 });
         }),
     },
   });
-  const activity = [promote, ...(worker.interceptors?.activity ?? [])];
+  return intercepted(worker, promote);
+}
+
+/** Adds an interceptor of activities around all others. */
+function intercepted(worker: WorkerOptions, outermost: ActivityInterceptorsFactory): WorkerOptions {
+  const activity = [outermost, ...(worker.interceptors?.activity ?? [])];
   return { ...worker, interceptors: { ...worker.interceptors, activity } };
 }
 
@@ -134,17 +142,5 @@ export async function heartbeatsOf(workflow: WorkflowHandle, count: number): Pro
     const [activity] = (await workflow.describe()).raw.pendingActivities ?? [];
     return times.add(JSON.stringify(activity?.lastHeartbeatTime)).size > count;
   };
-  await until(`the activity has sent ${count} heartbeats`, hasEnough, 60_000);
-}
-
-async function connect(address: string): Promise<NativeConnection> {
-  const end = Date.now() + 60_000;
-  for (;;) {
-    try {
-      return await NativeConnection.connect({ address });
-    } catch (error) {
-      if (Date.now() > end) throw error;
-      await setTimeout(100);
-    }
-  }
+  await until(`the activity has sent ${count} heartbeats`, hasEnough);
 }

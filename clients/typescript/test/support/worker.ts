@@ -3,6 +3,7 @@
  * `turnstile check` to its standard output.
  */
 import { throttle, type ConnectionWithLimit } from "../../src/index.js";
+import "./patience.js";
 
 /** The arguments of the process. */
 export interface WorkerOptions {
