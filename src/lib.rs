@@ -62,7 +62,7 @@
 //! `client`. Without any feature, only the pure [`engine`] is built.
 
 #[doc(hidden)]
-pub mod engine;
+pub use turnstile_engine as engine;
 
 #[cfg(any(feature = "tower", feature = "reqwest-middleware"))]
 pub mod adaptors;

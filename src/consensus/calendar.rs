@@ -82,6 +82,10 @@ fn boundary_after(period: Period, at: &ZonedDateTime) -> Result<Timestamp, jiff:
         Period::Hour => return next_full_hour(at),
         Period::Day => at.date().tomorrow()?,
         Period::Month => at.date().last_of_month().tomorrow()?,
+        _ => {
+            const { assert!(Period::ALL.len() == 3, "give the new period its boundary") };
+            return next_full_hour(at);
+        }
     };
     // Where summer time skips midnight, this is the first moment of the day.
     let end = date.to_zoned_datetime(at.time_zone().clone())?.timestamp();

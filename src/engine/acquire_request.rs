@@ -2,16 +2,16 @@
 
 use std::time::Duration;
 
-use crate::engine::cost::Cost;
-use crate::engine::grant::{Attempt, RequestId};
-use crate::engine::invalid::InvalidInput;
-use crate::engine::key::ConnectionKey;
-use crate::engine::label::Label;
-use crate::engine::queue::Patience;
-use crate::engine::rate::{Limits, Niceness};
-use crate::engine::scope::Scoping;
-use crate::engine::ticket::Ticket;
-use crate::engine::time::Timestamp;
+use crate::cost::Cost;
+use crate::grant::{Attempt, RequestId};
+use crate::invalid::InvalidInput;
+use crate::key::ConnectionKey;
+use crate::label::Label;
+use crate::queue::Patience;
+use crate::rate::{Limits, Niceness};
+use crate::scope::Scoping;
+use crate::ticket::Ticket;
+use crate::time::Timestamp;
 
 /// A request for a slot.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use crate::engine::invalid::InvalidInput;
+use crate::invalid::InvalidInput;
 
 /// How a limit of `count` per `window` counts requests.
 ///

@@ -5,10 +5,10 @@
 
 use std::time::Duration;
 
-use crate::engine::acquire_request::AcquireRequest;
-use crate::engine::grant::Attempt;
-use crate::engine::queue::Patience;
-use crate::engine::time::Timestamp;
+use crate::acquire_request::AcquireRequest;
+use crate::grant::Attempt;
+use crate::queue::Patience;
+use crate::time::Timestamp;
 
 /// How long a `try` waits for the owner before it fails as unreachable.
 pub const TRY_TIMEOUT: Duration = Duration::from_secs(1);
@@ -84,10 +84,10 @@ impl Attempts {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::engine::cost::Cost;
-    use crate::engine::grant::RequestId;
-    use crate::engine::key::ConnectionKey;
-    use crate::engine::rate::{Limits, Niceness, RateLimit};
+    use crate::cost::Cost;
+    use crate::grant::RequestId;
+    use crate::key::ConnectionKey;
+    use crate::rate::{Limits, Niceness, RateLimit};
 
     const fn at(millis: u64) -> Timestamp {
         Timestamp::from_nanos(millis * 1_000_000)

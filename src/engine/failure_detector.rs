@@ -6,8 +6,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::engine::grant::{Incarnation, NodeId};
-use crate::engine::time::Timestamp;
+use crate::grant::{Incarnation, NodeId};
+use crate::time::Timestamp;
 
 /// The longest time between two checks. The next check runs when a member may have been silent for
 /// too long.

@@ -4,11 +4,11 @@
 use std::num::{NonZeroU16, NonZeroU64};
 use std::time::Duration;
 
-use crate::engine::cost::Cost;
-use crate::engine::fault::Fault;
-use crate::engine::hold::HoldTerms;
-use crate::engine::rate::Niceness;
-use crate::engine::time::{LedgerTime, Timestamp};
+use crate::cost::Cost;
+use crate::fault::Fault;
+use crate::hold::HoldTerms;
+use crate::rate::Niceness;
+use crate::time::{LedgerTime, Timestamp};
 
 /// Identifies an acquire across retries: 128 bits chosen by its caller.
 ///

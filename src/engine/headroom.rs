@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::engine::rate::Niceness;
+use crate::rate::Niceness;
 
 /// The largest reserve.
 pub const MAX_RESERVE: u32 = u32::MAX >> 1;
@@ -14,7 +14,8 @@ pub const MAX_RESERVE: u32 = u32::MAX >> 1;
 ///
 /// ```
 /// # use std::time::Duration;
-/// # use turnstile::{Headroom, Niceness, RateLimit};
+/// # use turnstile_engine::headroom::Headroom;
+/// # use turnstile_engine::rate::{Niceness, RateLimit};
 /// let headroom = Headroom::reserving(100).up_to_niceness(Niceness::new(1)).paced();
 /// let hourly = RateLimit::new(5_000, Duration::from_secs(3600))?.with_headroom(headroom)?;
 /// assert_eq!(hourly.headroom().reserve, 100);
@@ -35,6 +36,12 @@ pub struct Headroom {
 impl Headroom {
     /// No headroom: all requests may use the whole limit, as fast as they like.
     pub const NONE: Self = Self::reserving(0);
+
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn new(reserve: u32, up_to_niceness: Niceness, pace: bool) -> Self {
+        Self { reserve, up_to_niceness, pace }
+    }
 
     /// Keeps `reserve` free for requests of niceness 0.
     #[must_use]

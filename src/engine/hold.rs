@@ -7,8 +7,8 @@ use std::num::NonZeroU8;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use crate::engine::grant::GrantNumber;
-use crate::engine::time::LedgerTime;
+use crate::grant::GrantNumber;
+use crate::time::LedgerTime;
 
 /// The lease of a limit that states none.
 pub const DEFAULT_LEASE: Duration = Duration::from_secs(30);

@@ -4,8 +4,8 @@ use std::fmt;
 
 use arcstr::ArcStr;
 
-use crate::engine::invalid::InvalidInput;
-use crate::engine::scope::ScopeName;
+use crate::invalid::InvalidInput;
+use crate::scope::ScopeName;
 
 /// The maximum length of a platform or connection name, in bytes.
 pub const MAX_PART_BYTES: usize = 256;
@@ -141,7 +141,7 @@ impl serde::Serialize for ConnectionKey {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let names = split(&self.text);
         if names.1.contains('\0') {
-            return crate::engine::format::Since::<12>::variant(&names, serializer);
+            return crate::format::Since::<12>::variant(&names, serializer);
         }
         names.serialize(serializer)
     }

@@ -8,7 +8,7 @@ use std::hash::BuildHasher as _;
 
 use foldhash::fast::FixedState;
 
-use crate::engine::key::ConnectionKey;
+use crate::key::ConnectionKey;
 
 /// With a million keys, one table has 4,000.
 const PARTITIONS: usize = 256;

@@ -2,7 +2,7 @@
 
 use arcstr::ArcStr;
 
-use crate::engine::invalid::InvalidInput;
+use crate::invalid::InvalidInput;
 
 /// The longest label, in bytes.
 pub const MAX_LABEL_BYTES: usize = 256;

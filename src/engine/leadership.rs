@@ -6,7 +6,7 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use crate::engine::time::Timestamp;
+use crate::time::Timestamp;
 
 /// The shortest time that a follower waits for a leader before it starts an election, with a fast
 /// disk.

@@ -28,7 +28,7 @@ pub use self::rights::{
     ping_interval,
 };
 
-use crate::engine::grant::NodeId;
+use crate::grant::NodeId;
 
 /// The target number of voters. One of three may fail.
 pub const VOTERS: usize = 3;

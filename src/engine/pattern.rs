@@ -3,9 +3,9 @@
 use std::borrow::Borrow;
 use std::fmt;
 
-use crate::engine::invalid::InvalidInput;
-use crate::engine::key::ConnectionKey;
-use crate::engine::scope::ScopeName;
+use crate::invalid::InvalidInput;
+use crate::key::ConnectionKey;
+use crate::scope::ScopeName;
 
 /// At the end of a pattern, matches any rest of a connection name.
 const WILDCARD: char = '*';
@@ -18,10 +18,9 @@ const WILDCARD: char = '*';
 /// If the name of a connection itself ends with `*`, it can't be matched alone.
 ///
 /// ```
-/// use turnstile::admin::LimitPattern;
-/// use turnstile::client::ConnectionKey;
-///
-/// # fn main() -> Result<(), turnstile::client::InvalidInput> {
+/// # use turnstile_engine::key::ConnectionKey;
+/// # use turnstile_engine::pattern::LimitPattern;
+/// # fn main() -> Result<(), turnstile_engine::invalid::InvalidInput> {
 /// let pattern = LimitPattern::new("jira", "acme/*")?;
 /// assert!(pattern.matches(&ConnectionKey::new("jira", "acme/PROJ-1")?));
 /// assert!(!pattern.matches(&ConnectionKey::new("jira", "other/PROJ-1")?));
@@ -62,7 +61,8 @@ impl LimitPattern {
     }
 
     /// Matches only this connection, unless its name ends with `*`.
-    pub(crate) fn of(key: &ConnectionKey) -> Self {
+    #[doc(hidden)]
+    pub fn of(key: &ConnectionKey) -> Self {
         Self(key.clone())
     }
 

@@ -227,9 +227,9 @@ mod tests {
     use std::collections::BTreeMap;
 
     use super::*;
-    use crate::engine::grant::{LogIndex, NodeId};
-    use crate::engine::key::ConnectionKey;
-    use crate::engine::ledger::Action;
+    use crate::grant::{LogIndex, NodeId};
+    use crate::key::ConnectionKey;
+    use crate::ledger::Action;
 
     const MEMBER: Incarnation = Incarnation { node: NodeId::new(7), run: NonZeroU64::MIN };
 

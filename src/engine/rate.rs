@@ -12,30 +12,30 @@ use std::time::Duration;
 
 use self::kind::Kind;
 use self::margin::Margin;
-use crate::engine::algorithm::Algorithm;
-use crate::engine::cost::{Cost, Dimension};
-use crate::engine::fault::Fault;
+use crate::algorithm::Algorithm;
+use crate::cost::{Cost, Dimension};
+use crate::fault::Fault;
 #[cfg(feature = "serde")]
-use crate::engine::format::Since;
-use crate::engine::headroom::{Headroom, MAX_RESERVE, PackedHeadroom};
-use crate::engine::invalid::InvalidInput;
-use crate::engine::time::Nanos;
+use crate::format::Since;
+use crate::headroom::{Headroom, MAX_RESERVE, PackedHeadroom};
+use crate::invalid::InvalidInput;
+use crate::time::Nanos;
 
 /// The maximum number of limits on one connection.
 pub const MAX_LIMITS: usize = 8;
 
 /// The allowed length of a window.
-pub(crate) const WINDOW_RANGE: std::ops::RangeInclusive<Duration> =
+pub const WINDOW_RANGE: std::ops::RangeInclusive<Duration> =
     Duration::from_millis(1)..=Duration::from_hours(366 * 24);
 
 /// The longest window that release 0.1.0 accepts.
-pub(crate) const LONGEST_FORMER_WINDOW: Duration = Duration::from_hours(7 * 24);
+pub const LONGEST_FORMER_WINDOW: Duration = Duration::from_hours(7 * 24);
 
 /// The delivery bound of a calendar quota. Calls count in two periods for this long, so it is short.
 const CALENDAR_DELIVERY: Duration = Duration::from_secs(1);
 
 /// The maximum of a configured delivery bound or guard.
-pub(crate) const MAX_MARGIN: Duration = Duration::from_secs(60);
+pub const MAX_MARGIN: Duration = Duration::from_secs(60);
 
 /// The priority of a request: 0 is served first, higher numbers later.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
@@ -437,7 +437,7 @@ impl Limits {
     }
 
     /// No limits. Only a scope may have none.
-    pub(in crate::engine) fn none() -> Self {
+    pub(crate) fn none() -> Self {
         Self(Arc::default())
     }
 
@@ -449,21 +449,22 @@ impl Limits {
     }
 
     /// Whether any of them has headroom.
-    #[cfg(feature = "node")]
-    pub(crate) fn have_headroom(&self) -> bool {
+    #[doc(hidden)]
+    pub fn have_headroom(&self) -> bool {
         self.iter().any(|limit| limit.headroom().is_some())
     }
 
     /// The same limits without their headroom.
-    #[cfg(feature = "node")]
-    pub(crate) fn without_headroom(&self) -> Self {
+    #[doc(hidden)]
+    pub fn without_headroom(&self) -> Self {
         let plain =
             self.iter().map(|limit| RateLimit { headroom: PackedHeadroom::default(), ..*limit });
         Self::new(plain).unwrap_or_else(|_| self.clone())
     }
 
     /// The issuer of these limits, if all of them have the same.
-    pub(crate) fn issuer(&self) -> Option<Issuer> {
+    #[doc(hidden)]
+    pub fn issuer(&self) -> Option<Issuer> {
         let issuer = self.0.first()?.issuer?;
         self.iter().all(|limit| limit.issuer == Some(issuer)).then_some(issuer)
     }

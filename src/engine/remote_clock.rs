@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::engine::time::Timestamp;
+use crate::time::Timestamp;
 
 /// The part of a span by which another clock may count less than this one. Clocks that are being
 /// corrected run up to 83,333 ppm slower.
@@ -50,7 +50,7 @@ impl RemoteClock {
     pub fn earliest_nanos(&self, now: Timestamp) -> u64 {
         let since = now.saturating_since(self.newest_received_at);
         let counted = since - since / MAX_SLOWDOWN;
-        self.newest_nanos.saturating_add(crate::engine::time::nanos_of(counted))
+        self.newest_nanos.saturating_add(crate::time::nanos_of(counted))
     }
 
     /// How long a request has waited at `now` that began at `began_at` of the other clock.

@@ -9,8 +9,8 @@ use std::hash::{Hash, Hasher};
 
 use hashring::HashRing;
 
-use crate::engine::grant::{Epoch, NodeId, ShardCount, ShardId};
-use crate::engine::key::ConnectionKey;
+use crate::grant::{Epoch, NodeId, ShardCount, ShardId};
+use crate::key::ConnectionKey;
 
 /// Points of each shard on the ring. With 128, shares differ by a few percent only.
 const POINTS_PER_SHARD: u16 = 128;
@@ -104,7 +104,7 @@ impl Default for Ring {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::engine::grant::LogIndex;
+    use crate::grant::LogIndex;
 
     const SHARDS: u16 = 2;
     /// The expected owners of the keys 0, 1, 2, …, one line each for 1, 2, 3 and 5 nodes. `a` is

@@ -6,10 +6,10 @@ use std::sync::Arc;
 
 use arcstr::ArcStr;
 
-use crate::engine::cost::{Cost, Dimension};
-use crate::engine::invalid::InvalidInput;
-use crate::engine::key::check_part;
-use crate::engine::rate::{Issuer, Limits, RateLimit};
+use crate::cost::{Cost, Dimension};
+use crate::invalid::InvalidInput;
+use crate::key::check_part;
+use crate::rate::{Issuer, Limits, RateLimit};
 
 /// The most scopes of one request.
 pub const MAX_SCOPES: usize = 4;

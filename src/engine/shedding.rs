@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::engine::queue::MAX_PER_STEP;
+use crate::queue::MAX_PER_STEP;
 
 /// Removes some entries with `pop`, which returns whether there was one. Returns whether none is
 /// left.

@@ -8,11 +8,11 @@ use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
 
-use crate::engine::grant::{ArrivalNumber, OwnerGeneration};
-use crate::engine::invalid::InvalidInput;
-use crate::engine::key::ConnectionKey;
-use crate::engine::rate::Niceness;
-use crate::engine::time::LedgerTime;
+use crate::grant::{ArrivalNumber, OwnerGeneration};
+use crate::invalid::InvalidInput;
+use crate::key::ConnectionKey;
+use crate::rate::Niceness;
+use crate::time::LedgerTime;
 
 /// How long after it was due a ticket is still accepted.
 pub const MAX_OVERDUE: Duration = Duration::from_secs(3600);
@@ -27,25 +27,25 @@ const DIGITS: usize = 16;
 /// The place of a deferred request in the queue of its connection.
 ///
 /// `Display` writes it as text, and `FromStr` reads that. Give it to
-/// [`Request::ticket`](crate::Request::ticket) when the job runs again.
+/// `Request::ticket` when the job runs again.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Ticket {
     /// A hash of the connection's key.
-    pub(in crate::engine) connection: u32,
-    pub(in crate::engine) niceness: Niceness,
+    pub(crate) connection: u32,
+    pub(crate) niceness: Niceness,
     /// The owner that `arrival` is a number of.
-    pub(in crate::engine) owner_generation: OwnerGeneration,
-    pub(in crate::engine) arrival: ArrivalNumber,
+    pub(crate) owner_generation: OwnerGeneration,
+    pub(crate) arrival: ArrivalNumber,
     /// When the request first arrived. Other owners order tickets by this.
-    pub(in crate::engine) since: LedgerTime,
+    pub(crate) since: LedgerTime,
     /// When its holder is expected back.
-    pub(in crate::engine) due: LedgerTime,
+    pub(crate) due: LedgerTime,
 }
 
 impl Ticket {
     /// The place that a request had when it was granted, for one whose call must be repeated.
-    #[cfg(feature = "server")]
-    pub(crate) const fn of_grant(grant: &crate::engine::grant::Grant) -> Self {
+    #[doc(hidden)]
+    pub const fn of_grant(grant: &crate::grant::Grant) -> Self {
         Self {
             // Only tickets from outside are checked against a connection.
             connection: 0,
@@ -58,7 +58,7 @@ impl Ticket {
     }
 
     /// Marks the ticket as one of this connection.
-    pub(in crate::engine) fn bind(&mut self, key: &ConnectionKey) {
+    pub(crate) fn bind(&mut self, key: &ConnectionKey) {
         self.connection = hash_of(key);
     }
 

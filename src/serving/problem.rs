@@ -390,6 +390,7 @@ fn invalid_field(invalid: &InvalidInput) -> AcquireField {
         | InvalidInput::DamagedPermit { .. }
         | InvalidInput::LabelTooLong { .. }
         | InvalidInput::InsideRuntime => AcquireField::Whole,
+        _ => AcquireField::Whole,
     }
 }
 

@@ -101,11 +101,11 @@ impl Suffixes {
         if let Some(lease) = self.lease {
             limit = limit.with_lease(lease)?;
         }
-        let headroom = Headroom {
-            reserve: self.reserve.unwrap_or_default(),
-            up_to_niceness: Niceness::new(self.up_to_niceness.unwrap_or_default()),
-            pace: self.pace.unwrap_or_default(),
-        };
+        let headroom = Headroom::new(
+            self.reserve.unwrap_or_default(),
+            Niceness::new(self.up_to_niceness.unwrap_or_default()),
+            self.pace.unwrap_or_default(),
+        );
         let limit = limit.counting(self.dimension.unwrap_or_default());
         limit.with_algorithm(self.algorithm.unwrap_or_default()).with_headroom(headroom)
     }

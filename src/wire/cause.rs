@@ -40,12 +40,11 @@ pub(crate) fn parse_cause(message: Option<v1::Cause>) -> Result<Option<Cause>, B
     };
     let parse = || {
         let limit = message.limit.as_ref().map(parse_limit).transpose();
-        Ok(Some(Cause {
-            kind,
-            scope: parse_scope_name("scope", &message.scope)?,
-            limit: limit.map_err(|bad| bad.within("limit"))?,
-            left: message.left.map(|left| parse_duration("left", left)).transpose()?,
-        }))
+        let mut cause = Cause::of(kind);
+        cause.scope = parse_scope_name("scope", &message.scope)?;
+        cause.limit = limit.map_err(|bad| bad.within("limit"))?;
+        cause.left = message.left.map(|left| parse_duration("left", left)).transpose()?;
+        Ok(Some(cause))
     };
     parse().map_err(|bad: BadField| bad.within("cause"))
 }

@@ -170,7 +170,7 @@ pub(crate) fn parse_limit(message: &v1::RateLimit) -> Result<RateLimit, BadField
             .map_err(|invalid| BadField::new(field, invalid))?;
     }
     if let Some(v1::Headroom { reserve, up_to_niceness, pace }) = message.headroom {
-        let headroom = Headroom { reserve, up_to_niceness: Niceness::new(up_to_niceness), pace };
+        let headroom = Headroom::new(reserve, Niceness::new(up_to_niceness), pace);
         limit = limit.with_headroom(headroom).map_err(bad_headroom)?;
     }
     Ok(limit)
@@ -292,7 +292,7 @@ pub(crate) fn to_limit(limit: &RateLimit) -> v1::RateLimit {
         delivery_bound: limit.configured_delivery_bound().map(to_duration),
         guard: limit.configured_guard().map(to_duration),
         headroom: Some(limit.headroom()).filter(|headroom| headroom.is_some()).map(
-            |Headroom { reserve, up_to_niceness, pace }| v1::Headroom {
+            |Headroom { reserve, up_to_niceness, pace, .. }| v1::Headroom {
                 reserve,
                 up_to_niceness: up_to_niceness.get(),
                 pace,

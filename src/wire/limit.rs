@@ -113,6 +113,10 @@ pub(super) fn to_kind(limit: &RateLimit) -> v1::RateLimit {
         Period::Hour => v1::Period::Hour,
         Period::Day => v1::Period::Day,
         Period::Month => v1::Period::Month,
+        _ => {
+            const { assert!(Period::ALL.len() == 3, "give the new period a number") };
+            v1::Period::Unspecified
+        }
     };
     let (per, time_zone) = (per.into(), zone.name().to_owned());
     v1::RateLimit { request_count: count, per, time_zone, ..empty }

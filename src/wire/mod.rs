@@ -34,7 +34,6 @@ pub(crate) mod peer;
 #[cfg(feature = "node")]
 pub(crate) mod permit_token;
 mod protobuf;
-pub(crate) mod request_id;
 pub(crate) mod scoping;
 #[cfg(feature = "server")]
 pub(crate) mod state;

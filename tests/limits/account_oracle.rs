@@ -3,16 +3,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use turnstile::engine::cost::{Cost, Dimension};
-use turnstile::engine::grant::{Charge, Incarnation};
-use turnstile::engine::ledger::{
+use turnstile_engine::cost::{Cost, Dimension};
+use turnstile_engine::grant::{Charge, Incarnation};
+use turnstile_engine::ledger::{
     AdjustmentOutcome, ChargeStart, Demand, PermitId, Reconcile, Release, SlotReturn, Verdict,
 };
-use turnstile::engine::rate::{Limits, MAX_LIMITS, RateLimit};
-use turnstile::engine::time::LedgerTime;
+use turnstile_engine::rate::{Limits, MAX_LIMITS, RateLimit};
+use turnstile_engine::time::LedgerTime;
 
-use crate::charge_oracle::{ChargeRecord, has_overflowed, level};
-use crate::estimates_oracle::Estimates;
+use crate::limits::charge_oracle::{ChargeRecord, has_overflowed, level};
+use crate::limits::estimates_oracle::Estimates;
 
 /// A stated limit, with the indices of the charges that count against it.
 #[derive(Debug, Clone)]

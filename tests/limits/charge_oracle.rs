@@ -1,9 +1,9 @@
 //! Charges, and how full they make a bucket, as the oracle of the ledger sees them.
 
-use turnstile::engine::cost::Cost;
-use turnstile::engine::grant::{Charge, Incarnation};
-use turnstile::engine::rate::RateLimit;
-use turnstile::engine::time::LedgerTime;
+use turnstile_engine::cost::Cost;
+use turnstile_engine::grant::{Charge, Incarnation};
+use turnstile_engine::rate::RateLimit;
+use turnstile_engine::time::LedgerTime;
 
 /// A charge, less what was returned.
 #[derive(Debug, Clone, Copy)]

@@ -4,16 +4,16 @@
 use std::time::Duration;
 
 use proptest::prelude::*;
-use turnstile::engine::algorithm::Algorithm;
-use turnstile::engine::cost::{Cost, Dimension};
-use turnstile::engine::ledger::Command;
-use turnstile::engine::rate::{Limits, RateLimit};
-use turnstile::engine::throttle::{Acquire, Patience};
-use turnstile::engine::time::Timestamp;
+use turnstile_engine::algorithm::Algorithm;
+use turnstile_engine::cost::{Cost, Dimension};
+use turnstile_engine::ledger::Command;
+use turnstile_engine::rate::{Limits, RateLimit};
+use turnstile_engine::throttle::{Acquire, Patience};
+use turnstile_engine::time::Timestamp;
 
-use crate::fate::{Delivery, Fate, GrantRecord, Loss, Start};
-use crate::world::World;
-use crate::{CONNECTION_CASES, cases};
+use crate::limits::fate::{Delivery, Fate, GrantRecord, Loss, Start};
+use crate::limits::world::World;
+use crate::limits::{CONNECTION_CASES, cases};
 
 #[derive(Debug, Clone)]
 enum Input {

@@ -7,11 +7,11 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use turnstile::engine::cost::Cost;
-use turnstile::engine::grant::Charge;
-use turnstile::engine::ledger::{AdjustmentOutcome, PermitId, Reconcile};
-use turnstile::engine::rate::RateLimit;
-use turnstile::engine::time::LedgerTime;
+use turnstile_engine::cost::Cost;
+use turnstile_engine::grant::Charge;
+use turnstile_engine::ledger::{AdjustmentOutcome, PermitId, Reconcile};
+use turnstile_engine::rate::RateLimit;
+use turnstile_engine::time::LedgerTime;
 
 #[derive(Debug)]
 struct Estimate {

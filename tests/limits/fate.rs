@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use turnstile::engine::cost::Cost;
-use turnstile::engine::grant::RequestId;
-use turnstile::engine::rate::Niceness;
-use turnstile::engine::time::Timestamp;
+use turnstile_engine::cost::Cost;
+use turnstile_engine::grant::RequestId;
+use turnstile_engine::rate::Niceness;
+use turnstile_engine::time::Timestamp;
 
 /// The delays and losses of one proposal.
 #[derive(Debug, Clone, Copy, Default)]

@@ -7,14 +7,14 @@ mod writer;
 use std::num::{NonZeroU16, NonZeroU64};
 
 use proptest::prelude::*;
-use turnstile::engine::grant::{Incarnation, LogIndex, NodeId};
-use turnstile::engine::ledger::{Command, Ledger, LedgerEntry, LedgerSnapshot, SnapshotChunk};
-use turnstile::engine::time::LedgerTime;
+use turnstile_engine::grant::{Incarnation, LogIndex, NodeId};
+use turnstile_engine::ledger::{Command, Ledger, LedgerEntry, LedgerSnapshot, SnapshotChunk};
+use turnstile_engine::time::LedgerTime;
 
 use self::drafts::{Draft, drafts};
 use self::writer::Writer;
-use crate::ledger_oracle::Oracle;
-use crate::{LEDGER_CASES, cases};
+use crate::limits::ledger_oracle::Oracle;
+use crate::limits::{LEDGER_CASES, cases};
 
 const fn at(millis: u64) -> LedgerTime {
     LedgerTime::from_nanos(millis * 1_000_000)

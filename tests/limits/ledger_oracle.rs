@@ -33,20 +33,20 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use turnstile::engine::cost::Cost;
-use turnstile::engine::grant::{Epoch, Incarnation, LogIndex, NodeId, ShardCount};
-use turnstile::engine::key::ConnectionKey;
-use turnstile::engine::ledger::{
+use turnstile_engine::cost::Cost;
+use turnstile_engine::grant::{Epoch, Incarnation, LogIndex, NodeId, ShardCount};
+use turnstile_engine::key::ConnectionKey;
+use turnstile_engine::ledger::{
     Action, Adjustment, AdjustmentOutcome, Batch, BatchNumber, Command, CommandOutcome, Demand,
     MAX_POLICIES, RegisteredUpstream, ScopedSlots, UpstreamName, Verdict,
 };
-use turnstile::engine::pattern::LimitPattern;
-use turnstile::engine::rate::Limits;
-use turnstile::engine::ring::Ring;
-use turnstile::engine::time::LedgerTime;
+use turnstile_engine::pattern::LimitPattern;
+use turnstile_engine::rate::Limits;
+use turnstile_engine::ring::Ring;
+use turnstile_engine::time::LedgerTime;
 
-use crate::account_oracle::Connection;
-use crate::scoped_oracle::{Part, check_all_or_nothing, parts};
+use crate::limits::account_oracle::Connection;
+use crate::limits::scoped_oracle::{Part, check_all_or_nothing, parts};
 
 /// A member and the verdicts on its last batch.
 #[derive(Debug)]

@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use proptest::prelude::*;
-use turnstile::engine::cost::Cost;
-use turnstile::engine::grant::{ArrivalNumber, RequestId, Sequence};
-use turnstile::engine::queue::{Patience, Queue, Waiter};
-use turnstile::engine::rate::{Limits, Niceness, RateLimit};
-use turnstile::engine::time::Timestamp;
+use turnstile_engine::cost::Cost;
+use turnstile_engine::grant::{ArrivalNumber, RequestId, Sequence};
+use turnstile_engine::queue::{Patience, Queue, Waiter};
+use turnstile_engine::rate::{Limits, Niceness, RateLimit};
+use turnstile_engine::time::Timestamp;
 
-use crate::{QUEUE_CASES, cases};
+use crate::limits::{QUEUE_CASES, cases};
 
 /// A waiter, as the oracle keeps it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -15,7 +15,7 @@ use proptest::prelude::*;
 
 use self::run::Run;
 use self::script::{CONNECTION, Request, Script, Stated, Step, script};
-use crate::{SCOPE_CASES, cases};
+use crate::limits::{SCOPE_CASES, cases};
 
 proptest! {
     #![proptest_config(cases(SCOPE_CASES))]

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use turnstile::engine::cost::Cost;
-use turnstile::engine::rate::{Limits, RateLimit};
-use turnstile::engine::throttle::Patience;
+use turnstile_engine::cost::Cost;
+use turnstile_engine::rate::{Limits, RateLimit};
+use turnstile_engine::throttle::Patience;
 
-use crate::connection::overfull_window;
-use crate::fate::{Fate, Loss};
-use crate::world::World;
+use crate::limits::connection::overfull_window;
+use crate::limits::fate::{Fate, Loss};
+use crate::limits::world::World;
 
 const fn ms(millis: u64) -> Duration {
     Duration::from_millis(millis)

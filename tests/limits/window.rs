@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use proptest::prelude::*;
-use turnstile::engine::limiter::{Availability, MAX_RUNS, SlidingWindow};
-use turnstile::engine::time::{LocalTimeLine, Timestamp};
+use turnstile_engine::limiter::{Availability, MAX_RUNS, SlidingWindow};
+use turnstile_engine::time::{LocalTimeLine, Timestamp};
 
-use crate::{LARGE_WINDOW_CASES, WINDOW_CASES, cases};
+use crate::limits::{LARGE_WINDOW_CASES, WINDOW_CASES, cases};
 
 /// A charge: when it was made, since when it counts, and what is left of it.
 #[derive(Debug, Clone, Copy)]

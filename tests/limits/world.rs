@@ -14,18 +14,18 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::num::NonZeroU64;
 use std::time::Duration;
 
-use turnstile::engine::cost::Cost;
-use turnstile::engine::grant::{Grant, Incarnation, LogIndex, NodeId, Sequence, ShardCount};
-use turnstile::engine::key::ConnectionKey;
-use turnstile::engine::ledger::{
+use turnstile_engine::cost::Cost;
+use turnstile_engine::grant::{Grant, Incarnation, LogIndex, NodeId, Sequence, ShardCount};
+use turnstile_engine::key::ConnectionKey;
+use turnstile_engine::ledger::{
     Action, Batch, BatchNumber, Command, CommandOutcome, Ledger, LedgerEntry, Proposal, Verdict,
 };
-use turnstile::engine::limiter::Limiter;
-use turnstile::engine::rate::Limits;
-use turnstile::engine::throttle::{Acquire, Effect, LedgerClock, Now, SlowestDelivery, Throttle};
-use turnstile::engine::time::{LedgerTime, Timestamp};
+use turnstile_engine::limiter::Limiter;
+use turnstile_engine::rate::Limits;
+use turnstile_engine::throttle::{Acquire, Effect, LedgerClock, Now, SlowestDelivery, Throttle};
+use turnstile_engine::time::{LedgerTime, Timestamp};
 
-use crate::fate::{Delivery, Fate, GrantRecord, Loss, Start};
+use crate::limits::fate::{Delivery, Fate, GrantRecord, Loss, Start};
 
 #[derive(Debug)]
 enum Event {
@@ -110,7 +110,7 @@ impl World {
         world.apply(Command::Join {
             incarnation: owner,
             shards: ShardCount::MIN,
-            seen: turnstile::engine::grant::Epoch::default(),
+            seen: turnstile_engine::grant::Epoch::default(),
         });
         world
     }

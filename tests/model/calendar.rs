@@ -10,10 +10,10 @@ use std::hash::{Hash, Hasher};
 use std::time::Duration;
 
 use stateright::{Checker, Model, Property};
-use turnstile::engine::calendar::{
+use turnstile_engine::calendar::{
     Bounds, Calendar, Cycle, Period, SteadyClock, TimeZone, Timekeeper, Voters, WallTime,
 };
-use turnstile::engine::time::{LedgerTime, Timestamp};
+use turnstile_engine::time::{LedgerTime, Timestamp};
 
 const CYCLE: Cycle = (Period::Hour, TimeZone::UTC);
 const HOUR: u64 = 3_600;

@@ -27,7 +27,7 @@ mod variant;
 use std::collections::BTreeSet;
 
 use stateright::{Checker, Model};
-use turnstile::engine::grant::NodeId;
+use turnstile_engine::grant::NodeId;
 
 use self::model::{Bounds, FoundingModel};
 use self::trace::Trace;

@@ -9,11 +9,11 @@ use std::hash::{Hash, Hasher};
 use std::time::Duration;
 
 use stateright::{Checker, Model, Property};
-use turnstile::engine::grant::GrantNumber;
-use turnstile::engine::hold::{HoldId, Places};
-use turnstile::engine::limiter::Limiter;
-use turnstile::engine::rate::{Limits, Niceness, RateLimit};
-use turnstile::engine::time::LedgerTime;
+use turnstile_engine::grant::GrantNumber;
+use turnstile_engine::hold::{HoldId, Places};
+use turnstile_engine::limiter::Limiter;
+use turnstile_engine::rate::{Limits, Niceness, RateLimit};
+use turnstile_engine::time::LedgerTime;
 
 use super::log::Tick;
 

@@ -8,15 +8,15 @@ use std::num::NonZeroU64;
 use std::sync::Arc;
 use std::time::Duration;
 
-use turnstile::engine::cost::Cost;
-use turnstile::engine::grant::{Charge, Epoch, Incarnation, LogIndex, NodeId, ShardCount};
-use turnstile::engine::key::ConnectionKey;
-use turnstile::engine::ledger::{
+use turnstile_engine::cost::Cost;
+use turnstile_engine::grant::{Charge, Epoch, Incarnation, LogIndex, NodeId, ShardCount};
+use turnstile_engine::key::ConnectionKey;
+use turnstile_engine::ledger::{
     Action, Batch, BatchNumber, ChargeStart, Command, CommandOutcome, Demand, Ledger, LedgerEntry,
     Proposal, SlotReturn, Verdict,
 };
-use turnstile::engine::rate::{Limits, RateLimit};
-use turnstile::engine::time::LedgerTime;
+use turnstile_engine::rate::{Limits, RateLimit};
+use turnstile_engine::time::LedgerTime;
 
 use super::node::StartReport;
 use super::variant::Variant;

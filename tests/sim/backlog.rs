@@ -8,20 +8,22 @@ use std::time::Duration;
 
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
-use turnstile::engine::cost::Cost;
-use turnstile::engine::grant::{
+use turnstile_engine::cost::Cost;
+use turnstile_engine::grant::{
     CallReport, Incarnation, LogIndex, NodeId, OwnerGeneration, RequestId, Sequence, ShardCount,
 };
-use turnstile::engine::key::ConnectionKey;
-use turnstile::engine::ledger::{
+use turnstile_engine::headroom::Headroom;
+use turnstile_engine::key::ConnectionKey;
+use turnstile_engine::ledger::{
     Action, Batch, BatchNumber, Command, CommandOutcome, Ledger, LedgerEntry, Proposal,
 };
-use turnstile::engine::limiter::Limiter;
-use turnstile::engine::throttle::{
+use turnstile_engine::limiter::Limiter;
+use turnstile_engine::rate::{Niceness, RateLimit};
+use turnstile_engine::throttle::{
     Acquire, Effect, Now, Patience, Refusal, Throttle, ThrottleConfig,
 };
-use turnstile::engine::time::{LedgerTime, Timestamp};
-use turnstile::{Headroom, Niceness, RateLimit, Ticket};
+use turnstile_engine::ticket::Ticket;
+use turnstile_engine::time::{LedgerTime, Timestamp};
 
 const SECOND: Duration = Duration::from_secs(1);
 const HOUR: Duration = Duration::from_secs(3600);

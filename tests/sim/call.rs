@@ -6,20 +6,20 @@ use std::time::Duration;
 
 use rand::RngExt as _;
 use rand::rngs::StdRng;
-use turnstile::engine::acquire_request::AcquireRequest;
-use turnstile::engine::attempts::Attempts;
-use turnstile::engine::cost::Cost;
-use turnstile::engine::grant::{Attempt, Epoch, RequestId};
-use turnstile::engine::rate::Niceness;
-use turnstile::engine::session::PatienceLeft;
-use turnstile::engine::throttle::{Patience, Refusal};
-use turnstile::engine::ticket::Ticket;
-use turnstile::engine::time::Timestamp;
+use turnstile_engine::acquire_request::AcquireRequest;
+use turnstile_engine::attempts::Attempts;
+use turnstile_engine::cost::Cost;
+use turnstile_engine::grant::{Attempt, Epoch, RequestId};
+use turnstile_engine::rate::Niceness;
+use turnstile_engine::session::PatienceLeft;
+use turnstile_engine::throttle::{Patience, Refusal};
+use turnstile_engine::ticket::Ticket;
+use turnstile_engine::time::Timestamp;
 
-use crate::clock::{MILLISECOND, Moment, SECOND};
-use crate::scopes::{BLOCKED_FOR, draw_scoping, is_blocked};
-use crate::wall_clocks::has_quota;
-use crate::world::{Event, World};
+use crate::sim::clock::{MILLISECOND, Moment, SECOND};
+use crate::sim::scopes::{BLOCKED_FOR, draw_scoping, is_blocked};
+use crate::sim::wall_clocks::has_quota;
+use crate::sim::world::{Event, World};
 
 /// Where a call waits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

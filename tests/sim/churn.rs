@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 
 use rand::RngExt as _;
 
-use crate::call::CallOutcome;
-use crate::clock::{MILLISECOND, Moment, SECOND};
-use crate::log::Log;
-use crate::scenario::Severity;
-use crate::world::{Event, World};
+use crate::sim::call::CallOutcome;
+use crate::sim::clock::{MILLISECOND, Moment, SECOND};
+use crate::sim::log::Log;
+use crate::sim::scenario::Severity;
+use crate::sim::world::{Event, World};
 
 /// A change of the set of nodes.
 #[derive(Debug, Clone, Copy)]

@@ -4,19 +4,19 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use rand::RngExt as _;
-use turnstile::engine::grant::LogIndex;
-use turnstile::engine::ledger::{Command, CommandOutcome, LedgerEntry, Verdict};
-use turnstile::engine::proposals::{PendingProposal, Progress, RETRY_AFTER, results_by_inbox};
+use turnstile_engine::grant::LogIndex;
+use turnstile_engine::ledger::{Command, CommandOutcome, LedgerEntry, Verdict};
+use turnstile_engine::proposals::{PendingProposal, Progress, RETRY_AFTER, results_by_inbox};
 
-use crate::clock::{MILLISECOND, Moment, nanos};
-use crate::configuration::Configuration;
-use crate::faults::Repair;
-use crate::holders::ADJUSTER;
-use crate::log::Body;
-use crate::node::PendingEntry;
-use crate::proposer::Inbox;
-use crate::sharing::ALLOCATOR;
-use crate::world::{Datagram, Event, World};
+use crate::sim::clock::{MILLISECOND, Moment, nanos};
+use crate::sim::configuration::Configuration;
+use crate::sim::faults::Repair;
+use crate::sim::holders::ADJUSTER;
+use crate::sim::log::Body;
+use crate::sim::node::PendingEntry;
+use crate::sim::proposer::Inbox;
+use crate::sim::sharing::ALLOCATOR;
+use crate::sim::world::{Datagram, Event, World};
 
 const REPLY_TIMEOUT: Moment = 400 * MILLISECOND;
 const MAX_COMMANDS_PER_ENTRY: usize = 64;

@@ -1,12 +1,12 @@
 //! Draining a node without lost calls. An operator begins again if it takes too long.
 
-use turnstile::engine::grant::Incarnation;
-use turnstile::engine::ledger::Command;
-use turnstile::engine::membership::{Departing, Departure, DepartureStep, Role, next_leader};
+use turnstile_engine::grant::Incarnation;
+use turnstile_engine::ledger::Command;
+use turnstile_engine::membership::{Departing, Departure, DepartureStep, Role, next_leader};
 
-use crate::churn::ChurnEvent;
-use crate::clock::{MILLISECOND, Moment, SECOND};
-use crate::world::{Datagram, World};
+use crate::sim::churn::ChurnEvent;
+use crate::sim::clock::{MILLISECOND, Moment, SECOND};
+use crate::sim::world::{Datagram, World};
 
 /// A drain that takes longer is abandoned, and begins again after the delay.
 const DRAIN_TIMEOUT: Moment = 10 * SECOND;

@@ -4,12 +4,12 @@
 use std::time::Duration;
 
 use rand::RngExt as _;
-use turnstile::engine::grant::NodeId;
-use turnstile::engine::leadership::{LeadershipTransfer, TransferStep};
-use turnstile::engine::ledger::Command;
+use turnstile_engine::grant::NodeId;
+use turnstile_engine::leadership::{LeadershipTransfer, TransferStep};
+use turnstile_engine::ledger::Command;
 
-use crate::clock::{Moment, nanos};
-use crate::world::{Datagram, World};
+use crate::sim::clock::{Moment, nanos};
+use crate::sim::world::{Datagram, World};
 
 impl World {
     /// Makes node `n` the leader if enough voters are reachable and vote for it. If

@@ -2,10 +2,10 @@
 
 use rand::RngExt as _;
 
-use crate::call::CallOutcome;
-use crate::clock::{MILLISECOND, Moment, SECOND};
-use crate::scenario::Severity;
-use crate::world::{Event, World};
+use crate::sim::call::CallOutcome;
+use crate::sim::clock::{MILLISECOND, Moment, SECOND};
+use crate::sim::scenario::Severity;
+use crate::sim::world::{Event, World};
 
 const MAX_PARTITION: Moment = 6 * SECOND;
 

@@ -6,19 +6,19 @@ use std::time::Duration;
 
 use rand::RngExt as _;
 use rand::rngs::StdRng;
-use turnstile::engine::grant::Grant;
-use turnstile::engine::headroom::Headroom;
-use turnstile::engine::hold::HoldId;
-use turnstile::engine::key::ConnectionKey;
-use turnstile::engine::ledger::{Action, Adjustment, AdjustmentOutcome, Proposal, Verdict};
-use turnstile::engine::proposals::PendingProposal;
-use turnstile::engine::rate::{Limits, RateLimit};
-use turnstile::engine::scope::{ScopeName, Scoping};
-use turnstile::engine::shard::ProposalResult;
+use turnstile_engine::grant::Grant;
+use turnstile_engine::headroom::Headroom;
+use turnstile_engine::hold::HoldId;
+use turnstile_engine::key::ConnectionKey;
+use turnstile_engine::ledger::{Action, Adjustment, AdjustmentOutcome, Proposal, Verdict};
+use turnstile_engine::proposals::PendingProposal;
+use turnstile_engine::rate::{Limits, RateLimit};
+use turnstile_engine::scope::{ScopeName, Scoping};
+use turnstile_engine::shard::ProposalResult;
 
-use crate::clock::{MILLISECOND, Moment, SECOND, nanos};
-use crate::scenario::Connection;
-use crate::world::{Event, World};
+use crate::sim::clock::{MILLISECOND, Moment, SECOND, nanos};
+use crate::sim::scenario::Connection;
+use crate::sim::world::{Event, World};
 
 /// Stands for the shard in the inbox of an adjustment.
 pub const ADJUSTER: usize = usize::MAX - 1;

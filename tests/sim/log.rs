@@ -9,10 +9,10 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use turnstile::engine::ledger::LedgerEntry;
+use turnstile_engine::ledger::LedgerEntry;
 
-use crate::clock::Moment;
-use crate::configuration::Configuration;
+use crate::sim::clock::Moment;
+use crate::sim::configuration::Configuration;
 
 #[derive(Debug, Clone)]
 pub enum Body {

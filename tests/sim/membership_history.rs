@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use crate::configuration::Configuration;
-use crate::coverage::Coverage;
+use crate::sim::configuration::Configuration;
+use crate::sim::coverage::Coverage;
 
 #[derive(Debug, Default)]
 pub struct MembershipHistory {

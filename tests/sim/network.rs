@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use rand::RngExt as _;
 use rand::rngs::StdRng;
 
-use crate::clock::{MILLISECOND, Moment, SECOND};
+use crate::sim::clock::{MILLISECOND, Moment, SECOND};
 
 /// One message in a hundred may take this long.
 const LONGEST_DELAY: Moment = 300 * MILLISECOND;

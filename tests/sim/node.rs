@@ -4,26 +4,26 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;
 use std::sync::Arc;
 
-use turnstile::engine::allocation::Allocator;
-use turnstile::engine::calendar::Timekeeper;
-use turnstile::engine::failure_detector::FailureDetector;
-use turnstile::engine::grant::NodeId;
-use turnstile::engine::leadership::LeadershipTransfer;
-use turnstile::engine::ledger::{Command, LeaderClock, Ledger};
-use turnstile::engine::membership::{FollowTurn, KnownReplicas, Role};
-use turnstile::engine::ring::Ring;
-use turnstile::engine::shard::Shard;
-use turnstile::engine::time::Timestamp;
+use turnstile_engine::allocation::Allocator;
+use turnstile_engine::calendar::Timekeeper;
+use turnstile_engine::failure_detector::FailureDetector;
+use turnstile_engine::grant::NodeId;
+use turnstile_engine::leadership::LeadershipTransfer;
+use turnstile_engine::ledger::{Command, LeaderClock, Ledger};
+use turnstile_engine::membership::{FollowTurn, KnownReplicas, Role};
+use turnstile_engine::ring::Ring;
+use turnstile_engine::shard::Shard;
+use turnstile_engine::time::Timestamp;
 
-use crate::clock::{Clock, Moment};
-use crate::drain::Drain;
-use crate::log::Log;
-use crate::node_status::{NodeStatus, PeerObservation};
-use crate::observers::FollowedReplica;
-use crate::proposer::Proposer;
-use crate::session::Reply;
-use crate::wall_clocks::WallClock;
-use crate::world::Event;
+use crate::sim::clock::{Clock, Moment};
+use crate::sim::drain::Drain;
+use crate::sim::log::Log;
+use crate::sim::node_status::{NodeStatus, PeerObservation};
+use crate::sim::observers::FollowedReplica;
+use crate::sim::proposer::Proposer;
+use crate::sim::session::Reply;
+use crate::sim::wall_clocks::WallClock;
+use crate::sim::world::Event;
 
 /// The entry that a leader is writing, and the submitters of its commands.
 #[derive(Debug)]

@@ -3,14 +3,14 @@
 use std::rc::Rc;
 use std::time::Duration;
 
-use turnstile::engine::membership::{
+use turnstile_engine::membership::{
     KnownReplicas, Leader, NodeRights, PING_INTERVAL_SEARCHING, PRESENT_WITHIN, Replicas,
     ping_interval,
 };
 
-use crate::clock::{Moment, nanos};
-use crate::configuration::Configuration;
-use crate::world::{Datagram, World};
+use crate::sim::clock::{Moment, nanos};
+use crate::sim::configuration::Configuration;
+use crate::sim::world::{Datagram, World};
 
 /// The status of a node, as it reports it.
 #[derive(Debug, Clone, Default)]

@@ -3,12 +3,12 @@
 
 use std::sync::Arc;
 
-use turnstile::engine::grant::{Epoch, NodeId};
-use turnstile::engine::membership::{REPLICA_TIMEOUT, RING_HEARTBEAT_INTERVAL, Role};
-use turnstile::engine::ring::Ring;
+use turnstile_engine::grant::{Epoch, NodeId};
+use turnstile_engine::membership::{REPLICA_TIMEOUT, RING_HEARTBEAT_INTERVAL, Role};
+use turnstile_engine::ring::Ring;
 
-use crate::clock::{Moment, nanos};
-use crate::world::{Datagram, World};
+use crate::sim::clock::{Moment, nanos};
+use crate::sim::world::{Datagram, World};
 
 /// The stream of rings from a replica. Holds the state of both ends.
 #[derive(Debug)]

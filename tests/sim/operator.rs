@@ -6,13 +6,13 @@
 use std::num::NonZeroU32;
 
 use rand::RngExt as _;
-use turnstile::engine::ledger::Command;
-use turnstile::engine::pattern::LimitPattern;
-use turnstile::engine::rate::{Limits, RateLimit};
-use turnstile::engine::scope::ScopeName;
+use turnstile_engine::ledger::Command;
+use turnstile_engine::pattern::LimitPattern;
+use turnstile_engine::rate::{Limits, RateLimit};
+use turnstile_engine::scope::ScopeName;
 
-use crate::clock::{MILLISECOND, SECOND};
-use crate::world::{Event, World};
+use crate::sim::clock::{MILLISECOND, SECOND};
+use crate::sim::world::{Event, World};
 
 impl World {
     /// Submits a random command to the leader and schedules the next one. After the fault period it

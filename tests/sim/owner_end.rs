@@ -2,12 +2,14 @@
 
 use std::rc::Rc;
 
-use turnstile::engine::grant::{CallReport, Grant};
-use turnstile::engine::session::{OwnerEnd, Released, Task};
-use turnstile::engine::shard::StartedCall;
+use turnstile_engine::grant::{CallReport, Grant};
+use turnstile_engine::session::{OwnerEnd, Released, Task};
+use turnstile_engine::shard::StartedCall;
 
-use crate::session::{Frame, OpenAcquire, Reply, ReplyTarget, Session, ToOwner, ToRouter, Waiter};
-use crate::world::World;
+use crate::sim::session::{
+    Frame, OpenAcquire, Reply, ReplyTarget, Session, ToOwner, ToRouter, Waiter,
+};
+use crate::sim::world::World;
 
 impl World {
     pub fn on_frame(&mut self, id: u64, frame: Frame) {

@@ -4,20 +4,20 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use turnstile::engine::grant::{Grant, OwnerGeneration, RequestId, Sequence, ShardId};
-use turnstile::engine::key::ConnectionKey;
-use turnstile::engine::ledger::{Ledger, Policies, Verdict};
-use turnstile::engine::limiter::Limiter;
-use turnstile::engine::proposals::PendingProposal;
-use turnstile::engine::ring::Ring;
-use turnstile::engine::scope::Scoping;
-use turnstile::engine::session::Replied;
-use turnstile::engine::shard::{Effect, NodeView, Shard, ShardConfig};
-use turnstile::engine::throttle::{LedgerClock, Refusal, ThrottleConfig};
-use turnstile::engine::time::{LedgerTime, Timestamp};
+use turnstile_engine::grant::{Grant, OwnerGeneration, RequestId, Sequence, ShardId};
+use turnstile_engine::key::ConnectionKey;
+use turnstile_engine::ledger::{Ledger, Policies, Verdict};
+use turnstile_engine::limiter::Limiter;
+use turnstile_engine::proposals::PendingProposal;
+use turnstile_engine::ring::Ring;
+use turnstile_engine::scope::Scoping;
+use turnstile_engine::session::Replied;
+use turnstile_engine::shard::{Effect, NodeView, Shard, ShardConfig};
+use turnstile_engine::throttle::{LedgerClock, Refusal, ThrottleConfig};
+use turnstile_engine::time::{LedgerTime, Timestamp};
 
-use crate::session::{Reply, ReplyTarget, ToRouter};
-use crate::world::{Event, World};
+use crate::sim::session::{Reply, ReplyTarget, ToRouter};
+use crate::sim::world::{Event, World};
 
 /// The state of a node that its shards can read.
 #[derive(Debug)]

@@ -1,9 +1,9 @@
 //! The proposer of a node: the real queue and batches, and the request in flight.
 
-use turnstile::engine::grant::{Incarnation, ShardCount};
-use turnstile::engine::proposals::{Batches, ProposalQueue};
+use turnstile_engine::grant::{Incarnation, ShardCount};
+use turnstile_engine::proposals::{Batches, ProposalQueue};
 
-use crate::clock::Moment;
+use crate::sim::clock::Moment;
 
 /// A shard, and how often it had crashed when it proposed.
 pub type Inbox = (usize, u64);

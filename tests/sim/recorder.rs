@@ -4,26 +4,26 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
-use turnstile::engine::cost::Cost;
-use turnstile::engine::grant::{
+use turnstile_engine::cost::Cost;
+use turnstile_engine::grant::{
     ArrivalNumber, Charge, Epoch, Grant, Incarnation, NodeId, RequestId,
 };
-use turnstile::engine::key::ConnectionKey;
-use turnstile::engine::ledger::{
+use turnstile_engine::key::ConnectionKey;
+use turnstile_engine::ledger::{
     Action, BatchNumber, Command, CommandOutcome, Demand, Proposal, SlotReturn, Verdict,
 };
-use turnstile::engine::rate::RateLimit;
-use turnstile::engine::scope::Scoping;
-use turnstile::engine::time::LedgerTime;
+use turnstile_engine::rate::RateLimit;
+use turnstile_engine::scope::Scoping;
+use turnstile_engine::time::LedgerTime;
 
-use crate::call::Call;
-use crate::clock::Moment;
-use crate::configuration::Configuration;
-use crate::coverage::Coverage;
-use crate::invariants::{HoldHistory, is_all_or_nothing};
-use crate::log::{Body, Entry};
-use crate::membership_history::MembershipHistory;
-use crate::scenario::{Connection, Scenario};
+use crate::sim::call::Call;
+use crate::sim::clock::Moment;
+use crate::sim::configuration::Configuration;
+use crate::sim::coverage::Coverage;
+use crate::sim::invariants::{HoldHistory, is_all_or_nothing};
+use crate::sim::log::{Body, Entry};
+use crate::sim::membership_history::MembershipHistory;
+use crate::sim::scenario::{Connection, Scenario};
 
 /// Nodes work in steps of this length.
 const TIMER_DELAY: Duration = Duration::from_millis(20);

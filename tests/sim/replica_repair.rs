@@ -4,16 +4,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
-use turnstile::engine::grant::NodeId;
-use turnstile::engine::ledger::Command;
-use turnstile::engine::membership::{
+use turnstile_engine::grant::NodeId;
+use turnstile_engine::ledger::Command;
+use turnstile_engine::membership::{
     LEADER_CHECK_INTERVAL, LeaderStep, MembershipChange, NodeObservation, is_caught_up, next_step,
 };
 
-use crate::clock::nanos;
-use crate::configuration::Configuration;
-use crate::log::Body;
-use crate::world::World;
+use crate::sim::clock::nanos;
+use crate::sim::configuration::Configuration;
+use crate::sim::log::Body;
+use crate::sim::world::World;
 
 impl World {
     /// Makes the next membership change, if this node leads and one is due.

@@ -5,19 +5,19 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use rand::RngExt as _;
-use turnstile::engine::attempts::{Attempts, Message};
-use turnstile::engine::grant::{CallReport, Epoch, Grant};
-use turnstile::engine::membership::Role;
-use turnstile::engine::scope::Scoping;
-use turnstile::engine::session::{PatienceLeft, RoutedAcquire, ToOwner};
-use turnstile::engine::shard::StartedCall;
-use turnstile::engine::throttle::{Acquire, Refusal};
+use turnstile_engine::attempts::{Attempts, Message};
+use turnstile_engine::grant::{CallReport, Epoch, Grant};
+use turnstile_engine::membership::Role;
+use turnstile_engine::scope::Scoping;
+use turnstile_engine::session::{PatienceLeft, RoutedAcquire, ToOwner};
+use turnstile_engine::shard::StartedCall;
+use turnstile_engine::throttle::{Acquire, Refusal};
 
-use crate::call::{Call, CallLocation, CallOutcome};
-use crate::clock::{MILLISECOND, Moment};
-use crate::scopes::describe;
-use crate::session::{Reply, ReplyTarget, ToRouter};
-use crate::world::{Event, World};
+use crate::sim::call::{Call, CallLocation, CallOutcome};
+use crate::sim::clock::{MILLISECOND, Moment};
+use crate::sim::scopes::describe;
+use crate::sim::session::{Reply, ReplyTarget, ToRouter};
+use crate::sim::world::{Event, World};
 
 impl World {
     pub fn begin_call(&mut self, call: usize) {

@@ -1,18 +1,18 @@
 //! A run: a period with faults, then a period without, until every call is answered and no state is
 //! left.
 
-use turnstile::engine::membership::Role;
+use turnstile_engine::membership::Role;
 
-use crate::clock::{Moment, SECOND};
-use crate::configuration::QuorumRule;
-use crate::coverage::Coverage;
-use crate::invariants;
-use crate::node::Node;
-use crate::scenario::Scenario;
-use crate::shrink::Size;
-use crate::story::Story;
-use crate::wall_clocks::has_quota;
-use crate::world::{Event, World};
+use crate::sim::clock::{Moment, SECOND};
+use crate::sim::configuration::QuorumRule;
+use crate::sim::coverage::Coverage;
+use crate::sim::invariants;
+use crate::sim::node::Node;
+use crate::sim::scenario::Scenario;
+use crate::sim::shrink::Size;
+use crate::sim::story::Story;
+use crate::sim::wall_clocks::has_quota;
+use crate::sim::world::{Event, World};
 
 /// Within this time after the faults every call must be answered and all state must be released.
 const RECOVERY_TIMEOUT: Moment = 900 * SECOND;

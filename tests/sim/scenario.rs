@@ -4,18 +4,18 @@ use std::time::Duration;
 
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
-use turnstile::engine::algorithm::Algorithm;
-use turnstile::engine::headroom::Headroom;
-use turnstile::engine::key::ConnectionKey;
-use turnstile::engine::leadership::ElectionTimeouts;
-use turnstile::engine::rate::{Limits, Niceness, RateLimit};
+use turnstile_engine::algorithm::Algorithm;
+use turnstile_engine::headroom::Headroom;
+use turnstile_engine::key::ConnectionKey;
+use turnstile_engine::leadership::ElectionTimeouts;
+use turnstile_engine::rate::{Limits, Niceness, RateLimit};
 
-use crate::clock::{MILLISECOND, Moment, SECOND};
-use crate::configuration::QuorumRule;
-use crate::holders::with_places;
-use crate::scopes::{add_scopes, with_blocked_scope};
-use crate::shrink::Size;
-use crate::wall_clocks::with_quota;
+use crate::sim::clock::{MILLISECOND, Moment, SECOND};
+use crate::sim::configuration::QuorumRule;
+use crate::sim::holders::with_places;
+use crate::sim::scopes::{add_scopes, with_blocked_scope};
+use crate::sim::shrink::Size;
+use crate::sim::wall_clocks::with_quota;
 
 /// A connection and its load.
 #[derive(Debug, Clone)]

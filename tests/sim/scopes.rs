@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use rand::RngExt as _;
 use rand::rngs::StdRng;
-use turnstile::engine::key::ConnectionKey;
-use turnstile::engine::rate::{Limits, RateLimit};
-use turnstile::engine::scope::{Scope, ScopeName, Scoping, Tenant};
+use turnstile_engine::key::ConnectionKey;
+use turnstile_engine::rate::{Limits, RateLimit};
+use turnstile_engine::scope::{Scope, ScopeName, Scoping, Tenant};
 
-use crate::clock::{MILLISECOND, SECOND};
-use crate::scenario::{self, Connection};
+use crate::sim::clock::{MILLISECOND, SECOND};
+use crate::sim::scenario::{self, Connection};
 
 /// The scope that allows one call, and then stays full until long after the faults.
 const BLOCKED: &str = "blocked";

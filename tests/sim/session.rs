@@ -8,13 +8,13 @@ use std::rc::{Rc, Weak};
 use std::sync::Arc;
 use std::time::Duration;
 
-use turnstile::engine::grant::{Epoch, Grant};
-use turnstile::engine::session::{self, OwnerEnd, Presence, RouterEnd};
-use turnstile::engine::shard::ReplyChannel;
-use turnstile::engine::throttle::Refusal;
-use turnstile::engine::time::Timestamp;
+use turnstile_engine::grant::{Epoch, Grant};
+use turnstile_engine::session::{self, OwnerEnd, Presence, RouterEnd};
+use turnstile_engine::shard::ReplyChannel;
+use turnstile_engine::throttle::Refusal;
+use turnstile_engine::time::Timestamp;
 
-use crate::clock::Moment;
+use crate::sim::clock::Moment;
 
 /// The receiver of a reply.
 #[derive(Debug, Clone)]

@@ -4,20 +4,20 @@
 use std::time::Duration;
 
 use rand::RngExt as _;
-use turnstile::engine::allocation::{
+use turnstile_engine::allocation::{
     Allocation, Allocator, ClientId, HeartbeatError, Interest, NamedClient, NoShare,
     ResourceSettings, RoundNumber, Token, TokenBucket, View,
 };
-use turnstile::engine::key::ConnectionKey;
-use turnstile::engine::ledger::{Action, Command, Ledger, Proposal, Verdict};
-use turnstile::engine::limiter::Share;
-use turnstile::engine::proposals::PendingProposal;
-use turnstile::engine::rate::{Limits, RateLimit};
-use turnstile::engine::shard::ProposalResult;
-use turnstile::engine::time::Timestamp;
+use turnstile_engine::key::ConnectionKey;
+use turnstile_engine::ledger::{Action, Command, Ledger, Proposal, Verdict};
+use turnstile_engine::limiter::Share;
+use turnstile_engine::proposals::PendingProposal;
+use turnstile_engine::rate::{Limits, RateLimit};
+use turnstile_engine::shard::ProposalResult;
+use turnstile_engine::time::Timestamp;
 
-use crate::clock::{Clock, MILLISECOND, Moment, SECOND};
-use crate::world::{Event, World};
+use crate::sim::clock::{Clock, MILLISECOND, Moment, SECOND};
+use crate::sim::world::{Event, World};
 
 /// The inbox of rounds, instead of the index of a shard.
 pub const ALLOCATOR: usize = usize::MAX;
@@ -245,7 +245,7 @@ impl World {
 
     fn spend(&mut self, client: usize, token: Token) {
         let (now, limit) = (self.now, self.sharing.limit);
-        let longest = crate::clock::nanos(limit.start_allowance() + limit.guard());
+        let longest = crate::sim::clock::nanos(limit.start_allowance() + limit.guard());
         let Some(known) = self.client(client, token) else { return };
         let local = known.clock.at(now);
         let mut calls = 0;

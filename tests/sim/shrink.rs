@@ -4,8 +4,8 @@
 use std::fmt;
 use std::str::FromStr;
 
-use crate::configuration::QuorumRule;
-use crate::run::{Report, run_catching_panics};
+use crate::sim::configuration::QuorumRule;
+use crate::sim::run::{Report, run_catching_panics};
 
 /// How many smaller runs are tried.
 const MAX_RUNS: u32 = 300;

@@ -4,8 +4,8 @@ use std::cell::RefCell;
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-use crate::clock::{MILLISECOND, SECOND};
-use crate::world::World;
+use crate::sim::clock::{MILLISECOND, SECOND};
+use crate::sim::world::World;
 
 /// How many of the last events are told.
 const MAX_EVENTS: usize = 40;

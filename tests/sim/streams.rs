@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use rand::RngExt as _;
-use turnstile::engine::membership::Role;
-use turnstile::engine::ring::Ring;
-use turnstile::engine::session::{OwnerEnd, RouterEnd};
+use turnstile_engine::membership::Role;
+use turnstile_engine::ring::Ring;
+use turnstile_engine::session::{OwnerEnd, RouterEnd};
 
-use crate::clock::{MILLISECOND, Moment, SECOND};
-use crate::session::{Frame, Session, Stream, ToOwner, ToRouter};
-use crate::world::{Event, World};
+use crate::sim::clock::{MILLISECOND, Moment, SECOND};
+use crate::sim::session::{Frame, Session, Stream, ToOwner, ToRouter};
+use crate::sim::world::{Event, World};
 
 /// A session is closed after this long without contact.
 const SESSION_TIMEOUT: Moment = 2 * SECOND;

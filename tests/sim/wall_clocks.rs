@@ -5,20 +5,20 @@ use std::time::Duration;
 
 use rand::RngExt as _;
 use rand::rngs::StdRng;
-use turnstile::engine::calendar::{
+use turnstile_engine::calendar::{
     Period, Reading, SteadyClock, TimeZone, Timekeeper, Voters, WallTime,
 };
-use turnstile::engine::key::ConnectionKey;
-use turnstile::engine::ledger::{Adjustment, Command};
-use turnstile::engine::membership::Role;
-use turnstile::engine::rate::{Limits, RateLimit};
-use turnstile::engine::time::{LedgerTime, Timestamp};
+use turnstile_engine::key::ConnectionKey;
+use turnstile_engine::ledger::{Adjustment, Command};
+use turnstile_engine::membership::Role;
+use turnstile_engine::rate::{Limits, RateLimit};
+use turnstile_engine::time::{LedgerTime, Timestamp};
 
-use crate::clock::{MILLISECOND, Moment, SECOND};
-use crate::holders::Sent;
-use crate::node::Node;
-use crate::scenario::Connection;
-use crate::world::{Event, World};
+use crate::sim::clock::{MILLISECOND, Moment, SECOND};
+use crate::sim::holders::Sent;
+use crate::sim::node::Node;
+use crate::sim::scenario::Connection;
+use crate::sim::world::{Event, World};
 
 const HOUR: u64 = 3_600;
 

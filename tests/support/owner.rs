@@ -7,24 +7,22 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use turnstile::engine::cost::Cost;
-use turnstile::engine::grant::{
+use turnstile_engine::cost::Cost;
+use turnstile_engine::grant::{
     Epoch, Grant, Incarnation, LogIndex, NodeId, RequestId, Sequence, ShardCount, ShardId,
 };
-use turnstile::engine::key::ConnectionKey;
-use turnstile::engine::ledger::{
+use turnstile_engine::key::ConnectionKey;
+use turnstile_engine::ledger::{
     Batch, BatchNumber, Command, CommandOutcome, Ledger, LedgerEntry, Level, Policies, Proposal,
     Verdict,
 };
-use turnstile::engine::limiter::Limiter;
-use turnstile::engine::rate::{Limits, Niceness, RateLimit};
-use turnstile::engine::ring::Ring;
-use turnstile::engine::scope::Scoping;
-use turnstile::engine::shard::{
-    Effect, NodeView, ProposalResult, ReplyChannel, Shard, ShardConfig,
-};
-use turnstile::engine::throttle::{Acquire, LedgerClock, Patience, Refusal, ThrottleConfig};
-use turnstile::engine::time::{LedgerTime, Timestamp};
+use turnstile_engine::limiter::Limiter;
+use turnstile_engine::rate::{Limits, Niceness, RateLimit};
+use turnstile_engine::ring::Ring;
+use turnstile_engine::scope::Scoping;
+use turnstile_engine::shard::{Effect, NodeView, ProposalResult, ReplyChannel, Shard, ShardConfig};
+use turnstile_engine::throttle::{Acquire, LedgerClock, Patience, Refusal, ThrottleConfig};
+use turnstile_engine::time::{LedgerTime, Timestamp};
 
 const NODE: Incarnation = Incarnation { node: NodeId::new(1), run: NonZeroU64::MIN };
 const BOUND: usize = 1_000_000;

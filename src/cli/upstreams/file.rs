@@ -142,7 +142,7 @@ impl FileLimit {
             limit = limit.with_guard(guard).map_err(text)?;
         }
         let FileHeadroom { reserve, up_to_niceness, pace } = self.headroom;
-        let headroom = Headroom { reserve, up_to_niceness: Niceness::new(up_to_niceness), pace };
+        let headroom = Headroom::new(reserve, Niceness::new(up_to_niceness), pace);
         limit.with_algorithm(self.algorithm).with_headroom(headroom).map_err(text)
     }
 }

@@ -9,11 +9,11 @@ use super::resource::Resource;
 use super::{
     Allocation, ClientId, ClientShares, LeaseRound, NamedClient, NoShare, ResourceSettings, Token,
 };
-use crate::engine::key::ConnectionKey;
-use crate::engine::limiter::Share;
-use crate::engine::pattern::LimitPattern;
-use crate::engine::rate::RateLimit;
-use crate::engine::time::Timestamp;
+use crate::key::ConnectionKey;
+use crate::limiter::Share;
+use crate::pattern::LimitPattern;
+use crate::rate::RateLimit;
+use crate::time::Timestamp;
 
 /// How long changes of limits are gathered.
 const LIMITS_CHANGE_DELAY: Duration = Duration::from_millis(100);

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use crate::engine::limiter::{MILLION, Share, delay_of};
-use crate::engine::rate::RateLimit;
-use crate::engine::time::nanos_of;
+use crate::limiter::{MILLION, Share, delay_of};
+use crate::rate::RateLimit;
+use crate::time::nanos_of;
 
 /// The part of a sliding window that all bursts together usually take.
 const BURST_PART: u64 = 20;
@@ -63,7 +63,7 @@ fn amount(rate: u64, span: Duration) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::engine::algorithm::Algorithm;
+    use crate::algorithm::Algorithm;
 
     fn limit(count: u32, window: Duration) -> RateLimit {
         RateLimit::new(count, window).unwrap()

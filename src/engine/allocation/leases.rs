@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::{ClientId, Token};
-use crate::engine::limiter::{Limiter, Reservation, Share};
-use crate::engine::time::LedgerTime;
+use crate::limiter::{Limiter, Reservation, Share};
+use crate::time::LedgerTime;
 
 /// The most leases of one connection.
 pub const MAX_LEASES: usize = 10_000;
@@ -49,7 +49,7 @@ pub struct LeaseRequest {
 /// The leases of one connection.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
-pub(in crate::engine) struct Leases {
+pub(crate) struct Leases {
     all: BTreeMap<ClientId, Lease>,
     /// When the first of them ends.
     next_end: LedgerTime,
@@ -57,7 +57,7 @@ pub(in crate::engine) struct Leases {
 
 impl Leases {
     /// Removes leases that have ended.
-    pub(in crate::engine) fn end_expired(&mut self, now: LedgerTime, limiter: &mut Limiter) {
+    pub(crate) fn end_expired(&mut self, now: LedgerTime, limiter: &mut Limiter) {
         if self.next_end > now || self.all.is_empty() {
             return;
         }
@@ -73,7 +73,7 @@ impl Leases {
     /// Changes the leases: first those that shrink, then the others as far as there is room, if
     /// they may grow at all.
     /// Returns the shares of the requests, in order.
-    pub(in crate::engine) fn change(
+    pub(crate) fn change(
         &mut self,
         now: LedgerTime,
         limiter: &mut Limiter,
@@ -158,16 +158,16 @@ impl Leases {
     }
 
     /// The run that has the lease with this id.
-    pub(in crate::engine) fn holder(&self, lease: ClientId) -> Option<Token> {
+    pub(crate) fn holder(&self, lease: ClientId) -> Option<Token> {
         self.all.get(&lease).map(|lease| lease.token)
     }
 
-    pub(in crate::engine) fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.all.is_empty()
     }
 
     /// The approximate memory use in bytes.
-    pub(in crate::engine) fn bytes(&self) -> usize {
+    pub(crate) fn bytes(&self) -> usize {
         self.all.len() * (size_of::<ClientId>() + size_of::<Lease>()) * 3 / 2
     }
 }

@@ -8,7 +8,7 @@
 //!
 //! The owner of a connection divides its limits among the clients that are interested in it. What
 //! it knows of them can be lost. What a client may use is a lease, and the ledger counts the sum of
-//! all leases like charges: see [`Reservation`](crate::engine::limiter::Reservation). A lease
+//! all leases like charges: see [`Reservation`](crate::limiter::Reservation). A lease
 //! shrinks only when its client has confirmed the smaller share, or when it ends. Only then others
 //! grow.
 //!
@@ -32,12 +32,12 @@ pub use self::allocator::{
     Allocator, HeartbeatError, Interest, MAX_CLIENTS, RegisterError, RoundNumber, Superseded, View,
 };
 pub use self::capacity::capacity;
-pub(in crate::engine) use self::leases::Leases;
+pub(crate) use self::leases::Leases;
 pub use self::leases::{LeaseRequest, LeaseRound, MAX_LEASES};
 pub use self::resource::Resource;
 pub use self::sharing::{ResourceSettings, Sharing};
 pub use self::token_bucket::TokenBucket;
-use crate::engine::limiter::Share;
+use crate::limiter::Share;
 
 /// A client that gets shares, by a hash of its name.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -81,8 +81,8 @@ pub struct ClientShares {
     pub largest: Vec<(String, Share)>,
     /// The scopes and tenants that share it. They are here because programs write a
     /// `ConnectionReport` as a literal, so that it can't get another field.
-    #[cfg_attr(feature = "serde", serde(with = "crate::engine::format::Since::<12>"))]
-    pub scopes: crate::engine::shard::ScopesReport,
+    #[cfg_attr(feature = "serde", serde(with = "crate::format::Since::<12>"))]
+    pub scopes: crate::shard::ScopesReport,
 }
 
 /// A run of a client. Of two with one id, the later token counts.

@@ -7,10 +7,10 @@ use std::time::Duration;
 use super::capacity::capacity;
 use super::sharing::ResourceSettings;
 use super::{Allocation, ClientId, LeaseRequest, LeaseRound, NoShare, RoundNumber, Token};
-use crate::engine::fault::Fault;
-use crate::engine::limiter::{MILLION, Share};
-use crate::engine::rate::RateLimit;
-use crate::engine::time::Timestamp;
+use crate::fault::Fault;
+use crate::limiter::{MILLION, Share};
+use crate::rate::RateLimit;
+use crate::time::Timestamp;
 
 /// The shortest time between two rounds, so that one round serves many clients.
 const ROUND_INTERVAL: Duration = Duration::from_millis(20);

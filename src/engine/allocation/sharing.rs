@@ -1,6 +1,6 @@
 //! Divides a rate among clients.
 
-use crate::engine::limiter::MILLION;
+use crate::limiter::MILLION;
 
 /// How the limit of a resource is divided.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Hash)]

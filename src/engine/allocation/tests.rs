@@ -8,10 +8,10 @@ mod world;
 use std::time::Duration;
 
 use self::world::{Setup, World};
-use crate::engine::algorithm::Algorithm;
-use crate::engine::allocation::Sharing;
-use crate::engine::limiter::MILLION;
-use crate::engine::rate::RateLimit;
+use crate::algorithm::Algorithm;
+use crate::allocation::Sharing;
+use crate::limiter::MILLION;
+use crate::rate::RateLimit;
 
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -44,7 +44,7 @@ fn run_with_failures(seed: u64) {
 #[test]
 #[ignore = "plants faults in the whole process: `make mutants` runs it alone"]
 fn planted_faults_are_found() {
-    use crate::engine::fault::Fault;
+    use crate::fault::Fault;
 
     for fault in [Fault::LeaseShrunkEarly, Fault::EndedLeaseForgotten] {
         fault.plant();

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use crate::engine::limiter::{MILLION, Share};
-use crate::engine::time::Timestamp;
+use crate::limiter::{MILLION, Share};
+use crate::time::Timestamp;
 
 /// The fractions of a nanosecond in which time is counted, so that high rates lose nothing.
 const TICKS_PER_NANO: u128 = 1 << 32;

@@ -5,7 +5,7 @@ use std::str::FromStr;
 use std::sync::LazyLock;
 use std::time::Duration;
 
-use crate::engine::invalid::InvalidInput;
+use crate::invalid::InvalidInput;
 
 /// A period of the calendar, at whose end a quota returns to zero.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -22,7 +22,8 @@ pub enum Period {
 
 impl Period {
     /// All periods.
-    pub(crate) const ALL: [Self; 3] = [Self::Hour, Self::Day, Self::Month];
+    #[doc(hidden)]
+    pub const ALL: [Self; 3] = [Self::Hour, Self::Day, Self::Month];
 
     /// The name in settings, requests and output.
     #[must_use]

@@ -20,7 +20,7 @@ use std::time::Duration;
 pub use self::cycle::{Cycle, Period, TimeZone};
 pub use self::timekeeper::{Timekeeper, Voters};
 pub use self::wall_clock::{Reading, SteadyClock};
-use crate::engine::time::{LedgerTime, LedgerTimeLine, Moment, TimeLine};
+use crate::time::{LedgerTime, LedgerTimeLine, Moment, TimeLine};
 
 /// The time since the Unix epoch.
 pub type WallTime = Duration;

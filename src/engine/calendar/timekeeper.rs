@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use super::wall_clock::{DOUBT, Reading, drift_in};
 use super::{Bounds, Calendar, Cycle, WallTime};
-use crate::engine::time::LedgerTime;
+use crate::time::LedgerTime;
 
 /// By how much the voters' clocks may differ from that of the platform.
 const MARGIN: Duration = Duration::from_secs(1);

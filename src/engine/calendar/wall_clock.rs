@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::WallTime;
-use crate::engine::time::Timestamp;
+use crate::time::Timestamp;
 
 /// For how long a clock must keep to a time that it has jumped to, until that time is believed.
 pub(super) const DOUBT: Duration = Duration::from_hours(24);

@@ -92,7 +92,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::*;
-    use crate::engine::grant::{ClusterId, NodeId};
+    use crate::grant::{ClusterId, NodeId};
 
     fn ballot(round: u64, node: u64) -> Ballot {
         Ballot { round, node: NodeId::new(node) }

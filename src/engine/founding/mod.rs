@@ -26,8 +26,8 @@ use std::collections::BTreeSet;
 
 pub use self::acceptor::{Acceptance, Acceptor, Promise};
 pub use self::proposer::Proposer;
-use crate::engine::grant::{ClusterId, NodeId};
-use crate::engine::membership::VOTERS;
+use crate::grant::{ClusterId, NodeId};
+use crate::membership::VOTERS;
 
 /// The decision: the id of the cluster and its first voters. All nodes that learn it start from the
 /// same configuration.

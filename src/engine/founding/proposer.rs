@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
 
 use super::{Acceptance, Ballot, Founding, Promise};
-use crate::engine::grant::NodeId;
+use crate::grant::NodeId;
 
 /// One attempt to have a founding chosen, under one ballot.
 ///
@@ -108,7 +108,7 @@ impl Proposer {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::engine::grant::ClusterId;
+    use crate::grant::ClusterId;
 
     const NOTHING_ACCEPTED: Promise = Promise::Granted { accepted: None };
 

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::{MAX_TTL, MandateState, RECENT, RECORDS_LAST};
-use crate::engine::grant::{ClusterId, Incarnation, NodeId};
-use crate::engine::time::Timestamp;
+use crate::grant::{ClusterId, Incarnation, NodeId};
+use crate::time::Timestamp;
 
 /// The last entry of a log. Within a cluster, the higher position has the longer ledger. Between
 /// clusters only the index compares: an heir continues it, but each cluster has its own elections.

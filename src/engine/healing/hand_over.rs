@@ -12,9 +12,9 @@ use std::num::NonZeroUsize;
 use std::time::Duration;
 
 use super::{Census, MARGIN, RESTARTING_FOR};
-use crate::engine::grant::NodeId;
-use crate::engine::membership::HAND_OVER_TIMEOUT;
-use crate::engine::time::Timestamp;
+use crate::grant::NodeId;
+use crate::membership::HAND_OVER_TIMEOUT;
+use crate::time::Timestamp;
 
 /// A cluster that works for longer after a node has joined it was not ending at that time.
 const ENDS_WITHIN: Duration = HAND_OVER_TIMEOUT.saturating_add(MARGIN);

@@ -20,8 +20,8 @@ use std::time::Duration;
 use super::lapse::Lapse;
 use super::wait::{Wait, for_unlisted_nodes};
 use super::{CONTACT_LASTS, Census, GATHERING_FOR, MARGIN, RECORDS_LAST, Report};
-use crate::engine::fault::Fault;
-use crate::engine::time::Timestamp;
+use crate::fault::Fault;
+use crate::time::Timestamp;
 
 /// The state of a node's mandate.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]

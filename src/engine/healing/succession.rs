@@ -14,8 +14,8 @@ use super::{
     Census, LEFT_LASTS, LOST_AFTER, LogPosition, Predecessor, RECENT, RESTARTING_FOR, Report,
     STARTING_FOR,
 };
-use crate::engine::grant::NodeId;
-use crate::engine::time::Timestamp;
+use crate::grant::NodeId;
+use crate::time::Timestamp;
 
 /// How long the conditions for a new cluster must hold, so that it includes the nodes that give up
 /// at about the same time.

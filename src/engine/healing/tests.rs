@@ -20,8 +20,8 @@ use std::num::{NonZeroU64, NonZeroUsize};
 use super::MandateState::{Awaited, Held, Lapsed};
 use super::Predecessor::{AccountedFor, DeclaredDead, MayRun, Remains};
 use super::*;
-use crate::engine::grant::{ClusterId, Incarnation, NodeId};
-use crate::engine::time::Timestamp;
+use crate::grant::{ClusterId, Incarnation, NodeId};
+use crate::time::Timestamp;
 
 type History<'a> = &'a [(u64, &'a str)];
 

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::{Census, MARGIN, RECORDS_LAST};
-use crate::engine::grant::Incarnation;
-use crate::engine::time::Timestamp;
+use crate::grant::Incarnation;
+use crate::time::Timestamp;
 
 /// For how long a node has seen each of the two conditions that stop other clusters.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]

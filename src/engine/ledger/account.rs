@@ -8,14 +8,14 @@ use super::hold::Hold;
 use super::outcome::{AdjustmentOutcome, Verdict};
 use super::permits::{End, Permits};
 use super::policies::Policies;
-use crate::engine::allocation::{ClientId, LeaseRound, Leases, Token};
-use crate::engine::calendar::Calendar;
-use crate::engine::cost::{Cost, Dimension};
-use crate::engine::grant::{Charge, Incarnation};
-use crate::engine::key::ConnectionKey;
-use crate::engine::limiter::{Availability, Limiter, MAX_DELIVERY, RETRY_IF_IMPOSSIBLE};
-use crate::engine::rate::{Limits, Niceness};
-use crate::engine::time::LedgerTime;
+use crate::allocation::{ClientId, LeaseRound, Leases, Token};
+use crate::calendar::Calendar;
+use crate::cost::{Cost, Dimension};
+use crate::grant::{Charge, Incarnation};
+use crate::key::ConnectionKey;
+use crate::limiter::{Availability, Limiter, MAX_DELIVERY, RETRY_IF_IMPOSSIBLE};
+use crate::rate::{Limits, Niceness};
+use crate::time::LedgerTime;
 
 /// When a demand is to be repeated that waits for something other than time: for a place, for the
 /// bounds of a period, or for its owner to learn of a limit.

@@ -12,8 +12,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::account::Account;
-use crate::engine::key::ConnectionKey;
-use crate::engine::key_map::{Table, partition_of, shrink_sparse};
+use crate::key::ConnectionKey;
+use crate::key_map::{Table, partition_of, shrink_sparse};
 
 /// A table doubles its memory above 896 entries. With this many tables, the default maximum of a
 /// million keys stays just below that.

@@ -3,8 +3,8 @@
 use super::account::Rules;
 use super::steps::BatchProgress;
 use super::{Action, Batch, CommandOutcome, Ledger, Proposal, Verdict};
-use crate::engine::fault::Fault;
-use crate::engine::grant::Incarnation;
+use crate::fault::Fault;
+use crate::grant::Incarnation;
 
 impl Ledger {
     /// Applies a batch. If it was the last one applied, returns its verdicts again. `None` if

@@ -11,20 +11,20 @@ use super::level::{Level, UnknownLevel};
 use super::restore::Restore;
 use super::scoped::ScopedSlots;
 use super::upstreams::{RegisteredUpstream, UpstreamName};
-use crate::engine::allocation::{LeaseRound, ResourceSettings};
-use crate::engine::calendar::{Calendar, Cycle};
-use crate::engine::cost::Cost;
+use crate::allocation::{LeaseRound, ResourceSettings};
+use crate::calendar::{Calendar, Cycle};
+use crate::cost::Cost;
 #[cfg(feature = "serde")]
-use crate::engine::format::Since;
-use crate::engine::grant::{
+use crate::format::Since;
+use crate::grant::{
     Charge, Epoch, GrantNumber, Incarnation, OwnerGeneration, RequestId, ShardCount,
 };
-use crate::engine::hold::{HoldId, ReturnedPlaces};
-use crate::engine::key::ConnectionKey;
-use crate::engine::limiter::Returned;
-use crate::engine::pattern::LimitPattern;
-use crate::engine::rate::{Limits, Niceness, RateLimit};
-use crate::engine::time::LedgerTime;
+use crate::hold::{HoldId, ReturnedPlaces};
+use crate::key::ConnectionKey;
+use crate::limiter::Returned;
+use crate::pattern::LimitPattern;
+use crate::rate::{Limits, Niceness, RateLimit};
+use crate::time::LedgerTime;
 
 /// One entry of the log: commands that a leader collected under one stamp.
 #[derive(Debug, Clone, PartialEq, Eq)]

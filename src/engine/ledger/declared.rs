@@ -11,9 +11,9 @@ use std::time::Duration;
 use super::files::{FileReport, Files, FilesStatus};
 use super::setting::{Fingerprint, Setting, Subject};
 use super::{Adjustment, Ledger, Merged};
-use crate::engine::grant::LogIndex;
-use crate::engine::key::ConnectionKey;
-use crate::engine::time::LedgerTime;
+use crate::grant::LogIndex;
+use crate::key::ConnectionKey;
+use crate::time::LedgerTime;
 
 /// By how much the wall clocks of nodes may differ before a report moves the end of a pause.
 const CLOCK_TOLERANCE: Duration = Duration::from_secs(2);

@@ -10,9 +10,9 @@ use std::time::Duration;
 use super::account::Account;
 use super::setting::{Setting, Subject};
 use super::snapshot::LedgerSnapshot;
-use crate::engine::key::ConnectionKey;
-use crate::engine::limiter::LimitCharges;
-use crate::engine::time::LedgerTime;
+use crate::key::ConnectionKey;
+use crate::limiter::LimitCharges;
+use crate::time::LedgerTime;
 
 /// A page ends with the entry that brings it to about this size as a message.
 const PAGE_BYTES: usize = 1 << 20;

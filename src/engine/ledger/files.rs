@@ -12,8 +12,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::setting::{Fingerprint, Setting, Subject};
-use crate::engine::grant::NodeId;
-use crate::engine::time::LedgerTime;
+use crate::grant::NodeId;
+use crate::time::LedgerTime;
 
 /// The most versions at one time.
 pub const MAX_FILES: usize = 16;

@@ -5,8 +5,8 @@
 
 use std::time::Duration;
 
-use crate::engine::rate::RateLimit;
-use crate::engine::time::LedgerTime;
+use crate::rate::RateLimit;
+use crate::time::LedgerTime;
 
 /// The longest hold. It covers a window of 7 days with its margins.
 const MAX_HOLD: Duration = Duration::from_secs(8 * 24 * 3600);

@@ -9,8 +9,8 @@ use std::sync::Arc;
 use super::export::StateEntry;
 use super::setting::{Fingerprint, Setting};
 use super::{Adjustment, Ledger, Merged};
-use crate::engine::grant::LogIndex;
-use crate::engine::time::LedgerTime;
+use crate::grant::LogIndex;
+use crate::time::LedgerTime;
 
 /// How many parts with charges are remembered. A million connections take 2,000 parts if each has
 /// few charges, and 35,000 if each has the most that one limit exports.

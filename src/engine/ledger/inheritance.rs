@@ -30,10 +30,10 @@ mod tests {
     use std::num::NonZeroU64;
 
     use super::*;
-    use crate::engine::grant::{Epoch, Incarnation, LogIndex, NodeId, ShardCount};
-    use crate::engine::pattern::LimitPattern;
-    use crate::engine::rate::{Limits, RateLimit};
-    use crate::engine::time::LedgerTime;
+    use crate::grant::{Epoch, Incarnation, LogIndex, NodeId, ShardCount};
+    use crate::pattern::LimitPattern;
+    use crate::rate::{Limits, RateLimit};
+    use crate::time::LedgerTime;
 
     fn apply(ledger: &mut Ledger, second: u64, commands: Vec<Command>) {
         let stamp = LedgerTime::ZERO + Duration::from_secs(second);

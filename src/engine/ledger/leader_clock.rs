@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use crate::engine::fault::Fault;
-use crate::engine::time::{LedgerTime, Timestamp};
+use crate::fault::Fault;
+use crate::time::{LedgerTime, Timestamp};
 
 /// The last stamp: in which term it was given, and when by the local clock.
 #[derive(Debug, Clone, Copy)]

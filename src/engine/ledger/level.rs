@@ -10,8 +10,8 @@ use std::fmt;
 
 use thiserror::Error;
 
-use crate::engine::format::{Format, RELEASE};
-use crate::engine::rate::RateLimit;
+use crate::format::{Format, RELEASE};
+use crate::rate::RateLimit;
 
 /// The format of [`Level::FIRST`].
 const FIRST_FORMAT: Format = Format::new(8);
@@ -78,7 +78,7 @@ impl Level {
         Self::of(Format::new(11))
     }
 
-    /// The level from which limits may have an [`Issuer`](crate::engine::rate::Issuer).
+    /// The level from which limits may have an [`Issuer`](crate::rate::Issuer).
     #[must_use]
     pub fn of_issuers() -> Self {
         Self::of(Format::new(11))

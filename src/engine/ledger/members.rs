@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use super::account::Account;
 use super::{BatchNumber, CommandOutcome, Ledger, Verdict};
-use crate::engine::fault::Fault;
-use crate::engine::grant::{Epoch, Incarnation, LogIndex, NodeId, ShardCount};
-use crate::engine::ring::Ring;
+use crate::fault::Fault;
+use crate::grant::{Epoch, Incarnation, LogIndex, NodeId, ShardCount};
+use crate::ring::Ring;
 
 /// A run of a node that owns keys.
 #[derive(Debug, Clone, PartialEq, Eq)]

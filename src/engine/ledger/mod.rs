@@ -47,8 +47,7 @@ pub use self::scoped::{Charged, ScopeSlots, ScopedCall, ScopedSlots, ScopedVerdi
 pub use self::setting::{Fingerprint, Setting, Subject};
 pub use self::snapshot::{LedgerSnapshot, SnapshotChunk};
 pub use self::steps::EntrySteps;
-#[cfg(all(test, feature = "openapi"))]
-pub(crate) use self::upstreams::MAX_NAME_BYTES;
+pub use self::upstreams::MAX_NAME_BYTES;
 pub use self::upstreams::{
     CredentialKey, DefinitionTooLong, InvalidUpstreamName, MAX_UPSTREAMS, RegisteredUpstream,
     RegisteredUpstreams, UpstreamChanges, UpstreamDefinition, UpstreamName,
@@ -62,12 +61,12 @@ pub use self::hold::Hold as ColdStart;
 use self::import::Imported;
 use self::members::{Member, build_ring};
 use self::steps::{BatchProgress, BeforeEntry};
-use crate::engine::allocation::{ClientId, Token};
-use crate::engine::grant::{Epoch, LogIndex, NodeId};
-use crate::engine::key::ConnectionKey;
-use crate::engine::limiter::Limiter;
-use crate::engine::ring::Ring;
-use crate::engine::time::LedgerTime;
+use crate::allocation::{ClientId, Token};
+use crate::grant::{Epoch, LogIndex, NodeId};
+use crate::key::ConnectionKey;
+use crate::limiter::Limiter;
+use crate::ring::Ring;
+use crate::time::LedgerTime;
 
 /// The time between two ticks, and the same while expired accounts are left. One entry deletes a
 /// limited number of them.

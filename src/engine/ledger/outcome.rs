@@ -4,13 +4,13 @@ use std::time::Duration;
 
 use super::level::Level;
 use super::scoped::ScopedVerdict;
-use crate::engine::cost::Cost;
+use crate::cost::Cost;
 #[cfg(feature = "serde")]
-use crate::engine::format::Since;
-use crate::engine::grant::{Charge, Epoch, LogIndex, RequestId};
-use crate::engine::hold::HoldId;
-use crate::engine::limiter::{Reservation, Share};
-use crate::engine::time::LedgerTime;
+use crate::format::Since;
+use crate::grant::{Charge, Epoch, LogIndex, RequestId};
+use crate::hold::HoldId;
+use crate::limiter::{Reservation, Share};
+use crate::time::LedgerTime;
 
 /// The outcome of a [`Command`](super::Command).
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -10,11 +10,11 @@ use std::collections::{BTreeMap, VecDeque};
 
 use super::command::{PermitId, Reconcile};
 use super::outcome::AdjustmentOutcome;
-use crate::engine::cost::Cost;
+use crate::cost::Cost;
 #[cfg(feature = "serde")]
-use crate::engine::format::Since;
-use crate::engine::grant::Charge;
-use crate::engine::time::LedgerTime;
+use crate::format::Since;
+use crate::grant::Charge;
+use crate::time::LedgerTime;
 
 /// The most estimates of one connection. Beyond it, neighbouring estimates are merged in pairs.
 pub(super) const MAX_ESTIMATES: usize = 1024;

@@ -5,15 +5,15 @@ use std::borrow::Borrow;
 use std::sync::Arc;
 
 use super::{CommandOutcome, Ledger, Subject};
-use crate::engine::allocation::ResourceSettings;
-use crate::engine::calendar::Calendar;
+use crate::allocation::ResourceSettings;
+use crate::calendar::Calendar;
 #[cfg(feature = "serde")]
-use crate::engine::format::Since;
-use crate::engine::grant::LogIndex;
-use crate::engine::key::ConnectionKey;
-use crate::engine::pattern::LimitPattern;
-use crate::engine::persistent_map::PersistentMap;
-use crate::engine::rate::Limits;
+use crate::format::Since;
+use crate::grant::LogIndex;
+use crate::key::ConnectionKey;
+use crate::pattern::LimitPattern;
+use crate::persistent_map::PersistentMap;
+use crate::rate::Limits;
 
 /// The highest number of policies.
 pub const MAX_POLICIES: usize = 10_000;
@@ -331,7 +331,7 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
-    use crate::engine::rate::RateLimit;
+    use crate::rate::RateLimit;
 
     #[test]
     fn a_scope_gets_the_longest_pattern_of_its_connection_and_then_of_its_name() {

@@ -5,7 +5,7 @@
 
 use super::snapshot::{ChunkContent, SnapshotChunk};
 use super::{Ledger, build_ring};
-use crate::engine::key::ConnectionKey;
+use crate::key::ConnectionKey;
 
 /// What one log entry has changed.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

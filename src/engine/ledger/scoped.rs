@@ -5,16 +5,16 @@
 
 use super::account::{Account, RETRY_AFTER_EVENT, Rules};
 use super::{ChargeStart, Demand, Ledger, SlotReturn};
-use crate::engine::cost::{Cost, Dimension};
-use crate::engine::fault::Fault;
+use crate::cost::{Cost, Dimension};
+use crate::fault::Fault;
 #[cfg(feature = "serde")]
-use crate::engine::format::Since;
-use crate::engine::grant::{Charge, Incarnation};
-use crate::engine::hold::Places;
-use crate::engine::key::ConnectionKey;
-use crate::engine::rate::{Limits, Niceness};
-use crate::engine::scope::ScopeName;
-use crate::engine::time::LedgerTime;
+use crate::format::Since;
+use crate::grant::{Charge, Incarnation};
+use crate::hold::Places;
+use crate::key::ConnectionKey;
+use crate::rate::{Limits, Niceness};
+use crate::scope::ScopeName;
+use crate::time::LedgerTime;
 
 /// As [`Action::Slots`](super::Action::Slots), for a connection and some of its scopes.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

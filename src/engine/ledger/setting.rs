@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use super::{Ledger, RegisteredUpstream, UpstreamName};
-use crate::engine::allocation::ResourceSettings;
-use crate::engine::grant::LogIndex;
-use crate::engine::key::ConnectionKey;
-use crate::engine::pattern::LimitPattern;
-use crate::engine::rate::Limits;
+use crate::allocation::ResourceSettings;
+use crate::grant::LogIndex;
+use crate::key::ConnectionKey;
+use crate::pattern::LimitPattern;
+use crate::rate::Limits;
 
 /// A hash that identifies the settings of a file, or a part of an export.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

@@ -14,10 +14,10 @@ use super::import::Imported;
 use super::upstreams::{RegisteredUpstreams, UpstreamChanges};
 use super::{BYTES_PER_ACCOUNT, Ledger, Level, Member, Policies, build_ring};
 #[cfg(feature = "serde")]
-use crate::engine::format::Since;
-use crate::engine::grant::{Epoch, LogIndex, NodeId};
-use crate::engine::key::ConnectionKey;
-use crate::engine::time::LedgerTime;
+use crate::format::Since;
+use crate::grant::{Epoch, LogIndex, NodeId};
+use crate::key::ConnectionKey;
+use crate::time::LedgerTime;
 
 /// A chunk ends with the account that brings it to this size in memory. Encoded, it is several
 /// times smaller.

@@ -12,10 +12,10 @@ use super::{
     Action, Batch, Command, CommandOutcome, Ledger, LedgerEntry, MAX_PRUNED_PER_ENTRY, Proposal,
     Verdict,
 };
-use crate::engine::grant::LogIndex;
-use crate::engine::key::ConnectionKey;
-use crate::engine::limiter::Limiter;
-use crate::engine::time::LedgerTime;
+use crate::grant::LogIndex;
+use crate::key::ConnectionKey;
+use crate::limiter::Limiter;
+use crate::time::LedgerTime;
 
 /// The most proposals that one step applies, and the most accounts that it checks for expiry.
 pub(super) const MAX_PER_STEP: usize = 64;

@@ -9,8 +9,8 @@ use std::sync::Arc;
 
 use thiserror::Error;
 
-use crate::engine::grant::LogIndex;
-use crate::engine::persistent_map::PersistentMap;
+use crate::grant::LogIndex;
+use crate::persistent_map::PersistentMap;
 
 /// The highest number of upstreams.
 pub const MAX_UPSTREAMS: usize = 1_000;
@@ -19,7 +19,8 @@ pub const MAX_UPSTREAMS: usize = 1_000;
 /// between nodes.
 pub(super) const MAX_DEFINITION_BYTES: usize = 16 * 1024;
 
-pub(crate) const MAX_NAME_BYTES: usize = 63;
+/// The maximum length of an upstream's name.
+pub const MAX_NAME_BYTES: usize = 63;
 
 /// The name of an upstream, as in the paths of the gateway.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]

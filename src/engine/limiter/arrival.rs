@@ -7,9 +7,9 @@
 use std::time::Duration;
 
 use super::{LimitEntry, Limiter};
-use crate::engine::grant::Charge;
-use crate::engine::rate::RateLimit;
-use crate::engine::time::LedgerTime;
+use crate::grant::Charge;
+use crate::rate::RateLimit;
+use crate::time::LedgerTime;
 
 /// What the callers of a charge have reported about the ends of their calls.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]

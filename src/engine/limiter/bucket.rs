@@ -18,7 +18,7 @@
 //! What the margins cost: a burst of single calls is limited to C − rate·(d + g). With C = 1, the
 //! interval between calls is T + d + g. The full rate is reached if (C − 1)T > d + g. All times are
 //! ledger time. T is slightly longer than the limit's, because another clock may run slower
-//! ([`crate::engine::rate::RateLimit::period`]). Without margins this is the plain algorithm.
+//! ([`crate::rate::RateLimit::period`]). Without margins this is the plain algorithm.
 //!
 //! **Starts.** When a call is known to have started at s + r with r < d, its charge counts from e =
 //! s + r + g. The proof only requires that the call has arrived by e, so the TAT may be recomputed
@@ -43,7 +43,7 @@ use super::recent_charges::RecentCharges;
 use super::refill_rate::{RefillRate, SubNanos};
 use super::sliding_window::SlidingWindow;
 use super::unconfirmed_charges::UnconfirmedCharges;
-use crate::engine::time::{Moment, TimeLine};
+use crate::time::{Moment, TimeLine};
 
 /// A bucket on time line `L`: at most `capacity + t · rate` units in any span `t`.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -1,8 +1,8 @@
 //! Which limits apply: requests declare them, operators replace them.
 
 use super::{LimitEntry, LimitState, Limiter};
-use crate::engine::rate::{Issuer, Limits, MAX_LIMITS, RateLimit};
-use crate::engine::time::{LedgerTime, LedgerTimeLine};
+use crate::rate::{Issuer, Limits, MAX_LIMITS, RateLimit};
+use crate::time::{LedgerTime, LedgerTimeLine};
 
 impl LimitEntry {
     fn is_outdated(&self, issuer: Issuer, limits: &Limits) -> bool {

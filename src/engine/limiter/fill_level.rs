@@ -6,7 +6,7 @@ use super::gcra::{ContinuousBucket, VirtualScheduling};
 use super::leaky_bucket::LeakyBucket;
 use super::refill_rate::{RefillRate, SubNanos};
 use super::token_bucket::TokenBucket;
-use crate::engine::time::{Moment, TimeLine};
+use crate::time::{Moment, TimeLine};
 
 /// The state of one bucket algorithm.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -6,7 +6,7 @@
 //! a) · T before the TAT. It then moves the TAT by a · T. Nothing is rounded.
 
 use super::refill_rate::{RefillRate, SubNanos};
-use crate::engine::time::{Moment, TimeLine};
+use crate::time::{Moment, TimeLine};
 
 /// How long before the theoretical arrival time a request for `amount` conforms. Negative if
 /// `amount` exceeds the capacity.

@@ -1,9 +1,9 @@
 //! The limits as a request of some niceness meets them: less the reserves that it must leave.
 
 use super::{Availability, LimitEntry, Limiter};
-use crate::engine::cost::Cost;
-use crate::engine::rate::{Niceness, RateLimit};
-use crate::engine::time::LedgerTime;
+use crate::cost::Cost;
+use crate::rate::{Niceness, RateLimit};
+use crate::time::LedgerTime;
 
 impl LimitEntry {
     /// The room that a request needs in this limit. One that takes nothing from it needs none.

@@ -9,10 +9,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use crate::engine::fault::Fault;
-use crate::engine::grant::GrantNumber;
-use crate::engine::hold::{DEFAULT_LEASE, HoldId, Places};
-use crate::engine::time::LedgerTime;
+use crate::fault::Fault;
+use crate::grant::GrantNumber;
+use crate::hold::{DEFAULT_LEASE, HoldId, Places};
+use crate::time::LedgerTime;
 
 /// The weight of the earlier holds in the mean duration, against 1 for the newest.
 const MEMORY: u32 = 7;

@@ -6,7 +6,7 @@
 //! that it takes to leak, so nothing is rounded.
 
 use super::refill_rate::{RefillRate, SubNanos};
-use crate::engine::time::{Moment, TimeLine};
+use crate::time::{Moment, TimeLine};
 
 /// The level of one limit. Above the capacity if more was charged, for example after the limit was
 /// reduced.

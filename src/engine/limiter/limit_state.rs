@@ -11,11 +11,11 @@ use super::quota::Quota;
 use super::refill_rate::RefillRate;
 use super::sliding_window::SlidingWindow;
 use super::token_bucket::TokenBucket;
-use crate::engine::algorithm::Algorithm;
+use crate::algorithm::Algorithm;
 #[cfg(feature = "serde")]
-use crate::engine::format::Since;
-use crate::engine::rate::RateLimit;
-use crate::engine::time::{Moment, TimeLine};
+use crate::format::Since;
+use crate::rate::RateLimit;
+use crate::time::{Moment, TimeLine};
 
 /// The charges against one limit, as its algorithm stores them.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -2,7 +2,7 @@
 //!
 //! A [`Limiter::charge`] of at most [`Limiter::available`] never exceeds a limit in force. A
 //! changed limit keeps the charges of the limits before it. The order in which requests are served
-//! is decided by the [`queue`](crate::engine::queue), not here.
+//! is decided by the [`queue`](crate::queue), not here.
 
 mod arrival;
 mod availability;
@@ -36,17 +36,17 @@ pub use self::bucket::Bucket;
 use self::holds::Holds;
 pub use self::limit_state::LimitState;
 pub use self::quota::Quota;
-pub(in crate::engine) use self::reservation::delay_of;
+pub(crate) use self::reservation::delay_of;
 pub use self::reservation::{MILLION, Reservation, Share};
 pub use self::schedule::{ScheduleError, ScheduledCall, grant_times};
 pub use self::sliding_window::{MAX_RUNS, SlidingWindow};
 pub use self::transfer::{Counted, LimitCharges, MAX_COUNTED};
-use crate::engine::cost::Cost;
+use crate::cost::Cost;
 #[cfg(feature = "serde")]
-use crate::engine::format::Since;
-use crate::engine::grant::Charge;
-use crate::engine::rate::{Limits, Niceness, RateLimit};
-use crate::engine::time::{LedgerTime, LedgerTimeLine};
+use crate::format::Since;
+use crate::grant::Charge;
+use crate::rate::{Limits, Niceness, RateLimit};
+use crate::time::{LedgerTime, LedgerTimeLine};
 
 /// The upper bound of [`Limiter::delivery_bound`], however slow deliveries are.
 pub const MAX_DELIVERY: Duration = Duration::from_secs(60);
@@ -92,7 +92,7 @@ impl LimitEntry {
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Limiter {
     /// Sorted by limit, without duplicates, at most
-    /// [`MAX_LIMITS`](crate::engine::rate::MAX_LIMITS).
+    /// [`MAX_LIMITS`](crate::rate::MAX_LIMITS).
     entries: Box<[LimitEntry]>,
     /// Limits that an operator has replaced, at most as many. They block nothing, but charges
     /// count, because they apply again when the operator's limits are deleted.

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use super::{LimitState, Limiter};
-use crate::engine::calendar::Calendar;
-use crate::engine::cost::Cost;
-use crate::engine::rate::RateLimit;
-use crate::engine::time::LedgerTime;
+use crate::calendar::Calendar;
+use crate::cost::Cost;
+use crate::rate::RateLimit;
+use crate::time::LedgerTime;
 
 impl Limiter {
     /// Gives each quota the bounds of its period. Call it after limits were declared.

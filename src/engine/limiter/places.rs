@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use super::holds::Holds;
 use super::{Availability, Limiter};
-use crate::engine::hold::{HoldId, Places, ReturnedPlaces};
-use crate::engine::rate::{Niceness, RateLimit};
-use crate::engine::time::LedgerTime;
+use crate::hold::{HoldId, Places, ReturnedPlaces};
+use crate::rate::{Niceness, RateLimit};
+use crate::time::LedgerTime;
 
 /// The shortest wait that is predicted for a place, so that callers who try again do not spin.
 const SHORTEST_WAIT: Duration = Duration::from_millis(100);

@@ -6,8 +6,8 @@
 use std::time::Duration;
 
 use super::availability::Availability;
-use crate::engine::calendar::Bounds;
-use crate::engine::time::{Moment, TimeLine};
+use crate::calendar::Bounds;
+use crate::time::{Moment, TimeLine};
 
 /// The units of the current period, and those that count in the next one already.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

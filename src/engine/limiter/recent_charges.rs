@@ -6,7 +6,7 @@
 
 use std::collections::VecDeque;
 
-use crate::engine::time::{Moment, TimeLine};
+use crate::time::{Moment, TimeLine};
 
 /// The most entries of one bucket.
 pub(super) const MAX_RECENT: usize = 512;

@@ -11,7 +11,7 @@
 use std::num::NonZeroU32;
 use std::time::Duration;
 
-use crate::engine::time::{Moment, TimeLine, nanos_of};
+use crate::time::{Moment, TimeLine, nanos_of};
 
 /// A time since the origin of the time line, or a duration, in units of 1/capacity ns.
 pub(super) type SubNanos = i128;

@@ -1,4 +1,4 @@
-//! The part of each limit that is reserved for [leases](crate::engine::allocation).
+//! The part of each limit that is reserved for [leases](crate::allocation).
 //!
 //! Calls of a lease ask for no slot, so the queue must leave room for all that the leases allow.
 //! While a part of a limit is reserved, the queue has a limit of the remaining units in the same
@@ -16,10 +16,10 @@ use std::ops::{Add, Sub};
 use std::time::Duration;
 
 use super::{Availability, LimitEntry, LimitState, Limiter, RETRY_IF_IMPOSSIBLE};
-use crate::engine::cost::Cost;
-use crate::engine::fault::Fault;
-use crate::engine::rate::RateLimit;
-use crate::engine::time::{LedgerTime, nanos_of};
+use crate::cost::Cost;
+use crate::fault::Fault;
+use crate::rate::RateLimit;
+use crate::time::{LedgerTime, nanos_of};
 
 /// One request, in the unit of [`Share`].
 pub const MILLION: u64 = 1_000_000;
@@ -71,7 +71,7 @@ impl Share {
 
 /// How long after it was allowed a call may reach the platform. Zero for a limit with margins of
 /// zero, which is kept where calls begin.
-pub(in crate::engine) fn delay_of(limit: &RateLimit) -> Duration {
+pub(crate) fn delay_of(limit: &RateLimit) -> Duration {
     let is_immediate = limit.configured_delivery_bound().is_some_and(|bound| bound.is_zero());
     let allowance = if is_immediate { Duration::ZERO } else { limit.start_allowance() };
     allowance + limit.guard()

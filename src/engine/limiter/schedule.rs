@@ -8,8 +8,8 @@ use thiserror::Error;
 
 use super::availability::Availability;
 use super::limit_state::LimitState;
-use crate::engine::rate::RateLimit;
-use crate::engine::time::Timestamp;
+use crate::rate::RateLimit;
+use crate::time::Timestamp;
 
 /// One call of a series.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

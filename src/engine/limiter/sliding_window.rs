@@ -23,9 +23,9 @@ use std::time::Duration;
 
 use super::availability::Availability;
 use super::history::History;
-use crate::engine::fault::Fault;
-use crate::engine::growth::reserve_one;
-use crate::engine::time::{Moment, Nanos, TimeLine, nanos_of};
+use crate::fault::Fault;
+use crate::growth::reserve_one;
+use crate::time::{Moment, Nanos, TimeLine, nanos_of};
 
 /// The most charges that one window stores exactly.
 pub const MAX_RUNS: usize = 1536;

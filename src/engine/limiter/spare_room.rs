@@ -4,8 +4,8 @@
 use std::time::Duration;
 
 use super::Limiter;
-use crate::engine::cost::Cost;
-use crate::engine::time::LedgerTime;
+use crate::cost::Cost;
+use crate::time::LedgerTime;
 
 impl Limiter {
     /// Whether less than a sixteenth of every window is used at `now`.

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::*;
-use crate::engine::cost::Dimension;
+use crate::cost::Dimension;
 
 fn limit(count: u32, seconds: u64) -> RateLimit {
     let limit = RateLimit::new(count, Duration::from_secs(seconds)).unwrap();
@@ -119,7 +119,7 @@ fn a_charge_counts_for_window_delivery_bound_and_guard() {
 
 #[test]
 fn with_any_algorithm_a_charge_counts_for_at_most_a_window_after_delivery() {
-    for algorithm in crate::engine::algorithm::Algorithm::ALL {
+    for algorithm in crate::algorithm::Algorithm::ALL {
         let limiter = limiter_with(&Limits::new([limit(5, 1).with_algorithm(algorithm)]).unwrap());
         let charge = Charge { stamp: at(0), delivery: Duration::from_millis(800) };
         assert_eq!(limiter.counts_until(charge), at(1800), "{algorithm}");

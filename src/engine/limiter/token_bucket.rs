@@ -6,7 +6,7 @@
 //! refill them, so nothing is rounded.
 
 use super::refill_rate::{RefillRate, SubNanos};
-use crate::engine::time::{Moment, TimeLine};
+use crate::time::{Moment, TimeLine};
 
 /// The tokens of one limit. Negative if more was charged than the capacity, for example after the
 /// limit was reduced.

@@ -6,9 +6,9 @@
 use std::time::Duration;
 
 use super::{LimitEntry, LimitState, Limiter};
-use crate::engine::hold::Places;
-use crate::engine::rate::{MAX_LIMITS, RateLimit};
-use crate::engine::time::{LedgerTime, LedgerTimeLine};
+use crate::hold::Places;
+use crate::rate::{MAX_LIMITS, RateLimit};
+use crate::time::{LedgerTime, LedgerTimeLine};
 
 /// A window with more charges is divided into this many parts, each with one amount.
 const PARTS: u32 = 127;

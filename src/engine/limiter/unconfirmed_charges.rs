@@ -11,7 +11,7 @@ use std::collections::VecDeque;
 
 use super::fill_level::FillLevel;
 use super::refill_rate::RefillRate;
-use crate::engine::time::{Moment, TimeLine};
+use crate::time::{Moment, TimeLine};
 
 /// Calls start within milliseconds. The bound keeps later charges cheap when a report was lost.
 const MAX_UNCONFIRMED: usize = 32;

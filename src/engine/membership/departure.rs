@@ -4,8 +4,8 @@
 use std::time::Duration;
 
 use super::Role;
-use crate::engine::grant::{Incarnation, NodeId};
-use crate::engine::time::Timestamp;
+use crate::grant::{Incarnation, NodeId};
+use crate::time::Timestamp;
 
 /// How long an observer takes to leave. By then all replicas know that it is leaving, and a change
 /// that could make it a replica has ended.

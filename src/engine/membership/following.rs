@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use crate::engine::grant::NodeId;
+use crate::grant::NodeId;
 
 /// The longest time between two messages of a replica to its followers. A message without a ring
 /// confirms the last one.

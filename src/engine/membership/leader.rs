@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::{MembershipChange, NodeObservation, Planner, Replicas, Role, plan};
-use crate::engine::grant::{Incarnation, NodeId};
+use crate::grant::{Incarnation, NodeId};
 
 /// How often the leader checks the replicas.
 pub const LEADER_CHECK_INTERVAL: Duration = Duration::from_millis(100);

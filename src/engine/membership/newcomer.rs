@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use super::{Replicas, Role, VOTERS};
-use crate::engine::grant::NodeId;
+use crate::grant::NodeId;
 
 /// How long a new node waits for the voters to be complete. It may be the only node that cannot
 /// reach one of them.

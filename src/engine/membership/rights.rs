@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::{KnownReplicas, Role};
-use crate::engine::grant::NodeId;
+use crate::grant::NodeId;
 
 /// The ping interval while a node has no cluster, or has no session with a replica.
 pub const PING_INTERVAL_SEARCHING: Duration = Duration::from_millis(100);
@@ -99,7 +99,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::*;
-    use crate::engine::membership::Replicas;
+    use crate::membership::Replicas;
 
     const OWN: NodeId = NodeId::new(1);
 

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use super::{Place, SlabIndex};
-use crate::engine::cost::Cost;
+use crate::cost::Cost;
 
 /// A lane is compacted when it has this many more tombstones than waiters.
 const MAX_EXTRA_TOMBSTONES: usize = 16;

@@ -29,12 +29,12 @@ pub use self::place::Place;
 pub use self::renumbering::Renumbering;
 use self::requests::Requests;
 pub use self::waiter::{Patience, Waiter};
-use crate::engine::cost::Cost;
-use crate::engine::fault::Fault;
-use crate::engine::grant::{ArrivalNumber, Attempt, RequestId, Sequence};
-use crate::engine::pages::PagedSlab;
-use crate::engine::rate::Niceness;
-use crate::engine::time::Timestamp;
+use crate::cost::Cost;
+use crate::fault::Fault;
+use crate::grant::{ArrivalNumber, Attempt, RequestId, Sequence};
+use crate::pages::PagedSlab;
+use crate::rate::Niceness;
+use crate::time::Timestamp;
 
 /// How many empty lanes are kept, so that a queue that empties and fills again allocates nothing.
 const MAX_EMPTY_LANES: usize = 4;

@@ -1,7 +1,7 @@
 //! The place of a request among those of its niceness.
 
-use crate::engine::grant::ArrivalNumber;
-use crate::engine::time::LedgerTime;
+use crate::grant::ArrivalNumber;
+use crate::time::LedgerTime;
 
 /// The first place that is an owner's own arrival number. Ledger time needs 292 years to reach it.
 const FIRST_NUMBERED: u64 = 1 << 63;

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use super::{Place, Queue, SlabIndex};
-use crate::engine::grant::{ArrivalNumber, Sequence};
-use crate::engine::time::Timestamp;
+use crate::grant::{ArrivalNumber, Sequence};
+use crate::time::Timestamp;
 
 /// A [`Queue::renumber`] in progress. Requests that arrive meanwhile stay behind all others.
 #[derive(Debug)]

@@ -9,8 +9,8 @@ use foldhash::fast::FixedState;
 use hashbrown::HashTable;
 
 use super::SlabIndex;
-use crate::engine::grant::RequestId;
-use crate::engine::pages::PAGE;
+use crate::grant::RequestId;
+use crate::pages::PAGE;
 
 /// Slab indexes by request id. Never iterated, because the order depends on the hash.
 #[derive(Debug, Default)]

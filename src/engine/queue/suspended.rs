@@ -6,9 +6,9 @@
 //! position.
 
 use super::{Lane, Place, Queue, SlabIndex, Waiter};
-use crate::engine::cost::Cost;
-use crate::engine::grant::{RequestId, Sequence};
-use crate::engine::rate::Niceness;
+use crate::cost::Cost;
+use crate::grant::{RequestId, Sequence};
+use crate::rate::Niceness;
 
 impl<T> Queue<T> {
     /// Whether any waiter is suspended.

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::*;
-use crate::engine::rate::{Limits, RateLimit};
+use crate::rate::{Limits, RateLimit};
 
 fn waiter(request: u128, niceness: u32, sequence: &mut Sequence) -> Waiter<u128> {
     let arrival = sequence.next_arrival();
@@ -88,7 +88,7 @@ fn tombstones_do_not_accumulate() {
 
 #[test]
 fn waiters_are_found_on_every_page() {
-    let count = 3 * crate::engine::pages::PAGE as u128;
+    let count = 3 * crate::pages::PAGE as u128;
     let (mut queue, mut sequence) = queue_of(&vec![3; count as usize]);
     for request in (1..=count).step_by(3) {
         assert_eq!(queue.remove(RequestId::new(request)).unwrap().reply, request);

@@ -4,12 +4,12 @@ use std::num::NonZeroU64;
 use std::time::Duration;
 
 use super::Place;
-use crate::engine::cost::Cost;
-use crate::engine::grant::{ArrivalNumber, Attempt, RequestId};
-use crate::engine::label::Label;
-use crate::engine::rate::{Limits, Niceness};
-use crate::engine::scope::Scoping;
-use crate::engine::time::{LedgerTime, Timestamp};
+use crate::cost::Cost;
+use crate::grant::{ArrivalNumber, Attempt, RequestId};
+use crate::label::Label;
+use crate::rate::{Limits, Niceness};
+use crate::scope::Scoping;
+use crate::time::{LedgerTime, Timestamp};
 
 /// How much longer than it asked a request waits before it is deferred. Its slot was estimated to
 /// come in time, and a charge takes a moment.

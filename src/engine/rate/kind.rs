@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use super::{LONGEST_FORMER_WINDOW, RateLimit};
-use crate::engine::calendar::{Cycle, Period, TimeZone};
-use crate::engine::cost::Cost;
-use crate::engine::hold::{DEFAULT_LEASE, LEASE_RANGE};
-use crate::engine::invalid::InvalidInput;
+use crate::calendar::{Cycle, Period, TimeZone};
+use crate::cost::Cost;
+use crate::hold::{DEFAULT_LEASE, LEASE_RANGE};
+use crate::invalid::InvalidInput;
 
 /// When what a limit has counted stops counting.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
@@ -25,8 +25,8 @@ impl RateLimit {
     /// A calendar quota: at most `request_count` units in each hour, day or month of a time zone.
     ///
     /// ```
-    /// use turnstile::{Period, RateLimit, TimeZone};
-    ///
+    /// # use turnstile_engine::calendar::{Period, TimeZone};
+    /// # use turnstile_engine::rate::RateLimit;
     /// let daily = RateLimit::per(10_000, Period::Day, TimeZone::named("America/Los_Angeles")?)?;
     /// assert_eq!(daily.to_string(), "10000 per calendar day in America/Los_Angeles");
     /// # Ok::<(), Box<dyn std::error::Error>>(())
@@ -96,12 +96,13 @@ impl RateLimit {
     }
 
     /// The part of a cost that it counts. Concurrent calls are counted by their holds instead.
-    pub(in crate::engine) const fn amount_of(&self, cost: Cost) -> u64 {
+    pub(crate) const fn amount_of(&self, cost: Cost) -> u64 {
         if self.is_concurrent() { 0 } else { cost.along(self.dimension) }
     }
 
     /// The error for an option that belongs to another kind of limit.
-    pub(crate) const fn has_no(&self, option: &'static str) -> InvalidInput {
+    #[doc(hidden)]
+    pub const fn has_no(&self, option: &'static str) -> InvalidInput {
         let kind = match self.kind {
             Kind::Window => "a window",
             Kind::Calendar(_) => "a calendar quota",
@@ -114,11 +115,11 @@ impl RateLimit {
 /// Keeps a long window from a cluster in which a former release may run.
 #[cfg(feature = "serde")]
 pub(super) fn serialize_window<S: serde::Serializer>(
-    window: &crate::engine::time::Nanos,
+    window: &crate::time::Nanos,
     serializer: S,
 ) -> Result<S::Ok, S::Error> {
     if window.get() > LONGEST_FORMER_WINDOW {
-        crate::engine::format::Since::<13>::require();
+        crate::format::Since::<13>::require();
     }
     serde::Serialize::serialize(window, serializer)
 }

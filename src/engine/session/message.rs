@@ -2,16 +2,16 @@
 
 use std::time::Duration;
 
-use crate::engine::acquire_request::AcquireRequest;
-use crate::engine::cost::Cost;
-use crate::engine::grant::{Attempt, CallReport, Epoch, RequestId};
-use crate::engine::key::ConnectionKey;
-use crate::engine::label::Label;
-use crate::engine::queue::Patience;
-use crate::engine::rate::{Limits, Niceness};
-use crate::engine::scope::Scoping;
-use crate::engine::ticket::Ticket;
-use crate::engine::time::Timestamp;
+use crate::acquire_request::AcquireRequest;
+use crate::cost::Cost;
+use crate::grant::{Attempt, CallReport, Epoch, RequestId};
+use crate::key::ConnectionKey;
+use crate::label::Label;
+use crate::queue::Patience;
+use crate::rate::{Limits, Niceness};
+use crate::scope::Scoping;
+use crate::ticket::Ticket;
+use crate::time::Timestamp;
 
 /// The remaining time that an acquire waits, counted from its sending by the router.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -16,12 +16,12 @@ use std::time::Duration;
 
 use super::message::{RoutedAcquire, ToOwner};
 use super::presence::Presence;
-use crate::engine::fault::Fault;
-use crate::engine::grant::{CallReport, Epoch};
-use crate::engine::queue::Patience;
-use crate::engine::remote_clock::RemoteClock;
-use crate::engine::throttle::Acquire;
-use crate::engine::time::Timestamp;
+use crate::fault::Fault;
+use crate::grant::{CallReport, Epoch};
+use crate::queue::Patience;
+use crate::remote_clock::RemoteClock;
+use crate::throttle::Acquire;
+use crate::time::Timestamp;
 
 /// How long an acquire waits for a ring that its router already knows.
 const RING_TIMEOUT: Duration = Duration::from_secs(1);

@@ -3,8 +3,8 @@
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
-use crate::engine::fault::Fault;
-use crate::engine::time::Timestamp;
+use crate::fault::Fault;
+use crate::time::Timestamp;
 
 /// Shorter silences are ignored, because timers and a busy machine cause them too.
 const MIN_SILENCE: Duration = Duration::from_millis(4);
@@ -18,6 +18,7 @@ pub struct Presence {
 }
 
 impl Presence {
+    /// A router that was last heard from at `now`.
     #[must_use]
     pub const fn new(now: Timestamp) -> Self {
         Self {

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use crate::engine::rate::{Limits, RateLimit};
+use crate::rate::{Limits, RateLimit};
 
 /// How often a timestamp is sent while no acquire is open.
 const IDLE_STAMP_INTERVAL: Duration = Duration::from_secs(1);

@@ -1,10 +1,10 @@
 //! Changes of a connection's limiter that no waiting request has caused: adjustments and leases.
 
-use crate::engine::ledger::AdjustmentOutcome;
-use crate::engine::limiter::Reservation;
-use crate::engine::scope::ScopeName;
-use crate::engine::throttle::Throttle;
-use crate::engine::time::LedgerTime;
+use crate::ledger::AdjustmentOutcome;
+use crate::limiter::Reservation;
+use crate::scope::ScopeName;
+use crate::throttle::Throttle;
+use crate::time::LedgerTime;
 
 /// A change that the ledger has made to the limiter of a connection, with its stamp.
 #[derive(Debug, Clone, Copy)]

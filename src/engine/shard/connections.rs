@@ -10,12 +10,12 @@ use std::mem;
 use super::ownership::Ownership;
 use super::retained::RetainedGrants;
 use super::wakes::Wakes;
-use crate::engine::grant::{Epoch, LogIndex};
-use crate::engine::key::ConnectionKey;
-use crate::engine::key_map::KeyMap;
-use crate::engine::ledger::Policies;
-use crate::engine::throttle::{Effect, Now, RecentGrants, Throttle};
-use crate::engine::time::{LedgerTime, Timestamp};
+use crate::grant::{Epoch, LogIndex};
+use crate::key::ConnectionKey;
+use crate::key_map::KeyMap;
+use crate::ledger::Policies;
+use crate::throttle::{Effect, Now, RecentGrants, Throttle};
+use crate::time::{LedgerTime, Timestamp};
 
 /// The most deferred requests that a shard knows, over all connections: about 40 MB. Further ones
 /// get their tickets, but estimates do not count them.
@@ -298,11 +298,11 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
-    use crate::engine::cost::Cost;
-    use crate::engine::grant::{RequestId, Sequence};
-    use crate::engine::limiter::Limiter;
-    use crate::engine::rate::{Limits, Niceness, RateLimit};
-    use crate::engine::throttle::{Acquire, Patience, ThrottleConfig};
+    use crate::cost::Cost;
+    use crate::grant::{RequestId, Sequence};
+    use crate::limiter::Limiter;
+    use crate::rate::{Limits, Niceness, RateLimit};
+    use crate::throttle::{Acquire, Patience, ThrottleConfig};
 
     const NOW: Now = Now { local: Timestamp::ZERO, ledger: LedgerTime::ZERO };
 

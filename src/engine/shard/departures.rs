@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use super::connections::LoadedConnection;
 use super::outbox::Outbox;
-use crate::engine::key::ConnectionKey;
+use crate::key::ConnectionKey;
 
 /// Each of them is in no index any more, and only has waiters to send away and memory to free.
 #[derive(Debug)]

@@ -3,15 +3,15 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::engine::grant::{Charge, Epoch, Grant, GrantNumber, RequestId};
-use crate::engine::key::ConnectionKey;
-use crate::engine::ledger::{Policies, Proposal, Verdict};
-use crate::engine::limiter::Limiter;
-use crate::engine::rate::RateLimit;
-use crate::engine::ring::Ring;
-use crate::engine::scope::Scoping;
-use crate::engine::throttle::Refusal;
-use crate::engine::time::{LedgerTime, Timestamp};
+use crate::grant::{Charge, Epoch, Grant, GrantNumber, RequestId};
+use crate::key::ConnectionKey;
+use crate::ledger::{Policies, Proposal, Verdict};
+use crate::limiter::Limiter;
+use crate::rate::RateLimit;
+use crate::ring::Ring;
+use crate::scope::Scoping;
+use crate::throttle::Refusal;
+use crate::time::{LedgerTime, Timestamp};
 
 /// Where the outcome of an acquire is sent.
 pub trait ReplyChannel {

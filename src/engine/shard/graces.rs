@@ -3,9 +3,9 @@
 
 use std::time::Duration;
 
-use crate::engine::limiter::Limiter;
-use crate::engine::throttle::{FailoverGrace, Now};
-use crate::engine::time::Timestamp;
+use crate::limiter::Limiter;
+use crate::throttle::{FailoverGrace, Now};
+use crate::time::Timestamp;
 
 /// After a restart, a shard grants nothing until no waiter has returned for this long.
 const QUIET_PERIOD: Duration = Duration::from_millis(30);
@@ -92,7 +92,7 @@ fn lasts(until: Option<Timestamp>, now: Timestamp) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::engine::time::LedgerTime;
+    use crate::time::LedgerTime;
 
     fn at(millis: u64) -> Timestamp {
         Timestamp::ZERO + Duration::from_millis(millis)

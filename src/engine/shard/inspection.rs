@@ -3,12 +3,12 @@
 use super::{
     ConnectionReport, MAX_AT_ONCE, QueuePage, QueueReport, ReplyChannel, Shard, Utilization, report,
 };
-use crate::engine::grant::{RequestId, ShardId};
-use crate::engine::key::ConnectionKey;
-use crate::engine::ledger::ColdStart;
-use crate::engine::queue::Queue;
-use crate::engine::throttle::Explained;
-use crate::engine::time::Timestamp;
+use crate::grant::{RequestId, ShardId};
+use crate::key::ConnectionKey;
+use crate::ledger::ColdStart;
+use crate::queue::Queue;
+use crate::throttle::Explained;
+use crate::time::Timestamp;
 
 impl<T: ReplyChannel> Shard<T> {
     /// Explains what a waiting request waits for; `None` if it does not wait here.

@@ -8,14 +8,14 @@ use std::sync::Arc;
 use super::NodeView;
 use super::changes::LimiterChange;
 use super::connections::LoadedConnection;
-use crate::engine::grant::Epoch;
-use crate::engine::key::ConnectionKey;
-use crate::engine::ledger::Policies;
-use crate::engine::limiter::Limiter;
-use crate::engine::rate::Limits;
-use crate::engine::scope::{Scope, Scoping};
-use crate::engine::throttle::{FailoverGrace, Now, Throttle};
-use crate::engine::time::LedgerTime;
+use crate::grant::Epoch;
+use crate::key::ConnectionKey;
+use crate::ledger::Policies;
+use crate::limiter::Limiter;
+use crate::rate::Limits;
+use crate::scope::{Scope, Scoping};
+use crate::throttle::{FailoverGrace, Now, Throttle};
+use crate::time::LedgerTime;
 
 /// What a connection needs beyond the node's copy of its limiter.
 #[derive(Debug)]

@@ -7,7 +7,7 @@
 //! Promises: connections are independent, so a full one delays no other; a slot is granted only
 //! after the ledger has charged it for this shard; when a connection moves to another owner, its
 //! waiters are sent there, but not while a slot may be on its way to them. Must not: decide for a
-//! connection, which [`crate::engine::throttle`] does, or read a clock. Each event has its time.
+//! connection, which [`crate::throttle`] does, or read a clock. Each event has its time.
 //!
 //! This file handles the events. The state lies in `connections`, with their timers (`wakes`) and
 //! the grants of idle ones (`retained`); `ownership`, the ring; `loading`, what a copy from the
@@ -42,17 +42,17 @@ use self::ownership::Ownership;
 pub use self::queue_report::{QueuePage, QueueReport, WaiterReport};
 pub use self::report::{ConnectionReport, PauseStatus, ScopeReport, ScopesReport, Utilization};
 use self::sweeps::Sweeps;
-use crate::engine::fault::Fault;
-use crate::engine::grant::{CallReport, Grant, RequestId, Sequence, ShardId};
-use crate::engine::key::ConnectionKey;
-use crate::engine::ledger::{AdjustmentOutcome, Proposal, Verdict};
-use crate::engine::limiter::Reservation;
-use crate::engine::scope::Scoping;
-use crate::engine::throttle::{
+use crate::fault::Fault;
+use crate::grant::{CallReport, Grant, RequestId, Sequence, ShardId};
+use crate::key::ConnectionKey;
+use crate::ledger::{AdjustmentOutcome, Proposal, Verdict};
+use crate::limiter::Reservation;
+use crate::scope::Scoping;
+use crate::throttle::{
     Acquire, Effect as ThrottleEffect, LatestStart, LedgerClock, Now, Refusal, SlowestDelivery,
     Throttle, ThrottleConfig,
 };
-use crate::engine::time::{LedgerTime, Timestamp};
+use crate::time::{LedgerTime, Timestamp};
 
 /// The most connections that are updated at once. The others follow after the events that wait.
 const MAX_AT_ONCE: usize = 500;

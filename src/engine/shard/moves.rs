@@ -8,7 +8,7 @@ use std::ops::Bound;
 
 use super::MAX_AT_ONCE;
 use super::wakes::{Wake, Wakes};
-use crate::engine::key::ConnectionKey;
+use crate::key::ConnectionKey;
 
 /// How far the search has come. A connection that is updated meanwhile is checked at once.
 #[derive(Debug, Default)]
@@ -73,7 +73,7 @@ impl MoveSearch {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::engine::time::Timestamp;
+    use crate::time::Timestamp;
 
     #[test]
     fn a_search_takes_waiting_connections_first_in_steps_and_reports_at_its_end() {

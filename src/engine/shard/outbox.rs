@@ -1,8 +1,8 @@
 //! The effects of a shard, until its caller takes them.
 
 use super::Effect;
-use crate::engine::key::ConnectionKey;
-use crate::engine::throttle::{self, Refusal};
+use crate::key::ConnectionKey;
+use crate::throttle::{self, Refusal};
 
 /// Effects in the order in which they must be performed.
 #[derive(Debug)]

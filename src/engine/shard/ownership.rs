@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use crate::engine::grant::{Epoch, ShardId};
-use crate::engine::key::ConnectionKey;
-use crate::engine::ring::Ring;
+use crate::grant::{Epoch, ShardId};
+use crate::key::ConnectionKey;
+use crate::ring::Ring;
 
 /// The rings of one shard. Their epochs only grow.
 #[derive(Debug)]

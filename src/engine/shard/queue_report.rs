@@ -3,15 +3,15 @@
 use std::mem;
 use std::time::Duration;
 
-use crate::engine::cost::Cost;
-use crate::engine::grant::RequestId;
-use crate::engine::label::Label;
-use crate::engine::ledger::ColdStart;
-use crate::engine::limiter::{Availability, LimitCharges, Limiter};
-use crate::engine::rate::Niceness;
-use crate::engine::scope::{Scoping, Tenant};
-use crate::engine::throttle::{Cause, Now, Throttle};
-use crate::engine::time::LedgerTime;
+use crate::cost::Cost;
+use crate::grant::RequestId;
+use crate::label::Label;
+use crate::ledger::ColdStart;
+use crate::limiter::{Availability, LimitCharges, Limiter};
+use crate::rate::Niceness;
+use crate::scope::{Scoping, Tenant};
+use crate::throttle::{Cause, Now, Throttle};
+use crate::time::LedgerTime;
 
 /// Selects a part of a queue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -3,13 +3,13 @@
 use std::cmp::Reverse;
 use std::time::Duration;
 
-use crate::engine::allocation::ClientShares;
-use crate::engine::key::ConnectionKey;
-use crate::engine::limiter::Limiter;
-use crate::engine::rate::{Niceness, RateLimit};
-use crate::engine::scope::ScopeName;
-use crate::engine::throttle::{Now, Throttle};
-use crate::engine::time::LedgerTime;
+use crate::allocation::ClientShares;
+use crate::key::ConnectionKey;
+use crate::limiter::Limiter;
+use crate::rate::{Niceness, RateLimit};
+use crate::scope::ScopeName;
+use crate::throttle::{Now, Throttle};
+use crate::time::LedgerTime;
 
 /// The most scopes in the report on a connection.
 const MAX_BLOCKING: usize = 20;
@@ -46,7 +46,7 @@ pub struct ScopesReport {
     /// The scopes that block the most requests, at most 20, in descending order.
     pub blocking: Vec<ScopeReport>,
     /// The time until each calendar quota of the connection and of these scopes resets.
-    #[cfg_attr(feature = "serde", serde(with = "crate::engine::format::Since::<13>"))]
+    #[cfg_attr(feature = "serde", serde(with = "crate::format::Since::<13>"))]
     pub resets_in: Vec<(RateLimit, Duration)>,
 }
 

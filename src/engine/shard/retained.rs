@@ -2,10 +2,10 @@
 //! grant for as long as its slot counts, which may be a week.
 
 use super::wakes::Wakes;
-use crate::engine::key::ConnectionKey;
-use crate::engine::key_map::KeyMap;
-use crate::engine::throttle::{Now, RecentGrants};
-use crate::engine::time::Timestamp;
+use crate::key::ConnectionKey;
+use crate::key_map::KeyMap;
+use crate::throttle::{Now, RecentGrants};
+use crate::time::Timestamp;
 
 /// The grants by connection. Each entry has a grant, and a timer for the expiry of its oldest.
 #[derive(Debug)]

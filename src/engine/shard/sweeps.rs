@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 
 use super::MAX_AT_ONCE;
-use crate::engine::key::ConnectionKey;
-use crate::engine::pattern::LimitPattern;
+use crate::key::ConnectionKey;
+use crate::pattern::LimitPattern;
 
 /// The unfinished sweeps, each with the key at which it continues.
 #[derive(Debug, Default)]

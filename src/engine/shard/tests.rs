@@ -9,12 +9,12 @@ use std::time::Duration;
 
 use super::graces::{MAX_GRACE, MAX_RETURN_DELAY};
 use super::*;
-use crate::engine::cost::{Cost, Dimension};
-use crate::engine::grant::{Charge, Epoch, LogIndex, NodeId, OwnerGeneration, ShardCount};
-use crate::engine::ledger::{Action, Policies};
-use crate::engine::limiter::{Limiter, Share};
-use crate::engine::rate::{Limits, RateLimit};
-use crate::engine::ring::Ring;
+use crate::cost::{Cost, Dimension};
+use crate::grant::{Charge, Epoch, LogIndex, NodeId, OwnerGeneration, ShardCount};
+use crate::ledger::{Action, Policies};
+use crate::limiter::{Limiter, Share};
+use crate::rate::{Limits, RateLimit};
+use crate::ring::Ring;
 
 /// A waiter that is always present.
 #[derive(Debug)]
@@ -105,11 +105,11 @@ fn acquire_for<T>(reply: T, cost: Cost) -> Acquire<T> {
         request: RequestId::new(1),
         retryable: false,
         attempt: None,
-        niceness: crate::engine::rate::Niceness::new(5),
+        niceness: crate::rate::Niceness::new(5),
         cost,
         limits: limits(),
         waited: Duration::ZERO,
-        patience: crate::engine::throttle::Patience::Endless,
+        patience: crate::throttle::Patience::Endless,
         reply,
         scoping: None,
         label: None,

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::ops::Bound;
 
-use crate::engine::key::ConnectionKey;
-use crate::engine::time::Timestamp;
+use crate::key::ConnectionKey;
+use crate::time::Timestamp;
 
 /// The time at which a connection is due.
 pub(super) type Wake = (Timestamp, ConnectionKey);

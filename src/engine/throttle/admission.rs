@@ -11,12 +11,12 @@ use super::recent_grants::{PriorGrant, RecentGrants, SlotState};
 use super::scoped::{Scoped, Wish};
 use super::supply::Supply;
 use super::{Acquire, Effect, Now, Patience, Refusal, ThrottleConfig};
-use crate::engine::fault::Fault;
-use crate::engine::grant::{ArrivalNumber, Grant, Sequence};
-use crate::engine::ledger::SlotReturn;
-use crate::engine::queue::{Place, Waiter};
-use crate::engine::rate::RateLimit;
-use crate::engine::time::{LedgerTime, Timestamp};
+use crate::fault::Fault;
+use crate::grant::{ArrivalNumber, Grant, Sequence};
+use crate::ledger::SlotReturn;
+use crate::queue::{Place, Waiter};
+use crate::rate::RateLimit;
+use crate::time::{LedgerTime, Timestamp};
 
 /// Handles one arriving request, with the parts of its connection that it borrows.
 pub(super) struct Admission<'a, T> {

@@ -7,12 +7,12 @@ use super::in_flight::{ChargedSlots, InFlight};
 use super::line::Line;
 use super::supply::Supply;
 use super::{Effect, Now, RecentGrants};
-use crate::engine::cost::Cost;
-use crate::engine::grant::{Charge, Grant, Sequence, StartReport};
-use crate::engine::ledger::Demand;
-use crate::engine::queue::Waiter;
-use crate::engine::rate::Niceness;
-use crate::engine::time::Timestamp;
+use crate::cost::Cost;
+use crate::grant::{Charge, Grant, Sequence, StartReport};
+use crate::ledger::Demand;
+use crate::queue::Waiter;
+use crate::rate::Niceness;
+use crate::time::Timestamp;
 
 /// Hands out slots at one moment, with the parts of their connection that it borrows.
 pub(super) struct Assignment<'a, T> {

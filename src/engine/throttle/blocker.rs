@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::engine::rate::RateLimit;
+use crate::rate::RateLimit;
 
 /// Where a limit comes from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

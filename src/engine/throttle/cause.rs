@@ -6,13 +6,13 @@ use std::time::Duration;
 use super::forecast::Forecast;
 use super::mirror::Mirror;
 use super::pace::Pace;
-use crate::engine::cost::Cost;
-use crate::engine::headroom::Headroom;
-use crate::engine::ledger::ColdStart;
-use crate::engine::queue::{SlabIndex, Waiter};
-use crate::engine::rate::{Niceness, RateLimit};
-use crate::engine::scope::ScopeName;
-use crate::engine::time::LedgerTime;
+use crate::cost::Cost;
+use crate::headroom::Headroom;
+use crate::ledger::ColdStart;
+use crate::queue::{SlabIndex, Waiter};
+use crate::rate::{Niceness, RateLimit};
+use crate::scope::ScopeName;
+use crate::time::LedgerTime;
 
 /// The kinds of [`Cause`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -70,7 +70,8 @@ pub struct Cause {
 }
 
 impl Cause {
-    pub(crate) const fn of(kind: CauseKind) -> Self {
+    #[doc(hidden)]
+    pub const fn of(kind: CauseKind) -> Self {
         Self { kind, scope: None, limit: None, left: None }
     }
 

@@ -8,13 +8,13 @@ use std::time::Duration;
 
 use super::holders::{Holders, Rank};
 use super::{Now, Refusal};
-use crate::engine::cost::Cost;
-use crate::engine::grant::{ArrivalNumber, Sequence};
-use crate::engine::limiter::Limiter;
-use crate::engine::queue::{Place, Waiter};
-use crate::engine::rate::Niceness;
-use crate::engine::ticket::{MAX_OVERDUE, Ticket};
-use crate::engine::time::LedgerTime;
+use crate::cost::Cost;
+use crate::grant::{ArrivalNumber, Sequence};
+use crate::limiter::Limiter;
+use crate::queue::{Place, Waiter};
+use crate::rate::Niceness;
+use crate::ticket::{MAX_OVERDUE, Ticket};
+use crate::time::LedgerTime;
 
 /// A holder that is due keeps its room for this part of the shortest window, and at most this long.
 const HOLDS_PER_WINDOW: u32 = 20;

@@ -6,10 +6,10 @@ use super::line::Line;
 use super::mirror::Mirror;
 use super::supply::Supply;
 use super::{Effect, Now};
-use crate::engine::cost::Cost;
-use crate::engine::ledger::Demand;
-use crate::engine::rate::Niceness;
-use crate::engine::time::Timestamp;
+use crate::cost::Cost;
+use crate::ledger::Demand;
+use crate::rate::Niceness;
+use crate::time::Timestamp;
 
 /// The most waiters that one proposal demands slots for.
 pub(super) const MAX_WAITERS_PER_PROPOSAL: usize = 1024;

@@ -3,18 +3,18 @@
 use std::time::Duration;
 
 use super::deferral::take_place;
-use crate::engine::acquire_request::AcquireRequest;
-use crate::engine::cost::Cost;
-use crate::engine::grant::{ArrivalNumber, Attempt, Grant, RequestId, Sequence};
-use crate::engine::label::Label;
-use crate::engine::queue::Waiter;
-use crate::engine::rate::{Limits, Niceness, RateLimit};
-use crate::engine::scope::{ScopeName, Scoping};
-use crate::engine::throttle::Blocker;
-use crate::engine::ticket::Ticket;
-use crate::engine::time::{LedgerTime, Timestamp};
+use crate::acquire_request::AcquireRequest;
+use crate::cost::Cost;
+use crate::grant::{ArrivalNumber, Attempt, Grant, RequestId, Sequence};
+use crate::label::Label;
+use crate::queue::Waiter;
+use crate::rate::{Limits, Niceness, RateLimit};
+use crate::scope::{ScopeName, Scoping};
+use crate::throttle::Blocker;
+use crate::ticket::Ticket;
+use crate::time::{LedgerTime, Timestamp};
 
-pub use crate::engine::queue::Patience;
+pub use crate::queue::Patience;
 
 /// The owner's two clocks, read at the same moment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use crate::engine::throttle::Now;
-use crate::engine::time::{LedgerTime, Timestamp};
+use crate::throttle::Now;
+use crate::time::{LedgerTime, Timestamp};
 
 /// An owner's estimate of ledger time.
 ///

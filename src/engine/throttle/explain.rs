@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use super::{Blocker, Cause};
-use crate::engine::rate::Niceness;
-use crate::engine::scope::ScopeName;
+use crate::rate::Niceness;
+use crate::scope::ScopeName;
 
 /// The position and the estimated wait of a waiting request at one moment.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -9,12 +9,12 @@ use super::pace::Pace;
 use super::scoped::{Due, Outlook, Scoped, Wish};
 use super::spares::Spares;
 use super::{Blocker, Explained, Explanation, LimitOrigin, Now, Patience, Refusal};
-use crate::engine::cost::Cost;
-use crate::engine::grant::RequestId;
-use crate::engine::limiter::{Availability, Limiter, RETRY_IF_IMPOSSIBLE};
-use crate::engine::queue::{Place, Queue, Waiter};
-use crate::engine::rate::{Niceness, RateLimit};
-use crate::engine::time::{LedgerTime, Timestamp};
+use crate::cost::Cost;
+use crate::grant::RequestId;
+use crate::limiter::{Availability, Limiter, RETRY_IF_IMPOSSIBLE};
+use crate::queue::{Place, Queue, Waiter};
+use crate::rate::{Niceness, RateLimit};
+use crate::time::{LedgerTime, Timestamp};
 
 /// When to retry while a connection is paused without an end. It may be resumed at any time.
 pub(super) const RETRY_WHILE_PAUSED: Duration = Duration::from_secs(5);

@@ -7,10 +7,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::{LedgerClock, Now};
-use crate::engine::cost::Cost;
-use crate::engine::queue::Place;
-use crate::engine::rate::Niceness;
-use crate::engine::time::{LedgerTime, Timestamp};
+use crate::cost::Cost;
+use crate::queue::Place;
+use crate::rate::Niceness;
+use crate::time::{LedgerTime, Timestamp};
 
 /// The position of a request among all others of its connection.
 pub(super) type Rank = (Niceness, Place);

@@ -4,13 +4,13 @@ use std::time::Duration;
 
 use super::Now;
 use super::mirror::Mirror;
-use crate::engine::cost::Cost;
-use crate::engine::grant::Charge;
-use crate::engine::hold::Places;
-use crate::engine::ledger::{ChargeStart, Demand, SlotReturn};
-use crate::engine::queue::Waiter;
-use crate::engine::rate::{Limits, Niceness};
-use crate::engine::time::{LedgerTime, Timestamp};
+use crate::cost::Cost;
+use crate::grant::Charge;
+use crate::hold::Places;
+use crate::ledger::{ChargeStart, Demand, SlotReturn};
+use crate::queue::Waiter;
+use crate::rate::{Limits, Niceness};
+use crate::time::{LedgerTime, Timestamp};
 
 /// Slots that the ledger has charged and that no request holds yet.
 #[derive(Debug)]

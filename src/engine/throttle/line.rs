@@ -12,13 +12,13 @@ use super::pace::Pace;
 use super::scoped::{Due, Outlook, Scoped, Wish};
 use super::supply::Supply;
 use super::{Acquire, Effect, FailoverGrace, Now, Patience, Refusal};
-use crate::engine::grant::{ArrivalNumber, GrantNumber, RequestId, Sequence};
-use crate::engine::ledger::SlotReturn;
-use crate::engine::limiter::Limiter;
-use crate::engine::queue::{MAX_PER_STEP, Place, Queue, Renumbering, Waiter};
-use crate::engine::rate::RateLimit;
-use crate::engine::scope::Scoping;
-use crate::engine::time::{LedgerTime, Timestamp};
+use crate::grant::{ArrivalNumber, GrantNumber, RequestId, Sequence};
+use crate::ledger::SlotReturn;
+use crate::limiter::Limiter;
+use crate::queue::{MAX_PER_STEP, Place, Queue, Renumbering, Waiter};
+use crate::rate::RateLimit;
+use crate::scope::Scoping;
+use crate::time::{LedgerTime, Timestamp};
 
 /// A caller may be silent for the delivery bound divided by this. The rest of the bound is for the
 /// delivery of the slot.

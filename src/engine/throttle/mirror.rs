@@ -8,14 +8,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::engine::calendar::Calendar;
-use crate::engine::cost::Cost;
-use crate::engine::grant::Charge;
-use crate::engine::hold::Places;
-use crate::engine::ledger::{AdjustmentOutcome, ChargeStart, SlotReturn};
-use crate::engine::limiter::{Limiter, Reservation};
-use crate::engine::rate::{Limits, Niceness, RateLimit};
-use crate::engine::time::LedgerTime;
+use crate::calendar::Calendar;
+use crate::cost::Cost;
+use crate::grant::Charge;
+use crate::hold::Places;
+use crate::ledger::{AdjustmentOutcome, ChargeStart, SlotReturn};
+use crate::limiter::{Limiter, Reservation};
+use crate::rate::{Limits, Niceness, RateLimit};
+use crate::time::LedgerTime;
 
 /// The delivery bound is at least this many times the slowest recent delivery, so that a grant that
 /// is as slow again does not expire.

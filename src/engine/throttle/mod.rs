@@ -58,16 +58,16 @@ use self::assignment::Assignment;
 use self::demand::next_demand;
 use self::line::Line;
 use self::supply::Supply;
-use crate::engine::calendar::Calendar;
-use crate::engine::cost::Cost;
-use crate::engine::fault::Fault;
-use crate::engine::grant::{CallReport, Charge, Grant, GrantNumber, RequestId, Sequence};
-use crate::engine::ledger::{Action, AdjustmentOutcome, ColdStart, SlotReturn, Verdict};
-use crate::engine::limiter::{Limiter, Reservation};
-use crate::engine::queue::{Queue, SlabIndex, Waiter};
-use crate::engine::rate::Limits;
-use crate::engine::scope::Scoping;
-use crate::engine::time::{LedgerTime, Timestamp};
+use crate::calendar::Calendar;
+use crate::cost::Cost;
+use crate::fault::Fault;
+use crate::grant::{CallReport, Charge, Grant, GrantNumber, RequestId, Sequence};
+use crate::ledger::{Action, AdjustmentOutcome, ColdStart, SlotReturn, Verdict};
+use crate::limiter::{Limiter, Reservation};
+use crate::queue::{Queue, SlabIndex, Waiter};
+use crate::rate::Limits;
+use crate::scope::Scoping;
+use crate::time::{LedgerTime, Timestamp};
 
 /// A connection leaves memory when nothing was acquired for this long, unless something of it is
 /// known only here.

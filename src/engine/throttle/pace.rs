@@ -4,10 +4,10 @@
 
 use std::time::Duration;
 
-use crate::engine::cost::Cost;
-use crate::engine::limiter::Limiter;
-use crate::engine::rate::{Niceness, RateLimit};
-use crate::engine::time::LedgerTime;
+use crate::cost::Cost;
+use crate::limiter::Limiter;
+use crate::rate::{Niceness, RateLimit};
+use crate::time::LedgerTime;
 
 /// A request may be this early, so that late timers and commits do not slow the pace down.
 const SLACKS_PER_WINDOW: u32 = 100;

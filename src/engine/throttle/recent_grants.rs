@@ -12,14 +12,14 @@ use foldhash::fast::FixedState;
 use hashbrown::HashTable;
 use hashbrown::hash_table::Entry;
 
-use crate::engine::cost::Cost;
-use crate::engine::grant::{ArrivalNumber, Attempt, Charge, Grant, GrantNumber, RequestId};
-use crate::engine::growth::reserve_one;
-use crate::engine::queue::Waiter;
-use crate::engine::rate::{Limits, Niceness};
-use crate::engine::scope::Scoping;
-use crate::engine::throttle::{Acquire, Refusal};
-use crate::engine::time::{LedgerTime, Timestamp};
+use crate::cost::Cost;
+use crate::grant::{ArrivalNumber, Attempt, Charge, Grant, GrantNumber, RequestId};
+use crate::growth::reserve_one;
+use crate::queue::Waiter;
+use crate::rate::{Limits, Niceness};
+use crate::scope::Scoping;
+use crate::throttle::{Acquire, Refusal};
+use crate::time::{LedgerTime, Timestamp};
 
 /// The most grants remembered for one connection. The oldest are forgotten first.
 pub const MAX_RECENT_GRANTS: usize = 16_384;
@@ -275,6 +275,7 @@ impl RecentGrants {
         self.grants.front().map_or(LedgerTime::ZERO, |oldest| oldest.expires_at)
     }
 
+    /// Whether no grant is remembered.
     pub fn is_empty(&self) -> bool {
         self.grants.is_empty()
     }

@@ -4,8 +4,8 @@
 //! mirror refunds it only once.
 
 use super::mirror::Mirror;
-use crate::engine::ledger::SlotReturn;
-use crate::engine::time::LedgerTime;
+use crate::ledger::SlotReturn;
+use crate::time::LedgerTime;
 
 /// The slots that the next proposal returns.
 #[derive(Debug, Default)]
@@ -56,10 +56,10 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
-    use crate::engine::cost::Cost;
-    use crate::engine::grant::Charge;
-    use crate::engine::limiter::Limiter;
-    use crate::engine::rate::{Limits, RateLimit};
+    use crate::cost::Cost;
+    use crate::grant::Charge;
+    use crate::limiter::Limiter;
+    use crate::rate::{Limits, RateLimit};
 
     #[test]
     fn a_rejected_return_is_proposed_again_but_refunded_once() {

@@ -6,13 +6,13 @@ use std::time::Duration;
 use super::mirror::Mirror;
 use super::scoped::Planning;
 use super::{Effect, Now, Throttle};
-use crate::engine::grant::Sequence;
-use crate::engine::key::ConnectionKey;
-use crate::engine::ledger::{Action, AdjustmentOutcome, Policies, Verdict};
-use crate::engine::limiter::Limiter;
-use crate::engine::rate::{Limits, Niceness};
-use crate::engine::scope::ScopeName;
-use crate::engine::time::{LedgerTime, Timestamp};
+use crate::grant::Sequence;
+use crate::key::ConnectionKey;
+use crate::ledger::{Action, AdjustmentOutcome, Policies, Verdict};
+use crate::limiter::Limiter;
+use crate::rate::{Limits, Niceness};
+use crate::scope::ScopeName;
+use crate::time::{LedgerTime, Timestamp};
 
 impl<T> Throttle<T> {
     /// The number of scopes in memory.

@@ -15,11 +15,11 @@ use std::time::Duration;
 use super::Now;
 use super::in_flight::ChargedSlots;
 use super::mirror::Mirror;
-use crate::engine::cost::{Cost, Dimension};
-use crate::engine::ledger::{Demand, SlotReturn};
-use crate::engine::limiter::{Availability, Limiter, MAX_DELIVERY};
-use crate::engine::rate::{Limits, Niceness};
-use crate::engine::time::{LedgerTime, Timestamp};
+use crate::cost::{Cost, Dimension};
+use crate::ledger::{Demand, SlotReturn};
+use crate::limiter::{Availability, Limiter, MAX_DELIVERY};
+use crate::rate::{Limits, Niceness};
+use crate::time::{LedgerTime, Timestamp};
 
 /// Fewer slots are not charged ahead. Returning the unused ones would cost more than it saves.
 const FEWEST: Cost = Cost::of(4);

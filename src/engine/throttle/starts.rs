@@ -18,12 +18,12 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use crate::engine::fault::Fault;
-use crate::engine::grant::{CallReport, Charge, GrantNumber};
-use crate::engine::growth::reserve_one;
-use crate::engine::ledger::ChargeStart;
-use crate::engine::limiter::{Limiter, Returned};
-use crate::engine::time::LedgerTime;
+use crate::fault::Fault;
+use crate::grant::{CallReport, Charge, GrantNumber};
+use crate::growth::reserve_one;
+use crate::ledger::ChargeStart;
+use crate::limiter::{Limiter, Returned};
+use crate::time::LedgerTime;
 
 /// The most charges with missing reports. Beyond this, the oldest are dropped, and count from the
 /// latest allowed start.
@@ -162,7 +162,7 @@ impl Starts {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::engine::grant::Sequence;
+    use crate::grant::Sequence;
 
     #[test]
     fn a_start_is_kept_from_the_last_report_until_a_proposal_takes_it() {

@@ -18,15 +18,13 @@ use super::mirror::Mirror;
 use super::returns::Returns;
 use super::spares::Spares;
 use super::starts::Starts;
-use crate::engine::cost::Cost;
-use crate::engine::grant::{CallReport, Charge, GrantNumber};
-use crate::engine::hold::{HoldId, ReturnedPlaces};
-use crate::engine::ledger::{
-    Action, AdjustmentOutcome, ChargeStart, Charged, Demand, SlotReturn, Verdict,
-};
-use crate::engine::limiter::Limiter;
-use crate::engine::rate::{Limits, Niceness};
-use crate::engine::time::{LedgerTime, Timestamp};
+use crate::cost::Cost;
+use crate::grant::{CallReport, Charge, GrantNumber};
+use crate::hold::{HoldId, ReturnedPlaces};
+use crate::ledger::{Action, AdjustmentOutcome, ChargeStart, Charged, Demand, SlotReturn, Verdict};
+use crate::limiter::Limiter;
+use crate::rate::{Limits, Niceness};
+use crate::time::{LedgerTime, Timestamp};
 
 /// The slots of one connection, from their demand until their calls have started.
 #[derive(Debug)]
@@ -251,7 +249,7 @@ impl Supply {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::engine::rate::RateLimit;
+    use crate::rate::RateLimit;
 
     const NOW: Now = Now { local: Timestamp::ZERO, ledger: LedgerTime::from_nanos(1) };
     const CHARGED: Verdict = Verdict::Charged { stamp: NOW.ledger, cost: Cost::of(4) };

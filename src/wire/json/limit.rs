@@ -197,7 +197,7 @@ impl JsonLimit {
             limit = limit.with_guard(guard).map_err(|invalid| BadField::new(field, invalid))?;
         }
         let JsonHeadroom { reserve, up_to_niceness, pace } = self.headroom.unwrap_or_default();
-        let headroom = Headroom { reserve, up_to_niceness: Niceness::new(up_to_niceness), pace };
+        let headroom = Headroom::new(reserve, Niceness::new(up_to_niceness), pace);
         limit.with_headroom(headroom).map_err(bad_headroom)
     }
 
@@ -249,7 +249,7 @@ impl From<&RateLimit> for JsonLimit {
                 .map(|span| span.as_secs_f64()),
             guard_seconds: limit.configured_guard().map(|span| span.as_secs_f64()),
             headroom: Some(limit.headroom()).filter(|headroom| headroom.is_some()).map(
-                |Headroom { reserve, up_to_niceness, pace }| JsonHeadroom {
+                |Headroom { reserve, up_to_niceness, pace, .. }| JsonHeadroom {
                     reserve,
                     up_to_niceness: up_to_niceness.get(),
                     pace,

@@ -13,9 +13,9 @@ use crate::engine::cost::Dimension;
 use crate::engine::hold::{DEFAULT_LEASE, LEASE_RANGE};
 use crate::engine::key::MAX_PART_BYTES;
 use crate::engine::rate::{MAX_MARGIN, WINDOW_RANGE};
+use crate::engine::request_id;
 use crate::wire::allocation::MAX_RATE;
 use crate::wire::permit_token::MAX_TOKEN_BYTES;
-use crate::wire::request_id;
 use crate::wire::throttle::MAX_WAIT;
 
 /// Declares types without values, each of which stands for a schema.

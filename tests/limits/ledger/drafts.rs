@@ -4,14 +4,14 @@ use std::num::{NonZeroU16, NonZeroU64};
 use std::time::Duration;
 
 use proptest::prelude::*;
-use turnstile::engine::algorithm::Algorithm;
-use turnstile::engine::cost::{Cost, Dimension};
-use turnstile::engine::grant::{Charge, Incarnation, NodeId};
-use turnstile::engine::ledger::{Demand, ScopedCall, SlotReturn};
-use turnstile::engine::rate::{Limits, RateLimit};
+use turnstile_engine::algorithm::Algorithm;
+use turnstile_engine::cost::{Cost, Dimension};
+use turnstile_engine::grant::{Charge, Incarnation, NodeId};
+use turnstile_engine::ledger::{Demand, ScopedCall, SlotReturn};
+use turnstile_engine::rate::{Limits, RateLimit};
 
 use super::at;
-use crate::ledger_oracle::ms;
+use crate::limits::ledger_oracle::ms;
 
 /// The returns and the starts of one account.
 type Reports = (Vec<DraftReturn>, Vec<(usize, u64)>);

@@ -5,23 +5,23 @@ use std::num::NonZeroU64;
 use std::sync::Arc;
 use std::time::Duration;
 
-use turnstile::engine::cost::Cost;
-use turnstile::engine::grant::{
+use turnstile_engine::cost::Cost;
+use turnstile_engine::grant::{
     Charge, Epoch, GrantNumber, Incarnation, LogIndex, OwnerGeneration, RequestId,
 };
-use turnstile::engine::key::ConnectionKey;
-use turnstile::engine::ledger::{
+use turnstile_engine::key::ConnectionKey;
+use turnstile_engine::ledger::{
     Action, Adjustment, Batch, BatchNumber, ChargeStart, Command, CommandOutcome, CredentialKey,
     PermitId, Proposal, Reconcile, RegisteredUpstream, Release, ScopeSlots, ScopedSlots,
     SlotReturn, UpstreamDefinition, UpstreamName, Verdict,
 };
-use turnstile::engine::pattern::LimitPattern;
-use turnstile::engine::scope::{Scope, ScopeName};
+use turnstile_engine::pattern::LimitPattern;
+use turnstile_engine::scope::{Scope, ScopeName};
 
 use super::at;
 use super::drafts::{Draft, DraftAction, DraftEpoch, DraftPattern, DraftReturn, Number};
-use crate::ledger_oracle::ms;
-use crate::scoped_oracle::parts;
+use crate::limits::ledger_oracle::ms;
+use crate::limits::scoped_oracle::parts;
 
 /// Turns drafts into commands that fit the log, and remembers what later drafts refer to.
 #[derive(Default)]

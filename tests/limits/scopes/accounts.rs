@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use turnstile::engine::time::LedgerTime;
+use turnstile_engine::time::LedgerTime;
 
 use super::script::Stated;
-use crate::ledger_oracle::ms;
+use crate::limits::ledger_oracle::ms;
 
 /// Units and tokens.
 pub(super) type Amount = [u64; 2];

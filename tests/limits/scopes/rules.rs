@@ -5,7 +5,7 @@
 //! crossing requests lined up first. So the model knows where a request *may* stand, to explain a
 //! wait, and where it *must* stand, to forbid a grant.
 
-use turnstile::engine::time::LedgerTime;
+use turnstile_engine::time::LedgerTime;
 
 use super::accounts::{Account, Amount, fits, sum};
 use super::script::{CONNECTION, Request};

@@ -2,20 +2,20 @@
 
 use std::time::Duration;
 
-use turnstile::engine::cost::{Cost, Dimension};
-use turnstile::engine::grant::Grant;
-use turnstile::engine::key::ConnectionKey;
-use turnstile::engine::ledger::{Action, Adjustment, Command, Proposal, Verdict};
-use turnstile::engine::pattern::LimitPattern;
-use turnstile::engine::rate::{Limits, Niceness, RateLimit};
-use turnstile::engine::scope::{Scope, ScopeName, Scoping, Tenant};
-use turnstile::engine::throttle::{Acquire, Patience, Refusal};
-use turnstile::engine::time::LedgerTime;
+use turnstile_engine::cost::{Cost, Dimension};
+use turnstile_engine::grant::Grant;
+use turnstile_engine::key::ConnectionKey;
+use turnstile_engine::ledger::{Action, Adjustment, Command, Proposal, Verdict};
+use turnstile_engine::pattern::LimitPattern;
+use turnstile_engine::rate::{Limits, Niceness, RateLimit};
+use turnstile_engine::scope::{Scope, ScopeName, Scoping, Tenant};
+use turnstile_engine::throttle::{Acquire, Patience, Refusal};
+use turnstile_engine::time::LedgerTime;
 
 use super::accounts::{Account, fits};
 use super::rules::{Rules, Waiter};
 use super::script::{CONNECTION, Request, Script, Stated, Step};
-use crate::ledger_oracle::ms;
+use crate::limits::ledger_oracle::ms;
 use crate::support::owner::{Caller, Owner, exact_limit, request};
 
 pub(super) struct Run {

@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use turnstile::engine::cost::Cost;
-use turnstile::engine::ledger::Command;
-use turnstile::engine::pattern::LimitPattern;
-use turnstile::engine::queue::MAX_PER_STEP;
-use turnstile::engine::scope::{Scope, Scoping, Tenant};
-use turnstile::engine::throttle::{Acquire, Patience, Refusal};
+use turnstile_engine::cost::Cost;
+use turnstile_engine::ledger::Command;
+use turnstile_engine::pattern::LimitPattern;
+use turnstile_engine::queue::MAX_PER_STEP;
+use turnstile_engine::scope::{Scope, Scoping, Tenant};
+use turnstile_engine::throttle::{Acquire, Patience, Refusal};
 
-use crate::ledger_oracle::ms;
+use crate::limits::ledger_oracle::ms;
 use crate::support::owner::{Caller, Owner, exact_limit, request};
 
 const WAITERS: usize = 5 * MAX_PER_STEP;

@@ -4,14 +4,14 @@ use std::time::Duration;
 
 use proptest::prelude::*;
 use proptest::sample::subsequence;
-use turnstile::engine::cost::Cost;
-use turnstile::engine::rate::{Limits, Niceness};
-use turnstile::engine::scope::{Scope, Scoping, Tenant};
-use turnstile::engine::throttle::Acquire;
+use turnstile_engine::cost::Cost;
+use turnstile_engine::rate::{Limits, Niceness};
+use turnstile_engine::scope::{Scope, Scoping, Tenant};
+use turnstile_engine::throttle::Acquire;
 
-use crate::ledger_oracle::ms;
+use crate::limits::ledger_oracle::ms;
+use crate::limits::{TURN_CASES, cases};
 use crate::support::owner::{Owner, exact_limit, request};
-use crate::{TURN_CASES, cases};
 
 const WINDOW: Duration = ms(100);
 /// The count of a limit that is reached, and of one that is not.

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use turnstile::engine::cost::Cost;
-use turnstile::engine::grant::RequestId;
-use turnstile::engine::ledger::{Action, Adjustment, AdjustmentOutcome, Command};
-use turnstile::engine::rate::{Limits, Niceness};
-use turnstile::engine::throttle::{Acquire, Patience, ThrottleConfig};
-use turnstile::engine::time::LedgerTime;
+use turnstile_engine::cost::Cost;
+use turnstile_engine::grant::RequestId;
+use turnstile_engine::ledger::{Action, Adjustment, AdjustmentOutcome, Command};
+use turnstile_engine::rate::{Limits, Niceness};
+use turnstile_engine::throttle::{Acquire, Patience, ThrottleConfig};
+use turnstile_engine::time::LedgerTime;
 
 use super::World;
 

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use stateright::Path;
-use turnstile::engine::founding::{Ballot, Founding};
-use turnstile::engine::grant::NodeId;
+use turnstile_engine::founding::{Ballot, Founding};
+use turnstile_engine::grant::NodeId;
 
 use super::model::{FoundingState, Message, Step};
-use crate::trace::node_letter;
+use crate::model::trace::node_letter;
 
 #[derive(Debug)]
 pub struct Trace {

@@ -5,10 +5,10 @@ use std::hash::{Hash, Hasher};
 use std::time::Duration;
 
 use stateright::{Model, Property};
-use turnstile::engine::healing::{
+use turnstile_engine::healing::{
     MARGIN, MandateState, Origin, Predecessor, RECORDS_LAST, Report, STARTING_FOR, Step,
 };
-use turnstile::engine::time::Timestamp;
+use turnstile_engine::time::Timestamp;
 
 use super::node::{EXPECT, Run};
 use super::variant::{Variant, properties};

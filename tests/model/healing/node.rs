@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::num::{NonZeroU64, NonZeroUsize};
 use std::time::Duration;
 
-use turnstile::engine::grant::{ClusterId, Incarnation, NodeId};
-use turnstile::engine::healing::{
+use turnstile_engine::grant::{ClusterId, Incarnation, NodeId};
+use turnstile_engine::healing::{
     Answer, Census, Contact, Duty, HealingStatus, LogPosition, Mandate, Origin, Predecessor,
     Records, Report, Step, Succession,
 };
-use turnstile::engine::time::Timestamp;
+use turnstile_engine::time::Timestamp;
 
 use super::model::{Fleet, HealingModel, PODS, Pods};
 use super::variant::Variant;

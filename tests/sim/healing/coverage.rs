@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use super::faults::Fault;
-use crate::clock::{Moment, SECOND};
+use crate::sim::clock::{Moment, SECOND};
 
 /// Something that happens in a run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -2,12 +2,12 @@
 
 use rand::RngExt as _;
 use rand::seq::{IndexedRandom as _, SliceRandom as _};
-use turnstile::engine::healing::{Origin, Predecessor};
+use turnstile_engine::healing::{Origin, Predecessor};
 
 use super::coverage::Event;
 use super::fleet::{ADDRESSES, Addresses, Fleet, MACHINES, Pod};
 use super::judge::Violation;
-use crate::clock::{Moment, SECOND};
+use crate::sim::clock::{Moment, SECOND};
 
 /// How long a pod may take to leave before it is killed.
 const GRACE_PERIOD: Moment = 30 * SECOND;

@@ -4,7 +4,7 @@ use std::num::NonZeroUsize;
 
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
-use turnstile::engine::grant::NodeId;
+use turnstile_engine::grant::NodeId;
 
 use super::coverage::{Coverage, Event};
 use super::faults::Change;
@@ -12,7 +12,7 @@ use super::judge::{Judge, Violation};
 use super::names::NameServer;
 use super::node::{Node, Storage};
 use super::raft::Cluster;
-use crate::clock::{MILLISECOND, Moment, SECOND};
+use crate::sim::clock::{MILLISECOND, Moment, SECOND};
 
 /// The step of simulated time. It is longer than that of a real node, which is the harder case.
 pub const TICK: Moment = 250 * MILLISECOND;

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use turnstile::engine::grant::NodeId;
+use turnstile_engine::grant::NodeId;
 
 use super::coverage::{Event, Exception};
 use super::fleet::{Fleet, Pod};
 use super::platform::Calls;
-use crate::clock::{Moment, SECOND};
+use crate::sim::clock::{Moment, SECOND};
 
 /// The promise that is broken, and how.
 pub type Violation = (&'static str, String);

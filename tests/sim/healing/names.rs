@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use super::fleet::{Addresses, MACHINES};
-use crate::clock::Moment;
+use crate::sim::clock::Moment;
 
 #[derive(Debug)]
 pub struct NameServer {

@@ -4,18 +4,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU64;
 
 use rand::RngExt as _;
-use turnstile::engine::grant::{ClusterId, Incarnation, NodeId};
-use turnstile::engine::healing::{
+use turnstile_engine::grant::{ClusterId, Incarnation, NodeId};
+use turnstile_engine::healing::{
     Answer, Census, Contact, HealingStatus, Mandate, MandateState, Obstacle, Origin, Predecessor,
     RECENT, RECORDS_LAST, Records, Report, Step, Succession,
 };
-use turnstile::engine::ledger::LeaderClock;
-use turnstile::engine::time::{LedgerTime, Timestamp};
+use turnstile_engine::ledger::LeaderClock;
+use turnstile_engine::time::{LedgerTime, Timestamp};
 
 use super::coverage::Event;
 use super::fleet::{ADDRESSES, Addresses, Fleet, TICK};
 use super::judge::Violation;
-use crate::clock::{Clock, Moment, SECOND};
+use crate::sim::clock::{Clock, Moment, SECOND};
 
 const LOOKUP_INTERVAL: Moment = 2 * SECOND;
 const FORGOTTEN_AFTER: Moment = 60 * SECOND;

@@ -4,19 +4,19 @@ use std::num::NonZeroU64;
 use std::time::Duration;
 
 use rand::RngExt as _;
-use turnstile::engine::cost::Cost;
-use turnstile::engine::grant::ShardCount;
-use turnstile::engine::key::ConnectionKey;
-use turnstile::engine::ledger::{
+use turnstile_engine::cost::Cost;
+use turnstile_engine::grant::ShardCount;
+use turnstile_engine::key::ConnectionKey;
+use turnstile_engine::ledger::{
     Action, Batch, BatchNumber, Command, CommandOutcome, Demand, Proposal, Verdict,
 };
-use turnstile::engine::pattern::LimitPattern;
-use turnstile::engine::rate::{Limits, RateLimit};
+use turnstile_engine::pattern::LimitPattern;
+use turnstile_engine::rate::{Limits, RateLimit};
 
 use super::coverage::Event;
 use super::fleet::Fleet;
 use super::judge::Violation;
-use crate::clock::{Moment, SECOND, nanos};
+use crate::sim::clock::{Moment, SECOND, nanos};
 
 /// The hold of a new cluster.
 pub const HOLD: Duration = Duration::from_secs(30);

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use rand::RngExt as _;
-use turnstile::engine::grant::{Incarnation, LogIndex, NodeId};
-use turnstile::engine::healing::{Duty, LogPosition, MandateState, Report};
-use turnstile::engine::ledger::{Command, CommandOutcome, LeaderClock, Ledger, LedgerEntry};
-use turnstile::engine::membership::{
+use turnstile_engine::grant::{Incarnation, LogIndex, NodeId};
+use turnstile_engine::healing::{Duty, LogPosition, MandateState, Report};
+use turnstile_engine::ledger::{Command, CommandOutcome, LeaderClock, Ledger, LedgerEntry};
+use turnstile_engine::membership::{
     MembershipChange, NodeObservation, Replicas, Role, VOTERS, plan,
 };
 
@@ -17,7 +17,7 @@ use super::fleet::{Addresses, Fleet};
 use super::judge::{Birth, Violation};
 use super::node::Storage;
 use super::platform::HOLD;
-use crate::clock::{Moment, SECOND};
+use crate::sim::clock::{Moment, SECOND};
 
 #[derive(Debug, Clone)]
 pub struct Entry {

@@ -5,7 +5,7 @@ use rand::rngs::StdRng;
 
 use super::faults::Fault;
 use super::fleet::Fleet;
-use crate::clock::{Moment, SECOND};
+use crate::sim::clock::{Moment, SECOND};
 
 /// What the survivors see of the dead pods.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

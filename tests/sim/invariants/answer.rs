@@ -1,7 +1,7 @@
 //! I4: every call has exactly one outcome.
 
-use crate::call::CallLocation;
-use crate::world::World;
+use crate::sim::call::CallLocation;
+use crate::sim::world::World;
 
 pub fn check(world: &World) -> Option<String> {
     world.calls.iter().enumerate().find_map(|(number, call)| {

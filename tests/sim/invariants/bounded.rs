@@ -1,8 +1,8 @@
 //! I7, as far as the simulation can show it: once all calls have ended, no state is left.
 
-use turnstile::engine::membership::Role;
+use turnstile_engine::membership::Role;
 
-use crate::world::World;
+use crate::sim::world::World;
 
 /// A leader may have this many commands to write at any time.
 const MAX_INBOX: usize = 16;

@@ -1,7 +1,7 @@
 //! Only the current owner can charge: the incarnation that owns the key in the current ring. It has
 //! therefore seen all earlier charges. The ledger also never confuses two runs of a node.
 
-use crate::world::World;
+use crate::sim::world::World;
 
 pub fn check(world: &World) -> Option<String> {
     let unfenced = world

@@ -1,9 +1,9 @@
 //! A full scope holds up no request outside it: once the faults are over, each call on the
 //! connection with the blocked scope ends long before that scope has room again.
 
-use crate::clock::{Moment, SECOND};
-use crate::scopes::{has_blocked_scope, is_blocked};
-use crate::world::World;
+use crate::sim::clock::{Moment, SECOND};
+use crate::sim::scopes::{has_blocked_scope, is_blocked};
+use crate::sim::world::World;
 
 /// How long the cluster may take to recover from the last fault, and from nodes that leave.
 const LONGEST_WAIT: Moment = 20 * SECOND;

@@ -2,10 +2,10 @@
 //! an owner grants no more than it was charged for. Both hold for each scope too, so a request is
 //! charged to all of its scopes or is not granted.
 
-use turnstile::engine::rate::RateLimit;
+use turnstile_engine::rate::RateLimit;
 
-use crate::recorder::ConnectionHistory;
-use crate::world::World;
+use crate::sim::recorder::ConnectionHistory;
+use crate::sim::world::World;
 
 pub fn check(world: &World) -> Option<String> {
     world.recorder.accounts().find_map(|history| uncharged(history).or_else(|| over(history)))

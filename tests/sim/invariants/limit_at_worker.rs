@@ -2,8 +2,8 @@
 //! real time. No clock of the cluster is used.
 
 use super::limit_at_ledger::overfull;
-use crate::clock::Moment;
-use crate::world::World;
+use crate::sim::clock::Moment;
+use crate::sim::world::World;
 
 pub fn check(world: &World) -> Option<String> {
     world.recorder.accounts().find_map(|history| {

@@ -4,7 +4,7 @@
 //! `replicas` detects committed entries that a change has lost, because another entry appears in
 //! their place.
 
-use crate::world::World;
+use crate::sim::world::World;
 
 pub fn check(world: &World) -> Option<String> {
     world.recorder.membership.violation().cloned()

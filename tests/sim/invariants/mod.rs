@@ -21,7 +21,7 @@ mod spares;
 mod waste;
 mod whole_charge;
 
-use crate::world::World;
+use crate::sim::world::World;
 pub use places::HoldHistory;
 pub use quota::units_by_hour;
 pub use whole_charge::is_all_or_nothing;

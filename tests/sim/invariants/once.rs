@@ -2,10 +2,10 @@
 //! sent. Returned slots do not count. An owner that loses its connections to another node and gets
 //! them back counts as a new one.
 
-use turnstile::engine::grant::Epoch;
+use turnstile_engine::grant::Epoch;
 
-use crate::recorder::{ConnectionHistory, RecordedStart};
-use crate::world::World;
+use crate::sim::recorder::{ConnectionHistory, RecordedStart};
+use crate::sim::world::World;
 
 pub fn check(world: &World) -> Option<String> {
     if let Some(twice) = world.recorder.applied_twice.first() {

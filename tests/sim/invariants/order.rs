@@ -1,11 +1,11 @@
 //! I3: requests of one niceness and one tenant are granted in arrival order, by the owner's own
 //! numbers.
 
-use turnstile::engine::scope::{Scoping, Tenant};
+use turnstile_engine::scope::{Scoping, Tenant};
 
 use super::priority::{describe, passed_over};
-use crate::recorder::RecordedGrant;
-use crate::world::World;
+use crate::sim::recorder::RecordedGrant;
+use crate::sim::world::World;
 
 pub fn check(world: &World) -> Option<String> {
     world.recorder.connections.iter().find_map(|history| {

@@ -1,10 +1,10 @@
 //! Tickets: a request that comes back with one has a place before all that arrived after it was
 //! deferred. With `order`, it is then also granted before them.
 
-use turnstile::engine::grant::Grant;
+use turnstile_engine::grant::Grant;
 
-use crate::call::Call;
-use crate::world::World;
+use crate::sim::call::Call;
+use crate::sim::world::World;
 
 pub fn check(world: &World) -> Option<String> {
     let grant_of = |call: &Call| -> Option<Grant> {

@@ -3,13 +3,13 @@
 
 use std::collections::BTreeSet;
 
-use turnstile::engine::hold::HoldId;
-use turnstile::engine::key::ConnectionKey;
-use turnstile::engine::ledger::{Adjustment, AdjustmentOutcome};
+use turnstile_engine::hold::HoldId;
+use turnstile_engine::key::ConnectionKey;
+use turnstile_engine::ledger::{Adjustment, AdjustmentOutcome};
 
-use crate::coverage::Coverage;
-use crate::holders::Holder;
-use crate::world::World;
+use crate::sim::coverage::Coverage;
+use crate::sim::holders::Holder;
+use crate::sim::world::World;
 
 /// The ends and renewals in the log.
 #[derive(Debug, Default)]

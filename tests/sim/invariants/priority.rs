@@ -1,10 +1,10 @@
 //! I2: a request is never granted while one of lower niceness waits at the same owner, by the
 //! owner's own numbers, unless a scope may block that one.
 
-use turnstile::engine::scope::{Scope, Scoping};
+use turnstile_engine::scope::{Scope, Scoping};
 
-use crate::recorder::{ConnectionHistory, RecordedGrant};
-use crate::world::World;
+use crate::sim::recorder::{ConnectionHistory, RecordedGrant};
+use crate::sim::world::World;
 
 pub fn check(world: &World) -> Option<String> {
     world.recorder.connections.iter().find_map(|history| {

@@ -1,7 +1,7 @@
 //! A calendar quota holds in each hour of the platform, whatever the clocks of the nodes show.
 
-use crate::wall_clocks::{BOUNDARY, has_quota};
-use crate::world::World;
+use crate::sim::wall_clocks::{BOUNDARY, has_quota};
+use crate::sim::world::World;
 
 /// The units that reached the platform before the boundary, and after it.
 pub fn units_by_hour(world: &World) -> Option<([u64; 2], u64)> {

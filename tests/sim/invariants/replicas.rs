@@ -1,7 +1,7 @@
 //! Replicas agree: the same log gives the same answers and the same state at every node, and ledger
 //! time never goes back.
 
-use crate::world::World;
+use crate::sim::world::World;
 
 pub fn check(world: &World) -> Option<String> {
     let found = world

@@ -1,7 +1,7 @@
 //! Headroom: when a request that is not urgent is charged, the reserve of its window stays free.
 
-use crate::recorder::ConnectionHistory;
-use crate::world::World;
+use crate::sim::recorder::ConnectionHistory;
+use crate::sim::world::World;
 
 pub fn check(world: &World) -> Option<String> {
     // An operator's limits replace those with the headroom.

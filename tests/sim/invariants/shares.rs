@@ -1,7 +1,7 @@
 //! I1 for clients that share a limit and do not ask for each call.
 
 use super::limit_at_ledger::overfull;
-use crate::world::World;
+use crate::sim::world::World;
 
 pub fn check(world: &World) -> Option<String> {
     let sharing = &world.sharing;

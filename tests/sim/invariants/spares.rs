@@ -5,10 +5,10 @@
 
 use std::collections::BTreeMap;
 
-use turnstile::engine::rate::Limits;
+use turnstile_engine::rate::Limits;
 
-use crate::recorder::ConnectionHistory;
-use crate::world::World;
+use crate::sim::recorder::ConnectionHistory;
+use crate::sim::world::World;
 
 pub fn check(world: &World) -> Option<String> {
     world.recorder.connections.iter().find_map(|history| {

@@ -1,9 +1,9 @@
 //! I6: slots that were charged, but neither used nor returned, are bounded. Without faults none are
 //! lost while the ring is unchanged and their callers live. Each fault may cost at most one window.
 
-use crate::recorder::{ConnectionHistory, RecordedCharge, RecordedGrant};
-use crate::scenario::Severity;
-use crate::world::World;
+use crate::sim::recorder::{ConnectionHistory, RecordedCharge, RecordedGrant};
+use crate::sim::scenario::Severity;
+use crate::sim::world::World;
 
 pub fn check(world: &World) -> Option<String> {
     world.recorder.accounts().find_map(|history| {

@@ -1,9 +1,9 @@
 //! The ledger charges a call to its connection and to all of its scopes, or to none.
 
-use turnstile::engine::cost::Cost;
-use turnstile::engine::ledger::{ScopedSlots, ScopedVerdict};
+use turnstile_engine::cost::Cost;
+use turnstile_engine::ledger::{ScopedSlots, ScopedVerdict};
 
-use crate::world::World;
+use crate::sim::world::World;
 
 pub fn check(world: &World) -> Option<String> {
     world.recorder.partial_charge.clone()

@@ -1,16 +1,16 @@
 //! The work of an allocator does not grow with the number of its resources.
 
 use super::{SECOND, window};
-use crate::engine::allocation::{
+use crate::allocation::{
     Allocator, ClientId, Interest, NamedClient, NoShare, ResourceSettings, Token, View,
 };
-use crate::engine::grant::LogIndex;
-use crate::engine::key::ConnectionKey;
-use crate::engine::ledger::{Command, Ledger, LedgerEntry};
-use crate::engine::limiter::Share;
-use crate::engine::pattern::LimitPattern;
-use crate::engine::rate::RateLimit;
-use crate::engine::time::{LedgerTime, Timestamp};
+use crate::grant::LogIndex;
+use crate::key::ConnectionKey;
+use crate::ledger::{Command, Ledger, LedgerEntry};
+use crate::limiter::Share;
+use crate::pattern::LimitPattern;
+use crate::rate::RateLimit;
+use crate::time::{LedgerTime, Timestamp};
 
 /// A node without limits. Its rounds need no answer of the ledger.
 struct Unconfigured;

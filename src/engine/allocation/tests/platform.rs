@@ -1,7 +1,7 @@
 //! What the platform sees.
 
 use super::world::World;
-use crate::engine::rate::RateLimit;
+use crate::rate::RateLimit;
 
 impl World {
     /// Fails if the platform saw more calls than the limit allows.

@@ -2,8 +2,8 @@
 
 use super::world::{Setup, TWIN, World};
 use super::{SECOND, window};
-use crate::engine::algorithm::Algorithm;
-use crate::engine::limiter::MILLION;
+use crate::algorithm::Algorithm;
+use crate::limiter::MILLION;
 
 /// Runs a scenario with each kind of limit, alone and beside other clients. It gets the rate of
 /// client 0.

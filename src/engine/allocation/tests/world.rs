@@ -7,21 +7,21 @@ use std::time::Duration;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 
-use crate::engine::allocation::{
+use crate::allocation::{
     Allocation, Allocator, ClientId, HeartbeatError, Interest, LeaseRound, NamedClient, NoShare,
     ResourceSettings, RoundNumber, Token, TokenBucket, View,
 };
-use crate::engine::cost::Cost;
-use crate::engine::grant::{Incarnation, LogIndex, NodeId, ShardCount};
-use crate::engine::key::ConnectionKey;
-use crate::engine::ledger::{
+use crate::cost::Cost;
+use crate::grant::{Incarnation, LogIndex, NodeId, ShardCount};
+use crate::key::ConnectionKey;
+use crate::ledger::{
     Action, Batch, BatchNumber, Command, CommandOutcome, Demand, Ledger, LedgerEntry, Proposal,
     Verdict,
 };
-use crate::engine::limiter::{MILLION, Share, delay_of};
-use crate::engine::pattern::LimitPattern;
-use crate::engine::rate::{Limits, RateLimit};
-use crate::engine::time::{LedgerTime, Timestamp};
+use crate::limiter::{MILLION, Share, delay_of};
+use crate::pattern::LimitPattern;
+use crate::rate::{Limits, RateLimit};
+use crate::time::{LedgerTime, Timestamp};
 
 const LEASE: Duration = Duration::from_secs(30);
 const HEARTBEAT: Duration = Duration::from_secs(10);

@@ -4,7 +4,7 @@ use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 
 use super::*;
-use crate::engine::time::LedgerTime;
+use crate::time::LedgerTime;
 
 type Expected = BTreeMap<ConnectionKey, LedgerTime>;
 

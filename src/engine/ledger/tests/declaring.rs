@@ -1,7 +1,7 @@
 //! Tests of settings files: nodes that differ, operators that override, and pauses.
 
 use super::*;
-use crate::engine::pattern::LimitPattern;
+use crate::pattern::LimitPattern;
 
 const THIRD: NodeId = NodeId::new(3);
 

@@ -1,7 +1,7 @@
 //! Tests of exports that another ledger imports.
 
 use super::*;
-use crate::engine::algorithm::Algorithm;
+use crate::algorithm::Algorithm;
 
 const HOUR: u64 = 3_600_000;
 const DAY: u64 = 24 * HOUR;

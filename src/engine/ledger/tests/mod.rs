@@ -17,9 +17,9 @@ mod upstreams;
 use std::num::NonZeroU64;
 
 use super::*;
-use crate::engine::cost::{Cost, Dimension};
-use crate::engine::grant::{Charge, Incarnation, ShardCount};
-use crate::engine::rate::{Limits, RateLimit};
+use crate::cost::{Cost, Dimension};
+use crate::grant::{Charge, Incarnation, ShardCount};
+use crate::rate::{Limits, RateLimit};
 
 const NODE: NodeId = NodeId::new(1);
 const OTHER: NodeId = NodeId::new(2);

@@ -1,8 +1,8 @@
 //! Tests of reconciling: the actual cost of a call replaces its estimate.
 
 use super::*;
-use crate::engine::algorithm::Algorithm;
-use crate::engine::grant::{GrantNumber, OwnerGeneration, RequestId};
+use crate::algorithm::Algorithm;
+use crate::grant::{GrantNumber, OwnerGeneration, RequestId};
 
 /// 100 tokens per 10 s, and more requests than any test makes, without margins.
 fn tokens(algorithm: Algorithm) -> Limits {

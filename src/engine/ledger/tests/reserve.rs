@@ -1,10 +1,10 @@
 //! The ledger enforces the reserve of a limit, whatever an owner demands.
 
 use super::*;
-use crate::engine::allocation::capacity;
-use crate::engine::headroom::Headroom;
-use crate::engine::limiter::{Limiter, MILLION};
-use crate::engine::rate::Niceness;
+use crate::allocation::capacity;
+use crate::headroom::Headroom;
+use crate::limiter::{Limiter, MILLION};
+use crate::rate::Niceness;
 
 fn reserving(reserve: u32, count: u32) -> RateLimit {
     per(count, 1_000).iter().next().unwrap().with_headroom(Headroom::reserving(reserve)).unwrap()

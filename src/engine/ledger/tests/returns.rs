@@ -1,7 +1,7 @@
 //! Tests of slots that are given back.
 
 use super::*;
-use crate::engine::grant::{GrantNumber, OwnerGeneration, RequestId};
+use crate::grant::{GrantNumber, OwnerGeneration, RequestId};
 
 #[test]
 fn a_return_gives_back_at_most_what_was_charged() {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::*;
-use crate::engine::ledger::upstreams::MAX_DEFINITION_BYTES;
+use crate::ledger::upstreams::MAX_DEFINITION_BYTES;
 
 fn name(text: &str) -> UpstreamName {
     UpstreamName::new(text).unwrap()

@@ -1,7 +1,7 @@
 //! What a single window guarantees.
 
 use super::*;
-use crate::engine::time::LocalTimeLine;
+use crate::time::LocalTimeLine;
 
 type Window = SlidingWindow<LocalTimeLine>;
 

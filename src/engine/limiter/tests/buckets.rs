@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use crate::engine::algorithm::Algorithm;
-use crate::engine::limiter::{Availability, LimitState};
-use crate::engine::rate::RateLimit;
-use crate::engine::time::{LocalTimeLine, Timestamp};
+use crate::algorithm::Algorithm;
+use crate::limiter::{Availability, LimitState};
+use crate::rate::RateLimit;
+use crate::time::{LocalTimeLine, Timestamp};
 
 /// A bucket with so many units per so many milliseconds, without a guard.
 fn bucket(algorithm: Algorithm, units: u32, millis: u64) -> LimitState<LocalTimeLine> {

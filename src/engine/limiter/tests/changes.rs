@@ -3,7 +3,7 @@
 use proptest::prelude::*;
 
 use super::*;
-use crate::engine::algorithm::Algorithm;
+use crate::algorithm::Algorithm;
 
 fn limit_by(algorithm: Algorithm, count: u32, millis: u64, guard_millis: u64) -> RateLimit {
     let limit =

@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use proptest::prelude::*;
 
-use crate::engine::algorithm::Algorithm;
-use crate::engine::limiter::{Availability, LimitState};
-use crate::engine::rate::RateLimit;
-use crate::engine::time::{LocalTimeLine, Timestamp};
+use crate::algorithm::Algorithm;
+use crate::limiter::{Availability, LimitState};
+use crate::rate::RateLimit;
+use crate::time::{LocalTimeLine, Timestamp};
 
 /// A charge, as the oracle keeps it.
 #[derive(Debug, Clone, Copy)]

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use crate::engine::algorithm::Algorithm;
-use crate::engine::limiter::{Availability, LimitState};
-use crate::engine::rate::RateLimit;
-use crate::engine::time::{LocalTimeLine, Timestamp};
+use crate::algorithm::Algorithm;
+use crate::limiter::{Availability, LimitState};
+use crate::rate::RateLimit;
+use crate::time::{LocalTimeLine, Timestamp};
 
 const WEEK: Duration = Duration::from_secs(7 * 24 * 3600);
 

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use crate::engine::algorithm::Algorithm;
-use crate::engine::limiter::{ScheduleError, ScheduledCall, grant_times};
-use crate::engine::rate::RateLimit;
+use crate::algorithm::Algorithm;
+use crate::limiter::{ScheduleError, ScheduledCall, grant_times};
+use crate::rate::RateLimit;
 
 /// The grant times of `count` calls in milliseconds. `amounts` repeat. Each call is made `gap`
 /// milliseconds after the previous grant.

@@ -1,11 +1,11 @@
 //! Tests of parked acquires, and of messages that come twice or too late.
 
 use super::*;
-use crate::engine::cost::Cost;
-use crate::engine::grant::{LogIndex, RequestId};
-use crate::engine::key::ConnectionKey;
-use crate::engine::rate::{Limits, Niceness, RateLimit};
-use crate::engine::session::PatienceLeft;
+use crate::cost::Cost;
+use crate::grant::{LogIndex, RequestId};
+use crate::key::ConnectionKey;
+use crate::rate::{Limits, Niceness, RateLimit};
+use crate::session::PatienceLeft;
 
 type End = OwnerEnd<(), &'static str, &'static str>;
 type AnyTask = Option<Task<(), (), &'static str, &'static str>>;

@@ -1,10 +1,10 @@
 //! Tests of scopes whose outcome depends on what is in flight or in memory.
 
 use super::*;
-use crate::engine::ledger::{Charged, ScopedSlots, ScopedVerdict};
-use crate::engine::rate::Niceness;
-use crate::engine::scope::{Scope, ScopeName};
-use crate::engine::throttle::Patience;
+use crate::ledger::{Charged, ScopedSlots, ScopedVerdict};
+use crate::rate::Niceness;
+use crate::scope::{Scope, ScopeName};
+use crate::throttle::Patience;
 
 /// A shard with one connection of 1,000 per second, whose scopes allow 2 per second.
 struct Owner {

@@ -5,8 +5,8 @@ use std::cell::Cell;
 use std::collections::BTreeSet;
 
 use super::*;
-use crate::engine::ledger::{Command, Ledger, LedgerEntry};
-use crate::engine::pattern::LimitPattern;
+use crate::ledger::{Command, Ledger, LedgerEntry};
+use crate::pattern::LimitPattern;
 
 /// Wakes the shard until nothing is due. Returns the number of proposals after each event.
 fn proposals_in_steps<T: ReplyChannel>(shard: &mut Shard<T>) -> Vec<usize> {

@@ -5,28 +5,28 @@ use std::time::Duration;
 use super::super::{Acquire, Now, Refusal, ThrottleConfig};
 use super::Scoped;
 use super::tenants::key_of;
-use crate::engine::rate::RateLimit;
-use crate::engine::scope::{Scope, ScopeName, Scoping};
-use crate::engine::time::LedgerTime;
+use crate::rate::RateLimit;
+use crate::scope::{Scope, ScopeName, Scoping};
+use crate::time::LedgerTime;
 
 /// For how long after its pause the calls that a scope's platform has refused may come back.
 const RETURN_DELAY: Duration = Duration::from_secs(1);
 
 impl Scoped {
     /// The number of waiters of a request's tenant.
-    pub(in crate::engine::throttle) fn waiters_like(&self, scoping: Option<&Scoping>) -> usize {
+    pub(in crate::throttle) fn waiters_like(&self, scoping: Option<&Scoping>) -> usize {
         self.tenants.find(key_of(scoping)).1
     }
 
     /// Whether one of these scopes is paused, or was a moment ago.
-    pub(in crate::engine::throttle) fn was_paused(&self, now: Now, scoping: &Scoping) -> bool {
+    pub(in crate::throttle) fn was_paused(&self, now: Now, scoping: &Scoping) -> bool {
         let mut limiters = scoping.scopes().iter().filter_map(|scope| self.scope(scope.name()));
         limiters.any(|(it, _)| it.paused_until(now.ledger.saturating_sub(RETURN_DELAY)).is_some())
     }
 
     /// Checks the scopes of a request, which must be in memory. Their limits apply to no other
     /// request before [`Scoped::declare`].
-    pub(in crate::engine::throttle) fn admit<T>(
+    pub(in crate::throttle) fn admit<T>(
         &mut self,
         now: Now,
         acquire: &Acquire<T>,
@@ -40,7 +40,7 @@ impl Scoped {
     }
 
     /// Applies the limits that an admitted request states for its scopes, for all callers.
-    pub(in crate::engine::throttle) fn declare(&mut self, now: Now, scoping: &Scoping) {
+    pub(in crate::throttle) fn declare(&mut self, now: Now, scoping: &Scoping) {
         for scope in scoping.scopes() {
             if let Some(gate) = self.gates.find(scope.name()).and_then(|id| self.gates.get_mut(id))
             {
@@ -51,7 +51,7 @@ impl Scoped {
     }
 
     /// Records the order of a request's scopes, unless it contradicts that of other requests.
-    pub(in crate::engine::throttle) fn state_order(
+    pub(in crate::throttle) fn state_order(
         &mut self,
         now: Now,
         scoping: &Scoping,

@@ -15,16 +15,16 @@ use super::lines::{CONNECTION, GateId, Load};
 use super::passage::Entry;
 use super::proposal::Proposed;
 use super::{MAX_AT_ONCE, MAX_AWAITED, Scoped};
-use crate::engine::cost::Cost;
-use crate::engine::grant::Charge;
-use crate::engine::hold::{HoldTerms, Places, ReturnedPlaces};
-use crate::engine::ledger::{ScopedVerdict, SlotReturn, Verdict};
-use crate::engine::queue::{Queue, Waiter};
-use crate::engine::scope::{Scope, ScopeName, Scoping};
+use crate::cost::Cost;
+use crate::grant::Charge;
+use crate::hold::{HoldTerms, Places, ReturnedPlaces};
+use crate::ledger::{ScopedVerdict, SlotReturn, Verdict};
+use crate::queue::{Queue, Waiter};
+use crate::scope::{Scope, ScopeName, Scoping};
 
 /// What the scopes of a charge add to its grants.
 #[derive(Debug, Default)]
-pub(in crate::engine::throttle) struct Margins {
+pub(in crate::throttle) struct Margins {
     /// The longest guard.
     pub guard: Duration,
     /// Set if any of them is short of room: the least time for which a report may wait.
@@ -36,7 +36,7 @@ pub(in crate::engine::throttle) struct Margins {
 
 impl Margins {
     /// The hold of a grant with these scopes. `own` are the places of the connection.
-    pub(in crate::engine::throttle) fn hold_of(
+    pub(in crate::throttle) fn hold_of(
         &self,
         own: Option<Places>,
         scoping: Option<&Scoping>,
@@ -60,7 +60,7 @@ fn take_one(places: &mut Option<Places>) {
 impl Scoped {
     /// Applies the ledger's answer to the scopes of the proposal in flight. Call
     /// [`Scoped::close_proposal`] when its slots are assigned.
-    pub(in crate::engine::throttle) fn verdict(&mut self, verdict: &Verdict, delivery: Duration) {
+    pub(in crate::throttle) fn verdict(&mut self, verdict: &Verdict, delivery: Duration) {
         let Verdict::Scoped(verdict) = verdict else {
             for Proposed { id, returns, starts, .. } in &mut self.proposed {
                 let has_reports = !returns.is_empty() || !starts.is_empty();
@@ -90,7 +90,7 @@ impl Scoped {
     }
 
     /// The margins of the scopes that the last verdict has charged.
-    pub(in crate::engine::throttle) fn margins(&mut self, now: Now) -> Margins {
+    pub(in crate::throttle) fn margins(&mut self, now: Now) -> Margins {
         let (mut margins, mut within, mut is_short) = (Margins::default(), Duration::MAX, false);
         for proposed in self.proposed.iter().filter(|proposed| proposed.slots != Cost::ZERO) {
             let Some(gate) = self.gates.get_mut(proposed.id) else { continue };
@@ -106,7 +106,7 @@ impl Scoped {
     }
 
     /// Remembers the scopes of a charge until all of its calls have started.
-    pub(in crate::engine::throttle) fn await_starts(&mut self, charge: Charge, margins: Margins) {
+    pub(in crate::throttle) fn await_starts(&mut self, charge: Charge, margins: Margins) {
         if !margins.scopes.is_empty() {
             self.awaited.drain(..self.awaited.len().saturating_sub(MAX_AWAITED - 1));
             self.awaited.push_back((charge, margins.scopes.into()));
@@ -114,7 +114,7 @@ impl Scoped {
     }
 
     /// Removes the waiters that get the slots, in order, and takes their cost from these.
-    pub(in crate::engine::throttle) fn recipients<T>(
+    pub(in crate::throttle) fn recipients<T>(
         &mut self,
         now: Now,
         queue: &mut Queue<T>,
@@ -210,7 +210,7 @@ impl Scoped {
     }
 
     /// Returns the slots of the scopes that no request has got.
-    pub(in crate::engine::throttle) fn close_proposal(&mut self, now: Now, charge: Option<Charge>) {
+    pub(in crate::throttle) fn close_proposal(&mut self, now: Now, charge: Option<Charge>) {
         for Proposed { id, slots: cost, places, .. } in std::mem::take(&mut self.proposed) {
             let places = ReturnedPlaces::unused(places);
             let is_left = cost != Cost::ZERO || places != ReturnedPlaces::None;

@@ -10,15 +10,15 @@ use super::super::UNUSED_FOR;
 use super::super::mirror::Mirror;
 use super::super::pace::Pace;
 use super::lines::{GateId, Load};
-use crate::engine::cost::Cost;
-use crate::engine::key::ConnectionKey;
-use crate::engine::ledger::{ChargeStart, SlotReturn};
-use crate::engine::limiter::Availability;
-use crate::engine::pages::PagedSlab;
-use crate::engine::rate::{Limits, Niceness};
-use crate::engine::scope::ScopeName;
-use crate::engine::shedding::{shed, shed_map, shed_set};
-use crate::engine::time::LedgerTime;
+use crate::cost::Cost;
+use crate::key::ConnectionKey;
+use crate::ledger::{ChargeStart, SlotReturn};
+use crate::limiter::Availability;
+use crate::pages::PagedSlab;
+use crate::rate::{Limits, Niceness};
+use crate::scope::ScopeName;
+use crate::shedding::{shed, shed_map, shed_set};
+use crate::time::LedgerTime;
 
 /// The least time after which a scope without room is checked again.
 const SHORTEST_WAIT: Duration = Duration::from_micros(100);

@@ -13,10 +13,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{Add, Sub};
 
 use super::MAX_AT_ONCE;
-use crate::engine::cost::Cost;
-use crate::engine::queue::{Place, SlabIndex};
-use crate::engine::rate::Niceness;
-use crate::engine::shedding::{shed_map, shed_set};
+use crate::cost::Cost;
+use crate::queue::{Place, SlabIndex};
+use crate::rate::Niceness;
+use crate::shedding::{shed_map, shed_set};
 
 /// Identifies a scope in memory, or is [`CONNECTION`].
 pub(super) type GateId = usize;

@@ -43,15 +43,15 @@ use self::proposal::Proposed;
 use self::tenants::Tenants;
 use super::mirror::Mirror;
 use super::{Now, UNUSED_FOR};
-use crate::engine::grant::{Charge, GrantNumber, RequestId};
-use crate::engine::hold::HoldId;
-use crate::engine::key::ConnectionKey;
-use crate::engine::ledger::{ChargeStart, Policies, SlotReturn};
-use crate::engine::limiter::Limiter;
-use crate::engine::pages::PagedTable;
-use crate::engine::rate::Niceness;
-use crate::engine::scope::{ScopeName, Scoping};
-use crate::engine::time::LedgerTime;
+use crate::grant::{Charge, GrantNumber, RequestId};
+use crate::hold::HoldId;
+use crate::key::ConnectionKey;
+use crate::ledger::{ChargeStart, Policies, SlotReturn};
+use crate::limiter::Limiter;
+use crate::pages::PagedTable;
+use crate::rate::Niceness;
+use crate::scope::{ScopeName, Scoping};
+use crate::time::LedgerTime;
 
 /// The most requests that one step moves, and the most scopes that it checks.
 const MAX_AT_ONCE: usize = 1024;

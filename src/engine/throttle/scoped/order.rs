@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::super::UNUSED_FOR;
 use super::lines::GateId;
-use crate::engine::shedding::{shed_map, shed_set};
-use crate::engine::time::LedgerTime;
+use crate::shedding::{shed_map, shed_set};
+use crate::time::LedgerTime;
 
 /// The most links that are followed in each direction to rule out a circle. Beyond that, a request
 /// is refused: a new link would have to join thousands of narrower and thousands of wider scopes.

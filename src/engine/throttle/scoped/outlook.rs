@@ -9,20 +9,20 @@ use super::super::{Acquire, Blocker, Cause, CauseKind};
 use super::Scoped;
 use super::lines::{CONNECTION, GateId, LaneId, Load};
 use super::tenants::{key_of, weight_of};
-use crate::engine::cost::Cost;
-use crate::engine::ledger::ColdStart;
-use crate::engine::queue::{Place, SlabIndex, Waiter};
-use crate::engine::rate::{Limits, Niceness, RateLimit};
-use crate::engine::scope::{ScopeName, Scoping};
-use crate::engine::shedding::{shed_map, shed_set};
-use crate::engine::time::LedgerTime;
+use crate::cost::Cost;
+use crate::ledger::ColdStart;
+use crate::queue::{Place, SlabIndex, Waiter};
+use crate::rate::{Limits, Niceness, RateLimit};
+use crate::scope::{ScopeName, Scoping};
+use crate::shedding::{shed_map, shed_set};
+use crate::time::LedgerTime;
 
 /// The most horizons of one connection. Further deferred requests are not spread.
 const MAX_HORIZONS: usize = 65_536;
 
 /// What a request wants, whether or not it waits already.
 #[derive(Debug, Clone, Copy)]
-pub(in crate::engine::throttle) struct Wish<'a> {
+pub(in crate::throttle) struct Wish<'a> {
     pub niceness: Niceness,
     pub place: Place,
     pub cost: Cost,
@@ -31,15 +31,12 @@ pub(in crate::engine::throttle) struct Wish<'a> {
 }
 
 impl<'a> Wish<'a> {
-    pub(in crate::engine::throttle) const fn of_acquire<T>(
-        it: &'a Acquire<T>,
-        place: Place,
-    ) -> Self {
+    pub(in crate::throttle) const fn of_acquire<T>(it: &'a Acquire<T>, place: Place) -> Self {
         let Acquire { niceness, cost, ref limits, ref scoping, .. } = *it;
         Self { niceness, place, cost, limits, scoping: scoping.as_ref() }
     }
 
-    pub(in crate::engine::throttle) const fn of_waiter<T>(it: &'a Waiter<T>, place: Place) -> Self {
+    pub(in crate::throttle) const fn of_waiter<T>(it: &'a Waiter<T>, place: Place) -> Self {
         let Waiter { niceness, cost, ref limits, ref scoping, .. } = *it;
         Self { niceness, place, cost, limits, scoping: scoping.as_ref() }
     }
@@ -47,7 +44,7 @@ impl<'a> Wish<'a> {
 
 /// When a request may get its slot, and what takes longest until then.
 #[derive(Debug)]
-pub(in crate::engine::throttle) struct Outlook {
+pub(in crate::throttle) struct Outlook {
     /// [`LedgerTime::END`] during a pause without an end, `None` if it never fits.
     pub at: Option<LedgerTime>,
     /// When it may expect a place. It can get one earlier, so this is no reason to refuse it.
@@ -108,25 +105,21 @@ impl Horizons {
 
 /// When a deferred request is due, and how it moves the horizons.
 #[derive(Debug, Default)]
-pub(in crate::engine::throttle) struct Due {
+pub(in crate::throttle) struct Due {
     pub at: LedgerTime,
     horizons: Vec<(HorizonKey, LedgerTime)>,
 }
 
 impl Due {
     /// For a connection without scopes and tenants.
-    pub(in crate::engine::throttle) const fn at(at: LedgerTime) -> Self {
+    pub(in crate::throttle) const fn at(at: LedgerTime) -> Self {
         Self { at, horizons: Vec::new() }
     }
 }
 
 impl Scoped {
     /// The outlook of a request that is not in a line. Its time is a lower bound.
-    pub(in crate::engine::throttle) fn outlook<T>(
-        &self,
-        of: &Forecast<'_, T>,
-        wish: Wish<'_>,
-    ) -> Outlook {
+    pub(in crate::throttle) fn outlook<T>(&self, of: &Forecast<'_, T>, wish: Wish<'_>) -> Outlook {
         let now = of.now.ledger;
         let mut bound = Some(now);
         let outlooks = self.stages(of, wish).map(|stage| {
@@ -149,7 +142,7 @@ impl Scoped {
 
     /// The outlook of a waiter in the line where it waits, and the requests ahead of it there. With
     /// other tenants in a line, these are estimates.
-    pub(in crate::engine::throttle) fn explain<T>(
+    pub(in crate::throttle) fn explain<T>(
         &self,
         of: &Forecast<'_, T>,
         index: SlabIndex,
@@ -170,7 +163,7 @@ impl Scoped {
     }
 
     /// Why a waiter waits: for a pause on its way, or else for the first line without room.
-    pub(in crate::engine::throttle) fn cause<T>(
+    pub(in crate::throttle) fn cause<T>(
         &self,
         of: &Forecast<'_, T>,
         (index, waiter): (SlabIndex, &Waiter<T>),
@@ -189,7 +182,7 @@ impl Scoped {
 
     /// When a request is expected to get its slot. A new one comes behind the deferred requests of
     /// its tenant.
-    pub(in crate::engine::throttle) fn due<T>(
+    pub(in crate::throttle) fn due<T>(
         &self,
         of: &Forecast<'_, T>,
         wish: Wish<'_>,
@@ -220,7 +213,7 @@ impl Scoped {
     }
 
     /// Notes that a request was deferred.
-    pub(in crate::engine::throttle) fn deferred(&mut self, due: Due) {
+    pub(in crate::throttle) fn deferred(&mut self, due: Due) {
         due.horizons.into_iter().for_each(|(key, at)| self.horizons.set(key, at));
     }
 

@@ -4,13 +4,13 @@ use super::super::{Effect, Now, Patience, Refusal};
 use super::lines::{CONNECTION, GateId, Lines, Load, Member, TenantId};
 use super::tenants::{key_of, weight_of};
 use super::{MAX_AT_ONCE, Scoped};
-use crate::engine::cost::Cost;
-use crate::engine::fault::Fault;
-use crate::engine::limiter::RETRY_IF_IMPOSSIBLE;
-use crate::engine::queue::{Place, Queue, SlabIndex, Waiter};
-use crate::engine::rate::Niceness;
-use crate::engine::scope::{MAX_SCOPES, Scope, Scoping};
-use crate::engine::time::LedgerTime;
+use crate::cost::Cost;
+use crate::fault::Fault;
+use crate::limiter::RETRY_IF_IMPOSSIBLE;
+use crate::queue::{Place, Queue, SlabIndex, Waiter};
+use crate::rate::Niceness;
+use crate::scope::{MAX_SCOPES, Scope, Scoping};
+use crate::time::LedgerTime;
 
 /// A waiter on its way. It has all that is needed to undo that way after the waiter has left.
 #[derive(Debug, Clone)]
@@ -50,7 +50,7 @@ impl Entry {
 impl Scoped {
     /// Follows the changes of the queue, and lets requests pass the scopes that have room. Returns
     /// whether all of that is done. Otherwise the next step continues.
-    pub(in crate::engine::throttle) fn settle<T>(
+    pub(in crate::throttle) fn settle<T>(
         &mut self,
         now: Now,
         queue: &mut Queue<T>,
@@ -90,7 +90,7 @@ impl Scoped {
     }
 
     /// The waiter that is first at the connection.
-    pub(in crate::engine::throttle) fn first_waiter<'a, T>(
+    pub(in crate::throttle) fn first_waiter<'a, T>(
         &self,
         queue: &'a Queue<T>,
     ) -> Option<&'a Waiter<T>> {
@@ -110,7 +110,7 @@ impl Scoped {
 
     /// Replaces the entry at an index by one for the waiter that is there now. Returns whether there
     /// was either.
-    pub(in crate::engine::throttle) fn follow<T>(
+    pub(in crate::throttle) fn follow<T>(
         &mut self,
         now: Now,
         index: SlabIndex,

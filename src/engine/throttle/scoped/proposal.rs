@@ -11,15 +11,13 @@ use super::super::{Effect, Now, Refusal};
 use super::lines::{CONNECTION, GateId, Load};
 use super::passage::Entry;
 use super::{MAX_AT_ONCE, Scoped};
-use crate::engine::cost::Cost;
-use crate::engine::fault::Fault;
-use crate::engine::grant::RequestId;
-use crate::engine::hold::Places;
-use crate::engine::ledger::{
-    Action, ChargeStart, Demand, ScopeSlots, ScopedCall, ScopedSlots, SlotReturn,
-};
-use crate::engine::queue::{Queue, SlabIndex, Waiter};
-use crate::engine::rate::{Limits, Niceness};
+use crate::cost::Cost;
+use crate::fault::Fault;
+use crate::grant::RequestId;
+use crate::hold::Places;
+use crate::ledger::{Action, ChargeStart, Demand, ScopeSlots, ScopedCall, ScopedSlots, SlotReturn};
+use crate::queue::{Queue, SlabIndex, Waiter};
+use crate::rate::{Limits, Niceness};
 
 /// The most scopes of one proposal, which bounds its size in the log and the work of the ledger.
 const MAX_SCOPES_PER_PROPOSAL: usize = 256;
@@ -40,7 +38,7 @@ pub(super) struct Proposed {
 
 /// The calls of the next proposal.
 #[derive(Debug, Default)]
-pub(in crate::engine::throttle) struct Plan {
+pub(in crate::throttle) struct Plan {
     pub demand: Option<Demand>,
     /// Whether the connection counts concurrent calls, so that the ledger needs their list.
     pub takes_places: bool,
@@ -68,7 +66,7 @@ struct Planned {
 }
 
 /// What a plan needs of the connection itself.
-pub(in crate::engine::throttle) struct Planning<'a, T> {
+pub(in crate::throttle) struct Planning<'a, T> {
     pub now: Now,
     pub slowest: Duration,
     pub queue: &'a mut Queue<T>,
@@ -80,7 +78,7 @@ pub(in crate::engine::throttle) struct Planning<'a, T> {
 impl Scoped {
     /// Finds the calls that the mirrors have room for, in order. They keep their places and turns
     /// until the verdict, but tenants that join meanwhile come behind them.
-    pub(in crate::engine::throttle) fn plan<T>(
+    pub(in crate::throttle) fn plan<T>(
         &mut self,
         mut step: Planning<'_, T>,
         is_present: &impl Fn(&T, Duration) -> bool,
@@ -215,17 +213,12 @@ impl Scoped {
     }
 
     /// Whether scopes have something to tell the ledger.
-    pub(in crate::engine::throttle) fn has_reports(&self) -> bool {
+    pub(in crate::throttle) fn has_reports(&self) -> bool {
         self.gates.has_reports()
     }
 
     /// Adds the scopes to the connection's own proposal.
-    pub(in crate::engine::throttle) fn propose(
-        &mut self,
-        now: Now,
-        plan: Plan,
-        own: Action,
-    ) -> Action {
+    pub(in crate::throttle) fn propose(&mut self, now: Now, plan: Plan, own: Action) -> Action {
         let Plan { calls, scopes, takes_places, .. } = plan;
         let mut planned: Vec<_> = scopes.into_iter().collect();
         planned.sort_unstable_by_key(|(_, planned)| planned.position);

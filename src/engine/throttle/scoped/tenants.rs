@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::lines::TenantId;
-use crate::engine::pages::PagedSlab;
-use crate::engine::scope::{Scoping, Tenant};
-use crate::engine::shedding::shed;
+use crate::pages::PagedSlab;
+use crate::scope::{Scoping, Tenant};
+use crate::shedding::shed;
 
 #[derive(Debug, Default)]
 pub(super) struct Tenants {

@@ -1,7 +1,7 @@
 //! Room that a limit keeps for urgent requests: the reserve and the pace.
 
 use super::*;
-use crate::engine::headroom::Headroom;
+use crate::headroom::Headroom;
 
 fn under(headroom: Headroom, count: u32, acquire: Acquire<u32>) -> In {
     let limits = bare(count, 10).with_headroom(headroom).unwrap().into();

@@ -92,7 +92,7 @@ fn too_many_limits_are_refused_until_the_first_lapses() {
     }
     let too_many = Refusal::TooManyLimits { retry_after: ms(10_001 - 100), scope: None };
     owner.expect(&[(100, acquire(with_limits(wait(9), &[(9, 10)])), &[Refuse(9, too_many)])]);
-    assert_eq!(owner.throttle.limiter().limits().count(), crate::engine::rate::MAX_LIMITS);
+    assert_eq!(owner.throttle.limiter().limits().count(), crate::rate::MAX_LIMITS);
 }
 
 #[test]
@@ -114,7 +114,7 @@ fn all_limits_of_a_connection_must_have_room() {
 #[test]
 fn tokens_are_counted_beside_the_requests() {
     let mut owner = Owner::new();
-    let per_minute = bare(100, 60).counting(crate::engine::cost::Dimension::Tokens);
+    let per_minute = bare(100, 60).counting(crate::cost::Dimension::Tokens);
     let tokens = |request, tokens| {
         let limits = Limits::new([bare(5, 60), per_minute]).unwrap();
         Acquire { limits, cost: Cost::ONE.with_tokens(tokens), ..wait(request) }

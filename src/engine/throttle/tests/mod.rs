@@ -17,11 +17,11 @@ mod tickets;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::*;
-use crate::engine::cost::Cost;
-use crate::engine::ledger::{ChargeStart, Demand};
-use crate::engine::rate::Niceness;
-use crate::engine::rate::RateLimit;
-use crate::engine::time::Timestamp;
+use crate::cost::Cost;
+use crate::ledger::{ChargeStart, Demand};
+use crate::rate::Niceness;
+use crate::rate::RateLimit;
+use crate::time::Timestamp;
 
 /// An input of the connection.
 #[derive(Debug, Clone)]
@@ -222,7 +222,7 @@ impl Owner {
             In::Done => self.verdict(now, &Verdict::Done { stamp: now.ledger }, &mut effects),
             In::Moved => self.verdict(
                 now,
-                &Verdict::Moved { epoch: crate::engine::grant::Epoch::default() },
+                &Verdict::Moved { epoch: crate::grant::Epoch::default() },
                 &mut effects,
             ),
             In::HandOver => while !self.throttle.hand_over(&mut effects) {},

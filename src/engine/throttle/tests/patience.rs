@@ -1,8 +1,8 @@
 //! Requests that are cancelled, reach their deadline, or never wait.
 
 use super::*;
-use crate::engine::limiter::Availability;
-use crate::engine::time::LedgerTime;
+use crate::limiter::Availability;
+use crate::time::LedgerTime;
 
 #[test]
 fn the_slot_of_a_cancelled_waiter_goes_to_the_next() {

@@ -1,7 +1,7 @@
 //! When an owner sends a proposal, when it must not, and when it is idle.
 
 use super::*;
-use crate::engine::algorithm::Algorithm;
+use crate::algorithm::Algorithm;
 
 /// A failover grace that ends at this millisecond, however many waiters come back.
 fn grace_until(until_millis: u64) -> FailoverGrace {

@@ -1,7 +1,7 @@
 //! Request ids: a retry is the same request, and one request gets one grant.
 
 use super::*;
-use crate::engine::grant::Attempt;
+use crate::grant::Attempt;
 
 /// A retry of a request, with its own reply.
 fn retry(request: u128, reply: u32) -> Acquire<u32> {
@@ -125,8 +125,7 @@ fn the_number_of_remembered_grants_is_bounded() {
 #[test]
 fn a_grant_that_no_limit_counts_is_remembered_for_a_window() {
     let mut owner = Owner::new();
-    let per_minute =
-        Limits::new([bare(100, 60).counting(crate::engine::cost::Dimension::Tokens)]).unwrap();
+    let per_minute = Limits::new([bare(100, 60).counting(crate::cost::Dimension::Tokens)]).unwrap();
     let free = |reply| Acquire { limits: per_minute.clone(), ..retry(1, reply) };
     owner.expect(&[
         (0, acquire(free(1)), &[demands(1)]),

@@ -1,7 +1,7 @@
 //! Slots that are charged ahead.
 
 use super::*;
-use crate::engine::algorithm::Algorithm;
+use crate::algorithm::Algorithm;
 
 /// A request with a limit of 320 in 10 s, with the default margins.
 fn light(request: u128) -> Acquire<u32> {

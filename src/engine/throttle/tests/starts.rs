@@ -1,7 +1,7 @@
 //! Slots that count from the start of their calls.
 
 use super::*;
-use crate::engine::grant::StartReport;
+use crate::grant::StartReport;
 
 /// Like [`with_margins`], with a delivery bound of 5 s. A slot counts for 15.055 s unless its call
 /// is known to have started.

@@ -1,8 +1,8 @@
 //! Deferred requests, and their places.
 
 use super::*;
-use crate::engine::grant::OwnerGeneration;
-use crate::engine::ticket::Ticket;
+use crate::grant::OwnerGeneration;
+use crate::ticket::Ticket;
 
 /// A request that waits for a second from `millis` on.
 fn deferrable(request: u128, millis: u64) -> Acquire<u32> {

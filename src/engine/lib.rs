@@ -2,7 +2,10 @@
 //!
 //! It has no I/O, clock, randomness, async, floats or logging. The current time is an argument, and
 //! the effects are the return value. So a simulation can replay a run from its seed, and a test is
-//! a table of inputs and results.
+//! a table of inputs and results. The one exception is `RequestId::random`, which only callers
+//! use.
+//!
+//! Programs use the crate `turnstile`. What is public here and not exported there may change.
 //!
 //! There are two layers. The vocabulary defines types: [`key`], [`pattern`], [`time`], [`cost`],
 //! [`rate`], [`algorithm`], [`grant`], [`acquire_request`], [`remote_clock`],
@@ -32,6 +35,8 @@ pub mod allocation;
 pub mod attempts;
 pub mod calendar;
 pub mod cost;
+#[doc(hidden)]
+pub mod deprecated;
 pub mod failure_detector;
 #[doc(hidden)]
 pub mod fault;
@@ -57,6 +62,8 @@ pub mod proposals;
 pub mod queue;
 pub mod rate;
 pub mod remote_clock;
+#[cfg(feature = "request-ids")]
+pub mod request_id;
 pub mod ring;
 pub mod scope;
 pub mod session;

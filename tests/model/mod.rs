@@ -42,14 +42,6 @@
 //! each, so a charge counts for two ticks. Batches are counted for each run, and only entries with
 //! an effect are counted. `make model` prints the number of states.
 
-#![allow(
-    clippy::panic,
-    clippy::unwrap_used,
-    missing_docs,
-    unreachable_pub,
-    reason = "a test panics on an unexpected result, and its items are public only to each other"
-)]
-
 mod audit;
 mod calendar;
 mod cluster;

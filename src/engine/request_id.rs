@@ -11,11 +11,11 @@ use std::str::FromStr;
 
 use uuid::{Builder, Uuid};
 
-use crate::engine::grant::RequestId;
-use crate::engine::invalid::InvalidInput;
+use crate::grant::RequestId;
+use crate::invalid::InvalidInput;
 
 /// Maximum length of the text in bytes.
-pub(super) const MAX_BYTES: usize = 256;
+pub const MAX_BYTES: usize = 256;
 
 /// Number of characters of an oversize text that its error repeats.
 const SHOWN_CHARS: usize = 32;
@@ -31,12 +31,14 @@ impl RequestId {
     }
 
     /// What `Display` writes, without the cost of a formatter.
-    pub(crate) fn to_text(self) -> String {
+    #[doc(hidden)]
+    pub fn to_text(self) -> String {
         Uuid::from_u128(self.get()).hyphenated().encode_lower(&mut Uuid::encode_buffer()).to_owned()
     }
 
     /// Whether `Display` writes the id as `text`.
-    pub(super) fn is_written_as(self, text: &str) -> bool {
+    #[doc(hidden)]
+    pub fn is_written_as(self, text: &str) -> bool {
         let uuid = Uuid::from_u128(self.get()).hyphenated();
         uuid.encode_lower(&mut Uuid::encode_buffer()) == text
     }
@@ -45,7 +47,7 @@ impl RequestId {
 /// Any text of 1 to 256 bytes is a request id. Equal texts are equal ids.
 ///
 /// ```
-/// # use turnstile::RequestId;
+/// # use turnstile_engine::grant::RequestId;
 /// # fn main() -> Result<(), Box<dyn std::error::Error>> {
 /// let order: RequestId = "order-1234/charge".parse()?;
 /// assert_ne!(order, "order-1234/refund".parse()?);

@@ -1,8 +1,6 @@
 //! The top modules of `src` stand on floors. None imports from a higher floor, and no imports form
 //! a cycle. Unit tests count, too.
 
-#![allow(clippy::panic, clippy::unwrap_used, reason = "tests may panic")]
-
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -1,6 +1,6 @@
 //! Simulation of whole clusters in one thread, driven by a seed.
 //!
-//! Owners, ledgers, rings and ledger clocks are the real ones (`turnstile::engine`). Log, network
+//! Owners, ledgers, rings and ledger clocks are the real ones (`turnstile_engine`). Log, network
 //! and disks are simple models that lose, delay and reorder as real ones do.
 //!
 //! ```text
@@ -14,17 +14,6 @@
 //!
 //! `healing` is a separate simulation: fleets of pods that lose their majority. `backlog` is
 //! another: one connection with headroom or tickets, over hours.
-
-#![allow(
-    clippy::expect_used,
-    clippy::indexing_slicing,
-    clippy::panic,
-    clippy::print_stdout,
-    clippy::unwrap_used,
-    clippy::wildcard_enum_match_arm,
-    unreachable_pub,
-    reason = "a test panics on an unexpected result"
-)]
 
 mod backlog;
 mod call;
@@ -190,7 +179,7 @@ fn find_fault(planted: &str, rule: QuorumRule) -> Option<Report> {
 #[cfg(feature = "planted-faults")]
 #[test]
 fn every_planted_fault_is_found() {
-    use turnstile::engine::fault::Fault;
+    use turnstile_engine::fault::Fault;
 
     let plant = |fault: Fault| {
         fault.plant();

@@ -4,16 +4,6 @@
 //! No test reads a clock or sleeps. When a property fails, proptest prints the smallest input and
 //! stores its seed beside this file.
 
-#![allow(
-    clippy::expect_used,
-    clippy::indexing_slicing,
-    clippy::panic,
-    clippy::unwrap_used,
-    clippy::wildcard_enum_match_arm,
-    unreachable_pub,
-    reason = "a test panics on an unexpected result"
-)]
-
 mod account_oracle;
 mod charge_oracle;
 mod connection;
@@ -25,10 +15,6 @@ mod long_windows;
 mod queue;
 mod scoped_oracle;
 mod scopes;
-#[path = "../support"]
-mod support {
-    pub(crate) mod owner;
-}
 mod tries;
 mod window;
 mod world;
