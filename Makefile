@@ -480,9 +480,9 @@ generate: proto refusal-tables ## Write all generated files: protobuf code, refe
 
 .PHONY: refusal-tables
 refusal-tables:
-	cp src/refusal/table.json clients/python/src/turnstile/adaptors/refusal_table.json
-	printf '%s\n' '// `make generate` copies this table from src/refusal/table.json. Do not edit it.' \
-		'import type { Table } from "./refusal.js";' '' "export const TABLE: Table = $$(cat src/refusal/table.json);" \
+	cp src/core/refusal/table.json clients/python/src/turnstile/adaptors/refusal_table.json
+	printf '%s\n' '// `make generate` copies this table from src/core/refusal/table.json. Do not edit it.' \
+		'import type { Table } from "./refusal.js";' '' "export const TABLE: Table = $$(cat src/core/refusal/table.json);" \
 		>clients/typescript/src/adaptors/refusal_table.ts
 
 .PHONY: proto

@@ -64,65 +64,39 @@
 #[doc(hidden)]
 pub use turnstile_engine as engine;
 
-#[cfg(any(feature = "tower", feature = "reqwest-middleware"))]
-pub mod adaptors;
-#[cfg(feature = "node")]
-pub mod admin;
 #[cfg(feature = "server")]
 pub mod api;
 #[cfg(feature = "cli")]
 #[doc(hidden)]
 pub mod cli;
-#[cfg(any(feature = "client", feature = "node"))]
-pub mod client;
-#[cfg(any(feature = "client", feature = "tls"))]
-#[cfg_attr(not(feature = "cli"), allow(dead_code, reason = "each feature uses a part"))]
-mod clock;
-#[cfg(feature = "node")]
-mod config;
-#[cfg(feature = "node")]
-mod consensus;
 mod deprecated;
-#[cfg(feature = "node")]
-pub mod discovery;
-#[cfg(feature = "node")]
-mod drain;
 #[cfg(feature = "server")]
 mod gateway;
 #[cfg(test)]
 #[cfg(feature = "cli")]
 #[path = "../tests/support/generated.rs"]
 mod generated;
-#[cfg(feature = "node")]
-mod listener;
-#[cfg(feature = "local")]
-pub mod local;
-#[cfg(feature = "node")]
-pub mod node;
-#[cfg(feature = "node")]
-mod owner;
-#[cfg(feature = "node")]
-mod peers;
-#[cfg(any(feature = "reqwest-middleware", feature = "server"))]
-#[cfg_attr(not(feature = "server"), allow(dead_code, reason = "an adaptor repeats no request"))]
-mod refusal;
-#[cfg(feature = "node")]
-mod router;
-#[cfg(feature = "tls")]
-pub mod security;
 #[cfg(feature = "server")]
 mod serving;
-#[cfg(any(feature = "client", feature = "tls"))]
-#[cfg_attr(not(feature = "cli"), allow(dead_code, reason = "each feature uses a part"))]
-mod spelling;
+
+#[cfg(any(feature = "tower", feature = "reqwest-middleware"))]
+pub use turnstile_core::adaptors;
 #[cfg(any(feature = "client", feature = "node"))]
-#[cfg_attr(not(feature = "node"), allow(dead_code, reason = "only a node stops"))]
-mod stop_reason;
+pub use turnstile_core::client;
 #[cfg(feature = "node")]
-pub mod telemetry;
+use turnstile_core::config;
+#[cfg(feature = "local")]
+pub use turnstile_core::local;
+#[cfg(feature = "tls")]
+pub use turnstile_core::security;
 #[cfg(any(feature = "client", feature = "node"))]
-#[cfg_attr(not(feature = "cli"), allow(dead_code, reason = "each feature uses a part"))]
-mod wire;
+use turnstile_core::stop_reason;
+#[cfg(feature = "node")]
+pub use turnstile_core::{admin, discovery, node, telemetry};
+#[cfg(feature = "server")]
+use turnstile_core::{
+    clock, consensus, drain, listener, owner, peers, refusal, router, spelling, wire,
+};
 
 #[cfg(any(feature = "client", feature = "node"))]
 pub use client::{AcquireError, Connection, Hold, OnUnreachable, Permit, Request, Throttler};

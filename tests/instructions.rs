@@ -38,7 +38,7 @@ use turnstile::engine::throttle::{Acquire, Now, Patience, Throttle, ThrottleConf
 use turnstile::engine::time::{LedgerTime, Timestamp};
 
 /// The module is private, because no program needs it.
-#[path = "../src/wire/codec.rs"]
+#[path = "../src/core/wire/codec.rs"]
 mod codec;
 #[path = "../benches/rig/mod.rs"]
 mod rig;

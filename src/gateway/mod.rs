@@ -134,7 +134,7 @@ impl Gateway {
             runtime: Handle::current(),
             relay,
         });
-        gateway.relay.serve(Arc::new(Arc::downgrade(&gateway)));
+        gateway.relay.serve(Arc::new(batch::relay::RelayedRequests(Arc::downgrade(&gateway))));
         gateway
     }
 

@@ -189,15 +189,17 @@ impl Problem {
             AcquireError::Refused { .. } => {
                 Self::new(ProblemKind::Precondition, "REFUSED", message)
             }
+            _ => Self::unlisted(message),
         }
     }
 
     pub(crate) fn from_reconcile_error(error: &ReconcileError) -> Self {
         match error {
-            ReconcileError::NotOpen => Self::not_found("NOT_OPEN", &error.to_string()),
             ReconcileError::LedgerUnavailable(error) => {
                 Self::from_acquire_error(error, |_| "permit".to_owned())
             }
+            ReconcileError::NotOpen => Self::not_found("NOT_OPEN", &error.to_string()),
+            _ => Self::unlisted(error.to_string()),
         }
     }
 
@@ -225,8 +227,15 @@ impl Problem {
             | StopReason::UnknownLevel(_)
             | StopReason::IncompatiblePeer { .. }
             | StopReason::Internal { .. } => "NODE_FAILED",
+            _ => return Self::unlisted(message),
         };
         Self::unavailable(code, message)
+    }
+
+    /// For the last arm of a match on an error of another crate, which the compiler requires. clippy
+    /// reports each variant that would reach it.
+    pub(crate) fn unlisted(message: String) -> Self {
+        Self::unavailable("NODE_FAILED", message)
     }
 
     fn upgrade_needed(message: String) -> Self {
@@ -315,8 +324,9 @@ impl Problem {
                 Self::new(ProblemKind::AlreadyExists, "UPSTREAM_EXISTS", error.to_string())
             }
             AdminError::UpgradeNeeded(_) => Self::upgrade_needed(error.to_string()),
-            AdminError::NoQuorum { .. } => Self::no_quorum(error),
             AdminError::Stopped { reason } => Self::stopped(reason, error.to_string()),
+            AdminError::NoQuorum { .. } => Self::no_quorum(error),
+            _ => Self::unlisted(error.to_string()),
         }
     }
 

@@ -9,19 +9,19 @@ cases:
 
 rust:
   a lost return:
-    file: src/client/remote/slot.rs
+    file: src/core/client/remote/slot.rs
     text: self.send(Command::GiveBack { session, id, token });
     with: drop(Command::GiveBack { session, id, token });
   a wrong age of a grant:
-    file: src/client/remote/messages.rs
+    file: src/core/client/remote/messages.rs
     text: Timestamp::from_nanos(stamp).saturating_sub(age)
     with: Timestamp::from_nanos(stamp) + age
   a wrong age of a request:
-    file: src/client/remote/messages.rs
+    file: src/core/client/remote/messages.rs
     text: .then(|| to_duration(waited))
     with: .then(|| to_duration(waited / 100))
   reordering after a reconnect:
-    file: src/client/remote/waiting.rs
+    file: src/core/client/remote/waiting.rs
     text: "|waiting| (waiting.queued_at, waiting.number)"
     with: "|waiting| std::cmp::Reverse(waiting.number)"
 

@@ -31,7 +31,7 @@ each_library = pytest.mark.parametrize("library", LIBRARIES.values(), ids=LIBRAR
 
 def test_the_table_is_a_copy_of_the_gateways():
     copy = files("turnstile.adaptors").joinpath("refusal_table.json").read_text()
-    assert copy == (ROOT / "src/refusal/table.json").read_text(), "run `make generate`"
+    assert copy == (ROOT / "src/core/refusal/table.json").read_text(), "run `make generate`"
 
 
 @pytest.mark.parametrize("case", SHARED["cases"], ids=lambda case: case["name"])

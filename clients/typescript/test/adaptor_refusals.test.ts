@@ -33,7 +33,7 @@ function shared(path: string): unknown {
 }
 
 test("the table is a copy of the gateway's", () => {
-  assert.deepEqual(TABLE, shared("src/refusal/table.json"), "run `make generate`");
+  assert.deepEqual(TABLE, shared("src/core/refusal/table.json"), "run `make generate`");
 });
 
 test("every shared case is read as it states", () => {

@@ -1,4 +1,4 @@
-//! Writes `src/wire/v1/generated.rs` and `src/wire/v1/descriptors.bin` from `proto/turnstile/v1`.
+//! Writes `src/core/wire/v1/generated.rs` and `src/core/wire/v1/descriptors.bin` from `proto/turnstile/v1`.
 //! With `--check`, it only compares them, and fails if they are not current.
 
 use std::error::Error;
@@ -19,14 +19,14 @@ const ADDED_METHODS: [&str; 2] = ["give_back", "reset_connection"];
 
 fn main() -> Result<ExitCode, Box<dyn Error>> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-    let target = root.join("src/wire/v1");
+    let target = root.join("src/core/wire/v1");
     let generated = generate(&root.join("proto"))?;
     if std::env::args().any(|argument| argument == "--check") {
         let is_current = |(name, content): &(&str, Vec<u8>)| {
             fs::read(target.join(name)).is_ok_and(|current| current == *content)
         };
         if !generated.iter().all(is_current) {
-            eprintln!("src/wire/v1 differs from proto/: run `make proto`");
+            eprintln!("src/core/wire/v1 differs from proto/: run `make proto`");
             return Ok(ExitCode::FAILURE);
         }
         return Ok(ExitCode::SUCCESS);

@@ -77,9 +77,7 @@ impl AdminService for AdminApi {
         match self.admin.drain(timeout).await {
             Ok(()) => Ok(Response::new(v1::DrainResponse {})),
             Err(error @ DrainError::NoPeers) => Err(Problem::no_peers(&error).into()),
-            Err(error @ (DrainError::TimedOut { .. } | DrainError::NoOtherNode)) => {
-                Err(Problem::not_drained(&error).into())
-            }
+            Err(error) => Err(Problem::not_drained(&error).into()),
         }
     }
 

@@ -113,7 +113,8 @@ fn not_ready(error: &NotReady) -> Problem {
         NotReady::Stopped { reason } => Problem::stopped(reason, message),
         NotReady::Draining => Problem::unavailable("DRAINING", message),
         NotReady::NoOwner => Problem::unavailable("NO_OWNER", message),
-        NotReady::NoQuorum => Problem::unavailable("NO_QUORUM", message),
         NotReady::ReplacingVoter => Problem::unavailable("REPLACING_VOTER", message),
+        NotReady::NoQuorum => Problem::unavailable("NO_QUORUM", message),
+        _ => Problem::unlisted(message),
     }
 }

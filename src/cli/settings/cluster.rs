@@ -63,8 +63,9 @@ impl Reader {
             None if self.is_set(EXPECT.key) => self.check_expect(expect?, peers.len(), own)?,
             None => self.expect_all(listen, peers.len(), own)?,
         };
-        let tls = None;
-        Some(Some(ClusterConfig { listen, advertise, peers, nameserver, expect, tls, heal }))
+        let mut cluster = ClusterConfig::new(listen, peers, expect);
+        (cluster.advertise, cluster.nameserver, cluster.heal) = (advertise, nameserver, heal);
+        Some(Some(cluster))
     }
 
     /// Parses the entries of the list, each of which must occur once.

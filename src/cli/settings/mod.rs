@@ -158,18 +158,12 @@ impl Reader {
             otlp_endpoint: None,
         };
         let process = table::read(self, &mut library);
-        let LibraryConfig { node, mut gateway, otlp_endpoint } = library;
+        let LibraryConfig { mut node, mut gateway, otlp_endpoint } = library;
         gateway.proxy = self.proxy();
         let declared = self.declaration(&gateway);
         // The default of the hold depends on whether there are peers.
-        let cold_start_hold = self.is_set(COLD_START_HOLD.key).then_some(hold?);
-        let node = NodeConfig {
-            storage: storage?,
-            expected_node,
-            cluster: cluster?,
-            cold_start_hold,
-            ..node
-        };
+        node.cold_start_hold = self.is_set(COLD_START_HOLD.key).then_some(hold?);
+        (node.storage, node.expected_node, node.cluster) = (storage?, expected_node, cluster?);
         let (listen, process, security) = (listen?, process?, security?);
         if let Err(reason) = node.heals() {
             self.problems.push(SettingsProblem::CannotHeal { heal: self.source(HEAL.key), reason });

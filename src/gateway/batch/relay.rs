@@ -117,12 +117,15 @@ fn from_relay_response(response: v1::RelayResponse) -> Option<Response> {
 }
 
 /// Answers the requests of other nodes for as long as the gateway exists.
-impl RelayService for Weak<Gateway> {
+#[derive(Debug)]
+pub(in crate::gateway) struct RelayedRequests(pub(in crate::gateway) Weak<Gateway>);
+
+impl RelayService for RelayedRequests {
     fn answer(
         &self,
         request: v1::RelayRequest,
     ) -> std::pin::Pin<Box<dyn Future<Output = Result<v1::RelayResponse, Status>> + Send>> {
-        let gateway = self.upgrade();
+        let gateway = self.0.upgrade();
         Box::pin(async move {
             let gateway = gateway.ok_or_else(|| Status::unavailable("the gateway has stopped"))?;
             let invalid = || Status::invalid_argument("the request is not valid");

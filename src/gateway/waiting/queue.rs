@@ -248,8 +248,8 @@ impl Queue {
         // The window may have ended.
         let reconciling = Box::pin(async {
             match self.acquirer.slots.reconcile(permit, actual).await {
-                Ok(_) | Err(ReconcileError::NotOpen) => Ok(()),
                 Err(ReconcileError::LedgerUnavailable(error)) => Err(error),
+                Ok(_) | Err(_) => Ok(()),
             }
         });
         self.commit("correct the tokens of a call", &permit.key, reconciling).await;

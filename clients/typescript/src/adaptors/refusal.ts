@@ -1,6 +1,6 @@
 /**
  * Reads whether a platform has refused a request because of its rate. The rules are a copy of the
- * gateway's table, whose format is described in `src/refusal/table.rs` of Turnstile's repository.
+ * gateway's table, whose format is described in `src/core/refusal/table.rs` of Turnstile's repository.
  *
  * Must not: do I/O, read a clock, or throw. What cannot be read names no time.
  */

@@ -1,4 +1,4 @@
-// `make generate` copies this table from src/refusal/table.json. Do not edit it.
+// `make generate` copies this table from src/core/refusal/table.json. Do not edit it.
 import type { Table } from "./refusal.js";
 
 export const TABLE: Table = {

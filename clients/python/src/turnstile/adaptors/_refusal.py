@@ -1,7 +1,7 @@
 """Reads whether a platform has refused a request because of its rate.
 
 The rules are in ``refusal_table.json``, a copy of the table that the gateway uses. Its format is
-described in ``src/refusal/table.rs`` of Turnstile's repository.
+described in ``src/core/refusal/table.rs`` of Turnstile's repository.
 
 Must not: do I/O after the import, read a clock, or raise. What cannot be read names no time.
 """

@@ -1,0 +1,227 @@
+//! A middleware that throttles a reqwest client.
+
+mod held;
+mod peek;
+mod redirect;
+
+use std::fmt;
+use std::pin::pin;
+use std::sync::{Arc, Once};
+use std::time::Duration;
+
+use http::Extensions;
+use parking_lot::Mutex;
+use reqwest::{Request, Response};
+use reqwest_middleware::{Error, Middleware, Next};
+
+use crate::client::{AcquireError, Connection, MAX_PAUSE, Permit, Throttler};
+use crate::clock::{self, Clock};
+use crate::events;
+use crate::refusal::{self, Callers, DEFAULT_MAX_PAUSE, Refusal, Wait};
+
+/// Returns the input tokens of a request, and the most output tokens that it can cause.
+type TokensOf = fn(&Request) -> (u32, u32);
+
+/// Makes each request of a client wait for a slot of its connection. The permit is held until the
+/// head of the response has arrived, and its hold until the body has ended or is dropped. If the
+/// platform refuses the request for a time, no process calls the connection for this time, and the
+/// caller gets the response as it is. If the connection has scopes, only the narrowest one is
+/// paused, unless the refusal concerns more.
+///
+/// `connection_of` returns the connection of a request, or `None` to send it at once. Add this
+/// middleware after a middleware that retries, so that each retry waits for its own slot. A request
+/// without a slot fails with [`Error::Middleware`], which contains an [`AcquireError`].
+///
+/// The timeout of a request includes its wait. That of a client is not visible to a middleware, and
+/// begins after the wait.
+pub struct ThrottleMiddleware<C> {
+    throttler: Throttler,
+    connection_of: C,
+    max_wait: Option<Duration>,
+    max_pause: Duration,
+    max_redirects: usize,
+    tokens_of: Option<TokensOf>,
+}
+
+/// The permit of a request whose tokens were estimated, among the extensions of its response.
+#[derive(Clone)]
+struct Estimated(Arc<Mutex<Option<Permit>>>);
+
+/// Takes the permit out of a response, so that you can replace the estimate of
+/// [`ThrottleMiddleware::with_tokens`] by the usage, with [`Permit::reconcile_input_output`].
+/// Returns `None` if no estimate counts.
+pub fn take_permit(response: &mut Response) -> Option<Permit> {
+    response.extensions_mut().remove::<Estimated>()?.0.lock().take()
+}
+
+impl<C> ThrottleMiddleware<C>
+where
+    C: Fn(&Request) -> Option<Connection> + Send + Sync + 'static,
+{
+    /// Creates a middleware that uses this throttler.
+    pub const fn new(throttler: Throttler, connection_of: C) -> Self {
+        let (max_wait, max_pause, tokens_of) = (None, DEFAULT_MAX_PAUSE, None);
+        Self { throttler, connection_of, max_wait, max_pause, max_redirects: 0, tokens_of }
+    }
+
+    /// Sets the longest wait for a slot. A request fails with [`AcquireError::NotNow`] as soon as
+    /// its wait is known to be longer.
+    #[must_use]
+    pub const fn with_max_wait(mut self, max_wait: Duration) -> Self {
+        self.max_wait = Some(max_wait);
+        self
+    }
+
+    /// Sets the longest pause that a refusal can impose: by default an hour, and at most 7 days.
+    #[must_use]
+    pub fn with_max_pause(mut self, max_pause: Duration) -> Self {
+        self.max_pause = max_pause.min(MAX_PAUSE);
+        self
+    }
+
+    /// Follows up to `max_redirects` redirects, each with a slot of its own. Build the client with
+    /// `.redirect(Policy::none())`, because a middleware does not see those that it follows itself.
+    #[must_use]
+    pub const fn with_redirects(mut self, max_redirects: usize) -> Self {
+        self.max_redirects = max_redirects;
+        self
+    }
+
+    /// Charges each request the input tokens and the most output tokens that `tokens_of` returns.
+    /// They come back if the response is a 4xx or a refusal. Otherwise see [`take_permit`].
+    #[must_use]
+    pub const fn with_tokens(mut self, tokens_of: fn(&Request) -> (u32, u32)) -> Self {
+        self.tokens_of = Some(tokens_of);
+        self
+    }
+
+    /// Sends one request in its turn.
+    async fn send(
+        &self,
+        mut request: Request,
+        extensions: &mut Extensions,
+        next: Next<'_>,
+    ) -> Result<Response, Error> {
+        let Some(connection) = (self.connection_of)(&request) else {
+            return next.run(request, extensions).await;
+        };
+        let mut permit =
+            self.acquire(&connection, &mut request).await.map_err(Error::middleware)?;
+        let url = request.url().clone();
+        let response = permit
+            .run_held(&connection, pin!(next.run(request, extensions)), Result::is_ok)
+            .await
+            .map_err(Error::middleware)??;
+        let hold = permit.take_hold();
+        let permit = self.tokens_of.map(|_| permit);
+        if response.url().path() != url.path() || response.url().origin() != url.origin() {
+            warn_of_redirects();
+        }
+        let (mut response, refusal) = read_refusal(response).await;
+        if let Some(refusal) = refusal {
+            self.pause(&connection, refusal).await;
+        }
+        if let Some(hold) = hold {
+            response = held::until_last_byte(response, hold);
+        }
+        let Some(permit) = permit else { return Ok(response) };
+        if response.status().is_client_error() || refusal.is_some_and(|it| !it.may_be_processed) {
+            // If this fails, the estimate counts, which is the safe side.
+            drop(permit.reconcile_input_output(0, 0).await);
+        } else {
+            response.extensions_mut().insert(Estimated(Arc::new(Mutex::new(Some(permit)))));
+        }
+        Ok(response)
+    }
+
+    /// Waits for a slot, and leaves the request the rest of its timeout.
+    async fn acquire(
+        &self,
+        connection: &Connection,
+        request: &mut Request,
+    ) -> Result<Permit, AcquireError> {
+        let mut wanted = self.throttler.request(connection);
+        if let Some(max_wait) = self.max_wait {
+            wanted = wanted.max_wait(max_wait);
+        }
+        if let Some((input, output)) = self.tokens_of.map(|tokens_of| tokens_of(request)) {
+            wanted = wanted.input_output_tokens(input, output);
+        }
+        let Some(timeout) = request.timeout_mut() else { return wanted.acquire().await };
+        let clock = Clock::start();
+        let began_at = clock.now();
+        let acquired = clock::timeout(*timeout, wanted.acquire()).await;
+        let waited = clock.now().saturating_since(began_at);
+        let permit = acquired.map_err(|_| AcquireError::DeadlineExceeded { waited })??;
+        *timeout = timeout.saturating_sub(waited);
+        if timeout.is_zero() {
+            permit.give_back();
+            return Err(AcquireError::DeadlineExceeded { waited });
+        }
+        Ok(permit)
+    }
+
+    async fn pause(&self, connection: &Connection, refusal: Refusal) {
+        let (Wait::Named(pause) | Wait::Penalty(pause)) = refusal.wait else { return };
+        let key = match (refusal.callers, connection.scopes().last()) {
+            (Callers::Request, _) => return,
+            (Callers::Account, Some(widest)) => connection.key().with_scope(widest.name()),
+            (Callers::App, _) => connection.key().clone(),
+            (Callers::Account | Callers::Connection, _) => connection.as_ref().clone(),
+        };
+        let pause = refusal::capped(pause, self.max_pause, &key);
+        if let Err(error) = self.throttler.penalize(&key, pause).await {
+            events::warn!(%error, ?pause, "cannot pause a connection that was refused");
+        }
+    }
+}
+
+#[tonic::async_trait]
+impl<C> Middleware for ThrottleMiddleware<C>
+where
+    C: Fn(&Request) -> Option<Connection> + Send + Sync + 'static,
+{
+    async fn handle(
+        &self,
+        mut request: Request,
+        extensions: &mut Extensions,
+        next: Next<'_>,
+    ) -> Result<Response, Error> {
+        let clock = Clock::start();
+        for _ in 0..self.max_redirects {
+            let (copy, began_at) = (redirect::Original::of(&request), clock.now());
+            let response = self.send(request, extensions, next.clone()).await?;
+            let took = clock.now().saturating_since(began_at);
+            let Some(redirected) = copy.follow(&response, took) else { return Ok(response) };
+            request = redirected;
+        }
+        self.send(request, extensions, next).await
+    }
+}
+
+async fn read_refusal(response: Response) -> (Response, Option<Refusal>) {
+    if !refusal::may_refuse(response.status(), response.headers()) {
+        return (response, None);
+    }
+    let (response, start) = peek::peek(response).await;
+    let refusal = refusal::read(response.status(), response.headers(), &start, clock::wall_now());
+    (response, refusal)
+}
+
+fn warn_of_redirects() {
+    static WARNED: Once = Once::new();
+    WARNED.call_once(|| {
+        events::warn!(
+            "a client has followed a redirect without a slot; build it with Policy::none(), and \
+             use ThrottleMiddleware::with_redirects"
+        );
+    });
+}
+
+impl<C> fmt::Debug for ThrottleMiddleware<C> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("ThrottleMiddleware")
+            .field("throttler", &self.throttler)
+            .finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,74 @@
+//! The state of the whole cluster, and the queue of one connection.
+
+use futures_util::future::join_all;
+
+use super::connections::NoAnswer;
+use super::{Admin, AdminError, CLUSTER_TIMEOUT};
+use crate::engine::grant::NodeId;
+use crate::engine::key::ConnectionKey;
+use crate::engine::ledger::Level;
+use crate::engine::shard::{QueuePage, QueueReport};
+use crate::owner::{AdminQuery, AdminReply, Listing, Survey};
+
+impl Admin {
+    /// Returns a page of the requests that wait for a connection.
+    ///
+    /// # Errors
+    /// When the connection's owner does not answer, or a node runs a release that cannot do this.
+    #[doc(hidden)]
+    pub async fn queue(
+        &self,
+        key: &ConnectionKey,
+        page: QueuePage,
+    ) -> Result<QueueReport, AdminError> {
+        let no_answer = AdminError::NoQuorum { waited: CLUSTER_TIMEOUT };
+        let Some((owner, _)) = self.owner(key) else { return Err(no_answer) };
+        if !self.can_survey(owner) {
+            self.parts().submitter.level().require(Level::of_surveys())?;
+        }
+        match self.query(owner, AdminQuery::Queue(Some((key.clone(), page)))).await {
+            Ok(AdminReply::Queue(Some(report))) => Ok(report),
+            Ok(_) | Err(NoAnswer) => Err(no_answer),
+        }
+    }
+
+    /// Asks each owner and this node for a survey. That of a node which does not answer is `None`.
+    #[doc(hidden)]
+    pub async fn surveys(&self, listing: &Listing) -> Vec<(NodeId, Option<Survey>)> {
+        let replies =
+            self.ask_owners_and_self(AdminQuery::Survey(listing.clone())).await.into_iter();
+        let survey =
+            |reply| if let Some(AdminReply::Survey(it)) = reply { Some(*it) } else { None };
+        replies.map(|(node, reply)| (node, survey(reply))).collect()
+    }
+
+    /// The number of requests that wait at all owners which answer. `None` while a former release
+    /// may run.
+    #[doc(hidden)]
+    pub async fn all_waiters(&self) -> Option<usize> {
+        self.parts().submitter.level().require(Level::of_surveys()).ok()?;
+        let replies = self.ask_owners_and_self(AdminQuery::Waiters(())).await.into_iter();
+        let count = |reply| if let Some(AdminReply::Waiters(count)) = reply { count } else { 0 };
+        Some(replies.map(|(_, reply)| count(reply)).sum())
+    }
+
+    async fn ask_owners_and_self(&self, query: AdminQuery) -> Vec<(NodeId, Option<AdminReply>)> {
+        let parts = self.parts();
+        let mut nodes: Vec<NodeId> =
+            parts.consensus.ledger().ring().borrow().members().keys().copied().collect();
+        if !nodes.contains(&parts.consensus.node()) {
+            nodes.push(parts.consensus.node());
+        }
+        let query = &query;
+        let ask = |node| async move {
+            if self.can_survey(node) { self.query(node, query.clone()).await.ok() } else { None }
+        };
+        nodes.iter().copied().zip(join_all(nodes.iter().copied().map(ask)).await).collect()
+    }
+
+    /// Whether a node is known to understand the queries of this module.
+    fn can_survey(&self, node: NodeId) -> bool {
+        let parts = self.parts();
+        node == parts.consensus.node() || parts.submitter.level() >= Level::of_surveys()
+    }
+}

@@ -1,0 +1,69 @@
+//! Export and import: the state of the cluster in pages, through any node.
+
+use super::limits::unexpected;
+use super::{Admin, AdminError, CLUSTER_TIMEOUT};
+use crate::engine::ledger::{
+    Command, CommandOutcome, ExportCursor, ExportPage, ExportRequest, Import, Merged,
+};
+use crate::owner::{AdminQuery, AdminReply};
+use crate::peers::Audience;
+
+impl Admin {
+    /// The id of this node's cluster, as in its status.
+    #[doc(hidden)]
+    pub fn cluster_id(&self) -> String {
+        self.parts().consensus.identity().cluster().to_string()
+    }
+
+    /// A page of the cluster's state.
+    ///
+    /// # Errors
+    /// When the cluster does not answer, or the node has stopped.
+    #[doc(hidden)]
+    pub async fn export(&self, request: ExportRequest) -> Result<ExportPage, AdminError> {
+        if request.cursor == ExportCursor::Start {
+            // A node that is cut off would export an outdated ledger, without the latest charges.
+            self.commit(&Command::Tick).await?;
+        }
+        if let Some(key) = request.cursor.key() {
+            self.require_level_for(key).await?;
+        }
+        let query = AdminQuery::Export(request);
+        let leader = self.parts().peers.as_ref().and_then(crate::peers::Peers::leader);
+        // The leader has applied all that was answered. It may run a release without exports.
+        let of_leader = match leader {
+            Some(leader) => self.query(leader, query.clone()).await.ok(),
+            None => None,
+        };
+        let reply = match of_leader {
+            Some(reply) => Ok(reply),
+            None => self.query_replica(query).await,
+        };
+        match reply {
+            Ok(AdminReply::Export(page)) => Ok(page),
+            _ => Err(AdminError::NoQuorum { waited: CLUSTER_TIMEOUT }),
+        }
+    }
+
+    /// Merges a part of an export.
+    ///
+    /// # Errors
+    /// When a node runs a former release, the cluster does not answer, or the node has stopped.
+    #[doc(hidden)]
+    pub async fn import(&self, import: Import) -> Result<Merged, AdminError> {
+        let merged = self.merge(&Command::Import(import)).await?;
+        self.until_known(Audience::AllNodes).await;
+        Ok(merged)
+    }
+
+    /// Commits a command that merges settings, and waits until this node knows its upstreams.
+    pub(super) async fn merge(&self, command: &Command) -> Result<Merged, AdminError> {
+        match self.commit(command).await? {
+            (CommandOutcome::Merged(merged), _) => {
+                self.wait_for_upstreams(merged.upstreams_at).await;
+                Ok(merged)
+            }
+            (other, _) => Err(unexpected(&other)),
+        }
+    }
+}

@@ -1,0 +1,113 @@
+//! The upstreams of the gateway, which operators register for the whole cluster.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use prost::Message as _;
+use tokio::sync::watch;
+
+use super::limits::unexpected;
+use super::{Admin, AdminError};
+use crate::clock;
+use crate::engine::grant::LogIndex;
+use crate::engine::ledger::{
+    Command, CommandOutcome, RegisteredUpstream, RegisteredUpstreams, UpstreamName,
+};
+use crate::events;
+use crate::peers::{Audience, Relay};
+use crate::wire::upstream::needed_level;
+use crate::wire::v1;
+
+/// How long a command waits until this node knows its result. All nodes learn of a change within a
+/// few milliseconds, unless they are cut off.
+const FOLLOW_TIMEOUT: Duration = Duration::from_secs(1);
+
+impl Admin {
+    /// Registers an upstream at all nodes. One that is registered already gets the new definition
+    /// and keeps its credential key. Returns whether it was registered before.
+    ///
+    /// # Errors
+    /// When a node would not understand the definition, there are too many upstreams, the cluster
+    /// does not answer, or the node has stopped.
+    #[doc(hidden)]
+    pub async fn set_upstream(
+        &self,
+        name: UpstreamName,
+        upstream: RegisteredUpstream,
+    ) -> Result<bool, AdminError> {
+        self.commit_upstream(Command::SetUpstream { name, upstream, only_if_new: false }).await
+    }
+
+    /// Registers an upstream, unless its name is taken.
+    ///
+    /// # Errors
+    /// When the name is taken, and as for [`Admin::set_upstream`].
+    #[doc(hidden)]
+    pub async fn register_upstream(
+        &self,
+        name: UpstreamName,
+        upstream: RegisteredUpstream,
+    ) -> Result<(), AdminError> {
+        let register = Command::SetUpstream { name, upstream, only_if_new: true };
+        self.commit_upstream(register).await.map(|_| ())
+    }
+
+    async fn commit_upstream(&self, command: Command) -> Result<bool, AdminError> {
+        // The ledger does not look into a definition, so its format does not show the level.
+        if let Command::SetUpstream { upstream, .. } = &command
+            && let Ok(message) = v1::Upstream::decode(upstream.definition.as_bytes())
+        {
+            self.require_level(needed_level(&message)).await?;
+        }
+        match self.commit_for(Audience::AllNodes, &command).await? {
+            (CommandOutcome::UpstreamSet { has_replaced, at }, _) => {
+                self.wait_for_upstreams(at).await;
+                Ok(has_replaced)
+            }
+            (CommandOutcome::TooManyUpstreams { max }, _) => {
+                Err(AdminError::TooManyUpstreams { max })
+            }
+            (CommandOutcome::UpstreamExists, _) => Err(AdminError::UpstreamExists),
+            (other, _) => Err(unexpected(&other)),
+        }
+    }
+
+    /// Deletes an upstream. Returns whether it was registered.
+    ///
+    /// # Errors
+    /// When the cluster does not answer, or the node has stopped.
+    #[doc(hidden)]
+    pub async fn delete_upstream(&self, name: UpstreamName) -> Result<bool, AdminError> {
+        match self.commit_for(Audience::AllNodes, &Command::DeleteUpstream { name }).await? {
+            (CommandOutcome::UpstreamDeleted { was_set, at }, is_retry) => {
+                self.wait_for_upstreams(at).await;
+                // The first attempt may have deleted it, and its answer was lost.
+                Ok(was_set || is_retry)
+            }
+            (other, _) => Err(unexpected(&other)),
+        }
+    }
+
+    /// The registered upstreams, as this node knows them, and their changes. All nodes know them,
+    /// also those without a log.
+    #[doc(hidden)]
+    pub fn upstreams(&self) -> watch::Receiver<Arc<RegisteredUpstreams>> {
+        self.upstreams.clone()
+    }
+
+    /// Sends requests of the gateway to the nodes that own their connections.
+    #[doc(hidden)]
+    pub fn relay(&self) -> Relay {
+        self.relay.clone()
+    }
+
+    /// Waits until this node knows a change, so that the operator's next request here sees it. The
+    /// change is committed in any case.
+    pub(super) async fn wait_for_upstreams(&self, at: LogIndex) {
+        let mut upstreams = self.upstreams();
+        let known = upstreams.wait_for(|upstreams| upstreams.changed_at() >= at);
+        if clock::timeout(FOLLOW_TIMEOUT, known).await.is_err() {
+            events::debug!("this node does not know the newest upstreams yet");
+        }
+    }
+}

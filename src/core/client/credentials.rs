@@ -1,0 +1,99 @@
+//! How a program identifies itself to nodes.
+
+use std::fmt::{self, Debug, Formatter};
+#[cfg(feature = "tls")]
+use std::sync::{Arc, OnceLock};
+
+use tonic::codegen::http::HeaderValue;
+
+use super::ConnectError;
+#[cfg(feature = "tls")]
+use crate::security::{TlsClient, TlsFiles};
+#[cfg(feature = "tls")]
+use crate::spelling::path;
+use crate::spelling::variable;
+
+/// What a program shows to nodes that serve only known callers, and how it recognises the nodes.
+#[derive(Clone, Default)]
+pub struct Credentials {
+    pub(super) authorization: Option<HeaderValue>,
+    #[cfg(feature = "tls")]
+    tls: TlsFiles,
+    /// Made for the first node with TLS, and used for all: it reads all CAs of the system.
+    #[cfg(feature = "tls")]
+    tls_client: Arc<OnceLock<TlsClient>>,
+}
+
+impl Credentials {
+    /// The token in the variable `TURNSTILE_TOKEN`, and the files for TLS in `TURNSTILE_TLS_CERT`,
+    /// `TURNSTILE_TLS_KEY` and `TURNSTILE_TLS_CA`, as far as they are set. Clients use these by
+    /// default.
+    ///
+    /// # Errors
+    /// [`ConnectError::Credentials`] if the token has characters that no token has.
+    pub fn from_environment() -> Result<Self, ConnectError> {
+        let credentials = Self::default();
+        #[cfg(feature = "tls")]
+        let credentials = {
+            let file = |name: &str| match variable(name) {
+                Ok(text) => text.as_deref().map(path).transpose().map_err(|rule| {
+                    ConnectError::Credentials { reason: format!("{name} is invalid: {rule}") }
+                }),
+                Err(other_encoding) => Ok(Some(other_encoding.into())),
+            };
+            let identity = file("TURNSTILE_TLS_CERT")?.zip(file("TURNSTILE_TLS_KEY")?);
+            credentials.with_tls(TlsFiles { identity, ca: file("TURNSTILE_TLS_CA")? })
+        };
+        match variable("TURNSTILE_TOKEN").map_err(|_| invalid_token())? {
+            Some(token) => credentials.with_token(&token),
+            None => Ok(credentials),
+        }
+    }
+
+    /// Sends this token with each call.
+    ///
+    /// # Errors
+    /// [`ConnectError::Credentials`] if it has characters that no token has.
+    pub fn with_token(mut self, token: &str) -> Result<Self, ConnectError> {
+        let value = HeaderValue::try_from(format!("Bearer {token}"));
+        let mut value = value.map_err(|_| invalid_token())?;
+        value.set_sensitive(true);
+        self.authorization = Some(value);
+        Ok(self)
+    }
+
+    /// Uses these files for addresses that begin with `https://`.
+    #[cfg(feature = "tls")]
+    #[must_use]
+    pub fn with_tls(self, files: TlsFiles) -> Self {
+        Self { tls: files, tls_client: Arc::default(), ..self }
+    }
+
+    /// # Errors
+    /// [`ConnectError::Credentials`] if a file cannot be used.
+    #[cfg(feature = "tls")]
+    pub(super) fn tls_client(&self) -> Result<TlsClient, ConnectError> {
+        if let Some(client) = self.tls_client.get() {
+            return Ok(client.clone());
+        }
+        let client = TlsClient::new(&self.tls, None)
+            .map_err(|error| ConnectError::Credentials { reason: error.to_string() })?;
+        Ok(self.tls_client.get_or_init(|| client).clone())
+    }
+
+    #[cfg(feature = "cli")]
+    #[doc(hidden)]
+    pub const fn tls_files(&self) -> &TlsFiles {
+        &self.tls
+    }
+}
+
+fn invalid_token() -> ConnectError {
+    ConnectError::Credentials { reason: "the token has characters that no token has".to_owned() }
+}
+
+impl Debug for Credentials {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Credentials").finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,294 @@
+//! Renews the holds of one throttler, and tells their holders when they are lost.
+//!
+//! Promises: one task and one timer serve any number of holds, and run only while there is one. A
+//! renewal that hangs does not delay the news of a loss.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::FutureExt as _;
+use futures_util::future::{BoxFuture, OptionFuture};
+use parking_lot::Mutex;
+use tokio::sync::{Notify, watch};
+
+use super::{RETRY_DELAY, Renewal};
+use crate::client::AcquireError;
+use crate::client::backend::Backend;
+use crate::clock;
+use crate::engine::time::Timestamp;
+use crate::events;
+
+/// The longest time for which one renewal is awaited.
+const LONGEST_ATTEMPT: Duration = Duration::from_secs(5);
+
+/// One hold.
+#[derive(Debug)]
+pub(super) struct Kept {
+    number: u64,
+    permit: Vec<u8>,
+    term: Mutex<Term>,
+    loss: Notify,
+}
+
+/// The current lease of a hold.
+#[derive(Debug, Clone, Copy)]
+struct Term {
+    /// `None` once the hold is lost.
+    since: Option<Timestamp>,
+    lease: Duration,
+}
+
+impl Kept {
+    pub(super) fn permit(&self) -> &[u8] {
+        &self.permit
+    }
+
+    pub(super) fn lease(&self) -> Duration {
+        self.term.lock().lease
+    }
+
+    /// When so many thirtieths of its lease have passed. `None` if it is lost.
+    fn after(&self, thirtieths: u32) -> Option<Timestamp> {
+        let Term { since, lease } = *self.term.lock();
+        since.map(|since| since + lease * thirtieths / 30)
+    }
+
+    /// A renewal is due after a third of the lease, and takes along all holds past a sixth.
+    fn due_at(&self) -> Option<Timestamp> {
+        self.after(10)
+    }
+
+    fn joins_at(&self) -> Option<Timestamp> {
+        self.after(5)
+    }
+
+    fn lost_at(&self) -> Option<Timestamp> {
+        self.after(27)
+    }
+
+    pub(super) fn is_lost(&self, now: Timestamp) -> bool {
+        if self.lost_at().is_some_and(|at| at <= now) {
+            self.lose();
+        }
+        self.term.lock().since.is_none()
+    }
+
+    pub(super) async fn lost(&self) {
+        // It is notified from its creation on, so no loss slips through.
+        let loss = self.loss.notified();
+        if self.term.lock().since.is_some() {
+            loss.await;
+        }
+    }
+
+    /// A lost hold stays lost, because its holder has been told.
+    fn renewed(&self, sent_at: Timestamp, lease: Duration) {
+        let mut term = self.term.lock();
+        *term = Term { since: term.since.and(Some(sent_at)), lease };
+    }
+
+    fn lose(&self) {
+        let was_held = self.term.lock().since.take().is_some();
+        if was_held {
+            events::warn!(lease = ?self.lease(), "a hold could not be renewed; its call must stop");
+            self.loss.notify_waiters();
+        }
+    }
+}
+
+/// The holds of one throttler. It is cheap to clone.
+#[derive(Debug, Clone, Default)]
+pub(in crate::client) struct Keeper(Arc<Shared>);
+
+#[derive(Debug, Default)]
+struct Shared {
+    registry: Mutex<Registry>,
+    changed: Notify,
+    /// The number of ends on their way.
+    ending: watch::Sender<usize>,
+}
+
+#[derive(Debug, Default)]
+struct Registry {
+    holds: BTreeMap<u64, Arc<Kept>>,
+    last_number: u64,
+    /// When the task looks at the holds next. `None` if it does not run.
+    wakes_at: Option<Timestamp>,
+}
+
+impl Keeper {
+    pub(super) fn keep(
+        &self,
+        backend: &Backend,
+        permit: Vec<u8>,
+        lease: Duration,
+        since: Timestamp,
+    ) -> Arc<Kept> {
+        let mut registry = self.0.registry.lock();
+        registry.last_number += 1;
+        let (number, term) = (registry.last_number, Mutex::new(Term { since: Some(since), lease }));
+        let kept = Arc::new(Kept { number, permit, term, loss: Notify::new() });
+        registry.holds.insert(number, Arc::clone(&kept));
+        let (due_at, former) = (kept.due_at(), registry.wakes_at);
+        if former.is_none() || due_at < former {
+            registry.wakes_at = due_at;
+            self.0.changed.notify_one();
+        }
+        drop(registry);
+        if former.is_none() {
+            backend.runtime().spawn(Task(self.clone()).run(backend.clone()));
+        }
+        kept
+    }
+
+    pub(super) fn forget(&self, kept: &Kept) {
+        let mut registry = self.0.registry.lock();
+        registry.holds.remove(&kept.number);
+        // The task keeps the session of its throttler open.
+        if registry.holds.is_empty() {
+            self.0.changed.notify_one();
+        }
+    }
+
+    /// Ends a hold in the background, and then drops `guard`.
+    pub(super) fn end_later(
+        &self,
+        backend: &Backend,
+        permit: Vec<u8>,
+        lease: Duration,
+        guard: impl Send + 'static,
+    ) {
+        struct Ending(Keeper);
+
+        impl Drop for Ending {
+            fn drop(&mut self) {
+                self.0.0.ending.send_modify(|count| *count -= 1);
+            }
+        }
+
+        self.0.ending.send_modify(|count| *count += 1);
+        let (ending, owned) = (Ending(self.clone()), backend.clone());
+        backend.runtime().spawn(async move {
+            if let Err(error) = end(&owned, &permit, lease).await {
+                events::debug!(%error, "could not end a hold; its lease ends it");
+            }
+            drop((ending, guard));
+        });
+    }
+
+    pub(super) async fn flush(&self) {
+        drop(self.0.ending.subscribe().wait_for(|count| *count == 0).await);
+    }
+}
+
+/// Ends a hold. It is tried for as long as the hold can last.
+pub(super) async fn end(
+    backend: &Backend,
+    permit: &[u8],
+    lease: Duration,
+) -> Result<bool, AcquireError> {
+    let ending = async {
+        loop {
+            match backend.end_hold(permit).await {
+                answer @ (Ok(_)
+                | Err(
+                    AcquireError::Invalid(_)
+                    | AcquireError::Stopped { .. }
+                    | AcquireError::Disconnected,
+                )) => {
+                    return answer;
+                }
+                Err(_) => clock::sleep(RETRY_DELAY).await,
+            }
+        }
+    };
+    clock::timeout(lease, ending).await.unwrap_or(Err(AcquireError::Unavailable { waited: lease }))
+}
+
+/// The task that renews. If its runtime ends, the holds that it has left are lost.
+struct Task(Keeper);
+
+impl Task {
+    async fn run(self, backend: Backend) {
+        let (shared, clock) = (&self.0.0, backend.clock());
+        let (mut attempt, mut not_before) = (None, Timestamp::ZERO);
+        loop {
+            let (now, is_renewing) = (clock.now(), attempt.is_some());
+            let not_before_next = if is_renewing { Timestamp::END } else { not_before };
+            let Some((due, wakes_at)) = shared.registry.lock().plan(now, not_before_next) else {
+                break;
+            };
+            if !due.is_empty() {
+                attempt = Some(renew(backend.clone(), due, now));
+            }
+            // All arms are cancel-safe: the attempt stays in its variable.
+            tokio::select! {
+                Some(()) = OptionFuture::from(attempt.as_mut()) => {
+                    (attempt, not_before) = (None, clock.now() + RETRY_DELAY);
+                }
+                () = clock.sleep_until(wakes_at) => {}
+                () = shared.changed.notified() => {}
+            }
+        }
+        // Another task may have begun already.
+        let mut finished = self;
+        finished.0 = Keeper::default();
+    }
+}
+
+impl Drop for Task {
+    fn drop(&mut self) {
+        let mut registry = self.0.0.registry.lock();
+        std::mem::take(&mut registry.holds).values().for_each(|kept| kept.lose());
+        registry.wakes_at = None;
+    }
+}
+
+impl Registry {
+    /// Drops the holds that are lost. Returns those to renew now, and when to look again. `None` if
+    /// no hold is left, so that the task must end.
+    fn plan(
+        &mut self,
+        now: Timestamp,
+        not_before: Timestamp,
+    ) -> Option<(Vec<Arc<Kept>>, Timestamp)> {
+        self.holds.retain(|_, kept| !kept.is_lost(now));
+        let first =
+            |time_of: fn(&Kept) -> _| self.holds.values().filter_map(|it| time_of(it)).min();
+        let (Some(due_at), Some(lost_at)) = (first(Kept::due_at), first(Kept::lost_at)) else {
+            self.wakes_at = None;
+            return None;
+        };
+        let due_at = due_at.max(not_before);
+        let joining = self.holds.values().filter(|it| it.joins_at().is_some_and(|at| at <= now));
+        let (due, wakes_at) = if due_at <= now {
+            (joining.cloned().collect(), lost_at)
+        } else {
+            (Vec::new(), due_at.min(lost_at))
+        };
+        self.wakes_at = Some(wakes_at);
+        Some((due, wakes_at))
+    }
+}
+
+/// One attempt to renew these holds.
+fn renew(backend: Backend, holds: Vec<Arc<Kept>>, sent_at: Timestamp) -> BoxFuture<'static, ()> {
+    async move {
+        let within = holds.iter().map(|kept| kept.lease() / 3).fold(LONGEST_ATTEMPT, Duration::min);
+        let permits = holds.iter().map(|kept| kept.permit.clone()).collect();
+        let renewals = backend.renew(permits, within).await.unwrap_or_else(|error| {
+            events::debug!(%error, "could not renew holds; retrying");
+            Vec::new()
+        });
+        for (kept, renewal) in holds.iter().zip(renewals) {
+            match renewal {
+                Renewal::Renewed(lease) => kept.renewed(sent_at, lease),
+                // One that has ended meanwhile has no holder to tell.
+                Renewal::NotHeld if Arc::strong_count(kept) > 1 => kept.lose(),
+                Renewal::NotHeld | Renewal::Unanswered => {}
+            }
+        }
+    }
+    .boxed()
+}

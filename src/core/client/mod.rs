@@ -1,0 +1,257 @@
+//! The library's client API: [`Throttler`], its requests, permits and errors.
+
+#[cfg(feature = "client")]
+mod allocation;
+mod backend;
+mod blocking;
+mod call;
+#[cfg(feature = "client")]
+mod connect;
+mod connection;
+#[cfg(feature = "client")]
+mod credentials;
+mod error;
+mod explanation;
+mod hold;
+#[cfg(feature = "client")]
+mod log;
+mod many;
+mod nesting;
+mod permit;
+#[cfg(feature = "node")]
+mod permit_ref;
+#[cfg(feature = "client")]
+mod probe;
+mod reconcile;
+#[cfg(feature = "client")]
+mod remote;
+mod request;
+#[cfg(feature = "client")]
+mod target;
+#[cfg(feature = "opentelemetry")]
+#[doc(hidden)]
+pub mod wait_span;
+
+use std::future::Future;
+#[cfg(feature = "node")]
+use std::sync::Arc;
+use std::time::Duration;
+
+#[cfg(feature = "client")]
+pub use self::allocation::{Allocation, AllocationClient, AllocationError, AllocationMetrics};
+use self::backend::{Backend, PauseChange};
+pub use self::blocking::BlockingThrottler;
+#[cfg(feature = "client")]
+pub use self::connect::{Connect, ConnectError};
+pub use self::connection::Connection;
+#[cfg(feature = "client")]
+pub use self::credentials::Credentials;
+#[cfg(feature = "cli")]
+pub use self::error::describe_blocker;
+pub use self::error::{AcquireError, Bound};
+pub use self::explanation::FullExplanation;
+pub use self::hold::Hold;
+use self::hold::Keeper;
+#[cfg(feature = "server")]
+pub use self::hold::Renewal;
+pub use self::many::Permits;
+use self::nesting::NestedRequests;
+pub use self::permit::{Permit, PermitMargin};
+#[cfg(feature = "node")]
+pub use self::permit_ref::PermitRef;
+pub use self::reconcile::{ReconcileError, Reconciled};
+#[cfg(feature = "cli")]
+pub use self::remote::{OneShot, OneShotError, probe_scopes, without_scopes};
+pub use self::request::{OnUnreachable, Request};
+#[cfg(feature = "cli")]
+pub use self::target::{NodeChannel, Target};
+pub use crate::engine::cost::Cost;
+use crate::engine::grant::RequestId;
+pub use crate::engine::grant::{ArrivalNumber, GrantNumber, OwnerGeneration};
+pub use crate::engine::invalid::InvalidInput;
+pub use crate::engine::key::ConnectionKey;
+pub use crate::engine::scope::{Scope, ScopeName};
+pub use crate::engine::throttle::{Blocker, Explanation, LimitOrigin};
+pub use crate::engine::throttle::{Cause, CauseKind};
+#[cfg(feature = "node")]
+use crate::owner::ShardReport;
+#[cfg(feature = "node")]
+use crate::router::Router;
+
+/// The longest pause that ends by itself.
+pub const MAX_PAUSE: Duration = Duration::from_secs(7 * 24 * 3600);
+
+/// Shares the limits of connections between all workers of the cluster. It is cheap to clone.
+///
+/// Priority is strict: requests wait while requests with a lower niceness keep arriving.
+#[derive(Debug, Clone)]
+pub struct Throttler {
+    backend: Backend,
+    keeper: Keeper,
+    nested: NestedRequests,
+}
+
+impl Throttler {
+    #[cfg(feature = "node")]
+    #[doc(hidden)]
+    pub fn new(router: Arc<Router>) -> Self {
+        Self::of(Backend::Embedded(router))
+    }
+
+    fn of(backend: Backend) -> Self {
+        Self { backend, keeper: Keeper::default(), nested: NestedRequests::default() }
+    }
+
+    /// The router of the node in this process. `None` if the nodes are in other processes.
+    #[cfg(feature = "node")]
+    #[doc(hidden)]
+    pub fn router(&self) -> Option<&Arc<Router>> {
+        match &self.backend {
+            Backend::Embedded(router) => Some(router),
+            #[cfg(feature = "client")]
+            Backend::Remote(_) => None,
+        }
+    }
+
+    /// Waits for a slot of `connection`, runs `call` once, and returns its output.
+    ///
+    /// An error that `call` returns does not release the slot, because the request may have reached
+    /// the platform. Dropping the future before `call` runs leaves the queue.
+    ///
+    /// The [`Hold`] of the call is ended in the background, because the output need not be `Send`,
+    /// and so cannot be kept over an await. [`Throttler::flush`] waits for that end.
+    ///
+    /// # Errors
+    /// [`AcquireError`] if there is no slot; `call` has not run. After [`AcquireError::HoldLost`],
+    /// it has begun and was dropped.
+    pub async fn throttle<F, C>(
+        &self,
+        connection: &Connection,
+        call: C,
+    ) -> Result<F::Output, AcquireError>
+    where
+        C: FnOnce() -> F,
+        F: Future,
+    {
+        self.request(connection).throttle(call).await
+    }
+
+    /// Runs `call` once if there is a slot now. Otherwise returns `None`: at once, or within a
+    /// second if the connection's owner is unreachable.
+    ///
+    /// # Errors
+    /// [`AcquireError`] if the request is refused; `call` has not run.
+    pub async fn try_throttle<F, C>(
+        &self,
+        connection: &Connection,
+        call: C,
+    ) -> Result<Option<F::Output>, AcquireError>
+    where
+        C: FnOnce() -> F,
+        F: Future,
+    {
+        self.request(connection).try_throttle(call).await
+    }
+
+    /// Waits for a slot of `connection`. Make the call while you hold the permit.
+    ///
+    /// # Errors
+    /// [`AcquireError`] if there is no slot.
+    pub async fn acquire(&self, connection: &Connection) -> Result<Permit, AcquireError> {
+        self.request(connection).acquire().await
+    }
+
+    /// Starts a request with options: cost, timeout, longest wait, request id.
+    pub const fn request<'a>(&'a self, connection: &'a Connection) -> Request<'a> {
+        Request::new(self, connection)
+    }
+
+    /// Pauses `connection` for all workers for at least `pause`, which is 0 s to 7 days. Use it
+    /// when a platform returns `Retry-After`. Waiting requests keep their order. A longer pause is
+    /// never shortened.
+    ///
+    /// If the connection has scopes, only the narrowest one is paused. Pass
+    /// [`Connection::scope_key`] for another scope, or [`Connection::key`] for all requests.
+    ///
+    /// # Errors
+    /// [`AcquireError::Invalid`] if `pause` is out of range, [`AcquireError::BoundReached`] as for
+    /// an acquire, [`AcquireError::Stopped`].
+    pub async fn penalize(
+        &self,
+        connection: &impl AsRef<ConnectionKey>,
+        pause: Duration,
+    ) -> Result<(), AcquireError> {
+        if pause > MAX_PAUSE {
+            return Err(InvalidInput::PauseOutOfRange { pause }.into());
+        }
+        // A platform may return `Retry-After: 0`, which requires no pause.
+        if pause.is_zero() {
+            return Ok(());
+        }
+        self.backend.change_pause(connection.as_ref(), PauseChange::Penalize(pause)).await
+    }
+
+    /// Pauses a connection for all workers until [`Throttler::resume`]. Waiting requests keep their
+    /// order. Keys and scopes apply as for [`Throttler::penalize`].
+    ///
+    /// # Errors
+    /// [`AcquireError::BoundReached`] as for an acquire, [`AcquireError::Stopped`].
+    pub async fn pause(&self, connection: &impl AsRef<ConnectionKey>) -> Result<(), AcquireError> {
+        self.backend.change_pause(connection.as_ref(), PauseChange::Pause).await
+    }
+
+    /// Ends every pause of a connection or scope, which is chosen as for [`Throttler::penalize`].
+    ///
+    /// # Errors
+    /// See [`Throttler::pause`].
+    pub async fn resume(&self, connection: &impl AsRef<ConnectionKey>) -> Result<(), AcquireError> {
+        self.backend.change_pause(connection.as_ref(), PauseChange::Resume).await
+    }
+
+    /// A throttler for threads outside the async runtime.
+    #[must_use]
+    pub fn blocking(&self) -> BlockingThrottler {
+        BlockingThrottler::new(self.clone(), self.backend.runtime().clone())
+    }
+
+    /// Returns the position and the estimated wait of a waiting request, at whichever node it
+    /// waits. Returns `None` if the request is not waiting: it was never made, was granted, or has
+    /// ended.
+    ///
+    /// # Errors
+    /// [`AcquireError::Unavailable`] if the connection's owner does not reply within a second,
+    /// [`AcquireError::BoundReached`], [`AcquireError::Stopped`].
+    pub async fn explain(
+        &self,
+        connection: &Connection,
+        request: RequestId,
+    ) -> Result<Option<Explanation>, AcquireError> {
+        Ok(self.explain_fully(connection, request).await?.map(|all| all.explanation))
+    }
+
+    /// As [`Throttler::explain`], and also returns what blocks the request, and in which scope.
+    ///
+    /// # Errors
+    /// See [`Throttler::explain`].
+    pub async fn explain_fully(
+        &self,
+        connection: &Connection,
+        request: RequestId,
+    ) -> Result<Option<FullExplanation>, AcquireError> {
+        Ok(self.backend.explain(connection.key(), request).await?.map(FullExplanation::of))
+    }
+
+    /// Reports what the node in this process holds in memory: nothing if the throttler is connected
+    /// to other processes.
+    #[cfg(feature = "node")]
+    pub async fn report(&self) -> ShardReport {
+        match self.router() {
+            Some(router) => router.owners().report().await,
+            None => ShardReport::default(),
+        }
+    }
+
+    const fn backend(&self) -> &Backend {
+        &self.backend
+    }
+}

@@ -1,0 +1,254 @@
+//! The permit that a caller holds while it makes a call.
+
+use std::time::Duration;
+
+use tokio::runtime::Handle;
+
+use super::backend::Slot;
+use super::{Hold, Throttler};
+use crate::clock::Clock;
+use crate::engine::cost::Cost;
+use crate::engine::grant::{ArrivalNumber, CallReport, GrantNumber, OwnerGeneration, RequestId};
+use crate::engine::time::Timestamp;
+
+/// The right to make one request now.
+///
+/// [`Permit::done`] ends the request, and so does dropping the permit. The slot stays used, because
+/// the request may have reached the platform. If nothing was sent, return the slot with
+/// [`Permit::give_back`].
+///
+/// The slot counts against its limit from the start of the request, which [`Permit::start`]
+/// reports. Without a report, it counts from the drop of the permit or from the latest allowed
+/// start, whichever is earlier.
+///
+/// Under a limit on concurrent calls, the permit has a [`Hold`], which ends with it.
+#[derive(Debug)]
+#[must_use = "dropping a permit uses up its slot"]
+pub struct Permit {
+    grant: GrantSummary,
+    slot: Slot,
+    clock: Clock,
+    /// Boxed, because few permits have one.
+    hold: Option<Box<Hold>>,
+}
+
+/// What a permit knows of its grant, wherever the connection's owner is.
+#[derive(Debug, Clone, Copy)]
+#[cfg_attr(not(feature = "client"), expect(dead_code, reason = "only a session needs all of it"))]
+pub(super) struct GrantSummary {
+    pub(super) request: RequestId,
+    pub(super) owner_generation: OwnerGeneration,
+    pub(super) arrival: ArrivalNumber,
+    pub(super) requeued_at: ArrivalNumber,
+    pub(super) grant_number: GrantNumber,
+    /// The cost that was charged.
+    pub(super) cost: Cost,
+    pub(super) margin: PermitMargin,
+    /// When the charge was proposed at the earliest, by the clock of this process.
+    pub(super) proposed_at: Timestamp,
+    pub(super) waited: Duration,
+    /// Whether other requests are waiting. They can start earlier if this call's start is reported
+    /// at once.
+    pub(super) others_wait: bool,
+    /// How long that report may wait for the call to return. Zero if its duration has no use.
+    pub(super) report_within: Duration,
+    /// Set if the grant has a hold.
+    pub(super) lease: Option<Duration>,
+}
+
+impl GrantSummary {
+    /// Whether it is too late to start the call.
+    #[cfg(feature = "client")]
+    pub(super) fn is_expired(&self, now: Timestamp) -> bool {
+        let PermitMargin { delivery, .. } = self.margin;
+        !delivery.is_zero() && now.saturating_since(self.proposed_at) > delivery
+    }
+}
+
+/// The part of a window that is reserved for the way from the ledger to the platform.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct PermitMargin {
+    /// How late the grant may reach its worker.
+    pub delivery: Duration,
+    /// How long the way from the worker to the platform may take.
+    pub guard: Duration,
+}
+
+impl Permit {
+    pub(super) const fn new(grant: GrantSummary, slot: Slot, clock: Clock) -> Self {
+        Self { grant, slot, clock, hold: None }
+    }
+
+    /// Has the throttler renew the hold of the grant, if it has one.
+    #[inline]
+    pub(super) fn kept_by(mut self, throttler: &Throttler) -> Self {
+        if let Some(lease) = self.grant.lease {
+            let hold = Hold::new(throttler, self.slot.token(), lease, self.grant.proposed_at);
+            self.hold = Some(Box::new(hold));
+        }
+        self
+    }
+
+    /// The place of the call, if a limit counts concurrent calls.
+    #[must_use]
+    pub fn hold(&self) -> Option<&Hold> {
+        self.hold.as_deref()
+    }
+
+    /// Takes the hold out of the permit, so that it can outlast it.
+    pub fn take_hold(&mut self) -> Option<Hold> {
+        self.hold.take().map(|hold| *hold)
+    }
+
+    /// Ends the request, but not its hold. See [`Hold::hand_on`].
+    #[must_use]
+    pub fn hand_on(mut self) -> Option<String> {
+        self.take_hold().map(Hold::hand_on)
+    }
+
+    /// The lease of the grant's hold, whether or not this permit keeps it.
+    #[cfg(feature = "cli")]
+    #[doc(hidden)]
+    pub const fn lease(&self) -> Option<Duration> {
+        self.grant.lease
+    }
+
+    /// Ends the request after its call, as dropping the permit does. The slot stays used, whether
+    /// the call succeeded or not.
+    pub fn done(self) {
+        drop(self);
+    }
+
+    /// Ends the request and returns its slot, so that the next request need not wait for the
+    /// window.
+    ///
+    /// Call it only if nothing was sent and nothing will be sent. The platform counts every request
+    /// that reaches it.
+    ///
+    /// ```
+    /// # use turnstile_core as turnstile;
+    /// # use std::time::Duration;
+    /// # use turnstile::{Connection, Node, NodeConfig, RateLimit};
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), Box<dyn std::error::Error>> {
+    /// # let node = Node::start(NodeConfig::in_memory()).await?;
+    /// # let throttler = node.throttler();
+    /// let limit = RateLimit::new(1, Duration::from_secs(3600))?;
+    /// let hourly = Connection::new("slack", "acme", limit)?;
+    /// let permit = throttler.acquire(&hourly).await?;
+    /// permit.give_back();
+    /// // This waits until the ledger has the slot back, not for an hour.
+    /// let again = throttler.acquire(&hourly).await?;
+    /// again.done();
+    /// # node.shutdown().await;
+    /// # Ok(())
+    /// # }
+    /// ```
+    pub fn give_back(mut self) {
+        self.slot.give_back();
+    }
+
+    /// Reports that the request starts now. Call it right before you send the request, while you
+    /// hold the permit.
+    ///
+    /// The next request can then start earlier, by the time that was left of
+    /// [`Permit::start_within`]. [`Throttler::throttle`](crate::Throttler::throttle) calls it for
+    /// you.
+    pub fn start(&mut self) {
+        self.report(CallReport::started_at(self.age()));
+    }
+
+    /// Reports the start of the request. Only the first report counts.
+    #[doc(hidden)]
+    pub fn report(&mut self, report: CallReport) {
+        self.slot.report_start(report);
+    }
+
+    /// How long the report may wait for the request to return. Zero if its duration has no use.
+    pub(crate) const fn report_within(&self) -> Duration {
+        self.grant.report_within
+    }
+
+    /// Whether this thread belongs to the runtime of the throttler.
+    pub(super) fn is_in_its_runtime(&self) -> bool {
+        Handle::try_current().is_ok_and(|current| current.id() == self.slot.runtime().id())
+    }
+
+    pub(super) const fn slot(&self) -> &Slot {
+        &self.slot
+    }
+
+    #[doc(hidden)]
+    pub const fn request_id(&self) -> RequestId {
+        self.grant.request
+    }
+
+    /// The cost that was charged.
+    pub(crate) const fn cost(&self) -> Cost {
+        self.grant.cost
+    }
+
+    /// The run of the owner that numbered this grant. Arrival and grant numbers of a connection are
+    /// comparable within one owner generation.
+    #[must_use]
+    pub const fn owner_generation(&self) -> OwnerGeneration {
+        self.grant.owner_generation
+    }
+
+    /// The request's number in its owner's order of arrival. 0 if it has its place by the ticket of
+    /// another owner.
+    #[must_use]
+    pub const fn arrival(&self) -> ArrivalNumber {
+        self.grant.arrival
+    }
+
+    /// The arrival number since which the request has waited without interruption.
+    ///
+    /// It is later than [`Permit::arrival`] if a slot reached the request too late, or if its
+    /// session was silent for a while. Requests that were granted before this number did not
+    /// overtake it.
+    #[must_use]
+    pub const fn requeued_at(&self) -> ArrivalNumber {
+        self.grant.requeued_at
+    }
+
+    /// The grant's number in its owner's order of grants. Arrivals and grants are numbered by the
+    /// same counter.
+    #[must_use]
+    pub const fn grant_number(&self) -> GrantNumber {
+        self.grant.grant_number
+    }
+
+    /// How long the request waited.
+    #[must_use]
+    pub const fn waited(&self) -> Duration {
+        self.grant.waited
+    }
+
+    /// The margin that the ledger reserved for this grant.
+    #[must_use]
+    pub const fn margin(&self) -> PermitMargin {
+        self.grant.margin
+    }
+
+    /// How soon the request must start to stay within the limit. `None` if its limits accept any
+    /// delay.
+    #[must_use]
+    pub fn start_within(&self) -> Option<Duration> {
+        let PermitMargin { delivery, .. } = self.grant.margin;
+        (!delivery.is_zero()).then(|| delivery.saturating_sub(self.age()))
+    }
+
+    /// The time since the charge was proposed.
+    #[doc(hidden)]
+    pub fn age(&self) -> Duration {
+        self.clock.now().saturating_since(self.grant.proposed_at)
+    }
+}
+
+/// A request whose start was not reported has started before this, if at all.
+impl Drop for Permit {
+    fn drop(&mut self) {
+        self.start();
+    }
+}

@@ -1,0 +1,278 @@
+//! A session with one of several nodes in other processes. If that node is lost, the session moves
+//! to the next one.
+//!
+//! ```text
+//! Remote::acquire ──► commands ──► SessionClient ──► session stream ──► node
+//!         ◄─────── grant ◄───────────┘     │
+//! NodeCalls ◄────── channel of the node ───┤
+//!                                          └─ node lost: move the waiting requests to the next
+//! ```
+//!
+//! Promises: each acquire gets one answer, whichever nodes fail. A grant that may be too old is not
+//! used; its request is queued again at its former position. If the nodes answer with errors of
+//! protocol or input, the answer is that error.
+//!
+//! Must not: decide the order of requests.
+
+mod calls;
+mod chosen_ids;
+mod failure;
+mod messages;
+mod node;
+#[cfg(feature = "cli")]
+mod one_shot;
+mod owner_sessions;
+mod refusal;
+mod scope_probe;
+mod session;
+mod slot;
+mod stall;
+mod unconfirmed;
+mod waiting;
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use futures_util::future::BoxFuture;
+use tokio::runtime::Handle;
+use tokio::sync::{mpsc, oneshot, watch};
+
+pub(super) use self::calls::NodeCalls;
+pub(super) use self::failure::{NodeFailure, Refusals};
+use self::messages::ReceivedGrant;
+pub(super) use self::node::NodeAddress;
+use self::node::NodeState;
+#[cfg(feature = "cli")]
+pub use self::one_shot::{OneShot, OneShotError};
+use self::owner_sessions::OwnerSessions;
+#[cfg(feature = "cli")]
+pub use self::scope_probe::{probe_scopes, without_scopes};
+use self::session::SessionClient;
+pub(super) use self::slot::RemoteSlot;
+use self::waiting::WaitingAcquire;
+use super::backend::Slot;
+use super::log::ClientLog;
+use super::{AcquireError, Permit};
+use crate::clock::{self, Clock};
+use crate::engine::acquire_request::AcquireRequest;
+use crate::engine::attempts::DEFERRAL_TIMEOUT;
+use crate::engine::grant::{CallReport, RequestId};
+use crate::engine::throttle::Patience;
+use crate::engine::time::Timestamp;
+
+/// How long a `try` waits for an answer.
+const TRY_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// The number of successive timers that measure it. A process that is held up reads no answers, and
+/// loses only one of these parts.
+const TRY_TIMERS: u32 = 4;
+
+/// How long after the end of its patience an acquire still waits for the node's own refusal.
+const ANSWER_GRACE: Duration = Duration::from_millis(500);
+
+/// A command to the task of the session. Each acquire sends a few of them, so the number of callers
+/// bounds the channel.
+enum Command {
+    /// Wait for a slot.
+    Acquire(Box<WaitingAcquire>),
+    /// Remove the request with this number from the queue.
+    Cancel(u64),
+    /// A call has started. It is ignored if the session has changed.
+    Started { session: u64, id: RequestId, report: CallReport },
+    /// A call has ended. With the report of its start, if that was not sent before.
+    Done { session: u64, id: RequestId, report: Option<CallReport>, keeps_hold: bool },
+    /// Return the slot of a call that was not made. If the session has changed, another node takes
+    /// the token.
+    GiveBack { session: u64, id: RequestId, token: Vec<u8> },
+    /// Make a call to its end, even if its caller goes away.
+    Run(BoxFuture<'static, ()>),
+}
+
+/// The handle of a session, which ends when this and all permits are dropped.
+#[derive(Debug)]
+pub(super) struct Remote {
+    commands: mpsc::UnboundedSender<Command>,
+    calls: NodeCalls,
+    /// Faster ways to owners, if several nodes are known.
+    owners: Option<Arc<OwnerSessions>>,
+    last_number: AtomicU64,
+    clock: Clock,
+    runtime: Handle,
+}
+
+impl Remote {
+    /// Starts a session with the first of these nodes that answers. If the client is busy, others
+    /// follow.
+    pub(super) fn start(nodes: Vec<NodeAddress>, runtime: Handle) -> Arc<Self> {
+        let others = (nodes.len() > 1).then(|| nodes.clone());
+        let log = ClientLog::default();
+        let mut first = Self::new(nodes, Clock::start(), runtime, log.sibling());
+        first.owners = others.map(|nodes| {
+            OwnerSessions::new(nodes, first.calls.clone(), first.clock, first.runtime.clone(), log)
+        });
+        Arc::new(first)
+    }
+
+    /// Starts one session with the first of these nodes that answers. All sessions of a client need
+    /// the same clock, because the deadlines of its requests are times of that clock.
+    fn new(nodes: Vec<NodeAddress>, clock: Clock, runtime: Handle, log: ClientLog) -> Self {
+        let (commands, incoming) = mpsc::unbounded_channel();
+        let (state, calls) = watch::channel(NodeState::default());
+        let calls = NodeCalls::new(calls);
+        // The task ends with the last handle.
+        runtime.spawn(SessionClient::new(clock, incoming, calls.clone(), state, log).run(nodes));
+        let last_number = AtomicU64::new(0);
+        Self { commands, calls, owners: None, last_number, clock, runtime }
+    }
+
+    pub(super) const fn clock(&self) -> Clock {
+        self.clock
+    }
+
+    pub(super) const fn runtime(&self) -> &Handle {
+        &self.runtime
+    }
+
+    /// Calls that are not part of the session.
+    pub(super) const fn calls(&self) -> &NodeCalls {
+        &self.calls
+    }
+
+    /// Waits for a slot. The first poll sends the request. Dropping the future leaves the queue.
+    ///
+    /// # Errors
+    /// [`AcquireError`] if a node refuses the request, or its patience ends before one answers.
+    pub(super) async fn acquire(
+        self: &Arc<Self>,
+        request: &AcquireRequest,
+    ) -> Result<Permit, AcquireError> {
+        // All messages with one id use one session, so that a retry can't overtake the end of the
+        // attempt before it.
+        let owners = self.owners.as_ref().filter(|_| !request.retryable);
+        let direct = owners.and_then(|owners| owners.session_of(&request.key));
+        direct.as_ref().unwrap_or(self).acquire_here(request, owners).await
+    }
+
+    async fn acquire_here(
+        self: &Arc<Self>,
+        request: &AcquireRequest,
+        owners: Option<&Arc<OwnerSessions>>,
+    ) -> Result<Permit, AcquireError> {
+        let (patience, queued_at) =
+            (request.patience, self.clock.now().saturating_sub(request.waited));
+        let mut pending = PendingAcquire::send(self, request, queued_at);
+        tokio::select! {
+            // Prefer the node's answer, even if it arrives late.
+            biased;
+            permit = pending.permit(owners) => permit,
+            () = self.patience_ended(patience) => Err(self.timeout_error(patience, queued_at)),
+        }
+    }
+
+    /// Sends a request to the session. `times_sent` counts how often a node has received it.
+    fn enqueue(
+        &self,
+        number: u64,
+        request: AcquireRequest,
+        queued_at: Timestamp,
+        times_sent: u32,
+    ) -> oneshot::Receiver<Result<ReceivedGrant, AcquireError>> {
+        let (reply, answer) = oneshot::channel();
+        let refusals = Refusals::default();
+        let waiting = WaitingAcquire { number, request, queued_at, times_sent, refusals, reply };
+        // If the session has ended, the reply channel is dropped with the command.
+        drop(self.commands.send(Command::Acquire(Box::new(waiting))));
+        answer
+    }
+
+    /// Returns when no answer is expected any more. A node refuses requests itself when their
+    /// patience ends, and needs some time for that.
+    async fn patience_ended(&self, patience: Patience) {
+        // Timers are boxed, because they are large, and many requests have none.
+        match (patience, patience.ends_at()) {
+            (Patience::Never, _) => {
+                for _ in 0..TRY_TIMERS {
+                    Box::pin(clock::sleep(TRY_TIMEOUT / TRY_TIMERS)).await;
+                }
+            }
+            (Patience::Defer(at), _) => {
+                Box::pin(self.clock.sleep_until(at + DEFERRAL_TIMEOUT + ANSWER_GRACE)).await;
+            }
+            (_, Some(at)) => {
+                Box::pin(self.clock.sleep_until(at)).await;
+                if self.calls.is_connected() {
+                    Box::pin(clock::sleep(ANSWER_GRACE)).await;
+                }
+            }
+            (_, None) => std::future::pending().await,
+        }
+    }
+
+    fn timeout_error(&self, patience: Patience, queued_at: Timestamp) -> AcquireError {
+        let waited = self.clock.now().saturating_since(queued_at);
+        match patience {
+            Patience::Deadline(_) => AcquireError::DeadlineExceeded { waited },
+            Patience::Endless | Patience::MaxWait(_) | Patience::Defer(_) | Patience::Never => {
+                self.calls.no_answer(waited)
+            }
+        }
+    }
+}
+
+/// An acquire that was sent to the session. Dropping it removes the request from the queue.
+struct PendingAcquire<'a> {
+    remote: &'a Arc<Remote>,
+    number: u64,
+    request: &'a AcquireRequest,
+    answer: oneshot::Receiver<Result<ReceivedGrant, AcquireError>>,
+    is_answered: bool,
+}
+
+impl<'a> PendingAcquire<'a> {
+    fn send(remote: &'a Arc<Remote>, request: &'a AcquireRequest, queued_at: Timestamp) -> Self {
+        let number = remote.last_number.fetch_add(1, Ordering::Relaxed);
+        let answer = remote.enqueue(number, request.clone(), queued_at, 0);
+        Self { remote, number, request, answer, is_answered: false }
+    }
+
+    async fn permit(
+        &mut self,
+        owners: Option<&Arc<OwnerSessions>>,
+    ) -> Result<Permit, AcquireError> {
+        loop {
+            let answer = (&mut self.answer).await;
+            self.is_answered = true;
+            let granted = answer.unwrap_or(Err(AcquireError::Disconnected))?;
+            if let Some((owners, owner)) = owners.zip(granted.owner) {
+                owners.learn(&self.request.key, owner);
+            }
+            let clock = self.remote.clock;
+            if !granted.grant.is_expired(clock.now()) {
+                let (grant, slot) = (granted.grant, RemoteSlot::new(self.remote, granted));
+                return Ok(Permit::new(grant, Slot::Remote(slot), clock));
+            }
+            // The node takes the slot back when it gets the same request again.
+            let (id, attempt) = (granted.grant.request, granted.attempt);
+            let request = AcquireRequest { id, attempt, ..self.request.clone() };
+            self.answer = self.remote.enqueue(self.number, request, granted.queued_at, 1);
+            self.is_answered = false;
+        }
+    }
+}
+
+impl Drop for PendingAcquire<'_> {
+    fn drop(&mut self) {
+        if self.is_answered {
+            return;
+        }
+        self.answer.close();
+        match self.answer.try_recv() {
+            // The grant arrived when the caller went away.
+            Ok(Ok(granted)) => RemoteSlot::new(self.remote, granted).give_back(),
+            Ok(Err(_)) => {}
+            // If the session has ended, there is no queue to leave.
+            Err(_) => drop(self.remote.commands.send(Command::Cancel(self.number))),
+        }
+    }
+}

@@ -1,0 +1,413 @@
+//! The task behind a [`Remote`](super::Remote). It has a session with one node at a time.
+
+mod commands;
+
+use std::pin::pin;
+use std::time::Duration;
+
+use tokio::sync::{mpsc, watch};
+use tokio::task::JoinSet;
+use tonic::{Code, Streaming};
+
+use super::chosen_ids::ChosenIds;
+use super::failure::{NodeFailure, Refusals};
+use super::messages::{Answer, ReceivedGrant, to_acquire};
+use super::node::{NodeAddress, NodeState, OpenSession, REPLY_TIMEOUT};
+use super::refusal::{is_out_of_service, scoping_ignored, to_acquire_error};
+use super::stall::StallWatch;
+use super::unconfirmed::UnconfirmedEnds;
+use super::waiting::{WaitingAcquire, WaitingAcquires};
+use super::{Command, NodeCalls};
+use crate::client::log::ClientLog;
+use crate::clock::{self, Clock};
+use crate::engine::grant::RequestId;
+use crate::engine::time::Timestamp;
+use crate::events;
+use crate::wire::v1;
+use crate::wire::v1::session_request::Message;
+
+/// The pause after a node has failed. It grows with each further failure, up to the longest one.
+const RECONNECT_PAUSE: Duration = Duration::from_millis(20);
+const LONGEST_RECONNECT_PAUSE: Duration = Duration::from_millis(500);
+
+/// The interval between timestamps to the node. Short delivery bounds shorten it.
+const LONGEST_STAMP_INTERVAL: Duration = Duration::from_millis(250);
+const SHORTEST_STAMP_INTERVAL: Duration = Duration::from_millis(1);
+
+/// The waiting requests, and the session with the current node.
+pub(super) struct SessionClient {
+    clock: Clock,
+    commands: mpsc::UnboundedReceiver<Command>,
+    waiting: WaitingAcquires,
+    /// The number of the current session.
+    session: u64,
+    /// When the current session was opened.
+    opened_at: Timestamp,
+    /// The stream to the node, if there is one. It is bounded by the number of callers, like the
+    /// commands.
+    outgoing: Option<mpsc::UnboundedSender<v1::SessionRequest>>,
+    unconfirmed_ends: UnconfirmedEnds,
+    chosen_ids: ChosenIds,
+    /// Calls that continue without their callers. Each has a time limit.
+    tasks: JoinSet<()>,
+    calls: NodeCalls,
+    state: watch::Sender<NodeState>,
+    /// How many sessions in a row have failed soon, or were not opened.
+    failures: u32,
+    /// Whether the state has refusals. It saves a lock for each response.
+    has_refusals: bool,
+    stall: StallWatch,
+    log: ClientLog,
+}
+
+impl SessionClient {
+    pub(super) fn new(
+        clock: Clock,
+        commands: mpsc::UnboundedReceiver<Command>,
+        calls: NodeCalls,
+        state: watch::Sender<NodeState>,
+        log: ClientLog,
+    ) -> Self {
+        Self {
+            clock,
+            commands,
+            waiting: WaitingAcquires::default(),
+            session: 0,
+            opened_at: Timestamp::ZERO,
+            outgoing: None,
+            unconfirmed_ends: UnconfirmedEnds::default(),
+            chosen_ids: ChosenIds::default(),
+            tasks: JoinSet::new(),
+            calls,
+            state,
+            failures: 0,
+            has_refusals: false,
+            stall: StallWatch::default(),
+            log,
+        }
+    }
+
+    /// Runs until the last handle is dropped.
+    pub(super) async fn run(mut self, nodes: Vec<NodeAddress>) {
+        for node in nodes.iter().cycle() {
+            let failure = match self.open_session(node, nodes.len() > 1).await {
+                None => break,
+                Some(Err(failure)) => failure,
+                Some(Ok(session)) => {
+                    let Err(failure) = self.run_session(node, session).await else { break };
+                    if self.clock.now().saturating_since(self.opened_at) > REPLY_TIMEOUT {
+                        self.failures = 0;
+                        if matches!(failure, NodeFailure::Unreachable(_)) {
+                            self.forget_refusals();
+                        }
+                    }
+                    failure
+                }
+            };
+            self.close_session(node, &failure, nodes.len());
+            self.fail_refused(node, &failure, nodes.len());
+            self.warn_if_all_fail(nodes.len());
+            clock::sleep((RECONNECT_PAUSE * self.failures).min(LONGEST_RECONNECT_PAUSE)).await;
+        }
+        self.finish_tasks().await;
+    }
+
+    /// Waits for the calls that continue without their callers. Cancel-safe.
+    async fn finish_tasks(&mut self) {
+        while self.tasks.join_next().await.is_some() {}
+    }
+
+    /// Opens a session with a node. Returns `None` if the last handle was dropped, and no call
+    /// needs a node.
+    async fn open_session(
+        &mut self,
+        node: &NodeAddress,
+        can_fail_over: bool,
+    ) -> Option<Result<OpenSession, NodeFailure>> {
+        let (outgoing, requests) = mpsc::unbounded_channel();
+        let mut opened = pin!(node.open_session(requests, can_fail_over));
+        let opened = loop {
+            tokio::select! {
+                opened = &mut opened => break opened,
+                // Cancel-safe: a command is received or stays in the channel.
+                command = self.commands.recv() => match command {
+                    Some(command) => self.on_command(command),
+                    // The last handle may have been a permit that returns its slot.
+                    None => tokio::select! {
+                        opened = &mut opened => break opened,
+                        () = self.finish_tasks() => return None,
+                    },
+                },
+            }
+        };
+        if opened.is_ok() {
+            self.outgoing = Some(outgoing);
+        }
+        Some(opened)
+    }
+
+    /// Exchanges messages until the last handle is dropped.
+    ///
+    /// # Errors
+    /// The reason why the node cannot be used any longer.
+    async fn run_session(
+        &mut self,
+        node: &NodeAddress,
+        session: OpenSession,
+    ) -> Result<(), NodeFailure> {
+        let OpenSession { channel, node: id, mut responses } = session;
+        let now = self.clock.now();
+        (self.session, self.opened_at) = (self.session + 1, now);
+        events::debug!(node = node.text(), waiting = self.waiting.len(), "session opened");
+        self.log.on_served(now, node.text());
+        // All ages refer to the same time, and the oldest request is sent first. So the requests
+        // keep their order.
+        for number in self.waiting.numbers_by_age() {
+            self.send_acquire(number, now);
+        }
+        self.state.send_modify(|state| {
+            (state.channel, state.node) = (Some(channel.clone()), id);
+            node.text().clone_into(&mut state.address);
+            state.failures.clear();
+            state.is_refused_by_all = false;
+        });
+        let clock = self.clock;
+        // One timer serves many messages. Setting a timer may cost a system call.
+        let mut stamp_due = pin!(clock.sleep_until(now));
+        loop {
+            tokio::select! {
+                // Cancel-safe: a command is received or stays in the channel.
+                command = self.commands.recv() => match command {
+                    Some(first) => self.on_commands(first).await,
+                    None => {
+                        self.finish(responses).await;
+                        return Ok(());
+                    }
+                },
+                // Cancel-safe: a response is received or stays in the stream.
+                response = responses.message() => match response {
+                    Ok(Some(response)) => self.on_response(response)?,
+                    Ok(None) => return Err(NodeFailure::invalid("it has ended the session")),
+                    Err(status) => return Err(NodeFailure::of(&status)),
+                },
+                () = &mut stamp_due, if !self.waiting.is_empty() => {
+                    self.send(None);
+                    self.log.check_wait(clock.now(), self.waiting.len(), || self.waiting.oldest());
+                    if let Some(warning) = self.stall.poll(clock.now()) {
+                        let address = node.text().to_owned();
+                        self.run_task(warning.log_if_isolated(address, channel.clone()));
+                    }
+                    let interval = self.waiting.tightest_bound().map(|bound| bound / 4);
+                    let interval = interval
+                        .unwrap_or(LONGEST_STAMP_INTERVAL)
+                        .clamp(SHORTEST_STAMP_INTERVAL, LONGEST_STAMP_INTERVAL);
+                    stamp_due.set(clock.sleep_until(clock.now() + interval));
+                }
+            }
+        }
+    }
+
+    /// Closes this side of the stream, and waits until the node has read all messages.
+    async fn finish(&mut self, mut responses: Streaming<v1::SessionResponse>) {
+        self.outgoing = None;
+        let ended = async { while let Ok(Some(_)) = responses.message().await {} };
+        if clock::timeout(REPLY_TIMEOUT, ended).await.is_err() {
+            events::debug!("the node did not confirm the end of the session in time");
+        }
+    }
+
+    fn close_session(&mut self, node: &NodeAddress, failure: &NodeFailure, nodes: usize) {
+        self.outgoing = None;
+        self.unconfirmed_ends = UnconfirmedEnds::default();
+        self.chosen_ids.held.clear();
+        self.failures = self.failures.saturating_add(1);
+        events::debug!(node = node.text(), %failure, "the node cannot be used");
+        self.log.on_failure(self.clock.now(), node.text(), &failure.to_string(), nodes);
+        self.state.send_modify(|state| {
+            (state.channel, state.node) = (None, None);
+            state.address.clear();
+            let address = node.text().to_owned();
+            if matches!(failure, NodeFailure::Unreachable(_)) {
+                state.refusals.remove(&address);
+            } else {
+                state.refusals.insert(address.clone(), failure.clone());
+            }
+            self.has_refusals = !state.refusals.is_empty();
+            if self.failures == 1 {
+                state.in_a_row.clear();
+            }
+            if state.in_a_row.len() < nodes {
+                state.in_a_row.push((address.clone(), failure.clone()));
+            }
+            state.failures.insert(address, failure.to_string());
+            let have_all_failed = state.failures.len() == nodes;
+            state.is_refused_by_all = have_all_failed
+                && state.refusals.len() == nodes
+                && state.refusals.values().all(|each| matches!(each, NodeFailure::Refused(_)));
+        });
+    }
+
+    /// Warns with the nodes' own messages if requests wait while no node accepts a session.
+    fn warn_if_all_fail(&mut self, nodes: usize) {
+        let state = self.state.borrow();
+        if !self.waiting.is_empty()
+            && state.failures.len() == nodes
+            && let Some(warning) = self.stall.poll(self.clock.now())
+        {
+            warning.log(&state.describe_failures());
+        }
+    }
+
+    /// Counts a failure for each waiting request, and ends those that no node will serve.
+    fn fail_refused(&mut self, node: &NodeAddress, failure: &NodeFailure, nodes: usize) {
+        let now = self.clock.now();
+        let refusal = failure.answer(node.text());
+        let refusal = refusal.filter(|_| matches!(failure, NodeFailure::Refused(_)));
+        for number in self.waiting.numbers_by_age() {
+            let Some(waiting) = self.waiting.get_mut(number) else { continue };
+            let Some(error) = &refusal else {
+                waiting.refusals.count_other(nodes);
+                continue;
+            };
+            if waiting.refusals.count_refusal(nodes, now)
+                && let Some(waiting) = self.waiting.remove_number(number)
+            {
+                self.chosen_ids.on_unanswered(&waiting.request);
+                waiting.fail(error.clone());
+            }
+        }
+    }
+
+    /// Forgets that nodes have refused the waiting requests, because another node has queued them.
+    fn forget_refusals(&mut self) {
+        for number in self.waiting.numbers_by_age() {
+            if let Some(waiting) = self.waiting.get_mut(number) {
+                waiting.refusals = Refusals::default();
+            }
+        }
+    }
+
+    fn send(&self, message: Option<Message>) {
+        if let Some(outgoing) = &self.outgoing {
+            let stamp_nanos = Some(self.clock.now().as_nanos());
+            // If the node is lost, its response stream ends too.
+            drop(outgoing.send(v1::SessionRequest { stamp_nanos, message }));
+        }
+    }
+
+    /// Sends a waiting request, if there is a session.
+    fn send_acquire(&mut self, number: u64, now: Timestamp) {
+        if self.outgoing.is_none() {
+            return;
+        }
+        let Some(waiting) = self.waiting.get_mut(number) else { return };
+        // A request that has waited at a node, or for a lost one, keeps its position by its age.
+        // Others go to the end of the queue.
+        let has_waited = waiting.times_sent > 0
+            || !waiting.request.waited.is_zero()
+            || (self.session > 1 && waiting.queued_at < self.opened_at);
+        waiting.times_sent = waiting.times_sent.saturating_add(1);
+        let message = to_acquire(waiting, has_waited, now);
+        self.send(Some(Message::Acquire(message)));
+    }
+
+    /// Sends a message that ends a request, and that the node confirms.
+    fn send_end(&mut self, id: RequestId, message: Message) {
+        if self.outgoing.is_some() {
+            self.unconfirmed_ends.insert(id);
+            self.send(Some(message));
+        }
+    }
+
+    /// Handles one response.
+    ///
+    /// # Errors
+    /// The reason why the node cannot be used any longer.
+    fn on_response(&mut self, response: v1::SessionResponse) -> Result<(), NodeFailure> {
+        // The message of a newer node is an unknown field here.
+        let Some(message) = response.message else { return Ok(()) };
+        let answer = Answer::parse(message).map_err(NodeFailure::invalid)?;
+        let id = response.request_id.parse::<RequestId>().map_err(|bad| match &answer {
+            Answer::Failed(status) => NodeFailure::invalid(format!("{bad}: {}", status.message())),
+            Answer::Granted(_) | Answer::NotNow(_) | Answer::Ended => NodeFailure::invalid(bad),
+        })?;
+        if !self.unconfirmed_ends.absorb(id, &answer)? {
+            self.on_answer(id, answer)?;
+        }
+        if std::mem::take(&mut self.has_refusals) {
+            self.state.send_modify(|state| state.refusals.clear());
+        }
+        Ok(())
+    }
+
+    /// Passes an answer to its waiting request.
+    ///
+    /// # Errors
+    /// The reason why the node cannot be used any longer.
+    fn on_answer(&mut self, id: RequestId, answer: Answer) -> Result<(), NodeFailure> {
+        if let Answer::Failed(status) = &answer
+            && is_out_of_service(status)
+        {
+            return Err(NodeFailure::of(status));
+        }
+        let Some(mut waiting) = self.waiting.remove(id) else {
+            // A permit was over when its last message arrived.
+            let is_late = matches!(&answer, Answer::Failed(late) if late.code() == Code::NotFound);
+            return if is_late { Ok(()) } else { Err(answer.unexpected(id)) };
+        };
+        let now = self.clock.now();
+        if matches!(answer, Answer::Granted(_) | Answer::NotNow(_)) {
+            self.stall.on_served();
+        }
+        match answer {
+            Answer::Granted(granted) => {
+                match ReceivedGrant::parse(*granted, &waiting, self.session, now) {
+                    Ok(granted) => self.on_grant(*waiting, granted),
+                    Err(bad) => {
+                        self.waiting.insert(waiting);
+                        return Err(NodeFailure::invalid(bad));
+                    }
+                }
+            }
+            Answer::NotNow(error) => waiting.fail(error),
+            Answer::Failed(status)
+                if waiting.times_sent > 1
+                    && !waiting.request.retryable
+                    && matches!(status.code(), Code::AlreadyExists | Code::Aborted) =>
+            {
+                // The request was granted in a session that broke before the response arrived, or
+                // was taken over there. It continues as a new request.
+                waiting.request.id = RequestId::random();
+                // It keeps its age, but a conflict of the new id is an error.
+                waiting.request.waited = now.saturating_since(waiting.queued_at);
+                waiting.times_sent = 0;
+                let number = waiting.number;
+                self.waiting.insert(waiting);
+                self.send_acquire(number, now);
+            }
+            Answer::Failed(status) => {
+                let waited = now.saturating_since(waiting.queued_at);
+                let error = to_acquire_error(&status, waited, Some(&waiting.request));
+                waiting.fail(error);
+            }
+            Answer::Ended => {
+                self.waiting.insert(waiting);
+                return Err(answer.unexpected(id));
+            }
+        }
+        Ok(())
+    }
+
+    /// Passes a grant to its caller. Gives it back if the caller is gone or must not use it.
+    fn on_grant(&mut self, waiting: WaitingAcquire, granted: ReceivedGrant) {
+        let WaitingAcquire { request, reply, .. } = waiting;
+        let is_usable = !granted.ignores_scoping;
+        let answer = if is_usable { Ok(granted) } else { Err(scoping_ignored()) };
+        if reply.send(answer).is_err() || !is_usable {
+            let request_id = request.id.to_text();
+            self.send_end(request.id, Message::GiveBack(v1::GiveBack { request_id }));
+        } else if request.retryable {
+            self.chosen_ids.held.insert(request.id);
+        }
+    }
+}

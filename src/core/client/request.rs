@@ -1,0 +1,290 @@
+//! One request, with its options.
+
+use std::future::Future;
+use std::time::Duration;
+
+use super::nesting::Inner;
+use super::{AcquireError, Connection, Permit, Throttler};
+use crate::engine::acquire_request::{AcquireRequest, WaitBounds};
+use crate::engine::cost::TokenEstimate;
+use crate::engine::grant::{Attempt, RequestId};
+use crate::engine::invalid::InvalidInput;
+use crate::engine::rate::Niceness;
+use crate::engine::throttle::Patience;
+use crate::engine::ticket::Ticket;
+
+/// What [`Request::try_throttle`] does if the connection's owner is unreachable.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub enum OnUnreachable {
+    /// Fail closed: the call does not run, as if there were no slot.
+    #[default]
+    Closed,
+    /// Fail open: the call runs without a permit. If a node answers with an error of protocol or
+    /// input, the call does not run, and that error is returned.
+    Open,
+}
+
+/// A request to a [`Throttler`], with its options. Nothing happens until one of its final methods
+/// is awaited.
+///
+/// ```no_run
+/// # use turnstile_core as turnstile;
+/// # use std::time::Duration;
+/// # use turnstile::{AcquireError, Connection, Throttler};
+/// # async fn example(throttler: Throttler, connection: Connection) -> Result<(), AcquireError> {
+/// let pages = throttler
+///     .request(&connection)
+///     .cost(3)
+///     .max_wait(Duration::from_secs(10))
+///     .throttle(|| async { "three pages" })
+///     .await?;
+/// # Ok(())
+/// # }
+/// ```
+#[derive(Debug, Clone)]
+#[must_use = "a request does nothing before it is awaited"]
+pub struct Request<'a> {
+    throttler: &'a Throttler,
+    connection: &'a Connection,
+    niceness: Niceness,
+    units: u32,
+    tokens: TokenEstimate,
+    timeout: Option<Duration>,
+    deadline: Option<std::time::Instant>,
+    max_wait: Option<Duration>,
+    defer_after: Option<Duration>,
+    ticket: Option<&'a Ticket>,
+    id: Option<RequestId>,
+    on_unreachable: OnUnreachable,
+}
+
+impl<'a> Request<'a> {
+    pub(super) const fn new(throttler: &'a Throttler, connection: &'a Connection) -> Self {
+        Self {
+            throttler,
+            connection,
+            niceness: connection.niceness(),
+            units: 1,
+            tokens: TokenEstimate { tokens: None, input: None, output: None },
+            timeout: None,
+            deadline: None,
+            max_wait: None,
+            defer_after: None,
+            ticket: None,
+            id: None,
+            on_unreachable: OnUnreachable::Closed,
+        }
+    }
+
+    /// The priority. By default, that of the connection.
+    pub const fn niceness(mut self, niceness: Niceness) -> Self {
+        self.niceness = niceness;
+        self
+    }
+
+    /// How many units the request costs, at least 1. By default 1.
+    pub const fn cost(mut self, units: u32) -> Self {
+        self.units = units;
+        self
+    }
+
+    /// The estimated number of tokens, for limits that count tokens: the input and the maximum
+    /// output. By default 1. Report the actual usage with [`Permit::reconcile`].
+    pub const fn tokens(mut self, tokens: u32) -> Self {
+        self.tokens.tokens = Some(tokens);
+        self
+    }
+
+    /// As [`Request::tokens`], for limits that count input and output tokens separately.
+    pub const fn input_output_tokens(mut self, input: u32, output: u32) -> Self {
+        self.tokens = TokenEstimate { tokens: None, input: Some(input), output: Some(output) };
+        self
+    }
+
+    /// The same request with a new random id.
+    pub(super) const fn without_id(mut self) -> Self {
+        self.id = None;
+        self
+    }
+
+    /// How long the request may wait before it ends with [`AcquireError::DeadlineExceeded`]. By
+    /// default, forever.
+    pub const fn timeout(mut self, timeout: Duration) -> Self {
+        self.timeout = Some(timeout);
+        self
+    }
+
+    /// Until when the request may wait before it ends with [`AcquireError::DeadlineExceeded`]. If
+    /// there is a timeout too, the earlier one applies.
+    pub const fn deadline(mut self, deadline: std::time::Instant) -> Self {
+        self.deadline = Some(deadline);
+        self
+    }
+
+    /// The longest wait that the caller accepts. The request ends with [`AcquireError::NotNow`] as
+    /// soon as its wait is known to be longer. With zero, it gets a slot only if there is one now.
+    pub const fn max_wait(mut self, max_wait: Duration) -> Self {
+        self.max_wait = Some(max_wait);
+        self
+    }
+
+    /// The longest wait here. If the wait is longer, the request ends with
+    /// [`AcquireError::Deferred`], which has a ticket for its place. Not together with
+    /// [`Request::max_wait`].
+    pub const fn defer_after(mut self, defer_after: Duration) -> Self {
+        self.defer_after = Some(defer_after);
+        self
+    }
+
+    /// Gives the request the place of one that was deferred. The ticket is valid at any node, for
+    /// any number of requests of its connection, until an hour after it was due.
+    pub const fn ticket(mut self, ticket: &'a Ticket) -> Self {
+        self.ticket = Some(ticket);
+        self
+    }
+
+    /// Sets the request id. By default, it is random. A retry with the same id is the same request:
+    /// it keeps the position in the queue, and is charged only once while the owner lives.
+    ///
+    /// Any text of 1 to 256 bytes can be parsed as an id: `"order-1234/charge".parse()?`.
+    pub const fn request_id(mut self, id: RequestId) -> Self {
+        self.id = Some(id);
+        self
+    }
+
+    /// What [`Request::try_throttle`] does if the connection's owner is unreachable. By default,
+    /// the call does not run.
+    pub const fn on_unreachable(mut self, on_unreachable: OnUnreachable) -> Self {
+        self.on_unreachable = on_unreachable;
+        self
+    }
+
+    /// Waits for a slot. Dropping the future leaves the queue and costs nothing.
+    ///
+    /// # Errors
+    /// [`AcquireError`] if there is no slot.
+    pub async fn acquire(self) -> Result<Permit, AcquireError> {
+        let (throttler, request) = (self.throttler, self.prepare(self.patience()?)?);
+        if let Some(inner) = Inner::of(&request) {
+            // Boxed, so that other requests do not have room for this future.
+            let waiting = Box::pin(inner.during(throttler, wait(throttler, &request)));
+            return Ok(waiting.await?.kept_by(throttler));
+        }
+        Ok(wait(throttler, &request).await?.kept_by(throttler))
+    }
+
+    /// Takes a slot if there is one now. Otherwise returns `None` at once.
+    ///
+    /// # Errors
+    /// [`AcquireError`] if the request is refused; never [`AcquireError::NotNow`].
+    pub async fn try_acquire(self) -> Result<Option<Permit>, AcquireError> {
+        let (throttler, request) = (self.throttler, self.prepare(Patience::Never)?);
+        match wait(throttler, &request).await {
+            Ok(permit) => Ok(Some(permit.kept_by(throttler))),
+            Err(error) if matches!(error.without_scope(), AcquireError::NotNow { .. }) => Ok(None),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Waits for a slot, runs `call` once, and returns its output. An error that `call` returns
+    /// does not release the slot.
+    ///
+    /// # Errors
+    /// [`AcquireError`] if there is no slot; `call` has not run. After [`AcquireError::HoldLost`],
+    /// it has begun and was dropped.
+    pub async fn throttle<F, C>(self, call: C) -> Result<F::Output, AcquireError>
+    where
+        C: FnOnce() -> F,
+        F: Future,
+    {
+        let connection = self.connection;
+        let permit = self.acquire().await?;
+        permit.run(connection, call(), |_| true).await
+    }
+
+    /// Runs `call` once if there is a slot now. Otherwise returns `None` at once. If the
+    /// connection's owner is unreachable, [`Request::on_unreachable`] decides.
+    ///
+    /// # Errors
+    /// [`AcquireError`] if the request is refused or the node has stopped; `call` has not run.
+    /// Never [`AcquireError::NotNow`] or [`AcquireError::Unavailable`].
+    pub async fn try_throttle<F, C>(self, call: C) -> Result<Option<F::Output>, AcquireError>
+    where
+        C: FnOnce() -> F,
+        F: Future,
+    {
+        let Self { connection, on_unreachable, .. } = self;
+        match self.try_acquire().await {
+            Ok(Some(permit)) => permit.run(connection, call(), |_| true).await.map(Some),
+            Ok(None) => Ok(None),
+            Err(error) if on_unreachable == OnUnreachable::Open && error.is_unreachable() => {
+                Ok(Some(call().await))
+            }
+            Err(AcquireError::Unavailable { .. } | AcquireError::Unreachable { .. }) => Ok(None),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// The request as its owner gets it.
+    pub(super) fn prepare(&self, patience: Patience) -> Result<AcquireRequest, InvalidInput> {
+        if self.units == 0 {
+            return Err(InvalidInput::ZeroCost);
+        }
+        self.ticket.map_or(Ok(()), |ticket| ticket.check_for(self.connection.key()))?;
+        let limits = self.connection.limits().clone();
+        // A try does not wait, so a place is of no use to it.
+        let ticket = self.ticket.filter(|_| patience != Patience::Never);
+        Ok(AcquireRequest {
+            key: self.connection.key().clone(),
+            id: self.id.unwrap_or_else(RequestId::random),
+            retryable: self.id.is_some(),
+            niceness: self.niceness,
+            cost: self.tokens.cost(self.units.into()),
+            limits,
+            scoping: self.connection.scoping().cloned(),
+            label: self.connection.label().cloned(),
+            patience,
+            ticket: ticket.copied().map(Box::new),
+            waited: Duration::ZERO,
+            attempt: Attempt::new(rand::random()),
+        })
+    }
+
+    /// Combines the deadline with the other bounds of the wait: the earliest one applies.
+    pub(super) fn patience(&self) -> Result<Patience, InvalidInput> {
+        let Self { timeout, max_wait, defer_after, .. } = *self;
+        let mut bounds = WaitBounds { timeout, max_wait, defer_after };
+        if bounds.is_endless() && self.deadline.is_none() {
+            return Ok(Patience::Endless);
+        }
+        let clock = self.throttler.backend().clock();
+        let now = clock.now();
+        if let Some(until) = self.deadline.map(|deadline| clock.at(deadline)) {
+            if until <= now {
+                return Err(InvalidInput::DeadlineInThePast { ago: now.saturating_since(until) });
+            }
+            let left = until.saturating_since(now);
+            bounds.timeout = Some(timeout.map_or(left, |timeout| timeout.min(left)));
+        }
+        bounds.patience(now)
+    }
+}
+
+/// Waits for a slot, within a span if the caller's own span is recorded.
+#[inline]
+async fn wait(throttler: &Throttler, request: &AcquireRequest) -> Result<Permit, AcquireError> {
+    let backend = throttler.backend();
+    #[cfg(feature = "opentelemetry")]
+    if let Some(parent) = super::wait_span::recording_context() {
+        // Boxed, so that a request without a span does not have room for one.
+        return Box::pin(async move {
+            let mut span = super::wait_span::WaitSpan::start(&parent, request);
+            let explain = backend.explain(&request.key, request.id);
+            let acquired = span.during(backend.acquire(request), explain).await;
+            span.end(acquired.as_ref().err());
+            acquired
+        })
+        .await;
+    }
+    backend.acquire(request).await
+}

@@ -1,0 +1,127 @@
+//! The OpenTelemetry span of a wait.
+//!
+//! Promises: asking for the cause of a wait neither delays nor fails its request, and only a few
+//! such questions are in flight.
+
+use std::future::pending;
+use std::time::Duration;
+
+use opentelemetry::global::{self, BoxedSpan};
+use opentelemetry::trace::{Span as _, Status, TraceContextExt as _, Tracer as _};
+use opentelemetry::{Context, KeyValue};
+use tokio::sync::Semaphore;
+
+use super::AcquireError;
+use crate::clock;
+use crate::engine::acquire_request::AcquireRequest;
+use crate::engine::label::Label;
+use crate::engine::scope::Scoping;
+use crate::engine::throttle::Explained;
+
+/// The name of the tracer.
+pub const TRACER: &str = "turnstile";
+
+/// A shorter wait is not worth a question to the owner.
+const EXPLAINED_AFTER: Duration = Duration::from_millis(100);
+
+static QUESTIONS: Semaphore = Semaphore::const_new(8);
+
+/// The current context, if its span is recorded.
+#[inline]
+pub(super) fn recording_context() -> Option<Context> {
+    Context::map_current(|context| context.span().is_recording().then(|| context.clone()))
+}
+
+/// The span of one wait. It ends when it is dropped.
+pub struct WaitSpan {
+    span: BoxedSpan,
+    outcome: &'static str,
+}
+
+impl WaitSpan {
+    pub fn start(parent: &Context, request: &AcquireRequest) -> Self {
+        let mut span = global::tracer(TRACER).start_with_context("turnstile.wait", parent);
+        let tenant = request.scoping.as_ref().and_then(Scoping::tenant).map_or("", |it| it.key());
+        let texts = [
+            ("turnstile.platform", request.key.platform()),
+            ("turnstile.connection", request.key.connection()),
+            ("turnstile.label", Label::text_of(request.label.as_ref())),
+            ("turnstile.tenant", tenant),
+        ];
+        let texts = texts.into_iter().filter(|(_, text)| !text.is_empty());
+        span.set_attributes(texts.map(|(name, text)| KeyValue::new(name, text.to_owned())));
+        span.set_attributes([
+            KeyValue::new("turnstile.niceness", i64::from(request.niceness.get())),
+            KeyValue::new("turnstile.cost", i64::try_from(request.cost.units).unwrap_or(i64::MAX)),
+        ]);
+        Self { span, outcome: "cancelled" }
+    }
+
+    /// Runs `waiting`. If it takes long, `explain` is awaited beside it.
+    pub async fn during<T>(
+        &mut self,
+        waiting: impl Future<Output = T>,
+        explain: impl Future<Output = Result<Option<Explained>, AcquireError>>,
+    ) -> T {
+        let asking = async {
+            clock::sleep(EXPLAINED_AFTER).await;
+            if let Ok(_question) = QUESTIONS.try_acquire()
+                && let Ok(Some(Explained { cause: Some(cause), .. })) = explain.await
+            {
+                let scope = cause.scope.as_ref().map(ToString::to_string);
+                self.span
+                    .set_attributes(scope.map(|it| KeyValue::new("turnstile.cause.scope", it)));
+                self.span.set_attributes([
+                    KeyValue::new("turnstile.cause", cause.kind.name()),
+                    KeyValue::new("turnstile.cause.text", cause.to_string()),
+                ]);
+            }
+            pending().await
+        };
+        tokio::select! {
+            biased;
+            output = waiting => output,
+            output = asking => output,
+        }
+    }
+
+    /// Ends the span of a wait that has ended with a grant, or with this error.
+    pub fn end(self, error: Option<&AcquireError>) {
+        let Some(error) = error else { return self.end_as("granted", None) };
+        let outcome = match error.without_scope() {
+            AcquireError::NotNow { .. } => return self.end_as("not_now", None),
+            AcquireError::Deferred { .. } => return self.end_as("deferred", None),
+            AcquireError::Invalid(_) => "bad_input",
+            AcquireError::CostOverLimit { .. } => "cost_over_limit",
+            AcquireError::DeadlineExceeded { .. } => "deadline_exceeded",
+            AcquireError::BoundReached { .. } => "bound_reached",
+            AcquireError::LimitsDiffer { .. } => "limits_differ",
+            AcquireError::RequestIdReused => "request_id_reused",
+            AcquireError::AlreadyGranted => "already_granted",
+            AcquireError::Superseded => "superseded",
+            AcquireError::NestedCall { .. } => "nested_call",
+            AcquireError::UpgradeNeeded { .. } => "upgrade_needed",
+            AcquireError::Unavailable { .. } | AcquireError::Unreachable { .. } => "unavailable",
+            AcquireError::Stopped { .. } | AcquireError::Disconnected => "closed",
+            AcquireError::Refused { .. }
+            | AcquireError::InScope { .. }
+            | AcquireError::HoldLost => "refused",
+        };
+        self.end_as(outcome, Some(error.to_string()));
+    }
+
+    /// Ends the span with this outcome, and with the message of its failure if it is one.
+    pub fn end_as(mut self, outcome: &'static str, failure: Option<String>) {
+        self.outcome = outcome;
+        if let Some(message) = failure {
+            self.span.set_status(Status::error(message));
+        }
+    }
+}
+
+impl Drop for WaitSpan {
+    fn drop(&mut self) {
+        self.span.set_attribute(KeyValue::new("turnstile.outcome", self.outcome));
+        self.span.end();
+    }
+}

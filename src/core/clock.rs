@@ -1,0 +1,159 @@
+//! The clock. All other code reads time and sleeps through this module.
+//!
+//! The usual monotonic clock of Linux is slewed while the wall clock is corrected. chronyd makes it
+//! up to 83,333 ppm faster or slower, by default after each boot, and limits would be violated by
+//! as much. So durations are measured with the clock that is never adjusted, plus the time that the
+//! machine was suspended.
+
+use std::future::Future;
+use std::time::{Duration, Instant};
+
+use futures_util::FutureExt as _;
+use rustix::time::{ClockId, clock_gettime};
+
+#[cfg(feature = "node")]
+use crate::engine::calendar::{Reading, SteadyClock};
+use crate::engine::time::Timestamp;
+
+/// How long before the process start its time line begins. Waiters from other nodes have timestamps
+/// from before the start, and none can be older than this.
+const BEFORE_START: Duration = Duration::from_secs(365 * 24 * 3600);
+
+/// The longest sleep that is not divided. Timers run on the clock that is slewed.
+const SHORT_SLEEP: Duration = Duration::from_millis(100);
+
+/// This process's monotonic clock.
+#[derive(Debug, Clone, Copy)]
+pub struct Clock {
+    /// Process start, according to [`machine_now`].
+    started: Duration,
+}
+
+impl Clock {
+    /// A clock for a process that starts now.
+    #[must_use]
+    pub fn start() -> Self {
+        Self { started: machine_now() }
+    }
+
+    /// The current time.
+    #[must_use]
+    pub fn now(&self) -> Timestamp {
+        Timestamp::ZERO + BEFORE_START + machine_now().saturating_sub(self.started)
+    }
+
+    /// Converts an [`Instant`].
+    #[must_use]
+    #[expect(clippy::disallowed_methods, reason = "this is where the clock is read")]
+    pub(crate) fn at(&self, instant: Instant) -> Timestamp {
+        let (now, instant_now) = (self.now(), Instant::now());
+        match instant.checked_duration_since(instant_now) {
+            Some(after) => now + after,
+            None => now.saturating_sub(instant_now.duration_since(instant)),
+        }
+    }
+
+    /// Sleeps until `at`. Timers have a resolution of one millisecond. Cancel-safe.
+    pub async fn sleep_until(&self, at: Timestamp) {
+        loop {
+            let left = at.saturating_since(self.now());
+            if left <= SHORT_SLEEP {
+                return sleep(left).await;
+            }
+            sleep(left - left / 10).await;
+        }
+    }
+}
+
+/// How long the machine has been up, including suspended times. All processes read the same clock.
+#[cfg(target_os = "linux")]
+pub fn machine_now() -> Duration {
+    use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+
+    /// How often suspended times are measured, in nanoseconds. A measurement reads two more clocks.
+    const SUSPEND_CHECK_INTERVAL: u64 = 1_000_000;
+    static CHECKED_AT: AtomicU64 = AtomicU64::new(0);
+    static SUSPENDED: AtomicU64 = AtomicU64::new(0);
+
+    let steady = read(ClockId::MonotonicRaw);
+    if steady.saturating_sub(CHECKED_AT.load(Relaxed)) >= SUSPEND_CHECK_INTERVAL {
+        CHECKED_AT.store(steady, Relaxed);
+        // Only `Boottime` continues while the machine is suspended. In this order of reading, the
+        // difference is never too large.
+        let with_suspended = read(ClockId::Boottime);
+        SUSPENDED.fetch_max(with_suspended.saturating_sub(read(ClockId::Monotonic)), Relaxed);
+    }
+    Duration::from_nanos(steady + SUSPENDED.load(Relaxed))
+}
+
+/// How long the machine has been up. Other systems have no clock that is never adjusted.
+#[cfg(not(target_os = "linux"))]
+pub fn machine_now() -> Duration {
+    Duration::from_nanos(read(ClockId::Monotonic))
+}
+
+/// The wall time since the Unix epoch. It can jump, so it only measures a single node's downtime,
+/// and how far away a date is that a platform names.
+#[cfg(any(feature = "node", feature = "reqwest-middleware"))]
+pub fn wall_now() -> Duration {
+    Duration::from_nanos(read(ClockId::Realtime))
+}
+
+/// The wall clock for calendar quotas, with and without its jumps since the first reading.
+#[cfg(feature = "node")]
+#[expect(clippy::disallowed_methods, reason = "this is where the clock is read")]
+pub(crate) fn wall_reading() -> Reading {
+    static STEADY: parking_lot::Mutex<Option<SteadyClock>> = parking_lot::Mutex::new(None);
+    let mut steady = STEADY.lock();
+    let shown =
+        std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
+    let now = Timestamp::ZERO + machine_now();
+    steady.get_or_insert(SteadyClock::starting(now, shown)).read(now, shown)
+}
+
+/// Reads a clock, in nanoseconds since the machine's start. An `u64` holds 584 years.
+fn read(clock: ClockId) -> u64 {
+    let now = clock_gettime(clock);
+    let [seconds, nanos] = [now.tv_sec, now.tv_nsec].map(|part| u64::try_from(part).unwrap_or(0));
+    seconds * 1_000_000_000 + nanos
+}
+
+/// Sleeps for `span`. Cancel-safe.
+#[expect(clippy::disallowed_methods, reason = "this is where time is waited for")]
+pub async fn sleep(span: Duration) {
+    tokio::time::sleep(span).await;
+}
+
+/// The time until the next multiple of `period`, on a time line that the whole process shares.
+///
+/// Periodic tasks that sleep for this long wake up together. Wake-ups are most of what an idle node
+/// costs.
+#[cfg(feature = "node")]
+#[expect(clippy::disallowed_methods, reason = "timers run on this clock")]
+pub fn until_tick(period: Duration) -> Duration {
+    static ORIGIN: std::sync::LazyLock<Instant> = std::sync::LazyLock::new(Instant::now);
+    let passed = ORIGIN.elapsed().as_nanos().checked_rem(period.as_nanos());
+    period - Duration::from_nanos_u128(passed.unwrap_or_default())
+}
+
+/// Blocks this thread for `span`. Not for threads of the async runtime.
+#[expect(clippy::disallowed_methods, reason = "this is where time is waited for")]
+pub fn block(span: Duration) {
+    std::thread::sleep(span);
+}
+
+/// A future did not complete in time.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("not done within {span:?}")]
+pub struct TimedOut {
+    span: Duration,
+}
+
+/// Runs `future` for at most `span`, from now on.
+pub fn timeout<F: Future>(
+    span: Duration,
+    future: F,
+) -> impl Future<Output = Result<F::Output, TimedOut>> {
+    // An `async fn` would reserve memory for the future twice.
+    tokio::time::timeout(span, future).map(move |ended| ended.map_err(|_| TimedOut { span }))
+}

@@ -1,0 +1,255 @@
+//! The configuration of a node.
+
+use std::net::SocketAddr;
+use std::num::{NonZeroU16, NonZeroUsize};
+use std::path::PathBuf;
+use std::time::Duration;
+
+use thiserror::Error;
+
+use crate::discovery::{Discovery, PeerSource};
+use crate::engine::grant::NodeId;
+use crate::security::PeerTls;
+
+/// The default of [`NodeConfig::cold_start_hold`] with peers. Most platforms have windows of a
+/// minute or less.
+pub const DEFAULT_COLD_START_HOLD: Duration = Duration::from_secs(60);
+
+/// Where a node stores its log.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Storage {
+    /// In memory only: for tests, demos, and limits that may be forgotten when the process ends.
+    Memory,
+    /// In this directory. It belongs to one node permanently.
+    Disk(PathBuf),
+}
+
+/// How a node finds its cluster and is reached by it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ClusterConfig {
+    /// The address on which this node listens for other nodes. Only they should be able to reach
+    /// it, unless `tls` is set.
+    pub listen: SocketAddr,
+    /// The address at which other nodes reach this one, as `host:port`. Set it if the port is
+    /// mapped or the node is reached by name. `None` uses `listen`. If that is all interfaces,
+    /// peers use the address from which this node connects.
+    pub advertise: Option<String>,
+    /// Where to find the other nodes. This node's own address may be included, so that all nodes
+    /// can have the same list.
+    pub peers: Vec<PeerSource>,
+    /// The name server that resolves names in `peers`. `None` uses the system's.
+    pub nameserver: Option<SocketAddr>,
+    /// How many nodes without a log must see each other before they found a cluster. It must be
+    /// more than half of the nodes that may ever start together, or two clusters could be founded.
+    /// The safe value is the number of all nodes.
+    pub expect: NonZeroUsize,
+    /// How the nodes recognise each other. By default, all that reach `listen` can act as a node.
+    pub tls: Option<PeerTls>,
+    /// Whether a cluster that has lost its majority is replaced without an operator. The DNS records
+    /// of `peers` then decide which nodes exist, so all entries must be names. `None`, the default,
+    /// heals if they are, and [`NodeConfig::expected_node`] is not set.
+    pub heal: Option<bool>,
+}
+
+/// Why a node cannot heal, although [`ClusterConfig::heal`] is set.
+#[derive(Debug, Clone, PartialEq, Eq, Error)]
+#[non_exhaustive]
+pub enum CannotHeal {
+    /// A peer is given by its address.
+    #[error(
+        "the peer {address} is a plain address, which does not tell a dead node from one that is \
+         cut off; give all peers as dns:NAME:PORT or srv:NAME, or turn healing off"
+    )]
+    PlainAddress {
+        /// The first such address.
+        address: String,
+    },
+    /// The data directory must belong to one particular node.
+    #[error(
+        "a node joins a healed cluster under a new id, so it cannot be an expected node; expect \
+         no particular node, or turn healing off"
+    )]
+    ExpectedNode,
+}
+
+impl ClusterConfig {
+    /// A node that listens on `listen` and finds the others at `peers`. `expect` nodes found the
+    /// cluster; see the fields for the defaults of the rest.
+    #[must_use]
+    pub fn new(
+        listen: SocketAddr,
+        peers: impl IntoIterator<Item = PeerSource>,
+        expect: NonZeroUsize,
+    ) -> Self {
+        Self {
+            listen,
+            advertise: None,
+            peers: peers.into_iter().collect(),
+            nameserver: None,
+            expect,
+            tls: None,
+            heal: None,
+        }
+    }
+
+    /// Sets [`ClusterConfig::tls`].
+    #[must_use]
+    pub fn with_tls(self, tls: PeerTls) -> Self {
+        Self { tls: Some(tls), ..self }
+    }
+
+    /// Sets [`ClusterConfig::advertise`].
+    #[must_use]
+    pub fn with_advertise(self, address: impl Into<String>) -> Self {
+        Self { advertise: Some(address.into()), ..self }
+    }
+
+    /// Sets [`ClusterConfig::nameserver`].
+    #[must_use]
+    pub fn with_nameserver(self, address: SocketAddr) -> Self {
+        Self { nameserver: Some(address), ..self }
+    }
+
+    /// Sets [`ClusterConfig::heal`].
+    #[must_use]
+    pub fn with_heal(self, heal: bool) -> Self {
+        Self { heal: Some(heal), ..self }
+    }
+
+    /// The address that this node sends to its peers.
+    pub(crate) fn advertised_address(&self) -> String {
+        self.advertise.clone().unwrap_or_else(|| self.listen.to_string())
+    }
+
+    /// The discovery of this node's peers.
+    pub(crate) fn discovery(&self) -> Discovery {
+        Discovery::new(self.peers.clone(), self.nameserver)
+    }
+}
+
+/// The configuration of a node. Every field has a default that works for most nodes.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct NodeConfig {
+    /// Where the log is stored.
+    pub storage: Storage,
+    /// The node to which the data directory must belong. `None`, the default, accepts any. A node
+    /// in memory is always new, so it cannot be expected.
+    pub expected_node: Option<NodeId>,
+    /// Whether a node without peers counts the time for which it was down, by the wall clock.
+    #[doc(hidden)]
+    pub counts_downtime: bool,
+    /// How many owner actors share the node's connections. The default is one for each core, at
+    /// most 8.
+    pub shards: NonZeroU16,
+    /// The maximum number of requests that wait for one connection. The default is 100,000. Each
+    /// takes about 2 KB, including its caller's task.
+    pub max_waiters_per_connection: usize,
+    /// The maximum number of connections with waiting requests on this node, and of connections
+    /// with charges in the whole cluster, which every node stores. The default is 1,000,000, which
+    /// may take 4 GB on each node that has the log. A connection that takes more than 4 KB on
+    /// average counts as more than one. Calls for further connections are refused.
+    pub max_keys: usize,
+    /// The maximum number of requests of this node that are waiting or hold a permit. The default
+    /// is 250,000.
+    pub max_in_flight: usize,
+    /// How long a client that shares a limit may be silent before others get its part. The default
+    /// is 30 s. Clients send a heartbeat in a third of this time.
+    pub client_timeout: Duration,
+    /// The cluster to join. `None`, the default, starts a node without peers.
+    pub cluster: Option<ClusterConfig>,
+    /// How long at most a new cluster, or a node without peers and without a log, holds each
+    /// connection back, because an earlier one may have granted calls just before. Each connection
+    /// waits for its longest window. A limit with a window longer than this is only guaranteed from
+    /// one window after the start. `None`, the default, is 60 s with peers and zero without.
+    pub cold_start_hold: Option<Duration>,
+    /// Whether to refuse an acquire if its limits differ from those in force. By default, the
+    /// strictest of the configured limits applies.
+    pub strict_limits: bool,
+}
+
+impl NodeConfig {
+    /// A node that keeps its log in memory and loses it when the process ends.
+    #[must_use]
+    pub fn in_memory() -> Self {
+        Self::new(Storage::Memory)
+    }
+
+    /// A node that stores its log in `directory`, which is created if it does not exist.
+    #[must_use]
+    pub fn on_disk(directory: impl Into<PathBuf>) -> Self {
+        Self::new(Storage::Disk(directory.into()))
+    }
+
+    /// Sets [`NodeConfig::cluster`].
+    #[must_use]
+    pub fn with_cluster(self, cluster: ClusterConfig) -> Self {
+        Self { cluster: Some(cluster), ..self }
+    }
+
+    /// Sets [`NodeConfig::cold_start_hold`]. Zero is for tests, and for clusters that replace none.
+    #[must_use]
+    pub fn with_cold_start_hold(self, hold: Duration) -> Self {
+        Self { cold_start_hold: Some(hold), ..self }
+    }
+
+    /// Sets [`NodeConfig::expected_node`].
+    #[must_use]
+    pub fn with_expected_node(self, node: NodeId) -> Self {
+        Self { expected_node: Some(node), ..self }
+    }
+
+    /// Sets [`NodeConfig::shards`].
+    #[must_use]
+    pub fn with_shards(self, shards: NonZeroU16) -> Self {
+        Self { shards, ..self }
+    }
+
+    /// Sets [`NodeConfig::strict_limits`].
+    #[must_use]
+    pub fn with_strict_limits(self, strict_limits: bool) -> Self {
+        Self { strict_limits, ..self }
+    }
+
+    /// Whether this node heals.
+    ///
+    /// # Errors
+    /// When it is configured to, and cannot.
+    #[doc(hidden)]
+    pub fn heals(&self) -> Result<bool, CannotHeal> {
+        let Some(cluster) = &self.cluster else { return Ok(false) };
+        let address = cluster.peers.iter().find_map(PeerSource::address);
+        let obstacle = address
+            .map(|address| CannotHeal::PlainAddress { address: address.to_owned() })
+            .or_else(|| self.expected_node.map(|_| CannotHeal::ExpectedNode));
+        match (cluster.heal, obstacle) {
+            (Some(true), Some(obstacle)) => Err(obstacle),
+            (Some(false), _) | (None, Some(_)) => Ok(false),
+            (Some(true) | None, None) => Ok(!cluster.peers.is_empty()),
+        }
+    }
+
+    /// The hold of this node.
+    pub(crate) fn effective_cold_start_hold(&self) -> Duration {
+        let default = if self.cluster.is_some() { DEFAULT_COLD_START_HOLD } else { Duration::ZERO };
+        self.cold_start_hold.unwrap_or(default)
+    }
+
+    fn new(storage: Storage) -> Self {
+        let cores = std::thread::available_parallelism().map_or(1, |cores| cores.get().min(8));
+        Self {
+            storage,
+            expected_node: None,
+            counts_downtime: false,
+            shards: u16::try_from(cores).ok().and_then(NonZeroU16::new).unwrap_or(NonZeroU16::MIN),
+            max_waiters_per_connection: 100_000,
+            max_keys: 1_000_000,
+            client_timeout: Duration::from_secs(30),
+            max_in_flight: 250_000,
+            cluster: None,
+            cold_start_hold: None,
+            strict_limits: false,
+        }
+    }
+}

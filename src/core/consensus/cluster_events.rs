@@ -1,0 +1,112 @@
+//! Logs and keeps changes of the cluster as this node sees them: leaders, replicas and owners.
+
+use std::collections::BTreeSet;
+
+use super::Consensus;
+use super::timeline::{ClusterEvent, Timeline};
+use crate::engine::grant::NodeId;
+use crate::engine::ring::Ring;
+use crate::events;
+use crate::telemetry;
+
+/// The state that was last logged.
+#[derive(Debug, Default)]
+struct LastLogged {
+    term: u64,
+    leader: Option<NodeId>,
+    voters: BTreeSet<NodeId>,
+    learners: BTreeSet<NodeId>,
+    members: BTreeSet<NodeId>,
+}
+
+impl Consensus {
+    /// Logs elections and changes of the replicas and the ring, and counts elections. Runs until it
+    /// is dropped.
+    pub(crate) fn log_cluster_events(
+        &self,
+        timeline: Timeline,
+    ) -> impl Future<Output = ()> + Send + 'static {
+        // Server metrics change with elections and members only, not with every entry.
+        let (mut raft, mut rings) = (self.raft.server_metrics(), self.ledger.ring());
+        let elections = telemetry::ELECTIONS.counter();
+        let first = raft.borrow().vote.leader_id().get_term();
+        let mut last = LastLogged { term: first, ..LastLogged::default() };
+        raft.mark_changed();
+        rings.mark_changed();
+        async move {
+            loop {
+                // Both are cancel-safe.
+                let changed = tokio::select! {
+                    changed = raft.changed() => changed,
+                    changed = rings.changed() => changed,
+                };
+                if changed.is_err() {
+                    return;
+                }
+                {
+                    let server = raft.borrow_and_update();
+                    let term = server.vote.leader_id().get_term();
+                    elections.increment(term.saturating_sub(last.term));
+                    last.log_leader(term, server.current_leader.map(NodeId::new), &timeline);
+                    let membership = server.membership_config.membership();
+                    let voters = membership.voter_ids().map(NodeId::new).collect();
+                    last.log_replicas(voters, membership.learner_ids().map(NodeId::new).collect());
+                }
+                last.log_members(&rings.borrow_and_update(), &timeline);
+            }
+        }
+    }
+}
+
+impl LastLogged {
+    fn log_leader(&mut self, term: u64, leader: Option<NodeId>, timeline: &Timeline) {
+        if let Some(leader) = leader.filter(|_| (term, leader) != (self.term, self.leader)) {
+            events::info!(term, %leader, "a leader was elected");
+            timeline.add(ClusterEvent::Elected(leader, term));
+        } else if leader.is_none() && self.leader.is_some() && term > self.term {
+            timeline.add(ClusterEvent::NoLeader);
+        }
+        (self.term, self.leader) = (term, leader);
+    }
+
+    fn log_replicas(&mut self, voters: BTreeSet<NodeId>, learners: BTreeSet<NodeId>) {
+        if (&voters, &learners) != (&self.voters, &self.learners) {
+            events::info!(
+                voters = %list(&voters),
+                learners = %list(&learners),
+                // A deprecated name, for queries that were written against release 0.1.0.
+                spares = %list(&learners),
+                "the replicas of the log have changed"
+            );
+            (self.voters, self.learners) = (voters, learners);
+        }
+    }
+
+    fn log_members(&mut self, ring: &Ring, timeline: &Timeline) {
+        let members: BTreeSet<NodeId> = ring.members().keys().copied().collect();
+        if members != self.members {
+            let (joined, left) =
+                (list(members.difference(&self.members)), list(self.members.difference(&members)));
+            events::info!(
+                epoch = ring.epoch().0.0,
+                members = %list(&members),
+                %joined,
+                %left,
+                // Deprecated names, for queries that were written against release 0.1.0.
+                came = %joined,
+                went = %left,
+                "the owners of connections have changed"
+            );
+            // The first ring shows who is there, not who has come.
+            let joined = members.difference(&self.members).filter(|_| !self.members.is_empty());
+            joined.for_each(|node| timeline.add(ClusterEvent::Joined(*node)));
+            let left = self.members.difference(&members);
+            left.for_each(|node| timeline.add(ClusterEvent::Left(*node)));
+            self.members = members;
+        }
+    }
+}
+
+fn list<'a>(nodes: impl IntoIterator<Item = &'a NodeId>) -> String {
+    nodes.into_iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")
+}

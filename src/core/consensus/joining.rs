@@ -1,0 +1,80 @@
+//! Ledger commands that a node commits when it joins: the cold-start hold and the ledger's level.
+
+use std::time::Duration;
+
+use super::committer::CommitError;
+use super::submitter::Submitter;
+use crate::clock;
+use crate::engine::ledger::{Command, Level};
+use crate::events;
+use crate::stop_reason::StopReason;
+
+/// How long a node waits before it submits a command again.
+const RETRY_DELAY: Duration = Duration::from_millis(20);
+
+/// Holds each connection back for its longest window, but at most for `at_most`. Grants from before
+/// the cluster was founded are unknown.
+///
+/// # Errors
+/// When consensus has stopped.
+pub(crate) async fn hold_connections(
+    submitter: &Submitter,
+    at_most: Duration,
+) -> Result<(), StopReason> {
+    commit(submitter, Command::Hold { at_most }).await
+}
+
+/// Raises the ledger's level to `to` if it is lower.
+///
+/// # Errors
+/// When consensus has stopped.
+pub(crate) async fn raise_level(
+    submitter: &Submitter,
+    from: Level,
+    to: Level,
+) -> Result<(), StopReason> {
+    if from < to {
+        commit(submitter, Command::RaiseLevel { to }).await?;
+        log_raised_level(to);
+    }
+    Ok(())
+}
+
+/// Logs the moment from which former releases refuse the cluster and its directories.
+pub(crate) fn log_raised_level(level: Level) {
+    events::info!(ledger_level = %level, "raised the ledger's level");
+}
+
+/// Commits a command and ignores its answer. Waits for a leader.
+///
+/// # Errors
+/// When consensus has stopped.
+async fn commit(submitter: &Submitter, command: Command) -> Result<(), StopReason> {
+    loop {
+        match submitter.submit(&command).await {
+            Ok(_) => return Ok(()),
+            Err(CommitError::Stopped { reason }) => return Err(reason),
+            Err(CommitError::NotLeader { .. } | CommitError::UpgradeNeeded(_)) => {
+                clock::sleep(RETRY_DELAY).await;
+            }
+        }
+    }
+}
+
+/// Makes this incarnation a member of the ring, for tests without owners.
+#[cfg(test)]
+pub(crate) async fn join_ring(
+    submitter: &Submitter,
+    incarnation: crate::engine::grant::Incarnation,
+    shards: crate::engine::grant::ShardCount,
+) -> crate::engine::grant::Epoch {
+    use crate::engine::ledger::CommandOutcome;
+    let mut seen = Default::default();
+    loop {
+        match submitter.submit(&Command::Join { incarnation, shards, seen }).await {
+            Ok(CommandOutcome::Joined { epoch }) => return epoch,
+            Ok(CommandOutcome::Outdated { epoch }) => seen = epoch,
+            _ => clock::sleep(RETRY_DELAY).await,
+        }
+    }
+}

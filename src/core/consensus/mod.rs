@@ -1,0 +1,381 @@
+//! Raft consensus: replicates the ledger's log to a majority of disks. Only this folder uses
+//! openraft.
+//!
+//! [`proposer`] batches the proposals of this node's owners. [`committer`] runs on the leader,
+//! stamps commands with ledger time and writes them to the log. [`state_machine`] applies committed
+//! entries, and [`storage`] persists them. [`Consensus`] connects these parts for one node.
+
+mod append_calls;
+mod calendar;
+mod check_quorum;
+mod cluster_events;
+mod cluster_identity;
+pub(crate) mod cluster_level;
+pub(crate) mod committer;
+mod downtime;
+mod joining;
+mod mandate_gate;
+mod network;
+mod open;
+pub(crate) mod proposer;
+mod raft_config;
+mod raft_status;
+#[cfg(test)]
+pub(crate) mod recorded_log;
+pub mod recovery;
+mod replicas;
+mod snapshot_codec;
+mod snapshot_schedule;
+mod snapshot_transfer;
+mod snapshots;
+pub(crate) mod state_machine;
+pub(crate) mod storage;
+mod storage_failure;
+pub(crate) mod submitter;
+mod succession;
+#[cfg(test)]
+mod tests;
+pub mod timeline;
+pub(crate) mod transport;
+mod types;
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use openraft::error::{Fatal, InitializeError, RaftError};
+use thiserror::Error;
+use tokio::sync::watch;
+
+use self::check_quorum::CheckQuorum;
+pub(crate) use self::cluster_identity::{ClusterIdentity, ClusterIdentityError, FoundingAnswer};
+use self::committer::{CommitError, Committer};
+#[cfg(test)]
+pub(crate) use self::joining::join_ring;
+pub(crate) use self::joining::{hold_connections, log_raised_level, raise_level};
+use self::mandate_gate::MandateGate;
+use self::network::Network;
+#[cfg(fuzzing)]
+pub(crate) use self::network::decode_raft_message;
+pub(crate) use self::open::{OpenedNode, open};
+use self::raft_config::raft_config;
+use self::snapshot_schedule::{Sizes, SnapshotSchedule};
+use self::snapshot_transfer::IncomingSnapshot;
+use self::state_machine::LedgerReader;
+pub use self::storage::{LogDamage, StorageError};
+use self::storage::{LogReader, disk_length};
+use self::storage_failure::StorageFailure;
+use self::submitter::Submitter;
+use self::transport::Transport;
+use self::types::{Raft, TypeConfig};
+use crate::clock::{self, Clock};
+use crate::engine::founding::Founding;
+use crate::engine::grant::{ClusterId, NodeId};
+use crate::engine::leadership::ElectionTimeouts;
+use crate::engine::ledger::{Command, UnknownLevel};
+use crate::events;
+use crate::stop_reason::StopReason;
+use crate::wire::codec::CodecError;
+
+/// How long a shutdown waits for the data directory to be released. A snapshot may still be being
+/// written to a slow disk.
+const RELEASE_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// The values of this folder's own types that are stored or sent, for the test of their formats.
+#[cfg(test)]
+pub(crate) type PrivateValues = (
+    (storage::Identity, cluster_identity::AcceptorState, storage::PurgePoint, openraft::Vote<u64>),
+    (openraft::Entry<TypeConfig>, snapshots::Meta),
+    (network::RaftMessage, network::RaftReply),
+);
+
+/// Why consensus could not start.
+#[derive(Debug, Error)]
+pub(crate) enum ConsensusError {
+    /// The data directory cannot be used.
+    #[error(transparent)]
+    Storage(#[from] StorageError),
+    /// A later release wrote the ledger at a level that this release does not know.
+    #[error(transparent)]
+    UnknownLevel(#[from] UnknownLevel),
+    /// Consensus refused to start, or stopped at once.
+    #[error("consensus did not start: {0}")]
+    Stopped(StopReason),
+}
+
+impl From<ConsensusError> for StopReason {
+    fn from(error: ConsensusError) -> Self {
+        match error {
+            ConsensusError::Storage(error) => Self::from(&error),
+            ConsensusError::UnknownLevel(unknown) => Self::UnknownLevel(unknown),
+            ConsensusError::Stopped(reason) => reason,
+        }
+    }
+}
+
+impl From<ClusterIdentityError> for ConsensusError {
+    fn from(error: ClusterIdentityError) -> Self {
+        match error {
+            ClusterIdentityError::Storage(error) => Self::Storage(error),
+            ClusterIdentityError::OtherCluster { .. } | ClusterIdentityError::Stopped => {
+                raft_error(&error)
+            }
+        }
+    }
+}
+
+/// The Raft instance of one node, with its identity, ledger and network.
+pub(crate) struct Consensus {
+    raft: Raft,
+    node: NodeId,
+    identity: Arc<ClusterIdentity>,
+    transport: Arc<dyn Transport>,
+    ledger: LedgerReader,
+    /// Notified when an entry has raised the level.
+    level_raised: watch::Receiver<()>,
+    log: LogReader<TypeConfig>,
+    log_bytes: Arc<AtomicU64>,
+    mandate: Arc<MandateGate>,
+    timeouts: ElectionTimeouts,
+    check_quorum: Arc<CheckQuorum>,
+    failure: StorageFailure,
+    /// Closed when no task of this node uses the data directory any more.
+    in_use: watch::Receiver<()>,
+    clock: Clock,
+    /// The snapshot that a leader is sending to this node.
+    incoming: IncomingSnapshot,
+}
+
+impl std::fmt::Debug for Consensus {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Consensus").field("node", &self.node).finish_non_exhaustive()
+    }
+}
+
+impl Consensus {
+    /// Starts Raft. A node that already has a log continues as a member of its cluster.
+    ///
+    /// # Errors
+    /// When Raft does not start, or the node cannot be bound to its cluster.
+    pub(crate) async fn start(
+        opened: OpenedNode,
+        transport: Arc<dyn Transport>,
+        clock: Clock,
+    ) -> Result<Self, ConsensusError> {
+        let OpenedNode { node, identity, log, state_machine, timeouts, in_use } = opened;
+        let (log_bytes, ledger) = (log.log_bytes(), state_machine.reader());
+        let (level_raised, log_reader) = (state_machine.level_raised(), log.reader());
+        let failure = StorageFailure([log.failure(), state_machine.failure()]);
+        let check_quorum = Arc::new(CheckQuorum::new(timeouts.election().start));
+        let network = Network {
+            transport: Arc::clone(&transport),
+            check_quorum: Arc::clone(&check_quorum),
+            clock,
+        };
+        let config = raft_config(timeouts).map_err(|error| raft_error(&error))?;
+        let raft = Raft::new(node.get(), config, network, log, state_machine)
+            .await
+            .map_err(|fatal| ConsensusError::Stopped(failure.reason_of(&fatal)))?;
+        check_quorum.watch(&raft);
+        let incoming = IncomingSnapshot::default();
+        let consensus = Self {
+            raft,
+            node,
+            identity,
+            transport,
+            ledger,
+            level_raised,
+            log: log_reader,
+            log_bytes,
+            mandate: Arc::default(),
+            timeouts,
+            check_quorum,
+            failure,
+            in_use,
+            clock,
+            incoming,
+        };
+        if consensus.has_log().await? {
+            consensus.bind(consensus.identity.cluster()).await?;
+        }
+        Ok(consensus)
+    }
+
+    /// Binds this node to `cluster`.
+    ///
+    /// # Errors
+    /// When the node is already bound to another cluster, or its identity cannot be saved.
+    pub(crate) async fn bind(&self, cluster: ClusterId) -> Result<(), ConsensusError> {
+        let identity = Arc::clone(&self.identity);
+        let bound = tokio::task::spawn_blocking(move || identity.bind(cluster)).await;
+        Ok(bound.map_err(|error| raft_error(&error))??)
+    }
+
+    /// Founds a cluster with this node as the only voter, unless the node has a log already.
+    ///
+    /// # Errors
+    /// When the identity cannot be saved, or Raft has stopped.
+    pub(crate) async fn found_single_node(&self) -> Result<(), ConsensusError> {
+        let (cluster, voters) = (self.identity.cluster(), BTreeSet::from([self.node]));
+        self.bind(cluster).await?;
+        self.begin_log(&voters).await
+    }
+
+    /// Records the founding that was chosen, and initialises the log if this node is one of its
+    /// voters. Each voter does this with the same set of voters.
+    ///
+    /// # Errors
+    /// When the identity cannot be saved, or Raft has stopped.
+    pub(crate) async fn found(&self, founding: &Founding) -> Result<(), ConsensusError> {
+        let (identity, chosen) = (Arc::clone(&self.identity), founding.clone());
+        let taken = tokio::task::spawn_blocking(move || identity.choose(&chosen)).await;
+        taken.map_err(|error| raft_error(&error))??;
+        self.begin_log(&founding.voters).await
+    }
+
+    async fn begin_log(&self, voters: &BTreeSet<NodeId>) -> Result<(), ConsensusError> {
+        if !voters.contains(&self.node) || self.has_log().await? {
+            return Ok(());
+        }
+        let ids: BTreeSet<u64> = voters.iter().map(|node| node.get()).collect();
+        match self.raft.initialize(ids).await {
+            // Another voter may have initialised the cluster and replicated to this node meanwhile.
+            Err(RaftError::APIError(InitializeError::NotAllowed(_))) | Ok(()) => Ok(()),
+            Err(RaftError::Fatal(fatal)) => {
+                Err(ConsensusError::Stopped(self.failure.reason_of(&fatal)))
+            }
+            Err(error) => Err(raft_error(&error)),
+        }
+    }
+
+    /// Whether the log belongs to a cluster.
+    ///
+    /// # Errors
+    /// When Raft has stopped.
+    pub(crate) async fn has_log(&self) -> Result<bool, ConsensusError> {
+        let initialized = self.raft.is_initialized().await;
+        initialized.map_err(|fatal| ConsensusError::Stopped(self.failure.reason_of(&fatal)))
+    }
+
+    pub(crate) const fn identity(&self) -> &Arc<ClusterIdentity> {
+        &self.identity
+    }
+
+    /// Passes a peer's message to Raft and returns the encoded reply.
+    ///
+    /// # Errors
+    /// When the message cannot be decoded.
+    pub(crate) async fn answer(&self, body: &[u8]) -> Result<Vec<u8>, CodecError> {
+        network::answer(&self.raft, &self.incoming, body).await
+    }
+
+    pub(crate) const fn node(&self) -> NodeId {
+        self.node
+    }
+
+    /// Read access to the ledger that this node has applied.
+    pub(crate) const fn ledger(&self) -> &LedgerReader {
+        &self.ledger
+    }
+
+    /// A handle that submits commands to the leader, and the committer's task behind it.
+    pub(crate) fn submitter(&self) -> (Submitter, impl Future<Output = ()> + Send + 'static) {
+        let (committer, commits) = Committer::new(
+            self.raft.clone(),
+            self.ledger.clone(),
+            Arc::clone(&self.check_quorum),
+            Arc::clone(&self.mandate),
+            self.failure.clone(),
+            calendar::CalendarWriter::new(self.ledger.policies(), &self.transport),
+            self.clock,
+        );
+        (
+            Submitter::new(
+                self.node,
+                self.raft.clone(),
+                committer,
+                Arc::clone(&self.transport),
+                self.ledger.levels(),
+            ),
+            commits,
+        )
+    }
+
+    /// Returns the reason when Raft has ended. Cancel-safe.
+    pub(crate) async fn ended(&self) -> StopReason {
+        // Server metrics change rarely, so this loop does not wake up at every commit. Their sender
+        // belongs to the Raft core and is dropped with it.
+        let mut core = self.raft.server_metrics();
+        while core.changed().await.is_ok() {}
+        let end = self.raft.metrics().borrow().running_state.clone();
+        self.failure.reason_of(&end.err().unwrap_or(Fatal::Stopped))
+    }
+
+    /// The error of the storage, if it has failed.
+    pub(crate) fn storage_failure(&self) -> Option<StopReason> {
+        self.failure.reason()
+    }
+
+    /// The maintenance task. On the leader it advances ledger time while any connection is tracked.
+    /// On every node it triggers a snapshot when the log has grown.
+    pub(crate) fn upkeep(&self, submitter: Submitter) -> impl Future<Output = ()> + Send + 'static {
+        let (raft, ledger, log_bytes) =
+            (self.raft.clone(), self.ledger.clone(), Arc::clone(&self.log_bytes));
+        let mut snapshots = SnapshotSchedule::new(self.node);
+        async move {
+            loop {
+                clock::sleep(clock::until_tick(ledger.tick_interval())).await;
+                let leads = raft.metrics().borrow().state.is_leader();
+                let needs_tick = leads && ledger.tracked() > 0;
+                if needs_tick
+                    && matches!(
+                        submitter.submit(&Command::Tick).await,
+                        Err(CommitError::Stopped { .. })
+                    )
+                {
+                    return;
+                }
+                let sizes = Sizes {
+                    log_bytes: log_bytes.load(Ordering::Relaxed),
+                    ledger_bytes: disk_length(ledger.bytes()),
+                };
+                let ring = Arc::clone(&ledger.ring().borrow());
+                let is_due = snapshots.is_due(sizes, ledger.newest_stamp().0, &ring);
+                if is_due && raft.trigger().snapshot().await.is_err() {
+                    return;
+                }
+            }
+        }
+    }
+
+    /// Saves a snapshot whenever an entry has raised the ledger's level. A release that does not
+    /// know the level then refuses the data directory before it changes anything.
+    pub(crate) fn save_raised_levels(&self) -> impl Future<Output = ()> + Send + 'static {
+        let (raft, mut raised) = (self.raft.clone(), self.level_raised.clone());
+        async move {
+            while raised.changed().await.is_ok() {
+                // If Raft has ended, the channel closes, too.
+                drop(raft.trigger().snapshot().await);
+            }
+        }
+    }
+
+    /// Stops Raft and closes the log. Returns when another process can open the data directory.
+    pub(crate) async fn shutdown(&self) {
+        if let Err(error) = self.raft.shutdown().await {
+            events::warn!(%error, "the Raft core ended abnormally");
+        }
+        // Raft's other tasks end after its core: one applies entries, another may be writing a
+        // snapshot.
+        let mut in_use = self.in_use.clone();
+        let released = async { while in_use.changed().await.is_ok() {} };
+        if let Err(error) = clock::timeout(RELEASE_TIMEOUT, released).await {
+            events::warn!(%error, "the data directory was not released before the timeout");
+        }
+    }
+}
+
+fn raft_error(error: &dyn std::error::Error) -> ConsensusError {
+    ConsensusError::Stopped(StopReason::internal(error.to_string()))
+}

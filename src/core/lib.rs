@@ -1,0 +1,84 @@
+//! The clients and the node of Turnstile: all that lies between the engine and the public port.
+//!
+//! Programs use the crate `turnstile`. What is public here and not exported there may change.
+
+#![allow(missing_debug_implementations, reason = "most types are public only for the crates above")]
+
+pub use turnstile_engine as engine;
+
+#[cfg(any(feature = "tower", feature = "reqwest-middleware"))]
+pub mod adaptors;
+#[cfg(feature = "node")]
+pub mod admin;
+#[cfg(any(feature = "client", feature = "node"))]
+pub mod client;
+#[cfg(any(feature = "client", feature = "tls"))]
+#[cfg_attr(not(feature = "cli"), allow(dead_code, reason = "each feature uses a part"))]
+#[doc(hidden)]
+pub mod clock;
+#[cfg(feature = "node")]
+pub mod config;
+#[cfg(feature = "node")]
+#[doc(hidden)]
+pub mod consensus;
+mod deprecated;
+#[cfg(feature = "node")]
+pub mod discovery;
+#[cfg(feature = "node")]
+#[doc(hidden)]
+pub mod drain;
+#[doc(hidden)]
+pub mod events;
+#[cfg(feature = "node")]
+#[doc(hidden)]
+pub mod listener;
+#[cfg(feature = "local")]
+pub mod local;
+#[cfg(feature = "node")]
+pub mod node;
+#[cfg(feature = "node")]
+#[doc(hidden)]
+pub mod owner;
+#[cfg(feature = "node")]
+#[doc(hidden)]
+pub mod peers;
+#[cfg(any(feature = "reqwest-middleware", feature = "server"))]
+#[cfg_attr(not(feature = "server"), allow(dead_code, reason = "an adaptor repeats no request"))]
+#[doc(hidden)]
+pub mod refusal;
+#[cfg(feature = "node")]
+#[doc(hidden)]
+pub mod router;
+#[cfg(feature = "tls")]
+pub mod security;
+#[cfg(any(feature = "client", feature = "tls"))]
+#[cfg_attr(not(feature = "cli"), allow(dead_code, reason = "each feature uses a part"))]
+#[doc(hidden)]
+pub mod spelling;
+#[cfg(any(feature = "client", feature = "node"))]
+#[cfg_attr(not(feature = "node"), allow(dead_code, reason = "only a node stops"))]
+pub mod stop_reason;
+#[cfg(feature = "node")]
+pub mod telemetry;
+#[cfg(any(feature = "client", feature = "node"))]
+#[cfg_attr(not(feature = "cli"), allow(dead_code, reason = "each feature uses a part"))]
+#[doc(hidden)]
+pub mod wire;
+
+// The names at the root of `turnstile`, so that the examples in the docs read as users write them.
+#[cfg(any(feature = "client", feature = "node"))]
+pub use client::{AcquireError, Connection, Hold, OnUnreachable, Permit, Request, Throttler};
+#[cfg(feature = "node")]
+pub use config::{CannotHeal, ClusterConfig, NodeConfig, Storage};
+pub use engine::algorithm::Algorithm;
+pub use engine::calendar::{Period, TimeZone};
+pub use engine::cost::Dimension;
+pub use engine::grant::RequestId;
+pub use engine::headroom::Headroom;
+pub use engine::rate::{Niceness, RateLimit};
+pub use engine::scope::Scope;
+pub use engine::ticket::Ticket;
+#[cfg(feature = "node")]
+pub use node::{Node, StartError};
+#[cfg(any(feature = "client", feature = "node"))]
+pub use stop_reason::StopReason;

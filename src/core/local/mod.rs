@@ -1,0 +1,257 @@
+//! Limits for the threads and tasks of one process, without a cluster: [`LocalLimiter`], and
+//! [`KeyedLimiter`] for many keys.
+//!
+//! Promises: waiting threads and tasks are served in arrival order, so a large request at the front
+//! holds back small ones behind it. A wait that times out or is dropped leaves no charge. The
+//! algorithms run without the margins of a cluster.
+//!
+//! Must not: read a clock anywhere but in `LocalLimiter::now`, or spin.
+
+#[cfg(feature = "local-async")]
+mod asynchronous;
+mod keyed;
+mod permit;
+mod state;
+
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use thiserror::Error;
+
+pub use self::keyed::{KeyedLimiter, TooManyKeys};
+pub use self::permit::LocalPermit;
+use self::state::{LimiterState, Turn, Wake};
+use crate::engine::cost::{Cost, TokenEstimate};
+use crate::engine::invalid::InvalidInput;
+use crate::engine::rate::{Limits, RateLimit};
+use crate::engine::time::Timestamp;
+
+/// The reason why a [`LocalLimiter`] did not grant a request.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
+#[non_exhaustive]
+pub enum LocalError {
+    /// The request costs more than a limit ever allows.
+    #[error("amount is {amount}: must be at most the capacity of {capacity}")]
+    OverCapacity {
+        /// The cost in the unit that the limit counts.
+        amount: u64,
+        /// The capacity of the limit.
+        capacity: u32,
+    },
+    /// There is no room now, or other requests are waiting.
+    #[error("no room now; try again in {retry_after:?}")]
+    NotNow {
+        /// The minimum wait.
+        retry_after: Duration,
+    },
+    /// The timeout passed while the request was waiting.
+    #[error("no room within {timeout:?}")]
+    TimedOut {
+        /// The timeout of the request.
+        timeout: Duration,
+    },
+    /// A limit is a calendar quota, or counts concurrent calls. Only a node keeps these.
+    #[error("a local limiter has only windows and buckets: use a node for this limit")]
+    NeedsNode,
+}
+
+/// Limits that the threads and tasks of one process share. Put it into an `Arc`, or into the
+/// `LazyLock` of a `static`.
+///
+/// ```
+/// # use turnstile_core as turnstile;
+/// use std::time::Duration;
+/// use turnstile::local::LocalLimiter;
+/// use turnstile::{Algorithm, RateLimit};
+///
+/// let limit = RateLimit::new(3, Duration::from_secs(60)).unwrap();
+/// let limit = limit.with_algorithm(Algorithm::TokenBucket);
+/// let limiter = LocalLimiter::new(limit);
+/// limiter.acquire(2).unwrap();
+/// assert!(limiter.try_acquire(2).is_err(), "one is left");
+/// assert_eq!(limiter.call(1, || "the answer"), Ok("the answer"));
+/// ```
+#[derive(Debug)]
+pub struct LocalLimiter {
+    limits: Limits,
+    /// The origin of its time line.
+    started: Instant,
+    state: Mutex<LimiterState>,
+}
+
+impl LocalLimiter {
+    /// Creates an unused limiter. The limit's margins are ignored.
+    #[must_use]
+    pub fn new(limit: RateLimit) -> Self {
+        Self::with_limits(&Limits::from(limit))
+    }
+
+    /// Creates an unused limiter with several limits. A request needs room in all of them and is
+    /// charged to all.
+    #[must_use]
+    #[expect(clippy::disallowed_methods, reason = "the local limiter has no injected clock")]
+    pub fn with_limits(limits: &Limits) -> Self {
+        Self {
+            limits: limits.clone(),
+            started: Instant::now(),
+            state: Mutex::new(LimiterState::new(limits)),
+        }
+    }
+
+    /// Returns an unused limiter with one more limit.
+    ///
+    /// # Errors
+    /// [`InvalidInput::LimitCount`] if it already has 8 limits.
+    pub fn and_limit(self, limit: RateLimit) -> Result<Self, InvalidInput> {
+        Ok(Self::with_limits(&self.limits.union(&Limits::from(limit))?))
+    }
+
+    /// Waits until `amount` units are free and all earlier requests were served. An amount of 0 is
+    /// granted at once.
+    ///
+    /// # Errors
+    /// [`LocalError::OverCapacity`] if `amount` exceeds the capacity.
+    pub fn acquire(&self, amount: u32) -> Result<LocalPermit<'_>, LocalError> {
+        self.wait(units(amount), None)
+    }
+
+    /// As [`LocalLimiter::acquire`], for at most `timeout`.
+    ///
+    /// # Errors
+    /// [`LocalError::OverCapacity`], or [`LocalError::TimedOut`]; nothing is charged then.
+    pub fn acquire_timeout(
+        &self,
+        amount: u32,
+        timeout: Duration,
+    ) -> Result<LocalPermit<'_>, LocalError> {
+        self.wait(units(amount), Some(timeout))
+    }
+
+    /// Waits for units and tokens together. The tokens are an estimate, which
+    /// [`LocalPermit::reconcile`] corrects.
+    ///
+    /// # Errors
+    /// [`LocalError::OverCapacity`] if the cost exceeds the capacity of a limit.
+    pub fn acquire_cost(&self, cost: Cost) -> Result<LocalPermit<'_>, LocalError> {
+        self.wait(cost, None)
+    }
+
+    /// As [`LocalLimiter::acquire_cost`], for at most `timeout`.
+    ///
+    /// # Errors
+    /// [`LocalError::OverCapacity`], or [`LocalError::TimedOut`]; nothing is charged then.
+    pub fn acquire_cost_timeout(
+        &self,
+        cost: Cost,
+        timeout: Duration,
+    ) -> Result<LocalPermit<'_>, LocalError> {
+        self.wait(cost, Some(timeout))
+    }
+
+    /// Takes `amount` units if they are free now and no request is waiting.
+    ///
+    /// # Errors
+    /// [`LocalError::OverCapacity`], [`LocalError::NotNow`].
+    pub fn try_acquire(&self, amount: u32) -> Result<LocalPermit<'_>, LocalError> {
+        self.try_acquire_cost(units(amount))
+    }
+
+    /// Takes units and tokens together if they are free now and no request is waiting.
+    ///
+    /// # Errors
+    /// [`LocalError::OverCapacity`], [`LocalError::NotNow`].
+    pub fn try_acquire_cost(&self, cost: Cost) -> Result<LocalPermit<'_>, LocalError> {
+        self.check(cost)?;
+        let (mut state, now) = (self.lock(), self.now());
+        if state.can_grant_now(now, cost) {
+            return Ok(self.grant(&mut state, now, cost));
+        }
+        Err(LocalError::NotNow { retry_after: state.earliest(now, cost).saturating_since(now) })
+    }
+
+    /// Waits for `amount` units and then runs `call`.
+    ///
+    /// # Errors
+    /// [`LocalError::OverCapacity`] if `amount` exceeds the capacity; `call` has not run.
+    pub fn call<T>(&self, amount: u32, call: impl FnOnce() -> T) -> Result<T, LocalError> {
+        let _permit = self.acquire(amount)?;
+        Ok(call())
+    }
+
+    /// Whether there are no waiters and no charges that still count.
+    fn is_idle(&self) -> bool {
+        let (state, now) = (self.lock(), self.now());
+        state.is_idle(now)
+    }
+
+    /// Fails if the cost exceeds the capacity of a limit, or a limit is no window.
+    fn check(&self, cost: Cost) -> Result<(), LocalError> {
+        if !self.limits.iter().all(RateLimit::is_window) {
+            return Err(LocalError::NeedsNode);
+        }
+        match self.limits.iter().find(|limit| limit.is_exceeded_by(cost)) {
+            Some(limit) => {
+                let (amount, capacity) =
+                    (cost.along(limit.dimension()), limit.request_count().get());
+                Err(LocalError::OverCapacity { amount, capacity })
+            }
+            None => Ok(()),
+        }
+    }
+
+    fn wait(&self, cost: Cost, timeout: Option<Duration>) -> Result<LocalPermit<'_>, LocalError> {
+        self.check(cost)?;
+        let (mut state, mut now) = (self.lock(), self.now());
+        if cost == Cost::ZERO {
+            return Ok(self.grant(&mut state, now, cost));
+        }
+        let deadline = timeout.map(|timeout| (timeout, now + timeout));
+        let ticket = state.enqueue(cost, Wake::Thread(thread::current()));
+        loop {
+            let turn = state.turn(ticket, now, cost);
+            if turn == Turn::Now {
+                state.leave(ticket);
+                return Ok(self.grant(&mut state, now, cost));
+            }
+            let mut until = turn.at();
+            if let Some((timeout, deadline)) = deadline {
+                if deadline <= now {
+                    state.leave(ticket);
+                    return Err(LocalError::TimedOut { timeout });
+                }
+                until = Some(until.map_or(deadline, |at| at.min(deadline)));
+            }
+            drop(state);
+            match until {
+                Some(at) => thread::park_timeout(at.saturating_since(now)),
+                None => thread::park(),
+            }
+            (state, now) = (self.lock(), self.now());
+        }
+    }
+
+    fn grant(&self, state: &mut LimiterState, now: Timestamp, cost: Cost) -> LocalPermit<'_> {
+        state.charge(now, cost);
+        LocalPermit::new(self, cost, now)
+    }
+
+    /// The current time. Read it under the lock, so that charges are in the order of their times.
+    fn now(&self) -> Timestamp {
+        Timestamp::ZERO + self.started.elapsed()
+    }
+
+    /// Locks the state. A poisoned lock is usable, because no panic can leave the state half
+    /// changed.
+    fn lock(&self) -> MutexGuard<'_, LimiterState> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// The cost of `amount` units without an estimate of tokens.
+fn units(amount: u32) -> Cost {
+    if amount == 0 { Cost::ZERO } else { TokenEstimate::default().cost(amount.into()) }
+}
+
+#[cfg(test)]
+mod tests;

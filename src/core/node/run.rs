@@ -1,0 +1,284 @@
+//! One run of a node in one cluster: its consensus, its peers and its owners.
+
+use std::num::NonZeroU64;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+
+use super::StartError;
+use super::joining::{join_cluster, wait_until_serving};
+use crate::admin;
+use crate::clock::Clock;
+use crate::config::{NodeConfig, Storage};
+use crate::consensus::proposer::{Ownership, Proposer};
+use crate::consensus::submitter::Submitter;
+use crate::consensus::timeline::Timeline;
+use crate::consensus::transport::{NoTransport, Transport};
+use crate::consensus::{self, Consensus, OpenedNode};
+use crate::drain::Drain;
+use crate::engine::grant::Incarnation;
+use crate::engine::ledger::Level;
+use crate::events;
+use crate::owner::{AdminResponder, Owners};
+use crate::peers::{
+    self, HealingConfig, Inheritance, LocalNode, NodeServices, PeerListener, PeerServer,
+    PeerSessions, Peers, Restart,
+};
+use crate::router::Route;
+use crate::security::PeerTls;
+use crate::stop_reason::StopReason;
+
+/// Why a run ends.
+#[derive(Debug, Clone)]
+pub(super) enum RunEnd {
+    /// The node stops.
+    Stop(StopReason),
+    /// The node continues in another cluster.
+    Restart(Restart),
+}
+
+/// What the node's handles use of a run that serves.
+#[derive(Debug)]
+pub(super) struct Serving {
+    pub(super) route: Route,
+    pub(super) admin: admin::Parts,
+}
+
+/// One run of a node. Dropping it aborts its tasks. Raft ends, and releases the data directory,
+/// when the last task that uses it has been aborted.
+#[derive(Debug)]
+pub(super) struct Run {
+    member: Incarnation,
+    clock: Clock,
+    consensus: Arc<Consensus>,
+    submitter: Submitter,
+    peers: Option<Peers>,
+    /// `None` when the run no longer answers its peers.
+    services: Option<watch::Sender<NodeServices>>,
+    /// `None` until the run serves.
+    owners: Option<Owners>,
+    timeline: Timeline,
+    /// The first end that a task has reported.
+    end: watch::Sender<Option<RunEnd>>,
+    tasks: JoinSet<()>,
+}
+
+impl Run {
+    /// Starts consensus, and answers peers. `listener` is `None` for a node without peers.
+    ///
+    /// # Errors
+    /// When the certificates, the address for peers or consensus fails.
+    pub(super) async fn start(
+        config: &NodeConfig,
+        opened: OpenedNode,
+        listener: Option<&PeerListener>,
+        inheritance: Inheritance,
+        timeline: Timeline,
+        clock: Clock,
+    ) -> Result<Self, StartError> {
+        let member = Incarnation { node: opened.node(), run: random_run() };
+        let (heals, cluster) = (config.heals()?, config.cluster.as_ref());
+        let tls = cluster.and_then(|cluster| cluster.tls.as_ref()).map(PeerTls::load);
+        let (tls_server, tls_client) = tls.transpose()?.unzip();
+        let listener = listener.map(PeerListener::share).transpose()?;
+        let peers = cluster.map(|cluster| {
+            let (identity, address) = (Arc::clone(opened.identity()), cluster.advertised_address());
+            Peers::new(member, identity, clock, address, tls_client)
+        });
+        let transport: Arc<dyn Transport> = match &peers {
+            Some(peers) => Arc::new(peers.clone()),
+            None => Arc::new(NoTransport),
+        };
+        let consensus = Arc::new(Consensus::start(opened, transport, clock).await?);
+        let (submitter, commits) = consensus.submitter();
+        let answering = Some((Arc::clone(&consensus), submitter.clone()));
+        let (services, served) = watch::channel(NodeServices { consensus: answering, local: None });
+        let mut run = Self {
+            member,
+            clock,
+            consensus: Arc::clone(&consensus),
+            submitter,
+            peers: peers.clone(),
+            services: Some(services),
+            owners: None,
+            timeline: timeline.clone(),
+            end: watch::Sender::new(None),
+            tasks: JoinSet::new(),
+        };
+        if let (Some(peers), Some(cluster), Some(listener)) = (peers, cluster, listener) {
+            let (expect, keeps_id) = (cluster.expect, config.expected_node.is_some());
+            let holds = !config.effective_cold_start_hold().is_zero();
+            let healing = HealingConfig { heals, holds, expect, keeps_id, inheritance };
+            let healing = peers::heal(peers.clone(), Arc::clone(&consensus), healing);
+            run.end_with(async move { RunEnd::Restart(healing.await) });
+            run.tasks.spawn(peers::serve(PeerServer::new(peers, served), listener, tls_server));
+        }
+        run.tasks.spawn(commits);
+        run.tasks.spawn(consensus.log_cluster_events(timeline));
+        if config.storage != Storage::Memory {
+            run.tasks.spawn(consensus.save_raised_levels());
+        }
+        // The disk may fail while no proposals are made.
+        run.end_with(async move { RunEnd::Stop(consensus.ended().await) });
+        Ok(run)
+    }
+
+    pub(super) const fn consensus(&self) -> &Arc<Consensus> {
+        &self.consensus
+    }
+
+    pub(super) const fn peers(&self) -> Option<&Peers> {
+        self.peers.as_ref()
+    }
+
+    /// Joins or founds a cluster, and returns when the run can serve requests. If it is cancelled,
+    /// the run must be stopped.
+    ///
+    /// # Errors
+    /// When the run ends before.
+    pub(super) async fn serve(&mut self, config: &NodeConfig) -> Result<Serving, RunEnd> {
+        let ended = self.ended();
+        let failure = tokio::select! {
+            biased;
+            end = ended => return Err(end),
+            serving = Box::pin(self.join_and_start_owners(config)) => match serving {
+                Ok(serving) => return Ok(serving),
+                Err(reason) => reason,
+            },
+        };
+        // Whichever part has ended first, a failed disk is the cause.
+        Err(RunEnd::Stop(self.consensus.storage_failure().unwrap_or(failure)))
+    }
+
+    async fn join_and_start_owners(&mut self, config: &NodeConfig) -> Result<Serving, StopReason> {
+        let (id, clock, consensus) = (self.member.node, self.clock, Arc::clone(&self.consensus));
+        // A node without peers may own connections at once.
+        let may_own = watch::Sender::new(self.peers.is_none());
+        let cold_start_hold = config.effective_cold_start_hold();
+        let ownership = Ownership { may_own: may_own.subscribe(), cold_start_hold };
+        self.join(config, may_own).await?;
+        let (ledger, submitter) = (consensus.ledger().clone(), self.submitter.clone());
+        let (proposer, proposals) =
+            Proposer::new(self.member, config.shards, submitter, ledger.clone(), ownership, clock);
+        self.end_with(async move { RunEnd::Stop(proposals.await) });
+        let (rings, peers) = (ledger.ring(), self.peers.clone());
+        // Owners that start with the ring that added this node have nothing to take over.
+        let epoch =
+            wait_until_serving(id, peers.as_ref(), proposer.joined(), rings.clone()).await?;
+        let owners = Owners::start(id, config.clone(), clock, proposer.clone(), ledger.clone());
+        let owners = owners
+            .await
+            .map_err(|error| StopReason::internal(format!("its owners did not start: {error}")))?;
+        let owners = self.owners.insert(owners).handle();
+        let owners_ended = owners.clone().ended();
+        self.end_with(async move {
+            owners_ended.await;
+            RunEnd::Stop(StopReason::internal("its owners have ended"))
+        });
+        let sessions = peers.clone().map_or(PeerSessions::none(), PeerSessions::new);
+        let responder = AdminResponder::new(owners.clone(), ledger, self.timeline.clone(), clock);
+        if let (Some(peers), Some(services)) = (&peers, &self.services) {
+            let local = LocalNode {
+                peers: peers.clone(),
+                owners: owners.clone(),
+                responder: responder.clone(),
+                rings: rings.clone(),
+                proposer: proposer.clone(),
+                clock,
+                max_in_flight: config.max_in_flight,
+            };
+            services.send_modify(|services| services.local = Some(local));
+            self.tasks.spawn(sessions.clone().end_departed(rings.clone()));
+            peers.on_serving();
+        }
+        let submitter = self.submitter.clone();
+        self.tasks.spawn(consensus.upkeep(submitter.clone()));
+        events::info!(node = %id, epoch = epoch.0.0, "serving");
+        let drain = peers.clone().map(|peers| {
+            Drain::new(peers, Arc::clone(&consensus), submitter.clone(), owners.clone())
+        });
+        Ok(Serving {
+            route: Route {
+                owners: owners.clone(),
+                ring: rings,
+                sessions,
+                proposer,
+                level: submitter.cluster_level().clone(),
+            },
+            admin: admin::Parts { consensus, peers, owners, responder, submitter, drain },
+        })
+    }
+
+    /// Returns when the node is in a cluster, which may be its own.
+    async fn join(
+        &mut self,
+        config: &NodeConfig,
+        may_own: watch::Sender<bool>,
+    ) -> Result<(), StopReason> {
+        let Self { consensus, submitter, tasks, .. } = self;
+        if let (Some(peers), Some(cluster)) = (self.peers.clone(), &config.cluster) {
+            join_cluster(&peers, cluster, consensus, submitter, may_own, tasks).await?;
+            self.end_with(
+                async move { RunEnd::Stop(StopReason::UnknownLevel(peers.outdated().await)) },
+            );
+            return Ok(());
+        }
+        consensus.found_single_node().await?;
+        if let (Storage::Disk(path), true) = (&config.storage, config.counts_downtime) {
+            tasks.spawn(consensus.count_downtime(path, self.member).await);
+        }
+        let (submitter, level) = (submitter.clone(), consensus.ledger().level());
+        // No other node can be too old for the new level. If consensus ends, so does the run.
+        tasks.spawn(async move {
+            drop(consensus::raise_level(&submitter, level, Level::newest()).await);
+        });
+        Ok(())
+    }
+
+    /// Runs `task`, and ends the run when it ends.
+    fn end_with(&mut self, task: impl Future<Output = RunEnd> + Send + 'static) {
+        let end = self.end.clone();
+        self.tasks.spawn(async move {
+            let found = task.await;
+            end.send_modify(|end| *end = end.take().or(Some(found)));
+        });
+    }
+
+    /// Waits until a task has ended the run. Cancel-safe.
+    pub(super) fn ended(&self) -> impl Future<Output = RunEnd> + Send + use<> {
+        let (mut ends, consensus) = (self.end.subscribe(), Arc::clone(&self.consensus));
+        async move {
+            let end = ends.wait_for(Option::is_some).await.ok().and_then(|end| end.clone());
+            // Whichever part has ended first, a failed disk is the cause.
+            let failure = consensus.storage_failure().map(RunEnd::Stop);
+            failure.or(end).unwrap_or(RunEnd::Stop(StopReason::Dropped))
+        }
+    }
+
+    /// Stops answering peers, so that they consider this node gone.
+    pub(super) fn fall_silent(&mut self) {
+        self.services = None;
+    }
+
+    /// Stops the run. Returns when the log is closed and all tasks have ended.
+    pub(super) async fn stop(&mut self) {
+        if let Some(owners) = self.owners.take() {
+            owners.stop().await;
+        }
+        self.consensus.shutdown().await;
+        self.tasks.shutdown().await;
+        self.fall_silent();
+        self.peers.iter().for_each(Peers::end_sessions);
+    }
+}
+
+/// The hold of an heir. An operator's new cluster holds each connection for its whole window.
+pub(super) fn hold_of(inheritance: &Inheritance, config: &NodeConfig) -> Duration {
+    if inheritance.replaces.is_some() { Duration::MAX } else { config.effective_cold_start_hold() }
+}
+
+fn random_run() -> NonZeroU64 {
+    NonZeroU64::new(rand::random()).unwrap_or(NonZeroU64::MIN)
+}

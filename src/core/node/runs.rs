@@ -1,0 +1,191 @@
+//! The runs of one node, one after the other. A node begins another run when its cluster is
+//! replaced, and its handles stay valid.
+//!
+//! ```text
+//!   open ──► Run ──► serves ──► ends ──┬─► the node stops
+//!             ▲                        │
+//!             └── as the heir, or as a new node
+//! ```
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::sync::{oneshot, watch};
+
+use super::run::{Run, RunEnd, Serving, hold_of};
+use super::{StartError, set_stop_reason};
+use crate::admin::{Admin, Recovery};
+use crate::clock::{self, Clock};
+use crate::config::NodeConfig;
+use crate::consensus;
+use crate::consensus::timeline::{ClusterEvent, Timeline};
+use crate::engine::grant::LogIndex;
+use crate::engine::ledger::RegisteredUpstreams;
+use crate::events;
+use crate::peers::{Inheritance, PeerListener, Restart};
+use crate::router::Router;
+use crate::stop_reason::StopReason;
+use crate::telemetry;
+
+/// How long the upstreams of a new cluster may arrive after its ring. Until then the former ones
+/// stay, because the gateway ends the waiting requests of an upstream that disappears.
+const UPSTREAMS_TIMEOUT: Duration = Duration::from_millis(200);
+
+/// The handles that callers keep across runs.
+#[derive(Debug)]
+pub(super) struct Handles {
+    pub(super) router: Arc<Router>,
+    pub(super) admin: Admin,
+    pub(super) upstreams: watch::Sender<Arc<RegisteredUpstreams>>,
+    pub(super) stopped: watch::Sender<Option<StopReason>>,
+}
+
+/// The current run of a node, and what the next one needs.
+#[derive(Debug)]
+pub(super) struct Runs {
+    config: NodeConfig,
+    clock: Clock,
+    listener: Option<PeerListener>,
+    recovery: Recovery,
+    timeline: Timeline,
+    run: Run,
+}
+
+impl Runs {
+    /// Opens the storage and begins the first run.
+    ///
+    /// # Errors
+    /// When the storage, the address for peers or consensus fails.
+    pub(super) async fn open(
+        config: NodeConfig,
+        recovery: Recovery,
+        clock: Clock,
+    ) -> Result<Self, StartError> {
+        let opened = consensus::open(&config.storage, config.expected_node, clock).await?;
+        let listener = match &config.cluster {
+            Some(cluster) => Some(PeerListener::bind(cluster.listen).await?),
+            None => None,
+        };
+        let (inheritance, timeline) =
+            (Inheritance::default(), Timeline::starting(opened.node(), clock));
+        let run =
+            Run::start(&config, opened, listener.as_ref(), inheritance, timeline.clone(), clock)
+                .await?;
+        recovery.attach(run.peers(), run.consensus());
+        Ok(Self { config, clock, listener, recovery, timeline, run })
+    }
+
+    /// Returns when a run serves, which may be a later one.
+    ///
+    /// # Errors
+    /// When the node stops before. Nothing keeps running then.
+    pub(super) async fn until_serving(&mut self) -> Result<Serving, StartError> {
+        loop {
+            match self.run.serve(&self.config).await {
+                Ok(serving) => return Ok(serving),
+                Err(RunEnd::Restart(restart)) => self.restart(restart).await?,
+                Err(RunEnd::Stop(reason)) => {
+                    self.run.stop().await;
+                    return Err(StartError::Stopped { reason });
+                }
+            }
+        }
+    }
+
+    /// Keeps `handles` on the run that serves. Returns after `closing`, when the log is closed and
+    /// all tasks have ended.
+    pub(super) async fn supervise(mut self, handles: Handles, mut closing: oneshot::Receiver<()>) {
+        if let Some(reason) = self.until_end(&handles, &mut closing).await {
+            if set_stop_reason(&handles.stopped, reason.clone()) {
+                events::error!(%reason, "the node has stopped");
+            }
+            self.run.fall_silent();
+            self.listener = None;
+            // A dropped sender means the same.
+            drop(closing.await);
+        }
+        self.run.stop().await;
+    }
+
+    /// Returns why the node has stopped by itself, or `None` after `closing`.
+    async fn until_end(
+        &mut self,
+        handles: &Handles,
+        closing: &mut oneshot::Receiver<()>,
+    ) -> Option<StopReason> {
+        let mut is_serving = true;
+        loop {
+            let upstreams = self.run.consensus().ledger().upstreams();
+            // A run is stopped after any of these, so `serve` may be cancelled.
+            let end = tokio::select! {
+                _ = &mut *closing => return None,
+                end = self.run.ended(), if is_serving => end,
+                () = forward(upstreams, &handles.upstreams), if is_serving => continue,
+                serving = self.run.serve(&self.config), if !is_serving => match serving {
+                    Ok(Serving { route, admin }) => {
+                        handles.admin.switch_to(admin);
+                        handles.router.switch_to(route);
+                        is_serving = true;
+                        continue;
+                    }
+                    Err(end) => end,
+                },
+            };
+            let restart = match end {
+                RunEnd::Stop(reason) => return Some(reason),
+                RunEnd::Restart(restart) => restart,
+            };
+            if let Err(error) = self.restart(restart).await {
+                return Some(stop_reason_of(error));
+            }
+            is_serving = false;
+        }
+    }
+
+    async fn restart(&mut self, restart: Restart) -> Result<(), StartError> {
+        self.run.stop().await;
+        let (former, storage) = (self.run.consensus(), &self.config.storage);
+        let (opened, inheritance) = match restart {
+            Restart::AsNewNode => {
+                (former.reopen_as_new_node(storage).await?, Inheritance::default())
+            }
+            Restart::AsHeir(inheritance) => {
+                let hold = hold_of(&inheritance, &self.config);
+                (former.reopen_as_heir(storage, hold).await?, inheritance)
+            }
+        };
+        telemetry::CLUSTER_CHANGES.counter().increment(1);
+        self.timeline.add(ClusterEvent::Healed);
+        let (listener, timeline) = (self.listener.as_ref(), self.timeline.clone());
+        self.run =
+            Run::start(&self.config, opened, listener, inheritance, timeline, self.clock).await?;
+        self.recovery.attach(self.run.peers(), self.run.consensus());
+        Ok(())
+    }
+}
+
+/// Passes the upstreams of one run on to the node's handles. Never returns.
+async fn forward(
+    mut from: watch::Receiver<Arc<RegisteredUpstreams>>,
+    to: &watch::Sender<Arc<RegisteredUpstreams>>,
+) {
+    let arrived = from.wait_for(|upstreams| upstreams.changed_at() != LogIndex::default());
+    drop(clock::timeout(UPSTREAMS_TIMEOUT, arrived).await);
+    loop {
+        to.send_replace(Arc::clone(&from.borrow_and_update()));
+        if from.changed().await.is_err() {
+            return std::future::pending().await;
+        }
+    }
+}
+
+fn stop_reason_of(error: StartError) -> StopReason {
+    match error {
+        StartError::Stopped { reason } => reason,
+        StartError::Storage(error) => StopReason::from(&error),
+        StartError::ExpectedNodeInMemory { .. }
+        | StartError::CannotHeal(_)
+        | StartError::Listen(_)
+        | StartError::Tls(_) => StopReason::internal(error.to_string()),
+    }
+}

@@ -1,0 +1,55 @@
+//! Limits the number of acquires in flight on a node, because the mailboxes of its owners are
+//! unbounded.
+//!
+//! Messages in a mailbox hold the ticket of their acquire. A cancelled acquire therefore counts
+//! until its owner has processed the cancellation.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use crate::engine::ledger::Adjustment;
+
+/// Issues a limited number of tickets.
+#[derive(Debug)]
+pub(crate) struct Admission {
+    in_flight: Arc<AtomicUsize>,
+    max_in_flight: usize,
+}
+
+/// Counts as one acquire in flight until it is dropped.
+#[derive(Debug)]
+pub struct Ticket {
+    in_flight: Arc<AtomicUsize>,
+}
+
+impl Admission {
+    pub(crate) fn new(max_in_flight: usize) -> Self {
+        Self { in_flight: Arc::default(), max_in_flight }
+    }
+
+    /// Issues a ticket.
+    ///
+    /// # Errors
+    /// Fails with `max_in_flight` when that many tickets are in use.
+    pub(crate) fn admit(&self) -> Result<Ticket, usize> {
+        let ticket = Ticket { in_flight: Arc::clone(&self.in_flight) };
+        let before = self.in_flight.fetch_add(1, Ordering::AcqRel);
+        if before >= self.max_in_flight { Err(self.max_in_flight) } else { Ok(ticket) }
+    }
+
+    /// As [`Admission::admit`]. The end and the renewal of a hold always get a ticket, because a
+    /// backlog must not cost the calls in flight their places.
+    pub(crate) fn admit_adjustment(&self, adjustment: &Adjustment) -> Result<Ticket, usize> {
+        if !adjustment.is_of_hold() {
+            return self.admit();
+        }
+        self.in_flight.fetch_add(1, Ordering::AcqRel);
+        Ok(Ticket { in_flight: Arc::clone(&self.in_flight) })
+    }
+}
+
+impl Drop for Ticket {
+    fn drop(&mut self) {
+        self.in_flight.fetch_sub(1, Ordering::AcqRel);
+    }
+}

@@ -1,0 +1,361 @@
+//! The owners of one node: a supervisor and its shards.
+//!
+//! A shard is an actor that owns a part of the node's connections. When one crashes, the supervisor
+//! restarts it from the ledger. Its waiters lose their reply channel and queue again with the time
+//! they have already waited. Slots that were charged but not granted stay used until they leave the
+//! window.
+//!
+//! If shards keep crashing, the owners stop, and the node stops with them.
+
+mod activity;
+mod adjust;
+mod admin_query;
+mod admission;
+mod allocations;
+mod log_limiter;
+mod message;
+mod offer;
+mod scan;
+mod shard;
+mod starts;
+mod stats;
+mod survey;
+mod top_connections;
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, AtomicUsize};
+use std::time::Duration;
+
+use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef, SpawnErr, SupervisionEvent};
+use tokio::sync::{oneshot, watch};
+use tokio::task::JoinHandle;
+
+#[cfg(feature = "server")]
+pub use self::activity::{ActivityReport, percentile};
+pub(crate) use self::adjust::adjust;
+pub(crate) use self::admin_query::{AdminQuery, AdminReply, AdminResponder};
+pub(crate) use self::admission::{Admission, Ticket};
+#[cfg(feature = "server")]
+pub(crate) use self::allocations::{AllocationQuery, AllocationReply};
+use self::allocations::{Allocations, run_allocations};
+pub(crate) use self::message::Message;
+pub use self::message::ShardReport;
+pub(crate) use self::offer::{
+    CallerGuard, GrantedSlot, Offer, OwnerReply, RemoteOwner, ReplySender,
+};
+use self::shard::{Shard, ShardArguments, ShardContext, ShardMetrics};
+#[cfg(feature = "server")]
+pub use self::survey::{Listing, Order, Position, Survey, Totals};
+use crate::clock::Clock;
+use crate::config::NodeConfig;
+use crate::consensus::proposer::Proposer;
+use crate::consensus::state_machine::LedgerReader;
+use crate::engine::grant::{NodeId, OwnerGeneration, ShardId};
+use crate::engine::key::ConnectionKey;
+use crate::engine::ledger::Adjustment;
+use crate::engine::time::Timestamp;
+use crate::events;
+
+/// The most crashes within [`CRASH_WINDOW`]. More are not transient: the returning waiters probably
+/// trigger the cause again after every restart.
+const MAX_CRASHES: usize = 100;
+
+/// How long a crash is counted.
+const CRASH_WINDOW: Duration = Duration::from_secs(10);
+
+/// The shards by index. The list changes when a shard is restarted.
+type Shards = Vec<ActorRef<Message>>;
+
+#[derive(Debug)]
+pub(crate) struct Owners {
+    handle: OwnersHandle,
+    supervisor: ActorRef<()>,
+    supervisor_task: JoinHandle<()>,
+    /// Divides limits among clients.
+    allocator: JoinHandle<()>,
+}
+
+/// A handle to the owners of this node.
+#[derive(Debug, Clone)]
+pub struct OwnersHandle {
+    node: NodeId,
+    shards: watch::Receiver<Shards>,
+    ledger: LedgerReader,
+    max_keys: usize,
+    allocations: Allocations,
+}
+
+impl Owners {
+    /// Starts the supervisor and all shards.
+    ///
+    /// # Errors
+    /// Fails when an actor cannot be spawned.
+    pub(crate) async fn start(
+        node: NodeId,
+        config: NodeConfig,
+        clock: Clock,
+        proposer: Proposer,
+        ledger: LedgerReader,
+    ) -> Result<Self, SpawnErr> {
+        let ids = (0..config.shards.get()).map(|index| ShardId { node, index }).collect();
+        let (reader, max_keys) = (ledger.clone(), config.max_keys);
+        let allocations = Allocations::new(config.client_timeout, clock);
+        let allocating = proposer.clone();
+        let shared = Arc::new(ShardContext {
+            config,
+            clock,
+            proposer,
+            ledger,
+            loaded: AtomicUsize::new(0),
+            metrics: ShardMetrics::new(),
+        });
+        let table = watch::Sender::new(Vec::new());
+        let shards = table.subscribe();
+        let (supervisor, supervisor_task) =
+            Actor::spawn(None, Supervisor, (shared, ids, table)).await?;
+        let handle = OwnersHandle { node, shards, ledger: reader, max_keys, allocations };
+        let allocator = tokio::spawn(run_allocations(handle.clone(), allocating, clock));
+        Ok(Self { handle, supervisor, supervisor_task, allocator })
+    }
+
+    pub(crate) fn handle(&self) -> OwnersHandle {
+        self.handle.clone()
+    }
+
+    /// Stops all shards and waits until they have ended. Their waiters lose their reply channel.
+    pub(crate) async fn stop(mut self) {
+        self.supervisor.stop(None);
+        if let Err(error) = (&mut self.supervisor_task).await {
+            events::warn!(%error, "the supervisor of the shards ended abnormally");
+        }
+    }
+}
+
+impl Drop for Owners {
+    fn drop(&mut self) {
+        // An actor does not stop when its last reference is dropped.
+        self.supervisor.stop(None);
+        self.allocator.abort();
+    }
+}
+
+impl OwnersHandle {
+    /// The node of these owners.
+    #[cfg(feature = "server")]
+    pub const fn node(&self) -> NodeId {
+        self.node
+    }
+
+    /// The actor of a shard. Returns `None` if the shard belongs to another node or does not exist.
+    pub(crate) fn shard(&self, id: ShardId) -> Option<ActorRef<Message>> {
+        if id.node != self.node {
+            return None;
+        }
+        self.shards.borrow().get(usize::from(id.index)).cloned()
+    }
+
+    /// Waits until a new shard has replaced `gone`. Returns `None` if the owners have ended.
+    /// Cancel-safe.
+    pub(crate) async fn successor(
+        &mut self,
+        id: ShardId,
+        gone: &ActorRef<Message>,
+    ) -> Option<ActorRef<Message>> {
+        let has_changed = |shards: &Shards| {
+            shards.get(usize::from(id.index)).is_some_and(|shard| shard.get_id() != gone.get_id())
+        };
+        let shards = self.shards.wait_for(has_changed).await.ok()?;
+        shards.get(usize::from(id.index)).cloned()
+    }
+
+    /// Checks that the ledger has room to store a pause. A connection that is already tracked can
+    /// always be paused.
+    ///
+    /// # Errors
+    /// Fails with `max_keys` when the ledger tracks as many connections.
+    pub(crate) fn admit_pause(
+        &self,
+        key: &ConnectionKey,
+        adjustment: &Adjustment,
+    ) -> Result<(), usize> {
+        // Looking at a limiter copies it, with all of its holds.
+        if !matches!(adjustment, Adjustment::Penalize(_) | Adjustment::Pause) {
+            return Ok(());
+        }
+        match self.ledger.limiter(key).0 {
+            Err(tracked) if tracked >= self.max_keys => Err(self.max_keys),
+            Ok(_) | Err(_) => Ok(()),
+        }
+    }
+
+    pub(crate) const fn allocations(&self) -> &Allocations {
+        &self.allocations
+    }
+
+    fn all(&self) -> Shards {
+        self.shards.borrow().clone()
+    }
+
+    /// The session with a router has ended: its clients may return through other nodes.
+    pub(crate) fn router_lost(&self) {
+        for shard in self.shards.borrow().iter() {
+            // A crashed shard expects all of its waiters to return anyway.
+            drop(shard.cast(Message::RouterLost));
+        }
+    }
+
+    /// Returns when all shards follow the policies that this node has applied.
+    pub(crate) async fn follow_policies(&self) {
+        for shard in self.shards.borrow().iter() {
+            // A crashed shard reads them when it starts.
+            drop(shard.cast(Message::PoliciesChanged));
+        }
+        // A shard answers its messages in order.
+        self.report().await;
+    }
+
+    /// Queues suspended waiters again if their routers are responsive again.
+    pub(crate) fn requeue_suspended(&self) {
+        for shard in self.shards.borrow().iter() {
+            // A crashed shard has no suspended waiters.
+            drop(shard.cast(Message::RequeueSuspended));
+        }
+    }
+
+    /// Waits until the owners have ended, for any reason. Cancel-safe.
+    pub(crate) async fn ended(mut self) {
+        while self.shards.changed().await.is_ok() {}
+    }
+
+    /// Counts the connections and waiters of all shards.
+    pub(crate) async fn report(&self) -> ShardReport {
+        let mut total = ShardReport::default();
+        for shard in self.all() {
+            let (reply, report) = oneshot::channel();
+            if shard.cast(Message::Report(reply)).is_ok()
+                && let Ok(report) = report.await
+            {
+                total.connections += report.connections;
+                total.waiters += report.waiters;
+            }
+        }
+        total
+    }
+}
+
+/// The actor that restarts crashed shards.
+struct Supervisor;
+
+/// The part of a shard that survives its crashes.
+#[derive(Debug, Clone)]
+struct ShardIdentity {
+    id: ShardId,
+    owner_generation: OwnerGeneration,
+    numbers: Arc<AtomicU64>,
+}
+
+struct SupervisorState {
+    shared: Arc<ShardContext>,
+    identities: Vec<ShardIdentity>,
+    table: watch::Sender<Shards>,
+    /// The times of the latest crashes, at most [`MAX_CRASHES`] of them.
+    crashes: VecDeque<Timestamp>,
+}
+
+impl Actor for Supervisor {
+    type Msg = ();
+    type State = SupervisorState;
+    type Arguments = (Arc<ShardContext>, Vec<ShardId>, watch::Sender<Shards>);
+
+    async fn pre_start(
+        &self,
+        myself: ActorRef<()>,
+        (shared, ids, table): Self::Arguments,
+    ) -> Result<SupervisorState, ActorProcessingErr> {
+        let identity = |id| ShardIdentity {
+            id,
+            owner_generation: OwnerGeneration::new(rand::random()),
+            numbers: Arc::new(AtomicU64::new(0)),
+        };
+        let identities: Vec<_> = ids.into_iter().map(identity).collect();
+        let mut shards = Vec::with_capacity(identities.len());
+        for identity in &identities {
+            shards.push(spawn(&myself, &shared, identity, false).await?);
+        }
+        table.send_replace(shards);
+        Ok(SupervisorState { shared, identities, table, crashes: VecDeque::new() })
+    }
+
+    async fn post_stop(
+        &self,
+        myself: ActorRef<()>,
+        _: &mut SupervisorState,
+    ) -> Result<(), ActorProcessingErr> {
+        // ractor would only kill the shards, without waiting for their end.
+        myself.stop_children_and_wait(None, None).await;
+        Ok(())
+    }
+
+    async fn handle_supervisor_evt(
+        &self,
+        myself: ActorRef<()>,
+        event: SupervisionEvent,
+        state: &mut SupervisorState,
+    ) -> Result<(), ActorProcessingErr> {
+        let (gone, cause) = match event {
+            SupervisionEvent::ActorFailed(gone, error) => (gone, error.to_string()),
+            SupervisionEvent::ActorTerminated(gone, _, reason) => {
+                (gone, reason.unwrap_or_else(|| "the shard was stopped".to_owned()))
+            }
+            SupervisionEvent::ActorStarted(_) | SupervisionEvent::ProcessGroupChanged(_) => {
+                return Ok(());
+            }
+        };
+        let Some(index) = state.index_of(&gone) else { return Ok(()) };
+        if state.record_crash() {
+            events::error!(shard = index, %cause, "shards keep crashing; stopping this node's \
+                                                    owners");
+            myself.stop(None);
+            return Ok(());
+        }
+        events::error!(shard = index, %cause, "a shard crashed; restarting it from the ledger");
+        let Some(identity) = state.identities.get(index) else { return Ok(()) };
+        let shard = spawn(&myself, &state.shared, identity, true).await?;
+        state.table.send_modify(|shards| {
+            if let Some(current) = shards.get_mut(index) {
+                *current = shard;
+            }
+        });
+        Ok(())
+    }
+}
+
+impl SupervisorState {
+    /// Records a crash. Returns whether there were too many within [`CRASH_WINDOW`].
+    fn record_crash(&mut self) -> bool {
+        let now = self.shared.clock.now();
+        self.crashes.push_back(now);
+        if self.crashes.len() <= MAX_CRASHES {
+            return false;
+        }
+        self.crashes.pop_front().is_some_and(|first| now.saturating_since(first) < CRASH_WINDOW)
+    }
+
+    fn index_of(&self, gone: &ActorCell) -> Option<usize> {
+        self.table.borrow().iter().position(|shard| shard.get_id() == gone.get_id())
+    }
+}
+
+async fn spawn(
+    supervisor: &ActorRef<()>,
+    shared: &Arc<ShardContext>,
+    identity: &ShardIdentity,
+    is_respawn: bool,
+) -> Result<ActorRef<Message>, SpawnErr> {
+    let ShardIdentity { id, owner_generation, numbers } = identity.clone();
+    let arguments =
+        ShardArguments { id, shared: Arc::clone(shared), owner_generation, numbers, is_respawn };
+    let (shard, _task) = Actor::spawn_linked(None, Shard, arguments, supervisor.get_cell()).await?;
+    Ok(shard)
+}

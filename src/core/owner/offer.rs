@@ -1,0 +1,287 @@
+//! Carries replies and grants from an owner to the waiting caller, and unused grants back.
+
+use std::fmt::Debug;
+use std::sync::Arc;
+use std::time::Duration;
+
+use ractor::ActorRef;
+use tokio::sync::{mpsc, oneshot};
+
+use super::message::Message;
+use super::starts::StartReports;
+use crate::engine;
+#[cfg(feature = "server")]
+use crate::engine::grant::NodeId;
+use crate::engine::grant::{CallReport, Epoch, Grant, RequestId, StartReport};
+use crate::engine::key::ConnectionKey;
+use crate::engine::ledger::AdjustmentOutcome;
+use crate::engine::scope::Scoping;
+use crate::engine::session::Presence;
+use crate::engine::shard::StartedCall;
+use crate::engine::throttle::{Explained, Refusal};
+use crate::engine::time::Timestamp;
+
+/// An owner's reply to an acquire, an adjustment or an explain request. Large parts are boxed,
+/// because every waiting request has room for a reply.
+#[derive(Debug)]
+pub(crate) enum OwnerReply {
+    /// The acquire got a slot.
+    Granted(Offer),
+    /// The acquire got no slot, for the given reason.
+    Refused(Box<Refusal>),
+    /// Another node owns the connection. The ring that says so has at least this epoch.
+    NotOwner(Epoch),
+    /// The node has reached its limit of connections in memory.
+    TooManyKeys { max_keys: usize },
+    /// The sending node has reached its limit of acquires in flight at this owner.
+    TooManyInFlight { max_in_flight: usize },
+    /// The adjustment was committed, with this result.
+    Adjusted(Box<AdjustmentOutcome>),
+    /// The position and the estimated wait of a request. `None` if it does not wait here.
+    Explained(Option<Box<Explained>>),
+}
+
+/// Sends one reply to the caller. Dropping it unused reports that there will be no reply.
+#[derive(Debug)]
+pub(crate) struct ReplySender(Option<ReplyTarget>);
+
+#[derive(Debug)]
+enum ReplyTarget {
+    Caller(oneshot::Sender<OwnerReply>),
+    /// A router on another node. `number` identifies its acquire within the session.
+    Session {
+        number: u64,
+        replies: mpsc::UnboundedSender<(u64, Option<OwnerReply>)>,
+        caller: oneshot::Sender<()>,
+        presence: Arc<Presence>,
+    },
+}
+
+/// Represents the remote caller of an acquire. Dropping it tells the owner that the caller is gone.
+#[derive(Debug)]
+pub(crate) struct CallerGuard(
+    #[expect(dead_code, reason = "its drop closes the channel")] oneshot::Receiver<()>,
+);
+
+impl ReplySender {
+    /// Creates a sender and its receiver for a caller on this node.
+    pub(crate) fn channel() -> (Self, oneshot::Receiver<OwnerReply>) {
+        let (sender, receiver) = oneshot::channel();
+        (Self(Some(ReplyTarget::Caller(sender))), receiver)
+    }
+
+    /// Creates a sender for an acquire of a session.
+    pub(crate) fn session(
+        number: u64,
+        replies: mpsc::UnboundedSender<(u64, Option<OwnerReply>)>,
+        presence: Arc<Presence>,
+    ) -> (Self, CallerGuard) {
+        let (caller, guard) = oneshot::channel();
+        (Self(Some(ReplyTarget::Session { number, replies, caller, presence })), CallerGuard(guard))
+    }
+
+    /// Sends the reply. If the caller is gone, an offered slot returns to its owner.
+    pub(crate) fn send(mut self, reply: OwnerReply) {
+        match self.0.take() {
+            Some(ReplyTarget::Caller(sender)) => drop(sender.send(reply)),
+            Some(ReplyTarget::Session { number, replies, .. }) => {
+                drop(replies.send((number, Some(reply))))
+            }
+            None => {}
+        }
+    }
+}
+
+impl engine::shard::ReplyChannel for ReplySender {
+    /// Callers on this node are always present.
+    fn is_present(&self, now: Timestamp, silence: Duration) -> bool {
+        match &self.0 {
+            Some(ReplyTarget::Session { presence, .. }) => presence.is_present(now, silence),
+            Some(ReplyTarget::Caller(_)) | None => true,
+        }
+    }
+
+    fn is_closed(&self) -> bool {
+        match &self.0 {
+            Some(ReplyTarget::Caller(sender)) => sender.is_closed(),
+            Some(ReplyTarget::Session { caller, .. }) => caller.is_closed(),
+            None => true,
+        }
+    }
+}
+
+impl Drop for ReplySender {
+    fn drop(&mut self) {
+        if let Some(ReplyTarget::Session { number, replies, .. }) = self.0.take() {
+            drop(replies.send((number, None)));
+        }
+    }
+}
+
+/// The owner of a slot on another node.
+pub(crate) trait RemoteOwner: Debug + Send + Sync {
+    /// Its node.
+    #[cfg(feature = "server")]
+    fn node(&self) -> NodeId;
+    /// Returns the slot of an acquire, with which no call was started.
+    fn give_back(&self, number: u64);
+    /// Reports that the owner can forget an acquire. With what is known about its call.
+    fn done(&self, number: u64, report: Option<CallReport>);
+}
+
+/// The owner of a slot on this node.
+#[derive(Debug, Clone)]
+pub(super) struct LocalOwner {
+    pub(super) actor: ActorRef<Message>,
+    pub(super) starts: Arc<StartReports>,
+}
+
+/// The owner that a slot returns to.
+#[derive(Debug, Clone)]
+enum Origin {
+    Local(LocalOwner),
+    Remote(Arc<dyn RemoteOwner>, u64),
+}
+
+/// A granted slot on its way to the caller. It returns to its owner unless it is taken.
+#[derive(Debug)]
+pub(crate) struct Offer(Option<Box<GrantedSlot>>);
+
+impl Offer {
+    pub(super) fn new(
+        key: ConnectionKey,
+        request: RequestId,
+        grant: Grant,
+        scoping: Option<Scoping>,
+        owner: LocalOwner,
+    ) -> Self {
+        let origin = Some(Origin::Local(owner));
+        Self(Some(Box::new(GrantedSlot { key, request, grant, scoping, origin })))
+    }
+
+    /// Creates an offer for a session's acquire.
+    pub(crate) fn remote(
+        key: ConnectionKey,
+        request: RequestId,
+        grant: Grant,
+        owner: Arc<dyn RemoteOwner>,
+        number: u64,
+    ) -> Self {
+        let origin = Some(Origin::Remote(owner, number));
+        Self(Some(Box::new(GrantedSlot { key, request, grant, scoping: None, origin })))
+    }
+
+    /// Takes the slot, so that it no longer returns to its owner by itself. Never returns `None`,
+    /// because taking consumes the offer.
+    pub(crate) fn take(mut self) -> Option<Box<GrantedSlot>> {
+        self.0.take()
+    }
+}
+
+impl Drop for Offer {
+    fn drop(&mut self) {
+        if let Some(mut slot) = self.0.take() {
+            slot.give_back();
+        }
+    }
+}
+
+/// A slot that the caller has taken. It stays used unless it is given back, which is possible once.
+#[derive(Debug)]
+pub struct GrantedSlot {
+    key: ConnectionKey,
+    request: RequestId,
+    grant: Grant,
+    scoping: Option<Scoping>,
+    /// `None` after the owner was informed about the slot's use.
+    origin: Option<Origin>,
+}
+
+impl GrantedSlot {
+    pub const fn grant(&self) -> &Grant {
+        &self.grant
+    }
+
+    pub(crate) const fn key(&self) -> &ConnectionKey {
+        &self.key
+    }
+
+    pub const fn request(&self) -> RequestId {
+        self.request
+    }
+
+    pub(crate) const fn scoping(&self) -> Option<&Scoping> {
+        self.scoping.as_ref()
+    }
+
+    /// Sets the scopes of its request, which an owner on another node does not send back.
+    pub(crate) fn set_scoping(&mut self, scoping: &Scoping) {
+        self.scoping.get_or_insert_with(|| scoping.clone());
+    }
+
+    /// The node of the owner, if it is another one. `None` after the slot's use was reported.
+    #[cfg(feature = "server")]
+    pub fn remote_owner(&self) -> Option<NodeId> {
+        match self.origin.as_ref()? {
+            Origin::Local(_) => None,
+            Origin::Remote(owner, _) => Some(owner.node()),
+        }
+    }
+
+    /// Whether the owner was informed about the slot's use, so that further reports have no effect.
+    #[cfg(feature = "server")]
+    pub const fn is_reported(&self) -> bool {
+        self.origin.is_none()
+    }
+
+    /// Returns the slot to its owner, because no call was started with it. If the owner is gone,
+    /// the slot stays used until it leaves the window.
+    pub fn give_back(&mut self) {
+        match self.origin.take() {
+            Some(Origin::Local(owner)) => {
+                drop(owner.actor.cast(Message::GiveBack(
+                    self.key.clone(),
+                    self.request,
+                    self.grant,
+                    self.scoping.clone(),
+                )));
+            }
+            Some(Origin::Remote(owner, number)) => owner.give_back(number),
+            None => {}
+        }
+    }
+
+    /// Reports the start of the call. Only the first report counts.
+    pub fn report_start(&mut self, report: CallReport) {
+        match self.origin.take() {
+            Some(Origin::Local(owner)) => {
+                let Grant { charge, grant_number, start_report, .. } = self.grant;
+                if start_report != StartReport::Unneeded {
+                    let (key, CallReport { age, duration }) = (self.key.clone(), report);
+                    let call = StartedCall { key, charge, grant_number, age, duration };
+                    owner.starts.add(call, start_report == StartReport::AtStart, &owner.actor);
+                }
+            }
+            Some(Origin::Remote(owner, number)) => owner.done(number, Some(report)),
+            None => {}
+        }
+    }
+
+    /// Drops the slot without informing the owner, which is informed in another way.
+    pub(crate) fn forget(mut self) {
+        self.origin = None;
+    }
+
+    /// Reports to a remote owner that it can forget the slot, without a start time.
+    pub fn end(&mut self) {
+        if let Some(Origin::Remote(owner, number)) = self.origin.take() {
+            owner.done(number, None);
+        }
+    }
+}
+
+impl Drop for GrantedSlot {
+    fn drop(&mut self) {
+        self.end();
+    }
+}

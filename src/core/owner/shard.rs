@@ -1,0 +1,379 @@
+//! The actor around one [`crate::engine::shard`]: a mailbox, a clock and a timer.
+//!
+//! Promises: it never blocks or waits while it processes a message.
+//!
+//! Must not: make decisions. The engine decides. The actor passes the time and performs the
+//! effects.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+
+use metrics::Counter;
+use ractor::{Actor, ActorProcessingErr, ActorRef};
+use tokio::task::JoinHandle;
+
+use super::activity::Activity;
+use super::log_limiter::LogLimiter;
+use super::message::{Message, ShardReport};
+use super::offer::{LocalOwner, Offer, OwnerReply, ReplySender};
+use super::starts::StartReports;
+use crate::clock::Clock;
+use crate::config::NodeConfig;
+use crate::consensus::proposer::{Inbox, Proposer};
+use crate::consensus::state_machine::LedgerReader;
+use crate::engine;
+use crate::engine::grant::{OwnerGeneration, Sequence, ShardId};
+use crate::engine::key::ConnectionKey;
+use crate::engine::ledger::{Action, Demand, Level, Policies, Proposal};
+use crate::engine::limiter::Limiter;
+use crate::engine::rate::{Limits, Niceness};
+use crate::engine::ring::Ring;
+use crate::engine::shard::{Effect, NodeView, ShardConfig, StartedCall};
+use crate::engine::throttle::{LedgerClock, ThrottleConfig};
+use crate::engine::time::{LedgerTime, Timestamp};
+use crate::events;
+use crate::spelling::printable;
+use crate::telemetry;
+
+/// The capacity that the buffer for start reports keeps between messages.
+const MAX_SPARE_REPORTS: usize = 1024;
+
+/// The data that all shards of a node share.
+#[derive(Debug)]
+pub(super) struct ShardContext {
+    pub config: NodeConfig,
+    pub clock: Clock,
+    pub proposer: Proposer,
+    /// The ledger up to the last entry that this node has applied.
+    pub ledger: LedgerReader,
+    /// The number of connections and scopes that all shards have in memory.
+    pub loaded: AtomicUsize,
+    pub metrics: ShardMetrics,
+}
+
+#[derive(Debug)]
+pub(super) struct ShardMetrics {
+    grants: Counter,
+    handovers: Counter,
+}
+
+impl ShardMetrics {
+    pub(super) fn new() -> Self {
+        Self { grants: telemetry::GRANTS.counter(), handovers: telemetry::HANDOVERS.counter() }
+    }
+}
+
+#[derive(Debug, Clone)]
+pub(super) struct ShardArguments {
+    pub id: ShardId,
+    pub shared: Arc<ShardContext>,
+    /// Stays the same when a crashed shard is restarted.
+    pub owner_generation: OwnerGeneration,
+    /// The last sequence number drawn so far. A restarted shard continues after it.
+    pub numbers: Arc<AtomicU64>,
+    /// Whether the shard replaces a crashed one. The waiters of that one may return.
+    pub is_respawn: bool,
+}
+
+impl ShardContext {
+    /// A replica of a former release could not decode a demand whose limits have an issuer.
+    fn fit_to_level(&self, limits: &mut Limits) {
+        if limits.issuer().is_some() && self.ledger.level() < Level::of_issuers() {
+            *limits = limits.issued_by(None);
+        }
+    }
+
+    /// Nor could it decode headroom, or when a call has returned. Until the level is raised, only
+    /// the owner keeps to them.
+    fn fit_proposal_to_level(&self, proposal: &mut Proposal) {
+        let Action::Slots { starts, demand, .. } = &mut proposal.action else { return };
+        let has_headroom = |it: &Demand| it.class > Niceness::URGENT || it.limits.have_headroom();
+        let is_new = starts.iter().any(|start| start.returned.is_some())
+            || demand.as_ref().is_some_and(has_headroom);
+        if is_new && self.ledger.level() < Level::of_headroom() {
+            starts.iter_mut().for_each(|start| start.returned = None);
+            if let Some(demand) = demand {
+                (demand.limits, demand.class) =
+                    (demand.limits.without_headroom(), Niceness::URGENT);
+            }
+        }
+    }
+}
+
+impl NodeView for ShardContext {
+    fn ring(&self) -> Arc<Ring> {
+        Arc::clone(&self.ledger.ring().borrow())
+    }
+
+    fn newest_stamp(&self) -> (LedgerTime, Timestamp) {
+        self.ledger.newest_stamp()
+    }
+
+    fn limiter(&self, key: &ConnectionKey) -> (Result<Limiter, usize>, LedgerTime) {
+        self.ledger.limiter(key)
+    }
+
+    fn policies(&self) -> Arc<Policies> {
+        Arc::clone(&self.ledger.policies().borrow())
+    }
+
+    fn loaded(&self) -> usize {
+        self.loaded.load(Ordering::Relaxed)
+    }
+}
+
+#[derive(Debug)]
+pub(super) struct Shard;
+
+pub(super) struct ShardState {
+    engine: engine::shard::Shard<ReplySender>,
+    shared: Arc<ShardContext>,
+    numbers: Arc<AtomicU64>,
+    /// The number of connections that this shard has added to [`ShardContext::loaded`].
+    counted: usize,
+    myself: ActorRef<Message>,
+    inbox: Inbox,
+    starts: Arc<StartReports>,
+    /// A reused buffer, empty between messages.
+    started: Vec<StartedCall>,
+    watcher: JoinHandle<()>,
+    timer: Option<(Timestamp, JoinHandle<()>)>,
+    /// Limits the warnings about callers that declare different limits.
+    limit_warnings: LogLimiter,
+    activity: Activity,
+}
+
+impl Actor for Shard {
+    type Msg = Message;
+    type State = ShardState;
+    type Arguments = ShardArguments;
+
+    async fn pre_start(
+        &self,
+        myself: ActorRef<Message>,
+        arguments: ShardArguments,
+    ) -> Result<ShardState, ActorProcessingErr> {
+        let ShardArguments { id, shared, owner_generation, numbers, is_respawn } = arguments;
+        let (stamp, applied_at) = shared.ledger.newest_stamp();
+        let own = myself.clone();
+        let inbox: Inbox = Arc::new(move |results| {
+            // If the shard has crashed, the charged slots stay used until they leave the window.
+            drop(own.cast(Message::Verdicts(results)));
+        });
+        let (mut rings, mut policies) = (shared.ledger.ring(), shared.ledger.policies());
+        rings.mark_unchanged();
+        policies.mark_unchanged();
+        let own = myself.clone();
+        let watcher = tokio::spawn(async move {
+            loop {
+                let (changed, message) = tokio::select! {
+                    changed = rings.changed() => (changed, Message::RingChanged),
+                    changed = policies.changed() => (changed, Message::PoliciesChanged),
+                };
+                if changed.is_err() || own.cast(message).is_err() {
+                    return;
+                }
+            }
+        });
+        let config = &shared.config;
+        let start = ShardConfig {
+            id,
+            throttle_config: ThrottleConfig {
+                max_waiters: config.max_waiters_per_connection,
+                strict_limits: config.strict_limits,
+            },
+            max_keys: config.max_keys,
+            sequence: Sequence::after(owner_generation, numbers.load(Ordering::Acquire)),
+            ledger_clock: LedgerClock::starting(stamp, applied_at),
+            respawned_at: is_respawn.then(|| shared.clock.now()),
+        };
+        let engine = engine::shard::Shard::new(start, &*shared);
+        Ok(ShardState {
+            engine,
+            shared,
+            numbers,
+            counted: 0,
+            myself,
+            inbox,
+            starts: Arc::default(),
+            started: Vec::new(),
+            watcher,
+            timer: None,
+            limit_warnings: LogLimiter::default(),
+            activity: Activity::default(),
+        })
+    }
+
+    async fn handle(
+        &self,
+        _: ActorRef<Message>,
+        message: Message,
+        state: &mut ShardState,
+    ) -> Result<(), ActorProcessingErr> {
+        let now = state.shared.clock.now();
+        let ShardState { engine, shared, starts, started, .. } = state;
+        // Process the start reports first, because they may free slots for this message.
+        starts.take(started);
+        if !started.is_empty() {
+            engine.started(now, started);
+            started.clear();
+            started.shrink_to(MAX_SPARE_REPORTS);
+        }
+        match message {
+            Message::CallsStarted => {}
+            Message::Acquire(key, mut acquire, sent_at) => {
+                if !acquire.waited.is_zero() {
+                    // Returning waiters are ordered by waiting time, so the time in this mailbox
+                    // counts too.
+                    acquire.waited += now.saturating_since(sent_at);
+                }
+                shared.fit_to_level(&mut acquire.limits);
+                engine.acquire(now, &key, acquire, &**shared);
+            }
+            Message::Cancel(key, request, _ticket) => engine.cancel(now, &key, request),
+            Message::Requeue(key, grant, mut acquire) => {
+                shared.fit_to_level(&mut acquire.limits);
+                engine.requeue(now, &key, &grant, acquire, &**shared)
+            }
+            Message::GiveBack(key, request, grant, scoping) => {
+                engine.give_back(now, &key, request, (&grant, scoping.as_ref()), &**shared)
+            }
+            Message::Verdicts(results) => engine.on_verdicts(now, results),
+            Message::Explain(key, request, reply) => {
+                let explained =
+                    engine.explain_with_cause(now, &key, request, shared.ledger.cold_start());
+                reply.send(OwnerReply::Explained(explained.map(Box::new)))
+            }
+            Message::Adjusted(key, stamp, adjusted) => {
+                engine.adjusted(now, key, (stamp, adjusted), &**shared)
+            }
+            Message::Reserved(key, stamp, reservation) => {
+                engine.reserved(now, key, (stamp, reservation), &**shared)
+            }
+            Message::RingChanged => engine.ring_changed(now, &**shared),
+            Message::PoliciesChanged => engine.policies_changed(now, &**shared),
+            // The receiver is gone if the query was cancelled.
+            Message::Inspect(key, reply) => drop(reply.send(engine.report(now, &key))),
+            Message::ListQueue(key, page, reply) => {
+                drop(reply.send(engine.queue_report(now, &key, page, shared.ledger.cold_start())));
+            }
+            Message::ReportActivity(reply) => drop(reply.send(state.activity.report(now))),
+            Message::RouterLost => engine.router_lost(now),
+            Message::RequeueSuspended => engine.requeue_suspended(now),
+            Message::Wake => {
+                if let Some((_, timer)) = state.timer.take() {
+                    // Another wake-up may have arrived before this timer expired.
+                    timer.abort();
+                }
+                engine.wake(now);
+            }
+            Message::Report(reply) => {
+                let report =
+                    ShardReport { connections: engine.loaded(), waiters: engine.waiters() };
+                // The receiver is gone if the query was cancelled.
+                reply.send(report).ok();
+            }
+            Message::CollectStats(request) => request.run(engine, now),
+            Message::CollectTop(request) => request.run(engine, now),
+            Message::Survey(request) => request.run(engine, now),
+        }
+        state.apply_effects(now);
+        state.arm_timer();
+        Ok(())
+    }
+}
+
+impl ShardState {
+    /// Performs the effects of the last event.
+    fn apply_effects(&mut self, now: Timestamp) {
+        // Store the last number before any reply is sent, so that a successor does not draw it
+        // again.
+        self.numbers.store(self.engine.last_number(), Ordering::Release);
+        self.update_loaded(self.engine.keys());
+        let mut grants = 0;
+        let shard = self.engine.id().index;
+        for effect in self.engine.take_effects() {
+            match effect {
+                Effect::Propose(mut proposal) => {
+                    self.shared.fit_proposal_to_level(&mut proposal);
+                    self.shared.proposer.propose(proposal, now, &self.inbox)
+                }
+                Effect::Grant { key, reply, request, grant, scoping } => {
+                    grants += 1;
+                    let waited = grant.released_at.saturating_since(grant.arrived_at);
+                    self.activity.record(now, grant.niceness, waited);
+                    // If no caller takes the offer, the slot returns by itself.
+                    let owner =
+                        LocalOwner { actor: self.myself.clone(), starts: Arc::clone(&self.starts) };
+                    let offer = Offer::new(key, request, grant, scoping, owner);
+                    reply.send(OwnerReply::Granted(offer));
+                }
+                Effect::Refuse { reply, refusal } => {
+                    reply.send(OwnerReply::Refused(Box::new(refusal)))
+                }
+                Effect::TooManyKeys { reply, max_keys } => {
+                    reply.send(OwnerReply::TooManyKeys { max_keys });
+                }
+                Effect::LimitsDiffer { key, limits }
+                    if self.limit_warnings.should_log(now, &key) =>
+                {
+                    let key = printable(&key.to_string());
+                    events::warn!(%key, ?limits, "callers state different limits; each applies \
+                                                   until one window after it was last stated");
+                }
+                Effect::LimitsDiffer { .. } => {}
+                Effect::Moved { epoch, connections } => {
+                    events::info!(
+                        shard,
+                        epoch = epoch.0.0,
+                        connections,
+                        "the ring has changed; connections move to other owners"
+                    );
+                    self.shared
+                        .metrics
+                        .handovers
+                        .increment(u64::try_from(connections).unwrap_or(u64::MAX));
+                }
+            }
+        }
+        if grants > 0 {
+            self.shared.metrics.grants.increment(grants);
+        }
+    }
+
+    /// Updates this shard's part of the number of connections in memory.
+    fn update_loaded(&mut self, connections: usize) {
+        let counted = std::mem::replace(&mut self.counted, connections);
+        if connections > counted {
+            self.shared.loaded.fetch_add(connections - counted, Ordering::Relaxed);
+        } else if connections < counted {
+            self.shared.loaded.fetch_sub(counted - connections, Ordering::Relaxed);
+        }
+    }
+
+    /// Keeps one timer, set to the engine's next wake-up time.
+    fn arm_timer(&mut self) {
+        let Some(at) = self.engine.next_wake() else { return };
+        if self.timer.as_ref().is_some_and(|&(armed, _)| armed <= at) {
+            return;
+        }
+        let (clock, myself) = (self.shared.clock, self.myself.clone());
+        let timer = tokio::spawn(async move {
+            clock.sleep_until(at).await;
+            drop(myself.cast(Message::Wake));
+        });
+        if let Some((_, later)) = self.timer.replace((at, timer)) {
+            later.abort();
+        }
+    }
+}
+
+impl Drop for ShardState {
+    fn drop(&mut self) {
+        self.update_loaded(0);
+        self.watcher.abort();
+        if let Some((_, timer)) = self.timer.take() {
+            timer.abort();
+        }
+    }
+}

@@ -1,0 +1,137 @@
+//! One scan of a node's connections for the page in the browser: their totals, and some of them in
+//! a chosen order.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+use super::activity::ActivityReport;
+use super::scan::Visitor;
+use crate::consensus::timeline::ClusterEvent;
+use crate::engine::key::ConnectionKey;
+use crate::engine::queue::Queue;
+use crate::engine::rate::Niceness;
+use crate::engine::shard::{ConnectionReport, Utilization};
+use crate::engine::time::Timestamp;
+
+/// The most priorities that are told apart.
+const MAX_PRIORITIES: usize = 20;
+
+/// The order of a list of connections. All but the names descend.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Order {
+    /// By the number of waiters, and then by utilization.
+    #[default]
+    Waiters,
+    Utilization,
+    LongestWait,
+    Name,
+}
+
+/// The position of a connection in an [`Order`].
+pub type Position = (Reverse<u64>, ConnectionKey);
+
+/// Selects a page of connections.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Listing {
+    /// A part of `platform/connection`, in lower case.
+    pub search: String,
+    pub order: Order,
+    /// The last position of the page before.
+    pub after: Option<Position>,
+    pub count: usize,
+}
+
+/// The totals of any number of connections.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Totals {
+    pub connections: usize,
+    /// How many of them the search finds.
+    pub matching: usize,
+    /// The last priority also has the waiters of all lower ones.
+    pub waiting: BTreeMap<Niceness, usize>,
+    pub oldest_wait: Option<(Duration, ConnectionKey)>,
+}
+
+/// What one node knows.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Survey {
+    pub totals: Totals,
+    pub listed: Vec<(Position, ConnectionReport)>,
+    pub activity: ActivityReport,
+    /// With their ages, the newest first.
+    pub events: Vec<(Duration, ClusterEvent)>,
+    /// The longest time for which the cold-start hold may still last.
+    pub cold_start_left: Duration,
+}
+
+impl Totals {
+    #[cfg(feature = "server")]
+    pub fn waiters(&self) -> usize {
+        self.waiting.values().sum()
+    }
+
+    #[cfg(feature = "server")]
+    pub fn add(&mut self, other: &Self) {
+        self.connections += other.connections;
+        self.matching += other.matching;
+        other.waiting.iter().for_each(|(niceness, count)| self.add_waiting(*niceness, *count));
+        self.oldest_wait = self.oldest_wait.take().max(other.oldest_wait.clone());
+    }
+
+    fn add_waiting(&mut self, niceness: Niceness, count: usize) {
+        *self.waiting.entry(niceness).or_default() += count;
+        if self.waiting.len() > MAX_PRIORITIES
+            && let Some((_, rest)) = self.waiting.pop_last()
+            && let Some(mut last) = self.waiting.last_entry()
+        {
+            *last.get_mut() += rest;
+        }
+    }
+}
+
+/// The scan for a [`Survey`].
+#[derive(Debug, Clone)]
+pub(crate) struct Surveyor {
+    pub(super) listing: Listing,
+    pub(super) now: Timestamp,
+    pub(super) totals: Totals,
+    pub(super) first: BTreeSet<Position>,
+}
+
+impl Visitor for Surveyor {
+    fn visit<T>(&mut self, key: &ConnectionKey, queue: &Queue<T>, utilization: Utilization) {
+        let (Listing { search, order, after, count }, totals) = (&self.listing, &mut self.totals);
+        totals.connections += 1;
+        let mut waited = Duration::ZERO;
+        if let Some(arrival) = queue.oldest_arrival() {
+            waited = self.now.saturating_since(arrival);
+            queue.all_depths().into_iter().for_each(|(of, count)| totals.add_waiting(of, count));
+            if totals.oldest_wait.as_ref().is_none_or(|(longest, _)| waited > *longest) {
+                totals.oldest_wait = Some((waited, key.clone()));
+            }
+        }
+        if *count == 0 || !search.is_empty() && !key.to_string().to_lowercase().contains(search) {
+            return;
+        }
+        totals.matching += 1;
+        let value = Reverse(match order {
+            Order::Waiters => (queue.len() as u64) << 32 | utilization.min(u32::MAX.into()),
+            Order::Utilization => utilization,
+            Order::LongestWait => u64::try_from(waited.as_millis()).unwrap_or(u64::MAX),
+            Order::Name => 0,
+        });
+        let precedes = |(other, of): &Position| (&value, key) < (other, of);
+        let follows = |(other, of): &Position| (&value, key) > (other, of);
+        if after.as_ref().is_none_or(follows)
+            && (self.first.len() < *count || self.first.last().is_some_and(precedes))
+        {
+            self.first.insert((value, key.clone()));
+        }
+        if self.first.len() > *count {
+            self.first.pop_last();
+        }
+    }
+}

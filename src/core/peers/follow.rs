@@ -1,0 +1,165 @@
+//! The ring and the upstreams, sent by a replica to a node without a log. If that replica is lost
+//! or has no quorum, the node follows another one.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use slab::Slab;
+use thiserror::Error;
+use tokio::sync::mpsc;
+use tonic::Status;
+
+use super::Peers;
+use crate::clock::{self, TimedOut};
+use crate::consensus::state_machine::LedgerReader;
+use crate::engine::grant::NodeId;
+use crate::engine::ledger::{Level, RegisteredUpstreams};
+use crate::engine::membership::{FollowTurn, REPLICA_TIMEOUT, RING_HEARTBEAT_INTERVAL, Role};
+use crate::events;
+use crate::wire::codec::{self, CodecError};
+use crate::wire::fields::BadField;
+use crate::wire::{node_status, v1};
+
+/// The pause before an observer follows the next replica.
+const RETRY_DELAY: Duration = Duration::from_millis(50);
+
+/// How often a replica checks whether it has become an observer, unless it is notified before.
+const ROLE_CHECK_INTERVAL: Duration = Duration::from_millis(500);
+
+/// The observers that follow this node, once for each of their streams.
+#[derive(Debug, Default)]
+pub(super) struct Followers(Mutex<Slab<NodeId>>);
+
+/// Lists an observer until it is dropped.
+struct Following<'a>(&'a Followers, usize);
+
+impl Followers {
+    pub(super) fn all(&self) -> BTreeSet<NodeId> {
+        self.0.lock().iter().map(|(_, node)| *node).collect()
+    }
+
+    fn add(&self, node: NodeId) -> Following<'_> {
+        Following(self, self.0.lock().insert(node))
+    }
+}
+
+impl Drop for Following<'_> {
+    fn drop(&mut self) {
+        self.0.0.lock().remove(self.1);
+    }
+}
+
+/// Why a replica is no longer followed.
+#[derive(Debug, Error)]
+enum FollowError {
+    #[error("{}", .0.message())]
+    Rejected(#[from] Status),
+    #[error("it is silent: {0}")]
+    Silent(#[from] TimedOut),
+    #[error(transparent)]
+    InvalidRing(#[from] BadField),
+    #[error("its upstreams cannot be decoded: {0}")]
+    InvalidUpstreams(#[from] CodecError),
+}
+
+/// Follows replicas while this node is an observer. Runs until it is dropped.
+pub(crate) async fn follow(peers: &Peers, ledger: &LedgerReader) {
+    let mut turn = FollowTurn::first(peers.node());
+    let mut changed = peers.shared.changed.subscribe();
+    loop {
+        let is_observer =
+            peers.shared.identity.is_bound() && peers.role_of(peers.node()) == Role::Observer;
+        if let Some(replica) = is_observer.then(|| choose_replica(peers, turn)).flatten() {
+            let result = follow_one(peers, ledger, replica).await;
+            if let Err(error) = result {
+                events::info!(%replica, %error, "stopped following a replica");
+            }
+            turn.advance();
+        }
+        if is_observer {
+            clock::sleep(RETRY_DELAY).await;
+        } else {
+            drop(clock::timeout(clock::until_tick(ROLE_CHECK_INTERVAL), changed.changed()).await);
+        }
+    }
+}
+
+/// Chooses a replica that has contact with a quorum.
+fn choose_replica(peers: &Peers, turn: FollowTurn) -> Option<NodeId> {
+    let is_replica =
+        |node: &NodeId| peers.role_of(*node) != Role::Observer && !peers.is_partitioned(*node);
+    let serving = peers.reachable().filter(|peer| peer.status.serves);
+    turn.choose(serving.map(|peer| peer.incarnation.node).filter(is_replica))
+}
+
+/// Follows a replica until it is lost, or until this node becomes a replica itself.
+async fn follow_one(
+    peers: &Peers,
+    ledger: &LedgerReader,
+    replica: NodeId,
+) -> Result<(), FollowError> {
+    let Some(link) = peers.link_to(replica) else { return Ok(()) };
+    let request = v1::FollowRequest {
+        sender: Some(peers.sender(replica)),
+        newest_level: Level::newest().get(),
+    };
+    let mut frames =
+        clock::timeout(REPLICA_TIMEOUT, link.client().follow(request)).await??.into_inner();
+    let mut upstreams = RegisteredUpstreams::default();
+    while let Some(frame) = clock::timeout(REPLICA_TIMEOUT, frames.message()).await?? {
+        peers.verify_member(frame.sender.as_ref())?;
+        if peers.role_of(peers.node()) != Role::Observer {
+            break;
+        }
+        if let Some(ring) = frame.ring {
+            ledger.follow_ring(peers.node(), node_status::parse_ring(&ring)?);
+        }
+        if let Some(changes) = frame.upstream_changes {
+            upstreams.apply(codec::decode(&changes)?);
+            ledger.follow_upstreams(upstreams.clone());
+        }
+    }
+    Ok(())
+}
+
+/// Sends the ring and the upstreams to a node without a log: first all, then each change.
+pub(super) async fn send_changes(
+    peers: &Peers,
+    follower: NodeId,
+    ledger: &LedgerReader,
+    frames: &mpsc::Sender<Result<v1::FollowResponse, Status>>,
+) {
+    let _following = peers.shared.followers.add(follower);
+    let (mut rings, mut upstreams) = (ledger.ring(), ledger.upstreams());
+    let (mut sent_epoch, mut sent_upstreams) = (None, Arc::<RegisteredUpstreams>::default());
+    // A replica without a quorum must not confirm that its ring is the newest.
+    while peers.status().serves {
+        let (ring, newest) =
+            (Arc::clone(&rings.borrow_and_update()), Arc::clone(&upstreams.borrow_and_update()));
+        let is_new_ring = sent_epoch.replace(ring.epoch()) != Some(ring.epoch());
+        let has_new_upstreams = newest.changed_at() != sent_upstreams.changed_at();
+        let changes =
+            has_new_upstreams.then(|| codec::encode(&newest.changes_since(&sent_upstreams)));
+        sent_upstreams = newest;
+        let frame = changes.transpose().map(|upstream_changes| v1::FollowResponse {
+            sender: Some(peers.sender(follower)),
+            ring: is_new_ring.then(|| node_status::to_ring(&ring)),
+            upstream_changes,
+        });
+        if frames.send(frame.map_err(|error| Status::internal(error.to_string()))).await.is_err() {
+            return;
+        }
+        // Cancel-safe: both only wait.
+        let changed = async {
+            tokio::select! {
+                changed = rings.changed() => changed,
+                changed = upstreams.changed() => changed,
+            }
+        };
+        if let Ok(Err(_)) = clock::timeout(RING_HEARTBEAT_INTERVAL, changed).await {
+            return;
+        }
+    }
+}

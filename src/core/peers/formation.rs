@@ -1,0 +1,246 @@
+//! Joins or founds a cluster when a node starts.
+//!
+//! A node with a log stays in its cluster. Otherwise it joins the cluster of the nodes that it
+//! reaches, if it grants or is about to. If no reachable node has a cluster, enough of them found
+//! one by a Paxos round: see `engine::founding`. The node with the lowest id proposes.
+
+use std::collections::BTreeSet;
+use std::num::NonZeroUsize;
+use std::sync::Arc;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use tokio::task::JoinSet;
+use tonic::Status;
+
+use super::Peers;
+use super::link::PeerObservation;
+use crate::clock;
+use crate::consensus::transport::{CallKind, Transport as _};
+use crate::consensus::{ClusterIdentityError, Consensus, ConsensusError, FoundingAnswer};
+use crate::engine::founding::{Ballot, Founding, Proposer};
+use crate::engine::grant::{ClusterId, NodeId};
+use crate::engine::time::Timestamp;
+use crate::events;
+use crate::wire::codec;
+
+/// How often a node checks which others are reachable.
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+/// How long the set of reachable nodes must be unchanged before a node proposes a founding. This
+/// includes the nodes that start at the same time.
+const STABLE_FOR: Duration = Duration::from_millis(300);
+
+/// How long to wait for an answer. The other node syncs its disk first.
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// The longest pause before the next attempt. It is random, so that two proposers do not keep
+/// outbidding each other.
+const MAX_BACKOFF_MILLIS: u64 = 300;
+
+/// How often a node without a cluster logs what it waits for.
+const WARN_INTERVAL: Duration = Duration::from_secs(10);
+
+/// A message of the founding round.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum FoundingMessage {
+    Prepare(Ballot),
+    Accept(Ballot, Founding),
+    /// The founding that was chosen.
+    Chosen(Founding),
+}
+
+/// Joins or founds a cluster, and returns as soon as this node is in one.
+///
+/// # Errors
+/// When consensus has stopped, the cluster's ledger has a level that this release does not know, or
+/// the only nodes with a cluster may be those of an incompatible release.
+pub(crate) async fn join_or_found_cluster(
+    peers: &Peers,
+    consensus: &Arc<Consensus>,
+    expect: NonZeroUsize,
+) -> Result<(), ConsensusError> {
+    let (clock, identity) = (peers.shared.clock, consensus.identity());
+    let mut stable: Option<(BTreeSet<NodeId>, Timestamp)> = None;
+    let mut highest = None;
+    let mut warn_at = clock.now() + Duration::from_secs(2);
+    loop {
+        if consensus.has_log().await? {
+            return Ok(());
+        }
+        if identity.is_bound() {
+            // The node may have stopped after the founding was chosen, and before the first entry.
+            return match identity.chosen() {
+                Some(founding) => consensus.found(&founding).await,
+                None => Ok(()),
+            };
+        }
+        let (now, reachable): (_, Vec<PeerObservation>) =
+            (clock.now(), peers.reachable().collect());
+        let mut serving: BTreeSet<ClusterId> = reachable
+            .iter()
+            .filter(|peer| peer.status.serves)
+            .filter_map(|peer| peer.cluster)
+            .collect();
+        if serving.is_empty() {
+            serving = peers.gathering_clusters();
+        }
+        let bound = reachable.iter().filter(|peer| peer.cluster.is_some()).count();
+        if let (1, Some(cluster)) = (serving.len(), serving.first()) {
+            reachable
+                .iter()
+                .filter(|peer| peer.status.serves)
+                .try_for_each(|peer| peer.status.level.check())?;
+            events::info!(%cluster, "joining a cluster");
+            consensus.bind(*cluster).await?;
+            continue;
+        }
+        let unbound: BTreeSet<NodeId> = reachable
+            .iter()
+            .filter(|peer| peer.cluster.is_none())
+            .map(|peer| peer.incarnation.node)
+            .chain([peers.node()])
+            .collect();
+        let since = match stable.take() {
+            Some((former, since)) if former == unbound => since,
+            _ => now,
+        };
+        let is_first = unbound.first() == Some(&peers.node());
+        // Its cluster may be granting, so this node must not found a second one.
+        let incompatible = peers.incompatible_peer();
+        if bound == 0
+            && incompatible.is_none()
+            && !peers.expects_heir()
+            && is_first
+            && unbound.len() >= expect.get()
+            && now.saturating_since(since) >= STABLE_FOR
+        {
+            highest = try_founding(peers, consensus, expect, &unbound, highest).await?;
+        }
+        if now >= warn_at {
+            if let Some(reason) = incompatible.filter(|_| bound == 0) {
+                return Err(ConsensusError::Stopped(reason));
+            }
+            let (seen, clusters) = (unbound.len(), serving.len());
+            let report = peers.report();
+            events::warn!(
+                seen, %expect, bound, clusters, peers = ?report,
+                "waiting for enough nodes to found a cluster, or for a cluster with a quorum"
+            );
+            warn_at = now + WARN_INTERVAL;
+        }
+        stable = Some((unbound, since));
+        clock::sleep(POLL_INTERVAL).await;
+    }
+}
+
+/// Proposes a founding to the `seen` nodes, and announces it if it is chosen. Returns the highest
+/// ballot known.
+async fn try_founding(
+    peers: &Peers,
+    consensus: &Arc<Consensus>,
+    expect: NonZeroUsize,
+    seen: &BTreeSet<NodeId>,
+    highest: Option<Ballot>,
+) -> Result<Option<Ballot>, ConsensusError> {
+    let identity = consensus.identity();
+    let ballot = Ballot::after(highest.max(identity.promised()), peers.node());
+    let mut proposer = Proposer::new(ballot, expect, Founding::of(identity.cluster(), seen));
+    let own = BTreeSet::from([peers.node()]);
+    let others = seen.difference(&own).copied().collect();
+    // This node's own promise is on disk before other nodes see the ballot, so no ballot is used
+    // twice.
+    let mut promises = broadcast(peers, consensus, &own, &FoundingMessage::Prepare(ballot)).await;
+    promises.extend(broadcast(peers, consensus, &others, &FoundingMessage::Prepare(ballot)).await);
+    for (node, answer) in promises {
+        if let FoundingAnswer::Promise(promise) = answer {
+            proposer.on_promise(node, promise);
+        }
+    }
+    if let Some(founding) = proposer.accept_request().cloned() {
+        for (node, answer) in
+            broadcast(peers, consensus, seen, &FoundingMessage::Accept(ballot, founding)).await
+        {
+            if let FoundingAnswer::Acceptance(acceptance) = answer {
+                proposer.on_acceptance(node, acceptance);
+            }
+        }
+    }
+    if let Some(founding) = proposer.chosen().cloned() {
+        events::info!(cluster = %founding.cluster, voters = ?founding.voters, "founded a cluster");
+        broadcast(peers, consensus, seen, &FoundingMessage::Chosen(founding)).await;
+        return Ok(None);
+    }
+    clock::sleep(Duration::from_millis(rand::random_range(0..MAX_BACKOFF_MILLIS))).await;
+    Ok(Some(proposer.highest_ballot()))
+}
+
+/// Sends `message` to all `nodes` at once, and returns the answers that arrive in time. `nodes` may
+/// include this node.
+async fn broadcast(
+    peers: &Peers,
+    consensus: &Arc<Consensus>,
+    nodes: &BTreeSet<NodeId>,
+    message: &FoundingMessage,
+) -> Vec<(NodeId, FoundingAnswer)> {
+    let Ok(body) = codec::encode(message) else { return Vec::new() };
+    let mut calls = JoinSet::new();
+    for &node in nodes {
+        let (peers, consensus, body) = (peers.clone(), Arc::clone(consensus), body.clone());
+        calls.spawn(async move {
+            let answer = if node == peers.node() {
+                answer(&consensus, &body).await.map_err(|status| status.message().to_owned())
+            } else {
+                peers
+                    .call(node, CallKind::Founding, body, ANSWER_TIMEOUT)
+                    .await
+                    .map_err(|error| error.to_string())
+            };
+            (node, answer.and_then(|body| codec::decode(&body).map_err(|error| error.to_string())))
+        });
+    }
+    let mut answers = Vec::new();
+    while let Some(call) = calls.join_next().await {
+        match call {
+            Ok((node, Ok(answer))) => answers.push((node, answer)),
+            Ok((node, Err(error))) => {
+                events::debug!(%node, %error, "a node did not answer a founding message")
+            }
+            Err(error) => events::warn!(%error, "the task of a founding message failed"),
+        }
+    }
+    answers
+}
+
+/// Answers a founding message, which may come from this node itself.
+///
+/// # Errors
+/// A status that describes the invalid message, or the failure of this node.
+pub(super) async fn answer(consensus: &Arc<Consensus>, body: &[u8]) -> Result<Vec<u8>, Status> {
+    let identity = Arc::clone(consensus.identity());
+    let message = codec::decode::<FoundingMessage>(body)
+        .map_err(|error| Status::invalid_argument(format!("body: {error}")))?;
+    let answer = match message {
+        FoundingMessage::Prepare(ballot) => blocking(move || identity.prepare(ballot)).await?,
+        FoundingMessage::Accept(ballot, founding) => {
+            blocking(move || identity.accept(ballot, founding)).await?
+        }
+        FoundingMessage::Chosen(founding) => {
+            consensus
+                .found(&founding)
+                .await
+                .map_err(|error| Status::unavailable(error.to_string()))?;
+            FoundingAnswer::Bound
+        }
+    };
+    codec::encode(&answer).map_err(|error| Status::internal(error.to_string()))
+}
+
+async fn blocking(
+    work: impl FnOnce() -> Result<FoundingAnswer, ClusterIdentityError> + Send + 'static,
+) -> Result<FoundingAnswer, Status> {
+    let done = tokio::task::spawn_blocking(work)
+        .await
+        .map_err(|error| Status::internal(error.to_string()))?;
+    done.map_err(|error| Status::unavailable(error.to_string()))
+}

@@ -1,0 +1,86 @@
+//! Lets an operator replace a cluster that has lost its majority, where healing does not.
+
+use std::collections::BTreeSet;
+
+use thiserror::Error;
+
+use super::{Inheritance, outage};
+use crate::consensus::Consensus;
+use crate::engine::grant::{ClusterId, NodeId};
+use crate::engine::healing::{Contact, LogPosition, Predecessor, RECENT};
+use crate::peers::Peers;
+
+/// Why no new cluster was forced.
+#[derive(Debug, Clone, PartialEq, Eq, Error)]
+pub enum ForceError {
+    #[error("the node has no peers, or is opening its log: there is no cluster to replace")]
+    NoCluster,
+    #[error("the node's cluster has a majority, so there is nothing to recover")]
+    Works,
+    #[error("a second cluster would exceed the limits, because {}", outage::replaced_by(*.0))]
+    Replaced((NodeId, ClusterId)),
+    #[error(
+        "node {node} has no log, so there is nothing to recover: choose a voter or a learner; if \
+         none is left, start all nodes again with empty data directories"
+    )]
+    NoLog { node: NodeId },
+    #[error("the node belongs to cluster {found} by now, not to {expected:?}: check its status")]
+    OtherCluster { expected: String, found: ClusterId },
+}
+
+/// A running node from which a new cluster can be made.
+#[derive(Debug, Clone)]
+pub struct Survivor {
+    pub node: NodeId,
+    pub cluster: ClusterId,
+    pub voters: BTreeSet<NodeId>,
+    pub log: LogPosition,
+    pub tracked: usize,
+    /// The address of a reachable node of the same cluster with a longer log.
+    pub longer_log_at: Option<String>,
+}
+
+impl Peers {
+    /// Describes this node as the origin of a new cluster.
+    ///
+    /// # Errors
+    /// When its cluster or that of a peer works, or it has no log.
+    pub(crate) fn survivor(&self, consensus: &Consensus) -> Result<Survivor, ForceError> {
+        // A node that is catching up has had no contact with its majority yet.
+        let is_isolated = *self.shared.is_isolated.borrow();
+        if !is_isolated || self.reachable().any(|peer| peer.status.serves) {
+            return Err(ForceError::Works);
+        }
+        if let Some(rival) = self.with_census(|census| census.rival()) {
+            return Err(ForceError::Replaced(rival));
+        }
+        let (node, cluster) = (self.node(), self.shared.identity.cluster());
+        let log = consensus.log_position().ok_or(ForceError::NoLog { node })?;
+        let now = self.clock().now();
+        let log_of = |contact: Contact| {
+            let answer = contact.answer.filter(|answer| now < answer.asked_at + RECENT)?;
+            answer.report.healing.log.filter(|_| answer.report.cluster == Some(cluster))
+        };
+        let links = self.links();
+        let logs = links.iter().filter_map(|link| Some((log_of(link.contact())?, link.address())));
+        let longer = logs.max().filter(|(longest, _)| *longest > log);
+        Ok(Survivor {
+            node,
+            cluster,
+            voters: consensus.raft_status().voters,
+            log,
+            tracked: consensus.ledger().tracked(),
+            longer_log_at: longer.map(|(_, address)| address.to_owned()),
+        })
+    }
+
+    /// Has this node continue as the heir of its cluster. The nodes that do not answer count as
+    /// dead.
+    pub(crate) fn force_new_cluster(&self) {
+        let dead = self.with_census(|census| census.in_doubt().cloned().collect());
+        *self.shared.healing.forced.lock() = Some(Inheritance {
+            predecessor: Predecessor::DeclaredDead(dead),
+            replaces: Some(self.shared.identity.cluster()),
+        });
+    }
+}

@@ -1,0 +1,195 @@
+//! Explains why a cluster grants nothing, and what an operator can do.
+
+use std::fmt::Display;
+use std::time::Duration;
+
+use super::HealingConfig;
+use crate::consensus::Consensus;
+use crate::engine::grant::{ClusterId, NodeId};
+use crate::engine::healing::{Census, LogPosition, MandateState, Obstacle, Step};
+use crate::engine::time::Timestamp;
+use crate::events;
+use crate::peers::Peers;
+
+/// When an outage is first logged, and how often then. Healing has usually begun before.
+const FIRST_LOG_AFTER: Duration = Duration::from_secs(5);
+const LOG_INTERVAL: Duration = Duration::from_secs(10);
+
+/// How many nodes or addresses a message names.
+const MAX_NAMED: usize = 5;
+
+const FORCE: &str = "if they are gone for good, run `turnstile force-new-cluster --node ADDRESS` \
+                     with the public address of the node that has the longest log";
+
+impl Peers {
+    /// The cause and the remedy. `None` while the cluster works.
+    pub(super) fn describe_outage(
+        &self,
+        census: &Census<'_, String>,
+        step: &Step<String>,
+        config: &HealingConfig,
+        consensus: &Consensus,
+    ) -> Option<String> {
+        if self.has_working_cluster() || census.own.is_leaving {
+            return None;
+        }
+        if let Some(incompatible) = self.incompatible_peer() {
+            return Some(incompatible.to_string());
+        }
+        if census.own.cluster.is_none() {
+            return Some(self.without_cluster(config));
+        }
+        if let (Step::Wait(_), Some(rival)) = (step, census.rival()) {
+            return Some(replaced_by(rival));
+        }
+        let cause = self.cause(census, consensus);
+        let is_new = census.own.healing.log.is_none_or(|log| log == LogPosition::EMPTY)
+            || consensus.ledger().is_just_inherited();
+        let has_served = self.shared.healing.serves_since.lock().is_some();
+        let remedy = match step {
+            Step::Stay if is_new && !has_served => {
+                return Some(awaited_mandate(census));
+            }
+            // A client quotes this at once, and then only after a minute.
+            Step::Stay if !config.heals => self.remedy(Obstacle::HealingOff),
+            Step::Stay => {
+                "it heals if enough nodes run; otherwise see `turnstile status`".to_owned()
+            }
+            Step::StartAsNewNode if config.keeps_id => {
+                "another cluster has replaced this one: empty the data directory, and start the \
+                 node without `expected_node`"
+                    .to_owned()
+            }
+            Step::StartAsNewNode | Step::Inherit(_) => self.remedy(Obstacle::InProgress),
+            Step::Wait(obstacle) => self.remedy(*obstacle),
+        };
+        Some(format!("{cause}; {remedy}"))
+    }
+
+    fn without_cluster(&self, config: &HealingConfig) -> String {
+        if let Some(outage) = self.reachable().find(|peer| peer.cluster.is_some()) {
+            return format!(
+                "this node has no cluster, and that of node {} grants nothing; `turnstile status` \
+                 for that node names the cause and the remedy",
+                outage.incarnation.node
+            );
+        }
+        let (seen, expect) = (self.reachable().count() + 1, config.expect);
+        let lookup = self.shared.healing.lookup_error.lock().clone();
+        let lookup = lookup.filter(|_| config.heals).map(|error| format!(" ({error})"));
+        format!(
+            "there is no cluster yet, and {seen} of the {expect} nodes that found one (`expect`) \
+             are running; start the others, and check `peers`{}",
+            lookup.unwrap_or_default()
+        )
+    }
+
+    fn cause(&self, census: &Census<'_, String>, consensus: &Consensus) -> String {
+        let by_log = || consensus.known_replicas().map(|(known, _)| known.replicas);
+        let voters = self.replicas().or_else(by_log).unwrap_or_default().voters;
+        let missing: Vec<_> = voters.iter().filter(|voter| !self.is_present(**voter)).collect();
+        if !missing.is_empty() && missing.len() * 2 >= voters.len() {
+            let (count, all, names) = (missing.len(), voters.len(), named(missing));
+            return format!(
+                "the cluster has lost its majority: {count} of its {all} voters do not answer \
+                 ({names})"
+            );
+        }
+        let in_doubt: Vec<_> = census.in_doubt().collect();
+        if census.own.healing.heals && !in_doubt.is_empty() {
+            return format!(
+                "another cluster may be granting at the listed addresses that do not answer ({})",
+                named(in_doubt)
+            );
+        }
+        if census.own.healing.mandate == MandateState::Lapsed {
+            return "the cluster was cut off from nodes that may have replaced it".to_owned();
+        }
+        "the cluster has no leader that may grant".to_owned()
+    }
+
+    fn remedy(&self, obstacle: Obstacle) -> String {
+        match obstacle {
+            Obstacle::HealingOff => {
+                format!("healing is off, so start the missing nodes with their data, or, {FORCE}")
+            }
+            Obstacle::NoRecords => {
+                let error = self.shared.healing.lookup_error.lock().clone();
+                let error = error.unwrap_or_else(|| "no answer yet".to_owned());
+                format!("it heals when the names of the peers can be looked up ({error})")
+            }
+            Obstacle::NotListed => format!(
+                "the records of the peers do not list this node, so it cannot heal: publish the \
+                 addresses of nodes that are not ready, too, or, {FORCE}"
+            ),
+            Obstacle::Unguarded(node) => format!(
+                "it cannot heal, because the missing node {node} has `heal` off or a former \
+                 release: start the missing nodes with their data, or, {FORCE}"
+            ),
+            Obstacle::TooFew { ready, needed, listed } => format!(
+                "it heals when {needed} nodes are ready for it, and {ready} of the {listed} listed \
+                 ones are: start more nodes, or remove the dead ones from the records, or, {FORCE}"
+            ),
+            Obstacle::Restarting => "it heals by itself unless they return soon".to_owned(),
+            Obstacle::InProgress => "it is healing, and needs no action".to_owned(),
+        }
+    }
+}
+
+/// Explains why a node must not be recovered: its cluster would grant beside the other one.
+pub(super) fn replaced_by((node, cluster): (NodeId, ClusterId)) -> String {
+    format!(
+        "this node's cluster has no majority, and its peer {node} grants in cluster {cluster}: if \
+         that has replaced this one, start this node with an empty data directory, otherwise \
+         correct `peers`"
+    )
+}
+
+/// Explains the wait of a cluster that was just founded or inherited.
+fn awaited_mandate(census: &Census<'_, String>) -> String {
+    let in_doubt: Vec<_> = census.in_doubt().collect();
+    if in_doubt.is_empty() || !census.own.healing.heals {
+        return "a new cluster is starting, and needs no action".to_owned();
+    }
+    format!(
+        "a new cluster waits until no other can be granting at the listed addresses that do not \
+         answer ({}); it needs more than half of the listed nodes, and starts sooner if the dead \
+         ones are removed from the records, or, {FORCE}",
+        named(in_doubt)
+    )
+}
+
+fn named(all: Vec<impl Display>) -> String {
+    let more = (all.len() > MAX_NAMED).then(|| "…".to_owned());
+    let names: Vec<_> = all.iter().take(MAX_NAMED).map(ToString::to_string).chain(more).collect();
+    names.join(", ")
+}
+
+/// Logs an outage that lasts, and its end.
+#[derive(Debug)]
+pub(super) struct OutageLog {
+    due_at: Timestamp,
+    is_logged: bool,
+}
+
+impl OutageLog {
+    pub(super) fn new(now: Timestamp) -> Self {
+        Self { due_at: now + FIRST_LOG_AFTER, is_logged: false }
+    }
+
+    pub(super) fn log(&mut self, now: Timestamp, outage: Option<&str>) {
+        match outage {
+            Some(outage) if now >= self.due_at => {
+                events::warn!("nothing is granted: {outage}");
+                *self = Self { due_at: now + LOG_INTERVAL, is_logged: true };
+            }
+            Some(_) => {}
+            None => {
+                if self.is_logged {
+                    events::info!("the outage has ended");
+                }
+                *self = Self::new(now);
+            }
+        }
+    }
+}

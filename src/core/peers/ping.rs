@@ -1,0 +1,233 @@
+//! Pings an address to learn which node is there, and its status.
+
+use std::error::Error;
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+
+use prost::Message as _;
+use thiserror::Error;
+use tokio::sync::watch;
+use tonic::{Response, Status};
+
+use super::compatibility::Incompatible;
+use super::duplicate_node_id::DuplicateNodeId;
+use super::link::{Link, PeerObservation, PingResult};
+use super::{PeerIdentity, Peers};
+use crate::clock;
+use crate::engine::grant::{Incarnation, NodeId};
+use crate::engine::healing::{Answer, Report};
+use crate::engine::time::Timestamp;
+use crate::events;
+use crate::wire::{healing, node_status, v1};
+
+const PING_TIMEOUT: Duration = Duration::from_millis(300);
+
+/// How many pings in a row a leader leaves out, because heartbeats and the pings of its follower
+/// report the same. Only its own pings measure the round trip and find new addresses.
+const MAX_SKIPPED: u32 = 7;
+
+/// The same for a leader that heals. Healing counts only answers to pings, and doubts an address
+/// whose last one is older than [`RECENT`](crate::engine::healing::RECENT).
+const MAX_SKIPPED_WITH_HEALING: u32 = 1;
+
+/// Pings the address of `link`. Runs until it is dropped, or until the address turns out to be this
+/// node's own.
+pub(super) async fn ping(peers: &Peers, link: &Arc<Link>) {
+    let mut changed = peers.shared.changed.subscribe();
+    loop {
+        let answer = ping_once(peers, link).await;
+        let is_news = link.record_ping(&match &answer {
+            Ok(_) => PingResult::Answered,
+            Err(error @ PingError::Incompatible(_)) => PingResult::Incompatible(error.to_string()),
+            Err(error) => PingResult::Failed(error.to_string()),
+        });
+        match answer {
+            // This node's own address, from a list that all nodes share.
+            Ok(peer) if peer.node == peers.node() => return,
+            Err(error) if is_news => log_error(link, &error),
+            Ok(_) | Err(_) => {}
+        }
+        let heals = peers.healing_status().heals;
+        for _ in 0..=if heals { MAX_SKIPPED_WITH_HEALING } else { MAX_SKIPPED } {
+            let interval = until_due(peers, link, &mut changed).await;
+            let leads = {
+                let status = peers.shared.status.lock();
+                status.serves && status.leader == Some(peers.node())
+            };
+            if !(leads && link.is_up_to_date(peers.shared.clock.now(), interval)) {
+                break;
+            }
+        }
+    }
+}
+
+/// Sends one ping and records its answer.
+async fn ping_once(peers: &Peers, link: &Arc<Link>) -> Result<Incarnation, PingError> {
+    let pinged_at = peers.shared.clock.now();
+    let response = within_timeout(greet(peers, link, pinged_at)).await?;
+    let round_trip = peers.shared.clock.now().saturating_since(pinged_at);
+    match within_timeout(peers.incompatibility(link, &response)).await? {
+        Some(incompatible) => Err(PingError::Incompatible(incompatible)),
+        None => {
+            let answer = parse_answer(peers, link, &response, pinged_at);
+            let recorded = record_response(peers, link, response, round_trip);
+            // A node that was bound to another cluster while it answered is refused only here.
+            if let Some(answer) = answer.filter(|_| link.duplicate().is_none()) {
+                link.record_answer(answer);
+            }
+            recorded
+        }
+    }
+}
+
+async fn within_timeout<T>(call: impl Future<Output = Result<T, String>>) -> Result<T, PingError> {
+    let answer = clock::timeout(PING_TIMEOUT, call).await;
+    answer.unwrap_or_else(|timed_out| Err(timed_out.to_string())).map_err(PingError::NoAnswer)
+}
+
+/// `trouble` is a deprecated name, for queries that were written against release 0.1.0.
+fn log_error(link: &Link, error: &PingError) {
+    let address = link.address();
+    match error {
+        PingError::Duplicate(_) => {
+            events::error!(%address, %error, trouble = %error, "two processes use one node id");
+        }
+        PingError::Incompatible(_) => {
+            events::error!(%address, %error, "a peer runs an incompatible release");
+        }
+        PingError::NoAnswer(_) | PingError::Rejected(_) => {
+            events::warn!(%address, %error, trouble = %error, "a ping failed; retrying");
+        }
+    }
+}
+
+/// Waits until the next ping is due, and returns the interval of pings.
+async fn until_due(peers: &Peers, link: &Link, changed: &mut watch::Receiver<()>) -> Duration {
+    // Either node may become a replica meanwhile, and then needs more frequent pings.
+    let mut interval = peers.ping_interval(link);
+    loop {
+        let other_interval = async {
+            while changed.changed().await.is_ok() && peers.ping_interval(link) == interval {}
+        };
+        if let Some(every) = interval {
+            if clock::timeout(clock::until_tick(every), other_interval).await.is_err()
+                && peers.ping_interval(link).is_some()
+            {
+                return every;
+            }
+        } else {
+            link.disconnect();
+            other_interval.await;
+        }
+        interval = peers.ping_interval(link);
+        if let Some(every) = interval.filter(|every| is_overdue(peers, link, *every)) {
+            return every;
+        }
+    }
+}
+
+/// Whether the last answer is older than `interval`.
+fn is_overdue(peers: &Peers, link: &Link, interval: Duration) -> bool {
+    link.observed(|peer| peers.shared.clock.now().saturating_since(peer.at) >= interval)
+}
+
+/// Sends a ping. During a session, it shares the stream of small calls.
+async fn greet(
+    peers: &Peers,
+    link: &Link,
+    pinged_at: Timestamp,
+) -> Result<v1::GreetResponse, String> {
+    let request = peers.greeting();
+    if link.session().is_none() {
+        let response = link.client().greet(request).await;
+        return response.map(Response::into_inner).map_err(|status| {
+            record_failure(peers, link, &status, pinged_at);
+            status.message().to_owned()
+        });
+    }
+    let (kind, body) = (v1::CallKind::Greet.into(), request.encode_to_vec());
+    let body = link.exchange().call(v1::CallRequest { sender: None, kind, body }).await?;
+    v1::GreetResponse::decode(&*body).map_err(|error| error.to_string())
+}
+
+/// Records what a failed ping shows: that no node runs there, or one of another cluster.
+fn record_failure(peers: &Peers, link: &Link, status: &Status, pinged_at: Timestamp) {
+    let mut causes = std::iter::successors(status.source(), |cause| (*cause).source());
+    let is_refusal = |error: &io::Error| error.kind() == io::ErrorKind::ConnectionRefused;
+    if causes.any(|cause| cause.downcast_ref().is_some_and(is_refusal)) {
+        link.record_refusal(pinged_at);
+    } else if let Ok(response) = v1::GreetResponse::decode(status.details())
+        && let Some(answer) = parse_answer(peers, link, &response, pinged_at)
+    {
+        link.record_answer(answer);
+    }
+}
+
+/// What healing needs of a response from a node of any cluster. `None` if it is not valid.
+fn parse_answer(
+    peers: &Peers,
+    link: &Link,
+    response: &v1::GreetResponse,
+    asked_at: Timestamp,
+) -> Option<Answer> {
+    peers.locate(NodeId::new(response.sender.as_ref()?.node), link.address());
+    let PeerIdentity { incarnation, cluster, is_bound } =
+        peers.identify_of_any_cluster(response.sender.as_ref()).ok()?;
+    let status = node_status::parse_node_status(response.status.clone());
+    let report = Report {
+        incarnation,
+        cluster: is_bound.then_some(cluster),
+        serves: status.serves,
+        is_leaving: status.is_leaving,
+        healing: healing::parse_healing(response.healing.clone(), &status),
+    };
+    Some(Answer { asked_at, report })
+}
+
+/// Why a ping has failed.
+#[derive(Debug, Error)]
+enum PingError {
+    #[error("{0}")]
+    NoAnswer(String),
+    #[error("{0}")]
+    Incompatible(Incompatible),
+    #[error("{}", .0.message())]
+    Rejected(#[from] Status),
+    #[error(transparent)]
+    Duplicate(#[from] DuplicateNodeId),
+}
+
+/// Records the answer to a ping.
+fn record_response(
+    peers: &Peers,
+    link: &Arc<Link>,
+    response: v1::GreetResponse,
+    round_trip: Duration,
+) -> Result<Incarnation, PingError> {
+    let v1::GreetResponse { sender, status, addresses, wall_clock, .. } = response;
+    let identity = peers.identify(sender.as_ref())?;
+    let status = node_status::parse_node_status(status);
+    peers.learn_from(&identity, &status);
+    let PeerIdentity { incarnation, cluster, is_bound } = identity;
+    let at = peers.shared.clock.now();
+    let peer = PeerObservation {
+        incarnation,
+        cluster: is_bound.then_some(cluster),
+        status,
+        at,
+        round_trip,
+        wall_clock: wall_clock.map(|clock| (at, node_status::parse_wall_clock(clock))),
+    };
+    let former = peers.shared.links.record_observation(link, peer)?;
+    peers.add_hints(addresses);
+    if former.as_ref().is_none_or(|former| {
+        former.incarnation != incarnation || former.cluster.is_some() != is_bound
+    }) {
+        peers.shared.changed.send_replace(());
+    }
+    if former.is_none_or(|former| former.incarnation.node != incarnation.node) {
+        events::info!(address = %link.address(), node = %incarnation.node, "a peer is reachable");
+    }
+    Ok(incarnation)
+}

@@ -1,0 +1,85 @@
+//! Sends requests of the gateway to the nodes that own their connections.
+//!
+//! They have a connection of their own, as there may be hundreds of them, and calls between
+//! replicas must not wait for them.
+
+use std::sync::Arc;
+
+use parking_lot::RwLock;
+use tokio::sync::{Semaphore, watch};
+
+use super::{Peers, RelayService};
+use crate::consensus::transport::Unreachable;
+use crate::engine::grant::NodeId;
+use crate::engine::key::ConnectionKey;
+use crate::engine::ring::Ring;
+use crate::wire::v1;
+
+/// How many requests of this node may be at others. A connection takes 1,024 at the same time.
+const MAX_REQUESTS: usize = 1_000;
+
+/// Sends requests to the nodes that own their connections.
+#[derive(Debug, Clone)]
+pub struct Relay {
+    cluster: Arc<RwLock<Cluster>>,
+    places: Arc<Semaphore>,
+}
+
+/// The cluster that the node is in now.
+#[derive(Debug)]
+struct Cluster {
+    peers: Option<Peers>,
+    ring: watch::Receiver<Arc<Ring>>,
+}
+
+impl Relay {
+    pub(crate) fn new(peers: Option<Peers>, ring: watch::Receiver<Arc<Ring>>) -> Self {
+        let cluster = Arc::new(RwLock::new(Cluster { peers, ring }));
+        Self { cluster, places: Arc::new(Semaphore::new(MAX_REQUESTS)) }
+    }
+
+    /// Continues in the node's next cluster, with the same service.
+    pub(crate) fn switch_to(&self, peers: Option<Peers>, ring: watch::Receiver<Arc<Ring>>) {
+        let former = std::mem::replace(&mut *self.cluster.write(), Cluster { peers, ring });
+        if let Some(service) = former.peers.and_then(|peers| peers.shared.relay.lock().take()) {
+            self.serve(service);
+        }
+    }
+
+    /// Answers requests of other nodes with `service`, from now on.
+    pub fn serve(&self, service: Arc<dyn RelayService>) {
+        if let Some(peers) = &self.cluster.read().peers {
+            *peers.shared.relay.lock() = Some(service);
+        }
+    }
+
+    /// The owner of a connection. `None` if it is this node, or there is none.
+    pub fn other_owner(&self, key: &ConnectionKey) -> Option<NodeId> {
+        let Cluster { peers, ring } = &*self.cluster.read();
+        let owner = ring.borrow().owner(key)?.node;
+        (owner != peers.as_ref()?.node()).then_some(owner)
+    }
+
+    /// Sends a request to a node, and waits for its response for as long as the node is there.
+    ///
+    /// # Errors
+    /// If there is no response. The request may have been sent to its upstream.
+    pub async fn send(
+        &self,
+        to: NodeId,
+        request: v1::RelayRequest,
+    ) -> Result<v1::RelayResponse, Unreachable> {
+        let unreachable = |reason: &str| Unreachable { node: to, reason: reason.to_owned() };
+        let _place =
+            self.places.try_acquire().map_err(|_| unreachable("too many requests are there"))?;
+        let peers = self.cluster.read().peers.clone();
+        let link = peers.as_ref().and_then(|peers| Some((peers, peers.link_to(to)?)));
+        let (peers, link) = link.ok_or_else(|| unreachable("its address is not known"))?;
+        if peers.is_partitioned(to) {
+            return Err(unreachable("it is cut off by fault injection"));
+        }
+        let request = v1::RelayRequest { sender: Some(peers.sender(to)), ..request };
+        let response = link.relay_client().relay(request).await;
+        response.map(tonic::Response::into_inner).map_err(|status| unreachable(status.message()))
+    }
+}

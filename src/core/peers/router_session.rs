@@ -1,0 +1,259 @@
+//! The router's end of a session: sends the acquires for connections that another node owns, all in
+//! one stream.
+//!
+//! Promises: each acquire gets one reply, or loses its reply channel with the session; a grant is
+//! never considered younger than it is; the messages that wait for the stream are bounded.
+//! Must not: retry. The router does, at the node that owns the connection by then.
+
+mod outbox;
+
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use tokio::sync::{Notify, oneshot};
+
+use self::outbox::Outbox;
+use crate::clock::{self, Clock};
+use crate::engine::cost::Cost;
+use crate::engine::grant::{CallReport, Epoch, NodeId, RequestId};
+use crate::engine::key::ConnectionKey;
+use crate::engine::ledger::Adjustment;
+use crate::engine::rate::Niceness;
+use crate::engine::session::{RoutedAcquire, RouterEnd};
+use crate::events;
+use crate::owner::{Offer, OwnerReply, RemoteOwner, Ticket};
+use crate::wire::adjustment::{RoutedAdjustment, to_adjustment};
+use crate::wire::explanation::to_explain_request;
+use crate::wire::fields::to_call_report;
+use crate::wire::peer::{self, RoutedAnswer, RoutedRefusal};
+use crate::wire::v1;
+use crate::wire::v1::router_message::Message as RouterPayload;
+
+/// A request without a reply yet.
+#[derive(Debug)]
+struct OpenRequest {
+    reply: oneshot::Sender<OwnerReply>,
+    key: ConnectionKey,
+    id: RequestId,
+    niceness: Niceness,
+    cost: Cost,
+    /// Held by an adjustment, because its caller may go away before the reply arrives. The caller
+    /// of an acquire holds its own ticket.
+    #[expect(dead_code, reason = "it counts as in flight until it is dropped")]
+    ticket: Option<Arc<Ticket>>,
+}
+
+impl OpenRequest {
+    fn of(acquire: &RoutedAcquire) -> (Self, oneshot::Receiver<OwnerReply>) {
+        let (reply, answer) = oneshot::channel();
+        let RoutedAcquire { id, niceness, cost, ref key, .. } = *acquire;
+        (Self { reply, key: key.clone(), id, niceness, cost, ticket: None }, answer)
+    }
+}
+
+#[derive(Debug, Default)]
+struct SessionState {
+    outbox: Outbox,
+    requests: RouterEnd<OpenRequest>,
+}
+
+/// The router's end of a session with one run of another node.
+#[derive(Debug)]
+pub(crate) struct RouterSession {
+    node: NodeId,
+    clock: Clock,
+    state: Mutex<SessionState>,
+    outbox_filled: Notify,
+    end_signal: Notify,
+}
+
+impl RouterSession {
+    pub(super) fn new(node: NodeId, clock: Clock) -> Self {
+        Self {
+            node,
+            clock,
+            state: Mutex::default(),
+            outbox_filled: Notify::new(),
+            end_signal: Notify::new(),
+        }
+    }
+
+    pub(crate) const fn node(&self) -> NodeId {
+        self.node
+    }
+
+    /// Sends an acquire. Its reply channel closes if the session ends first.
+    pub(crate) fn acquire(&self, acquire: &RoutedAcquire) -> (u64, oneshot::Receiver<OwnerReply>) {
+        let (request, answer) = OpenRequest::of(acquire);
+        let message = RouterPayload::Acquire(peer::to_acquire(acquire));
+        let mut state = self.state.lock();
+        let number = state.requests.open(Some(&acquire.limits), request);
+        self.push(&mut state, number, message);
+        (number, answer)
+    }
+
+    /// Sends an adjustment to the owner of `key`.
+    pub(crate) fn adjust(
+        &self,
+        key: &ConnectionKey,
+        epoch: Epoch,
+        adjustment: Adjustment,
+        ticket: Arc<Ticket>,
+    ) -> oneshot::Receiver<OwnerReply> {
+        let message = to_adjustment(&RoutedAdjustment { key: key.clone(), epoch, adjustment });
+        self.send_control(key, RouterPayload::Adjust(message), Some(ticket))
+    }
+
+    /// Queries a waiting request's position and estimated wait.
+    pub(crate) fn explain(
+        &self,
+        key: &ConnectionKey,
+        request: RequestId,
+    ) -> oneshot::Receiver<OwnerReply> {
+        self.send_control(key, RouterPayload::Explain(to_explain_request(key, request)), None)
+    }
+
+    fn send_control(
+        &self,
+        key: &ConnectionKey,
+        message: RouterPayload,
+        ticket: Option<Arc<Ticket>>,
+    ) -> oneshot::Receiver<OwnerReply> {
+        let (reply, answer) = oneshot::channel();
+        let (id, niceness, cost) = (RequestId::new(0), Niceness::URGENT, Cost::ZERO);
+        let request = OpenRequest { reply, key: key.clone(), id, niceness, cost, ticket };
+        let mut state = self.state.lock();
+        let number = state.requests.open(None, request);
+        self.push(&mut state, number, message);
+        answer
+    }
+
+    /// Removes an acquire from the owner's queue. A slot that is granted meanwhile is returned. The
+    /// ticket is held until the stream takes the message.
+    pub(crate) fn cancel(&self, number: u64, ticket: Ticket) {
+        let mut state = self.state.lock();
+        // An acquire that has its reply is no longer queued.
+        if state.requests.close(number).is_some() {
+            self.send(&mut state, number, RouterPayload::Cancel(v1::RoutedEnd {}), Some(ticket));
+        }
+    }
+
+    /// Returns a slot that arrived too late, and queues its acquire again in the old position.
+    pub(crate) fn too_late(
+        &self,
+        number: u64,
+        acquire: &RoutedAcquire,
+    ) -> oneshot::Receiver<OwnerReply> {
+        let (request, answer) = OpenRequest::of(acquire);
+        let mut state = self.state.lock();
+        state.requests.reopen(number, Some(&acquire.limits), request);
+        self.push(&mut state, number, RouterPayload::TooLate(v1::RoutedEnd {}));
+        answer
+    }
+
+    fn push(&self, state: &mut SessionState, number: u64, message: RouterPayload) {
+        self.send(state, number, message, None);
+    }
+
+    fn send(
+        &self,
+        state: &mut SessionState,
+        number: u64,
+        message: RouterPayload,
+        ticket: Option<Ticket>,
+    ) {
+        if !state.requests.has_ended() {
+            state.outbox.push(v1::RouterMessage { number, message: Some(message) }, ticket);
+            self.outbox_filled.notify_one();
+        }
+    }
+
+    /// Waits for the next messages. Returns none when it is time for a stamp. Cancel-safe.
+    pub(super) async fn next_messages(&self) -> Vec<v1::RouterMessage> {
+        let stamp_every = {
+            let mut state = self.state.lock();
+            if let Some(messages) = state.outbox.take_frame() {
+                return messages;
+            }
+            state.requests.stamp_interval()
+        };
+        tokio::select! {
+            () = self.outbox_filled.notified() => {}
+            () = clock::sleep(clock::until_tick(stamp_every)) => {}
+        }
+        self.state.lock().outbox.take_frame().unwrap_or_default()
+    }
+
+    /// Passes an owner's reply to the request that waits for it.
+    pub(super) fn handle_reply(self: &Arc<Self>, number: u64, message: v1::owner_message::Message) {
+        let Some(request) = self.state.lock().requests.close(number) else {
+            // Cancelled meanwhile. The owner takes the slot back when it reads the cancellation.
+            return;
+        };
+        let OpenRequest { reply, key, id, niceness, cost, .. } = request;
+        let outcome = match peer::parse_owner_message(message, niceness, cost) {
+            Ok(RoutedAnswer::Granted(grant)) => {
+                let owner: Arc<dyn RemoteOwner> = Arc::<Self>::clone(self);
+                OwnerReply::Granted(Offer::remote(key, id, grant, owner, number))
+            }
+            Ok(RoutedAnswer::Refused(RoutedRefusal::Refusal(refusal))) => {
+                OwnerReply::Refused(Box::new(refusal))
+            }
+            Ok(RoutedAnswer::Refused(RoutedRefusal::Moved(epoch))) => OwnerReply::NotOwner(epoch),
+            Ok(RoutedAnswer::Refused(RoutedRefusal::TooManyKeys(max_keys))) => {
+                OwnerReply::TooManyKeys { max_keys }
+            }
+            Ok(RoutedAnswer::Refused(RoutedRefusal::TooManyInFlight(max_in_flight))) => {
+                OwnerReply::TooManyInFlight { max_in_flight }
+            }
+            Ok(RoutedAnswer::Adjusted(adjusted)) => OwnerReply::Adjusted(Box::new(adjusted)),
+            Ok(RoutedAnswer::Explained(explanation)) => {
+                OwnerReply::Explained(explanation.map(Box::new))
+            }
+            Err(error) => {
+                events::warn!(node = %self.node, %error, "invalid reply from an owner; retrying");
+                self.push(&mut self.state.lock(), number, RouterPayload::Cancel(v1::RoutedEnd {}));
+                return;
+            }
+        };
+        drop(reply.send(outcome));
+    }
+
+    /// Ends the session. Open requests lose their reply channels.
+    pub(super) fn end(&self) {
+        let mut state = self.state.lock();
+        drop(state.requests.end());
+        state.outbox = Outbox::default();
+        self.end_signal.notify_one();
+    }
+
+    /// Waits until the session has been ended. For one task only. Cancel-safe.
+    pub(super) async fn ended(&self) {
+        self.end_signal.notified().await;
+    }
+
+    /// The clock of its stamps.
+    pub(super) const fn clock(&self) -> Clock {
+        self.clock
+    }
+}
+
+impl RemoteOwner for RouterSession {
+    #[cfg(feature = "server")]
+    fn node(&self) -> NodeId {
+        self.node
+    }
+
+    fn give_back(&self, number: u64) {
+        self.push(&mut self.state.lock(), number, RouterPayload::GiveBack(v1::RoutedEnd {}));
+    }
+
+    fn done(&self, number: u64, report: Option<CallReport>) {
+        let (started_age, duration) = to_call_report(report);
+        let done = v1::RoutedDone { started_age, duration };
+        self.push(&mut self.state.lock(), number, RouterPayload::Done(done));
+    }
+}
+
+#[cfg(test)]
+mod tests;

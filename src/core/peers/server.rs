@@ -1,0 +1,317 @@
+//! The gRPC service for other nodes.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::StreamExt as _;
+use futures_util::stream::FuturesUnordered;
+use parking_lot::Mutex;
+use prost::Message as _;
+use tokio::sync::{mpsc, watch};
+use tokio_stream::wrappers::ReceiverStream;
+use tonic::{Request, Response, Status, Streaming};
+
+use super::follow::send_changes;
+use super::formation;
+use super::greeting::Origin;
+use super::local_node::LocalNode;
+use super::owner_session::OwnerSession;
+use super::{PeerIdentity, Peers};
+use crate::clock;
+use crate::consensus::submitter::Submitter;
+use crate::consensus::{ClusterIdentityError, Consensus};
+use crate::engine::format::RELEASE;
+use crate::engine::grant::NodeId;
+use crate::engine::ledger::Level;
+use crate::events;
+use crate::owner::AdminQuery;
+use crate::wire::v1::exchange_response::Result as ExchangeResult;
+use crate::wire::v1::peer_service_server::PeerService;
+use crate::wire::{codec, v1};
+
+/// How many frames may wait for a peer that reads slowly.
+const MAX_FRAMES_IN_FLIGHT: usize = 16;
+
+/// How many calls of one stream are answered at the same time.
+const MAX_CALLS_IN_FLIGHT: usize = 256;
+
+/// How long a new session waits for the router's previous one to end.
+const PREVIOUS_SESSION_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// The parts of a node that answer its peers. They become available one after the other while it
+/// starts. Their sender is dropped when the node has ended.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct NodeServices {
+    /// Available as soon as the log is open.
+    pub consensus: Option<(Arc<Consensus>, Submitter)>,
+    /// Available as soon as the owners run.
+    pub local: Option<LocalNode>,
+}
+
+/// The gRPC service for other nodes.
+#[derive(Debug, Clone)]
+pub(crate) struct PeerServer {
+    peers: Peers,
+    services: watch::Receiver<NodeServices>,
+    /// The current session of each router. Sending a value ends it.
+    sessions: Arc<Mutex<HashMap<NodeId, watch::Sender<()>>>>,
+}
+
+impl PeerServer {
+    pub(crate) fn new(peers: Peers, services: watch::Receiver<NodeServices>) -> Self {
+        Self { peers, services, sessions: Arc::default() }
+    }
+
+    /// Waits until the node has ended. Cancel-safe.
+    pub(super) fn node_ended(&self) -> impl Future<Output = ()> + Send + 'static {
+        let mut services = self.services.clone();
+        async move { while services.changed().await.is_ok() {} }
+    }
+
+    fn consensus(&self) -> Result<(Arc<Consensus>, Submitter), Status> {
+        self.services
+            .borrow()
+            .consensus
+            .clone()
+            .ok_or_else(|| Status::unavailable("the node is starting"))
+    }
+
+    fn local(&self) -> Result<LocalNode, Status> {
+        let local = self.services.borrow().local.clone();
+        local.ok_or_else(|| Status::unavailable("the node is starting"))
+    }
+
+    /// Joins the sender's cluster if this node has none yet.
+    async fn join_cluster(&self, peer: PeerIdentity) -> Result<(), Status> {
+        if !peer.is_bound {
+            return Err(Status::failed_precondition(format!(
+                "node {} has not joined a cluster yet",
+                peer.incarnation.node
+            )));
+        }
+        let identity = Arc::clone(&self.peers.shared.identity);
+        if identity.is_bound() {
+            // Another cluster may have bound this node since the message was verified.
+            let own = identity.cluster();
+            let other = || {
+                Status::failed_precondition(format!(
+                    "this node belongs to cluster {own}, not to {}",
+                    peer.cluster
+                ))
+            };
+            return if own == peer.cluster { Ok(()) } else { Err(other()) };
+        }
+        let bound = tokio::task::spawn_blocking(move || identity.bind(peer.cluster)).await;
+        bound.map_err(|error| Status::internal(error.to_string()))?.map_err(
+            |error| match error {
+                ClusterIdentityError::OtherCluster { .. } => {
+                    Status::failed_precondition(error.to_string())
+                }
+                ClusterIdentityError::Storage(_) | ClusterIdentityError::Stopped => {
+                    Status::unavailable(error.to_string())
+                }
+            },
+        )?;
+        let by = peer.incarnation.node;
+        events::info!(cluster = %peer.cluster, %by, "joined the cluster of a node that called");
+        Ok(())
+    }
+
+    /// Answers one call.
+    async fn answer(
+        &self,
+        request: v1::CallRequest,
+        origin: &Origin,
+    ) -> Result<v1::CallResponse, Status> {
+        if request.kind() == v1::CallKind::Greet {
+            let invalid = |error| Status::invalid_argument(format!("body: {error}"));
+            let greeting = v1::GreetRequest::decode(&*request.body).map_err(invalid)?;
+            let body = self.peers.greet_back(greeting, origin)?.encode_to_vec();
+            return Ok(v1::CallResponse { body });
+        }
+        let (consensus, submitter) = self.consensus()?;
+        let body = match request.kind() {
+            v1::CallKind::Raft => {
+                let peer = self.peers.verify_sender(request.sender.as_ref())?;
+                self.join_cluster(peer).await?;
+                consensus.answer(&request.body).await
+            }
+            v1::CallKind::Commit => {
+                self.peers.verify_member(request.sender.as_ref())?;
+                submitter.answer(&request.body).await
+            }
+            v1::CallKind::Found => {
+                self.peers.verify_sender(request.sender.as_ref())?;
+                Ok(formation::answer(&consensus, &request.body).await?)
+            }
+            v1::CallKind::TriggerElection => {
+                self.peers.verify_member(request.sender.as_ref())?;
+                consensus.trigger_election().await;
+                Ok(Vec::new())
+            }
+            v1::CallKind::AdminQuery => {
+                self.peers.verify_member(request.sender.as_ref())?;
+                let local = self.local()?;
+                match codec::decode::<AdminQuery>(&request.body) {
+                    Ok(query) => codec::encode(&local.responder.answer(query).await),
+                    Err(error) => Err(error),
+                }
+            }
+            v1::CallKind::CatchUp => {
+                self.peers.verify_member(request.sender.as_ref())?;
+                let invalid = |error| Status::invalid_argument(format!("body: {error}"));
+                let request = v1::CatchUpRequest::decode(&*request.body).map_err(invalid)?;
+                let owners = self.local()?.owners;
+                Ok(self.peers.catch_up(request, &consensus, &owners).await.encode_to_vec())
+            }
+            v1::CallKind::Greet | v1::CallKind::Unspecified => {
+                return Err(Status::invalid_argument("kind: is not set: it is required"));
+            }
+        };
+        let body = body.map_err(|error| Status::invalid_argument(format!("body: {error}")))?;
+        Ok(v1::CallResponse { body })
+    }
+
+    /// Answers the calls of a stream, each as soon as possible. Returns when the stream has ended.
+    async fn answer_all(
+        &self,
+        request: Request<Streaming<v1::ExchangeRequest>>,
+        responses: &mpsc::Sender<Result<v1::ExchangeResponse, Status>>,
+    ) {
+        let origin = Origin::of(&request);
+        let mut calls = request.into_inner();
+        let answer = async |number, call: Option<v1::CallRequest>| {
+            let result = match self.answer(call.unwrap_or_default(), &origin).await {
+                Ok(response) => ExchangeResult::Response(response),
+                Err(status) => ExchangeResult::Error(status.message().to_owned()),
+            };
+            v1::ExchangeResponse { number, result: Some(result) }
+        };
+        let mut answering = FuturesUnordered::new();
+        loop {
+            // Both branches are cancel-safe.
+            tokio::select! {
+                call = calls.message(), if answering.len() < MAX_CALLS_IN_FLIGHT => match call {
+                    Ok(Some(v1::ExchangeRequest { number, call })) => {
+                        answering.push(answer(number, call));
+                    }
+                    Ok(None) | Err(_) => return,
+                },
+                Some(response) = answering.next() => {
+                    if responses.send(Ok(response)).await.is_err() {
+                        return;
+                    }
+                }
+            }
+        }
+    }
+}
+
+#[tonic::async_trait]
+impl PeerService for PeerServer {
+    async fn greet(
+        &self,
+        request: Request<v1::GreetRequest>,
+    ) -> Result<Response<v1::GreetResponse>, Status> {
+        let origin = Origin::of(&request);
+        self.peers.greet_back(request.into_inner(), &origin).map(Response::new)
+    }
+
+    type FollowStream = ReceiverStream<Result<v1::FollowResponse, Status>>;
+
+    async fn follow(
+        &self,
+        request: Request<v1::FollowRequest>,
+    ) -> Result<Response<Self::FollowStream>, Status> {
+        let v1::FollowRequest { sender, newest_level } = request.into_inner();
+        let follower = self.peers.verify_member(sender.as_ref())?.incarnation.node;
+        let (consensus, _) = self.consensus()?;
+        // With the ring, a node of a former release would serve until it notices the level.
+        let (level, known) = (consensus.ledger().level(), Level::new(newest_level));
+        if level > known {
+            return Err(Status::failed_precondition(format!(
+                "the ledger is at level {level}, but node {follower} knows levels up to {known}: \
+                 upgrade it to release {RELEASE}"
+            )));
+        }
+        let (frames, outbound) = mpsc::channel(MAX_FRAMES_IN_FLIGHT);
+        let (peers, ledger) = (self.peers.clone(), consensus.ledger().clone());
+        tokio::spawn(async move { send_changes(&peers, follower, &ledger, &frames).await });
+        Ok(Response::new(ReceiverStream::new(outbound)))
+    }
+
+    async fn call(
+        &self,
+        request: Request<v1::CallRequest>,
+    ) -> Result<Response<v1::CallResponse>, Status> {
+        let origin = Origin::of(&request);
+        self.answer(request.into_inner(), &origin).await.map(Response::new)
+    }
+
+    type ExchangeStream = ReceiverStream<Result<v1::ExchangeResponse, Status>>;
+
+    async fn exchange(
+        &self,
+        request: Request<Streaming<v1::ExchangeRequest>>,
+    ) -> Result<Response<Self::ExchangeStream>, Status> {
+        let (responses, outbound) = mpsc::channel(MAX_FRAMES_IN_FLIGHT);
+        let server = self.clone();
+        tokio::spawn(async move { server.answer_all(request, &responses).await });
+        Ok(Response::new(ReceiverStream::new(outbound)))
+    }
+
+    async fn relay(
+        &self,
+        request: Request<v1::RelayRequest>,
+    ) -> Result<Response<v1::RelayResponse>, Status> {
+        self.peers.answer_relayed(request.into_inner()).await.map(Response::new)
+    }
+
+    type RouteStream = ReceiverStream<Result<v1::RouteResponse, Status>>;
+
+    async fn route(
+        &self,
+        request: Request<Streaming<v1::RouteRequest>>,
+    ) -> Result<Response<Self::RouteStream>, Status> {
+        let mut frames = request.into_inner();
+        let first = frames
+            .message()
+            .await?
+            .ok_or_else(|| Status::invalid_argument("a session must begin with a frame"))?;
+        let router = self.peers.verify_member(first.sender.as_ref())?.incarnation.node;
+        let local = self.local()?;
+        let (answers, outbound) = mpsc::channel(MAX_FRAMES_IN_FLIGHT);
+        let (ended, end) = watch::channel(());
+        let previous = self.sessions.lock().insert(router, ended.clone());
+        let sessions = Arc::clone(&self.sessions);
+        tokio::spawn(async move {
+            if let Some(previous) = previous {
+                // Its requests must leave the queues first: this session may send them again.
+                previous.send_replace(());
+                if let Err(error) =
+                    clock::timeout(PREVIOUS_SESSION_TIMEOUT, previous.closed()).await
+                {
+                    // The router notices the end of this session, and begins another.
+                    events::warn!(%router, %error, "the previous session did not end in time");
+                    return;
+                }
+            }
+            let mut end = end;
+            {
+                let (mut session, replies) = OwnerSession::new(&local, router, first.stamp_nanos);
+                tokio::select! {
+                    () = session.run(frames, replies, answers) => {}
+                    _ = end.changed() => {}
+                }
+            }
+            local.owners.router_lost();
+            drop(end);
+            let mut sessions = sessions.lock();
+            if sessions.get(&router).is_some_and(|current| current.same_channel(&ended)) {
+                sessions.remove(&router);
+            }
+        });
+        Ok(Response::new(ReceiverStream::new(outbound)))
+    }
+}

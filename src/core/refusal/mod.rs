@@ -1,0 +1,104 @@
+//! Reads whether a platform has refused a request because of its rate: for how long, for which
+//! callers, and whether waiting can help.
+//!
+//! What is known about platforms is in `table.json`. The Python and TypeScript clients have copies
+//! of it, and all three readers pass `tests/refusals/cases.json`. Responses are recognised by what
+//! they contain, because an adaptor does not know which platform it calls.
+//!
+//! Must not: do I/O, read a clock, or fail. What cannot be read names no time.
+
+mod table;
+#[cfg(test)]
+mod tests;
+mod time;
+
+use std::time::Duration;
+
+use tonic::codegen::http::{HeaderMap, StatusCode};
+
+pub use self::table::Callers;
+use self::table::{Rule, SUCCESS_RULES, TABLE};
+use crate::engine::key::ConnectionKey;
+use crate::events;
+use crate::spelling::printable;
+
+/// The longest pause that a platform can impose, unless the user sets another. The hourly limits of
+/// platforms fit into it, and a wrong value costs no more than that.
+pub const DEFAULT_MAX_PAUSE: Duration = Duration::from_secs(3600);
+
+/// How much of a body is read, and how long that may take.
+pub const MAX_BODY_BYTES: usize = 64 * 1024;
+pub const BODY_TIMEOUT: Duration = Duration::from_secs(5);
+
+const EVENTS: &str = "text/event-stream";
+
+/// A refusal that ends after some time.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Refusal {
+    pub wait: Wait,
+    pub callers: Callers,
+    /// Whether the platform may have processed the request all the same.
+    pub may_be_processed: bool,
+}
+
+/// How long a platform refuses.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Wait {
+    /// The response tells.
+    Named(Duration),
+    /// The platform's documents tell.
+    Penalty(Duration),
+    Unknown,
+}
+
+/// Whether a response with this head can be a refusal. Only then its body has to be read.
+pub fn may_refuse(status: StatusCode, headers: &HeaderMap) -> bool {
+    // Reading ahead in a stream of events would hold them back from the caller.
+    let has_events = || header(headers, "content-type").is_some_and(|it| it.starts_with(EVENTS));
+    if status.is_success() {
+        SUCCESS_RULES.iter().any(|rule| rule.fits_head(status, headers)) && !has_events()
+    } else {
+        TABLE.rules.iter().any(|rule| rule.fits_head(status, headers))
+    }
+}
+
+/// Reads a response. `body` is the beginning of its decompressed body, and `now` is the time since
+/// the Unix epoch. Returns `None` if it is no refusal, or one that no wait can change.
+pub fn read(
+    status: StatusCode,
+    headers: &HeaderMap,
+    body: &[u8],
+    now: Duration,
+) -> Option<Refusal> {
+    let text = comparable(body);
+    let fits = |rule: &&Rule| rule.fits_head(status, headers) && rule.fits_body(&text);
+    let rule = TABLE.rules.iter().find(fits).filter(|rule| rule.waiting_helps)?;
+    let named = time::named(headers, &text, now).max(rule.at_least.map(Duration::from_secs));
+    let penalty = rule.penalty.map(Duration::from_secs);
+    let wait = named.map(Wait::Named).or(penalty.map(Wait::Penalty)).unwrap_or(Wait::Unknown);
+    Some(Refusal { wait, callers: rule.callers, may_be_processed: rule.may_be_processed })
+}
+
+/// Returns a platform's `pause`, but at most `max_pause`.
+pub fn capped(pause: Duration, max_pause: Duration, key: &ConnectionKey) -> Duration {
+    if pause > max_pause {
+        let (asked_seconds, max_pause_seconds) = (pause.as_secs(), max_pause.as_secs());
+        events::warn!(
+            key = %printable(&key.to_string()),
+            asked_seconds,
+            max_pause_seconds,
+            "a platform asks for a longer pause than max_pause allows; the pause is shortened"
+        );
+    }
+    pause.min(max_pause)
+}
+
+/// A body as the table spells it: in lower case, and without white space around colons.
+fn comparable(body: &[u8]) -> String {
+    let text = String::from_utf8_lossy(body).to_lowercase();
+    text.split(':').map(str::trim).collect::<Vec<_>>().join(":")
+}
+
+fn header<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
+    Some(headers.get(name)?.to_str().ok()?.trim())
+}

@@ -1,0 +1,63 @@
+//! Why a request to an owner fails.
+
+use std::time::Duration;
+
+use thiserror::Error;
+
+use super::AcquireRequest;
+use crate::engine::ledger::UpgradeNeeded;
+use crate::engine::scope::Scoping;
+use crate::engine::throttle::Refusal;
+use crate::stop_reason::StopReason;
+
+/// Why an acquire or adjustment has failed.
+#[derive(Debug, Clone, PartialEq, Eq, Error)]
+pub enum RouteError {
+    /// The owner refused the request.
+    #[error("refused")]
+    Refused(Refusal),
+    /// Too many connections are in memory.
+    #[error("too many connections: the bound is {max_keys}")]
+    TooManyKeys {
+        /// The maximum number.
+        max_keys: usize,
+    },
+    /// Too many acquires of this node have not ended.
+    #[error("too many acquires in flight: the bound is {max_in_flight}")]
+    TooManyInFlight {
+        /// The maximum number.
+        max_in_flight: usize,
+    },
+    /// The owner did not answer in time.
+    #[error("the connection's owner did not answer within {waited:?}")]
+    OwnerUnreachable {
+        /// How long the caller waited.
+        waited: Duration,
+    },
+    /// The node has stopped.
+    #[error("the node has stopped: {reason}")]
+    Stopped {
+        /// Why it has stopped.
+        reason: StopReason,
+    },
+    /// The request needs something that a former release in the cluster does not know.
+    #[error(transparent)]
+    UpgradeNeeded(UpgradeNeeded),
+}
+
+impl RouteError {
+    /// Completes the error of `request`: an owner on another node does not send the cost in a scope.
+    pub(super) fn of(mut self, request: &AcquireRequest) -> Self {
+        if let Self::Refused(Refusal::CostOverLimit { cost, scope: Some(name), .. }) = &mut self {
+            let mut scopes = Scoping::scopes_of(request.scoping.as_ref()).iter();
+            *cost =
+                scopes.find(|it| it.name() == name).map_or(*cost, |it| it.cost_of(request.cost));
+        }
+        self
+    }
+}
+
+/// The error for an answer that cannot arrive any more.
+pub(super) fn stopped_error(message: &str) -> RouteError {
+    RouteError::Stopped { reason: StopReason::internal(message) }
+}

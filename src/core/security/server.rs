@@ -1,0 +1,100 @@
+//! The server's side of TLS.
+
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+
+use rustls::ServerConfig;
+use rustls::pki_types::CertificateDer;
+use rustls::server::WebPkiClientVerifier;
+use rustls::version::TLS13;
+use tokio::net::TcpStream;
+use tokio_rustls::TlsAcceptor;
+use tokio_rustls::server::TlsStream;
+
+use super::from_files::FromFiles;
+use super::{SecurityError, TlsFiles, crypto_provider, validity};
+use crate::telemetry::CERTIFICATE_EXPIRY;
+
+/// The DNS names in the certificate of a client. Empty if it has none.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct ClientNames(pub Arc<[String]>);
+
+/// Accepts connections of clients.
+#[derive(Debug, Clone)]
+pub struct TlsServer {
+    config: FromFiles<ServerConfig>,
+    /// The name that a client's certificate must have.
+    required_name: Option<String>,
+}
+
+impl TlsServer {
+    /// Clients may have a certificate of one of the CAs in `files`. With `required_name`, they must
+    /// have one, with this name.
+    ///
+    /// # Errors
+    /// If the files cannot be used.
+    pub fn new(files: &TlsFiles, required_name: Option<&str>) -> Result<Self, SecurityError> {
+        let (source, is_required) = (files.clone(), required_name.is_some());
+        let config = FromFiles::new(files.paths(), move |occasion| {
+            let config = ServerConfig::builder_with_provider(crypto_provider())
+                .with_protocol_versions(&[&TLS13])
+                .map_err(SecurityError::refused)?;
+            let config = if source.ca.is_some() {
+                let roots = Arc::new(source.roots()?);
+                let verifier =
+                    WebPkiClientVerifier::builder_with_provider(roots, crypto_provider());
+                let verifier =
+                    if is_required { verifier } else { verifier.allow_unauthenticated() };
+                config.with_client_cert_verifier(verifier.build().map_err(SecurityError::refused)?)
+            } else {
+                config.with_no_client_auth()
+            };
+            let (cert, key) = source.identity(occasion)?.ok_or_else(|| {
+                SecurityError::refused("a server needs a certificate and its key")
+            })?;
+            let expires_at = cert.first().and_then(validity::expires_at);
+            let mut config = config.with_single_cert(cert, key).map_err(SecurityError::refused)?;
+            let since_epoch = Duration::from_secs(expires_at.map_or(0, |at| at.as_secs()));
+            CERTIFICATE_EXPIRY.gauge().set(since_epoch);
+            config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
+            Ok(config)
+        })?;
+        Ok(Self { config, required_name: required_name.map(str::to_owned) })
+    }
+
+    /// Reads the files again if they have changed.
+    pub(crate) async fn refresh(&self) {
+        self.config.current().await;
+    }
+
+    /// Runs the handshake of a new connection.
+    ///
+    /// # Errors
+    /// If the client does not speak TLS 1.3, or its certificate is not valid.
+    pub(crate) async fn accept(
+        &self,
+        stream: TcpStream,
+    ) -> io::Result<(TlsStream<TcpStream>, ClientNames)> {
+        let acceptor = TlsAcceptor::from(self.config.current().await);
+        let stream = acceptor.accept(stream).await?;
+        let certificate = stream.get_ref().1.peer_certificates().and_then(<[_]>::first);
+        let names = certificate.map(names_in).unwrap_or_default();
+        if let Some(required) = &self.required_name
+            && !names.contains(required)
+        {
+            let names = names.join(", ");
+            return Err(io::Error::new(
+                io::ErrorKind::PermissionDenied,
+                format!("the certificate of the client is for {names:?}, not for {required:?}"),
+            ));
+        }
+        Ok((stream, ClientNames(names.into())))
+    }
+}
+
+/// The DNS names for which a certificate is valid.
+pub(super) fn names_in(certificate: &CertificateDer<'_>) -> Vec<String> {
+    let parsed = webpki::EndEntityCert::try_from(certificate);
+    parsed.map(|cert| cert.valid_dns_names().map(str::to_owned).collect()).unwrap_or_default()
+}

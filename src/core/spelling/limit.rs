@@ -1,0 +1,272 @@
+//! Limits such as `3/60s`, `90000/1m:tokens:token_bucket`, `5000/h:reserve=100:pace`,
+//! `10000/calendar-day:zone=Europe/Berlin` or `5:concurrent:lease=60s`.
+
+use std::time::Duration;
+
+use super::{duration, switch};
+use crate::engine::algorithm::Algorithm;
+use crate::engine::calendar::{Period, TimeZone};
+use crate::engine::cost::Dimension;
+use crate::engine::headroom::Headroom;
+use crate::engine::invalid::InvalidInput;
+use crate::engine::rate::{Niceness, RateLimit};
+
+const FORMS: &str = "it must be COUNT/WINDOW, such as 3/60s, 100/500ms or \
+                     90000/1m:tokens:token_bucket, or COUNT/calendar-day, or COUNT:concurrent";
+
+/// Parses `COUNT/WINDOW`, `COUNT/calendar-PERIOD` or `COUNT:concurrent`, followed by suffixes in any
+/// order.
+///
+/// # Errors
+/// The invalid part, and the rule that it violates.
+pub fn limit(text: &str) -> Result<RateLimit, String> {
+    let mut parts = text.split(':').map(str::trim);
+    let rate = parts.next().unwrap_or_default();
+    let (count, window) = match rate.split_once('/').or_else(|| rate.split_once(" per ")) {
+        Some((count, window)) => (count.trim(), Some(window.trim())),
+        None if parts.clone().any(|it| it.eq_ignore_ascii_case("concurrent")) => (rate, None),
+        None => return Err(FORMS.to_owned()),
+    };
+    let count = count.replace('_', "").parse().map_err(|_| {
+        format!(
+            "the count is {count:?}: it must be a whole number from 1 to {}, such as 10000",
+            u32::MAX
+        )
+    })?;
+    let window = window.map(parse_window).transpose()?;
+    let mut found = Suffixes::default();
+    parts.try_for_each(|suffix| found.add(suffix))?;
+    if found.zone.is_some() && matches!(window, Some(Window::Rolling(_))) {
+        let rule = "a rolling window has no time zone: write a quota such as COUNT/calendar-day, \
+                    or leave the zone out";
+        return Err(rule.to_owned());
+    }
+    found.limit(count, window).map_err(|invalid| invalid.to_string())
+}
+
+/// What follows the slash.
+#[derive(Clone, Copy)]
+enum Window {
+    Rolling(Duration),
+    Calendar(Period),
+}
+
+fn parse_window(text: &str) -> Result<Window, String> {
+    let bad = |rule: &dyn std::fmt::Display| format!("the window is {text:?}: {rule}");
+    if let Some(period) = text.to_ascii_lowercase().strip_prefix("calendar") {
+        let period = period.trim_start_matches(['-', '_', ' ']).parse::<Period>();
+        return period.map(Window::Calendar).map_err(|invalid| bad(&invalid));
+    }
+    match text.to_ascii_lowercase().as_str() {
+        "month" => return Err(bad(&"months differ in length: write calendar-month, or 30d")),
+        "concurrent" => return Err(bad(&"calls in flight have no window: write COUNT:concurrent")),
+        _ => {}
+    }
+    // `100/s` is 100 per one second.
+    let one = if text.starts_with(char::is_alphabetic) { "1" } else { "" };
+    duration(&format!("{one}{text}")).map(Window::Rolling).map_err(|rule| bad(&rule))
+}
+
+/// What follows the window. Each may be given once.
+#[derive(Default)]
+struct Suffixes {
+    dimension: Option<Dimension>,
+    algorithm: Option<Algorithm>,
+    reserve: Option<u32>,
+    up_to_niceness: Option<u32>,
+    pace: Option<bool>,
+    is_concurrent: bool,
+    lease: Option<Duration>,
+    zone: Option<TimeZone>,
+}
+
+impl Suffixes {
+    fn limit(self, count: u32, window: Option<Window>) -> Result<RateLimit, InvalidInput> {
+        let mut limit = match window {
+            Some(Window::Rolling(window)) => RateLimit::new(count, window)?,
+            Some(Window::Calendar(period)) => {
+                RateLimit::per(count, period, self.zone.unwrap_or(TimeZone::UTC))?
+            }
+            None => RateLimit::concurrent(count)?,
+        };
+        let misplaced = [
+            ("the suffix concurrent", self.is_concurrent && !limit.is_concurrent()),
+            ("a time zone", self.zone.is_some() && limit.calendar().is_none()),
+            ("an algorithm", self.algorithm.is_some() && !limit.is_window()),
+            ("a dimension", self.dimension.is_some() && limit.is_concurrent()),
+        ];
+        if let Some((option, _)) = misplaced.into_iter().find(|(_, is_misplaced)| *is_misplaced) {
+            return Err(limit.has_no(option));
+        }
+        if let Some(lease) = self.lease {
+            limit = limit.with_lease(lease)?;
+        }
+        let headroom = Headroom::new(
+            self.reserve.unwrap_or_default(),
+            Niceness::new(self.up_to_niceness.unwrap_or_default()),
+            self.pace.unwrap_or_default(),
+        );
+        let limit = limit.counting(self.dimension.unwrap_or_default());
+        limit.with_algorithm(self.algorithm.unwrap_or_default()).with_headroom(headroom)
+    }
+
+    fn add(&mut self, suffix: &str) -> Result<(), String> {
+        let invalid = |rule: &str| format!("the suffix is {suffix:?}: its value must be {rule}");
+        let number = |text: &str| {
+            let number = text.trim().replace('_', "").parse();
+            number.map_err(|_| invalid("a whole number, such as 100"))
+        };
+        let (name, value) = suffix.split_once('=').map_or((suffix, None), |(a, b)| (a, Some(b)));
+        let is_repeated = match (name.trim().to_ascii_lowercase().replace('-', "_").as_str(), value)
+        {
+            ("reserve", Some(value)) => self.reserve.replace(number(value)?).is_some(),
+            ("up_to_niceness" | "uptoniceness", Some(value)) => {
+                self.up_to_niceness.replace(number(value)?).is_some()
+            }
+            ("concurrent", None) => std::mem::replace(&mut self.is_concurrent, true),
+            ("lease", Some(value)) => {
+                let lease = duration(value).map_err(|_| invalid("a duration, such as 30s"))?;
+                self.lease.replace(lease).is_some()
+            }
+            ("zone" | "time_zone" | "timezone" | "tz", Some(value)) => {
+                let zone = TimeZone::named(value).map_err(|unknown| unknown.to_string())?;
+                self.zone.replace(zone).is_some()
+            }
+            ("pace", value) => {
+                let is_on =
+                    value.map_or(Some(true), switch).ok_or_else(|| invalid("true or false"))?;
+                self.pace.replace(is_on).is_some()
+            }
+            (name, None) => match (Dimension::from_name(name), name.parse::<Algorithm>()) {
+                (Some(named), _) => self.dimension.replace(named).is_some(),
+                (None, Ok(named)) => self.algorithm.replace(named).is_some(),
+                (None, Err(_)) => return Err(unknown_suffix(suffix)),
+            },
+            (_, Some(_)) => return Err(unknown_suffix(suffix)),
+        };
+        if is_repeated {
+            return Err(format!(
+                "extra suffix {suffix:?}: a limit has one dimension and one algorithm, and each \
+                 part of its headroom once"
+            ));
+        }
+        Ok(())
+    }
+}
+
+fn unknown_suffix(suffix: &str) -> String {
+    let dimensions = Dimension::ALL.map(Dimension::name).join(", ");
+    let algorithms = Algorithm::ALL.map(Algorithm::name).join(", ");
+    format!(
+        "unknown suffix {suffix:?}: it must be a dimension ({dimensions}) or an algorithm \
+         ({algorithms}), or reserve=COUNT, up_to_niceness=NUMBER or pace, or lease=DURATION or \
+         zone=NAME"
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::{Algorithm, Dimension, Headroom, Niceness, RateLimit, limit as parse};
+
+    fn limit(count: u32, millis: u64) -> RateLimit {
+        RateLimit::new(count, Duration::from_millis(millis)).unwrap()
+    }
+
+    #[test]
+    fn a_limit_is_a_count_per_window_with_optional_suffixes() {
+        for (text, expected) in [
+            ("3/60s", limit(3, 60_000)),
+            ("3/60", limit(3, 60_000)),
+            ("100/500ms", limit(100, 500)),
+            ("1/0.25", limit(1, 250)),
+            ("100/s", limit(100, 1_000)),
+            (" 1_000 / Min ", limit(1_000, 60_000)),
+            ("5 per 1h30m", limit(5, 5_400_000)),
+            ("9/m: Input-Tokens", limit(9, 60_000).counting(Dimension::InputTokens)),
+            ("4294967295/168h", limit(u32::MAX, 604_800_000)),
+            ("9/1m:units:sliding_window", limit(9, 60_000)),
+            ("9/1m:tokens", limit(9, 60_000).counting(Dimension::Tokens)),
+            ("9/1m:input_tokens", limit(9, 60_000).counting(Dimension::InputTokens)),
+            (
+                "9/1m:output_tokens:gcra_virtual",
+                limit(9, 60_000)
+                    .counting(Dimension::OutputTokens)
+                    .with_algorithm(Algorithm::GcraVirtual),
+            ),
+            (
+                "9/1m:token_bucket:tokens",
+                limit(9, 60_000).counting(Dimension::Tokens).with_algorithm(Algorithm::TokenBucket),
+            ),
+        ] {
+            assert_eq!(parse(text), Ok(expected), "{text}");
+        }
+    }
+
+    #[test]
+    fn suffixes_set_the_headroom() {
+        let for_two = Headroom::reserving(1_000).up_to_niceness(Niceness::new(2));
+        for (text, headroom) in [
+            ("5000/h:reserve=100", Headroom::reserving(100)),
+            ("5000/h:pace", Headroom::NONE.paced()),
+            ("5000/h:pace=yes", Headroom::NONE.paced()),
+            ("5000/h:reserve=100:pace=false", Headroom::reserving(100)),
+            ("5000/h: Pace : up-to-niceness = 2 :reserve=1_000", for_two.paced()),
+            ("5000/h:reserve=1000:upToNiceness=2", for_two),
+        ] {
+            assert_eq!(parse(text), Ok(limit(5_000, 3_600_000).with_headroom(headroom).unwrap()));
+        }
+    }
+
+    #[test]
+    fn invalid_limits_are_rejected_with_the_rule() {
+        for (text, expected) in [
+            ("", "it must be COUNT/WINDOW, such as 3/60s"),
+            ("3", "it must be COUNT/WINDOW"),
+            ("3:tokens", "it must be COUNT/WINDOW"),
+            ("/60s", "the count is \"\": it must be a whole number from 1 to 4294967295"),
+            ("-1/60s", "the count is \"-1\": it must be a whole number"),
+            ("1,000/h", "the count is \"1,000\""),
+            ("1/month", "the window is \"month\": months differ in length"),
+            ("1.5/60s", "the count is \"1.5\""),
+            ("4294967296/60s", "the count is \"4294967296\""),
+            ("0/60s", "request count is 0: must be at least 1"),
+            ("3/", "the window is \"\": it must be a number of seconds"),
+            ("3/-1s", "the window is \"-1s\": it must be a number of seconds"),
+            ("3/60x", "the window is \"60x\": it must be a number of seconds"),
+            ("3/60s/2", "the window is \"60s/2\""),
+            ("3/0s", "window is 0ns: must be 1ms to 366 days"),
+            ("3/367d", "window is 31708800s: must be 1ms to 366 days"),
+            ("3/60s:reserve=3", "reserve is 3: must be less than the request count of 3"),
+            ("3/60s:reserve=2%", "the suffix is \"reserve=2%\": its value must be a whole number"),
+            ("3/60s:reserve=-1", "the suffix is \"reserve=-1\""),
+            ("3/60s:pace=often", "the suffix is \"pace=often\": its value must be true or false"),
+            ("3/60s:pace:pace", "extra suffix \"pace\""),
+            ("3/60s:", "unknown suffix \"\""),
+            (
+                "3/60s:token",
+                "unknown suffix \"token\": it must be a dimension (units, tokens, input_tokens, \
+                 output_tokens)",
+            ),
+            (
+                "3/60s:tokens:tokens",
+                "extra suffix \"tokens\": a limit has one dimension and one algorithm",
+            ),
+            ("3/60s:leaky_bucket:gcra_virtual", "extra suffix \"gcra_virtual\""),
+        ] {
+            let rule = parse(text).unwrap_err();
+            assert!(rule.starts_with(expected), "{text}: {rule}");
+        }
+    }
+
+    #[test]
+    fn every_dimension_is_parsed_by_its_name() {
+        for dimension in Dimension::ALL {
+            assert_eq!(
+                parse(&format!("3/60s:{}", dimension.name())),
+                Ok(limit(3, 60_000).counting(dimension))
+            );
+        }
+    }
+}

@@ -1,0 +1,36 @@
+//! Values as people type them, files as they save them, and their text as it is shown again.
+//!
+//! Each kind of value has one parser, which flags, variables, files and headers share.
+//!
+//! Promises: an ordinary spelling gives the result of the clean one. An ambiguous one gets a rule
+//! with an example. Must not: know what a value is for.
+
+mod address;
+mod duration;
+mod limit;
+mod path;
+mod shown;
+mod text;
+
+#[cfg_attr(not(feature = "cli"), allow(unused_imports, reason = "each feature uses a part"))]
+pub use self::{
+    address::{socket_address, split_scheme},
+    duration::duration,
+    limit::limit,
+    path::path,
+    shown::{printable, without_secrets},
+    text::{decode, list, read, size, switch, unquoted, variable, without_mark},
+};
+
+/// Runs every parser on `bytes`: see `make fuzz`.
+#[cfg(fuzzing)]
+pub fn parse_all(bytes: &[u8]) {
+    let Ok(text) = decode(bytes) else { return };
+    if let Ok(parsed) = duration(&text) {
+        assert_eq!(duration(&format!(" {} NS ", parsed.as_nanos())), Ok(parsed));
+    }
+    assert!(!printable(&without_secrets(&text)).contains(char::is_control));
+    assert!(list(&text).all(|entry| !entry.is_empty() && entry == entry.trim()));
+    drop((limit(&text), size(&text), switch(&text), path(unquoted(&text))));
+    drop((socket_address(&text), split_scheme(&text)));
+}

@@ -1,0 +1,112 @@
+//! The text of files and variables, and the small kinds of values.
+
+use std::io;
+use std::path::Path;
+
+/// Removes the byte order mark of UTF-8, which editors on Windows write.
+pub fn without_mark(bytes: &[u8]) -> &[u8] {
+    bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes)
+}
+
+/// Decodes UTF-8, or UTF-16 with a byte order mark, as PowerShell writes it.
+///
+/// # Errors
+/// For any other encoding.
+pub fn decode(bytes: &[u8]) -> io::Result<String> {
+    let from_utf16 = |units: &[u8], unit: fn([u8; 2]) -> u16| {
+        let (pairs, []) = units.as_chunks() else { return None };
+        String::from_utf16(&pairs.iter().copied().map(unit).collect::<Vec<_>>()).ok()
+    };
+    let text = match bytes {
+        [0xff, 0xfe, units @ ..] => from_utf16(units, u16::from_le_bytes),
+        [0xfe, 0xff, units @ ..] => from_utf16(units, u16::from_be_bytes),
+        _ => String::from_utf8(without_mark(bytes).to_vec()).ok(),
+    };
+    text.ok_or_else(|| {
+        io::Error::new(io::ErrorKind::InvalidData, "it is not text: save it as UTF-8")
+    })
+}
+
+/// Reads a text file.
+///
+/// # Errors
+/// If it cannot be read or decoded.
+pub fn read(path: &Path) -> io::Result<String> {
+    decode(&std::fs::read(path)?)
+}
+
+/// Removes the spaces and quotes around a value. Files of variables keep the quotes for Docker and
+/// Kubernetes, but not for a shell.
+pub fn unquoted(text: &str) -> &str {
+    let text = text.trim();
+    let within = |quote: char| text.strip_prefix(quote)?.strip_suffix(quote);
+    within('"').or_else(|| within('\'')).unwrap_or(text)
+}
+
+/// The value of a variable. An empty one is not set, because templates leave unused ones empty.
+///
+/// # Errors
+/// The value, if it is not UTF-8.
+pub fn variable(name: &str) -> Result<Option<String>, std::ffi::OsString> {
+    let value = std::env::var_os(name).unwrap_or_default().into_string()?;
+    Ok(Some(unquoted(&value).to_owned()).filter(|value| !value.is_empty()))
+}
+
+/// The entries of a list, which commas or line ends separate.
+pub fn list(text: &str) -> impl Iterator<Item = &str> {
+    text.split([',', '\n']).map(str::trim).filter(|entry| !entry.is_empty())
+}
+
+/// Parses true or false, also as 1 or 0, yes or no, and on or off.
+pub fn switch(text: &str) -> Option<bool> {
+    match text.trim().to_ascii_lowercase().as_str() {
+        "true" | "1" | "yes" | "on" => Some(true),
+        "false" | "0" | "no" | "off" => Some(false),
+        _ => None,
+    }
+}
+
+/// Parses a number of bytes, such as `1048576`, `512MiB`, `512Mi` or `1 GB`.
+pub fn size(text: &str) -> Option<u64> {
+    let text = text.trim();
+    let (number, unit) =
+        text.split_at(text.find(|it: char| !it.is_ascii_digit()).unwrap_or(text.len()));
+    let bytes_each: u64 = match unit.trim_start().to_ascii_lowercase().as_str() {
+        "" | "b" => 1,
+        "kb" => 1_000,
+        "mb" => 1_000_000,
+        "gb" => 1_000_000_000,
+        "ki" | "kib" => 1 << 10,
+        "mi" | "mib" => 1 << 20,
+        "gi" | "gib" => 1 << 30,
+        _ => return None,
+    };
+    number.parse::<u64>().ok()?.checked_mul(bytes_each)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_file_has_the_same_text_in_each_usual_encoding() {
+        let units = || "\u{feff}é=1".encode_utf16();
+        let little: Vec<u8> = units().flat_map(u16::to_le_bytes).collect();
+        let big: Vec<u8> = units().flat_map(u16::to_be_bytes).collect();
+        for bytes in ["é=1".as_bytes(), "\u{feff}é=1".as_bytes(), &little, &big] {
+            assert_eq!(decode(bytes).unwrap(), "é=1");
+        }
+        assert!(decode(b"\xe9=1").is_err() && decode(&little[..5]).is_err());
+    }
+
+    #[test]
+    fn small_values_are_read_in_their_usual_spellings() {
+        assert_eq!(list(" a, b ,\nc,").collect::<Vec<_>>(), ["a", "b", "c"]);
+        assert_eq!([" 'a' ", "\"a\"", "'a", "'"].map(unquoted), ["a", "a", "'a", "'"]);
+        assert_eq!(["1", "Off", "2"].map(switch), [Some(true), Some(false), None]);
+        assert_eq!(
+            ["7", "2 KiB", "1GB", "1G"].map(size),
+            [Some(7), Some(2048), Some(1_000_000_000), None]
+        );
+    }
+}

@@ -1,0 +1,60 @@
+//! The [`Blocker`] of a request as a message.
+
+use super::fields::{BadField, parse_limits};
+use super::limit::to_shown_limit;
+use super::scoping::{parse_scope_name, to_scope_name};
+use super::v1;
+use crate::engine::scope::ScopeName;
+use crate::engine::throttle::{Blocker, LimitOrigin};
+
+pub fn to_blocker(blocked_by: &Blocker, scope: Option<&ScopeName>) -> v1::Blocker {
+    let queue = v1::Blocker { scope: to_scope_name(scope), ..v1::Blocker::default() };
+    match blocked_by {
+        Blocker::Limit { limit, origin } => {
+            let origin = match origin {
+                LimitOrigin::Request => v1::LimitOrigin::Request,
+                LimitOrigin::OtherCaller => v1::LimitOrigin::OtherCaller,
+                LimitOrigin::Operator => v1::LimitOrigin::Operator,
+            };
+            v1::Blocker { limit: Some(to_shown_limit(limit)), origin: origin.into(), ..queue }
+        }
+        Blocker::Pause => v1::Blocker { is_paused: true, ..queue },
+        Blocker::Queue => queue,
+    }
+}
+
+/// Parses a required blocker, and the scope that it concerns.
+///
+/// # Errors
+/// Names the first invalid field.
+pub(crate) fn parse_blocker(
+    field: &str,
+    message: Option<v1::Blocker>,
+) -> Result<(Blocker, Option<ScopeName>), BadField> {
+    let message = message.ok_or_else(|| BadField::missing(field))?;
+    let scope = parse_scope_name("scope", &message.scope).map_err(|bad| bad.within(field))?;
+    if message.is_paused {
+        return Ok((Blocker::Pause, scope));
+    }
+    let origin = match message.origin() {
+        v1::LimitOrigin::Unspecified => return Ok((Blocker::Queue, scope)),
+        v1::LimitOrigin::Request => LimitOrigin::Request,
+        v1::LimitOrigin::OtherCaller => LimitOrigin::OtherCaller,
+        v1::LimitOrigin::Operator => LimitOrigin::Operator,
+    };
+    let limits = parse_limits(field, &message.limit.into_iter().collect::<Vec<_>>())?;
+    let limit = *limits.iter().next().ok_or_else(|| BadField::missing(field))?;
+    Ok((Blocker::Limit { limit, origin }, scope))
+}
+
+/// Parses the blocker of an explanation, which former releases do not send.
+///
+/// # Errors
+/// Names the first invalid field.
+pub(crate) fn parse_optional_blocker(
+    field: &str,
+    message: Option<v1::Blocker>,
+) -> Result<(Option<Blocker>, Option<ScopeName>), BadField> {
+    let parsed = message.map(|message| parse_blocker(field, Some(message))).transpose()?;
+    Ok(parsed.map_or((None, None), |(blocked_by, scope)| (Some(blocked_by), scope)))
+}

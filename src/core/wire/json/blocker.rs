@@ -1,0 +1,50 @@
+//! What blocks a request.
+
+use serde::Serialize;
+
+use super::JsonLimit;
+use crate::engine::scope::ScopeName;
+use crate::engine::throttle::{Blocker, LimitOrigin};
+
+/// What blocks a request.
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "Blocker"))]
+pub struct JsonBlocker {
+    /// `limit`: a limit has no room. `pause`: the connection or scope is paused. `queue`: other
+    /// requests are served first.
+    #[cfg_attr(feature = "openapi", schemars(extend("enum" = ["limit", "pause", "queue"])))]
+    kind: &'static str,
+    /// The limit that has no room.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    rate_limit: Option<JsonLimit>,
+    /// Origin of the limit: declared by the request itself, declared by another caller, or set by
+    /// an operator.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schemars(
+        extend("enum" = ["request", "otherCaller", "operator"])
+    ))]
+    origin: Option<&'static str>,
+    /// Name of the scope that has the limit, the pause or the requests. Not set for the connection.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    scope: Option<String>,
+}
+
+impl JsonBlocker {
+    pub fn new(blocked_by: &Blocker, scope: Option<&ScopeName>) -> Self {
+        let scope = scope.map(ScopeName::to_string);
+        let queue = Self { kind: "queue", rate_limit: None, origin: None, scope };
+        match blocked_by {
+            Blocker::Limit { limit, origin } => {
+                let origin = Some(match origin {
+                    LimitOrigin::Request => "request",
+                    LimitOrigin::OtherCaller => "otherCaller",
+                    LimitOrigin::Operator => "operator",
+                });
+                Self { kind: "limit", rate_limit: Some(limit.into()), origin, ..queue }
+            }
+            Blocker::Pause => Self { kind: "pause", ..queue },
+            Blocker::Queue => queue,
+        }
+    }
+}

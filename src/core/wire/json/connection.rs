@@ -1,0 +1,257 @@
+//! The state of connections, and the position of a waiting request.
+
+use serde::Serialize;
+
+use super::deprecated::FormerConnectionFields;
+use super::queue::JsonCause;
+use super::{JsonBlocker, JsonLimit, JsonPolicy};
+use crate::engine::grant::NodeId;
+use crate::engine::limiter::Share;
+use crate::engine::rate::{Niceness, RateLimit};
+use crate::engine::shard::{ConnectionReport, PauseStatus, ScopeReport};
+use crate::engine::throttle::Explained;
+use crate::wire::allocation::to_rate;
+
+/// The busiest connections.
+#[derive(Debug, Default, Serialize)]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "ConnectionList"))]
+pub struct JsonConnections {
+    /// The connections, the busiest first.
+    connections: Vec<JsonConnection>,
+    /// Ids of the nodes that did not answer in time. Their connections are missing from the list.
+    missing: Vec<String>,
+}
+
+/// The state of one connection, or of one of its scopes.
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "Connection"))]
+pub struct JsonConnection {
+    /// Name of the platform.
+    platform: String,
+    /// Name of the connection.
+    connection: String,
+    /// Name of the scope, if the report is about one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    scope: Option<String>,
+    /// Id of the node that owns the connection.
+    owner: String,
+    /// Total number of waiting requests.
+    waiters: usize,
+    /// Number of waiting requests, by niceness.
+    waiting: Vec<WaitingCount>,
+    /// The limits in force, each with its use.
+    limits: Vec<LimitFill>,
+    /// True if the connection is paused, for some time or until it is resumed.
+    is_paused: bool,
+    /// Remaining time of the pause. `null` if the connection is not paused, or is paused until it
+    /// is resumed.
+    paused_for_seconds: Option<f64>,
+    /// Time that the longest-waiting request has waited. `null` if no request waits.
+    longest_wait_seconds: Option<f64>,
+    /// Number of clients that share the limits of the connection. 0 in lists.
+    client_count: usize,
+    /// The largest shares of these clients, at most 100, in descending order.
+    shares: Vec<JsonClientShare>,
+    /// Number of scopes that the owner has in memory. 0 in lists.
+    // Not required, because former nodes do not send it.
+    #[cfg_attr(feature = "openapi", schemars(skip_serializing_if = "is_former_node"))]
+    scope_count: usize,
+    /// Number of tenants with waiting requests. 0 in lists.
+    // Not required, because former nodes do not send it.
+    #[cfg_attr(feature = "openapi", schemars(skip_serializing_if = "is_former_node"))]
+    tenant_count: usize,
+    /// The scopes that block the most requests, at most 20, in descending order. Empty in lists.
+    // Not required, because former nodes do not send it.
+    #[cfg_attr(feature = "openapi", schemars(skip_serializing_if = "is_former_node"))]
+    blocking_scopes: Vec<JsonBlockingScope>,
+    /// The operator's limits that apply. Not set if there are none, and in lists.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    policy: Option<JsonPolicy>,
+    #[serde(flatten)]
+    former: FormerConnectionFields,
+}
+
+/// A scope for which requests wait.
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(inline))]
+struct JsonBlockingScope {
+    /// Name of the scope.
+    name: String,
+    /// Number of requests that wait for this scope.
+    waiters: usize,
+    /// The limits of the scope, each with its use.
+    limits: Vec<LimitFill>,
+    /// True if the scope is paused, for some time or until it is resumed.
+    is_paused: bool,
+    /// Remaining time of the pause. `null` if the scope is not paused, or is paused until it is
+    /// resumed.
+    paused_for_seconds: Option<f64>,
+}
+
+/// What a client may use.
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(inline))]
+struct JsonClientShare {
+    /// Id of the client.
+    client_id: String,
+    /// Requests per second. 0 while the client waits for a share.
+    rate: f64,
+    /// Requests that can be saved up and made at once.
+    burst: f64,
+}
+
+/// The number of requests of one niceness.
+#[derive(Debug, Serialize)]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(inline))]
+struct WaitingCount {
+    /// Niceness of the requests.
+    niceness: u32,
+    /// Number of requests.
+    count: usize,
+}
+
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(inline))]
+struct LimitFill {
+    /// One limit of the connection or scope.
+    rate_limit: JsonLimit,
+    /// Number of units or tokens that count now, or of calls in flight.
+    used: u64,
+    /// For a calendar quota: time until its next period opens.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    resets_in_seconds: Option<f64>,
+}
+
+/// The queue position and estimated wait of a request.
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "Explained"))]
+pub struct JsonExplanation {
+    /// Position in the queue; 1 is served next.
+    position: usize,
+    /// Number of requests ahead, by niceness.
+    ahead: Vec<WaitingCount>,
+    /// Lower bound of the remaining wait. `null` while the connection is paused until it is
+    /// resumed, or if the request no longer fits a limit.
+    estimated_wait_seconds: Option<f64>,
+    /// Time that the request has waited so far.
+    waited_seconds: f64,
+    /// Number of deferred requests ahead. They are not in `position` and `ahead`, because they are
+    /// skipped while they are away.
+    // Not required, because former nodes do not send it. schemars does not call the function.
+    #[cfg_attr(feature = "openapi", schemars(skip_serializing_if = "is_former_node"))]
+    deferred_ahead: usize,
+    /// What blocks the request. If it names a scope, `position` and `ahead` are those within that
+    /// scope. With fair turns they are estimates. Former nodes do not send it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    blocked_by: Option<JsonBlocker>,
+    /// Why the request waits, in more detail. Former nodes do not send it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cause: Option<JsonCause>,
+}
+
+impl JsonConnections {
+    /// Converts the reports of the owners. `missing` are the owners that did not answer.
+    pub fn new(connections: &[(NodeId, ConnectionReport)], missing: &[NodeId]) -> Self {
+        Self {
+            connections: connections.iter().map(JsonConnection::from).collect(),
+            missing: missing.iter().map(NodeId::to_string).collect(),
+        }
+    }
+}
+
+impl JsonConnection {
+    /// Sets the operator's limits that apply to the connection, if there are any.
+    pub fn with_policy(self, policy: Option<JsonPolicy>) -> Self {
+        Self { policy: policy.clone(), former: FormerConnectionFields { policy }, ..self }
+    }
+}
+
+impl JsonBlockingScope {
+    fn new(report: &ScopeReport, whole: &ConnectionReport) -> Self {
+        Self {
+            name: report.name.to_string(),
+            waiters: report.waiting,
+            limits: fills(&report.limits, whole),
+            is_paused: report.pause.is_some(),
+            paused_for_seconds: paused_for_seconds(report.pause),
+        }
+    }
+}
+
+impl From<&(NodeId, ConnectionReport)> for JsonConnection {
+    fn from((owner, report): &(NodeId, ConnectionReport)) -> Self {
+        let share = |(client, share): &(String, Share)| JsonClientShare {
+            client_id: client.clone(),
+            rate: to_rate(share.rate),
+            burst: to_rate(share.burst),
+        };
+        Self {
+            platform: report.key.platform().to_owned(),
+            connection: report.key.connection().to_owned(),
+            scope: report.key.scope().map(str::to_owned),
+            owner: owner.to_string(),
+            waiters: report.waiters(),
+            waiting: waiting_counts(&report.waiting),
+            limits: fills(&report.limits, report),
+            is_paused: report.pause.is_some(),
+            paused_for_seconds: paused_for_seconds(report.pause),
+            longest_wait_seconds: report.longest_wait.map(|span| span.as_secs_f64()),
+            client_count: report.clients.count,
+            shares: report.clients.largest.iter().map(share).collect(),
+            scope_count: report.scopes().count,
+            tenant_count: report.scopes().tenants,
+            blocking_scopes: report
+                .scopes()
+                .blocking
+                .iter()
+                .map(|it| JsonBlockingScope::new(it, report))
+                .collect(),
+            policy: None,
+            former: FormerConnectionFields::default(),
+        }
+    }
+}
+
+impl From<&Explained> for JsonExplanation {
+    fn from(
+        Explained { explanation, deferred_ahead, blocked_by, scope, cause }: &Explained,
+    ) -> Self {
+        Self {
+            position: explanation.position,
+            ahead: waiting_counts(&explanation.ahead),
+            estimated_wait_seconds: explanation.estimated_wait.map(|span| span.as_secs_f64()),
+            waited_seconds: explanation.waited.as_secs_f64(),
+            deferred_ahead: *deferred_ahead,
+            blocked_by: blocked_by.map(|it| JsonBlocker::new(&it, scope.as_ref())),
+            cause: cause.as_ref().map(JsonCause::from),
+        }
+    }
+}
+
+fn fills(limits: &[(RateLimit, u64)], whole: &ConnectionReport) -> Vec<LimitFill> {
+    let fill = |(limit, used): &_| LimitFill {
+        rate_limit: JsonLimit::from(limit),
+        used: *used,
+        resets_in_seconds: whole.resets_in(limit).map(|left| left.as_secs_f64()),
+    };
+    limits.iter().map(fill).collect()
+}
+
+fn paused_for_seconds(pause: Option<PauseStatus>) -> Option<f64> {
+    match pause? {
+        PauseStatus::For(span) => Some(span.as_secs_f64()),
+        PauseStatus::UntilResumed => None,
+    }
+}
+
+fn waiting_counts(waiting: &[(Niceness, usize)]) -> Vec<WaitingCount> {
+    waiting
+        .iter()
+        .map(|(niceness, count)| WaitingCount { niceness: niceness.get(), count: *count })
+        .collect()
+}

@@ -1,0 +1,271 @@
+//! Limits, and the policies of operators.
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+#[cfg(feature = "openapi")]
+use super::schema;
+use super::value::{
+    optional, optional_object, optional_positive, optional_seconds, parse_seconds, whole,
+};
+use crate::engine::algorithm::Algorithm;
+use crate::engine::calendar::Period;
+use crate::engine::cost::Dimension;
+use crate::engine::headroom::Headroom;
+use crate::engine::pattern::LimitPattern;
+use crate::engine::rate::{Limits, Niceness, RateLimit};
+use crate::wire::fields::{BadField, bad_headroom};
+use crate::wire::limit::KindFields;
+use crate::wire::throttle::MAX_WAIT;
+
+/// One limit of a connection: `requestCount` per `windowSeconds`, `requestCount` `per` calendar
+/// period, or `maxConcurrent` calls at once.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "RateLimit"))]
+#[cfg_attr(feature = "openapi", schemars(extend("oneOf" = [
+    { "required": ["requestCount", "windowSeconds"] },
+    { "required": ["requestCount", "per"] },
+    { "required": ["maxConcurrent"] },
+])))]
+pub struct JsonLimit {
+    /// Maximum number of units or tokens per window or period; the capacity of a bucket.
+    #[serde(
+        default,
+        deserialize_with = "optional_positive",
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[cfg_attr(feature = "openapi", schemars(with = "u32", range(min = 1)))]
+    request_count: Option<u32>,
+    /// Length of the rolling window, or the time in which an empty bucket refills; 1 ms to 366 days.
+    #[serde(
+        default,
+        deserialize_with = "optional_seconds",
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[cfg_attr(feature = "openapi", schemars(with = "schema::Window"))]
+    window_seconds: Option<f64>,
+    /// Calendar period at whose end the count returns to zero.
+    #[serde(default, deserialize_with = "optional", skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schemars(with = "schema::PeriodName"))]
+    per: Option<String>,
+    /// With `per`: name of the time zone, such as `America/Los_Angeles`. Default: `UTC`.
+    #[serde(default, deserialize_with = "optional", skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schemars(with = "String"))]
+    time_zone: Option<String>,
+    /// Maximum number of calls in flight. Each call takes one place, whatever its cost.
+    #[serde(
+        default,
+        deserialize_with = "optional_positive",
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[cfg_attr(feature = "openapi", schemars(with = "u32", range(min = 1)))]
+    max_concurrent: Option<u32>,
+    /// With `maxConcurrent`: time after which a place is free unless its hold is renewed.
+    #[serde(
+        default,
+        deserialize_with = "optional_seconds",
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[cfg_attr(feature = "openapi", schemars(with = "schema::Lease"))]
+    lease_seconds: Option<f64>,
+    /// Quantity that is counted.
+    #[serde(default, deserialize_with = "optional", skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schemars(with = "schema::DimensionName"))]
+    dimension: Option<String>,
+    /// Algorithm by which the limit counts.
+    #[serde(default, deserialize_with = "optional", skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schemars(with = "schema::AlgorithmName"))]
+    algorithm: Option<String>,
+    /// Maximum age of a grant when its request starts; 0 means no bound. Default: 5 % of the
+    /// window, at least 100 ms and at most 5 s.
+    #[serde(
+        default,
+        deserialize_with = "optional_seconds",
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[cfg_attr(feature = "openapi", schemars(with = "schema::Margin"))]
+    delivery_bound_seconds: Option<f64>,
+    /// Time reserved for network latency between the worker and the platform. Default: 0.5 % of the
+    /// window, at least 10 ms and at most 100 ms, plus 1/2000 of the window for clock drift.
+    #[serde(
+        default,
+        deserialize_with = "optional_seconds",
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[cfg_attr(feature = "openapi", schemars(with = "schema::Margin"))]
+    guard_seconds: Option<f64>,
+    /// Room that is kept for urgent requests. Default: none.
+    #[serde(
+        default,
+        deserialize_with = "optional_object",
+        skip_serializing_if = "Option::is_none"
+    )]
+    headroom: Option<JsonHeadroom>,
+}
+
+/// The room that a limit keeps for urgent requests.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase", deny_unknown_fields)]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(inline))]
+struct JsonHeadroom {
+    /// Units or tokens that must stay free after a request that is not urgent; less than
+    /// `requestCount`.
+    #[serde(deserialize_with = "whole")]
+    #[cfg_attr(feature = "openapi", schemars(range(max = crate::engine::headroom::MAX_RESERVE)))]
+    reserve: u32,
+    /// Highest niceness that is urgent.
+    #[serde(deserialize_with = "whole")]
+    up_to_niceness: u32,
+    /// Whether requests that are not urgent go no faster than `requestCount` per window.
+    pace: bool,
+}
+
+/// The limits of the connections or scopes that a pattern matches.
+#[derive(Debug, Clone, Serialize)]
+#[serde(rename_all = "camelCase")]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "LimitPolicy"))]
+pub struct JsonPolicy {
+    /// Name of the platform.
+    platform: String,
+    /// Name of the connection. A trailing `*` matches every name that starts with the text before
+    /// it.
+    connection: String,
+    /// Name of a scope within these connections, with `*` as in `connection`. If it is set, the
+    /// pattern matches these scopes, and no connection.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    scope: Option<String>,
+    /// The limits of each connection or scope that matches.
+    rate_limits: Vec<JsonLimit>,
+}
+
+/// One page of policies.
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "LimitList"))]
+pub struct JsonPolicies {
+    /// The policies, ordered by pattern.
+    pub(crate) limits: Vec<JsonPolicy>,
+    /// Token for the next page. Not set on the last page.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) next_page_token: Option<String>,
+}
+
+/// The result of setting a policy.
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "LimitsSet"))]
+pub struct JsonPolicySet {
+    /// True if the pattern had other limits before.
+    pub(crate) has_replaced: bool,
+}
+
+impl JsonLimit {
+    /// Checks and converts the limit.
+    ///
+    /// # Errors
+    /// Names the first invalid field.
+    pub fn parse(&self) -> Result<RateLimit, BadField> {
+        let mut limit = self.parse_kind()?;
+        if let Some(name) = &self.dimension {
+            let rule = || {
+                format!(
+                    "is {name:?}: must be one of {}",
+                    Dimension::ALL.map(Dimension::name).join(", ")
+                )
+            };
+            limit = limit.counting(
+                Dimension::from_name(name).ok_or_else(|| BadField::new("dimension", rule()))?,
+            );
+        }
+        if let Some(name) = &self.algorithm {
+            limit = limit.with_algorithm(
+                name.parse::<Algorithm>().map_err(|invalid| BadField::new("algorithm", invalid))?,
+            );
+        }
+        if let Some(seconds) = self.delivery_bound_seconds {
+            let field = "deliveryBoundSeconds";
+            let bound = parse_seconds(field, seconds, MAX_WAIT)?;
+            limit = limit
+                .with_delivery_bound(bound)
+                .map_err(|invalid| BadField::new(field, invalid))?;
+        }
+        if let Some(seconds) = self.guard_seconds {
+            let field = "guardSeconds";
+            let guard = parse_seconds(field, seconds, MAX_WAIT)?;
+            limit = limit.with_guard(guard).map_err(|invalid| BadField::new(field, invalid))?;
+        }
+        let JsonHeadroom { reserve, up_to_niceness, pace } = self.headroom.unwrap_or_default();
+        let headroom = Headroom::new(reserve, Niceness::new(up_to_niceness), pace);
+        limit.with_headroom(headroom).map_err(bad_headroom)
+    }
+
+    fn parse_kind(&self) -> Result<RateLimit, BadField> {
+        let span = |field: &str, seconds: Option<f64>, range: &str| {
+            let bad = |it| BadField::new(field, format!("is {it}: must be {range} seconds"));
+            seconds.map(|it| Duration::try_from_secs_f64(it).map_err(|_| bad(it))).transpose()
+        };
+        let per = self.per.as_deref().map(str::parse::<Period>).transpose();
+        let fields = KindFields {
+            request_count: self.request_count,
+            window: span("windowSeconds", self.window_seconds, "0.001 to 31622400")?,
+            per: per.map_err(|invalid| BadField::new("per", invalid))?,
+            time_zone: self.time_zone.as_deref(),
+            max_concurrent: self.max_concurrent,
+            lease: span("leaseSeconds", self.lease_seconds, "1 to 3600")?,
+            has_algorithm: self.algorithm.is_some(),
+            has_dimension: self.dimension.as_ref().is_some_and(|it| it != Dimension::Units.name()),
+        };
+        fields.parse().map_err(|BadField { field, rule }| {
+            let field = match field.as_str() {
+                "request_count" => "requestCount",
+                "window" => "windowSeconds",
+                "time_zone" => "timeZone",
+                "max_concurrent" => "maxConcurrent",
+                "lease" => "leaseSeconds",
+                same => same,
+            };
+            BadField::new(field, rule)
+        })
+    }
+}
+
+impl From<&RateLimit> for JsonLimit {
+    fn from(limit: &RateLimit) -> Self {
+        let (dimension, algorithm) = (limit.dimension(), limit.algorithm());
+        let count = limit.request_count().get();
+        Self {
+            request_count: (!limit.is_concurrent()).then_some(count),
+            window_seconds: limit.is_window().then(|| limit.window().as_secs_f64()),
+            per: limit.calendar().map(|(period, _)| period.to_string()),
+            time_zone: limit.calendar().map(|(_, zone)| zone.to_string()),
+            max_concurrent: limit.is_concurrent().then_some(count),
+            lease_seconds: limit.lease().map(|lease| lease.as_secs_f64()),
+            dimension: (dimension != Dimension::Units).then(|| dimension.name().to_owned()),
+            algorithm: (algorithm != Algorithm::default()).then(|| algorithm.to_string()),
+            delivery_bound_seconds: limit
+                .configured_delivery_bound()
+                .map(|span| span.as_secs_f64()),
+            guard_seconds: limit.configured_guard().map(|span| span.as_secs_f64()),
+            headroom: Some(limit.headroom()).filter(|headroom| headroom.is_some()).map(
+                |Headroom { reserve, up_to_niceness, pace, .. }| JsonHeadroom {
+                    reserve,
+                    up_to_niceness: up_to_niceness.get(),
+                    pace,
+                },
+            ),
+        }
+    }
+}
+
+impl From<&(LimitPattern, Limits)> for JsonPolicy {
+    fn from((pattern, limits): &(LimitPattern, Limits)) -> Self {
+        Self {
+            platform: pattern.platform().to_owned(),
+            connection: pattern.connection().to_owned(),
+            scope: pattern.scope().map(str::to_owned),
+            rate_limits: limits.iter().map(JsonLimit::from).collect(),
+        }
+    }
+}

@@ -1,0 +1,146 @@
+//! The waiters of a connection, and why they wait.
+
+use serde::Serialize;
+
+use super::JsonLimit;
+use crate::engine::limiter::{Counted, LimitCharges};
+use crate::engine::shard::{QueueReport, WaiterReport};
+use crate::engine::throttle::Cause;
+
+/// A page of a connection's queue, with what counts against its limits.
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "Queue"))]
+pub struct JsonQueue {
+    #[serde(flatten)]
+    waiters: JsonWaiters,
+    /// Time until the connection's own limits have room for an urgent call; 0 if they have. `null`
+    /// during a pause without an end, and while all places of concurrent calls are taken.
+    next_slot_seconds: Option<f64>,
+    /// What counts against each limit of the connection that is in use.
+    charges: Vec<JsonCharges>,
+}
+
+#[derive(Debug, Serialize)]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(inline))]
+pub struct JsonWaiters {
+    /// Number of all waiting requests.
+    total: usize,
+    /// Number of requests before this page.
+    offset: usize,
+    /// The requests, by niceness and then by arrival. Those of silent callers come last. Scopes and
+    /// fair turns can serve them in another order.
+    waiters: Vec<JsonWaiter>,
+}
+
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(inline))]
+struct JsonWaiter {
+    /// Position in the list, from 1.
+    position: usize,
+    /// Id of the request as a UUID, which `/v1/explain` accepts. Other text appears as its hash.
+    request_id: String,
+    /// Priority of the request.
+    niceness: u32,
+    /// Time that it has waited so far.
+    waited_seconds: f64,
+    /// Number of units that it needs.
+    cost: u64,
+    /// Its fairness key, if it has one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    tenant: Option<String>,
+    /// Its label, if it has one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    label: Option<String>,
+    /// Why it waits.
+    cause: JsonCause,
+}
+
+/// Why a request waits.
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "Cause"))]
+pub(super) struct JsonCause {
+    /// `limit`, `reserve`, `pace`, `pause`, `coldStart`, `failover`, `silentCaller` or `queue`.
+    kind: &'static str,
+    /// The cause as one sentence for people. Its wording may change.
+    text: String,
+    /// Name of the scope that holds the request, unless the connection does.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    scope: Option<String>,
+    /// The limit, for the kinds `limit`, `reserve` and `pace`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    rate_limit: Option<JsonLimit>,
+    /// Time until a pause, a cold-start hold or a failover ends, if that is known.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    left_seconds: Option<f64>,
+}
+
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(inline))]
+struct JsonCharges {
+    /// One limit of the connection.
+    rate_limit: JsonLimit,
+    /// Its charges, the oldest first. Those that are close together are merged.
+    counted: Vec<JsonCounted>,
+}
+
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(inline))]
+struct JsonCounted {
+    /// Number of units, tokens or calls in flight.
+    amount: u32,
+    /// Time until they no longer count.
+    remaining_seconds: f64,
+}
+
+impl JsonQueue {
+    pub fn new(report: &QueueReport, offset: usize) -> Self {
+        let to_counted = |units: &Counted| JsonCounted {
+            amount: units.amount,
+            remaining_seconds: units.remaining.as_secs_f64(),
+        };
+        let to_charges = |charges: &LimitCharges| JsonCharges {
+            rate_limit: JsonLimit::from(&charges.limit),
+            counted: charges.counted.iter().map(to_counted).collect(),
+        };
+        Self {
+            waiters: JsonWaiters::new(report, offset),
+            next_slot_seconds: report.next_slot.map(|span| span.as_secs_f64()),
+            charges: report.charges.iter().map(to_charges).collect(),
+        }
+    }
+}
+
+impl JsonWaiters {
+    pub fn new(report: &QueueReport, offset: usize) -> Self {
+        let text = |text: &String| (!text.is_empty()).then(|| text.clone());
+        let to_waiter = |(index, waiter): (usize, &WaiterReport)| JsonWaiter {
+            position: offset + index + 1,
+            request_id: waiter.request.to_string(),
+            niceness: waiter.niceness.get(),
+            waited_seconds: waiter.waited.as_secs_f64(),
+            cost: waiter.cost,
+            tenant: text(&waiter.tenant),
+            label: text(&waiter.label),
+            cause: JsonCause::from(&waiter.cause),
+        };
+        let waiters = report.waiters.iter().enumerate().map(to_waiter).collect();
+        Self { total: report.total, offset, waiters }
+    }
+}
+
+impl From<&Cause> for JsonCause {
+    fn from(cause: &Cause) -> Self {
+        Self {
+            kind: cause.kind.name(),
+            text: cause.to_string(),
+            scope: cause.scope.as_ref().map(ToString::to_string),
+            rate_limit: cause.limit.as_ref().map(JsonLimit::from),
+            left_seconds: cause.left.map(|left| left.as_secs_f64()),
+        }
+    }
+}

@@ -1,0 +1,133 @@
+//! The kind of a limit, from the fields that messages, JSON and the settings file have for it.
+
+use std::time::Duration;
+
+use super::fields::{BadField, to_duration, to_limit};
+use super::v1;
+use crate::engine::calendar::{Period, TimeZone};
+use crate::engine::rate::{LONGEST_FORMER_WINDOW, RateLimit};
+
+/// The fields that decide the kind of a limit, and those that only some kinds have.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct KindFields<'a> {
+    pub request_count: Option<u32>,
+    pub window: Option<Duration>,
+    pub per: Option<Period>,
+    pub time_zone: Option<&'a str>,
+    pub max_concurrent: Option<u32>,
+    pub lease: Option<Duration>,
+    /// Whether another algorithm than the default is stated.
+    pub has_algorithm: bool,
+    /// Whether another dimension than the default is stated.
+    pub has_dimension: bool,
+}
+
+impl KindFields<'_> {
+    /// The limit without its margins, headroom, algorithm and dimension.
+    ///
+    /// # Errors
+    /// Names the first invalid field as messages do.
+    pub fn parse(self) -> Result<RateLimit, BadField> {
+        let bad = |field: &'static str| move |invalid| BadField::new(field, invalid);
+        let limit = if let Some(max) = self.max_concurrent {
+            let limit = RateLimit::concurrent(max).map_err(bad("max_concurrent"))?;
+            self.lease.map_or(Ok(limit), |lease| limit.with_lease(lease)).map_err(bad("lease"))?
+        } else {
+            let count = self.request_count.ok_or_else(|| BadField::missing("request_count"))?;
+            if let Some(period) = self.per {
+                let zone = self.time_zone.map_or(Ok(TimeZone::UTC), TimeZone::named);
+                let zone = zone.map_err(bad("time_zone"))?;
+                RateLimit::per(count, period, zone).map_err(bad("request_count"))?
+            } else {
+                let window = self.window.ok_or_else(|| BadField::missing("window"))?;
+                let field = if count == 0 { "request_count" } else { "window" };
+                RateLimit::new(count, window).map_err(bad(field))?
+            }
+        };
+        let (is_window, is_concurrent) = (limit.is_window(), limit.is_concurrent());
+        let misplaced = [
+            ("request_count", "a count", self.request_count.is_some() && is_concurrent),
+            ("window", "a window", self.window.is_some() && !is_window),
+            ("per", "a period", self.per.is_some() && is_concurrent),
+            ("time_zone", "a time zone", self.time_zone.is_some() && limit.calendar().is_none()),
+            ("lease", "a lease", self.lease.is_some() && !is_concurrent),
+            ("algorithm", "an algorithm", self.has_algorithm && !is_window),
+            ("dimension", "a dimension", self.has_dimension && is_concurrent),
+        ];
+        match misplaced.into_iter().find(|(.., is_misplaced)| *is_misplaced) {
+            Some((field, option, _)) => Err(BadField::new(field, limit.has_no(option))),
+            None => Ok(limit),
+        }
+    }
+}
+
+/// Parses the kind of a limit in a message.
+///
+/// # Errors
+/// Names the first invalid field.
+pub(super) fn parse_kind(message: &v1::RateLimit) -> Result<RateLimit, BadField> {
+    let span = super::fields::parse_optional_duration;
+    let per = match v1::Period::try_from(message.per) {
+        Ok(v1::Period::Unspecified) => None,
+        Ok(v1::Period::Hour) => Some(Period::Hour),
+        Ok(v1::Period::Day) => Some(Period::Day),
+        Ok(v1::Period::Month) => Some(Period::Month),
+        Err(_) => {
+            let rule = "must be PERIOD_HOUR (1), PERIOD_DAY (2) or PERIOD_MONTH (3)";
+            return Err(BadField::new("per", format!("is {}: {rule}", message.per)));
+        }
+    };
+    let mut fields = KindFields {
+        request_count: Some(message.request_count),
+        window: span("window", message.window)?,
+        per,
+        time_zone: Some(message.time_zone.as_str()).filter(|name| !name.is_empty()),
+        max_concurrent: message.max_concurrent,
+        lease: span("lease", message.lease)?,
+        has_algorithm: message.algorithm > v1::Algorithm::SlidingWindow.into(),
+        has_dimension: message.dimension > v1::Dimension::Units.into(),
+    };
+    // What a response fills in for former clients may come back.
+    if let Some(max) = fields.max_concurrent {
+        fields.request_count.take_if(|count| [0, max].contains(count));
+    }
+    if per.is_some() || fields.max_concurrent.is_some() {
+        let bare = KindFields { window: None, ..fields }.parse()?;
+        fields.window.take_if(|window| *window == shown_window(&bare));
+    }
+    fields.parse()
+}
+
+/// The fields of a message that state the kind of a limit.
+pub(super) fn to_kind(limit: &RateLimit) -> v1::RateLimit {
+    let (count, empty) = (limit.request_count().get(), v1::RateLimit::default());
+    if let Some(lease) = limit.lease() {
+        let (max_concurrent, lease) = (Some(count), Some(to_duration(lease)));
+        return v1::RateLimit { max_concurrent, lease, ..empty };
+    }
+    let Some((period, zone)) = limit.calendar() else {
+        let window = Some(to_duration(limit.window()));
+        return v1::RateLimit { request_count: count, window, ..empty };
+    };
+    let per = match period {
+        Period::Hour => v1::Period::Hour,
+        Period::Day => v1::Period::Day,
+        Period::Month => v1::Period::Month,
+        _ => {
+            const { assert!(Period::ALL.len() == 3, "give the new period a number") };
+            v1::Period::Unspecified
+        }
+    };
+    let (per, time_zone) = (per.into(), zone.name().to_owned());
+    v1::RateLimit { request_count: count, per, time_zone, ..empty }
+}
+
+/// Converts a limit for a response. Former clients take every limit for a window.
+pub(crate) fn to_shown_limit(limit: &RateLimit) -> v1::RateLimit {
+    let (request_count, window) = (limit.request_count().get(), to_duration(shown_window(limit)));
+    v1::RateLimit { request_count, window: Some(window), ..to_limit(limit) }
+}
+
+fn shown_window(limit: &RateLimit) -> Duration {
+    if limit.is_window() { limit.window() } else { limit.window().min(LONGEST_FORMER_WINDOW) }
+}
