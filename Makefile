@@ -290,9 +290,9 @@ PAGE_TOOLS := tests/ui/node_modules/.bin
 .PHONY: lint-page
 lint-page: tests/ui/node_modules/installed ## Check the formatting, types and lints of the page at /ui
 	$(PAGE_TOOLS)/prettier --config clients/typescript/.prettierrc.json --check \
-		'src/api/http/ui/*.{js,css,html}' '!**/uplot.*' 'tests/ui/**/*.js'
+		'src/server/api/http/ui/*.{js,css,html}' '!**/uplot.*' 'tests/ui/**/*.js'
 	$(PAGE_TOOLS)/tsc -p tests/ui
-	$(PAGE_TOOLS)/eslint --config tests/ui/eslint.config.js src/api/http/ui tests/ui
+	$(PAGE_TOOLS)/eslint --config tests/ui/eslint.config.js src/server/api/http/ui tests/ui
 
 .PHONY: test-page
 test-page: test-clients-binary tests/ui/node_modules/installed $(TYPESCRIPT_TESTS) ## Test the page in Chromium, with real nodes (TURNSTILE_TEST_LONG=1 also measures its cost)
@@ -458,7 +458,7 @@ lint: toolchain ## Check the formatting, lints, the small builds and the docs
 
 # Git lists the files, so that those of a new folder are checked, too. The clients and the page have
 # settings of their own, and their tests lint them.
-scripts = $$(git ls-files --cached --others --exclude-standard $(foreach kind,$(1),'*.$(kind)') ':!clients' ':!src/api/http/ui' ':!tests/ui')
+scripts = $$(git ls-files --cached --others --exclude-standard $(foreach kind,$(1),'*.$(kind)') ':!clients' ':!src/server/api/http/ui' ':!tests/ui')
 JAVASCRIPT := $(call scripts,js mjs cjs ts mts cts)
 NODE_TOOLS := clients/typescript/node_modules/.bin
 

@@ -14,7 +14,7 @@ use axum::body::Bytes;
 use criterion::{BatchSize, Criterion, criterion_group, criterion_main};
 
 /// The module is private, because no program needs it.
-#[path = "../src/gateway/batch"]
+#[path = "../src/server/gateway/batch"]
 mod batch {
     pub(crate) mod batcher;
     pub(crate) mod habits;

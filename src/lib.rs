@@ -61,64 +61,105 @@
 //! For a small client of nodes that run elsewhere, set `default-features = false` and enable
 //! `client`. Without any feature, only the pure [`engine`] is built.
 
+#[cfg(feature = "server")]
+pub mod api;
+mod deprecated;
+
+#[cfg(feature = "node")]
+pub use turnstile_core::{CannotHeal, ClusterConfig, Node, NodeConfig, StartError, Storage};
+#[cfg(any(feature = "client", feature = "node"))]
+pub use turnstile_core::{
+    AcquireError, Connection, Hold, OnUnreachable, Permit, Request, StopReason, Throttler,
+};
+pub use turnstile_core::{
+    Algorithm, Dimension, Headroom, Niceness, Period, RateLimit, RequestId, Scope, Ticket, TimeZone,
+};
+#[cfg(fuzzing)]
+#[doc(hidden)]
+pub use turnstile_core::{peers::decode_from_peer, spelling::parse_all};
 #[doc(hidden)]
 pub use turnstile_engine as engine;
 
-#[cfg(feature = "server")]
-pub mod api;
-#[cfg(feature = "cli")]
 #[doc(hidden)]
-pub mod cli;
-mod deprecated;
-#[cfg(feature = "server")]
-mod gateway;
-#[cfg(test)]
-#[cfg(feature = "cli")]
-#[path = "../tests/support/generated.rs"]
-mod generated;
-#[cfg(feature = "server")]
-mod serving;
+pub use self::deprecated::*;
 
+/// Adaptors that throttle the requests of other libraries, each behind a feature of its name.
+///
+/// - A layer for [tower](https://docs.rs/tower) services, such as HTTP and gRPC clients.
+/// - A middleware for [reqwest](https://docs.rs/reqwest) clients.
 #[cfg(any(feature = "tower", feature = "reqwest-middleware"))]
-pub use turnstile_core::adaptors;
-#[cfg(any(feature = "client", feature = "node"))]
-pub use turnstile_core::client;
-#[cfg(feature = "node")]
-use turnstile_core::config;
-#[cfg(feature = "local")]
-pub use turnstile_core::local;
-#[cfg(feature = "tls")]
-pub use turnstile_core::security;
-#[cfg(any(feature = "client", feature = "node"))]
-use turnstile_core::stop_reason;
-#[cfg(feature = "node")]
-pub use turnstile_core::{admin, discovery, node, telemetry};
-#[cfg(feature = "server")]
-use turnstile_core::{
-    clock, consensus, drain, listener, owner, peers, refusal, router, spelling, wire,
-};
+pub mod adaptors {
+    #[cfg(feature = "tower")]
+    pub use turnstile_core::adaptors::{ThrottleLayer, Throttled, ThrottledError};
+    #[cfg(feature = "reqwest-middleware")]
+    pub use turnstile_core::adaptors::{ThrottleMiddleware, take_permit};
+}
 
-#[cfg(any(feature = "client", feature = "node"))]
-pub use client::{AcquireError, Connection, Hold, OnUnreachable, Permit, Request, Throttler};
+/// The operator's interface to a node and its cluster: status, limits, connections and draining.
 #[cfg(feature = "node")]
-pub use config::{CannotHeal, ClusterConfig, NodeConfig, Storage};
-#[doc(hidden)]
-pub use deprecated::*;
-pub use engine::algorithm::Algorithm;
-pub use engine::calendar::{Period, TimeZone};
-pub use engine::cost::Dimension;
-pub use engine::grant::RequestId;
-pub use engine::headroom::Headroom;
-pub use engine::rate::{Niceness, RateLimit};
-pub use engine::scope::Scope;
-pub use engine::ticket::Ticket;
-#[cfg(feature = "node")]
-pub use node::{Node, StartError};
-#[cfg(fuzzing)]
-#[doc(hidden)]
-pub use peers::decode_from_peer;
-#[cfg(fuzzing)]
-#[doc(hidden)]
-pub use spelling::parse_all;
+pub mod admin {
+    pub use turnstile_core::admin::{
+        Admin, AdminError, ConnectionReport, DrainError, LimitPattern, Limits, NoPeers, NodeId,
+        NotReady, PauseStatus, PeerReport, Role, ScopeName, ScopeReport, ScopesReport, ShardReport,
+        Status, TopConnections,
+    };
+}
+
+/// The library's client API: [`Throttler`], its requests, permits and errors.
 #[cfg(any(feature = "client", feature = "node"))]
-pub use stop_reason::StopReason;
+pub mod client {
+    pub use turnstile_core::client::{
+        AcquireError, ArrivalNumber, Blocker, BlockingThrottler, Bound, Cause, CauseKind,
+        Connection, ConnectionKey, Cost, Explanation, FullExplanation, GrantNumber, Hold,
+        InvalidInput, LimitOrigin, OnUnreachable, OwnerGeneration, Permit, PermitMargin, Permits,
+        ReconcileError, Reconciled, Request, Scope, ScopeName, Throttler,
+    };
+    #[cfg(feature = "client")]
+    pub use turnstile_core::client::{
+        Allocation, AllocationClient, AllocationError, AllocationMetrics, Connect, ConnectError,
+        Credentials,
+    };
+}
+
+/// Finds addresses of other nodes: configured ones, and those behind DNS names.
+#[cfg(feature = "node")]
+pub mod discovery {
+    pub use turnstile_core::discovery::{
+        DiscoveredPeers, Discovery, DiscoveryError, InvalidPeerSource, PeerSource,
+    };
+}
+
+/// Limits for the threads and tasks of one process, without a cluster.
+///
+/// Waiting threads and tasks are served in arrival order, so a large request at the front holds
+/// back small ones behind it. A wait that times out or is dropped leaves no charge. The algorithms
+/// run without the margins of a cluster.
+#[cfg(feature = "local")]
+pub mod local {
+    pub use turnstile_core::local::{
+        KeyedLimiter, LocalError, LocalLimiter, LocalPermit, TooManyKeys,
+    };
+}
+
+/// A node: consensus, owners and a router in one process.
+#[cfg(feature = "node")]
+pub mod node {
+    pub use turnstile_core::node::{
+        BindError, CodecError, Level, LogDamage, Node, StartError, StopReason, StorageError,
+        UnknownLevel, UpgradeNeeded,
+    };
+}
+
+/// TLS 1.3 between processes, with certificates from files that may change while a program runs.
+#[cfg(feature = "tls")]
+pub mod security {
+    #[cfg(feature = "node")]
+    pub use turnstile_core::security::PeerTls;
+    pub use turnstile_core::security::{SecurityError, TlsFiles};
+}
+
+/// The metrics that a node reports to the recorder of the crate `metrics`.
+#[cfg(feature = "node")]
+pub mod telemetry {
+    pub use turnstile_core::telemetry::{METRICS, Metric, MetricKind, MetricLabel};
+}

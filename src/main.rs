@@ -1,6 +1,17 @@
-//! The `turnstile` binary. The library's `cli` module does the work.
+//! The `turnstile` binary. The module `cli` does the work.
+
+mod cli;
+#[cfg(test)]
+#[path = "../tests/support/generated.rs"]
+mod generated;
 
 use std::process::ExitCode;
+
+use turnstile_core::{
+    Algorithm, Connection, Niceness, Permit, RateLimit, Scope, Throttler, admin, client, clock,
+    config, consensus, discovery, engine, node, security, spelling, telemetry, wire,
+};
+use turnstile_server::{api, gateway, serving};
 
 /// jemalloc returns freed memory to the system. The default allocator and mimalloc keep it after
 /// 100,000 connections were in use.
@@ -9,5 +20,5 @@ use std::process::ExitCode;
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
 fn main() -> ExitCode {
-    turnstile::cli::run()
+    cli::run()
 }

@@ -194,7 +194,7 @@ fn parse() -> Result<Cli, clap::Error> {
 }
 
 /// Runs the command line with the arguments of this process.
-pub fn run() -> ExitCode {
+pub(crate) fn run() -> ExitCode {
     match dispatch(parse().unwrap_or_else(|error| exit_with(&error))) {
         Ok(code) => code,
         Err(

@@ -65,7 +65,7 @@ pub mod telemetry;
 #[doc(hidden)]
 pub mod wire;
 
-// The names at the root of `turnstile`, so that the examples in the docs read as users write them.
+// The names that `turnstile` has at its root.
 #[cfg(any(feature = "client", feature = "node"))]
 pub use client::{AcquireError, Connection, Hold, OnUnreachable, Permit, Request, Throttler};
 #[cfg(feature = "node")]

@@ -22,7 +22,7 @@ fn the_server_conforms_to_its_openapi_file() {
     run.arg("--config-file")
         .arg(root.join("tests/http/schemathesis.toml"))
         .arg("run")
-        .arg(root.join("src/api/http/openapi.json"));
+        .arg(root.join("src/server/api/http/openapi.json"));
     run.args([
         "--url",
         &format!("http://{}", node.address()),

@@ -3,13 +3,19 @@
 use std::fs;
 use std::path::Path;
 
+/// The root of the repository, whichever crate runs the test.
+pub(crate) fn repository() -> &'static Path {
+    let mut folders = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors();
+    folders.find(|folder| folder.join("Cargo.lock").exists()).unwrap()
+}
+
 /// Fails unless the file at `path`, from the root of the repository, has exactly this text. With
 /// `TURNSTILE_TEST_WRITE=1` it writes the file instead.
 ///
 /// `make generate` finds the calling test by the `generated_` in its name.
 #[track_caller]
 pub(crate) fn compare_or_write(path: &str, text: &str) {
-    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join(path);
+    let file = repository().join(path);
     let stored = fs::read_to_string(&file).unwrap_or_default();
     if stored == text {
         return;

@@ -12,7 +12,7 @@ export default defineConfig(
   js.configs.recommended,
   {
     // The rules of the TypeScript client.
-    files: ["src/api/http/ui/*.js"],
+    files: ["src/server/api/http/ui/*.js"],
     extends: [tseslint.configs.strictTypeChecked, tseslint.configs.stylisticTypeChecked],
     languageOptions: {
       parserOptions: { project: "tsconfig.json", tsconfigRootDir: import.meta.dirname },

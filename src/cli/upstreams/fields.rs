@@ -1,6 +1,6 @@
 //! The fields of an upstream that flags, a table of the settings file, or a preset have set.
 //!
-//! `src/gateway/upstream/fields.rs` declares them. Their rules are checked with the message.
+//! `src/server/gateway/upstream/fields.rs` declares them. Their rules are checked with the message.
 
 use std::mem::take;
 

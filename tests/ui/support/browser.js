@@ -9,7 +9,7 @@ import { chromium } from "playwright-core";
 
 import { PATIENCE_MS, until } from "./processes.js";
 
-export const SOURCES = new URL("../../../src/api/http/ui/", import.meta.url);
+export const SOURCES = new URL("../../../src/server/api/http/ui/", import.meta.url);
 export const WIDE = { width: 1280, height: 800 };
 export const NARROW = { width: 390, height: 844 };
 

@@ -1,0 +1,128 @@
+//! The API of a node that is starting: liveness, and why the start takes long.
+
+use std::future::Future;
+
+use axum::Router;
+use axum::extract::{Request, State};
+use axum::http::header;
+use axum::middleware::{Next, from_fn_with_state};
+use axum::response::Response;
+use tokio::net::TcpListener;
+use tokio::sync::watch;
+use tonic::Status;
+
+use super::{ApiServices, Bounds, build_services, http, http_bounds, serve_until};
+use crate::admin::Recovery;
+use crate::listener::{HttpServer, Services};
+use crate::security::{SecurityError, TlsFiles, TlsServer};
+
+/// The API server of a node that is starting. It answers `/livez` with 200, and all other calls
+/// with 503 or UNAVAILABLE.
+///
+/// ```no_run
+/// # mod turnstile { pub use {turnstile_core::*, turnstile_server::api}; }
+/// # async fn example() -> Result<(), Box<dyn std::error::Error>> {
+/// use turnstile::api::{ApiServices, StartingApi};
+///
+/// let listener = tokio::net::TcpListener::bind("127.0.0.1:7878").await?;
+/// let mut starting = StartingApi::new(listener);
+/// let start = turnstile::Node::start(turnstile::NodeConfig::in_memory());
+/// let node = starting.serve_while(start).await?;
+/// let services = ApiServices::new(node.throttler(), node.admin());
+/// starting.serve(services, async { drop(node.stopped().await) }).await;
+/// # Ok(())
+/// # }
+/// ```
+#[derive(Debug)]
+pub struct StartingApi {
+    server: HttpServer,
+    drain: watch::Sender<bool>,
+    bounds: Bounds,
+}
+
+impl StartingApi {
+    /// Creates a server with the default [`Bounds`]. It answers calls only while
+    /// [`StartingApi::serve_while`] or [`StartingApi::serve`] runs.
+    #[must_use]
+    pub fn new(listener: TcpListener) -> Self {
+        Self::with_bounds(Bounds::default(), listener)
+    }
+
+    /// Creates a server with these bounds.
+    #[must_use]
+    pub fn with_bounds(bounds: Bounds, listener: TcpListener) -> Self {
+        let (drain, draining) = watch::channel(false);
+        let routes = startup_routes(Recovery::default());
+        let services = Services { usual: routes.clone(), when_full: routes };
+        Self {
+            server: HttpServer::new(listener, services, http_bounds(bounds), draining),
+            drain,
+            bounds,
+        }
+    }
+
+    /// Requires TLS, with these files of the server. Clients may have a certificate of the CA.
+    ///
+    /// # Errors
+    /// If a file cannot be used.
+    pub fn with_tls(self, files: &TlsFiles) -> Result<Self, SecurityError> {
+        let tls = TlsServer::new(files, None)?;
+        Ok(Self { server: self.server.with_tls(Some(tls)), ..self })
+    }
+
+    /// Explains why the start takes long, and serves `RecoveryService`. A node without a majority
+    /// never finishes its start.
+    #[cfg(feature = "cli")]
+    pub(crate) fn offer_recovery(&self, recovery: &Recovery, gate: &super::Gate) {
+        let when_full = startup_routes(recovery.clone());
+        let service = axum::routing::any_service(super::grpc::recovery::service(recovery.clone()));
+        let service = std::sync::Arc::new(gate.clone()).guard_grpc(service);
+        let service = Router::new().route("/turnstile.v1.RecoveryService/{method}", service);
+        let usual = service.fallback_service(when_full.clone());
+        self.server.replace(Services { usual, when_full }, self.drain.subscribe());
+    }
+
+    /// Refuses the calls of other users of this machine.
+    #[cfg(feature = "cli")]
+    pub(crate) fn reserve_for_own_user(&mut self) {
+        self.server.reserve_for_own_user();
+    }
+
+    /// How many connections are open.
+    #[cfg(feature = "cli")]
+    pub(crate) fn open_connections(&self) -> watch::Receiver<usize> {
+        self.server.open_connections()
+    }
+
+    /// Answers calls until `start` completes, and returns its output. Cancel-safe.
+    pub async fn serve_while<T>(&mut self, start: impl Future<Output = T>) -> T {
+        tokio::select! {
+            started = start => started,
+            never = self.server.serve() => match never {},
+        }
+    }
+
+    /// Serves the started node as [`serve`](super::serve) does. Connections from before are closed
+    /// when their current calls have ended.
+    pub async fn serve(self, api: ApiServices, shutdown: impl Future<Output = ()>) {
+        let (drain, draining) = watch::channel(false);
+        let (services, health) = build_services(&api, draining.clone(), self.bounds).await;
+        self.server.replace(services, draining);
+        self.drain.send_replace(true);
+        serve_until(shutdown, self.server, &api, drain, health).await;
+    }
+}
+
+fn startup_routes(recovery: Recovery) -> Router {
+    http::startup_routes(recovery.clone()).layer(from_fn_with_state(recovery, answer_grpc))
+}
+
+/// Answers gRPC calls with a gRPC status, so that clients see its message instead of an HTTP error.
+async fn answer_grpc(State(recovery): State<Recovery>, request: Request, next: Next) -> Response {
+    let content_type = request.headers().get(header::CONTENT_TYPE);
+    if content_type.is_some_and(|kind| kind.as_bytes().starts_with(b"application/grpc")) {
+        let outage = recovery.outage().map(|outage| format!(": {outage}")).unwrap_or_default();
+        return Status::unavailable(format!("the node is starting{outage}")).into_http();
+    }
+    next.run(request).await
+}
