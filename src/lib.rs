@@ -53,7 +53,7 @@
 //! |---|---|
 //! | `node` (default) | `Node`: a node in this process |
 //! | `client` | `Throttler::connect`: nodes in other processes, with few dependencies |
-//! | `server` | `api`: serves the node of this process to programs in other languages |
+//! | `server` | `Server`: the node with its settings, probes and public API |
 //! | `local` (default), `local-async` | `LocalLimiter`: limits of one process, without a node |
 //! | `tower`, `reqwest-middleware` | `adaptors`: throttle the requests of an HTTP client |
 //! | `cli` | the `turnstile` binary |
@@ -65,8 +65,6 @@
 pub mod api;
 mod deprecated;
 
-#[cfg(feature = "node")]
-pub use turnstile_core::{CannotHeal, ClusterConfig, Node, NodeConfig, StartError, Storage};
 #[cfg(any(feature = "client", feature = "node"))]
 pub use turnstile_core::{
     AcquireError, Connection, Hold, OnUnreachable, Permit, Request, StopReason, Throttler,
@@ -74,11 +72,17 @@ pub use turnstile_core::{
 pub use turnstile_core::{
     Algorithm, Dimension, Headroom, Niceness, Period, RateLimit, RequestId, Scope, Ticket, TimeZone,
 };
+#[cfg(feature = "node")]
+pub use turnstile_core::{CannotHeal, ClusterConfig, Node, NodeConfig, StartError, Storage};
 #[cfg(fuzzing)]
 #[doc(hidden)]
 pub use turnstile_core::{peers::decode_from_peer, spelling::parse_all};
 #[doc(hidden)]
 pub use turnstile_engine as engine;
+#[cfg(feature = "server")]
+pub use turnstile_server::assembly::{
+    InvalidSettings, Server, ServerError, Settings, SettingsBuilder,
+};
 
 #[doc(hidden)]
 pub use self::deprecated::*;

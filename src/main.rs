@@ -7,11 +7,13 @@ mod generated;
 
 use std::process::ExitCode;
 
+#[cfg(test)]
+use turnstile_core::Algorithm;
 use turnstile_core::{
-    Algorithm, Connection, Niceness, Permit, RateLimit, Scope, Throttler, admin, client, clock,
+    Connection, Niceness, Permit, RateLimit, Scope, Throttler, admin, client, clock,
     config, consensus, discovery, engine, node, security, spelling, telemetry, wire,
 };
-use turnstile_server::{api, gateway, serving};
+use turnstile_server::{api, gateway, serving, settings};
 
 /// jemalloc returns freed memory to the system. The default allocator and mimalloc keep it after
 /// 100,000 connections were in use.

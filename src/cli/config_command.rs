@@ -7,11 +7,10 @@ use clap::{Args, Subcommand};
 use serde_json::{Map, Value, json};
 
 use super::deprecated;
-use super::settings::{
-    self, Loaded, Origin, ReportedSetting, Settings, SettingsArgs, SettingsProblem,
-};
+use super::setting_flags::{self, SettingsArgs};
 use crate::api::Access;
 use crate::security::TlsServer;
+use crate::settings::{self, Loaded, Origin, ReportedSetting, SettingsProblem, Values};
 use crate::spelling::without_secrets;
 
 /// The subcommands of `turnstile config`.
@@ -19,15 +18,15 @@ use crate::spelling::without_secrets;
 pub(crate) enum ConfigCommand {
     /// Check the settings; print all errors and return exit code 2 if there are any
     #[command(
-        after_help = settings::SOURCES,
-        after_long_help = settings::sources_and_examples(&["turnstile config check --config \
+        after_help = setting_flags::SOURCES,
+        after_long_help = setting_flags::sources_and_examples(&["turnstile config check --config \
                                                             node.toml"])
     )]
     Check(CheckArgs),
     /// Print each setting with its value and source
     #[command(
-        after_help = settings::SOURCES,
-        after_long_help = settings::sources_and_examples(&["turnstile config show --config \
+        after_help = setting_flags::SOURCES,
+        after_long_help = setting_flags::sources_and_examples(&["turnstile config show --config \
                                                             node.toml"])
     )]
     Show(ShowArgs),
@@ -72,7 +71,7 @@ pub(crate) enum ConfigError {
 pub(crate) fn run(command: ConfigCommand) -> Result<(), ConfigError> {
     let (text, loaded) = match command {
         ConfigCommand::Check(args) => {
-            let mut loaded = settings::load(&args.settings, &settings::environment());
+            let mut loaded = settings::load(&args.settings.0, &settings::environment());
             let checked = loaded.settings.as_ref().ok().filter(|_| !args.no_files);
             let problems = checked.map(problems_of_files).unwrap_or_default();
             if !problems.is_empty() {
@@ -81,7 +80,7 @@ pub(crate) fn run(command: ConfigCommand) -> Result<(), ConfigError> {
             (loaded.settings.as_ref().map_or("", |_| "ok\n").to_owned(), loaded)
         }
         ConfigCommand::Show(args) => {
-            let loaded = settings::load(&args.settings, &settings::environment());
+            let loaded = settings::load(&args.settings.0, &settings::environment());
             (if args.json { object(&loaded) } else { table(&loaded) }, loaded)
         }
     };
@@ -97,7 +96,7 @@ pub(crate) fn run(command: ConfigCommand) -> Result<(), ConfigError> {
 }
 
 /// Reads the files that a node would read when it starts.
-fn problems_of_files(Settings { security, node, .. }: &Settings) -> Vec<SettingsProblem> {
+fn problems_of_files(Values { security, node, .. }: &Values) -> Vec<SettingsProblem> {
     let access = security.access_file.as_ref().and_then(|path| Access::from_file(path).err());
     let tls = match node.cluster.as_ref().and_then(|cluster| cluster.tls.as_ref()) {
         Some(peers) => peers.load().err(),
@@ -128,7 +127,7 @@ fn object(loaded: &Loaded) -> String {
             Origin::Default => json!({ "source": "default" }),
             Origin::File(path) => json!({ "source": "file", "name": path.to_string_lossy() }),
             Origin::Environment => json!({ "source": "environment", "name": name }),
-            Origin::Flag => json!({ "source": "flag", "name": name }),
+            Origin::Flag | Origin::Program => json!({ "source": "flag", "name": name }),
         };
         if let Value::Object(row) = &mut row {
             row.insert("value".to_owned(), setting.value.clone().unwrap_or(Value::Null));
@@ -160,7 +159,7 @@ fn source(setting: &ReportedSetting) -> String {
         Origin::Default => "default".to_owned(),
         Origin::File(path) => format!("file {}", path.display()),
         Origin::Environment => format!("environment {name}"),
-        Origin::Flag => format!("flag {name}"),
+        Origin::Flag | Origin::Program => format!("flag {name}"),
     };
     match &setting.overruled_by {
         Some(winner) => format!("{source}, overridden by {winner}"),

@@ -19,11 +19,12 @@ use tracing_subscriber::util::TryInitError;
 
 use super::admin::{self, CommandError, CredentialsArgs, Nodes, REPLY_TIMEOUT, printable};
 use super::node::logs;
-use super::settings::{self, SettingsArgs, SettingsProblem};
+use super::setting_flags::{self, SettingsArgs};
 use super::time::timeout;
 use crate::clock::Clock;
 use crate::config::Storage;
 use crate::consensus::recovery::{RecoverableNode, RecoveryError, RecoverySummary};
+use crate::settings::{self, SettingsProblem};
 use crate::wire::v1::recovery_service_client::RecoveryServiceClient;
 use crate::wire::v1::{ForceNewClusterRequest, ForceNewClusterResponse};
 
@@ -56,8 +57,8 @@ const FORCE_TIMEOUT: Duration = Duration::from_secs(70);
 /// Flags of `turnstile force-new-cluster`.
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = settings::SOURCES,
-    after_long_help = settings::sources_and_examples(&[
+    after_help = setting_flags::SOURCES,
+    after_long_help = setting_flags::sources_and_examples(&[
         "turnstile force-new-cluster --node 10.0.0.1:7878",
         "turnstile force-new-cluster --data /var/lib/turnstile",
     ])
@@ -114,11 +115,11 @@ pub(crate) enum ForceNewClusterError {
 /// See [`ForceNewClusterError`].
 pub(crate) async fn run(args: ForceNewClusterArgs) -> Result<ExitCode, ForceNewClusterError> {
     if let Some(address) = args.node {
-        let credentials = CredentialsArgs::new(args.token_file, args.settings.tls_files());
+        let credentials = CredentialsArgs::new(args.token_file, args.settings.0.tls_files());
         let nodes = credentials.for_nodes(vec![address.clone()])?;
         return recover_running(&nodes, &address, args.yes).await;
     }
-    let loaded = settings::load(&args.settings, &settings::environment());
+    let loaded = settings::load(&args.settings.0, &settings::environment());
     let settings =
         loaded.settings.map_err(|problems| ForceNewClusterError::Settings { problems })?;
     logs::start(settings.process.log, settings.process.log_format)

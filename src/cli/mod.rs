@@ -5,7 +5,6 @@
 
 mod admin;
 mod algorithms;
-mod by_name;
 mod client;
 mod completions;
 mod config_command;
@@ -22,7 +21,7 @@ mod palette;
 #[cfg(test)]
 mod reference;
 mod screen;
-mod settings;
+mod setting_flags;
 mod shutdown;
 mod state;
 mod switches;
@@ -30,7 +29,6 @@ mod table;
 mod time;
 mod token;
 mod upstreams;
-mod wall_clock;
 
 use std::error::Error;
 use std::io;
@@ -187,7 +185,7 @@ fn command() -> clap::Command {
 
 /// Parses the arguments of this process.
 fn parse() -> Result<Cli, clap::Error> {
-    match switches::parse(settings::with_former_flags(command())) {
+    match switches::parse(setting_flags::with_former_flags(command())) {
         Ok(matches) => Cli::from_arg_matches(&matches),
         Err(rejected) => deprecated::commands::parse(rejected).map(|command| Cli { command }),
     }
@@ -328,7 +326,7 @@ mod tests {
 
     #[test]
     fn the_definitions_of_the_flags_are_consistent() {
-        settings::with_former_flags(Cli::command()).debug_assert();
+        setting_flags::with_former_flags(Cli::command()).debug_assert();
     }
 
     #[test]

@@ -157,3 +157,34 @@ pub fn timeout<F: Future>(
     // An `async fn` would reserve memory for the future twice.
     tokio::time::timeout(span, future).map(move |ended| ended.map_err(|_| TimedOut { span }))
 }
+
+/// Measures the time since it was started. Copies in other processes of this machine measure from
+/// the same moment.
+#[cfg(feature = "server")]
+#[derive(Debug, Clone, Copy, serde::Serialize, serde::Deserialize)]
+pub struct Stopwatch {
+    /// A reading of the machine's monotonic clock.
+    started: Duration,
+}
+
+#[cfg(feature = "server")]
+impl Stopwatch {
+    pub fn start() -> Self {
+        Self { started: machine_now() }
+    }
+
+    /// The time from the start to `moment`, a reading of the machine's clock. Zero for earlier
+    /// moments.
+    pub fn elapsed_at(&self, moment: Duration) -> Duration {
+        moment.saturating_sub(self.started)
+    }
+
+    /// The reading of the machine's clock at `elapsed` after the start.
+    pub fn moment(&self, elapsed: Duration) -> Duration {
+        self.started + elapsed
+    }
+
+    pub fn elapsed(&self) -> Duration {
+        machine_now().saturating_sub(self.started)
+    }
+}

@@ -1,10 +1,11 @@
-//! The public port of a Turnstile node: gRPC, HTTP and the gateway.
+//! The complete node of Turnstile: its settings, and its public port with gRPC, HTTP and the gateway.
 //!
 //! Programs use the crate `turnstile`. What is public here and not exported there may change.
 
 #![allow(missing_debug_implementations, reason = "most types are public only for the program")]
 
 pub mod api;
+pub mod assembly;
 #[doc(hidden)]
 pub mod gateway;
 #[cfg(test)]
@@ -12,8 +13,10 @@ pub mod gateway;
 mod generated;
 #[doc(hidden)]
 pub mod serving;
+#[doc(hidden)]
+pub mod settings;
 
 use turnstile_core::{
-    admin, client, clock, consensus, discovery, drain, engine, events, listener, owner, peers,
-    refusal, router, security, spelling, stop_reason, telemetry, wire,
+    admin, client, clock, config, consensus, discovery, drain, engine, events, listener, node,
+    owner, peers, refusal, router, security, spelling, stop_reason, telemetry, wire,
 };

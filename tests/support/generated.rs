@@ -31,3 +31,20 @@ pub(crate) fn compare_or_write(path: &str, text: &str) {
         equal + 1
     );
 }
+
+const MAX_COLUMNS: usize = 100;
+
+/// A paragraph in lines that fit a page. The first begins with `first`, the others with `indent`.
+pub(crate) fn wrapped(text: &str, first: &str, indent: &str) -> String {
+    let mut words = text.split_whitespace();
+    let mut lines = vec![format!("{first}{}", words.next().unwrap_or_default())];
+    for word in words {
+        match lines.last_mut() {
+            Some(line) if line.chars().count() + word.chars().count() < MAX_COLUMNS => {
+                line.extend([" ", word]);
+            }
+            _ => lines.push(format!("{indent}{word}")),
+        }
+    }
+    lines.join("\n") + "\n"
+}

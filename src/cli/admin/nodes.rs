@@ -16,9 +16,7 @@ use crate::discovery::host_and_port;
 use crate::spelling::{self, list, path, split_scheme, variable};
 use crate::wire::v1::admin_service_client::AdminServiceClient;
 
-/// The variable with the public addresses of the nodes, separated by commas. It is for client
-/// commands and is not a setting of `turnstile node`.
-pub(crate) const NODES_VARIABLE: &str = "TURNSTILE_NODES";
+pub(crate) use crate::settings::{DEFAULT_NODE, NODES_VARIABLE};
 
 /// The time limit for a reply, including the connection.
 pub(crate) const REPLY_TIMEOUT: Duration = Duration::from_secs(2);
@@ -29,8 +27,6 @@ const CLUSTER_REPLY_TIMEOUT: Duration = Duration::from_secs(6);
 
 /// Stands for the node that all programs of this user share.
 const LOCAL: &str = "local";
-
-pub(crate) const DEFAULT_NODE: &str = "127.0.0.1:7878";
 
 /// The flags that select the nodes to call, and identify the command to them.
 #[derive(Debug, Clone, clap::Args)]

@@ -11,7 +11,7 @@ use clap::{Arg, Parser, Subcommand as _};
 use crate::cli::admin::ConnectionArgs;
 use crate::cli::force_new_cluster::ForceNewClusterArgs;
 use crate::cli::operate::{ConnectionsCommand, FaultCommand, PartitionArgs, PauseArgs};
-use crate::cli::{Command, settings};
+use crate::cli::{Command, setting_flags};
 
 #[derive(Debug, Parser)]
 #[command(name = "turnstile")]
@@ -59,7 +59,7 @@ pub(in crate::cli) fn parse(rejected: clap::Error) -> Result<Command, clap::Erro
     };
     let parser = <FormerCommand as clap::CommandFactory>::command();
     let advice = parser.find_subcommand(&name).and_then(clap::Command::get_about).cloned();
-    let matches = match settings::with_former_flags(parser).try_get_matches() {
+    let matches = match setting_flags::with_former_flags(parser).try_get_matches() {
         Ok(matches) => matches,
         Err(error) if rejected.kind() == ErrorKind::InvalidSubcommand => return Err(error),
         Err(_) => return Err(rejected),
@@ -79,6 +79,6 @@ mod tests {
 
     #[test]
     fn the_definitions_of_the_former_commands_are_consistent() {
-        settings::with_former_flags(FormerCommand::command()).debug_assert();
+        setting_flags::with_former_flags(FormerCommand::command()).debug_assert();
     }
 }

@@ -108,7 +108,7 @@ pub(in crate::cli) fn check(current: impl Serialize) -> impl Serialize {
 /// `turnstile config show`.
 pub(in crate::cli) fn extend_settings(settings: &mut Value) {
     repeat(settings, "*", &[("overruledBy", "overruled_by")]);
-    for (former, key) in crate::cli::settings::names().filter(|(name, key)| *name != key.name) {
+    for (former, key) in crate::settings::names().filter(|(name, key)| *name != key.name) {
         repeat(settings, "", &[(key.name, former)]);
         each(settings, former, &mut |row| add(row, "replacedBy", key.name));
     }

@@ -21,8 +21,8 @@ use std::time::Duration;
 
 use serde::Deserialize;
 
-use crate::cli::by_name;
 use crate::engine::algorithm::Algorithm;
+use crate::settings::by_name;
 
 /// The largest count of a limit. The emulator stores one timestamp for each request.
 const LARGEST_COUNT: u32 = 1_000_000;

@@ -27,8 +27,8 @@ use self::directories::Directories;
 pub(super) use self::record::HeldRecord;
 use self::sockets::Sockets;
 use super::node::Ready;
-use super::settings::PREFIX;
 use crate::api::hex_digest;
+use crate::settings::PREFIX;
 use crate::spelling::duration as span;
 
 /// How long a node runs without being used. It is longer than the hold after a start, so that a node

@@ -11,7 +11,7 @@ use tracing_subscriber::fmt::format::{DefaultFields, FormatFields, Writer};
 use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::{SubscriberInitExt as _, TryInitError};
 
-use crate::cli::settings::LogFormat;
+use crate::settings::{LogFilter, LogFormat};
 use crate::spelling::{printable, without_secrets};
 
 /// Writes the fields of an event on one line, whatever text of callers they have.
@@ -36,7 +36,8 @@ impl<'writer> FormatFields<'writer> for PrintableFields {
 ///
 /// # Errors
 /// If this process already has a log.
-pub(in crate::cli) fn start(filter: Targets, format: LogFormat) -> Result<(), TryInitError> {
+pub(in crate::cli) fn start(filter: LogFilter, format: LogFormat) -> Result<(), TryInitError> {
+    let filter = Targets::new().with_targets(filter.modules).with_default(filter.others);
     let lines = tracing_subscriber::fmt::layer().with_writer(io::stderr);
     let lines = match format {
         LogFormat::Text => {

@@ -1,10 +1,8 @@
 //! `turnstile node`: runs one node that serves callers in other processes, alone or in a cluster.
 //!
 //! ```text
-//! settings ──► bind ──► open the log ──► declare ──► ready line ──► serve
-//!               │                                                   │
-//!               └─ /livez: "starting"                               ├─ signal or drained: exit 0
-//!                                                                   └─ node failure: exit 1
+//! settings ──► log, metrics, runtime ──► Server::start ──► ready line ─┬─ signal, drained: exit 0
+//!                                                                      └─ node failure: exit 1
 //! ```
 //!
 //! Promises: the ready line is printed once, when calls are accepted. The data directory is
@@ -12,12 +10,9 @@
 //!
 //! Must not: start anything before all settings are valid.
 
-mod declaring;
 mod descriptors;
 pub(super) mod logs;
 mod metrics;
-mod public_api;
-mod settings_file;
 mod shared_socket;
 mod traces;
 
@@ -28,26 +23,21 @@ use std::num::NonZeroUsize;
 use serde::{Deserialize, Serialize};
 use tokio::runtime::{Builder, Runtime};
 use tracing_subscriber::util::TryInitError;
+use turnstile_server::assembly::{Server, ServerError, Settings};
 
+use self::metrics::Recorder;
+use self::shared_socket::{SharedSocket, SharedSocketArgs};
 use self::traces::Traces;
-use super::settings::{self, Security, Settings, SettingsArgs, SettingsProblem};
+use super::setting_flags::{self, SettingsArgs};
 use super::shutdown;
-use crate::admin::Recovery;
-use crate::api;
-use crate::node::{Node, StartError, StopReason};
-use crate::security::SecurityError;
-use declaring::Declarer;
-use descriptors::TooFewDescriptors;
-use metrics::Recorder;
-use public_api::{ListenError, PublicApi};
-use settings_file::SettingsFile;
-use shared_socket::SharedSocketArgs;
+use crate::node::StopReason;
+use crate::settings::{self, SettingsProblem};
 
 /// Flags of `turnstile node`.
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = settings::SOURCES,
-    after_long_help = settings::sources_and_examples(&[
+    after_help = setting_flags::SOURCES,
+    after_long_help = setting_flags::sources_and_examples(&[
         "turnstile node --data /var/lib/turnstile",
         "turnstile node --data /var/lib/turnstile \\\n    --peer-listen 10.0.0.1:7978 --peers \
          10.0.0.1:7978,10.0.0.2:7978,10.0.0.3:7978 \\\n    --tls-cert node.crt --tls-key node.key \
@@ -66,7 +56,7 @@ pub(crate) struct NodeArgs {
 
 /// The end of the help of `turnstile proxy`.
 pub(crate) fn proxy_help() -> String {
-    settings::sources_and_examples(&[
+    setting_flags::sources_and_examples(&[
         "turnstile proxy",
         "curl 127.0.0.1:7878/register/kp -H 'Content-Type: application/json' \\\n    -d \
          '{\"url\":\"https://kp.example.com/query\",\"request_qty\":3,\"request_duration\":\"0:01\"}'",
@@ -76,7 +66,7 @@ pub(crate) fn proxy_help() -> String {
 impl NodeArgs {
     /// The same flags, with the log in memory if no setting says where it is.
     pub(crate) fn with_memory(mut self) -> Self {
-        self.settings.default_to_memory(&settings::environment());
+        self.settings.0.default_to_memory(&settings::environment());
         self
     }
 }
@@ -112,16 +102,7 @@ pub(crate) enum NodeError {
         source: io::Error,
     },
     #[error(transparent)]
-    Descriptors(#[from] TooFewDescriptors),
-    #[error(transparent)]
-    Listen(#[from] ListenError),
-    #[error(transparent)]
-    Security(#[from] SecurityError),
-    #[error("the node did not start")]
-    Start {
-        #[source]
-        source: StartError,
-    },
+    Start(#[from] ServerError),
     #[error("cannot create the socket for programs of this user")]
     SharedSocket {
         #[source]
@@ -154,20 +135,24 @@ pub(crate) struct Ready {
 /// See [`NodeError`].
 pub(crate) fn run(args: NodeArgs) -> Result<(), NodeError> {
     let NodeArgs { settings: flags, until_input_ends, shared_socket } = args;
-    let loaded = settings::load(&flags, &settings::environment());
-    let file = SettingsFile::of(flags, &loaded);
-    let mut settings = loaded.settings.map_err(|problems| NodeError::Settings { problems })?;
-    settings.node.counts_downtime = shared_socket.is_shared();
-    logs::start(settings.process.log.clone(), settings.process.log_format)
+    let mut settings =
+        Settings::load(flags.0).map_err(|problems| NodeError::Settings { problems })?;
+    if shared_socket.is_shared() {
+        settings.share_with_own_user();
+    }
+    let values = settings.values();
+    logs::start(values.process.log.clone(), values.process.log_format)
         .map_err(|source| NodeError::Log { source })?;
-    loaded.warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
     let recorder = Recorder::install().map_err(|source| NodeError::Metrics { source })?;
-    let traces = settings.otlp_endpoint.as_deref().map(Traces::export_to).transpose();
+    let traces = values.otlp_endpoint.as_deref().map(Traces::export_to).transpose();
     let traces = traces.map_err(|source| NodeError::Traces { source })?;
-    settings.gateway.has_spans = traces.is_some();
+    values.gateway.has_spans = traces.is_some();
     let runtime =
-        runtime(settings.process.threads).map_err(|source| NodeError::Runtime { source })?;
-    let serving = start_and_serve(settings, file, until_input_ends, &shared_socket, &recorder);
+        runtime(values.process.threads).map_err(|source| NodeError::Runtime { source })?;
+    descriptors::raise_limit();
+    let rendering = recorder.clone();
+    let settings = settings.with_metrics(move || rendering.text());
+    let serving = start_and_serve(settings, until_input_ends, &shared_socket);
     runtime.block_on(async {
         tokio::select! {
             ended = serving => ended,
@@ -186,113 +171,56 @@ fn runtime(threads: NonZeroUsize) -> io::Result<Runtime> {
 
 async fn start_and_serve(
     settings: Settings,
-    file: Option<SettingsFile>,
     until_input_ends: bool,
     shared_socket: &SharedSocketArgs,
-    recorder: &Recorder,
 ) -> Result<(), NodeError> {
     let signals = shutdown::Signals::listen();
     let signals =
         if until_input_ends { signals.and_then(shutdown::Signals::with_stdin) } else { signals };
     let mut signals = signals.map_err(|source| NodeError::Signals { source })?;
-    let Security { tls, access_file, origins } = settings.security;
-    let gate = api::Gate { access: access_file.map(api::Access::from_file).transpose()?, origins };
-    let (listen, source) = (settings.listen, &settings.listen_source);
-    let mut surface = PublicApi::bind(listen, source, descriptors::bounds()?, tls.as_ref()).await?;
-    if shared_socket.is_shared() {
-        surface.reserve_for_own_user();
-    }
-    let recovery = Recovery::default();
-    surface.offer_recovery(&recovery, &gate);
-    let starting = async {
-        tokio::select! {
-            started = Node::start_with(settings.node, recovery) => Some(started),
-            // Cancelling the start is like a crash, which the log survives. Nothing was granted
-            // yet.
-            () = signals.shutdown_requested() => None,
-        }
+    let started = Server::start_unless(settings, signals.shutdown_requested()).await?;
+    let Some(server) = started else { return Ok(()) };
+    let announced = announce(&server, shared_socket);
+    // The socket stays until the node has ended, so that no program starts a second one before.
+    let (ended, _socket) = match announced {
+        Ok(socket) => (until_end(&server, socket.as_ref(), signals).await, socket),
+        Err(error) => (Err(error), None),
     };
-    let Some(started) = surface.while_starting(Box::pin(starting)).await else { return Ok(()) };
-    let node = started.map_err(|source| NodeError::Start { source })?;
-    let mut declarer = file.map(|file| Declarer::new(&node, file, settings.declared));
-    if let Some(declarer) = &mut declarer {
-        // No caller is served before the cluster has the limits and pauses of the file.
-        let declaring = async {
-            tokio::select! {
-                () = declarer.declare_first() => true,
-                () = signals.shutdown_requested() => false,
-            }
-        };
-        if !surface.while_starting(Box::pin(declaring)).await {
-            node.shutdown().await;
-            return Ok(());
-        }
-    }
-    let recorder = recorder.clone();
-    let served =
-        api::ApiServices::new(node.throttler(), node.admin()).with_metrics(move || recorder.text());
-    let served = served
-        .with_gate(gate)
-        .with_fault_injection(settings.process.fault_injection)
-        .with_gateway(settings.gateway);
-    let following = async {
-        match declarer {
-            Some(declarer) => Box::pin(declarer.follow()).await,
-            None => std::future::pending().await,
-        }
-    };
-    let ended = tokio::select! {
-        ended = serve(&node, surface, served, shared_socket, signals) => ended,
-        never = following => match never {},
-    };
-    node.shutdown().await;
+    server.shutdown().await;
     ended
 }
 
-/// Serves until the process receives a signal, the node was drained or has failed, or no program
-/// uses it any more. Returns when all calls have ended.
-async fn serve(
-    node: &Node,
-    surface: PublicApi,
-    served: api::ApiServices,
-    shared_socket: &SharedSocketArgs,
+/// Prints the ready line, and offers it to the programs of this user if they share the node.
+fn announce(server: &Server, shared: &SharedSocketArgs) -> Result<Option<SharedSocket>, NodeError> {
+    let (node, listening) = (server.node().id().to_string(), server.address());
+    let ready = Ready { node, listening, pid: std::process::id(), tls: server.has_tls() };
+    let line = serde_json::to_string(&ready).map(|line| line + "\n");
+    let line = line.map_err(|error| NodeError::Announce { source: error.into() })?;
+    let socket = shared.bind(line.clone()).map_err(|source| NodeError::SharedSocket { source })?;
+    let mut stdout = io::stdout().lock();
+    let written = stdout.write_all(line.as_bytes()).and_then(|()| stdout.flush());
+    written.map(|()| socket).map_err(|source| NodeError::Announce { source })
+}
+
+/// Returns when the process receives a signal, the node was drained or has failed, or no program
+/// uses it any more.
+async fn until_end(
+    server: &Server,
+    socket: Option<&SharedSocket>,
     mut signals: shutdown::Signals,
 ) -> Result<(), NodeError> {
-    let (id, listening) = (node.id().to_string(), surface.address());
-    let (pid, tls) = (std::process::id(), surface.has_tls());
-    let ready = ready_line(&Ready { node: id, listening, pid, tls })?;
-    let shared_socket = shared_socket.bind(ready.clone());
-    let shared_socket = shared_socket.map_err(|source| NodeError::SharedSocket { source })?;
-    announce(&ready)?;
-    let open_connections = surface.open_connections();
     let unused = async {
-        match &shared_socket {
-            Some(socket) => socket.serve_until_idle(open_connections, node.admin()).await,
+        match socket {
+            Some(socket) => {
+                socket.serve_until_idle(server.open_connections(), server.admin()).await
+            }
             None => std::future::pending().await,
         }
     };
-    let mut reason = None;
-    let shutdown = async {
-        // Cancel-safe: all arms only wait.
-        tokio::select! {
-            () = signals.shutdown_requested() => {}
-            stopped = node.stopped() => reason = Some(stopped),
-            () = node.drained() => {}
-            () = unused => {}
-        }
-        tracing::info!(node = %node.id(), "shutting down");
-    };
-    Box::pin(surface.serve(served, shutdown)).await;
-    reason.map_or(Ok(()), |reason| Err(NodeError::Stopped { reason }))
-}
-
-fn ready_line(ready: &Ready) -> Result<String, NodeError> {
-    let line = serde_json::to_string(ready).map(|line| line + "\n");
-    line.map_err(|error| NodeError::Announce { source: error.into() })
-}
-
-fn announce(line: &str) -> Result<(), NodeError> {
-    let mut stdout = io::stdout().lock();
-    let written = stdout.write_all(line.as_bytes()).and_then(|()| stdout.flush());
-    written.map_err(|source| NodeError::Announce { source })
+    // Cancel-safe: all arms only wait.
+    tokio::select! {
+        () = signals.shutdown_requested() => Ok(()),
+        ended = server.ended() => ended.map_err(|reason| NodeError::Stopped { reason }),
+        () = unused => Ok(()),
+    }
 }

@@ -5,11 +5,11 @@ use std::time::Duration;
 use clap::builder::PossibleValuesParser;
 use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
 
-use super::fields::{UpstreamFields, bytes, entries};
 use super::route;
 use crate::cli::admin::parse_limit;
 use crate::engine::rate::RateLimit;
 use crate::gateway::{Declared, Field, Place, Shape};
+use crate::settings::upstream_fields::{UpstreamFields, bytes, entries};
 use crate::spelling::{duration, switch};
 use crate::wire::fields::{to_duration, to_limit};
 use crate::wire::v1;
@@ -134,7 +134,11 @@ fn read<M: Declared>(within: &str, matches: &ArgMatches) -> M {
     message
 }
 
-impl clap::Args for UpstreamFields {
+/// The fields that flags have set.
+#[derive(Debug)]
+pub(super) struct UpstreamFlags(pub(super) UpstreamFields);
+
+impl clap::Args for UpstreamFlags {
     fn augment_args(command: Command) -> Command {
         command.args(all_flags::<v1::Upstream>(""))
     }
@@ -144,9 +148,9 @@ impl clap::Args for UpstreamFields {
     }
 }
 
-impl clap::FromArgMatches for UpstreamFields {
+impl clap::FromArgMatches for UpstreamFlags {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
-        Ok(Self(read("", matches)))
+        Ok(Self(UpstreamFields(read("", matches))))
     }
 
     fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {

@@ -1,8 +1,6 @@
 //! `turnstile upstreams`: registers, shows and deletes the platforms to which the gateway forwards
 //! requests.
 
-mod fields;
-mod file;
 mod flags;
 #[cfg(test)]
 mod page;
@@ -13,14 +11,14 @@ use std::time::Duration;
 
 use serde_json::json;
 
-pub(crate) use self::fields::UpstreamFields;
-pub(crate) use self::file::FileLimit;
+use self::flags::UpstreamFlags;
 use super::admin::{
     self, CommandError, Nodes, NodesArgs, call_first_available, json_line, printable,
 };
 use super::table::{Row, table};
 use crate::engine::ledger::{Level, UpstreamName};
 use crate::gateway::{JsonNamedUpstream, JsonUpstreamSet, JsonUpstreams, Upstream, parse_upstream};
+use crate::settings::UpstreamFields;
 use crate::wire::fields::BadField;
 use crate::wire::upstream::needed_level;
 use crate::wire::v1;
@@ -61,7 +59,7 @@ pub(crate) struct SetArgs {
     #[arg(long, value_name = "PLATFORM", value_parser = presets::names())]
     preset: Option<String>,
     #[command(flatten)]
-    fields: UpstreamFields,
+    fields: UpstreamFlags,
     #[command(flatten)]
     nodes: NodesArgs,
     /// Print a JSON object
@@ -110,6 +108,7 @@ pub(crate) async fn run(command: UpstreamsCommand) -> Result<(), CommandError> {
 }
 
 async fn set(SetArgs { name, preset, fields, nodes, json }: SetArgs) -> Result<(), CommandError> {
+    let UpstreamFlags(fields) = fields;
     let nodes = nodes.resolve()?;
     let preset = preset.as_deref().and_then(presets::preset);
     let source = preset.as_ref().filter(|_| !fields.has_limits()).map(|preset| {

@@ -10,7 +10,7 @@ mod measure;
 mod overview;
 mod readiness;
 mod recovery;
-#[cfg(feature = "cli")]
+#[cfg(feature = "server")]
 mod settings_file;
 #[cfg(feature = "server")]
 mod state;

@@ -22,7 +22,7 @@ use futures_util::future::join_all;
 use self::dns::{DnsClient, LookupResult};
 pub use self::source::{InvalidPeerSource, PeerSource};
 
-#[cfg(feature = "cli")]
+#[cfg(feature = "server")]
 pub use self::address::host_and_port;
 #[cfg(feature = "server")]
 pub use self::dns::HostResolver;

@@ -150,7 +150,7 @@ impl HttpServer {
 
     /// Marks the requests of other users of this machine in their [`Arrival`].
     #[cfg_attr(
-        not(feature = "cli"),
+        not(feature = "server"),
         expect(dead_code, reason = "only the binary has such a server")
     )]
     pub fn reserve_for_own_user(&mut self) {
@@ -207,7 +207,7 @@ impl HttpServer {
     }
 
     /// How many connections are open.
-    #[cfg(feature = "cli")]
+    #[cfg(feature = "server")]
     pub fn open_connections(&self) -> watch::Receiver<usize> {
         self.open.subscribe()
     }

@@ -29,11 +29,9 @@ use tokio::sync::watch;
 
 pub use self::access::{ACCESS_RULES, Access, AccessRule, Needed};
 pub use self::access::{AllowedOrigins, Gate};
-#[cfg(feature = "cli")]
 pub use self::access::{Role, hex_digest};
 #[doc(hidden)]
 pub use self::deprecated::*;
-#[cfg(feature = "cli")]
 pub use self::grpc::acquire_problem;
 pub use self::starting::StartingApi;
 use crate::admin::Admin;
@@ -43,7 +41,6 @@ pub use crate::gateway::{GatewayConfig, InvalidProxyUrl, ProxyConfig, ProxyUrl};
 use crate::gateway::{OpenRequests, Upstreams};
 use crate::listener::{self, HttpServer, Services, wait_for_drain};
 use crate::serving::{Problem, Slots};
-pub(crate) use crate::wire::v1;
 
 /// Whether operators can inject faults, for tests.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -113,9 +110,13 @@ pub struct ApiServices {
 
 /// Renders the metrics of this process in Prometheus text format.
 #[derive(Clone)]
-struct MetricsRenderer(Arc<dyn Fn() -> String + Send + Sync>);
+pub(crate) struct MetricsRenderer(Arc<dyn Fn() -> String + Send + Sync>);
 
 impl MetricsRenderer {
+    pub(crate) fn new(render: impl Fn() -> String + Send + Sync + 'static) -> Self {
+        Self(Arc::new(render))
+    }
+
     fn render(&self) -> String {
         self.0()
     }
@@ -171,7 +172,6 @@ impl ApiServices {
         Ok(self)
     }
 
-    #[cfg(feature = "cli")]
     pub(crate) fn with_gate(self, gate: Gate) -> Self {
         Self { gate, ..self }
     }
@@ -193,9 +193,12 @@ impl ApiServices {
     /// Serves `/metrics`. `render` returns the metrics in Prometheus text format, from the recorder
     /// that the process installed before it started the node.
     #[must_use]
-    pub fn with_metrics(mut self, render: impl Fn() -> String + Send + Sync + 'static) -> Self {
-        self.metrics = Some(MetricsRenderer(Arc::new(render)));
-        self
+    pub fn with_metrics(self, render: impl Fn() -> String + Send + Sync + 'static) -> Self {
+        self.with_renderer(Some(MetricsRenderer::new(render)))
+    }
+
+    pub(crate) fn with_renderer(self, metrics: Option<MetricsRenderer>) -> Self {
+        Self { metrics, ..self }
     }
 }
 

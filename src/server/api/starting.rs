@@ -72,7 +72,6 @@ impl StartingApi {
 
     /// Explains why the start takes long, and serves `RecoveryService`. A node without a majority
     /// never finishes its start.
-    #[cfg(feature = "cli")]
     pub(crate) fn offer_recovery(&self, recovery: &Recovery, gate: &super::Gate) {
         let when_full = startup_routes(recovery.clone());
         let service = axum::routing::any_service(super::grpc::recovery::service(recovery.clone()));
@@ -83,13 +82,11 @@ impl StartingApi {
     }
 
     /// Refuses the calls of other users of this machine.
-    #[cfg(feature = "cli")]
     pub(crate) fn reserve_for_own_user(&mut self) {
         self.server.reserve_for_own_user();
     }
 
     /// How many connections are open.
-    #[cfg(feature = "cli")]
     pub(crate) fn open_connections(&self) -> watch::Receiver<usize> {
         self.server.open_connections()
     }

@@ -46,7 +46,6 @@ use self::batch::Batches;
 use self::call::Call;
 use self::client::Pool;
 pub use self::config::GatewayConfig;
-#[cfg(feature = "cli")]
 pub use self::config::normalize_host;
 use self::error::GatewayError;
 pub use self::proxy_config::{InvalidProxyUrl, ProxyConfig, ProxyUrl};
@@ -61,11 +60,8 @@ use self::response::early;
 use self::tokens::{Prompts, Unsettled};
 pub use self::upstream::Upstream;
 pub use self::upstream::definition::encode_upstream;
-#[cfg(feature = "cli")]
 pub use self::upstream::definition::parse_upstream;
-#[cfg(feature = "cli")]
 pub use self::upstream::field::{Declared, Field, Notation, Object, Objects, Place, Shape};
-#[cfg(all(test, feature = "cli"))]
 pub use self::upstream::json::json_name;
 pub use self::upstream::json::{
     JsonNamedUpstream, JsonUpstream, JsonUpstreamSet, JsonUpstreams, json_field,
@@ -73,7 +69,6 @@ pub use self::upstream::json::{
 pub(crate) use self::upstream::registry::Upstreams;
 #[cfg(all(test, feature = "openapi"))]
 pub(crate) use self::upstream::schema::schemas as upstream_schemas;
-#[cfg(feature = "cli")]
 pub use self::upstream::target::parse_url;
 use self::upstream::{ConnectionPart, TokenAccounting};
 use self::waiting::places::Places;

@@ -313,7 +313,6 @@ const fn field_name(field: AcquireField) -> &'static str {
 }
 
 /// Returns the problem document that says that no slot is free: the body of `POST /v1/try`.
-#[cfg(feature = "cli")]
 pub fn not_now_json(throttled: Throttled) -> String {
     HttpError::not_now(throttled).json()
 }

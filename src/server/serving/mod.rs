@@ -12,7 +12,6 @@ pub(crate) use self::held_permit::HeldPermit;
 pub(crate) use self::http_error::HttpError;
 #[cfg(all(test, feature = "openapi"))]
 pub(crate) use self::http_error::ProblemBody;
-#[cfg(feature = "cli")]
 pub use self::http_error::not_now_json;
 pub use self::problem::{AcquireField, Problem, ProblemKind};
 pub(crate) use self::slots::Slots;

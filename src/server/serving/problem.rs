@@ -70,7 +70,7 @@ pub struct Problem {
 
 /// The scopes that have caused a problem.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct CausingScopes {
+pub struct CausingScopes {
     pub scope: String,
     /// If the orders of callers differ: the scope that the others list before `scope`.
     pub other: Option<String>,
@@ -280,7 +280,7 @@ impl Problem {
         Self::not_found("NOT_OPEN", message)
     }
 
-    pub(crate) fn not_held() -> Self {
+    pub fn not_held() -> Self {
         let message = "the permit has no hold: it never had one, the hold has ended, or its lease \
                        has run out";
         Self::not_found("NOT_HELD", message)

@@ -28,7 +28,8 @@ impl Throttled {
     }
 
     /// Takes an error apart. Returns `None` if it has another cause than a lack of slots.
-    pub(crate) fn of(error: &AcquireError) -> Option<Self> {
+    #[doc(hidden)]
+    pub fn of(error: &AcquireError) -> Option<Self> {
         let scope = error.scope_name().cloned();
         if let AcquireError::NotNow { retry_after, blocked_by } = *error.without_scope() {
             return Some(Self { retry_after, blocked_by, scope, ticket: None });

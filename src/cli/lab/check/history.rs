@@ -30,9 +30,9 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use crate::cli::by_name;
 use crate::cli::lab::platform::PlatformAnswer;
 use crate::engine::algorithm::Algorithm;
+use crate::settings::by_name;
 
 /// One line.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]

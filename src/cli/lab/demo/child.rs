@@ -12,8 +12,8 @@ use serde::de::DeserializeOwned;
 use tokio::io::{AsyncBufReadExt as _, BufReader, Lines};
 use tokio::process::{Child, ChildStdin, ChildStdout, Command};
 
-use crate::cli::settings::PREFIX;
 use crate::cli::time;
+use crate::settings::PREFIX;
 
 /// How long a process may write nothing. Nodes that start wait for each other.
 const LINE_TIMEOUT: Duration = Duration::from_secs(30);

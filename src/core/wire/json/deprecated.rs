@@ -23,7 +23,7 @@ pub(super) struct FormerGrantFields {
 pub struct FormerReconciledFields<T> {
     /// Deprecated: use `overage`.
     #[serde(rename = "owed")]
-    pub(crate) overage: T,
+    pub overage: T,
 }
 
 #[derive(Debug, Default, Serialize)]

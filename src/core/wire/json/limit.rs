@@ -146,10 +146,10 @@ pub struct JsonPolicy {
 #[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "LimitList"))]
 pub struct JsonPolicies {
     /// The policies, ordered by pattern.
-    pub(crate) limits: Vec<JsonPolicy>,
+    pub limits: Vec<JsonPolicy>,
     /// Token for the next page. Not set on the last page.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) next_page_token: Option<String>,
+    pub next_page_token: Option<String>,
 }
 
 /// The result of setting a policy.
@@ -158,7 +158,7 @@ pub struct JsonPolicies {
 #[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "LimitsSet"))]
 pub struct JsonPolicySet {
     /// True if the pattern had other limits before.
-    pub(crate) has_replaced: bool,
+    pub has_replaced: bool,
 }
 
 impl JsonLimit {

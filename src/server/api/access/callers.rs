@@ -55,7 +55,6 @@ pub(super) struct Callers(Vec<Arc<Caller>>);
 
 /// The SHA-256 in hexadecimal digits, as the file has it of each token. Tokens are random and long,
 /// so they need no salt.
-#[cfg(feature = "cli")]
 pub fn hex_digest(token: &[u8]) -> String {
     Hash::hash(token).iter().map(|byte| format!("{byte:02x}")).collect()
 }

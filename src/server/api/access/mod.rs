@@ -27,7 +27,6 @@ use axum::routing::MethodRouter;
 
 pub(super) use self::authorized::AuthorizedCaller;
 use self::callers::{Caller, Callers};
-#[cfg(feature = "cli")]
 pub use self::callers::{Role, hex_digest};
 pub use self::rules::{ACCESS_RULES, AccessRule, Needed};
 pub use self::web_pages::AllowedOrigins;

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use tonic::{Request, Response, Status};
 
 use super::status::acquire_problem;
-use crate::events;
 use crate::admin::{Admin, TopConnections};
 use crate::api::access::AuthorizedCaller;
 use crate::api::connections::{Change, change_connection};
@@ -15,6 +14,7 @@ use crate::api::{ApiServices, FaultInjection, within_quorum_timeout};
 use crate::drain::DrainError;
 use crate::engine::ledger::UpstreamName;
 use crate::engine::shard::QueuePage;
+use crate::events;
 use crate::gateway::{GatewayConfig, Upstreams, encode_upstream};
 use crate::serving::{Problem, Slots};
 use crate::wire::fields::BadField;

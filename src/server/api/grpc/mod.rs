@@ -19,7 +19,6 @@ use tonic::service::Routes;
 use self::admin::AdminApi;
 pub(super) use self::health::Health;
 use self::state::StateApi;
-#[cfg(feature = "cli")]
 pub use self::status::acquire_problem;
 use self::throttle::ThrottleApi;
 use super::acquire::to_grant;

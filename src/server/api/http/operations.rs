@@ -14,9 +14,9 @@ use serde::Serialize;
 
 use super::routes::{Route, route};
 use super::{HttpState, Shared};
-use crate::events;
 use crate::admin::{NotReady, Recovery};
 use crate::clock;
+use crate::events;
 use crate::serving::{HttpError, Problem};
 
 pub(super) const ROUTES: &[Route] = &[

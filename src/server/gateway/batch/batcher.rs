@@ -12,7 +12,7 @@ use super::queue::Group;
 
 /// What decides with which others a request can be merged.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Shape {
+pub(crate) struct Shape {
     /// Requests of one group differ only in what they look up. `None` if the answer to this one may
     /// depend on all of its ids together, so that it shares a call only with equal requests.
     pub group: Option<Group>,

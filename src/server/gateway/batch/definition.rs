@@ -12,7 +12,7 @@ use crate::wire::v1;
 
 /// How the requests of an upstream are merged.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Batching {
+pub struct Batching {
     pub format: Format,
     /// The path of the requests that are merged, with a slash in front.
     pub path: String,
@@ -28,7 +28,7 @@ pub(crate) struct Batching {
 
 /// What the merged requests look like.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Format {
+pub enum Format {
     /// Requests are not merged.
     None,
     Trapi(Trapi),
@@ -40,7 +40,7 @@ impl Format {
     pub(crate) const NAMES: [&str; 3] = ["trapi", "json-array", "none"];
 
     /// The name in settings, requests and output.
-    pub(crate) const fn name(&self) -> &'static str {
+    pub const fn name(&self) -> &'static str {
         match self {
             Self::None => "none",
             Self::Trapi(_) => "trapi",
@@ -49,7 +49,7 @@ impl Format {
     }
 
     /// What an operator has to know about a definition. `None` if merging is safe.
-    pub(crate) const fn warning(&self) -> Option<&'static str> {
+    pub const fn warning(&self) -> Option<&'static str> {
         match self {
             Self::Trapi(Trapi { expands_ids: None, .. }) => Some(
                 "if this provider also answers for subclasses or synonyms of an id, merged callers \

@@ -20,9 +20,9 @@ use tokio::task::JoinSet;
 
 use super::connect::{ConnectError, Connector, Protocol, Stream};
 use super::origin::Origin;
-use crate::events;
 use crate::clock::{self, Clock};
 use crate::engine::time::Timestamp;
+use crate::events;
 use crate::gateway::ProxyConfig;
 
 /// How long a connection may be idle. Most servers close theirs after 60 s or later.

@@ -14,10 +14,10 @@ use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
 use super::answer::AnswerBody;
-use crate::events;
 use crate::client::Hold;
 use crate::clock::Clock;
 use crate::engine::time::Timestamp;
+use crate::events;
 
 /// A body that a task can break off while the client does not read.
 pub(in crate::gateway) struct HeldBody {

@@ -60,7 +60,7 @@ pub enum Place<'a> {
 
 /// The range of a value, with both ends included, and its default.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Bounded<T> {
+pub struct Bounded<T> {
     pub min: T,
     pub max: T,
     pub default: T,
@@ -101,7 +101,7 @@ impl<M: Declared> Field<M> {
     }
 
     /// Looks at the type of the field.
-    pub(crate) fn inspect<T>(&self, look: impl FnOnce(Place<'_>) -> T) -> T {
+    pub fn inspect<T>(&self, look: impl FnOnce(Place<'_>) -> T) -> T {
         look((self.place)(&mut M::default()))
     }
 

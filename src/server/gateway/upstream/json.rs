@@ -56,13 +56,13 @@ impl JsonUpstream {
     ///
     /// # Errors
     /// Names the first invalid field.
-    pub(crate) fn into_message(self, name: String) -> Result<v1::Upstream, BadField> {
+    pub fn into_message(self, name: String) -> Result<v1::Upstream, BadField> {
         self.invalid.map_or(Ok(v1::Upstream { name, ..self.message }), Err)
     }
 }
 
 impl JsonNamedUpstream {
-    pub(crate) fn new(name: &UpstreamName, upstream: &Upstream) -> Self {
+    pub fn new(name: &UpstreamName, upstream: &Upstream) -> Self {
         let mut message = upstream.message.clone();
         message.platform.take_if(|platform| platform == name.as_str());
         remove_defaults(&mut message);
@@ -75,8 +75,7 @@ impl JsonNamedUpstream {
     }
 
     /// The definition without the name.
-    #[cfg(feature = "cli")]
-    pub(crate) fn into_definition(self) -> JsonUpstream {
+    pub fn into_definition(self) -> JsonUpstream {
         self.upstream
     }
 }

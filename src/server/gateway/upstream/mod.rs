@@ -116,7 +116,7 @@ impl Upstream {
 
 /// How a platform counts tokens.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum TokenAccounting {
+pub enum TokenAccounting {
     /// The larger of text and output maximum. Usage only raises it.
     Openai,
     /// The sum of text and output maximum. Usage only raises it.
@@ -133,7 +133,7 @@ impl TokenAccounting {
     const NAMES: [&str; 3] = [Self::Openai.name(), Self::Azure.name(), Self::Usage.name()];
 
     /// The name in settings, requests and output.
-    pub(crate) const fn name(self) -> &'static str {
+    pub const fn name(self) -> &'static str {
         match self {
             Self::Openai => "openai",
             Self::Azure => "azure",

@@ -10,7 +10,7 @@ use crate::wire::fields::BadField;
 
 /// A part of a request that tells connections apart.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum ConnectionPart {
+pub enum ConnectionPart {
     /// The credential in the request's headers, as a keyed hash.
     Credential,
     /// The language model.

@@ -11,7 +11,6 @@ use parking_lot::RwLock;
 use tokio::sync::watch;
 
 use super::definition::decode_upstream;
-use crate::events;
 use crate::admin::Admin;
 use crate::engine::acquire_request::AcquireRequest;
 use crate::engine::ledger::{
@@ -19,6 +18,7 @@ use crate::engine::ledger::{
 };
 use crate::engine::rate::Limits;
 use crate::engine::scope::Scoping;
+use crate::events;
 use crate::gateway::Upstream;
 
 /// The upstreams that are registered in the cluster. Cheap to clone.

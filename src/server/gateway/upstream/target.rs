@@ -12,7 +12,7 @@ pub(super) const MAX_URL_BYTES: usize = 2_048;
 
 /// Why the URL of an upstream is refused.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
-pub(crate) enum InvalidUrl {
+pub enum InvalidUrl {
     #[error("has {bytes} bytes: must have at most {MAX_URL_BYTES}")]
     TooLong { bytes: usize },
     /// The URL is not repeated, because it may contain a password.

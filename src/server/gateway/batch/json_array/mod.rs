@@ -27,7 +27,7 @@ const MAX_EMPTY_BYTES: usize = 4096;
 
 /// Merges requests that ask for the items with some ids.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct JsonArray {
+pub struct JsonArray {
     /// Where a request has its array of ids, such as `/ids`.
     pub ids: Pointer,
     /// Where an answer has its array of items. The default is the whole answer.

@@ -8,7 +8,7 @@ use super::super::object::{Object, parse};
 
 /// The names of the members that lead to a value.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub(crate) struct Pointer(pub(super) Vec<String>);
+pub struct Pointer(pub(super) Vec<String>);
 
 impl Pointer {
     /// Parses a JSON pointer. It must not lead through arrays, as their items have no names.

@@ -24,7 +24,7 @@ use super::parts::Parts;
 
 /// Merges TRAPI queries.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) struct Trapi {
+pub struct Trapi {
     /// Whether a failed call is an HTTP error. Otherwise, it is an answer without results that says
     /// why, as clients of TRAPI expect.
     pub strict_errors: bool,

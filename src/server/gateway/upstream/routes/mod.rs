@@ -17,7 +17,7 @@ use crate::engine::rate::Limits;
 
 /// The routes of an upstream, in their order.
 #[derive(Debug, Clone, Default, PartialEq)]
-pub(crate) struct Routes {
+pub struct Routes {
     routes: Vec<UpstreamRoute>,
     /// The queues of all routes, in the order in which they claim a name.
     queues: Vec<Queues>,

@@ -7,9 +7,9 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use toml::Value;
-use tracing_subscriber::filter::{LevelFilter, Targets};
+use tracing::level_filters::LevelFilter;
 
-use super::LogFormat;
+use super::{LogFilter, LogFormat};
 use crate::api::{AllowedOrigins, FaultInjection};
 use crate::discovery::host_and_port;
 use crate::engine::grant::NodeId;
@@ -25,7 +25,7 @@ pub(super) struct ValueRule<T> {
 
 /// How a flag or a variable has a value, with the name of that value in the help.
 #[derive(Debug, Clone, Copy)]
-pub(super) enum Syntax {
+pub enum Syntax {
     Text(&'static str),
     /// Text for a quantity with a lower bound.
     Bounded(&'static str),
@@ -36,7 +36,7 @@ pub(super) enum Syntax {
 }
 
 impl Syntax {
-    pub(super) const fn placeholder(self) -> &'static str {
+    pub const fn placeholder(self) -> &'static str {
         match self {
             Self::Text(name) | Self::Bounded(name) | Self::List(name) | Self::Number(name) => name,
             Self::Switch => "true|false",
@@ -224,7 +224,7 @@ pub(super) const COLLECTOR: ValueRule<String> = ValueRule {
     read: |value| parse_url(value.as_str()?).ok().filter(|url| url.starts_with("http://")),
 };
 
-pub(super) const FILTER: ValueRule<Targets> = ValueRule {
+pub(super) const FILTER: ValueRule<LogFilter> = ValueRule {
     syntax: Syntax::Text("FILTER"),
     text: "off, error, warn, info, debug or trace, or a list such as \"info,openraft=debug\"",
     read: |value| filter(value.as_str()?),
@@ -275,21 +275,21 @@ fn plain_address(text: &str) -> &str {
     split_scheme(text).filter(|(is_tls, _)| !is_tls).map_or(text, |(_, address)| address)
 }
 
-/// Parses a log filter. It is stricter than [`Targets`], which takes a misspelt level for the name
-/// of a module and then logs nothing else.
-fn filter(text: &str) -> Option<Targets> {
+/// Parses a log filter. It is stricter than that of `tracing`, which takes a misspelt level for the
+/// name of a module and then logs nothing else.
+fn filter(text: &str) -> Option<LogFilter> {
     // openraft logs many internal details. The node logs the events that matter to users itself.
-    let mut filter = Targets::new().with_target("openraft", LevelFilter::OFF);
+    let mut modules = vec![("openraft".to_owned(), LevelFilter::OFF)];
     let mut rest = None;
     for directive in text.split(',').map(str::trim) {
         match directive.split_once('=') {
             None if rest.is_none() => rest = Some(level(directive)?),
             None => return None,
             Some(("", _)) => return None,
-            Some((part, text)) => filter = filter.with_target(part, level(text)?),
+            Some((part, text)) => modules.push((part.to_owned(), level(text)?)),
         }
     }
-    Some(filter.with_default(rest.unwrap_or(LevelFilter::INFO)))
+    Some(LogFilter { modules, others: rest.unwrap_or(LevelFilter::INFO) })
 }
 
 fn level(name: &str) -> Option<LevelFilter> {

@@ -11,16 +11,19 @@ use std::time::Duration;
 
 use super::settings_file::SettingsFile;
 use crate::admin::{Admin, AdminError, Limits, NodeId};
-use crate::cli::settings::Declaration;
-use crate::cli::time::Stopwatch;
-use crate::cli::wall_clock;
 use crate::client::Throttler;
 use crate::clock;
+use crate::clock::Stopwatch;
 use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::{
     FileReport, FilesStatus, Fingerprint, MAX_FILES, REPORT_INTERVAL, Setting,
 };
 use crate::node::Node;
+use crate::settings::Declaration;
+use crate::settings::wall_clock;
+
+/// The released target of this module's events.
+const TARGET: &str = "turnstile::cli::node::declaring";
 
 /// How often the file and the id of the cluster are checked.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -118,7 +121,7 @@ impl Declarer {
         };
         match &result {
             Err(error) if !self.has_failed && !self.declaration.settings.is_empty() => {
-                tracing::warn!(%error, "cannot declare the settings file yet; trying again");
+                tracing::warn!(target: TARGET, %error, "cannot declare the settings file yet; trying again");
             }
             Ok(()) | Err(_) => {}
         }
@@ -152,19 +155,19 @@ impl Declarer {
         };
         let refused = self.admin.report_file(report).await?.refused;
         if refused > 0 {
-            tracing::error!(
+            tracing::error!(target: TARGET,
                 refused,
                 "the cluster has no room for some entries of the settings file; delete others, and \
                  change the file again"
             );
         }
         if is_new && !status.is_known && status.versions >= MAX_FILES {
-            tracing::error!(
+            tracing::error!(target: TARGET,
                 "the nodes have {MAX_FILES} different settings files, the maximum; the entries of \
                  this one wait until there are fewer"
             );
         } else if is_new {
-            tracing::info!(entries = settings.len(), "declared the entries of the settings file");
+            tracing::info!(target: TARGET, entries = settings.len(), "declared the entries of the settings file");
         }
         self.reported = Some(current);
         Ok(())
@@ -203,7 +206,7 @@ impl Declarer {
                     match self.admin.set_upstream(name.clone(), upstream.clone()).await {
                         // The file is reported when the level is raised, with this entry.
                         Err(AdminError::UpgradeNeeded(error)) => {
-                            tracing::warn!(upstream = %name, %error, "cannot register it yet");
+                            tracing::warn!(target: TARGET, upstream = %name, %error, "cannot register it yet");
                         }
                         set => drop(set?),
                     }
@@ -211,13 +214,13 @@ impl Declarer {
             }
         }
         if is_new {
-            tracing::info!(
+            tracing::info!(target: TARGET,
                 "set the entries of the settings file; until all nodes are upgraded, an entry \
                  that leaves the file stays in the cluster"
             );
         }
         if is_new && let entries @ 1.. = self.postponed_entries() {
-            tracing::warn!(
+            tracing::warn!(target: TARGET,
                 entries,
                 "some entries of the settings file, such as those for scopes, concurrent calls or \
                  calendar quotas, do not apply yet; upgrade all nodes"

@@ -15,18 +15,16 @@ use std::num::{NonZeroU16, NonZeroUsize};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use tracing_subscriber::filter::Targets;
-
+use super::DEFAULT_NODE;
 use super::key::{Key, Row, Setting};
-use super::{LibraryConfig, LogFormat, Reader, rule};
+use super::{LibraryConfig, LogFilter, LogFormat, Reader, rule};
 use crate::api::{AllowedOrigins, FaultInjection};
-use crate::cli::admin::DEFAULT_NODE;
 use crate::config::{DEFAULT_COLD_START_HOLD, NodeConfig};
 use crate::engine::grant::NodeId;
 use crate::gateway::{GatewayConfig, ProxyUrl};
 
 /// The heading of the flags that only tests and other programs need.
-pub(crate) const TESTING: &str = "Testing";
+pub const TESTING: &str = "Testing";
 pub(super) const GATEWAY: &str = "Gateway";
 
 /// Defines a constant for each row, and all that lists the rows.
@@ -39,7 +37,7 @@ macro_rules! settings {
     )+})+) => {
         $($(
             $(#[doc = $details])*
-            pub(super) const $id: Setting<$type> = Setting {
+            pub const $id: Setting<$type> = Setting {
                 key: &Row {
                     heading: $heading,
                     syntax: rule::$rule.syntax,
@@ -52,12 +50,12 @@ macro_rules! settings {
             };
         )+)+
 
-        pub(crate) const ALL: &[Key] = &[$($($id.key,)+)+];
+        pub const ALL: &[Key] = &[$($($id.key,)+)+];
 
         /// The settings that the program uses itself, rather than the library.
         #[derive(Debug, Clone)]
-        pub(crate) struct ProcessSettings {
-            $($($(pub(crate) $own: $type,)?)+)+
+        pub struct ProcessSettings {
+            $($($(pub $own: $type,)?)+)+
         }
 
         /// Reads all settings that have a destination. `None` if one of them is invalid.
@@ -333,7 +331,7 @@ settings! {
     }
     "Logging" => {
         /// The module `openraft` is silent unless the filter names it.
-        LOG: Targets = FILTER as log {
+        LOG: LogFilter = FILTER as log {
             name: "log",
             help: r#"Log level, also for single modules, such as "info,openraft=debug""#,
             default: || value("info"),

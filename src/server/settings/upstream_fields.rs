@@ -9,12 +9,12 @@ use crate::wire::v1;
 
 /// The fields that are set, as a message without a name.
 #[derive(Debug, Clone, Default, PartialEq)]
-pub(crate) struct UpstreamFields(pub(super) v1::Upstream);
+pub struct UpstreamFields(pub v1::Upstream);
 
 impl UpstreamFields {
     /// The fields of `self`, and those of `others` where `self` has none. The routes of
     /// `others` follow those of `self`, and its scopes precede them.
-    pub(crate) fn or(mut self, mut others: Self) -> Self {
+    pub fn or(mut self, mut others: Self) -> Self {
         self.change_scopes_of(&mut others);
         for field in v1::Upstream::FIELDS {
             match ((field.place)(&mut self.0), (field.place)(&mut others.0)) {
@@ -61,22 +61,22 @@ impl UpstreamFields {
     }
 
     /// Whether the fields have limits.
-    pub(super) const fn has_limits(&self) -> bool {
+    pub const fn has_limits(&self) -> bool {
         !self.0.rate_limits.is_empty()
     }
 
     /// The same fields without their routes.
-    pub(super) fn without_routes(self) -> Self {
+    pub fn without_routes(self) -> Self {
         Self(v1::Upstream { routes: Vec::new(), ..self.0 })
     }
 
     /// Whether the fields have a URL.
-    pub(crate) const fn has_url(&self) -> bool {
+    pub const fn has_url(&self) -> bool {
         !self.0.url.is_empty()
     }
 
     /// The message that defines the upstream `name`.
-    pub(crate) fn into_message(self, name: &str) -> v1::Upstream {
+    pub fn into_message(self, name: &str) -> v1::Upstream {
         v1::Upstream { name: name.to_owned(), ..self.0 }
     }
 }
@@ -99,11 +99,11 @@ fn append_routes(own: &mut Vec<v1::UpstreamRoute>, mut others: Vec<v1::UpstreamR
 }
 
 /// The entries of lists that may each be several, separated by commas.
-pub(super) fn entries<'a>(lists: impl IntoIterator<Item = &'a String>) -> Vec<String> {
+pub fn entries<'a>(lists: impl IntoIterator<Item = &'a String>) -> Vec<String> {
     lists.into_iter().flat_map(|text| crate::spelling::list(text)).map(str::to_owned).collect()
 }
 
 /// Parses a number of bytes.
-pub(super) fn bytes(text: &str) -> Result<u64, &'static str> {
+pub fn bytes(text: &str) -> Result<u64, &'static str> {
     crate::spelling::size(text).ok_or("it must be a number of bytes, such as 1048576 or 512MiB")
 }

@@ -6,8 +6,8 @@
 //! rate_limits = [{ request_count = 500, window = "60s" }]
 //! ```
 
+use super::UpstreamFields;
 use super::declared::{UPSTREAMS, deserialize};
-use crate::cli::upstreams::UpstreamFields;
 use crate::engine::ledger::Setting;
 use crate::gateway::{GatewayConfig, encode_upstream};
 use crate::wire::fields::BadField;

@@ -16,11 +16,11 @@ use crate::security::{PeerTls, TlsFiles};
 
 /// How the node is protected.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct Security {
+pub struct Security {
     /// The files for TLS. `None` for plain connections.
-    pub(crate) tls: Option<TlsFiles>,
+    pub tls: Option<TlsFiles>,
     /// The callers and their roles. `None` if all may do everything.
-    pub(crate) access_file: Option<PathBuf>,
+    pub access_file: Option<PathBuf>,
     pub(crate) origins: AllowedOrigins,
 }
 

@@ -13,12 +13,12 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use super::declared::{LIMITS, deserialize, parse_with_scopes};
-use crate::cli::admin::parse_limit;
-use crate::cli::upstreams::FileLimit;
+use super::upstream_table::FileLimit;
 use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::Setting;
 use crate::engine::pattern::LimitPattern;
 use crate::engine::rate::{Limits, RateLimit};
+use crate::spelling::limit as parse_limit;
 use crate::wire::fields::BadField;
 
 /// An entry that is written like an upstream.

@@ -6,14 +6,14 @@ use serde::de::{DeserializeSeed as _, Error, MapAccess};
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 
-use super::fields::{UpstreamFields, bytes, entries};
-use crate::cli::by_name;
-use crate::cli::settings::parse_file_limit;
+use super::upstream_fields::{UpstreamFields, bytes, entries};
 use crate::engine::algorithm::Algorithm;
 use crate::engine::cost::Dimension;
 use crate::engine::headroom::Headroom;
 use crate::engine::rate::{Niceness, RateLimit};
 use crate::gateway::{Declared, Field, Notation, Object, Objects, Place};
+use crate::settings::by_name;
+use crate::settings::parse_file_limit;
 use crate::spelling::duration;
 use crate::wire::fields::{BadField, to_duration, to_limit};
 use crate::wire::limit::KindFields;
@@ -81,7 +81,7 @@ struct Span(#[serde(deserialize_with = "required_span")] Duration);
 /// A limit of the settings file.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct FileLimit {
+pub(super) struct FileLimit {
     request_count: Option<u32>,
     #[serde(default, deserialize_with = "optional_span", alias = "window_seconds")]
     window: Option<Duration>,
@@ -112,7 +112,7 @@ struct FileHeadroom {
 }
 
 impl FileLimit {
-    pub(crate) fn parse(&self) -> Result<RateLimit, String> {
+    pub(super) fn parse(&self) -> Result<RateLimit, String> {
         let text = |invalid: crate::engine::invalid::InvalidInput| invalid.to_string();
         let fields = KindFields {
             request_count: self.request_count,

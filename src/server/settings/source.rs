@@ -10,16 +10,16 @@ use std::path::{Path, PathBuf};
 
 use toml::Value;
 
+use super::NODES_VARIABLE;
 use super::declared::{PAUSES, TABLES};
 use super::key::{Origin, PREFIX, SettingSource, names, variable};
 use super::rule::Syntax;
 use super::table::ALL;
 use super::{Reader, SettingsProblem};
-use crate::cli::admin::NODES_VARIABLE;
 use crate::spelling::{path, printable, unquoted};
 
 /// The variable with the path of the settings file. Like [`NODES_VARIABLE`], it is not a setting.
-pub(super) const FILE_VARIABLE: &str = "TURNSTILE_CONFIG";
+pub const FILE_VARIABLE: &str = "TURNSTILE_CONFIG";
 /// The variable with the token of client commands.
 const TOKEN_VARIABLE: &str = "TURNSTILE_TOKEN";
 /// The variable with the program that clients in other languages start.
@@ -149,7 +149,7 @@ fn is_service_link(name: &str, value: &str) -> bool {
 }
 
 /// The known name that `name` is probably meant to be.
-fn suggestion<N: AsRef<str>>(name: &str, known: impl Iterator<Item = N>) -> Option<N> {
+pub(super) fn suggestion<N: AsRef<str>>(name: &str, known: impl Iterator<Item = N>) -> Option<N> {
     // Without the common prefix, which would make all variables similar.
     let bare = |text: &str| {
         let text = text.to_ascii_lowercase().replace('-', "_");

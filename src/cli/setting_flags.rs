@@ -1,17 +1,10 @@
 //! The settings as flags.
 
-use std::collections::BTreeMap;
-use std::ffi::{OsStr, OsString};
-use std::path::PathBuf;
-
 use clap::{Arg, ArgMatches, Command};
 
-use super::key::{Key, Origin, SettingSource, flag, names, variable};
-use super::rule::Syntax;
-use super::source::{FILE_VARIABLE, Given};
-use super::table::{
-    ALL, DATA, EXPECT, LISTEN, MEMORY, PEER_LISTEN, PEERS, TESTING, TLS_CA, TLS_CERT, TLS_KEY,
-};
+use crate::settings::key::{Key, flag, names};
+use crate::settings::table::{ALL, DATA, EXPECT, LISTEN, PEER_LISTEN, PEERS, TESTING};
+use crate::settings::{FILE_VARIABLE, Overrides, Syntax};
 use crate::spelling::path;
 
 /// Explains the sources of the settings at the end of `--help`.
@@ -29,40 +22,9 @@ pub(crate) fn sources_and_examples(examples: &[&str]) -> String {
     format!("{SOURCES}\n\n{heading}:\n  {}", examples.join("\n  "))
 }
 
-/// The settings that were given as flags. Their values stay text, because the values of all sources
-/// are parsed in one place.
+/// The settings that were given as flags.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct SettingsArgs {
-    pub(super) config: Option<PathBuf>,
-    /// By the key of the file that has the name of the flag.
-    texts: BTreeMap<&'static str, String>,
-}
-
-impl SettingsArgs {
-    /// Sets `--memory` if no source says where the log is.
-    pub(crate) fn default_to_memory(&mut self, environment: &BTreeMap<OsString, OsString>) {
-        let is_set = [&variable(DATA.key.name), &variable(MEMORY.key.name), FILE_VARIABLE]
-            .iter()
-            .any(|name| environment.get(OsStr::new(name)).is_some_and(|value| !value.is_empty()));
-        if !is_set && !self.texts.contains_key(DATA.key.name) && self.config.is_none() {
-            self.texts.entry(MEMORY.key.name).or_insert_with(|| "true".to_owned());
-        }
-    }
-
-    /// The flags for the CA, the certificate and its key.
-    pub(crate) fn tls_files(&self) -> [Option<PathBuf>; 3] {
-        [TLS_CA, TLS_CERT, TLS_KEY].map(|file| {
-            self.texts.get(file.key.name).map(|text| path(text).unwrap_or_else(|_| text.into()))
-        })
-    }
-
-    pub(super) fn given(&self) -> impl Iterator<Item = Given> {
-        names().filter_map(|(name, key)| {
-            let value = key.syntax.value_of(self.texts.get(name)?);
-            Some((SettingSource { key, origin: Origin::Flag, name }, value))
-        })
-    }
-}
+pub(crate) struct SettingsArgs(pub(crate) Overrides);
 
 impl clap::Args for SettingsArgs {
     fn augment_args(command: Command) -> Command {
@@ -82,9 +44,15 @@ impl clap::Args for SettingsArgs {
 
 impl clap::FromArgMatches for SettingsArgs {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
-        let text = |name| Some((name, matches.try_get_one::<String>(name).ok()??.clone()));
+        let text = |name: &str| {
+            Some((name.to_owned(), matches.try_get_one::<String>(name).ok()??.clone()))
+        };
         let texts = names().filter_map(|(name, _)| text(name)).collect();
-        Ok(Self { config: matches.get_one("config").cloned(), texts })
+        Ok(Self(Overrides {
+            config: matches.get_one("config").cloned(),
+            texts,
+            is_embedded: false,
+        }))
     }
 
     fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {

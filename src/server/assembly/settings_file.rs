@@ -13,8 +13,11 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-use crate::cli::settings::{self, Declaration, Loaded, SettingsArgs};
-use crate::cli::time::Stopwatch;
+use crate::clock::Stopwatch;
+use crate::settings::{self, Declaration, Loaded, Overrides};
+
+/// The released target of this module's events.
+const TARGET: &str = "turnstile::cli::node::settings_file";
 
 /// A file that is being written may be valid without its last entries.
 const SETTLE_TIME: Duration = Duration::from_millis(900);
@@ -40,7 +43,7 @@ impl Stamp {
 #[derive(Debug, Clone)]
 pub(super) struct SettingsFile {
     path: PathBuf,
-    flags: SettingsArgs,
+    overrides: Overrides,
     /// The values of the settings with which the node runs.
     running: Vec<Option<Value>>,
     /// False for a pipe, which can be read only once.
@@ -54,12 +57,12 @@ pub(super) struct SettingsFile {
 
 impl SettingsFile {
     /// The file from which these settings were loaded, if there is one.
-    pub(super) fn of(flags: SettingsArgs, loaded: &Loaded) -> Option<Self> {
+    pub(super) fn of(overrides: Overrides, loaded: &Loaded) -> Option<Self> {
         let path = loaded.file.clone()?;
         let seen = Stamp::of(&path);
         Some(Self {
             path,
-            flags,
+            overrides,
             running: loaded.reported.iter().map(|setting| setting.value.clone()).collect(),
             is_followed: seen.is_some(),
             seen,
@@ -83,17 +86,17 @@ impl SettingsFile {
         match read {
             Ok((declaration, others)) => {
                 if self.problems.take().is_some() {
-                    tracing::info!(%path, "the settings file is valid again");
+                    tracing::info!(target: TARGET, %path, "the settings file is valid again");
                 }
                 if !others.is_empty() {
                     let settings = others.join(", ");
-                    tracing::warn!(%path, settings, "changed settings apply at the next start");
+                    tracing::warn!(target: TARGET, %path, settings, "changed settings apply at the next start");
                 }
                 Some(declaration)
             }
             Err(problems) => {
                 if self.problems.as_ref() != Some(&problems) {
-                    tracing::error!(
+                    tracing::error!(target: TARGET,
                         %path, problems,
                         "the settings file is invalid; its former entries stay in force"
                     );
@@ -123,7 +126,7 @@ impl SettingsFile {
             }
             Some(_) => {}
         }
-        let loaded = settings::load(&self.flags, &settings::environment());
+        let loaded = settings::load(&self.overrides, &settings::environment());
         let settings = loaded.settings.map_err(|problems| {
             problems.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ")
         })?;

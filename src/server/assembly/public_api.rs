@@ -6,24 +6,18 @@ use std::net::SocketAddr;
 use tokio::net::{TcpListener, TcpSocket};
 use tokio::sync::watch;
 
-use super::NodeError;
+use super::ServerError;
 use crate::admin::Recovery;
 use crate::api;
-use crate::cli::settings::SettingSource;
 use crate::security::TlsFiles;
+use crate::settings::SettingSource;
+
+/// The released target of this module's events.
+const TARGET: &str = "turnstile::cli::node::public_api";
 
 /// How many connections may wait to be accepted. The kernel ignores further ones, and their clients
 /// try again only after a second, which is too late for a health check.
 const BACKLOG: u32 = 1024;
-
-#[derive(Debug, thiserror::Error)]
-#[error("{setting}: cannot listen on {address}")]
-pub(crate) struct ListenError {
-    setting: SettingSource,
-    address: SocketAddr,
-    #[source]
-    source: io::Error,
-}
 
 /// A bound address with the API that it serves.
 #[derive(Debug)]
@@ -43,8 +37,8 @@ impl PublicApi {
         setting: &SettingSource,
         bounds: api::Bounds,
         tls: Option<&TlsFiles>,
-    ) -> Result<Self, NodeError> {
-        let failed = |source| ListenError { setting: setting.clone(), address, source };
+    ) -> Result<Self, ServerError> {
+        let failed = |source| ServerError::Listen { setting: setting.to_string(), address, source };
         let listener = listen(address).map_err(failed)?;
         let address = listener.local_addr().map_err(failed)?;
         let starting = api::StartingApi::with_bounds(bounds, listener);
@@ -52,7 +46,7 @@ impl PublicApi {
             Some(files) => starting.with_tls(files)?,
             None => starting,
         };
-        tracing::info!(%address, "starting; health checks are served");
+        tracing::info!(target: TARGET, %address, "starting; health checks are served");
         Ok(Self { starting, address, has_tls: tls.is_some() })
     }
 

@@ -1,23 +1,24 @@
-//! The settings of `turnstile node`. Flags override the environment, which overrides the file and
-//! the defaults. [`table`] declares each of them.
+//! The settings of a node. Flags or the calls of a program override the environment, which overrides
+//! the file and the defaults. [`table`] declares each of them.
 //!
 //! ```text
-//! flags, TURNSTILE_*, file, defaults ──► the strongest value ──► its rule ──► Settings
+//! flags, TURNSTILE_*, file, defaults ──► the strongest value ──► its rule ──► Values
 //!                  │                                                │
 //!                  └─ unknown names ──► problems ◄── invalid values ┘
 //! ```
 //!
-//! Promises: [`Settings`] is valid. Otherwise, all problems are reported together, each with its
+//! Promises: [`Values`] is valid. Otherwise, all problems are reported together, each with its
 //! source, its value and the rule.
 //!
 //! Must not: open, bind or start anything except the settings file.
 
 mod allocations;
+pub mod by_name;
 mod cluster;
 mod declared;
-mod flags;
-mod key;
+pub mod key;
 mod limits;
+mod overrides;
 #[cfg(test)]
 mod pages;
 mod pauses;
@@ -26,8 +27,11 @@ mod proxy;
 mod rule;
 mod security;
 mod source;
-mod table;
+pub mod table;
+pub mod upstream_fields;
+mod upstream_table;
 mod upstreams;
+pub mod wall_clock;
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -35,6 +39,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use toml::Value;
+use tracing::level_filters::LevelFilter;
 
 use crate::config::{NodeConfig, Storage};
 use crate::gateway::GatewayConfig;
@@ -44,33 +49,50 @@ use source::Given;
 use table::{COLD_START_HOLD, DATA, EXPECT, EXPECTED_NODE, HEAL, LISTEN, MEMORY, ProcessSettings};
 
 pub(crate) use declared::Declaration;
-pub(crate) use flags::{SOURCES, SettingsArgs, sources_and_examples, with_former_flags};
-pub(crate) use key::{Origin, PREFIX, SettingSource, names};
+pub use key::{Origin, PREFIX, SettingSource, names};
 pub(crate) use limits::parse_one as parse_file_limit;
-pub(crate) use problem::SettingsProblem;
-pub(crate) use security::Security;
-pub(crate) use table::TESTING;
+pub use overrides::Overrides;
+pub use problem::SettingsProblem;
+pub use rule::Syntax;
+pub use security::Security;
+pub use source::FILE_VARIABLE;
+pub use table::TESTING;
+pub use upstream_fields::UpstreamFields;
+
+/// The variable with the public addresses of the nodes, separated by commas. It is for client
+/// commands and is not a setting of `turnstile node`.
+pub const NODES_VARIABLE: &str = "TURNSTILE_NODES";
+
+pub const DEFAULT_NODE: &str = "127.0.0.1:7878";
+
+/// Which events the program logs.
+#[derive(Debug, Clone)]
+pub struct LogFilter {
+    /// The levels of single modules. A later entry overrides an earlier one.
+    pub modules: Vec<(String, LevelFilter)>,
+    pub others: LevelFilter,
+}
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum LogFormat {
+pub enum LogFormat {
     /// A line of text; the default.
     Text,
     /// One JSON object per line.
     Json,
 }
 
-/// All settings of `turnstile node`, valid by construction.
+/// The values of all settings, valid by construction.
 #[derive(Debug, Clone)]
-pub(crate) struct Settings {
+pub struct Values {
     /// The public address. By default only this machine can reach it.
     pub(crate) listen: SocketAddr,
     /// The source of `listen`, for errors.
     pub(crate) listen_source: SettingSource,
-    pub(crate) node: NodeConfig,
-    pub(crate) gateway: GatewayConfig,
-    pub(crate) otlp_endpoint: Option<String>,
-    pub(crate) process: ProcessSettings,
-    pub(crate) security: Security,
+    pub node: NodeConfig,
+    pub gateway: GatewayConfig,
+    pub otlp_endpoint: Option<String>,
+    pub process: ProcessSettings,
+    pub security: Security,
     /// The limits, allocations, pauses and upstreams of the file.
     pub(crate) declared: Declaration,
 }
@@ -84,31 +106,31 @@ struct LibraryConfig {
 
 /// A setting as `turnstile config show` prints it.
 #[derive(Debug)]
-pub(crate) struct ReportedSetting {
-    pub(crate) source: SettingSource,
+pub struct ReportedSetting {
+    pub source: SettingSource,
     /// The value as in the file. `None` if the setting has no value and no default.
-    pub(crate) value: Option<serde_json::Value>,
+    pub value: Option<serde_json::Value>,
     /// The setting that overrides this one: `--data` and `--memory` exclude each other.
-    pub(crate) overruled_by: Option<SettingSource>,
+    pub overruled_by: Option<SettingSource>,
 }
 
 /// The result of reading all sources.
 #[derive(Debug)]
-pub(crate) struct Loaded {
+pub struct Loaded {
     /// All settings in the order of the table.
-    pub(crate) reported: Vec<ReportedSetting>,
-    pub(crate) settings: Result<Settings, Vec<SettingsProblem>>,
+    pub reported: Vec<ReportedSetting>,
+    pub settings: Result<Values, Vec<SettingsProblem>>,
     /// What the command warns of: settings with former names, and unknown variables.
-    pub(crate) warnings: Vec<String>,
+    pub warnings: Vec<String>,
     /// The settings file, if there is one.
     pub(crate) file: Option<PathBuf>,
 }
 
-pub(crate) fn load(flags: &SettingsArgs, environment: &BTreeMap<OsString, OsString>) -> Loaded {
-    let mut reader = Reader::default();
-    let path_of_flag = flags.config.clone().map(|path| ("--config", path));
-    let path =
-        path_of_flag.or_else(|| Some((source::FILE_VARIABLE, source::file_variable(environment)?)));
+pub fn load(overrides: &Overrides, environment: &BTreeMap<OsString, OsString>) -> Loaded {
+    let mut reader = Reader { given: overrides.defaults(), ..Reader::default() };
+    let path = overrides
+        .file()
+        .or_else(|| Some((FILE_VARIABLE, source::file_variable(environment)?)));
     let file = path.as_ref().map(|(_, path)| path.clone());
     if let Some((named_by, path)) = path {
         match crate::spelling::read(&path) {
@@ -122,7 +144,7 @@ pub(crate) fn load(flags: &SettingsArgs, environment: &BTreeMap<OsString, OsStri
         reader.add_variable(&name.to_string_lossy(), value);
     }
     reader.proxy_variables = ProxyVariables::of(environment);
-    reader.given.extend(flags.given());
+    reader.add_overrides(overrides);
     reader.check_former_names();
 
     let settings = reader.settings().filter(|_| reader.problems.is_empty());
@@ -145,7 +167,7 @@ struct Reader {
 
 impl Reader {
     /// Reads all settings, even after one was invalid. The result is valid only without problems.
-    fn settings(&mut self) -> Option<Settings> {
+    fn settings(&mut self) -> Option<Values> {
         let listen = self.read(LISTEN);
         let storage = self.storage();
         let expected_node = self.read(EXPECTED_NODE);
@@ -169,7 +191,7 @@ impl Reader {
             self.problems.push(SettingsProblem::CannotHeal { heal: self.source(HEAL.key), reason });
         }
         let listen_source = self.source(LISTEN.key);
-        Some(Settings {
+        Some(Values {
             listen,
             listen_source,
             node,
@@ -259,6 +281,6 @@ impl Reader {
 }
 
 /// The environment of this process.
-pub(crate) fn environment() -> BTreeMap<OsString, OsString> {
+pub fn environment() -> BTreeMap<OsString, OsString> {
     std::env::vars_os().collect()
 }

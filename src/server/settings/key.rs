@@ -11,38 +11,38 @@ use super::rule::{Syntax, shown};
 use super::table::ALL;
 
 /// The prefix of the environment variables of all settings.
-pub(crate) const PREFIX: &str = "TURNSTILE_";
+pub const PREFIX: &str = "TURNSTILE_";
 
 /// A setting whose values are parsed to `T`.
-pub(super) struct Setting<T> {
-    pub(super) key: Key,
+pub struct Setting<T> {
+    pub key: Key,
     pub(super) read: fn(&Value) -> Option<T>,
 }
 
 /// A setting of any type.
-pub(crate) type Key = &'static Row;
+pub type Key = &'static Row;
 
 /// The description of a setting. Texts that do not apply to it are empty.
 #[derive(Debug)]
 #[cfg_attr(not(test), expect(dead_code, reason = "only the generated files have some texts"))]
-pub(crate) struct Row {
+pub struct Row {
     /// The key in the file.
-    pub(crate) name: &'static str,
+    pub name: &'static str,
     /// Deprecated keys, which keep working in all sources.
     pub(super) former_names: &'static [&'static str],
-    pub(super) help: &'static str,
+    pub help: &'static str,
     pub(super) default: fn() -> Option<Value>,
     /// The default in words, if it is no value, or depends on the machine or on other settings.
     pub(super) default_text: &'static str,
     /// When a setting without a default must be set.
-    pub(super) required: &'static str,
+    pub required: &'static str,
     /// A value in TOML, for the settings that deploy/turnstile.toml shows.
     pub(super) example: &'static str,
     /// The value as it may be printed.
     pub(super) without_secret: fn(Value) -> Value,
-    pub(super) heading: &'static str,
+    pub heading: &'static str,
     pub(super) details: &'static str,
-    pub(super) syntax: Syntax,
+    pub syntax: Syntax,
     /// What a value must be.
     pub(super) rule: &'static str,
 }
@@ -64,7 +64,7 @@ impl Row {
     };
 
     /// The default as the help and the reference state it, which is the same on all machines.
-    pub(super) fn shown_default(&self) -> Option<String> {
+    pub fn shown_default(&self) -> Option<String> {
         match self.default_text {
             "" => (self.default)().map(|value| shown(&value).trim_matches('"').to_owned()),
             text => Some(text.to_owned()),
@@ -79,41 +79,43 @@ impl PartialEq for Row {
 }
 
 /// All current and former keys of the file, each with its setting.
-pub(crate) fn names() -> impl Iterator<Item = (&'static str, Key)> {
+pub fn names() -> impl Iterator<Item = (&'static str, Key)> {
     ALL.iter().flat_map(|&key| key.former_names.iter().chain([&key.name]).map(move |it| (*it, key)))
 }
 
 /// The environment variable for a key of the file.
-pub(super) fn variable(name: &str) -> String {
+pub(crate) fn variable(name: &str) -> String {
     format!("{PREFIX}{}", name.to_ascii_uppercase())
 }
 
-pub(super) fn flag(name: &str) -> String {
+pub fn flag(name: &str) -> String {
     format!("--{}", name.replace('_', "-"))
 }
 
 /// The kind of source of a value. Later variants override earlier ones.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Origin {
+pub enum Origin {
     Default,
     File(PathBuf),
     Environment,
     Flag,
+    /// A call of the program that embeds the node.
+    Program,
 }
 
 /// Where a setting has its value from: the default, a key of the file, an environment variable, or
 /// a flag. Errors name it so that the user finds it.
 #[derive(Debug, Clone)]
-pub(crate) struct SettingSource {
-    pub(crate) key: Key,
-    pub(crate) origin: Origin,
+pub struct SettingSource {
+    pub key: Key,
+    pub origin: Origin,
     /// The key of the file for the name that the source uses, which may be a former name.
     pub(super) name: &'static str,
 }
 
 impl SettingSource {
     /// The key, the variable or the flag, as the source has it.
-    pub(crate) fn spelling(&self) -> String {
+    pub fn spelling(&self) -> String {
         self.spell(self.name)
     }
 
@@ -124,7 +126,7 @@ impl SettingSource {
 
     fn spell(&self, name: &str) -> String {
         match self.origin {
-            Origin::Default | Origin::File(_) => name.to_owned(),
+            Origin::Default | Origin::File(_) | Origin::Program => name.to_owned(),
             Origin::Environment => variable(name),
             Origin::Flag => flag(name),
         }
@@ -136,7 +138,7 @@ impl fmt::Display for SettingSource {
         match &self.origin {
             Origin::Default => write!(f, "{} (the default)", self.name),
             Origin::File(path) => write!(f, "{}: {}", path.display(), self.name),
-            Origin::Environment | Origin::Flag => f.write_str(&self.spelling()),
+            Origin::Environment | Origin::Flag | Origin::Program => f.write_str(&self.spelling()),
         }
     }
 }

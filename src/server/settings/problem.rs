@@ -14,7 +14,7 @@ use crate::wire::fields::BadField;
 
 /// An error in the settings that the user must correct.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum SettingsProblem {
+pub enum SettingsProblem {
     #[error("{named_by}: cannot read {}: {source}", path.display())]
     Unreadable {
         /// The flag or variable with the path of the file.
@@ -33,6 +33,8 @@ pub(crate) enum SettingsProblem {
     },
     #[error("{}: {name} is not a setting{}", path.display(), hint(*suggestion))]
     UnknownKey { path: PathBuf, name: String, suggestion: Option<&'static str> },
+    #[error("{name} is not a setting{}", hint(*suggestion))]
+    UnknownName { name: String, suggestion: Option<&'static str> },
     /// A variable whose name is close to that of a setting.
     #[error("{name} in the environment is not a setting; did you mean {suggestion}?")]
     UnknownVariable { name: String, suggestion: String },

@@ -12,9 +12,9 @@
 use serde_json::Value;
 
 use super::declared::{PAUSES, parse_with_scopes};
-use crate::cli::wall_clock;
 use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::Setting;
+use crate::settings::wall_clock;
 use crate::wire::fields::BadField;
 
 const RULE: &str = "it must be true, or have an end with an offset from UTC, such as \

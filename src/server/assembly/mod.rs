@@ -1,0 +1,224 @@
+//! The complete node: its settings, its public port, and the entries that its file declares.
+//!
+//! ```text
+//! settings ──► bind ──► open the log ──► join ──► declare ──► serve ──► shutdown
+//!               └─ /livez: "starting" ───────────────────┘
+//! ```
+//!
+//! Promises: no caller is served before the cluster has the entries of the settings file.
+//!
+//! Must not: change the process. The runtime, signals, logger and metrics recorder are those of the
+//! program, be it `turnstile node` or a worker.
+
+mod declaring;
+mod descriptors;
+mod error;
+mod public_api;
+mod settings;
+mod settings_file;
+
+use std::net::SocketAddr;
+use std::pin::{Pin, pin};
+
+use futures_util::future::BoxFuture;
+use tokio::sync::{oneshot, watch};
+use tokio::task::JoinSet;
+
+use self::declaring::Declarer;
+pub use self::error::ServerError;
+use self::public_api::PublicApi;
+pub use self::settings::{InvalidSettings, Settings, SettingsBuilder};
+use crate::admin::{Admin, Recovery};
+use crate::api::{Access, ApiServices, Gate};
+use crate::client::Throttler;
+use crate::node::{Node, StopReason};
+use crate::settings::Security;
+
+/// The released target of this module's events.
+const TARGET: &str = "turnstile::cli::node";
+
+/// A node with all that `turnstile node` has: settings, declared limits, probes, the public API, the
+/// gateway and the page.
+///
+/// ```
+/// # mod turnstile { pub use {turnstile_core::*, turnstile_server::assembly::*}; }
+/// use turnstile::{Connection, RateLimit, Server, Settings};
+///
+/// # #[tokio::main]
+/// # async fn main() -> Result<(), Box<dyn std::error::Error>> {
+/// let server = Server::start(Settings::from_environment()?).await?;
+/// let slack = Connection::new("slack", "acme", "20/60s".parse::<RateLimit>()?)?;
+/// server.throttler().throttle(&slack, || async { println!("call") }).await?;
+/// server.shutdown().await;
+/// # Ok(())
+/// # }
+/// ```
+///
+/// Dropping it stops the node immediately, as a crash does. [`Server::shutdown`] stops it in order.
+#[derive(Debug)]
+pub struct Server {
+    node: Node,
+    address: SocketAddr,
+    has_tls: bool,
+    open_connections: watch::Receiver<usize>,
+    /// Dropping it closes the public port in order.
+    closing: oneshot::Sender<()>,
+    /// The one task that serves the port and follows the file. Dropping the set aborts it.
+    serving: JoinSet<()>,
+}
+
+impl Server {
+    /// Starts a node in the current runtime, and returns when it serves. In a cluster that needs a
+    /// majority of the voters. Meanwhile `/livez` answers 200, and `/readyz` 503.
+    ///
+    /// # Errors
+    /// See [`ServerError`].
+    pub async fn start(settings: Settings) -> Result<Self, ServerError> {
+        match Self::start_unless(settings, std::future::pending()).await? {
+            Some(server) => Ok(server),
+            None => std::future::pending().await,
+        }
+    }
+
+    /// Like [`Server::start`], but returns `None` if `cancelled` completes first, as on SIGTERM. A
+    /// node that has already joined its cluster then leaves it in order.
+    ///
+    /// # Errors
+    /// See [`ServerError`].
+    pub async fn start_unless(
+        settings: Settings,
+        cancelled: impl Future<Output = ()> + Send,
+    ) -> Result<Option<Self>, ServerError> {
+        Self::assemble(settings, pin!(cancelled)).await
+    }
+
+    /// As `dyn`, the future is compiled here, and not again in each crate that starts a server.
+    fn assemble<'a>(
+        settings: Settings,
+        mut cancelled: Pin<&'a mut (dyn Future<Output = ()> + Send + 'a)>,
+    ) -> BoxFuture<'a, Result<Option<Self>, ServerError>> {
+        Box::pin(async move {
+            let Settings { values, file, warnings, metrics, is_for_own_user } = settings;
+            warnings.iter().for_each(|warning| tracing::warn!(target: TARGET, "{warning}"));
+            let Security { tls, access_file, origins } = values.security;
+            let gate = Gate { access: access_file.map(Access::from_file).transpose()?, origins };
+            let (listen, bounds) = (values.listen, descriptors::bounds()?);
+            let mut port =
+                PublicApi::bind(listen, &values.listen_source, bounds, tls.as_ref()).await?;
+            if is_for_own_user {
+                port.reserve_for_own_user();
+            }
+            let recovery = Recovery::default();
+            port.offer_recovery(&recovery, &gate);
+            // Cancelling the start is like a crash, which the log survives. Nothing was granted yet.
+            let starting = unless(&mut cancelled, Node::start_with(values.node, recovery));
+            let Some(node) = port.while_starting(starting).await.transpose()? else {
+                return Ok(None);
+            };
+            let mut declarer = file.map(|file| Declarer::new(&node, file, values.declared));
+            if let Some(declarer) = &mut declarer {
+                let declaring = unless(&mut cancelled, Box::pin(declarer.declare_first()));
+                if port.while_starting(declaring).await.is_none() {
+                    node.shutdown().await;
+                    return Ok(None);
+                }
+            }
+            let services = ApiServices::new(node.throttler(), node.admin())
+                .with_renderer(metrics)
+                .with_gate(gate)
+                .with_fault_injection(values.process.fault_injection)
+                .with_gateway(values.gateway);
+            Ok(Some(Self::serve(node, port, services, declarer)))
+        })
+    }
+
+    fn serve(node: Node, port: PublicApi, services: ApiServices, file: Option<Declarer>) -> Self {
+        let (address, has_tls) = (port.address(), port.has_tls());
+        let open_connections = port.open_connections();
+        let ((closing, closed), mut serving) = (oneshot::channel(), JoinSet::new());
+        serving.spawn(async move {
+            let following = async {
+                match file {
+                    Some(declarer) => Box::pin(declarer.follow()).await,
+                    None => std::future::pending().await,
+                }
+            };
+            tokio::select! {
+                () = Box::pin(port.serve(services, async { closed.await.unwrap_or(()) })) => {}
+                never = following => match never {},
+            }
+        });
+        Self { node, address, has_tls, open_connections, closing, serving }
+    }
+
+    /// A handle for calls through this node.
+    #[must_use]
+    pub fn throttler(&self) -> Throttler {
+        self.node.throttler()
+    }
+
+    /// A handle to inspect and operate the node and its cluster.
+    #[must_use]
+    pub fn admin(&self) -> Admin {
+        self.node.admin()
+    }
+
+    /// The node itself.
+    #[must_use]
+    pub const fn node(&self) -> &Node {
+        &self.node
+    }
+
+    /// The address of the public port, with the actual port if the settings have port 0.
+    #[must_use]
+    pub const fn address(&self) -> SocketAddr {
+        self.address
+    }
+
+    /// Whether clients of the public port need `https://`.
+    #[must_use]
+    pub const fn has_tls(&self) -> bool {
+        self.has_tls
+    }
+
+    #[doc(hidden)]
+    pub fn open_connections(&self) -> watch::Receiver<usize> {
+        self.open_connections.clone()
+    }
+
+    /// Waits until an operator has drained the node, or until it fails. Then the program should
+    /// call [`Server::shutdown`] and end. Cancel-safe.
+    ///
+    /// # Errors
+    /// With the reason if the node has failed, such as a full disk.
+    pub async fn ended(&self) -> Result<(), StopReason> {
+        // Cancel-safe: both arms only wait.
+        tokio::select! {
+            reason = self.node.stopped() => Err(reason),
+            () = self.node.drained() => Ok(()),
+        }
+    }
+
+    /// Closes the public port, and then stops the node as [`Node::shutdown`] does. Calls to the port
+    /// have 5 s to end, and those that the gateway has forwarded have `gateway_drain`.
+    pub async fn shutdown(self) {
+        let Self { node, closing, mut serving, .. } = self;
+        tracing::info!(target: TARGET, node = %node.id(), "shutting down");
+        drop(closing);
+        if let Some(Err(error)) = serving.join_next().await {
+            tracing::warn!(target: TARGET, %error, "the public port ended abnormally");
+        }
+        node.shutdown().await;
+    }
+}
+
+/// Runs `work`, unless `cancelled` completes first.
+async fn unless<T>(
+    cancelled: impl Future<Output = ()>,
+    work: impl Future<Output = T>,
+) -> Option<T> {
+    tokio::select! {
+        result = work => Some(result),
+        () = cancelled => None,
+    }
+}

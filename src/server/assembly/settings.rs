@@ -1,0 +1,140 @@
+//! The settings with which a program starts a [`Server`](super::Server).
+
+use std::fmt;
+use std::path::PathBuf;
+
+use super::settings_file::SettingsFile;
+use crate::api::MetricsRenderer;
+use crate::settings::key::{flag, variable};
+use crate::settings::table::{ALL, LOG, LOG_FORMAT, OTLP_ENDPOINT, THREADS};
+use crate::settings::{self, Origin, Overrides, SettingsProblem, Values};
+use crate::spelling::without_secrets;
+
+/// The valid settings of a [`Server`](super::Server): those of `turnstile node`, from the same
+/// variables and the same file.
+///
+/// Two defaults differ, so that a worker runs without any setting: the log is in memory, and the
+/// public port is a free one on loopback. `log`, `log_format`, `threads` and `otlp_endpoint` have no
+/// effect, because the logger, the runtime and the tracer are those of your program.
+#[derive(Debug, Clone)]
+pub struct Settings {
+    pub(super) values: Values,
+    pub(super) file: Option<SettingsFile>,
+    pub(super) warnings: Vec<String>,
+    pub(super) metrics: Option<MetricsRenderer>,
+    pub(super) is_for_own_user: bool,
+}
+
+impl Settings {
+    /// Reads the variables `TURNSTILE_*`, and the file that `TURNSTILE_CONFIG` names.
+    ///
+    /// # Errors
+    /// With all problems of the settings. One is an address that other machines can reach, without
+    /// TLS and roles, and without `insecure`.
+    pub fn from_environment() -> Result<Self, InvalidSettings> {
+        Self::builder().load()
+    }
+
+    /// Like [`Settings::from_environment`], with values that override the environment.
+    pub fn builder() -> SettingsBuilder {
+        SettingsBuilder(Overrides { is_embedded: true, ..Overrides::default() })
+    }
+
+    /// Serves `/metrics`. `render` returns the metrics in Prometheus text format, from the recorder
+    /// that your program installs before it starts the server.
+    #[must_use]
+    pub fn with_metrics(self, render: impl Fn() -> String + Send + Sync + 'static) -> Self {
+        Self { metrics: Some(MetricsRenderer::new(render)), ..self }
+    }
+
+    #[doc(hidden)]
+    pub fn load(overrides: Overrides) -> Result<Self, Vec<SettingsProblem>> {
+        let mut loaded = settings::load(&overrides, &settings::environment());
+        if overrides.is_embedded {
+            let of_host = [LOG.key, LOG_FORMAT.key, THREADS.key, OTLP_ENDPOINT.key];
+            let sources = loaded.reported.iter().map(|setting| &setting.source);
+            let ignored =
+                sources.filter(|it| of_host.contains(&it.key) && it.origin != Origin::Default);
+            loaded.warnings.extend(ignored.map(|source| {
+                format!("{source} has no effect in a node that runs inside another program")
+            }));
+        }
+        let file = SettingsFile::of(overrides, &loaded);
+        let (values, warnings) = (loaded.settings?, loaded.warnings);
+        Ok(Self { values, file, warnings, metrics: None, is_for_own_user: false })
+    }
+
+    #[doc(hidden)]
+    pub const fn values(&mut self) -> &mut Values {
+        &mut self.values
+    }
+
+    /// For the node that the programs of one user share. It refuses other users, and counts the
+    /// time for which it was down.
+    #[doc(hidden)]
+    pub const fn share_with_own_user(&mut self) {
+        self.is_for_own_user = true;
+        self.values.node.counts_downtime = true;
+    }
+}
+
+/// Settings that a program states itself. They override the environment, as flags do.
+#[derive(Debug, Clone)]
+#[must_use]
+pub struct SettingsBuilder(Overrides);
+
+impl SettingsBuilder {
+    /// Names the settings file, in place of `TURNSTILE_CONFIG`. The server follows its changes.
+    pub fn file(mut self, path: impl Into<PathBuf>) -> Self {
+        self.0.config = Some(path.into());
+        self
+    }
+
+    /// Sets a setting by its key in the file, such as `peer_listen`. The value is written as in a
+    /// variable, so commas separate the entries of a list.
+    pub fn set(mut self, key: &str, value: impl fmt::Display) -> Self {
+        self.0.texts.insert(key.to_owned(), value.to_string());
+        self
+    }
+
+    /// Reads the environment and the file, and checks all settings.
+    ///
+    /// # Errors
+    /// With all problems of the settings.
+    pub fn load(self) -> Result<Settings, InvalidSettings> {
+        Settings::load(self.0)
+            .map_err(|problems| InvalidSettings(problems.iter().map(without_flags).collect()))
+    }
+}
+
+/// The text of a problem, with variables in place of the flags that only `turnstile node` has.
+fn without_flags(problem: &SettingsProblem) -> String {
+    let text = problem.to_string();
+    let words = text.split(' ').map(|word| {
+        let name = word.trim_end_matches([',', ';']);
+        match ALL.iter().find(|key| flag(key.name) == name) {
+            Some(key) => word.replacen(name, &variable(key.name), 1),
+            None => word.to_owned(),
+        }
+    });
+    without_secrets(&words.collect::<Vec<_>>().join(" ")).to_string()
+}
+
+/// All problems of the settings, one on each line.
+#[derive(Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{}", .0.join("\n"))]
+pub struct InvalidSettings(Vec<String>);
+
+impl InvalidSettings {
+    /// The problems. Each names the source of a setting, its value and the rule.
+    pub fn problems(&self) -> impl Iterator<Item = &str> {
+        self.0.iter().map(String::as_str)
+    }
+}
+
+/// `main` prints the error that it returns in this form, so it is the one for people.
+impl fmt::Debug for InvalidSettings {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(self, f)
+    }
+}

@@ -1,0 +1,81 @@
+//! The strongest source of settings: the flags of the program, or the calls of one that embeds a node.
+
+use std::collections::BTreeMap;
+use std::ffi::{OsStr, OsString};
+use std::path::PathBuf;
+
+use super::key::{Key, Origin, SettingSource, names, variable};
+use super::source::{FILE_VARIABLE, Given, suggestion};
+use super::table::{ALL, DATA, LISTEN, MEMORY, TLS_CA, TLS_CERT, TLS_KEY};
+use super::{Reader, SettingsProblem};
+use crate::spelling::{path, printable};
+
+/// Settings that override all other sources. Their values stay text, because the values of all
+/// sources are parsed in one place.
+#[derive(Clone, Default)]
+pub struct Overrides {
+    pub config: Option<PathBuf>,
+    /// By the key of the file.
+    pub texts: BTreeMap<String, String>,
+    /// Whether a program that embeds the node has set them, rather than flags.
+    pub is_embedded: bool,
+}
+
+/// Shows no values, because that of a proxy may have a password.
+impl std::fmt::Debug for Overrides {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let (config, keys) = (&self.config, self.texts.keys());
+        f.debug_struct("Overrides").field("config", config).field("keys", &keys).finish()
+    }
+}
+
+impl Overrides {
+    /// Sets `--memory` if no source says where the log is.
+    pub fn default_to_memory(&mut self, environment: &BTreeMap<OsString, OsString>) {
+        let is_set = [&variable(DATA.key.name), &variable(MEMORY.key.name), FILE_VARIABLE]
+            .iter()
+            .any(|name| environment.get(OsStr::new(name)).is_some_and(|value| !value.is_empty()));
+        if !is_set && !self.texts.contains_key(DATA.key.name) && self.config.is_none() {
+            self.texts.entry(MEMORY.key.name.to_owned()).or_insert_with(|| "true".to_owned());
+        }
+    }
+
+    /// The flags for the CA, the certificate and its key.
+    pub fn tls_files(&self) -> [Option<PathBuf>; 3] {
+        [TLS_CA, TLS_CERT, TLS_KEY].map(|file| {
+            self.texts.get(file.key.name).map(|text| path(text).unwrap_or_else(|_| text.into()))
+        })
+    }
+
+    /// The settings file, and what has named it.
+    pub(super) fn file(&self) -> Option<(&'static str, PathBuf)> {
+        let named_by = if self.is_embedded { "the settings file" } else { "--config" };
+        Some((named_by, self.config.clone()?))
+    }
+
+    /// The defaults in which an embedded node differs: it runs without any setting, also beside
+    /// other workers on the same machine.
+    pub(super) fn defaults(&self) -> Vec<Given> {
+        let default = |(key, text): (Key, &str)| {
+            let source = SettingSource { key, origin: Origin::Default, name: key.name };
+            (source, key.syntax.value_of(text))
+        };
+        let embedded = [(LISTEN.key, "127.0.0.1:0"), (MEMORY.key, "true")];
+        if self.is_embedded { embedded.map(default).into() } else { Vec::new() }
+    }
+}
+
+impl Reader {
+    pub(super) fn add_overrides(&mut self, overrides: &Overrides) {
+        let origin = if overrides.is_embedded { Origin::Program } else { Origin::Flag };
+        for (name, key) in names() {
+            let Some(text) = overrides.texts.get(name) else { continue };
+            let source = SettingSource { key, origin: origin.clone(), name };
+            self.given.push((source, key.syntax.value_of(text)));
+        }
+        for name in overrides.texts.keys().filter(|name| names().all(|(known, _)| known != *name)) {
+            let suggestion = suggestion(name, ALL.iter().map(|key| key.name));
+            self.problems.push(SettingsProblem::UnknownName { name: printable(name), suggestion });
+        }
+    }
+}
