@@ -87,6 +87,16 @@ pub use turnstile_server::assembly::{
 #[doc(hidden)]
 pub use self::deprecated::*;
 
+/// Runs `work`, in which serde reads and writes limits and reports as release 0.1.0 did.
+///
+/// Only formats without the names of fields need it, such as bincode and postcard: there, a
+/// [`RateLimit`] of 0.1.0 has three fields fewer. What 0.1.0 did not have, such as headroom, is not
+/// written.
+#[cfg(feature = "serde")]
+pub fn with_serde_layout_0_1<T>(work: impl FnOnce() -> T) -> T {
+    engine::format::Format::OLDEST.apply(work).0
+}
+
 /// Adaptors that throttle the requests of other libraries, each behind a feature of its name.
 ///
 /// - A layer for [tower](https://docs.rs/tower) services, such as HTTP and gRPC clients.

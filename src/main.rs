@@ -10,8 +10,8 @@ use std::process::ExitCode;
 #[cfg(test)]
 use turnstile_core::Algorithm;
 use turnstile_core::{
-    Connection, Niceness, Permit, RateLimit, Scope, Throttler, admin, client, clock,
-    config, consensus, discovery, engine, node, security, spelling, telemetry, wire,
+    Connection, Niceness, Permit, RateLimit, Scope, Throttler, admin, client, clock, config,
+    consensus, discovery, engine, node, security, spelling, telemetry, wire,
 };
 use turnstile_server::{api, gateway, serving, settings};
 

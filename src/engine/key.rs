@@ -150,7 +150,21 @@ impl serde::Serialize for ConnectionKey {
 #[cfg(feature = "serde")]
 impl<'de> serde::Deserialize<'de> for ConnectionKey {
     fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let (platform, rest) = <(String, String)>::deserialize(deserializer)?;
+        /// Programs of `ed96f4a` have saved patterns with the names of their fields.
+        #[derive(serde::Deserialize)]
+        #[serde(untagged, expecting = "a platform and a connection")]
+        enum Names {
+            Pair(String, String),
+            Fields { platform: String, connection: String },
+        }
+
+        let (platform, rest) = if deserializer.is_human_readable() {
+            let (Names::Pair(platform, connection) | Names::Fields { platform, connection }) =
+                Names::deserialize(deserializer)?;
+            (platform, connection)
+        } else {
+            <(String, String)>::deserialize(deserializer)?
+        };
         let key = match rest.split_once('\0') {
             Some((connection, scope)) => Self::new(&platform, connection)
                 .and_then(|key| Ok(key.with_scope(&ScopeName::new(scope)?))),

@@ -75,11 +75,11 @@ pub struct RateLimit {
     guard: Option<Margin>,
     algorithm: Algorithm,
     /// Not a part of the limit's identity: an equal limit of a caller shares its charges.
-    #[cfg_attr(feature = "serde", serde(with = "Since::<11>"))]
+    #[cfg_attr(feature = "serde", serde(default, with = "Since::<11>"))]
     issuer: Option<Issuer>,
-    #[cfg_attr(feature = "serde", serde(with = "Since::<11>"))]
+    #[cfg_attr(feature = "serde", serde(default, with = "Since::<11>"))]
     headroom: PackedHeadroom,
-    #[cfg_attr(feature = "serde", serde(with = "Since::<13>"))]
+    #[cfg_attr(feature = "serde", serde(default, with = "Since::<13>"))]
     kind: Kind,
 }
 

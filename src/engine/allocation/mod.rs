@@ -81,7 +81,7 @@ pub struct ClientShares {
     pub largest: Vec<(String, Share)>,
     /// The scopes and tenants that share it. They are here because programs write a
     /// `ConnectionReport` as a literal, so that it can't get another field.
-    #[cfg_attr(feature = "serde", serde(with = "crate::format::Since::<12>"))]
+    #[cfg_attr(feature = "serde", serde(default, with = "crate::format::Since::<12>"))]
     pub scopes: crate::shard::ScopesReport,
 }
 

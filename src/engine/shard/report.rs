@@ -32,6 +32,7 @@ pub struct ConnectionReport {
     /// How long the oldest waiting request has waited.
     pub longest_wait: Option<Duration>,
     /// The clients with a part of the limits. Only set in the report on a single connection.
+    #[cfg_attr(feature = "serde", serde(default))]
     pub clients: ClientShares,
 }
 
@@ -46,7 +47,7 @@ pub struct ScopesReport {
     /// The scopes that block the most requests, at most 20, in descending order.
     pub blocking: Vec<ScopeReport>,
     /// The time until each calendar quota of the connection and of these scopes resets.
-    #[cfg_attr(feature = "serde", serde(with = "crate::format::Since::<13>"))]
+    #[cfg_attr(feature = "serde", serde(default, with = "crate::format::Since::<13>"))]
     pub resets_in: Vec<(RateLimit, Duration)>,
 }
 

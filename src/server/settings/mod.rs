@@ -128,9 +128,8 @@ pub struct Loaded {
 
 pub fn load(overrides: &Overrides, environment: &BTreeMap<OsString, OsString>) -> Loaded {
     let mut reader = Reader { given: overrides.defaults(), ..Reader::default() };
-    let path = overrides
-        .file()
-        .or_else(|| Some((FILE_VARIABLE, source::file_variable(environment)?)));
+    let path =
+        overrides.file().or_else(|| Some((FILE_VARIABLE, source::file_variable(environment)?)));
     let file = path.as_ref().map(|(_, path)| path.clone());
     if let Some((named_by, path)) = path {
         match crate::spelling::read(&path) {
