@@ -14,9 +14,6 @@ const PUBLIC: [&str; 4] = [
     "turnstile/v1/recovery.proto",
 ];
 
-/// The methods that a service has gained since it was released, by their names in Rust.
-const ADDED_METHODS: [&str; 2] = ["give_back", "reset_connection"];
-
 fn main() -> Result<ExitCode, Box<dyn Error>> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let target = root.join("src/core/wire/v1");
@@ -52,22 +49,6 @@ fn generate(definitions: &Path) -> Result<[(&'static str, Vec<u8>); 2], Box<dyn 
         .codec_path("crate::wire::protobuf::ProtobufCodec")
         .server_mod_attribute(".", "#[cfg(feature = \"node\")]")
         .compile_fds(compiler.file_descriptor_set())?;
-    let mut code = fs::read_to_string(directory.join("turnstile.v1.rs"))?;
-    for method in ADDED_METHODS {
-        add_default_body(&mut code, method).ok_or(format!("no service has the method {method}"))?;
-    }
+    let code = fs::read_to_string(directory.join("turnstile.v1.rs"))?;
     Ok([("generated.rs", code.into_bytes()), ("descriptors.bin", descriptors)])
-}
-
-/// Lets a program that implements the released trait of a service compile without `method`. The
-/// default stubs of tonic would remove the traits' stream types, which such a program names.
-fn add_default_body(code: &mut String, method: &str) -> Option<()> {
-    let start = code.find(&format!("  async fn {method}("))?;
-    let end = start + code[start..].find(';')?;
-    let body = r#" {
-            drop(request);
-            Err(tonic::Status::unimplemented("not implemented"))
-        }"#;
-    code.replace_range(end..=end, body);
-    Some(())
 }

@@ -1,5 +1,5 @@
 //! The messages and services of `turnstile.v1`, which `make proto` generates from
-//! `proto/turnstile/v1`.
+//! `proto/turnstile/v1`. They grow with the protocol, so `turnstile::api::v1` does not export them.
 
 #![allow(
     missing_docs,

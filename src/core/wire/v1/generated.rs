@@ -1326,10 +1326,7 @@ pub mod throttle_service_server {
         ) -> std::result::Result<
             tonic::Response<super::GiveBackResponse>,
             tonic::Status,
-        > {
-            drop(request);
-            Err(tonic::Status::unimplemented("not implemented"))
-        }
+        >;
         /// Deprecated: use GiveBack, which does the same. Nodes that answer GiveBack with UNIMPLEMENTED
         /// know only this name.
         async fn release(
@@ -3469,10 +3466,7 @@ pub mod admin_service_server {
         ) -> std::result::Result<
             tonic::Response<super::ResetConnectionResponse>,
             tonic::Status,
-        > {
-            drop(request);
-            Err(tonic::Status::unimplemented("not implemented"))
-        }
+        >;
         /// Stops all grants for a connection for some time, such as the platform's own Retry-After. Never
         /// shortens a longer pause.
         async fn penalize_connection(

@@ -13,7 +13,8 @@
 //! # }
 //! ```
 
-pub use turnstile_core::wire::v1;
+pub mod v1;
+
 #[cfg(fuzzing)]
 pub use turnstile_server::api::routes;
 pub use turnstile_server::api::{
