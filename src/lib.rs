@@ -123,10 +123,10 @@ pub mod admin {
 #[cfg(any(feature = "client", feature = "node"))]
 pub mod client {
     pub use turnstile_core::client::{
-        AcquireError, ArrivalNumber, Blocker, BlockingThrottler, Bound, Cause, CauseKind,
-        Connection, ConnectionKey, Cost, Explanation, FullExplanation, GrantNumber, Hold,
-        InvalidInput, LimitOrigin, OnUnreachable, OwnerGeneration, Permit, PermitMargin, Permits,
-        ReconcileError, Reconciled, Request, Scope, ScopeName, Throttler,
+        AcquireError, AcquireErrorKind, ArrivalNumber, Blocker, BlockingThrottler, Bound, Cause,
+        CauseKind, Connection, ConnectionKey, Cost, Explanation, FullExplanation, GrantNumber,
+        Hold, InvalidInput, LimitOrigin, OnUnreachable, OwnerGeneration, Permit, PermitMargin,
+        Permits, ReconcileError, Reconciled, Request, Scope, ScopeName, Throttler,
     };
     #[cfg(feature = "client")]
     pub use turnstile_core::client::{

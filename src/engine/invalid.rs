@@ -210,4 +210,13 @@ pub enum InvalidInput {
         /// The length of the text in bytes.
         bytes: usize,
     },
+    /// A text is not a limit.
+    #[error("the limit {text:?} is invalid: {rule}")]
+    #[non_exhaustive]
+    UnreadableLimit {
+        /// The text.
+        text: String,
+        /// Its invalid part, and what that must be.
+        rule: String,
+    },
 }

@@ -69,6 +69,7 @@ pub mod scope;
 pub mod session;
 pub mod shard;
 mod shedding;
+pub mod spelling;
 pub mod throttle;
 pub mod ticket;
 pub mod time;

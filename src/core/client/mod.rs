@@ -11,6 +11,7 @@ mod connection;
 #[cfg(feature = "client")]
 mod credentials;
 mod error;
+mod error_kind;
 mod explanation;
 mod hold;
 #[cfg(feature = "client")]
@@ -49,6 +50,7 @@ pub use self::credentials::Credentials;
 #[cfg(feature = "cli")]
 pub use self::error::describe_blocker;
 pub use self::error::{AcquireError, Bound};
+pub use self::error_kind::AcquireErrorKind;
 pub use self::explanation::FullExplanation;
 pub use self::hold::Hold;
 use self::hold::Keeper;

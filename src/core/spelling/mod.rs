@@ -6,8 +6,6 @@
 //! with an example. Must not: know what a value is for.
 
 mod address;
-mod duration;
-mod limit;
 mod path;
 mod shown;
 mod text;
@@ -15,12 +13,12 @@ mod text;
 #[cfg_attr(not(feature = "cli"), allow(unused_imports, reason = "each feature uses a part"))]
 pub use self::{
     address::{socket_address, split_scheme},
-    duration::duration,
-    limit::limit,
     path::path,
     shown::{printable, without_secrets},
-    text::{decode, list, read, size, switch, unquoted, variable, without_mark},
+    text::{decode, list, read, size, unquoted, variable, without_mark},
 };
+
+pub use crate::engine::spelling::{duration, limit, switch};
 
 /// Runs every parser on `bytes`: see `make fuzz`.
 #[cfg(fuzzing)]

@@ -57,15 +57,6 @@ pub fn list(text: &str) -> impl Iterator<Item = &str> {
     text.split([',', '\n']).map(str::trim).filter(|entry| !entry.is_empty())
 }
 
-/// Parses true or false, also as 1 or 0, yes or no, and on or off.
-pub fn switch(text: &str) -> Option<bool> {
-    match text.trim().to_ascii_lowercase().as_str() {
-        "true" | "1" | "yes" | "on" => Some(true),
-        "false" | "0" | "no" | "off" => Some(false),
-        _ => None,
-    }
-}
-
 /// Parses a number of bytes, such as `1048576`, `512MiB`, `512Mi` or `1 GB`.
 pub fn size(text: &str) -> Option<u64> {
     let text = text.trim();

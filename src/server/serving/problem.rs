@@ -388,6 +388,7 @@ fn invalid_field(invalid: &InvalidInput) -> AcquireField {
         | InvalidInput::NotForKind { .. }
         | InvalidInput::UnknownPeriod { .. }
         | InvalidInput::UnknownTimeZone { .. }
+        | InvalidInput::UnreadableLimit { .. }
         | InvalidInput::LimitCount { .. } => AcquireField::Limits,
         InvalidInput::DamagedTicket { .. }
         | InvalidInput::ForeignTicket

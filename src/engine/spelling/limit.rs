@@ -1,15 +1,16 @@
 //! Limits such as `3/60s`, `90000/1m:tokens:token_bucket`, `5000/h:reserve=100:pace`,
 //! `10000/calendar-day:zone=Europe/Berlin` or `5:concurrent:lease=60s`.
 
+use std::str::FromStr;
 use std::time::Duration;
 
 use super::{duration, switch};
-use crate::engine::algorithm::Algorithm;
-use crate::engine::calendar::{Period, TimeZone};
-use crate::engine::cost::Dimension;
-use crate::engine::headroom::Headroom;
-use crate::engine::invalid::InvalidInput;
-use crate::engine::rate::{Niceness, RateLimit};
+use crate::algorithm::Algorithm;
+use crate::calendar::{Period, TimeZone};
+use crate::cost::Dimension;
+use crate::headroom::Headroom;
+use crate::invalid::InvalidInput;
+use crate::rate::{Niceness, RateLimit};
 
 const FORMS: &str = "it must be COUNT/WINDOW, such as 3/60s, 100/500ms or \
                      90000/1m:tokens:token_bucket, or COUNT/calendar-day, or COUNT:concurrent";
@@ -42,6 +43,24 @@ pub fn limit(text: &str) -> Result<RateLimit, String> {
         return Err(rule.to_owned());
     }
     found.limit(count, window).map_err(|invalid| invalid.to_string())
+}
+
+/// Reads a limit as the command line and the settings file have it.
+///
+/// ```
+/// # use std::time::Duration;
+/// # use turnstile_engine::rate::RateLimit;
+/// assert_eq!("100/60s".parse(), RateLimit::new(100, Duration::from_secs(60)));
+/// assert_eq!("5:concurrent".parse(), RateLimit::concurrent(5));
+/// let error = "100/6x".parse::<RateLimit>().unwrap_err().to_string();
+/// assert!(error.starts_with(r#"the limit "100/6x" is invalid: the window is "6x""#), "{error}");
+/// ```
+impl FromStr for RateLimit {
+    type Err = InvalidInput;
+
+    fn from_str(text: &str) -> Result<Self, InvalidInput> {
+        limit(text).map_err(|rule| InvalidInput::UnreadableLimit { text: text.to_owned(), rule })
+    }
 }
 
 /// What follows the slash.
