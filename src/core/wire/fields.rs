@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use thiserror::Error;
 
-use super::limit::{parse_kind, to_kind};
+use super::limit::{OptionFields, parse_kind, to_kind};
 use super::scoping::parse_scope_name;
 use super::v1;
 use crate::engine::algorithm::Algorithm;
@@ -144,11 +144,11 @@ pub fn parse_limits(field: &str, messages: &[v1::RateLimit]) -> Result<Limits, B
 /// Names the first invalid field.
 pub fn parse_limit(message: &v1::RateLimit) -> Result<RateLimit, BadField> {
     let limit = parse_kind(message)?;
-    let mut limit = match v1::Dimension::try_from(message.dimension) {
-        Ok(v1::Dimension::Unspecified | v1::Dimension::Units) => limit.counting(Dimension::Units),
-        Ok(v1::Dimension::Tokens) => limit.counting(Dimension::Tokens),
-        Ok(v1::Dimension::InputTokens) => limit.counting(Dimension::InputTokens),
-        Ok(v1::Dimension::OutputTokens) => limit.counting(Dimension::OutputTokens),
+    let dimension = match v1::Dimension::try_from(message.dimension) {
+        Ok(v1::Dimension::Unspecified | v1::Dimension::Units) => Dimension::Units,
+        Ok(v1::Dimension::Tokens) => Dimension::Tokens,
+        Ok(v1::Dimension::InputTokens) => Dimension::InputTokens,
+        Ok(v1::Dimension::OutputTokens) => Dimension::OutputTokens,
         Err(_) => {
             let kinds = "DIMENSION_UNITS (1), DIMENSION_TOKENS (2), DIMENSION_INPUT_TOKENS (3) or \
                          DIMENSION_OUTPUT_TOKENS (4)";
@@ -156,30 +156,15 @@ pub fn parse_limit(message: &v1::RateLimit) -> Result<RateLimit, BadField> {
             return Err(BadField::new("dimension", rule));
         }
     };
-    limit = limit.with_algorithm(parse_algorithm(message.algorithm)?);
-    if let Some(bound) = message.delivery_bound {
-        let field = "delivery_bound";
-        limit = limit
-            .with_delivery_bound(parse_duration(field, bound)?)
-            .map_err(|invalid| BadField::new(field, invalid))?;
-    }
-    if let Some(guard) = message.guard {
-        let field = "guard";
-        limit = limit
-            .with_guard(parse_duration(field, guard)?)
-            .map_err(|invalid| BadField::new(field, invalid))?;
-    }
-    if let Some(v1::Headroom { reserve, up_to_niceness, pace }) = message.headroom {
-        let headroom = Headroom::new(reserve, Niceness::new(up_to_niceness), pace);
-        limit = limit.with_headroom(headroom).map_err(bad_headroom)?;
-    }
-    Ok(limit)
-}
-
-/// Names the field of a headroom that an error is about.
-pub(crate) fn bad_headroom(invalid: InvalidInput) -> BadField {
-    let is_pace = matches!(invalid, InvalidInput::NotForKind { .. });
-    BadField::new(if is_pace { "headroom.pace" } else { "headroom.reserve" }, invalid)
+    let v1::Headroom { reserve, up_to_niceness, pace } = message.headroom.unwrap_or_default();
+    let options = OptionFields {
+        dimension,
+        algorithm: parse_algorithm(message.algorithm)?,
+        delivery_bound: parse_optional_duration("delivery_bound", message.delivery_bound)?,
+        guard: parse_optional_duration("guard", message.guard)?,
+        headroom: Headroom::new(reserve, Niceness::new(up_to_niceness), pace),
+    };
+    options.apply(limit)
 }
 
 /// Parses a ticket. An empty text is none.

@@ -1,10 +1,14 @@
-//! The kind of a limit, from the fields that messages, JSON and the settings file have for it.
+//! One validation for the fields that messages, JSON and the settings file have for a limit.
 
 use std::time::Duration;
 
 use super::fields::{BadField, to_duration, to_limit};
 use super::v1;
+use crate::engine::algorithm::Algorithm;
 use crate::engine::calendar::{Period, TimeZone};
+use crate::engine::cost::Dimension;
+use crate::engine::headroom::Headroom;
+use crate::engine::invalid::InvalidInput;
 use crate::engine::rate::{LONGEST_FORMER_WINDOW, RateLimit};
 
 /// The fields that decide the kind of a limit, and those that only some kinds have.
@@ -59,6 +63,49 @@ impl KindFields<'_> {
             None => Ok(limit),
         }
     }
+}
+
+/// The fields of a limit besides its kind.
+#[derive(Debug, Clone, Copy)]
+pub struct OptionFields {
+    pub dimension: Dimension,
+    pub algorithm: Algorithm,
+    pub delivery_bound: Option<Duration>,
+    pub guard: Option<Duration>,
+    pub headroom: Headroom,
+}
+
+impl OptionFields {
+    /// Adds the fields to a limit of [`KindFields::parse`].
+    ///
+    /// # Errors
+    /// Names the first invalid field as messages do.
+    pub fn apply(self, limit: RateLimit) -> Result<RateLimit, BadField> {
+        let bad = |field: &'static str| move |invalid| BadField::new(field, invalid);
+        let mut limit = limit.counting(self.dimension).with_algorithm(self.algorithm);
+        if let Some(bound) = self.delivery_bound {
+            limit = limit.with_delivery_bound(bound).map_err(bad("delivery_bound"))?;
+        }
+        if let Some(guard) = self.guard {
+            limit = limit.with_guard(guard).map_err(bad("guard"))?;
+        }
+        limit.with_headroom(self.headroom).map_err(|invalid| {
+            let is_pace = matches!(invalid, InvalidInput::NotForKind { .. });
+            BadField::new(if is_pace { "headroom.pace" } else { "headroom.reserve" }, invalid)
+        })
+    }
+}
+
+/// Parses the name of a dimension. Without one, a limit counts units.
+///
+/// # Errors
+/// If the name is unknown.
+pub fn parse_dimension(name: Option<&str>) -> Result<Dimension, BadField> {
+    let Some(name) = name else { return Ok(Dimension::Units) };
+    Dimension::from_name(name).ok_or_else(|| {
+        let names = Dimension::ALL.map(Dimension::name).join(", ");
+        BadField::new("dimension", format!("is {name:?}: must be one of {names}"))
+    })
 }
 
 /// Parses the kind of a limit in a message.

@@ -8,7 +8,6 @@ use serde_json::Value;
 
 use super::upstream_fields::{UpstreamFields, bytes, entries};
 use crate::engine::algorithm::Algorithm;
-use crate::engine::cost::Dimension;
 use crate::engine::headroom::Headroom;
 use crate::engine::rate::{Niceness, RateLimit};
 use crate::gateway::{Declared, Field, Notation, Object, Objects, Place};
@@ -16,7 +15,7 @@ use crate::settings::by_name;
 use crate::settings::parse_file_limit;
 use crate::spelling::duration;
 use crate::wire::fields::{BadField, to_duration, to_limit};
-use crate::wire::limit::KindFields;
+use crate::wire::limit::{KindFields, OptionFields, parse_dimension};
 use crate::wire::v1;
 
 impl<'de> Deserialize<'de> for UpstreamFields {
@@ -124,26 +123,23 @@ impl FileLimit {
             has_algorithm: self.algorithm != Algorithm::default(),
             has_dimension: self.dimension.is_some(),
         };
-        // The other rules name their field themselves.
-        let mut limit = fields.parse().map_err(|BadField { field, rule }| {
-            if rule.starts_with("is ") { format!("{field} {rule}") } else { rule }
-        })?;
-        if let Some(name) = &self.dimension {
-            let names = Dimension::ALL.map(Dimension::name).join(", ");
-            limit = limit.counting(
-                Dimension::from_name(name)
-                    .ok_or_else(|| format!("dimension is {name:?}: must be one of {names}"))?,
-            );
-        }
-        if let Some(bound) = self.delivery_bound {
-            limit = limit.with_delivery_bound(bound).map_err(text)?;
-        }
-        if let Some(guard) = self.guard {
-            limit = limit.with_guard(guard).map_err(text)?;
-        }
         let FileHeadroom { reserve, up_to_niceness, pace } = self.headroom;
-        let headroom = Headroom::new(reserve, Niceness::new(up_to_niceness), pace);
-        limit.with_algorithm(self.algorithm).with_headroom(headroom).map_err(text)
+        let limit = fields.parse().and_then(|limit| {
+            let options = OptionFields {
+                dimension: parse_dimension(self.dimension.as_deref())?,
+                algorithm: self.algorithm,
+                delivery_bound: self.delivery_bound,
+                guard: self.guard,
+                headroom: Headroom::new(reserve, Niceness::new(up_to_niceness), pace),
+            };
+            options.apply(limit)
+        });
+        // The other rules name their field themselves.
+        limit.map_err(
+            |BadField { field, rule }| {
+                if rule.starts_with("is ") { format!("{field} {rule}") } else { rule }
+            },
+        )
     }
 }
 

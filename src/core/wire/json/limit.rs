@@ -15,8 +15,8 @@ use crate::engine::cost::Dimension;
 use crate::engine::headroom::Headroom;
 use crate::engine::pattern::LimitPattern;
 use crate::engine::rate::{Limits, Niceness, RateLimit};
-use crate::wire::fields::{BadField, bad_headroom};
-use crate::wire::limit::KindFields;
+use crate::wire::fields::BadField;
+use crate::wire::limit::{KindFields, OptionFields, parse_dimension};
 use crate::wire::throttle::MAX_WAIT;
 
 /// One limit of a connection: `requestCount` per `windowSeconds`, `requestCount` `per` calendar
@@ -167,38 +167,20 @@ impl JsonLimit {
     /// # Errors
     /// Names the first invalid field.
     pub fn parse(&self) -> Result<RateLimit, BadField> {
-        let mut limit = self.parse_kind()?;
-        if let Some(name) = &self.dimension {
-            let rule = || {
-                format!(
-                    "is {name:?}: must be one of {}",
-                    Dimension::ALL.map(Dimension::name).join(", ")
-                )
-            };
-            limit = limit.counting(
-                Dimension::from_name(name).ok_or_else(|| BadField::new("dimension", rule()))?,
-            );
-        }
-        if let Some(name) = &self.algorithm {
-            limit = limit.with_algorithm(
-                name.parse::<Algorithm>().map_err(|invalid| BadField::new("algorithm", invalid))?,
-            );
-        }
-        if let Some(seconds) = self.delivery_bound_seconds {
-            let field = "deliveryBoundSeconds";
-            let bound = parse_seconds(field, seconds, MAX_WAIT)?;
-            limit = limit
-                .with_delivery_bound(bound)
-                .map_err(|invalid| BadField::new(field, invalid))?;
-        }
-        if let Some(seconds) = self.guard_seconds {
-            let field = "guardSeconds";
-            let guard = parse_seconds(field, seconds, MAX_WAIT)?;
-            limit = limit.with_guard(guard).map_err(|invalid| BadField::new(field, invalid))?;
-        }
+        let limit = self.parse_kind()?;
+        let margin = |field, seconds: Option<f64>| {
+            seconds.map(|seconds| parse_seconds(field, seconds, MAX_WAIT)).transpose()
+        };
+        let algorithm = self.algorithm.as_deref().map_or(Ok(Algorithm::default()), str::parse);
         let JsonHeadroom { reserve, up_to_niceness, pace } = self.headroom.unwrap_or_default();
-        let headroom = Headroom::new(reserve, Niceness::new(up_to_niceness), pace);
-        limit.with_headroom(headroom).map_err(bad_headroom)
+        let options = OptionFields {
+            dimension: parse_dimension(self.dimension.as_deref())?,
+            algorithm: algorithm.map_err(|invalid| BadField::new("algorithm", invalid))?,
+            delivery_bound: margin("deliveryBoundSeconds", self.delivery_bound_seconds)?,
+            guard: margin("guardSeconds", self.guard_seconds)?,
+            headroom: Headroom::new(reserve, Niceness::new(up_to_niceness), pace),
+        };
+        options.apply(limit).map_err(named_as_in_json)
     }
 
     fn parse_kind(&self) -> Result<RateLimit, BadField> {
@@ -217,18 +199,22 @@ impl JsonLimit {
             has_algorithm: self.algorithm.is_some(),
             has_dimension: self.dimension.as_ref().is_some_and(|it| it != Dimension::Units.name()),
         };
-        fields.parse().map_err(|BadField { field, rule }| {
-            let field = match field.as_str() {
-                "request_count" => "requestCount",
-                "window" => "windowSeconds",
-                "time_zone" => "timeZone",
-                "max_concurrent" => "maxConcurrent",
-                "lease" => "leaseSeconds",
-                same => same,
-            };
-            BadField::new(field, rule)
-        })
+        fields.parse().map_err(named_as_in_json)
     }
+}
+
+fn named_as_in_json(BadField { field, rule }: BadField) -> BadField {
+    let field = match field.as_str() {
+        "request_count" => "requestCount",
+        "window" => "windowSeconds",
+        "time_zone" => "timeZone",
+        "max_concurrent" => "maxConcurrent",
+        "lease" => "leaseSeconds",
+        "delivery_bound" => "deliveryBoundSeconds",
+        "guard" => "guardSeconds",
+        same => same,
+    };
+    BadField::new(field, rule)
 }
 
 impl From<&RateLimit> for JsonLimit {
