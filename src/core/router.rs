@@ -43,7 +43,7 @@ use crate::engine::attempts::Attempts;
 use crate::engine::throttle::{Patience, Refusal};
 use crate::engine::time::Timestamp;
 use crate::events;
-use crate::owner::{Admission, GrantedSlot, OwnersHandle, Ticket};
+use crate::owner::{Admission, Admitted, GrantedSlot, OwnersHandle};
 use crate::stop_reason::StopReason;
 
 /// How long a failed call waits for the node to publish why it has stopped.
@@ -70,7 +70,7 @@ pub struct Router {
 pub struct RoutedGrant {
     pub slot: Box<GrantedSlot>,
     /// Released when the request has ended.
-    pub ticket: Ticket,
+    pub ticket: Admitted,
     /// How long the caller has waited.
     pub waited: Duration,
 }
@@ -161,7 +161,7 @@ impl Router {
         OptionFuture::from(ends_at.map(|at| Box::pin(self.clock.sleep_until(at))))
     }
 
-    fn admit(&self) -> Result<Ticket, RouteError> {
+    fn admit(&self) -> Result<Admitted, RouteError> {
         self.admission
             .admit()
             .map_err(|max_in_flight| RouteError::TooManyInFlight { max_in_flight })

@@ -8,7 +8,7 @@ use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
 use super::route;
 use crate::cli::admin::parse_limit;
 use crate::engine::rate::RateLimit;
-use crate::gateway::{Declared, Field, Place, Shape};
+use crate::gateway::{Declared, Field, FieldMut, Shape};
 use crate::settings::upstream_fields::{UpstreamFields, bytes, entries};
 use crate::spelling::{duration, switch};
 use crate::wire::fields::{to_duration, to_limit};
@@ -26,19 +26,19 @@ pub(super) fn flag_name(path: &str) -> String {
 /// What applies if the field is not set.
 pub(super) fn default_of<M: Declared>(field: &Field<M>) -> Option<String> {
     field.inspect(|place| match place {
-        Place::Number(_, bounds) => Some(bounds.default.to_string()),
-        Place::Size(_, default) => Some(default.to_string()),
-        Place::Span(_, bounds) => Some(format!("{:?}", bounds.default)),
-        Place::Required(_)
-        | Place::Text(_)
-        | Place::List(_)
-        | Place::Limits(_)
-        | Place::Switch(_)
-        | Place::YesOrNo(_)
-        | Place::Amount(_)
-        | Place::Batching(_)
-        | Place::Routes(_)
-        | Place::Scopes(_) => field.unset.map(str::to_owned),
+        FieldMut::Number(_, bounds) => Some(bounds.default.to_string()),
+        FieldMut::Size(_, default) => Some(default.to_string()),
+        FieldMut::Span(_, bounds) => Some(format!("{:?}", bounds.default)),
+        FieldMut::Required(_)
+        | FieldMut::Text(_)
+        | FieldMut::List(_)
+        | FieldMut::Limits(_)
+        | FieldMut::Switch(_)
+        | FieldMut::YesOrNo(_)
+        | FieldMut::Amount(_)
+        | FieldMut::Batching(_)
+        | FieldMut::Routes(_)
+        | FieldMut::Scopes(_) => field.unset.map(str::to_owned),
     })
 }
 
@@ -51,13 +51,13 @@ fn flags<M: Declared>(within: &str, field: &Field<M>) -> Vec<Arg> {
     let switch = |text: &str| switch(text).ok_or("it must be true or false");
     field.inspect(|place| {
         vec![match (place, field.shape) {
-            (Place::Batching(_), _) => return all_flags::<v1::Batching>("batching."),
+            (FieldMut::Batching(_), _) => return all_flags::<v1::Batching>("batching."),
             (_, Shape::OneOf(names)) => {
                 with_value("NAME").value_parser(PossibleValuesParser::new(names))
             }
-            (Place::Required(_) | Place::Text(_), _) => with_value("TEXT"),
-            (Place::List(_), _) => with_value("TEXT,…").action(ArgAction::Append),
-            (Place::Limits(_), _) => with_value("LIMIT")
+            (FieldMut::Required(_) | FieldMut::Text(_), _) => with_value("TEXT"),
+            (FieldMut::List(_), _) => with_value("TEXT,…").action(ArgAction::Append),
+            (FieldMut::Limits(_), _) => with_value("LIMIT")
                 .help(format!(
                     "{}. Repeat it for each, such as 500/60s or 30000/60s:tokens",
                     field.text
@@ -65,29 +65,29 @@ fn flags<M: Declared>(within: &str, field: &Field<M>) -> Vec<Arg> {
                 .action(ArgAction::Append)
                 .value_parser(parse_limit)
                 .allow_hyphen_values(true),
-            (Place::Routes(_), _) => with_value("ROUTE")
+            (FieldMut::Routes(_), _) => with_value("ROUTE")
                 .help(format!(
                     "{}. Repeat it for each, such as 'GET /search/* queue=search limit=30/60s'",
                     field.text
                 ))
                 .action(ArgAction::Append)
                 .value_parser(route::parse),
-            (Place::Scopes(_), _) => with_value("SCOPE")
+            (FieldMut::Scopes(_), _) => with_value("SCOPE")
                 .help(format!(
                     "{}. Repeat it for each, such as 'user by=credential limit=100/60s'",
                     field.text
                 ))
                 .action(ArgAction::Append)
                 .value_parser(route::parse_scope),
-            (Place::Number(..) | Place::Amount(_), _) => {
+            (FieldMut::Number(..) | FieldMut::Amount(_), _) => {
                 with_value("NUMBER").value_parser(value_parser!(u32))
             }
-            (Place::Size(..), _) => with_value("BYTES").value_parser(bytes),
-            (Place::Span(..), _) => {
+            (FieldMut::Size(..), _) => with_value("BYTES").value_parser(bytes),
+            (FieldMut::Span(..), _) => {
                 with_value("SPAN").value_parser(duration).alias(format!("{name}-seconds"))
             }
-            (Place::Switch(_), _) => flag.clone().action(ArgAction::SetTrue),
-            (Place::YesOrNo(_), _) => with_value("true|false")
+            (FieldMut::Switch(_), _) => flag.clone().action(ArgAction::SetTrue),
+            (FieldMut::YesOrNo(_), _) => with_value("true|false")
                 .num_args(0..=1)
                 .default_missing_value("true")
                 .value_parser(switch),
@@ -104,28 +104,28 @@ fn read<M: Declared>(within: &str, matches: &ArgMatches) -> M {
     for field in M::FIELDS {
         let id = &flag_name(&format!("{within}{}", field.key));
         match (field.place)(&mut message) {
-            Place::Required(text) => *text = matches.get_one(id).cloned().unwrap_or_default(),
-            Place::Text(text) => *text = matches.get_one(id).cloned(),
-            Place::List(texts) => *texts = entries(matches.get_many(id).unwrap_or_default()),
-            Place::Limits(limits) => {
+            FieldMut::Required(text) => *text = matches.get_one(id).cloned().unwrap_or_default(),
+            FieldMut::Text(text) => *text = matches.get_one(id).cloned(),
+            FieldMut::List(texts) => *texts = entries(matches.get_many(id).unwrap_or_default()),
+            FieldMut::Limits(limits) => {
                 limits.extend(matches.get_many::<RateLimit>(id).unwrap_or_default().map(to_limit));
             }
-            Place::Routes(routes) => {
+            FieldMut::Routes(routes) => {
                 routes.extend(matches.get_many(id).unwrap_or_default().cloned())
             }
-            Place::Scopes(scopes) => {
+            FieldMut::Scopes(scopes) => {
                 scopes.extend(matches.get_many(id).unwrap_or_default().cloned())
             }
-            Place::Number(number, _) | Place::Amount(number) => {
+            FieldMut::Number(number, _) | FieldMut::Amount(number) => {
                 *number = matches.get_one(id).copied()
             }
-            Place::Size(size, _) => *size = matches.get_one(id).copied(),
-            Place::Span(span, _) => {
+            FieldMut::Size(size, _) => *size = matches.get_one(id).copied(),
+            FieldMut::Span(span, _) => {
                 *span = matches.get_one::<Duration>(id).copied().map(to_duration);
             }
-            Place::Switch(is_on) => *is_on = matches.get_flag(id),
-            Place::YesOrNo(answer) => *answer = matches.get_one(id).copied(),
-            Place::Batching(batching) => {
+            FieldMut::Switch(is_on) => *is_on = matches.get_flag(id),
+            FieldMut::YesOrNo(answer) => *answer = matches.get_one(id).copied(),
+            FieldMut::Batching(batching) => {
                 let given: v1::Batching = read("batching.", matches);
                 *batching = (given != v1::Batching::default()).then_some(given);
             }

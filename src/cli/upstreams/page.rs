@@ -1,7 +1,7 @@
 //! Generates the reference page of the fields of an upstream.
 
 use super::flags::{default_of, flag_name};
-use crate::gateway::{Declared, Field, Place, Shape, json_name};
+use crate::gateway::{Declared, Field, FieldMut, Shape, json_name};
 use crate::wire::v1;
 
 const INTRODUCTION: &str = "\
@@ -56,15 +56,17 @@ fn values<M: Declared>(field: &Field<M>) -> String {
         Shape::Each(_, max) | Shape::Distinct(_, max) => format!("a list of at most {max}"),
     };
     field.inspect(|place| match place {
-        Place::Required(_) => format!("{texts}; required"),
-        Place::Text(_) | Place::List(_) => texts,
-        Place::Limits(_) => format!("at most {} limits", crate::engine::rate::MAX_LIMITS),
-        Place::Number(_, bounds) => format!("{} to {}", bounds.min, bounds.max),
-        Place::Amount(_) => format!("0 to {}", u32::MAX),
-        Place::Size(..) => "at least 1 byte".to_owned(),
-        Place::Span(_, bounds) => format!("{} to {} s", bounds.min.as_secs(), bounds.max.as_secs()),
-        Place::Switch(_) | Place::YesOrNo(_) => "`true`, `false`".to_owned(),
-        Place::Batching(_) | Place::Routes(_) | Place::Scopes(_) => "see below".to_owned(),
+        FieldMut::Required(_) => format!("{texts}; required"),
+        FieldMut::Text(_) | FieldMut::List(_) => texts,
+        FieldMut::Limits(_) => format!("at most {} limits", crate::engine::rate::MAX_LIMITS),
+        FieldMut::Number(_, bounds) => format!("{} to {}", bounds.min, bounds.max),
+        FieldMut::Amount(_) => format!("0 to {}", u32::MAX),
+        FieldMut::Size(..) => "at least 1 byte".to_owned(),
+        FieldMut::Span(_, bounds) => {
+            format!("{} to {} s", bounds.min.as_secs(), bounds.max.as_secs())
+        }
+        FieldMut::Switch(_) | FieldMut::YesOrNo(_) => "`true`, `false`".to_owned(),
+        FieldMut::Batching(_) | FieldMut::Routes(_) | FieldMut::Scopes(_) => "see below".to_owned(),
     })
 }
 

@@ -5,7 +5,7 @@
 
 use super::flags::flag_name;
 use crate::cli::admin::parse_limit;
-use crate::gateway::{Declared, Field, Place};
+use crate::gateway::{Declared, Field, FieldMut};
 use crate::spelling::{list, switch};
 use crate::wire::fields::{self, to_limit};
 use crate::wire::v1;
@@ -72,23 +72,23 @@ fn set<M: Declared>(message: &mut M, word: &str) -> Result<(), String> {
         return Err(format!("it must be KEY=VALUE with one of the keys {}", keys.join(", ")));
     };
     match (field.place)(message) {
-        Place::Text(text) => once(text, value.to_owned()),
-        Place::List(texts) => {
+        FieldMut::Text(text) => once(text, value.to_owned()),
+        FieldMut::List(texts) => {
             texts.extend(list(value).map(str::to_owned));
             Ok(())
         }
-        Place::Limits(limits) => parse_limit(value).map(|limit| limits.push(to_limit(&limit))),
-        Place::Number(number, _) | Place::Amount(number) => {
+        FieldMut::Limits(limits) => parse_limit(value).map(|limit| limits.push(to_limit(&limit))),
+        FieldMut::Number(number, _) | FieldMut::Amount(number) => {
             once(number, value.parse().map_err(|_| "it must be a whole number")?)
         }
-        Place::YesOrNo(answer) => once(answer, switch(value).ok_or("it must be true or false")?),
-        Place::Scopes(scopes) => parse_scope(value).map(|scope| scopes.push(scope)),
-        Place::Required(_)
-        | Place::Size(..)
-        | Place::Span(..)
-        | Place::Switch(_)
-        | Place::Batching(_)
-        | Place::Routes(_) => Err("only a settings file can state it".to_owned()),
+        FieldMut::YesOrNo(answer) => once(answer, switch(value).ok_or("it must be true or false")?),
+        FieldMut::Scopes(scopes) => parse_scope(value).map(|scope| scopes.push(scope)),
+        FieldMut::Required(_)
+        | FieldMut::Size(..)
+        | FieldMut::Span(..)
+        | FieldMut::Switch(_)
+        | FieldMut::Batching(_)
+        | FieldMut::Routes(_) => Err("only a settings file can state it".to_owned()),
     }
 }
 
@@ -116,24 +116,24 @@ fn stated<M: Declared>(message: &M) -> Vec<String> {
     let mut message = message.clone();
     let parts = keyed::<M>().filter_map(|field| {
         let value = match (field.place)(&mut message) {
-            Place::Text(text) => text.take(),
-            Place::List(texts) => joined(texts.drain(..)),
-            Place::Limits(limits) => {
+            FieldMut::Text(text) => text.take(),
+            FieldMut::List(texts) => joined(texts.drain(..)),
+            FieldMut::Limits(limits) => {
                 let limits = limits.iter().filter_map(|limit| fields::parse_limit(limit).ok());
                 joined(limits.map(|limit| limit.to_string()))
             }
-            Place::Number(number, bounds) => {
+            FieldMut::Number(number, bounds) => {
                 number.filter(|number| *number != bounds.default).map(|it| it.to_string())
             }
-            Place::Amount(number) => number.map(|number| number.to_string()),
-            Place::YesOrNo(answer) => answer.map(|answer| answer.to_string()),
-            Place::Scopes(scopes) => joined(scopes.iter().map(describe_scope)),
-            Place::Required(_)
-            | Place::Size(..)
-            | Place::Span(..)
-            | Place::Switch(_)
-            | Place::Batching(_)
-            | Place::Routes(_) => None,
+            FieldMut::Amount(number) => number.map(|number| number.to_string()),
+            FieldMut::YesOrNo(answer) => answer.map(|answer| answer.to_string()),
+            FieldMut::Scopes(scopes) => joined(scopes.iter().map(describe_scope)),
+            FieldMut::Required(_)
+            | FieldMut::Size(..)
+            | FieldMut::Span(..)
+            | FieldMut::Switch(_)
+            | FieldMut::Batching(_)
+            | FieldMut::Routes(_) => None,
         };
         Some(format!("{} {}", flag_name(field.key), value?))
     });

@@ -26,7 +26,7 @@ use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::Adjustment;
 use crate::engine::throttle::Explained;
 #[cfg(feature = "node")]
-use crate::owner::{GrantedSlot, Ticket};
+use crate::owner::{Admitted, GrantedSlot};
 #[cfg(feature = "node")]
 use crate::router::{RoutedGrant, Router};
 
@@ -165,7 +165,7 @@ fn own_permit(bytes: &[u8]) -> Result<PermitRef, super::InvalidInput> {
 #[derive(Debug)]
 pub(super) enum Slot {
     #[cfg(feature = "node")]
-    Embedded { slot: Box<GrantedSlot>, router: Arc<Router>, _ticket: Ticket },
+    Embedded { slot: Box<GrantedSlot>, router: Arc<Router>, _ticket: Admitted },
     #[cfg(feature = "client")]
     Remote(RemoteSlot),
 }

@@ -6,7 +6,7 @@ use parking_lot::Mutex;
 use ractor::ActorRef;
 use tokio::sync::oneshot;
 
-use super::admission::Ticket;
+use super::admission::Admitted;
 use super::message::Message;
 use crate::clock::Clock;
 use crate::consensus::proposer::{Inbox, Proposer};
@@ -26,7 +26,7 @@ pub(crate) async fn adjust(
     key: &ConnectionKey,
     adjustment: Adjustment,
     shard: &ActorRef<Message>,
-    ticket: Arc<Ticket>,
+    ticket: Arc<Admitted>,
 ) -> Option<Result<AdjustmentOutcome, Epoch>> {
     let proposal = Proposal { epoch, key: key.clone(), action: Action::Adjust(adjustment) };
     let (sender, receiver) = oneshot::channel();

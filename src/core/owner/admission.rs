@@ -18,7 +18,7 @@ pub(crate) struct Admission {
 
 /// Counts as one acquire in flight until it is dropped.
 #[derive(Debug)]
-pub struct Ticket {
+pub struct Admitted {
     in_flight: Arc<AtomicUsize>,
 }
 
@@ -31,24 +31,24 @@ impl Admission {
     ///
     /// # Errors
     /// Fails with `max_in_flight` when that many tickets are in use.
-    pub(crate) fn admit(&self) -> Result<Ticket, usize> {
-        let ticket = Ticket { in_flight: Arc::clone(&self.in_flight) };
+    pub(crate) fn admit(&self) -> Result<Admitted, usize> {
+        let ticket = Admitted { in_flight: Arc::clone(&self.in_flight) };
         let before = self.in_flight.fetch_add(1, Ordering::AcqRel);
         if before >= self.max_in_flight { Err(self.max_in_flight) } else { Ok(ticket) }
     }
 
     /// As [`Admission::admit`]. The end and the renewal of a hold always get a ticket, because a
     /// backlog must not cost the calls in flight their places.
-    pub(crate) fn admit_adjustment(&self, adjustment: &Adjustment) -> Result<Ticket, usize> {
+    pub(crate) fn admit_adjustment(&self, adjustment: &Adjustment) -> Result<Admitted, usize> {
         if !adjustment.is_of_hold() {
             return self.admit();
         }
         self.in_flight.fetch_add(1, Ordering::AcqRel);
-        Ok(Ticket { in_flight: Arc::clone(&self.in_flight) })
+        Ok(Admitted { in_flight: Arc::clone(&self.in_flight) })
     }
 }
 
-impl Drop for Ticket {
+impl Drop for Admitted {
     fn drop(&mut self) {
         self.in_flight.fetch_sub(1, Ordering::AcqRel);
     }

@@ -3,7 +3,7 @@
 use tokio::sync::oneshot;
 
 use super::activity::ActivityReport;
-use super::admission::Ticket;
+use super::admission::Admitted;
 use super::offer::ReplySender;
 use super::scan::ScanRequest;
 use super::stats::ShardStats;
@@ -24,7 +24,7 @@ pub(crate) enum Message {
     Acquire(ConnectionKey, Acquire<ReplySender>, Timestamp),
     /// Remove a waiter after its caller has gone, unless a retry has replaced it. The ticket is
     /// released when this message is processed.
-    Cancel(ConnectionKey, RequestId, Ticket),
+    Cancel(ConnectionKey, RequestId, Admitted),
     /// Queue a request again after its grant arrived too late to be used.
     Requeue(ConnectionKey, Grant, Acquire<ReplySender>),
     /// Take back a grant that was not used.

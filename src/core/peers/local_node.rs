@@ -11,7 +11,7 @@ use crate::consensus::proposer::Proposer;
 use crate::engine::grant::Epoch;
 use crate::engine::key::ConnectionKey;
 use crate::engine::ring::Ring;
-use crate::owner::{self, AdminResponder, Message, OwnerReply, OwnersHandle, Ticket};
+use crate::owner::{self, AdminResponder, Admitted, Message, OwnerReply, OwnersHandle};
 use crate::wire::adjustment::RoutedAdjustment;
 
 /// The parts of this node that its sessions with routers use.
@@ -44,7 +44,7 @@ impl LocalNode {
     pub(super) async fn adjust(
         &self,
         routed: &RoutedAdjustment,
-        ticket: Arc<Ticket>,
+        ticket: Arc<Admitted>,
     ) -> OwnerReply {
         let epoch = self.epoch();
         let Some(shard) = self.shard_of(&routed.key) else { return OwnerReply::NotOwner(epoch) };

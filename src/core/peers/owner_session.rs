@@ -21,7 +21,9 @@ use crate::engine::ring::Ring;
 use crate::engine::session::{self, OwnerEnd, Released, RoutedAcquire, Task};
 use crate::engine::time::Timestamp;
 use crate::events;
-use crate::owner::{Admission, CallerGuard, GrantedSlot, Message, OwnerReply, ReplySender, Ticket};
+use crate::owner::{
+    Admission, Admitted, CallerGuard, GrantedSlot, Message, OwnerReply, ReplySender,
+};
 use crate::wire::fields::BadField;
 use crate::wire::peer::{self, RoutedControl, RoutedRefusal};
 use crate::wire::v1;
@@ -33,7 +35,7 @@ const MAX_REPLIES_PER_FRAME: usize = 1024;
 /// How many replies may be unsent before the session stops reading from its router.
 const MAX_UNSENT: usize = 4 * MAX_REPLIES_PER_FRAME;
 
-type OpenAcquire = session::OpenAcquire<Ticket>;
+type OpenAcquire = session::OpenAcquire<Admitted>;
 
 /// Where an acquire waits.
 #[derive(Debug)]
@@ -47,7 +49,7 @@ pub(super) struct OwnerSession<'a> {
     local: &'a LocalNode,
     router: NodeId,
     admission: Admission,
-    requests: OwnerEnd<Ticket, Waiter, Box<GrantedSlot>>,
+    requests: OwnerEnd<Admitted, Waiter, Box<GrantedSlot>>,
     rings: watch::Receiver<Arc<Ring>>,
     /// Receives the owners' replies, one for each request. The channel is unbounded, but no frames
     /// are read while it holds more replies than the session may have open requests. Otherwise a

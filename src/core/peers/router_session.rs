@@ -21,7 +21,7 @@ use crate::engine::ledger::Adjustment;
 use crate::engine::rate::Niceness;
 use crate::engine::session::{RoutedAcquire, RouterEnd};
 use crate::events;
-use crate::owner::{Offer, OwnerReply, RemoteOwner, Ticket};
+use crate::owner::{Admitted, Offer, OwnerReply, RemoteOwner};
 use crate::wire::adjustment::{RoutedAdjustment, to_adjustment};
 use crate::wire::explanation::to_explain_request;
 use crate::wire::fields::to_call_report;
@@ -40,7 +40,7 @@ struct OpenRequest {
     /// Held by an adjustment, because its caller may go away before the reply arrives. The caller
     /// of an acquire holds its own ticket.
     #[expect(dead_code, reason = "it counts as in flight until it is dropped")]
-    ticket: Option<Arc<Ticket>>,
+    ticket: Option<Arc<Admitted>>,
 }
 
 impl OpenRequest {
@@ -98,7 +98,7 @@ impl RouterSession {
         key: &ConnectionKey,
         epoch: Epoch,
         adjustment: Adjustment,
-        ticket: Arc<Ticket>,
+        ticket: Arc<Admitted>,
     ) -> oneshot::Receiver<OwnerReply> {
         let message = to_adjustment(&RoutedAdjustment { key: key.clone(), epoch, adjustment });
         self.send_control(key, RouterPayload::Adjust(message), Some(ticket))
@@ -117,7 +117,7 @@ impl RouterSession {
         &self,
         key: &ConnectionKey,
         message: RouterPayload,
-        ticket: Option<Arc<Ticket>>,
+        ticket: Option<Arc<Admitted>>,
     ) -> oneshot::Receiver<OwnerReply> {
         let (reply, answer) = oneshot::channel();
         let (id, niceness, cost) = (RequestId::new(0), Niceness::URGENT, Cost::ZERO);
@@ -130,7 +130,7 @@ impl RouterSession {
 
     /// Removes an acquire from the owner's queue. A slot that is granted meanwhile is returned. The
     /// ticket is held until the stream takes the message.
-    pub(crate) fn cancel(&self, number: u64, ticket: Ticket) {
+    pub(crate) fn cancel(&self, number: u64, ticket: Admitted) {
         let mut state = self.state.lock();
         // An acquire that has its reply is no longer queued.
         if state.requests.close(number).is_some() {
@@ -160,7 +160,7 @@ impl RouterSession {
         state: &mut SessionState,
         number: u64,
         message: RouterPayload,
-        ticket: Option<Ticket>,
+        ticket: Option<Admitted>,
     ) {
         if !state.requests.has_ended() {
             state.outbox.push(v1::RouterMessage { number, message: Some(message) }, ticket);

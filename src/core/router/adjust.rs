@@ -7,7 +7,7 @@ use super::pending_acquire::Owner;
 use super::{RouteError, Router};
 use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::{Adjustment, AdjustmentOutcome, Level};
-use crate::owner::{self, OwnerReply, Ticket};
+use crate::owner::{self, Admitted, OwnerReply};
 use crate::stop_reason::StopReason;
 
 impl Router {
@@ -41,7 +41,7 @@ impl Router {
         &self,
         key: &ConnectionKey,
         adjustment: Adjustment,
-        ticket: &Arc<Ticket>,
+        ticket: &Arc<Admitted>,
     ) -> Result<AdjustmentOutcome, RouteError> {
         let of_scope = key.scope().map(|_| Level::of_scopes());
         let needed = adjustment.is_of_hold().then(Level::of_limit_kinds).or(of_scope);

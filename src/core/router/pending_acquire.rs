@@ -12,7 +12,7 @@ use crate::engine::attempts;
 use crate::engine::grant::{Epoch, ShardId};
 use crate::engine::session::RoutedAcquire;
 use crate::engine::throttle::{Acquire, Refusal};
-use crate::owner::{GrantedSlot, Message, OwnerReply, ReplySender, Ticket};
+use crate::owner::{Admitted, GrantedSlot, Message, OwnerReply, ReplySender};
 use crate::peers::RouterSession;
 
 /// The owner of a connection according to the ring.
@@ -49,7 +49,7 @@ pub(super) struct PendingAcquire<'a> {
     /// Present until the owner has answered. Then the caller receives it. If the caller stops
     /// waiting, it is sent to the owner with the cancellation, and released when the owner has
     /// processed that.
-    ticket: Option<Ticket>,
+    ticket: Option<Admitted>,
 }
 
 impl PendingAcquire<'_> {
@@ -59,7 +59,7 @@ impl PendingAcquire<'_> {
     }
 
     /// Takes the ticket, once the owner has replied.
-    pub(super) const fn take_ticket(&mut self) -> Option<Ticket> {
+    pub(super) const fn take_ticket(&mut self) -> Option<Admitted> {
         self.ticket.take()
     }
 
@@ -106,7 +106,7 @@ impl Router {
         request: &'a AcquireRequest,
         target: Target,
         attempts::Message { attempt, began_at }: attempts::Message,
-        ticket: Ticket,
+        ticket: Admitted,
     ) -> PendingAcquire<'a> {
         let now = self.clock.now();
         let waited = began_at.map(|at| now.saturating_since(at)).unwrap_or_default();

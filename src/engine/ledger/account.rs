@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use super::cold_start::ColdStart;
 use super::command::{Adjustment, ChargeStart, Demand, Reconcile, Release, SlotReturn};
-use super::hold::Hold;
 use super::outcome::{AdjustmentOutcome, Verdict};
 use super::permits::{End, Permits};
 use super::policies::Policies;
@@ -27,11 +27,11 @@ pub(super) struct Rules<'a> {
     /// Replaces the limits of callers.
     pub(super) policy: Option<&'a Limits>,
     pub(super) calendar: Option<&'a Calendar>,
-    pub(super) hold: Option<Hold>,
+    pub(super) hold: Option<ColdStart>,
 }
 
 impl<'a> Rules<'a> {
-    pub(super) fn of(key: &ConnectionKey, policies: &'a Policies, hold: Option<Hold>) -> Self {
+    pub(super) fn of(key: &ConnectionKey, policies: &'a Policies, hold: Option<ColdStart>) -> Self {
         let policy = policies.effective_limits(key).map(|(_, limits)| limits);
         Self { policy, calendar: policies.calendar().map(|calendar| &**calendar), hold }
     }
@@ -180,7 +180,7 @@ impl Account {
         round: &LeaseRound,
         policy: Option<&Limits>,
         stamp: LedgerTime,
-        hold: Option<Hold>,
+        hold: Option<ColdStart>,
     ) -> Verdict {
         if let Some(policy) = policy {
             self.limiter.replace_limits(policy, stamp);

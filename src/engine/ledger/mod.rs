@@ -7,11 +7,11 @@
 mod account;
 mod accounts;
 mod batches;
+mod cold_start;
 mod command;
 mod declared;
 mod export;
 mod files;
-mod hold;
 mod import;
 mod inheritance;
 mod leader_clock;
@@ -55,9 +55,8 @@ pub use self::upstreams::{
 
 use self::account::Account;
 use self::accounts::Accounts;
+pub use self::cold_start::ColdStart;
 use self::declared::Declared;
-use self::hold::Hold;
-pub use self::hold::Hold as ColdStart;
 use self::import::Imported;
 use self::members::{Member, build_ring};
 use self::steps::{BatchProgress, BeforeEntry};
@@ -95,7 +94,7 @@ pub struct Ledger {
     /// Memory of the accounts beyond their own size. Derived from the accounts.
     heap_bytes: usize,
     /// `None` as soon as the hold has ended.
-    hold: Option<Hold>,
+    hold: Option<ColdStart>,
     policies: Policies,
     upstreams: RegisteredUpstreams,
     /// The settings files of the nodes, and what they have set.
@@ -218,7 +217,7 @@ impl Ledger {
 
     /// Begins a hold, unless the current one ends later.
     fn hold(&mut self, at_most: Duration) -> CommandOutcome {
-        let hold = Hold::new(self.now, at_most);
+        let hold = ColdStart::new(self.now, at_most);
         if self.hold.is_none_or(|former| former.ends_at() <= hold.ends_at()) {
             self.hold = Some(hold);
         }

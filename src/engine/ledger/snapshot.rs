@@ -8,8 +8,8 @@ use std::sync::Arc;
 
 use super::account::Account;
 use super::accounts::Accounts;
+use super::cold_start::ColdStart;
 use super::declared::Declared;
-use super::hold::Hold;
 use super::import::Imported;
 use super::upstreams::{RegisteredUpstreams, UpstreamChanges};
 use super::{BYTES_PER_ACCOUNT, Ledger, Level, Member, Policies, build_ring};
@@ -39,7 +39,7 @@ pub(super) struct Head {
     pub(super) now: LedgerTime,
     epoch: Epoch,
     members: BTreeMap<NodeId, Member>,
-    pub(super) hold: Option<Hold>,
+    pub(super) hold: Option<ColdStart>,
     pub(super) policies: Policies,
     limit_violations: u64,
     #[cfg_attr(feature = "serde", serde(with = "Since::<10>"))]

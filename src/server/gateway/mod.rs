@@ -61,7 +61,7 @@ use self::tokens::{Prompts, Unsettled};
 pub use self::upstream::Upstream;
 pub use self::upstream::definition::encode_upstream;
 pub use self::upstream::definition::parse_upstream;
-pub use self::upstream::field::{Declared, Field, Notation, Object, Objects, Place, Shape};
+pub use self::upstream::field::{Declared, Field, FieldMut, Notation, Object, Objects, Shape};
 pub use self::upstream::json::json_name;
 pub use self::upstream::json::{
     JsonNamedUpstream, JsonUpstream, JsonUpstreamSet, JsonUpstreams, json_field,

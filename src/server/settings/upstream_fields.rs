@@ -4,7 +4,7 @@
 
 use std::mem::take;
 
-use crate::gateway::{Declared as _, Place};
+use crate::gateway::{Declared as _, FieldMut};
 use crate::wire::v1;
 
 /// The fields that are set, as a message without a name.
@@ -18,18 +18,22 @@ impl UpstreamFields {
         self.change_scopes_of(&mut others);
         for field in v1::Upstream::FIELDS {
             match ((field.place)(&mut self.0), (field.place)(&mut others.0)) {
-                (Place::Required(own), Place::Required(other)) => fill(own, other),
-                (Place::Text(own), Place::Text(other)) => fill(own, other),
-                (Place::List(own), Place::List(other)) => fill(own, other),
-                (Place::Limits(own), Place::Limits(other)) => fill(own, other),
-                (Place::Number(own, _), Place::Number(other, _)) => fill(own, other),
-                (Place::Size(own, _), Place::Size(other, _)) => fill(own, other),
-                (Place::Span(own, _), Place::Span(other, _)) => fill(own, other),
-                (Place::Switch(own), Place::Switch(other)) => fill(own, other),
-                (Place::YesOrNo(own), Place::YesOrNo(other)) => fill(own, other),
-                (Place::Batching(own), Place::Batching(other)) => fill(own, other),
-                (Place::Routes(own), Place::Routes(others)) => append_routes(own, take(others)),
-                (Place::Scopes(own), Place::Scopes(others)) => drop(own.splice(..0, take(others))),
+                (FieldMut::Required(own), FieldMut::Required(other)) => fill(own, other),
+                (FieldMut::Text(own), FieldMut::Text(other)) => fill(own, other),
+                (FieldMut::List(own), FieldMut::List(other)) => fill(own, other),
+                (FieldMut::Limits(own), FieldMut::Limits(other)) => fill(own, other),
+                (FieldMut::Number(own, _), FieldMut::Number(other, _)) => fill(own, other),
+                (FieldMut::Size(own, _), FieldMut::Size(other, _)) => fill(own, other),
+                (FieldMut::Span(own, _), FieldMut::Span(other, _)) => fill(own, other),
+                (FieldMut::Switch(own), FieldMut::Switch(other)) => fill(own, other),
+                (FieldMut::YesOrNo(own), FieldMut::YesOrNo(other)) => fill(own, other),
+                (FieldMut::Batching(own), FieldMut::Batching(other)) => fill(own, other),
+                (FieldMut::Routes(own), FieldMut::Routes(others)) => {
+                    append_routes(own, take(others))
+                }
+                (FieldMut::Scopes(own), FieldMut::Scopes(others)) => {
+                    drop(own.splice(..0, take(others)))
+                }
                 // A field has the same type in every message.
                 _ => {}
             }

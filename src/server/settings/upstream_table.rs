@@ -10,7 +10,7 @@ use super::upstream_fields::{UpstreamFields, bytes, entries};
 use crate::engine::algorithm::Algorithm;
 use crate::engine::headroom::Headroom;
 use crate::engine::rate::{Niceness, RateLimit};
-use crate::gateway::{Declared, Field, Notation, Object, Objects, Place};
+use crate::gateway::{Declared, Field, FieldMut, Notation, Object, Objects};
 use crate::settings::by_name;
 use crate::settings::parse_file_limit;
 use crate::spelling::duration;
@@ -41,25 +41,25 @@ impl Notation for File {
     fn read<'de, A: MapAccess<'de>>(
         &mut self,
         _: &str,
-        place: Place<'_>,
+        place: FieldMut<'_>,
         map: &mut A,
     ) -> Result<(), A::Error> {
         match place {
-            Place::Required(text) => *text = map.next_value()?,
-            Place::Text(text) => *text = map.next_value()?,
-            Place::List(texts) => *texts = map.next_value::<Texts>()?.0,
-            Place::Limits(limits) => *limits = map.next_value::<Limits>()?.0,
-            Place::Number(number, _) | Place::Amount(number) => *number = map.next_value()?,
-            Place::Size(size, _) => *size = Some(map.next_value::<Size>()?.0),
-            Place::Span(span, _) => *span = Some(to_duration(map.next_value::<Span>()?.0)),
-            Place::Switch(is_on) => *is_on = map.next_value()?,
-            Place::YesOrNo(answer) => *answer = map.next_value()?,
-            Place::Batching(batching) => {
+            FieldMut::Required(text) => *text = map.next_value()?,
+            FieldMut::Text(text) => *text = map.next_value()?,
+            FieldMut::List(texts) => *texts = map.next_value::<Texts>()?.0,
+            FieldMut::Limits(limits) => *limits = map.next_value::<Limits>()?.0,
+            FieldMut::Number(number, _) | FieldMut::Amount(number) => *number = map.next_value()?,
+            FieldMut::Size(size, _) => *size = Some(map.next_value::<Size>()?.0),
+            FieldMut::Span(span, _) => *span = Some(to_duration(map.next_value::<Span>()?.0)),
+            FieldMut::Switch(is_on) => *is_on = map.next_value()?,
+            FieldMut::YesOrNo(answer) => *answer = map.next_value()?,
+            FieldMut::Batching(batching) => {
                 map.next_value_seed(Object(self, batching.get_or_insert_default()))?;
                 batching.take_if(|given| *given == v1::Batching::default());
             }
-            Place::Routes(routes) => drop(map.next_value_seed(Objects(|| Self, routes))?),
-            Place::Scopes(scopes) => drop(map.next_value_seed(Objects(|| Self, scopes))?),
+            FieldMut::Routes(routes) => drop(map.next_value_seed(Objects(|| Self, routes))?),
+            FieldMut::Scopes(scopes) => drop(map.next_value_seed(Objects(|| Self, scopes))?),
         }
         Ok(())
     }

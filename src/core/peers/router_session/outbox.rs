@@ -3,7 +3,7 @@
 
 use std::collections::VecDeque;
 
-use crate::owner::Ticket;
+use crate::owner::Admitted;
 use crate::wire::v1;
 
 /// The most messages in one frame.
@@ -23,12 +23,12 @@ pub(super) struct Outbox {
 struct Frame {
     messages: Vec<v1::RouterMessage>,
     /// They count as in flight until the stream takes the messages.
-    tickets: Vec<Ticket>,
+    tickets: Vec<Admitted>,
 }
 
 impl Outbox {
     #[inline]
-    pub(super) fn push(&mut self, message: v1::RouterMessage, ticket: Option<Ticket>) {
+    pub(super) fn push(&mut self, message: v1::RouterMessage, ticket: Option<Admitted>) {
         if self.frames.back().is_none_or(|last| last.messages.len() == MAX_MESSAGES_PER_FRAME) {
             let messages = Vec::with_capacity(self.last_length);
             self.frames.push_back(Frame { messages, tickets: Vec::new() });

@@ -119,7 +119,7 @@ pub(super) struct Part {
 
 /// The place of a request in a queue. Dropping it removes the request.
 #[derive(Debug)]
-pub(super) struct Place {
+pub(super) struct BatchMember {
     gateway: Arc<Gateway>,
     key: QueueKey,
     position: Position,
@@ -136,7 +136,7 @@ impl Batches {
         upstream: String,
         call: Box<Call>,
         arrived_at: Timestamp,
-    ) -> Result<Place, GatewayError> {
+    ) -> Result<BatchMember, GatewayError> {
         let groups = Groups::of(&call).await?;
         let gateway = Arc::clone(&call.gateway);
         let group = groups.first(gateway.batches.habits.get(&groups));
@@ -158,7 +158,7 @@ impl Batches {
             let dispatching = dispatcher::dispatch(Arc::clone(&gateway), key.clone());
             gateway.runtime.spawn(dispatching);
         }
-        Ok(Place { gateway, key, position, answer, last_failure })
+        Ok(BatchMember { gateway, key, position, answer, last_failure })
     }
 
     fn with<T>(&self, key: &QueueKey, change: impl FnOnce(&mut BatchQueue) -> T) -> Option<T> {
@@ -178,7 +178,7 @@ impl BatchQueue {
     }
 }
 
-impl Place {
+impl BatchMember {
     /// Waits for the answer. Without a call within `max_wait`, the request leaves the queue. After
     /// `patience`, a request whose call has failed is not tried again.
     ///
@@ -210,7 +210,7 @@ impl Place {
     }
 }
 
-impl Drop for Place {
+impl Drop for BatchMember {
     fn drop(&mut self) {
         // First, so that a refused call does not put the request back.
         self.answer.close();

@@ -28,7 +28,7 @@ pub struct Field<M> {
     pub key: &'static str,
     /// What the field means, without a full stop at the end.
     pub text: &'static str,
-    pub place: fn(&mut M) -> Place<'_>,
+    pub place: fn(&mut M) -> FieldMut<'_>,
     /// What stands for the value of its flag, if its type does not tell.
     pub value_name: Option<&'static str>,
     /// What applies if it is not set, for a field without a default value.
@@ -38,7 +38,7 @@ pub struct Field<M> {
 
 /// The place of a field in its message, by the type of the field.
 #[derive(Debug)]
-pub enum Place<'a> {
+pub enum FieldMut<'a> {
     /// A text that must be set.
     Required(&'a mut String),
     Text(&'a mut Option<String>),
@@ -87,7 +87,7 @@ impl<M: Declared> Field<M> {
     pub(super) const fn new(
         key: &'static str,
         text: &'static str,
-        place: fn(&mut M) -> Place<'_>,
+        place: fn(&mut M) -> FieldMut<'_>,
     ) -> Self {
         Self { key, text, place, value_name: None, unset: None, shape: Shape::Any }
     }
@@ -101,16 +101,16 @@ impl<M: Declared> Field<M> {
     }
 
     /// Looks at the type of the field.
-    pub fn inspect<T>(&self, look: impl FnOnce(Place<'_>) -> T) -> T {
+    pub fn inspect<T>(&self, look: impl FnOnce(FieldMut<'_>) -> T) -> T {
         look((self.place)(&mut M::default()))
     }
 
     pub(crate) fn is_span(&self) -> bool {
-        self.inspect(|place| matches!(place, Place::Span(..)))
+        self.inspect(|place| matches!(place, FieldMut::Span(..)))
     }
 
     pub(super) fn is_required(&self) -> bool {
-        self.inspect(|place| matches!(place, Place::Required(_)))
+        self.inspect(|place| matches!(place, FieldMut::Required(_)))
     }
 }
 
@@ -122,32 +122,32 @@ pub(in crate::gateway) fn complete<M: Declared>(message: &mut M) -> Result<(), B
     for Field { key, place, .. } in M::FIELDS {
         let bad = |rule: String| Err(BadField::new(*key, rule));
         match place(message) {
-            Place::Required(text) if text.is_empty() => return Err(BadField::missing(key)),
-            Place::Number(number, Bounded { min, max, default }) => {
+            FieldMut::Required(text) if text.is_empty() => return Err(BadField::missing(key)),
+            FieldMut::Number(number, Bounded { min, max, default }) => {
                 let number = *number.get_or_insert(default);
                 if !(min..=max).contains(&number) {
                     return bad(format!("is {number}: must be {min} to {max}"));
                 }
             }
-            Place::Size(Some(0), _) => return bad("is 0: must be at least 1".to_owned()),
-            Place::Size(size, default) => *size = size.or(Some(default)),
-            Place::Span(span, Bounded { min, max, default }) => {
+            FieldMut::Size(Some(0), _) => return bad("is 0: must be at least 1".to_owned()),
+            FieldMut::Size(size, default) => *size = size.or(Some(default)),
+            FieldMut::Span(span, Bounded { min, max, default }) => {
                 let span = parse_duration(key, *span.get_or_insert(to_duration(default)))?;
                 if !(min..=max).contains(&span) {
                     let (span, min, max) = (span.as_secs_f64(), min.as_secs(), max.as_secs());
                     return bad(format!("is {span} s: must be {min} to {max} s"));
                 }
             }
-            Place::Required(_)
-            | Place::Text(_)
-            | Place::List(_)
-            | Place::Limits(_)
-            | Place::Switch(_)
-            | Place::YesOrNo(_)
-            | Place::Amount(_)
-            | Place::Batching(_)
-            | Place::Routes(_)
-            | Place::Scopes(_) => {}
+            FieldMut::Required(_)
+            | FieldMut::Text(_)
+            | FieldMut::List(_)
+            | FieldMut::Limits(_)
+            | FieldMut::Switch(_)
+            | FieldMut::YesOrNo(_)
+            | FieldMut::Amount(_)
+            | FieldMut::Batching(_)
+            | FieldMut::Routes(_)
+            | FieldMut::Scopes(_) => {}
         }
     }
     Ok(())
@@ -173,7 +173,7 @@ pub trait Notation {
     fn read<'de, A: MapAccess<'de>>(
         &mut self,
         name: &str,
-        place: Place<'_>,
+        place: FieldMut<'_>,
         map: &mut A,
     ) -> Result<(), A::Error>;
 }

@@ -5,7 +5,7 @@ use serde::ser::{Error as _, SerializeMap};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::Upstream;
-use super::field::{Declared, Field, Notation, Object, Objects, Place};
+use super::field::{Declared, Field, FieldMut, Notation, Object, Objects};
 use crate::engine::ledger::UpstreamName;
 use crate::wire::fields::{BadField, parse_limit, to_duration, to_limit};
 use crate::wire::json::JsonLimit;
@@ -83,13 +83,13 @@ impl JsonNamedUpstream {
 fn remove_defaults<M: Declared>(message: &mut M) {
     for field in M::FIELDS {
         let place = (field.place)(message);
-        if let Place::Number(number, bounds) = place {
+        if let FieldMut::Number(number, bounds) = place {
             number.take_if(|number| *number == bounds.default);
-        } else if let Place::Size(size, default) = place {
+        } else if let FieldMut::Size(size, default) = place {
             size.take_if(|size| *size == default);
-        } else if let Place::Span(span, bounds) = place {
+        } else if let FieldMut::Span(span, bounds) = place {
             span.take_if(|span| *span == to_duration(bounds.default));
-        } else if let Place::Routes(routes) = place {
+        } else if let FieldMut::Routes(routes) = place {
             routes.iter_mut().for_each(remove_defaults);
         }
     }
@@ -173,39 +173,39 @@ impl Notation for Json {
     fn read<'de, A: MapAccess<'de>>(
         &mut self,
         name: &str,
-        place: Place<'_>,
+        place: FieldMut<'_>,
         map: &mut A,
     ) -> Result<(), A::Error> {
         match place {
-            Place::Required(text) => *text = map.next_value()?,
-            Place::Text(text) => *text = Some(map.next_value()?),
-            Place::List(texts) => *texts = map.next_value()?,
-            Place::Limits(limits) => {
+            FieldMut::Required(text) => *text = map.next_value()?,
+            FieldMut::Text(text) => *text = Some(map.next_value()?),
+            FieldMut::List(texts) => *texts = map.next_value()?,
+            FieldMut::Limits(limits) => {
                 let objects: Vec<JsonObject<JsonLimit>> = map.next_value()?;
                 for (index, JsonObject(limit)) in objects.iter().enumerate() {
                     let parsed = limit.parse().map_err(|bad| bad.within_item(name, index));
                     limits.extend(self.valid(parsed).as_ref().map(to_limit));
                 }
             }
-            Place::Number(number, bounds) if bounds.min == 0 => {
+            FieldMut::Number(number, bounds) if bounds.min == 0 => {
                 *number = Some(map.next_value::<WholeNumber>()?.0);
             }
-            Place::Number(number, _) => *number = map.next_value::<Positive>()?.0,
-            Place::Amount(number) => *number = Some(map.next_value::<WholeNumber>()?.0),
-            Place::Size(size, _) => *size = map.next_value::<Size>()?.0,
-            Place::Span(span, _) => {
+            FieldMut::Number(number, _) => *number = map.next_value::<Positive>()?.0,
+            FieldMut::Amount(number) => *number = Some(map.next_value::<WholeNumber>()?.0),
+            FieldMut::Size(size, _) => *size = map.next_value::<Size>()?.0,
+            FieldMut::Span(span, _) => {
                 let parsed = parse_seconds(name, map.next_value::<Seconds>()?.0, LONGEST_SPAN);
                 *span = self.valid(parsed).map(to_duration);
             }
-            Place::Switch(is_on) => *is_on = map.next_value()?,
-            Place::YesOrNo(answer) => *answer = Some(map.next_value()?),
-            Place::Batching(batching) => {
+            FieldMut::Switch(is_on) => *is_on = map.next_value()?,
+            FieldMut::YesOrNo(answer) => *answer = Some(map.next_value()?),
+            FieldMut::Batching(batching) => {
                 let mut inner = Self::default();
                 map.next_value_seed(Object(&mut inner, batching.get_or_insert_default()))?;
                 self.valid(inner.invalid.map_or(Ok(()), |bad| Err(bad.within(name))));
             }
-            Place::Routes(routes) => self.read_objects(name, routes, map)?,
-            Place::Scopes(scopes) => self.read_objects(name, scopes, map)?,
+            FieldMut::Routes(routes) => self.read_objects(name, routes, map)?,
+            FieldMut::Scopes(scopes) => self.read_objects(name, scopes, map)?,
         }
         Ok(())
     }
@@ -238,23 +238,29 @@ impl<M: Declared> Serialize for SetFields<'_, M> {
         for field in M::FIELDS {
             let (object, name) = (&mut object, &json_name(field));
             match (field.place)(&mut message) {
-                Place::Required(text) => entry(object, name, Some(text)),
-                Place::Text(text) => entry(object, name, text.take()),
-                Place::List(texts) => entry(object, name, Some(texts).filter(|it| !it.is_empty())),
-                Place::Limits(limits) => {
+                FieldMut::Required(text) => entry(object, name, Some(text)),
+                FieldMut::Text(text) => entry(object, name, text.take()),
+                FieldMut::List(texts) => {
+                    entry(object, name, Some(texts).filter(|it| !it.is_empty()))
+                }
+                FieldMut::Limits(limits) => {
                     let json = |limit| parse_limit(limit).map(|limit| JsonLimit::from(&limit));
                     let limits: Result<Vec<_>, _> = limits.iter().map(json).collect();
                     let limits = limits.map_err(S::Error::custom)?;
                     entry(object, name, Some(limits).filter(|it| !it.is_empty()))
                 }
-                Place::Number(number, _) | Place::Amount(number) => entry(object, name, *number),
-                Place::Size(size, _) => entry(object, name, *size),
-                Place::Span(span, _) => entry(object, name, span.map(in_seconds)),
-                Place::Switch(is_on) => entry(object, name, is_on.then_some(true)),
-                Place::YesOrNo(answer) => entry(object, name, *answer),
-                Place::Batching(batching) => entry(object, name, batching.as_ref().map(SetFields)),
-                Place::Routes(routes) => entry(object, name, objects(routes)),
-                Place::Scopes(scopes) => entry(object, name, objects(scopes)),
+                FieldMut::Number(number, _) | FieldMut::Amount(number) => {
+                    entry(object, name, *number)
+                }
+                FieldMut::Size(size, _) => entry(object, name, *size),
+                FieldMut::Span(span, _) => entry(object, name, span.map(in_seconds)),
+                FieldMut::Switch(is_on) => entry(object, name, is_on.then_some(true)),
+                FieldMut::YesOrNo(answer) => entry(object, name, *answer),
+                FieldMut::Batching(batching) => {
+                    entry(object, name, batching.as_ref().map(SetFields))
+                }
+                FieldMut::Routes(routes) => entry(object, name, objects(routes)),
+                FieldMut::Scopes(scopes) => entry(object, name, objects(scopes)),
             }?;
         }
         object.end()

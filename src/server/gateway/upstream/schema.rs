@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::field::{Declared, Field, Place, Shape};
+use super::field::{Declared, Field, FieldMut, Shape};
 use super::fields::MAX_ROUTES;
 use super::json::json_name;
 use crate::engine::rate::MAX_LIMITS;
@@ -41,7 +41,7 @@ fn property<M: Declared>(field: &Field<M>) -> Value {
         with(number, "default", default)
     };
     let schema = field.inspect(|place| match place {
-        Place::Required(_) | Place::Text(_) | Place::List(_) => match field.shape {
+        FieldMut::Required(_) | FieldMut::Text(_) | FieldMut::List(_) => match field.shape {
             Shape::Any => json!({ "type": "string" }),
             Shape::OneOf(names) => json!({ "type": "string", "enum": names }),
             Shape::Matching(pattern, max) => {
@@ -54,18 +54,20 @@ fn property<M: Declared>(field: &Field<M>) -> Value {
                 true,
             ),
         },
-        Place::Limits(_) => list(reference("RateLimit"), MAX_LIMITS),
-        Place::Number(_, it) => ranged("integer", [it.min, it.max, it.default].map(Value::from)),
-        Place::Amount(_) => json!({ "type": "integer", "minimum": 0, "maximum": u32::MAX }),
-        Place::Size(_, default) => ranged("integer", [1, LARGEST_EXACT, default].map(Value::from)),
-        Place::Span(_, it) => {
+        FieldMut::Limits(_) => list(reference("RateLimit"), MAX_LIMITS),
+        FieldMut::Number(_, it) => ranged("integer", [it.min, it.max, it.default].map(Value::from)),
+        FieldMut::Amount(_) => json!({ "type": "integer", "minimum": 0, "maximum": u32::MAX }),
+        FieldMut::Size(_, default) => {
+            ranged("integer", [1, LARGEST_EXACT, default].map(Value::from))
+        }
+        FieldMut::Span(_, it) => {
             ranged("number", [it.min, it.max, it.default].map(|span| span.as_secs_f64().into()))
         }
-        Place::Switch(_) => json!({ "type": "boolean", "default": false }),
-        Place::YesOrNo(_) => json!({ "type": "boolean" }),
-        Place::Batching(_) => reference("Batching"),
-        Place::Routes(_) => list(reference("UpstreamRoute"), MAX_ROUTES),
-        Place::Scopes(_) => list(reference("UpstreamScope"), MAX_SCOPES),
+        FieldMut::Switch(_) => json!({ "type": "boolean", "default": false }),
+        FieldMut::YesOrNo(_) => json!({ "type": "boolean" }),
+        FieldMut::Batching(_) => reference("Batching"),
+        FieldMut::Routes(_) => list(reference("UpstreamRoute"), MAX_ROUTES),
+        FieldMut::Scopes(_) => list(reference("UpstreamScope"), MAX_SCOPES),
     });
     let unset = field.unset.map(|unset| format!(" Default: {unset}.")).unwrap_or_default();
     with(schema, "description", format!("{}.{unset}", field.text))

@@ -63,7 +63,7 @@ export function scopeTable(scopes, controls) {
 function columnsFor(waiters) {
   /** @type {(Column<Waiter> | false)[]} */
   const columns = [
-    { title: "Place", kind: "number", cell: ({ position }) => number(position) },
+    { title: "FieldMut", kind: "number", cell: ({ position }) => number(position) },
     { title: "Niceness", kind: "number", cell: ({ niceness }) => String(niceness) },
     { title: "Waited", kind: "number", cell: ({ waitedSeconds }) => duration(waitedSeconds) },
     waiters.some(({ cost }) => cost !== 1) && {

@@ -14,12 +14,13 @@ const MAX_HOLD: Duration = Duration::from_secs(8 * 24 * 3600);
 /// Holds each connection back for as long as a charge made at `since` would count there.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
-pub struct Hold {
+#[cfg_attr(feature = "serde", serde(rename = "Hold"))]
+pub struct ColdStart {
     since: LedgerTime,
     at_most: Duration,
 }
 
-impl Hold {
+impl ColdStart {
     /// A hold that begins at `since` and lasts `at_most` this long. If a limit counts charges for
     /// longer, an earlier charge may still count when the hold ends.
     pub(super) fn new(since: LedgerTime, at_most: Duration) -> Self {
