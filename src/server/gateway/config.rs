@@ -22,6 +22,9 @@ pub struct GatewayConfig {
     /// The proxy through which upstreams are reached. The default is none, whatever the environment
     /// has.
     pub proxy: ProxyConfig,
+    /// Headers, in lower case, whose values name connections as they are, although the names of the
+    /// headers suggest a secret. The default is none.
+    pub plain_headers: Vec<String>,
     /// Whether each request gets a span of the global tracer. It needs the feature `opentelemetry`.
     /// The default is false.
     pub has_spans: bool,
@@ -35,6 +38,7 @@ impl Default for GatewayConfig {
             drain: Duration::from_secs(30),
             url: None,
             proxy: ProxyConfig::default(),
+            plain_headers: Vec::new(),
             has_spans: false,
         }
     }

@@ -177,6 +177,16 @@ pub(super) const HOSTS: ValueRule<Vec<String>> = ValueRule {
     read: |value| entries(value)?.into_iter().map(host).collect(),
 };
 
+/// Names of headers in lower case.
+pub(super) const HEADERS: ValueRule<Vec<String>> = ValueRule {
+    syntax: Syntax::List("HEADER,…"),
+    text: "names of headers, such as [\"X-Partition-Key\"], or a string with commas",
+    read: |value| {
+        let name = |entry: &str| Some(entry.parse::<http::HeaderName>().ok()?.as_str().to_owned());
+        entries(value)?.into_iter().map(name).collect()
+    },
+};
+
 pub(super) const PROXY: ValueRule<ProxyUrl> = ValueRule {
     syntax: Syntax::Text("URL"),
     text: InvalidProxyUrl::RULE,

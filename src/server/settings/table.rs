@@ -252,6 +252,14 @@ settings! {
             default_text: "the host that the client calls",
             example: r#""https://turnstile.example.com""#,
         }
+        /// A header of `limit_by` names connections by a hash of its value, if its name has a word such
+        /// as key, token or auth. The headers that are known to carry credentials are always hashed.
+        /// Give all nodes the same list.
+        GATEWAY_PLAIN_HEADERS: Vec<String> = HEADERS => gateway.plain_headers {
+            name: "gateway_plain_headers",
+            help: "Headers whose values name connections without being hashed",
+            default_text: "none",
+        }
         /// The spans go there by OTLP over HTTP, without TLS.
         OTLP_ENDPOINT: String = COLLECTOR => otlp_endpoint {
             name: "otlp_endpoint",

@@ -59,8 +59,9 @@ impl Naming<'_> {
             Some(connection) if !upstream.is_caller_a_part => connection,
             Some(_) | None => {
                 let model = reader.model(&route.rest, &upstream.model_groups);
+                let (model, plain) = (model.as_deref(), &gateway.config.plain_headers);
                 by_parts =
-                    connection_name(&route.upstream, upstream, headers, query, model.as_deref())?;
+                    connection_name(&route.upstream, upstream, headers, query, model, plain)?;
                 &by_parts
             }
         };

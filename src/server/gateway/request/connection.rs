@@ -37,6 +37,7 @@ const SECRET_NAMES: [&str; 11] = [
 ];
 
 /// Returns the connection of a request to the upstream `name`. `model` is the language model.
+/// The values of `plain_headers` are not hashed, although their names suggest a secret.
 ///
 /// # Errors
 /// If a header that names the connection is not text.
@@ -46,12 +47,20 @@ pub(in crate::gateway) fn connection_name(
     headers: &HeaderMap,
     query: &str,
     model: Option<&str>,
+    plain_headers: &[String],
 ) -> Result<String, BadField> {
     if upstream.limit_by.is_empty() {
         return Ok(name.to_owned());
     }
     let parts = upstream.limit_by.iter().map(|part| {
-        let value = part_value(part, upstream, headers, query, model)?;
+        let value = if let ConnectionPart::Header(name) = part
+            && plain_headers.contains(name)
+            && !is_credential(name)
+        {
+            text_of(headers, name)?
+        } else {
+            part_value(part, upstream, headers, query, model)?
+        };
         Ok(value.filter(|value| !value.is_empty()).unwrap_or_else(|| ABSENT.to_owned()))
     });
     Ok(parts.collect::<Result<Vec<_>, BadField>>()?.join("/"))
@@ -79,12 +88,14 @@ pub(super) fn part_value(
         ConnectionPart::CredentialHeader(name) => hashed(value(headers, name)),
         ConnectionPart::Header(name) if is_credential(name) => hashed(credential(headers)),
         ConnectionPart::Header(name) if is_secret(name) => hashed(value(headers, name)),
-        ConnectionPart::Header(name) => {
-            let value = headers.get(name).map(|value| str::from_utf8(value.as_bytes()));
-            let rule = "is not text: it names the connection or a scope, and must be UTF-8";
-            value.transpose().map(|it| it.map(str::to_owned)).map_err(|_| BadField::new(name, rule))
-        }
+        ConnectionPart::Header(name) => text_of(headers, name),
     }
+}
+
+fn text_of(headers: &HeaderMap, name: &str) -> Result<Option<String>, BadField> {
+    let value = headers.get(name).map(|value| str::from_utf8(value.as_bytes()));
+    let rule = "is not text: it names the connection or a scope, and must be UTF-8";
+    value.transpose().map(|it| it.map(str::to_owned)).map_err(|_| BadField::new(name, rule))
 }
 
 fn is_credential(name: &str) -> bool {
@@ -136,7 +147,17 @@ mod tests {
         let headers = headers
             .iter()
             .map(|(name, value)| (header::HeaderName::from_static(name), value.parse().unwrap()));
-        connection_name("u", &upstream, &headers.collect(), "", Some("gpt")).unwrap()
+        let plain = ["x-partition-key".to_owned(), "x-api-key".to_owned()];
+        connection_name("u", &upstream, &headers.collect(), "", Some("gpt"), &plain).unwrap()
+    }
+
+    #[test]
+    fn a_header_that_suggests_a_secret_is_hashed_unless_it_is_listed_as_plain() {
+        let by = |header: &'static str| {
+            name(&[ConnectionPart::Header(header.to_owned())], &[(header, "acme")])
+        };
+        assert_eq!(by("x-partition-key"), "acme");
+        assert_eq!([by("x-shop-token").len(), by("x-api-key").len()], [16, 16]);
     }
 
     #[test]
