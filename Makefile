@@ -7,7 +7,7 @@ SHELL := /bin/bash
 export PATH := $(HOME)/.cargo/bin:$(PATH)
 
 # One feature set for all tests, so that nothing is built twice.
-CARGO_FLAGS := --locked --features cli,local-async,tower,reqwest-middleware,openapi
+CARGO_FLAGS := --locked --workspace --features cli,local-async,tower,reqwest-middleware,openapi
 DEMO_FLAGS ?=
 
 .PHONY: help
@@ -386,25 +386,25 @@ holders: $(if $(TURNSTILE_BIN),,binary) clients/python/.venv/installed ## Share 
 
 .PHONY: margins
 margins: toolchain ## Measure what guards and headroom cost, for five minutes
-	@cargo test -q $(CARGO_FLAGS) --test sim -- --nocapture --test-threads 1 backlog::
+	@cargo test -q $(ENGINE_ONLY) --test engine -- --nocapture --test-threads 1 sim::backlog::
 	@cargo test -q $(CARGO_FLAGS) --test node -- --ignored --nocapture margins::
 
 .PHONY: model
 model: toolchain ## Explore every order of events in a small cluster, and show how each rule left out breaks it
-	@cargo test -q $(CARGO_FLAGS) --test model -- --include-ignored --nocapture --test-threads 1
+	@cargo test -q $(ENGINE_ONLY) --test engine model:: -- --include-ignored --nocapture --test-threads 1
 
 # The simulator needs the engine only, which is built in a minute.
-ENGINE_ONLY := --locked --no-default-features
+ENGINE_ONLY := --locked --package turnstile-engine --features serde
 
 .PHONY: sim
 sim: toolchain ## Run the simulator: many seeds, or one again (SEEDS=10000 FIRST=1, SEED=7 SIZE=all,12,3,1,0)
 	@TURNSTILE_TEST_SEED="$(SEED)" TURNSTILE_TEST_SIZE="$(SIZE)" TURNSTILE_TEST_FIRST="$(FIRST)" \
 		TURNSTILE_TEST_SEEDS="$(or $(SEEDS),10000)" \
-		cargo test -q $(ENGINE_ONLY) --test sim no_seed_breaks_a_promise -- --nocapture
+		cargo test -q $(ENGINE_ONLY) --test engine sim::no_seed_breaks_a_promise -- --nocapture
 
 .PHONY: limits
 limits: toolchain ## Try limits, queues and the ledger against naive oracles (CASES=1000000 of each)
-	@PROPTEST_CASES="$(or $(CASES),1000000)" cargo test -q $(CARGO_FLAGS) --test limits
+	@PROPTEST_CASES="$(or $(CASES),1000000)" cargo test -q $(ENGINE_ONLY) --test engine limits::
 
 # libFuzzer counts in all crates which branches an input takes.
 FUZZ_FLAGS := --cfg fuzzing -Ccodegen-units=1 -Cpasses=sancov-module $(addprefix -Cllvm-args=-sanitizer-coverage-,level=4 inline-8bit-counters pc-table trace-compares)
@@ -426,7 +426,7 @@ batching: toolchain ## Merge and split bodies that are almost valid (CASES=10000
 
 .PHONY: mutants
 mutants: toolchain ## Plant bugs, one after the other, and see whether the simulator and chaos find each
-	@cargo test -q $(ENGINE_ONLY) --features planted-faults --test sim every_planted_fault_is_found -- --nocapture
+	@cargo test -q $(ENGINE_ONLY) --features planted-faults --test engine every_planted_fault_is_found -- --nocapture
 	@cargo test -q $(ENGINE_ONLY) --features planted-faults --lib planted_faults_are_found -- --ignored --nocapture
 	@cargo test -q $(CARGO_FLAGS),planted-faults --test cluster planted_faults_are_found -- --ignored --nocapture
 
@@ -476,7 +476,7 @@ fix: toolchain ## Format, and apply what clippy can mend
 
 .PHONY: generate
 generate: proto refusal-tables ## Write all generated files: protobuf code, reference pages and example settings
-	TURNSTILE_TEST_WRITE=1 cargo test $(CARGO_FLAGS) --lib generated_
+	TURNSTILE_TEST_WRITE=1 cargo test $(CARGO_FLAGS) --lib --bins generated_
 
 .PHONY: refusal-tables
 refusal-tables:

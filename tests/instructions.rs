@@ -20,34 +20,38 @@ use std::num::NonZeroU64;
 use std::process::{Command, ExitCode, Stdio};
 use std::time::Duration;
 
-use turnstile::engine;
-use turnstile::engine::cost::Cost;
-use turnstile::engine::grant::{
+use turnstile_engine as engine;
+use turnstile_engine::cost::Cost;
+use turnstile_engine::grant::{
     Epoch, Incarnation, LogIndex, NodeId, RequestId, Sequence, ShardCount,
 };
-use turnstile::engine::key::ConnectionKey;
-use turnstile::engine::ledger::{
+use turnstile_engine::key::ConnectionKey;
+use turnstile_engine::ledger::{
     Action, Batch, BatchNumber, Command as LedgerCommand, CommandOutcome, Demand, Ledger,
     LedgerEntry, Proposal, Verdict,
 };
-use turnstile::engine::limiter::Limiter;
-use turnstile::engine::pattern::LimitPattern;
-use turnstile::engine::rate::{Limits, Niceness, RateLimit};
-use turnstile::engine::scope::{Scope, Scoping, Tenant};
-use turnstile::engine::throttle::{Acquire, Now, Patience, Throttle, ThrottleConfig};
-use turnstile::engine::time::{LedgerTime, Timestamp};
+use turnstile_engine::limiter::Limiter;
+use turnstile_engine::pattern::LimitPattern;
+use turnstile_engine::rate::{Limits, Niceness, RateLimit};
+use turnstile_engine::scope::{Scope, Scoping, Tenant};
+use turnstile_engine::throttle::{Acquire, Now, Patience, Throttle, ThrottleConfig};
+use turnstile_engine::time::{LedgerTime, Timestamp};
 
-/// The module is private, because no program needs it.
+/// It is compiled here, because this program is optimised, and its own crate is not.
 #[path = "../src/core/wire/codec.rs"]
 mod codec;
 #[path = "../benches/rig/mod.rs"]
 mod rig;
 mod support {
     pub(crate) mod owner;
+    pub(crate) mod skip;
 }
 
 use rig::Rig;
 use support::owner::{Owner, exact_limit, request};
+
+/// The name of the one test of this program.
+const NAME: &str = "no_case_takes_more_instructions_than_its_bound";
 
 /// How often a case is repeated in its first run. The second run repeats it twice as often.
 const REPETITIONS: u64 = 1_000;
@@ -235,6 +239,13 @@ fn main() -> ExitCode {
         (case.repeat)(times.parse().unwrap());
         return ExitCode::SUCCESS;
     }
+    // nextest lists the tests of a program, then those that are ignored, and runs each by its name.
+    if arguments.iter().any(|argument| argument == "--list") {
+        if !arguments.iter().any(|argument| argument == "--ignored") {
+            println!("{NAME}: test");
+        }
+        return ExitCode::SUCCESS;
+    }
     let is_long = std::env::var_os("TURNSTILE_TEST_LONG").is_some_and(|it| it == "1");
     let cases = CASES.iter().take(CASES.len() - usize::from(!is_long));
     let counts: Vec<_> = std::thread::scope(|scope| {
@@ -244,7 +255,10 @@ fn main() -> ExitCode {
     let mut exit = ExitCode::SUCCESS;
     for (case, count) in CASES.iter().zip(counts) {
         let verdict = match count {
-            None => "SKIPPED, not counted: valgrind is not installed".to_owned(),
+            None => {
+                support::skip::skip("valgrind is not installed");
+                break;
+            }
             Some(count) if count <= case.most => format!("{count} instructions"),
             Some(count) => {
                 exit = ExitCode::FAILURE;

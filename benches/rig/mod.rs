@@ -3,13 +3,13 @@
 use std::hint::black_box;
 use std::time::Duration;
 
-use turnstile::engine::cost::Cost;
-use turnstile::engine::grant::{RequestId, Sequence};
-use turnstile::engine::ledger::{Action, Verdict};
-use turnstile::engine::limiter::Limiter;
-use turnstile::engine::rate::{Limits, Niceness, RateLimit};
-use turnstile::engine::throttle::{Acquire, Effect, Now, Patience, Throttle, ThrottleConfig};
-use turnstile::engine::time::{LedgerTime, Timestamp};
+use turnstile_engine::cost::Cost;
+use turnstile_engine::grant::{RequestId, Sequence};
+use turnstile_engine::ledger::{Action, Verdict};
+use turnstile_engine::limiter::Limiter;
+use turnstile_engine::rate::{Limits, Niceness, RateLimit};
+use turnstile_engine::throttle::{Acquire, Effect, Now, Patience, Throttle, ThrottleConfig};
+use turnstile_engine::time::{LedgerTime, Timestamp};
 
 const BOUNDS: ThrottleConfig = ThrottleConfig { max_waiters: 1_000_000, strict_limits: false };
 

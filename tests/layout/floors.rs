@@ -1,21 +1,24 @@
-//! The top modules of `src` stand on floors. None imports from a higher floor, and no imports form
-//! a cycle. Unit tests count, too.
+//! The top modules of each crate stand on floors. None imports from a higher floor, and no imports
+//! form a cycle. Unit tests count, too. Between the crates, the compiler checks this.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
 /// The top modules of each floor, lowest first.
-const FLOORS: [&str; 5] = [
-    "engine",
-    "clock config consensus discovery listener refusal security spelling stop_reason telemetry wire",
+const FLOORS: [&str; 7] = [
+    "clock config consensus discovery events listener refusal security spelling stop_reason \
+     telemetry wire",
     "admin drain owner peers router",
-    "adaptors api cli client deprecated gateway local serving",
+    "adaptors client deprecated local",
     "node",
+    "api gateway serving",
+    "settings",
+    "assembly",
 ];
 
-/// The command line starts a node, and the former names include one of the node's.
-const MAY_CLIMB: [(&str, &str); 2] = [("cli", "node"), ("deprecated", "node")];
+/// The folders of the crates that have floors.
+const CRATES: [&str; 2] = ["src/core", "src/server"];
 
 /// For each top module, those that it imports, each with a file that does so.
 type Imports = BTreeMap<String, BTreeMap<String, PathBuf>>;
@@ -61,8 +64,7 @@ fn module_of<'a>(name: &'a str, lib: &'a str) -> &'a str {
     let mut exports = lib.split("pub use ").skip(1).map(|rest| rest.split(';').next().unwrap());
     let export =
         exports.find(|export| export.split(['{', ',', ':']).any(|it| first_word(it) == name));
-    // All other names are exported by `*`.
-    export.map_or("deprecated", first_word)
+    export.map_or(name, first_word)
 }
 
 fn read_imports(src: &Path) -> Imports {
@@ -84,9 +86,14 @@ fn read_imports(src: &Path) -> Imports {
     imports
 }
 
+fn folders_of_the_crates() -> [PathBuf; 2] {
+    CRATES.map(|folder| Path::new(env!("CARGO_MANIFEST_DIR")).join(folder))
+}
+
 fn imports_of_the_crate() -> Imports {
-    let mut imports = read_imports(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src"));
-    // Helpers of unit tests lie outside `src`.
+    let mut imports: Imports =
+        folders_of_the_crates().iter().flat_map(|it| read_imports(it)).collect();
+    // The engine and the helpers of unit tests lie outside these folders.
     let tops: BTreeSet<String> = imports.keys().cloned().collect();
     imports.values_mut().for_each(|imported| imported.retain(|module, _| tops.contains(module)));
     imports
@@ -111,7 +118,7 @@ fn climbs(imports: &Imports) -> Vec<String> {
         let floor = FLOORS.iter().position(|floor| floor.split(' ').any(|it| it == module));
         floor.unwrap_or_else(|| panic!("give `{module}` a floor, here and in ARCHITECTURE.md"))
     };
-    describe(imports, |from, to| floor(to) > floor(from) && !MAY_CLIMB.contains(&(from, to)))
+    describe(imports, |from, to| floor(to) > floor(from))
 }
 
 fn describe(imports: &Imports, is_wrong: impl Fn(&String, &String) -> bool) -> Vec<String> {
@@ -130,6 +137,19 @@ fn no_imports_between_top_modules_form_a_cycle() {
 fn no_module_imports_from_a_higher_floor() {
     let climbs = climbs(&imports_of_the_crate());
     assert!(climbs.is_empty(), "{climbs:#?}");
+}
+
+#[test]
+fn no_event_has_the_name_of_an_inner_crate_as_its_target() {
+    for file in folders_of_the_crates().iter().flat_map(|folder| rust_files(folder)) {
+        let code = code_of(&file);
+        let mut calls = code
+            .split("tracing::")
+            .skip(1)
+            .filter_map(|rest| rest.strip_prefix(first_word(rest))?.strip_prefix("!("));
+        let have_targets = calls.all(|arguments| arguments.trim_start().starts_with("target:"));
+        assert!(have_targets, "{}: log with the macros of `events`", file.display());
+    }
 }
 
 #[test]

@@ -386,7 +386,7 @@ mod tests {
     fn a_node_that_is_too_old_for_its_cluster_does_not_fail_open() {
         let stopped = |reason| AcquireError::Stopped { reason };
         assert!(stopped(StopReason::ShutDown).is_unreachable());
-        let too_old = StopReason::UnknownLevel(UnknownLevel { found: Level::FIRST });
+        let too_old = StopReason::UnknownLevel(UnknownLevel::of(Level::FIRST));
         assert!(!stopped(too_old).is_unreachable());
     }
 }

@@ -54,9 +54,8 @@ pub struct HostResolver(OnceLock<Result<TokioResolver, String>>);
 
 #[cfg(feature = "server")]
 impl HostResolver {
-    /// Queries only this name server, and caches nothing.
-    #[cfg(test)]
-    pub(crate) fn querying(nameserver: SocketAddr) -> Self {
+    /// Queries only this name server, and caches nothing. For tests.
+    pub fn querying(nameserver: SocketAddr) -> Self {
         Self(OnceLock::from(resolver(Some(nameserver))))
     }
 

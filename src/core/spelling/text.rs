@@ -94,7 +94,7 @@ mod tests {
     fn small_values_are_read_in_their_usual_spellings() {
         assert_eq!(list(" a, b ,\nc,").collect::<Vec<_>>(), ["a", "b", "c"]);
         assert_eq!([" 'a' ", "\"a\"", "'a", "'"].map(unquoted), ["a", "a", "'a", "'"]);
-        assert_eq!(["1", "Off", "2"].map(switch), [Some(true), Some(false), None]);
+        assert_eq!(["1", "Off", "2"].map(crate::spelling::switch), [Some(true), Some(false), None]);
         assert_eq!(
             ["7", "2 KiB", "1GB", "1G"].map(size),
             [Some(7), Some(2048), Some(1_000_000_000), None]

@@ -101,7 +101,11 @@ mod tests {
                 deferred_ahead: 9,
                 blocked_by: Some(crate::engine::throttle::Blocker::Pause),
                 scope: "site".to_owned().try_into().ok(),
-                cause: Some(Cause { left: Some(waited), ..Cause::of(CauseKind::Pause) }),
+                cause: Some({
+                    let mut cause = Cause::of(CauseKind::Pause);
+                    cause.left = Some(waited);
+                    cause
+                }),
             });
             assert_eq!(parse_explanation(to_explanation(expected.as_ref())), Ok(expected));
         }

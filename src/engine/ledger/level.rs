@@ -34,6 +34,14 @@ pub struct UnknownLevel {
     pub found: Level,
 }
 
+impl UnknownLevel {
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn of(found: Level) -> Self {
+        Self { found }
+    }
+}
+
 /// Something new was asked of a cluster in which a former release may still run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
 #[error(

@@ -17,11 +17,11 @@ pub struct JsonGrant {
     #[cfg_attr(feature = "openapi", schemars(extend("const" = true)))]
     granted: bool,
     /// Opaque token for later calls about this grant, in URL-safe base64.
-    pub(crate) permit: String,
+    pub permit: String,
     /// Id of the request as it was sent, or the UUID that the server generated.
-    pub(crate) request_id: String,
+    pub request_id: String,
     /// Time that the request waited.
-    pub(crate) waited_seconds: f64,
+    pub waited_seconds: f64,
     /// Time within which the caller must start its request, counted from the sending of this
     /// response. Under a window or a quota, it is at most 1 % of the window (20 to 100 ms), also if
     /// the delivery bound is longer, because an HTTP caller reports no start. `null` if the limits
@@ -31,7 +31,7 @@ pub struct JsonGrant {
     /// `/v1/done`, or until its lease runs out. This is the length of the lease. Up to half of it may
     /// have passed, so call `/v1/renew` every third of it.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) lease_seconds: Option<f64>,
+    pub lease_seconds: Option<f64>,
     /// Sequence number of the request's arrival at the owner of the connection.
     arrival: u64,
     /// Sequence number of this grant, from the same counter as `arrival`.

@@ -37,7 +37,7 @@ pub struct JsonNamedUpstream {
 #[cfg_attr(all(test, feature = "openapi"), schemars(rename = "UpstreamList"))]
 pub struct JsonUpstreams {
     /// The upstreams with their definitions.
-    pub(crate) upstreams: Vec<JsonNamedUpstream>,
+    pub upstreams: Vec<JsonNamedUpstream>,
 }
 
 /// The result of registering an upstream.
@@ -47,7 +47,7 @@ pub struct JsonUpstreams {
 #[cfg_attr(all(test, feature = "openapi"), schemars(rename = "UpstreamSet"))]
 pub struct JsonUpstreamSet {
     /// Whether it was registered before.
-    pub(crate) has_replaced: bool,
+    pub has_replaced: bool,
 }
 
 impl JsonUpstream {
