@@ -322,9 +322,20 @@ test-install: toolchain test-clients-binary clients/python/.venv/installed ## In
 
 # The environment of the Python client has all that its former releases need, too.
 PYTHON_TOOLS := $(abspath clients/python/.venv/bin)
+UPGRADE_TESTS = cd tests/upgrade && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" TEMPORAL_CLI="$(TEMPORAL_CLI)" $(PYTHON_TOOLS)/pytest -k "$(ONLY)"
+
 .PHONY: test-upgrade
-test-upgrade: toolchain test-clients-binary clients/python/.venv/installed ## Test with former releases: their data, nodes, clients and names (ONLY=rolling)
-	cd tests/upgrade && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" $(PYTHON_TOOLS)/pytest -k "$(ONLY)"
+test-upgrade: toolchain test-clients-binary clients/python/.venv/installed typescript-client ## Test with former releases: their data, nodes, clients and names (ONLY=rolling)
+	$(UPGRADE_TESTS) -n 4
+
+.PHONY: test-upgrade-timed
+test-upgrade-timed: test-clients-binary clients/python/.venv/installed ## Compare the JSON of the demo with that of former releases, on an idle machine
+	$(UPGRADE_TESTS) -m timed
+
+# The tests of former releases bound real time, so they run one after the other.
+.PHONY: upgrades
+upgrades: toolchain $(if $(TURNSTILE_BIN),,binary) clients/python/.venv/installed typescript-client $(TEMPORAL) ## The long form: build every release, and run all tests that their clients had (ONLY=758cafa)
+	export TURNSTILE_TEST_LONG=1 && $(UPGRADE_TESTS) -m "timed or not timed"
 
 # The environment of all tests and lints in Python, except for schemathesis and the minimal client.
 clients/python/.venv/installed: clients/python/pyproject.toml tests/python/requirements.txt

@@ -1,21 +1,19 @@
-"""Runs nodes of any release as processes, and calls their HTTP API."""
+"""Runs nodes and commands of any release, and calls the HTTP API of the nodes."""
 
 from __future__ import annotations
 
 import http.client
 import json
 import subprocess
-import tempfile
+from collections.abc import Mapping
 from contextlib import ExitStack
+from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
-from harness import environment, free_ports, wait_until
+from harness import PATIENCE, NodeProcess, environment, wait_until
 
-TIMEOUT = 60
-
-
-def free_addresses(count):
-    return [f"127.0.0.1:{port}" for port in free_ports(count)]
+UNAVAILABLE = 503
 
 
 def field(number, content):
@@ -24,18 +22,101 @@ def field(number, content):
     return bytes([number << 3 | 2, len(content)]) + content
 
 
-def run(program, *arguments):
-    """Runs a command of a release to its end."""
-    command = [program, *map(str, arguments)]
+def run(
+    program: Path, *arguments: object, env: Mapping[str, str] | None = None
+) -> subprocess.CompletedProcess[str]:
+    """Runs a command of a release to its end, with ``env`` added to the environment."""
     return subprocess.run(
-        command, check=False, capture_output=True, text=True, env=environment(), timeout=TIMEOUT
+        [program, *map(str, arguments)],
+        env={**environment(), **(env or {})},
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        text=True,
+        check=False,
+        # The demo starts a cluster of its own.
+        timeout=3 * PATIENCE,
     )
+
+
+def version_of(program: Path) -> str:
+    return run(program, "--version").stdout.split()[1]
 
 
 def files_in(directory):
     """The content of each file below a directory, and `None` for each folder."""
     paths = Path(directory).rglob("*")
     return {path: path.read_bytes() if path.is_file() else None for path in paths}
+
+
+@dataclass(frozen=True)
+class Answer:
+    """An HTTP response. The body is text unless it is JSON."""
+
+    status: int
+    headers: list[str]
+    body: Any
+
+
+def call(
+    address: str,
+    method: str,
+    path: str,
+    body: object = None,
+    headers: Mapping[str, str] | None = None,
+) -> Answer:
+    connection = http.client.HTTPConnection(address, timeout=PATIENCE)
+    try:
+        sent = None if body is None else json.dumps(body)
+        content = {} if body is None else {"Content-Type": "application/json"}
+        connection.request(method, path, sent, {**content, **(headers or {})})
+        response = connection.getresponse()
+        text = response.read().decode()
+    finally:
+        connection.close()
+    is_json = "json" in response.headers.get("Content-Type", "")
+    names = [name.lower() for name in response.headers]
+    return Answer(response.status, names, json.loads(text) if is_json else text)
+
+
+class Node(NodeProcess):
+    """A node with its HTTP API."""
+
+    def request(self, method, path, send=None, headers=None):
+        """The status and the body of the first answer other than 503, which a stall can cause."""
+
+        def answered() -> tuple[int, Any] | None:
+            answer = call(self.address, method, path, send, headers)
+            return None if answer.status == UNAVAILABLE else (answer.status, answer.body)
+
+        return wait_until(answered, what=f"an answer to {method} {path}")
+
+    def cluster(self):
+        return self.request("GET", "/v1/cluster")[1]
+
+    def is_ready(self):
+        try:
+            return call(self.address, "GET", "/readyz").status == 200
+        except (OSError, http.client.HTTPException):
+            return False
+
+    def ready_or_ended(self):
+        """Waits for either, and returns whether the node is ready."""
+        wait_until(lambda: not self.is_running or self.is_ready(), what="the start")
+        return self.is_running
+
+    def ready(self):
+        assert self.ready_or_ended(), self.output
+        return self
+
+    def refused(self):
+        """Waits until the node ends without having served, and returns what it has printed."""
+        assert self.process.wait(PATIENCE) == 1, self.output
+        assert "serving" not in self.output
+        return self.output
+
+    def stop(self) -> None:
+        """Lets the node hand its part over and end."""
+        assert self.terminate() == 0, self.output
 
 
 class Processes(ExitStack):
@@ -47,67 +128,9 @@ class Processes(ExitStack):
         self.callback(process.kill)
         return process
 
-    def node(self, program, *flags, address=None, prefix=()):
-        """Starts a node without waiting for it. `prefix` is a command that runs it."""
-        address = address or free_addresses(1)[0]
-        output = self.enter_context(tempfile.NamedTemporaryFile())  # noqa: SIM115
-        command = [*prefix, program, "node", "--listen", address, "--until-input-ends", *flags]
-        process = self.start(*command, stdin=subprocess.PIPE, stdout=output, stderr=output)
-        return Node(process, address, Path(output.name))
-
-
-class Node:
-    def __init__(self, process, address, output):
-        self.process = process
-        self.address = address
-        self._output = output
-
-    @property
-    def output(self):
-        """All that the process has printed so far."""
-        return self._output.read_text()
-
-    def request(self, method, path, send=None, headers=None):
-        """The status and the JSON body of an answer."""
-        connection = http.client.HTTPConnection(self.address, timeout=TIMEOUT)
-        try:
-            body = None if send is None else json.dumps(send)
-            content = {} if send is None else {"Content-Type": "application/json"}
-            connection.request(method, path, body, {**content, **(headers or {})})
-            response = connection.getresponse()
-            text = response.read()
-        finally:
-            connection.close()
-        return response.status, json.loads(text) if text.startswith(b"{") else None
-
-    def cluster(self):
-        return self.request("GET", "/v1/cluster")[1]
-
-    def is_ready(self):
-        try:
-            return self.request("GET", "/readyz")[0] == 200
-        except OSError:
-            return False
-
-    def ready_or_ended(self):
-        """Waits for either, and returns whether the node is ready."""
-        wait_until(lambda: self.process.poll() is not None or self.is_ready(), TIMEOUT, "the start")
-        return self.process.poll() is None
-
-    def ready(self):
-        assert self.ready_or_ended(), self.output
-        return self
-
-    def refused(self):
-        """Waits until the node ends without having served, and returns what it has printed."""
-        assert self.process.wait(TIMEOUT) == 1, self.output
-        assert "serving" not in self.output
-        return self.output
-
-    def terminate(self):
-        self.process.terminate()
-        assert self.process.wait(TIMEOUT) == 0, self.output
-
-    def kill(self):
-        self.process.kill()
-        self.process.wait()
+    def node(self, program: Path, *flags: object, **options: Any) -> Node:
+        """Starts a node without waiting for it. ``options`` are those of ``NodeProcess``."""
+        node = Node([str(flag) for flag in flags], program=program, log=None, **options)
+        self.callback(node.end)
+        node.spawn()
+        return node

@@ -1,23 +1,27 @@
-"""Writes a Rust file that uses every public name of a release, from the JSON of its rustdoc.
+"""Writes a Rust file that uses every public name of this source tree, from the JSON of rustdoc.
 
-Run it once for a new release, in the release's source tree:
+Run it once for a new release, at its commit:
 
-    RUSTC_BOOTSTRAP=1 cargo rustdoc --lib --features cli,local-async,tower,reqwest-middleware \
-        -- -Z unstable-options --output-format json --document-hidden-items
-    python3 record_rust_names.py < target/doc/turnstile.json > tests/releases/COMMIT/names.rs
+    cd tests/upgrade
+    PYTHONPATH=../python python3 record_rust_names.py ../releases/COMMIT/names.rs
 
-Each line uses one name with its types, and ends with that name as a comment. `engine` and `cli`
-are left out. Of `api::v1` only the paths are used, because the protobuf definitions have a guard
-of their own.
+Each line uses one name with its types, and ends with that name as a comment. The hidden modules
+`engine` and `cli` are left out. So is each line that the release itself does not compile, such as
+one that sends a future to another thread; the script prints those.
 """
 
 from __future__ import annotations
 
 import json
+import os
 import re
 import sys
+import tempfile
 from collections.abc import Iterator
+from pathlib import Path
 from typing import Any
+
+from rust_library import Library, cargo, flags_of_tests, name_of
 
 Json = Any
 
@@ -26,24 +30,22 @@ HEADER = """\
 #![allow(warnings)]
 use {std::mem::forget, turnstile as t};
 const fn any<T>() -> T { panic!() }
+fn send(_: impl Send) {}
 """
 
 LEFT_OUT = ("engine", "cli")
 
 # Traits that programs cannot or need not name.
-OTHER_TRAITS = {
-    "Freeze",
-    "RefUnwindSafe",
-    "StructuralPartialEq",
-    "TrivialClone",
-    "UnsafeUnpin",
-    "UnwindSafe",
-}
+OTHER_TRAITS = {"Freeze", "StructuralPartialEq", "TrivialClone", "UnsafeUnpin"}
+
+# The fields of rustdoc's JSON that hold ids of items.
+ID_FIELDS = {"id", "root", "items", "impls", "fields", "variants", "tuple"}
 
 # rustdoc names the private module in which an item of another crate is defined.
 FOREIGN_MODULES = {
     "tokio::net::tcp::listener": "tokio::net",
     "reqwest::async_impl::request": "reqwest",
+    "reqwest::async_impl::response": "reqwest",
     "reqwest_middleware::middleware": "reqwest_middleware",
     "futures_core::stream": "futures_util::stream",
     "serde_core::ser": "serde",
@@ -67,6 +69,27 @@ FOREIGN_MODULES = {
     "std::ops::range": "std::ops",
     "std::slice::iter": "std::slice",
     "std::str::traits": "std::str",
+    "std::panic::unwind_safe": "std::panic",
+    "std::task::poll": "std::task",
+    "std::task::wake": "std::task",
+    "bytes::buf::buf_impl": "bytes",
+    "bytes::buf::buf_mut": "bytes",
+    "bytes::bytes": "bytes",
+    "http::request": "http",
+    "http::response": "http",
+    "prost::message": "prost",
+    "prost::name": "prost",
+    "prost::error": "prost",
+    "prost_types::protobuf": "prost_types",
+    "tonic::client::service": "tonic::client",
+    "tonic::codec::compression": "tonic::codec",
+    "tonic::codec::decode": "tonic::codec",
+    "tonic::request": "tonic",
+    "tonic::response": "tonic",
+    "tonic::status": "tonic",
+    "tonic::transport::channel": "tonic::transport",
+    "tonic::transport::channel::endpoint": "tonic::transport",
+    "tonic::transport::error": "tonic::transport",
 }
 
 
@@ -74,17 +97,43 @@ class UnnameableError(Exception):
     """A type has no public path outside `engine`, or belongs to a crate that users do not have."""
 
 
+def with_shared_ids(doc: Json) -> Json:
+    """The JSON of one crate with ids that are the same in the JSON of the other crates."""
+    crate = doc["index"][str(doc["root"])]["name"]
+
+    def shared(number: int | str) -> str:
+        known = doc["paths"].get(str(number))
+        return f"{known['kind']} {'::'.join(known['path'])}" if known else f"{crate} {number}"
+
+    def converted(value: Json, field: str = "") -> Json:
+        if isinstance(value, dict):
+            return {key: converted(part, key) for key, part in value.items()}
+        if isinstance(value, list):
+            return [converted(part, field) for part in value]
+        return shared(value) if field in ID_FIELDS and isinstance(value, int) else value
+
+    tables = {
+        table: {shared(number): converted(entry) for number, entry in doc[table].items()}
+        for table in ("index", "paths")
+    }
+    return {"root": shared(doc["root"]), **tables}
+
+
 class Crate:
     """The public items of a crate, and their types as Rust source."""
 
-    def __init__(self, doc: Json) -> None:
-        self.doc = doc
-        self.items = sorted(self._walk(self.item(doc["root"]), ""), key=lambda found: found[0])
+    def __init__(self, doc: Json, *inner: Json) -> None:
+        """``inner`` are the crates whose items it re-exports."""
+        self.doc = with_shared_ids(doc)
+        for other in map(with_shared_ids, inner):
+            for table in ("index", "paths"):
+                self.doc[table] = other[table] | self.doc[table]
+        self.items = sorted(self._walk(self.item(self.doc["root"]), ""), key=lambda it: it[0])
         self.paths = {item["id"]: f"t::{path}" for path, item in reversed(self.items)}
         self.self_type = ""
 
-    def item(self, number: int) -> Json:
-        return self.doc["index"].get(str(number))
+    def item(self, key: str) -> Json:
+        return self.doc["index"].get(key)
 
     def _walk(self, module: Json, prefix: str) -> Iterator[tuple[str, Json]]:
         for number in module["inner"]["module"]["items"]:
@@ -104,8 +153,8 @@ class Crate:
     def path(self, path: Json) -> str:
         name = self.paths.get(path["id"])
         if name is None:
-            known = self.doc["paths"].get(str(path["id"]))
-            if known is None or known["path"][0] in ("turnstile", "bincode"):
+            known = self.doc["paths"].get(path["id"])
+            if known is None or known["path"][0].startswith(("turnstile", "bincode")):
                 raise UnnameableError
             crate, *modules, last = known["path"]
             module = "::".join(["std" if crate in ("core", "alloc") else crate, *modules])
@@ -128,10 +177,13 @@ class Crate:
 
     def bounds(self, bounds: Json) -> str:
         return " + ".join(
-            bound.get("outlives") or self.path(bound["trait_bound"]["trait"])
+            bound.get("outlives") or self._trait(bound["trait_bound"])
             for bound in bounds
             if "use" not in bound
         )
+
+    def _trait(self, bound: Json) -> str:
+        return "?" * (bound.get("modifier") == "maybe") + self.path(bound["trait"])
 
     def type(self, of: Json) -> str:
         ((kind, value),) = of.items()
@@ -142,7 +194,9 @@ class Crate:
                 return self.self_type if value == "Self" else value
             case "borrowed_ref":
                 lifetime = f"{value['lifetime']} " if value["lifetime"] else ""
-                return f"&{lifetime}{'mut ' * value['is_mutable']}{self.type(value['type'])}"
+                to = self.type(value["type"])
+                to = f"({to})" if to.startswith("impl ") else to
+                return f"&{lifetime}{'mut ' * value['is_mutable']}{to}"
             case "tuple":
                 return f"({''.join(self.type(part) + ',' for part in value)})"
             case "slice":
@@ -151,6 +205,12 @@ class Crate:
                 return f"[{self.type(value['type'])}; {value['len']}]"
             case "impl_trait":
                 return f"impl {self.bounds(value)}"
+            case "dyn_trait":
+                parts = [*map(self._trait, value["traits"]), *filter(None, [value["lifetime"]])]
+                return f"(dyn {' + '.join(parts)})"
+            case "qualified_path" if value["trait"] and value["trait"]["path"]:
+                of, trait = self.type(value["self_type"]), self.path(value["trait"])
+                return f"<{of} as {trait}>::{value['name']}"
             case "qualified_path":
                 return f"{self.type(value['self_type'])}::{value['name']}"
         raise UnnameableError
@@ -163,26 +223,36 @@ class Crate:
             return "_"
         return "_" if "impl " in text else text
 
-    def generics(self, *lists: Json) -> tuple[str, str]:
-        """The parameters and the `where` clause of these generics together."""
+    def generics(self, *lists: Json, also: str = "") -> tuple[str, str]:
+        """The parameters and the `where` clause of these generics together.
+
+        ``also`` is a further bound of each type.
+        """
         names, clauses = [], []
         for generics in lists:
             for parameter in generics["params"]:
                 kind = parameter["kind"].get("type", {})
                 if not kind.get("is_synthetic"):
                     names.append(parameter["name"])
+                    if kind and also:
+                        clauses.append(f"{parameter['name']}: {also}")
                     if kind.get("bounds"):
                         clauses.append(f"{parameter['name']}: {self.bounds(kind['bounds'])}")
             for each in generics["where_predicates"]:
-                bound = each["bound_predicate"]
-                clauses.append(f"{self.type(bound['type'])}: {self.bounds(bound['bounds'])}")
+                if bound := each.get("bound_predicate"):
+                    clauses.append(f"{self.type(bound['type'])}: {self.bounds(bound['bounds'])}")
+                else:
+                    bound = each["lifetime_predicate"]
+                    clauses.append(f"{bound['lifetime']}: {' + '.join(bound['outlives'])}")
         names.sort(key=lambda name: not name.startswith("'"))
         where = f" where {', '.join(clauses)}" if clauses else ""
         return f"<{', '.join(names)}>" if names else "", where
 
 
-def call(crate: Crate, path: str, function: Json, *outer: Json) -> str:
-    """A function that calls `path` with arguments of the released types."""
+def calls(
+    crate: Crate, name: str, path: str, function: Json, *outer: Json
+) -> Iterator[tuple[str, str]]:
+    """Calls `path` with arguments of the released types, and sends its future to a thread."""
     parameters, arguments = [], []
     for number, (_, of) in enumerate(function["sig"]["inputs"]):
         try:
@@ -197,11 +267,17 @@ def call(crate: Crate, path: str, function: Json, *outer: Json) -> str:
         (constraint,) = bound["trait"]["args"]["angle_bracketed"]["constraints"]
         returned, is_async = constraint["binding"]["equality"]["type"], True
     output = crate.type_or_any(returned)
-    value = f"{path}({', '.join(arguments)}){'.await' * is_async}"
+    value = f"{path}({', '.join(arguments)})"
     head = f"fn f{names}({', '.join(parameters)}){where}"
     if function["header"]["is_const"]:
-        return f"const {head} {{ forget::<{output}>({value}); }}"
-    return f"{'async ' * is_async}{head} {{ let _: {output} = {value}; }}"
+        yield name, f"const {head} {{ forget::<{output}>({value}); }}"
+    elif is_async:
+        yield name, f"async {head} {{ let _: {output} = {value}.await; }}"
+        names, where = crate.generics(*outer, function["generics"], also="Send + Sync")
+        sendable = ", ".join(parameters).replace("impl ", "impl Send + Sync + ")
+        yield f"{name} is Send", f"fn f{names}({sendable}){where} {{ send({value}); }}"
+    else:
+        yield name, f"{head} {{ let _: {output} = {value}; }}"
 
 
 def fields_of(crate: Crate, kind: Json) -> tuple[list[Json], bool]:
@@ -232,6 +308,9 @@ def data(crate: Crate, name: str, item: Json) -> Iterator[tuple[str, str]]:
         if kind == "enum":
             pattern = f"t::{path}" + " { .. }" * (shape != "plain")
             yield path, f"{head} {{ if let {pattern} = x {{}} }}"
+            if number := owner["inner"]["variant"]["discriminant"]:
+                same = f"t::{path} as i128 == {number['value']}"
+                yield f"{path} has its number", f"const _: () = assert!({same});"
         for field in fields:
             of = crate.type_or_any(field["inner"]["struct_field"])
             body = f"if let t::{path} {{ {field['name']}: v, .. }} = x {{ let _: {of} = v; }}"
@@ -242,6 +321,44 @@ def data(crate: Crate, name: str, item: Json) -> Iterator[tuple[str, str]]:
             yield f"{path} as a literal", f"fn f{names}() {{ {literal} }}"
 
 
+def associated_types(crate: Crate, block: Json) -> list[Json]:
+    members = map(crate.item, block["items"])
+    return [member for member in members if member and "assoc_type" in member["inner"]]
+
+
+def generic_implementation(crate: Crate, name: str, block: Json) -> tuple[str, str]:
+    """Needs a trait under the released conditions, with the released associated types."""
+    names, where = crate.generics(block["generics"])
+    trait, of = crate.path(block["trait"]), crate.self_type
+    needs = f"fn needs{names[:-1] + ', ' if names else '<'}X: {trait}>(){where} {{}}"
+    types = [part for part in re.findall(r"[\w']+", names) if not part.startswith("'")]
+    body = [needs, f"needs::<{', '.join([*types, of])}>();"]
+    for member in associated_types(crate, block):
+        stated = crate.type_or_any(member["inner"]["assoc_type"]["type"])
+        body.append(f"let _: {stated} = any::<<{of} as {trait}>::{member['name']}>();")
+    label = re.sub(r"\b(\w+::)+", "", f"{trait} for {of}")
+    return f"{name}: {label}", f"fn f{names}(){where} {{ {' '.join(body)} }}"
+
+
+def own_implementation(crate: Crate, name: str, trait: Json) -> str:
+    """Implements a trait with only the items that the release requires."""
+    crate.self_type, members = "Self", []
+    for member in map(crate.item, trait["items"]):
+        if associated := member["inner"].get("assoc_type"):
+            # The only ones are the streams of gRPC services.
+            stream = crate.bounds(associated["bounds"])
+            members.append(f"type {member['name']} = std::pin::Pin<Box<dyn {stream}>>;")
+        elif not (function := member["inner"]["function"])["has_body"]:
+            names, where = crate.generics(function["generics"])
+            inputs = function["sig"]["inputs"]
+            parameters = ", ".join(f"{each}: {crate.type(of)}" for each, of in inputs)
+            output = crate.type(function["sig"]["output"] or {"tuple": []})
+            members.append(
+                f"fn {member['name']}{names}({parameters}) -> {output}{where} {{ any() }}"
+            )
+    return f"fn f() {{ struct Own; impl t::{name} for Own {{ {' '.join(members)} }} }}"
+
+
 def implementations(crate: Crate, name: str, item: Json) -> Iterator[tuple[str, str]]:
     """Uses the methods, constants and traits of a type."""
     (inner,) = item["inner"].values()
@@ -250,10 +367,13 @@ def implementations(crate: Crate, name: str, item: Json) -> Iterator[tuple[str, 
         trait = block["trait"]
         if block["blanket_impl"] or block["is_negative"]:
             continue
-        if trait and (trait["path"] in OTHER_TRAITS or block["generics"]["params"]):
+        if trait and trait["path"] in OTHER_TRAITS:
             continue
         try:
             crate.self_type = crate.type(block["for"])
+            if trait and (block["generics"]["params"] or associated_types(crate, block)):
+                yield generic_implementation(crate, name, block)
+                continue
             if trait:
                 traits.append((crate.self_type, crate.path(trait)))
                 continue
@@ -262,7 +382,7 @@ def implementations(crate: Crate, name: str, item: Json) -> Iterator[tuple[str, 
         for member in map(crate.item, block["items"]):
             label, path = f"{name}::{member['name']}", f"<{crate.self_type}>::{member['name']}"
             if function := member["inner"].get("function"):
-                yield label, call(crate, path, function, block["generics"])
+                yield from calls(crate, label, path, function, block["generics"])
             else:
                 of = crate.type_or_any(member["inner"]["assoc_const"]["type"])
                 yield label, f"fn f() {{ let _: {of} = {path}; }}"
@@ -277,10 +397,14 @@ def uses(crate: Crate) -> Iterator[tuple[str, str]]:
     for name, item in crate.items:
         ((kind, inner),) = item["inner"].items()
         yield name, f"use t::{name} as _;"
-        if name.startswith("api::v1"):
-            continue
         if kind == "function":
-            yield f"{name}()", call(crate, f"t::{name}", inner)
+            yield from calls(crate, f"{name}()", f"t::{name}", inner)
+        elif kind == "trait":
+            yield f"{name} can be implemented", own_implementation(crate, name, inner)
+        elif kind == "type_alias":
+            of = crate.type_or_any(inner["type"])
+            names, _ = crate.generics(inner["generics"])
+            yield f"{name} has its type", f"fn f{names}(x: t::{name}{names}) {{ let _: {of} = x; }}"
         elif kind in ("constant", "static"):
             of = crate.type_or_any(inner["type"])
             yield f"{name} has its type", f"fn f() {{ let _: &{of} = &t::{name}; }}"
@@ -289,12 +413,31 @@ def uses(crate: Crate) -> Iterator[tuple[str, str]]:
             yield from implementations(crate, name, item)
 
 
-def main() -> None:
-    sys.stdout.write(HEADER)
-    for number, (name, code) in enumerate(uses(Crate(json.load(sys.stdin)))):
-        short = code.replace("fn f", f"fn f{number}", 1)
-        sys.stdout.write(f"{short} // {name}\n")
+def documented() -> Crate:
+    """Has rustdoc describe the libraries of the workspace."""
+    os.environ["RUSTC_BOOTSTRAP"] = "1"
+    os.environ["RUSTDOCFLAGS"] = "-Zunstable-options --output-format=json --document-hidden-items"
+    cargo("doc", "--lib", "--no-deps", *flags_of_tests())
+    metadata = json.loads(cargo("metadata", "--no-deps", "--format-version=1"))
+    # The name of the outer crate is the shortest.
+    names = sorted(package["name"].replace("-", "_") for package in metadata["packages"])
+    folder = Path(metadata["target_directory"]) / "doc"
+    return Crate(*(json.loads((folder / f"{name}.json").read_text()) for name in names))
+
+
+def write(crate: Crate, library: Library, file: Path) -> None:
+    lines = HEADER.splitlines()
+    for number, (name, code) in enumerate(uses(crate)):
+        lines.append(f"{code.replace('fn f', f'fn f{number}', 1)} // {name}")
+    with tempfile.TemporaryDirectory() as folder:
+        broken = library.broken_names(lines, Path(folder))
+    for name, error in broken.items():
+        print(f"left out: {name}: {error}")
+    file.write_text("".join(f"{line}\n" for line in lines if name_of(line) not in broken))
 
 
 if __name__ == "__main__":
-    main()
+    if len(sys.argv) != 2:
+        sys.exit(__doc__)
+    built = Library.of_tests()
+    write(documented(), built, Path(sys.argv[1]))

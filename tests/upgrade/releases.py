@@ -2,18 +2,19 @@
 
 from __future__ import annotations
 
-import os
 import subprocess
 from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
 
 import pytest
-
-ROOT = Path(__file__).resolve().parents[2]
+from harness import BINARY, ROOT
 
 # The program under test.
-TODAY = Path(os.environ.get("TURNSTILE_BIN", ROOT / "target/debug/turnstile"))
+TODAY = Path(BINARY)
+
+# How often a released program may run until it passes: a stall can pass one of its deadlines.
+ATTEMPTS = 3
 
 
 @dataclass(frozen=True)
@@ -40,6 +41,12 @@ class Release:
         """The release's `turnstile` program, which is compiled on first use."""
         return self._take("program")
 
+    def listed(self, name: str) -> list[str]:
+        """The lines of one of the release's lists, without comments. A missing list is empty."""
+        file = self.stored / name
+        lines = file.read_text().splitlines() if file.exists() else []
+        return [line for line in lines if line and not line.startswith("#")]
+
     def _take(self, what: str) -> Path:
         known = ["git", "-C", str(ROOT), "cat-file", "-e", f"{self.commit}^{{commit}}"]
         if subprocess.run(known, check=False, capture_output=True).returncode:
@@ -50,7 +57,24 @@ class Release:
 
 
 # Oldest first.
-RELEASES = (Release("ed96f4a"), Release("758cafa"))
+RELEASES = (Release("ed96f4a"), Release("758cafa"), Release("1dad690"))
 
-# The release whose nodes form one cluster with today's. Only its program is compiled in CI.
+# The newest release. The short form compiles only its program.
 FORMER = RELEASES[-1]
+
+# Its directories are migrated, and its nodes form no cluster with today's.
+FORMAT_3 = RELEASES[0]
+
+# It has no scopes, routes, holds or quotas, so a cluster with one of its nodes refuses them.
+LEVEL_1 = RELEASES[1]
+
+# The releases whose nodes form one cluster with today's.
+JOINING = RELEASES[1:]
+
+each_release = pytest.mark.parametrize("release", RELEASES, ids=str)
+
+
+def newest_or_long(releases: tuple[Release, ...] = RELEASES) -> pytest.MarkDecorator:
+    """Runs a test with the newest release, and in the long form with the others, too."""
+    cases = [pytest.param(it, marks=() if it == FORMER else pytest.mark.long) for it in releases]
+    return pytest.mark.parametrize("release", cases, ids=str)

@@ -1,19 +1,18 @@
-"""Compiles programs against today's Rust library, as a crate outside the repository would.
+"""Compiles programs against the Rust library, as a crate outside the repository would.
 
-It uses the library and the dependencies that `make test` has built, so nothing is built twice.
+It asks cargo for the files that `make test` has built, so nothing is built twice.
 """
 
 from __future__ import annotations
 
 import json
-import os
 import re
 import subprocess
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from releases import ROOT
+from harness import ROOT
 
 
 def cargo(*arguments: str, cwd: Path = ROOT) -> str:
@@ -23,7 +22,7 @@ def cargo(*arguments: str, cwd: Path = ROOT) -> str:
 def features_of(source: Path) -> dict[str, list[str]]:
     """The features of a source tree, each with those of the same crate that it enables."""
     metadata = cargo("metadata", "--offline", "--no-deps", "--format-version=1", cwd=source)
-    (package,) = json.loads(metadata)["packages"]
+    (package,) = (it for it in json.loads(metadata)["packages"] if it["name"] == "turnstile")
     features = package["features"]
     return {name: [part for part in parts if part in features] for name, parts in features.items()}
 
@@ -33,60 +32,110 @@ def enabled(features: dict[str, list[str]], *chosen: str) -> set[str]:
     return set(chosen).union(*(enabled(features, *features[name]) for name in chosen))
 
 
+def flags_of_tests() -> list[str]:
+    """The flags with which `make test` calls cargo."""
+    (flags,) = re.findall(r"^CARGO_FLAGS :?= (.*)", (ROOT / "Makefile").read_text(), re.MULTILINE)
+    return flags.split()
+
+
+def name_of(line: str) -> str:
+    """The name that a line of `names.rs` uses."""
+    return line.partition(" // ")[2]
+
+
+# The libraries that programs of the releases use, or that appear in public types.
+LIBRARIES = {
+    "bincode",
+    "bytes",
+    "ciborium",
+    "futures_util",
+    "http",
+    "http_body",
+    "prost",
+    "prost_types",
+    "reqwest",
+    "reqwest_middleware",
+    "serde",
+    "serde_json",
+    "tokio",
+    "tonic",
+    "tower",
+    "tower_layer",
+    "tower_service",
+    "turnstile",
+}
+
+
 @dataclass(frozen=True)
 class Library:
-    """A build of today's library."""
+    """A build of the library."""
 
-    # The files of `turnstile` and of its direct dependencies, by the names that programs use.
+    # The files of `turnstile` and of other `LIBRARIES`, by their names.
     crates: dict[str, Path]
-    # The folder with the dependencies of those.
-    dependencies: Path
     # Folders with native libraries.
     linked: tuple[str, ...]
 
     @staticmethod
     def of_tests() -> Library:
         """The library with the features of `make test`."""
-        flags = re.findall(r"^CARGO_FLAGS := (.*)", (ROOT / "Makefile").read_text(), re.M)[
-            0
-        ].split()
-        # Any one test gives the dependencies the features that they have in all tests.
-        output = cargo("test", *flags, "--no-run", "--test=pure_gate", "--message-format=json")
-        messages = [json.loads(line) for line in output.splitlines()]
-        host = subprocess.check_output(["rustc", "--print=host-tuple"], text=True).strip()
-        metadata = cargo("metadata", *flags, "--format-version=1", f"--filter-platform={host}")
-        graph = json.loads(metadata)["resolve"]
-        (root,) = (node for node in graph["nodes"] if node["id"] == graph["root"])
-        names = {each["pkg"]: each["name"] for each in root["deps"]} | {root["id"]: "turnstile"}
+        return Library._built("test", *flags_of_tests(), "--no-run")
+
+    @staticmethod
+    def checked(*flags: str, source: Path = ROOT) -> Library:
+        """The library with other features. Programs can be checked with it, but not linked."""
+        return Library._built("check", "--locked", "--package=turnstile", *flags, source=source)
+
+    @staticmethod
+    def _built(*command: str, source: Path = ROOT) -> Library:
+        output = cargo(*command, "--message-format=json", cwd=source)
+        return Library.of_messages([json.loads(line) for line in output.splitlines()])
+
+    @staticmethod
+    def of_messages(messages: list[dict[str, Any]]) -> Library:
+        """The library among the artifacts that cargo has reported."""
         crates = {
-            names[message["package_id"]]: Path(file)
+            message["target"]["name"]: Path(file)
             for message in messages
-            for file in message.get("filenames", [])
-            if message["package_id"] in names and file.endswith(".rlib")
+            # An `.rlib` comes last, and replaces the `.rmeta` beside it.
+            for file in sorted(message.get("filenames", []), reverse=True)
+            if message["target"]["name"] in LIBRARIES and file.endswith((".rlib", ".rmeta"))
         }
         linked = tuple(path for message in messages for path in message.get("linked_paths", []))
-        return Library(crates, crates["tokio"].parent, linked)
-
-    def with_only(self, features: set[str], folder: Path) -> Library:
-        """The library with only these features. Programs can be checked with it, but not linked."""
-        file = folder / "libturnstile.rmeta"
-        others = replace(self, crates={n: f for n, f in self.crates.items() if n != "turnstile"})
-        options = [f'--cfg=feature="{feature}"' for feature in sorted(features)]
-        options += ["--crate-name=turnstile", "--crate-type=lib", "--emit=metadata"]
-        errors = others.compile(ROOT / "src/lib.rs", file, *options)
-        assert not errors, "".join(error["rendered"] for error in errors)
-        return replace(self, crates={**self.crates, "turnstile": file})
+        return Library(crates, linked)
 
     def compile(self, source: Path, output: Path, *options: str) -> list[dict[str, Any]]:
         """Runs rustc, and returns its errors."""
         command = ["rustc", "--edition=2024", "--error-format=json", "--cap-lints=allow", *options]
         command += [f"--extern={name}={file}" for name, file in self.crates.items()]
-        command += [f"-L{path}" for path in (f"dependency={self.dependencies}", *self.linked)]
-        command += [str(source), "-o", str(output)]
-        # The library reads these, which cargo would set.
-        variables = {**os.environ, "CARGO_PKG_VERSION": "0.0.0", "CARGO_MANIFEST_DIR": str(ROOT)}
-        run = subprocess.run(command, env=variables, capture_output=True, text=True)
+        # Cargo links the libraries that it was asked for into the parent of `deps`.
+        folders = {
+            it for file in self.crates.values() for it in (file.parent, file.parent / "deps")
+        }
+        command += [f"-Ldependency={folder}" for folder in folders]
+        command += [f"-L{path}" for path in self.linked]
+        run = subprocess.run([*command, source, "-o", output], capture_output=True, text=True)
         messages = [json.loads(line) for line in run.stderr.splitlines() if line.startswith("{")]
         errors = [message for message in messages if message["level"] == "error"]
         assert bool(errors) == bool(run.returncode), run.stderr
         return errors
+
+    def broken_names(self, lines: list[str], folder: Path) -> dict[str, str]:
+        """The names whose lines of `names.rs` do not compile, each with its error."""
+        broken: dict[str, str] = {}
+        source = folder / "names.rs"
+        # Some errors hide others, so this repeats until the rest compiles.
+        while True:
+            lines = [line for line in lines if name_of(line) not in broken]
+            source.write_text("\n".join(lines))
+            errors = self.compile(source, folder / "out", "--crate-type=lib", "--emit=metadata")
+            if not errors:
+                return broken
+            found = {
+                name_of(lines[span["line_start"] - 1]): error["message"]
+                for error in errors
+                for span in error["spans"]
+                if span["is_primary"] and span["file_name"] == str(source)
+            }
+            assert found, errors
+            assert "" not in found, errors
+            broken |= found

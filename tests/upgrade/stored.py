@@ -1,23 +1,29 @@
-"""The data directories that releases have written, and what each must show when it is opened."""
+"""The data that releases have written, and what a node must show when it has opened each."""
 
 from __future__ import annotations
 
 import json
 import tarfile
+from functools import cache
+from typing import Any
 
-from harness import wait_until
+from harness import free_addresses, wait_until
 
-from nodes import free_addresses
-from releases import TODAY
+from releases import TODAY, Release
+
+
+@cache
+def expectations(release: Release) -> Any:
+    """The release's `expected.json`."""
+    return json.loads((release.stored / "expected.json").read_text())
 
 
 class Stored:
     """The directories of one archive, unpacked into `home`."""
 
     def __init__(self, release, archive, home):
-        expected = json.loads((release.stored / "expected.json").read_text())
-        self.flags = expected["flags"]
-        self.expected = expected["archives"][archive]
+        self.flags = list(expectations(release)["flags"])
+        self.expected = expectations(release)["archives"][archive]
         self.directories = [home / name for name in self.expected["nodes"]]
         with tarfile.open(release.stored / archive) as files:
             files.extractall(home, filter="data")
@@ -37,22 +43,27 @@ class Stored:
         found = [node.ready().cluster()["node"] for node in nodes]
         assert found == list(self.expected["nodes"].values())
         for number, check in enumerate(self.expected[part]):
-            _verify(nodes[number % len(nodes)], check)
+            verify(nodes[number % len(nodes)], check)
 
 
-def _verify(node, check):
-    answers = []
+def verify(node, check):
+    """Repeats a request until it has its answer, as long as it has changed nothing.
+
+    A stall can move a connection to another owner, which needs a moment before it shows all.
+    """
 
     def holds():
         request = (check["method"], check["path"], check.get("send"), check.get("headers"))
         status, body = node.request(*request)
-        answers.append((status, body))
-        return status == check["status"] and ("shows" not in check or shows(body, check["shows"]))
+        if status == check["status"] and ("shows" not in check or shows(body, check["shows"])):
+            return True
+        print(check, "got", status, body)
+        has_changed = check["method"] != "GET" and status < 300
+        assert check.get("eventually") or not has_changed, (check, status, body)
+        return False
 
-    if check.get("eventually"):
-        wait_until(holds, what=check["what"])
-    else:
-        assert holds(), (check, answers)
+    # What a settings file no longer declares is kept for up to 45 s.
+    wait_until(holds, 120, check["what"])
 
 
 def shows(found, expected):

@@ -11,32 +11,28 @@ from functools import cache
 import griffe
 import pytest
 
-from client_packages import (
-    PROGRAMS,
-    python_package,
-    run,
-    todays_typescript_package,
-    typescript_package,
-)
-from releases import RELEASES
+from client_packages import PROGRAMS, python_package, run, typescript_package
+from releases import each_release
 
-pytestmark = pytest.mark.parametrize("release", RELEASES, ids=str)
+# In one process, today's names are read only once.
+pytestmark = [each_release, pytest.mark.xdist_group("client names")]
 
 
 def assert_only_known(release, language, changes):
-    file = release.stored / "client_exceptions.txt"
-    lines = file.read_text().splitlines() if file.exists() else []
+    lines = release.listed("client_exceptions.txt")
     known = [line for line in lines if line.startswith(f"{language} ")]
     found = sorted(f"{language} {change}" for change in changes)
     assert [one for one in found if not any(fnmatchcase(one, line) for line in known)] == []
     assert [line for line in known if not any(fnmatchcase(one, line) for one in found)] == []
 
 
+@cache
+def loaded(package):
+    return griffe.load("turnstile", search_paths=[package], allow_inspection=False)
+
+
 def test_the_python_client_has_the_names_of_a_release(release):
-    former, today = (
-        griffe.load("turnstile", search_paths=[package], allow_inspection=False)
-        for package in (python_package(release), python_package())
-    )
+    former, today = loaded(python_package(release)), loaded(python_package())
     changes = {
         f"{change.obj.path}: {change.kind.value}"
         for change in griffe.find_breaking_changes(former, today)
@@ -47,14 +43,16 @@ def test_the_python_client_has_the_names_of_a_release(release):
 
 
 @cache
-def surface(package):
-    found = json.loads(run("node", PROGRAMS / "names.mjs", package.resolve(), cwd=package))
+def todays_typescript_names():
+    package = typescript_package().resolve()
+    found = json.loads(run("node", PROGRAMS / "names.mjs", package, cwd=package))
     assert "Turnstile.throttle takes 3 arguments" in found["offers"]
     return found
 
 
 def test_the_typescript_client_has_the_names_of_a_release(release):
-    former, today = surface(typescript_package(release)), surface(todays_typescript_package())
+    former = json.loads((release.stored / "typescript_names.json").read_text())
+    today = todays_typescript_names()
     changes = {f"no longer: {offer}" for offer in set(former["offers"]) - set(today["offers"])}
     for owner, demands in former["demands"].items():
         changes |= {

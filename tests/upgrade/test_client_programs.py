@@ -7,20 +7,18 @@ import pytest
 
 from client_packages import (
     PROGRAMS,
-    TYPESCRIPT,
     compile_typescript,
-    install_typescript,
-    node_modules,
     python_package,
     run,
     run_python,
     running_node,
-    todays_typescript_package,
     typescript_package,
+    typescript_project,
 )
-from releases import FORMER, RELEASES, TODAY
+from releases import JOINING, RELEASES, TODAY, each_release, newest_or_long
 
-each_release = pytest.mark.parametrize("release", RELEASES, ids=str)
+# A client gives a try up after one second.
+pytestmark = pytest.mark.fixed_deadlines
 
 
 def run_python_programs(package, releases, program, folder):
@@ -31,15 +29,19 @@ def run_python_programs(package, releases, program, folder):
             run_python(package, release.stored / "client_fields.py", node, cwd=folder)
 
 
-def run_typescript_programs(package, releases, program, folder):
-    install_typescript(package, folder)
-    shutil.copy(PROGRAMS / "calls.mts", folder)
+def run_typescript_programs(package, releases, program, folder, *flags):
+    project = typescript_project(package, folder)
+    shutil.copy(PROGRAMS / "calls.mts", project)
     for release in releases:
-        shutil.copy(release.stored / "client_fields.mts", folder / f"{release}.mts")
-    compile_typescript(folder)
+        shutil.copy(release.stored / "client_fields.mts", project / f"{release}.mts")
+    compile_typescript(project, *flags)
     with running_node(program) as node:
         for name in ("calls", *releases):
-            run("node", f"{name}.mjs", node, cwd=folder)
+            run("node", f"{name}.mjs", node, cwd=project)
+
+
+def up_to(release):
+    return RELEASES[: RELEASES.index(release) + 1]
 
 
 @each_release
@@ -49,72 +51,76 @@ def test_a_former_python_client_works_with_todays_node(release, tmp_path):
 
 @each_release
 def test_a_former_typescript_client_works_with_todays_node(release, tmp_path):
-    run_typescript_programs(typescript_package(release), [release], TODAY, tmp_path)
+    # Neither the programs nor the release's types can change.
+    flags = ("--noCheck", "--noResolve")
+    run_typescript_programs(typescript_package(release), [release], TODAY, tmp_path, *flags)
 
 
-def test_todays_python_client_runs_former_programs_with_the_former_node(tmp_path):
-    run_python_programs(python_package(), RELEASES, FORMER.program, tmp_path)
+@newest_or_long(JOINING)
+def test_todays_python_client_runs_former_programs_with_a_former_node(release, tmp_path):
+    run_python_programs(python_package(), up_to(release), release.program, tmp_path)
 
 
-def test_todays_typescript_client_runs_former_programs_with_the_former_node(tmp_path):
-    run_typescript_programs(todays_typescript_package(), RELEASES, FORMER.program, tmp_path)
+@newest_or_long(JOINING)
+def test_todays_typescript_client_runs_former_programs_with_a_former_node(release, tmp_path):
+    run_typescript_programs(typescript_package(), up_to(release), release.program, tmp_path)
 
 
-@each_release
+def python_programs(page):
+    """The programs of a page, by the file name in their first line."""
+    return dict(re.findall(r"```python\n# (\w+\.py)\n(.*?)```", page.read_text(), re.DOTALL))
+
+
+@newest_or_long()
 def test_the_programs_of_a_former_python_readme_run(release, tmp_path):
-    readme = (release.source / "clients/python/README.md").read_text()
-    programs = re.findall(r"```python\n# (\w+\.py)\n(.*?)```", readme, re.DOTALL)
-    assert len(programs) == readme.count("```python") > 0
-    for name, code in programs:
+    readme = release.source / "clients/python/README.md"
+    programs = python_programs(readme)
+    assert len(programs) == readme.read_text().count("```python") > 0
+    for name, code in programs.items():
         (tmp_path / name).write_text(code)
         lines = run_python(python_package(), name, cwd=tmp_path).splitlines()
         # A comment after `print(…)` has the expected output.
         assert set(re.findall(r"print\(.*\)  # (.*)$", code, re.MULTILINE)) <= set(lines)
 
 
-@each_release
-def test_the_former_python_examples_run(release, tmp_path):
-    client = release.source / "clients/python"
-    arguments = ("--seconds", "1", "--window", "0.2", "--workers", "2", "--json")
-    report = run_python(
-        python_package(), client / "examples/task_queue.py", *arguments, cwd=tmp_path
-    )
+def test_mypy_accepts_the_typed_python_programs_of_each_release(tmp_path):
+    for release in RELEASES:
+        client = release.source / "clients/python"
+        programs = {file.name: file.read_text() for file in client.glob("examples/*.py")}
+        for page in [client / "README.md", *release.source.glob("docs/adaptors.md")]:
+            programs |= python_programs(page)
+        # The release's own test of the types of decorated functions.
+        own = (client / "tests/test_package.py").read_text()
+        for code in re.findall(r'^DECORATED = """(.*?)"""', own, re.DOTALL | re.MULTILINE):
+            programs["decorated.py"] = code
+        for name, code in programs.items():
+            (tmp_path / f"of_{release}_{name}").write_text(code)
+    assert len(list(tmp_path.glob("*_decorated.py"))) > 0
+    settings = "[mypy]\nstrict = True\n[mypy-celery.*]\nignore_missing_imports = True\n"
+    (tmp_path / "mypy.ini").write_text(settings)
+    run_python(python_package(), "-m", "mypy", ".", cwd=tmp_path)
+
+
+@newest_or_long()
+def test_the_former_python_example_runs(release, tmp_path):
+    example = release.source / "clients/python/examples/task_queue.py"
+    # No second call can start within this window, however late the first one is.
+    arguments = ("--seconds", "1", "--window", "3600", "--workers", "2", "--json")
+    report = run_python(python_package(), example, *arguments, cwd=tmp_path)
     assert "syncs" in report
-    assert '"isSpaced": true' in report
-    # The other examples need a worker, which their own tests start.
-    if tests := sorted(client.glob("tests/test_*_example.py")):
-        run_python(python_package(), "-m", "pytest", "-pno:cacheprovider", *tests, cwd=tmp_path)
+    assert '"started": 1,' in report
 
 
-@each_release
+@newest_or_long()
 def test_the_programs_of_a_former_typescript_readme_compile_and_run(release, tmp_path):
     readme = (release.source / "clients/typescript/README.md").read_text()
     programs = re.findall(r"`([\w.]+)\.(mjs|ts)`[^\n]*:\n\n```\w+\n(.*?)```", readme, re.DOTALL)
     assert {"first", "workers", "posts.test"} <= {name for name, _, _ in programs}
-    install_typescript(todays_typescript_package(), tmp_path)
+    project = typescript_project(typescript_package(), tmp_path)
     for name, kind, code in programs:
-        (tmp_path / f"{name}.{'mts' if kind == 'ts' else kind}").write_text(code)
-    compile_typescript(tmp_path)
+        (project / f"{name}.{'mts' if kind == 'ts' else kind}").write_text(code)
+    compile_typescript(project)
     with running_node(TODAY) as node:
         for name, _, _ in programs:
             command = ("node", "--import", PROGRAMS / "platforms.mjs", f"{name}.mjs")
-            assert run(*command, cwd=tmp_path, TURNSTILE_NODES=node)
-
-
-@pytest.mark.parametrize(
-    "release",
-    [release for release in RELEASES if (release.source / "clients/typescript/examples").exists()],
-    ids=str,
-)
-def test_the_former_typescript_examples_compile_and_pass_their_tests(release, tmp_path):
-    client, examples = release.source / "clients/typescript", tmp_path / "examples"
-    shutil.copytree(client / "examples", examples)
-    shutil.copy(client / "tsconfig.json", tmp_path)
-    # Among the dependencies of today's examples is today's package.
-    (tmp_path / "node_modules").symlink_to(node_modules(todays_typescript_package()))
-    (examples / "node_modules").symlink_to(node_modules(TYPESCRIPT / "examples"))
-    run("tsc", cwd=examples)
-    built = sorted(examples.glob("build/test/*.test.js"))
-    tests = [test for test in built if "@turnstile/client" in test.read_text()]
-    assert tests
-    run("node", "--test", *tests, cwd=examples)
+            assert run(*command, cwd=project, TURNSTILE_NODES=node)

@@ -1,14 +1,18 @@
 """Today's clients never run a call with scopes at a node that would ignore them."""
 
+import pytest
+
 from client_packages import (
-    install_typescript,
     python_package,
     run,
     run_python,
     running_node,
-    todays_typescript_package,
+    typescript_package,
+    typescript_project,
 )
-from releases import FORMER
+from releases import LEVEL_1
+
+pytestmark = pytest.mark.long
 
 PYTHON = """
 import sys
@@ -47,12 +51,12 @@ EXPECTED = ["UPGRADE_NEEDED"] * 3 + ["free"]
 
 
 def test_the_python_client_refuses_scopes_at_the_former_node(tmp_path):
-    with running_node(FORMER.program) as node:
+    with running_node(LEVEL_1.program) as node:
         assert run_python(python_package(), "-c", PYTHON, node, cwd=tmp_path).split() == EXPECTED
 
 
 def test_the_typescript_client_refuses_scopes_at_the_former_node(tmp_path):
-    install_typescript(todays_typescript_package(), tmp_path)
-    (tmp_path / "scopes.mjs").write_text(TYPESCRIPT)
-    with running_node(FORMER.program) as node:
-        assert run("node", "scopes.mjs", node, cwd=tmp_path).split() == EXPECTED
+    project = typescript_project(typescript_package(), tmp_path)
+    (project / "scopes.mjs").write_text(TYPESCRIPT)
+    with running_node(LEVEL_1.program) as node:
+        assert run("node", "scopes.mjs", node, cwd=project).split() == EXPECTED

@@ -12,11 +12,14 @@ from h2.config import H2Configuration
 from h2.connection import H2Connection
 from h2.events import RequestReceived
 from h2.exceptions import ProtocolError
+from harness import NodeProcess
 
+from nodes import run
 from releases import TODAY
-from surface.program import Program, ready_line
 
-PROGRAM = Program(TODAY)
+# A command goes on to the next node after two seconds.
+pytestmark = pytest.mark.fixed_deadlines
+
 SLOT = ("--platform", "p", "--connection", "c", "--limit", "1/60s")
 TEMPORARY_FAILURE = 75
 OK, INVALID_ARGUMENT, ALREADY_EXISTS, UNIMPLEMENTED, INTERNAL, UNAVAILABLE = 0, 3, 6, 12, 13, 14
@@ -77,10 +80,10 @@ def unreachable():
         yield f"127.0.0.1:{closed.getsockname()[1]}"
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def healthy():
-    with PROGRAM.node("--memory", "--log", "error") as process:
-        yield ready_line(process)["listening"]
+    with NodeProcess(["--memory"]) as node:
+        yield node.address
 
 
 @pytest.mark.parametrize("kind", ANSWERS)
@@ -90,9 +93,9 @@ def test_an_error_of_protocol_or_input_ends_the_command(kind, unreachable, healt
     with mock_node(answer) as node:
         flags = (*SLOT, "--node", f"{unreachable},{node},{healthy}")
         for command in (["acquire"], ["try"], ["exec", *touch], ["exec", "--try", *touch]):
-            run = PROGRAM.run(command[0], *flags, *command[1:])
-            assert (run.returncode, run.stdout) == (2 if kind == "invalid input" else 1, "")
-            assert message in run.stderr
+            ran = run(TODAY, command[0], *flags, *command[1:])
+            assert (ran.returncode, ran.stdout) == (2 if kind == "invalid input" else 1, "")
+            assert message in ran.stderr
     assert not (tmp_path / "ran").exists()
 
 
@@ -100,22 +103,22 @@ def test_a_node_that_refuses_every_new_id_ends_the_wait():
     answers = (UNAVAILABLE, ALREADY_EXISTS)
     with ExitStack() as stack:
         nodes = [stack.enter_context(mock_node(*answers[first:])) for first in (0, 1)]
-        run = PROGRAM.run("acquire", *SLOT, "--node", ",".join(nodes))
-    assert (run.returncode, "the reason" in run.stderr) == (1, True)
+        ran = run(TODAY, "acquire", *SLOT, "--node", ",".join(nodes))
+    assert (ran.returncode, "the reason" in ran.stderr) == (1, True)
 
 
 def test_unreachable_nodes_are_skipped_and_are_a_temporary_failure(unreachable, healthy, tmp_path):
     touch = ("--", "touch", tmp_path / "ran")
     with mock_node(UNAVAILABLE) as node:
-        run = PROGRAM.run("exec", *SLOT, "--node", f"{unreachable},{node}", *touch)
-        assert (run.returncode, (tmp_path / "ran").exists()) == (TEMPORARY_FAILURE, False)
-        run = PROGRAM.run("exec", *SLOT, "--node", f"{unreachable},{node},{healthy}", *touch)
-        assert (run.returncode, (tmp_path / "ran").exists()) == (0, True)
+        ran = run(TODAY, "exec", *SLOT, "--node", f"{unreachable},{node}", *touch)
+        assert (ran.returncode, (tmp_path / "ran").exists()) == (TEMPORARY_FAILURE, False)
+        ran = run(TODAY, "exec", *SLOT, "--node", f"{unreachable},{node},{healthy}", *touch)
+        assert (ran.returncode, (tmp_path / "ran").exists()) == (0, True)
 
 
 def test_a_load_that_is_refused_grants_nothing_and_fails():
     with mock_node(INVALID_ARGUMENT) as node:
-        run = PROGRAM.run("load", *SLOT, "--seconds", "1", "--json", "--node", node)
-    report = json.loads(run.stdout)
-    assert (run.returncode, report["granted"]) == (1, 0)
+        ran = run(TODAY, "load", *SLOT, "--seconds", "1", "--json", "--node", node)
+    report = json.loads(ran.stdout)
+    assert (ran.returncode, report["granted"]) == (1, 0)
     assert "the reason" in report["firstFailure"]

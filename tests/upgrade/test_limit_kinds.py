@@ -5,11 +5,12 @@ from __future__ import annotations
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timezone
 
+import pytest
 from harness import wait_until
 
-from nodes import TIMEOUT, run
-from releases import FORMER, TODAY
-from test_rolling import DAILY, Fleet
+from fleet import DAILY, Fleet, save_snapshots
+from nodes import run
+from releases import LEVEL_1, TODAY
 
 # Each allows two calls. The zone is one in which no month ends within the next hours.
 ZONE = "Pacific/Honolulu" if datetime.now(timezone.utc).hour >= 12 else "Europe/Moscow"
@@ -29,14 +30,15 @@ def grants(node, connection, limit=None):
     return [attempt(node, connection, limit)[0] for _ in range(4)].count(200)
 
 
+@pytest.mark.long
 def test_new_kinds_are_refused_until_the_last_former_node_is_gone(processes, tmp_path):
     fleet = Fleet(processes, tmp_path, 3)
-    fleet.start(FORMER.program, 0, 1)
+    fleet.start(LEVEL_1.program, 0, 1)
     settings = tmp_path / "node.toml"
     settings.write_text('limits = { "kinds/declared" = "1:concurrent", "kinds/plain" = "5/1d" }\n')
     today = fleet.nodes[2] = fleet.spawn(2, TODAY, more=["--config", settings]).ready()
     fleet.settle()
-    wait_until(lambda: "do not apply yet" in today.output, TIMEOUT, "the warning")
+    wait_until(lambda: "do not apply yet" in today.output, what="the warning")
 
     def answers(kind):
         limits = {"rateLimits": [KINDS[kind]]}
@@ -57,11 +59,12 @@ def test_new_kinds_are_refused_until_the_last_former_node_is_gone(processes, tmp
         fleet.stop(place)
         fleet.start(TODAY, place)
     fleet.await_newest_level()
-    wait_until(lambda: today.request("GET", "/v1/limits/kinds/declared")[0] == 200, TIMEOUT, "it")
+    wait_until(lambda: today.request("GET", "/v1/limits/kinds/declared")[0] == 200, what="it")
     assert [grants(fleet.nodes[0], kind) for kind in KINDS] == [2, 2, 2]
     assert grants(today, "declared", DAILY[0]) == 1
 
 
+@pytest.mark.fixed_deadlines
 def test_holds_and_quotas_survive_a_restart_from_the_log_and_from_a_snapshot(processes, tmp_path):
     def start():
         flags = ["--data", tmp_path / "data", "--gateway-allow-hosts", "127.0.0.1"]
@@ -72,10 +75,6 @@ def test_holds_and_quotas_survive_a_restart_from_the_log_and_from_a_snapshot(pro
         assert node.request("POST", "/v1/renew", living)[0] == 200
         assert node.request("POST", "/v1/renew", ended)[0] == 404
 
-    def snapshot():
-        path = tmp_path / "data" / "snapshot"
-        return path.read_bytes() if path.exists() else None
-
     node = start()
     living, ended = ({"permit": attempt(node, "places")[1]["permit"]} for _ in range(2))
     assert node.request("POST", "/v1/done", ended)[0] == 204
@@ -84,10 +83,7 @@ def test_holds_and_quotas_survive_a_restart_from_the_log_and_from_a_snapshot(pro
     node = start()
     verify(node)
 
-    before = snapshot()
-    while snapshot() == before:
-        upstream = {"url": "http://127.0.0.1:9/" + "long" * 400, "rateLimits": DAILY}
-        assert node.request("PUT", "/v1/upstreams/long", upstream)[0] in {200, 201}
+    save_snapshots(node, tmp_path / "data")
     node.kill()
     node = start()
     verify(node)

@@ -6,8 +6,12 @@ import json
 import subprocess
 
 import pytest
+from harness import ROOT
 
-from releases import RELEASES, ROOT
+from releases import RELEASES, each_release
+
+# Several first runs of npx would install into one folder.
+pytestmark = pytest.mark.xdist_group("buf")
 
 BUF = ["npx", "--yes", "--package=@bufbuild/buf@1.75.0", "buf"]
 
@@ -26,7 +30,7 @@ def breaks(definitions, against, rules):
     return ["{path}: {message}".format(**json.loads(line)) for line in result.stdout.splitlines()]
 
 
-@pytest.mark.parametrize("release", RELEASES, ids=str)
+@each_release
 def test_no_definition_of_a_release_is_broken(release):
     known = WIRE_ONLY.get(release.commit, ())
     found = breaks(ROOT / "proto", release.source / "proto", "WIRE" if known else "FILE")

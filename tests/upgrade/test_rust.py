@@ -9,12 +9,16 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
-from harness import NodeProcess, environment
+from harness import PATIENCE, ROOT, NodeProcess, environment
 
-from releases import RELEASES, ROOT, TODAY, Release
-from rust_library import Library, enabled, features_of
+from client_packages import PROGRAMS
+from releases import FORMER, TODAY, Release, each_release, newest_or_long
+from rust_library import Library, enabled, features_of, name_of
 
-each_release = pytest.mark.parametrize("release", RELEASES, ids=str)
+# In one process, cargo is asked only once for each library.
+pytestmark = pytest.mark.xdist_group("rust")
+
+STRIP = "-Cstrip=debuginfo"
 
 # The names that need more than the default features: `server`, an adaptor, `local-async`, `client`.
 NOT_BY_DEFAULT = re.compile(
@@ -28,20 +32,8 @@ def library() -> Library:
 
 
 @pytest.fixture(scope="module")
-def default_library(library: Library, tmp_path_factory: pytest.TempPathFactory) -> Library:
-    features = enabled(features_of(ROOT), "default")
-    return library.with_only(features, tmp_path_factory.mktemp("default"))
-
-
-@pytest.fixture
-def node() -> Iterator[NodeProcess]:
-    node = NodeProcess(["--memory"])
-    node.spawn()
-    try:
-        node.wait_until_serving()
-        yield node
-    finally:
-        node.end()
+def default_library() -> Library:
+    return Library.checked()
 
 
 def examples(release: Release) -> list[Path]:
@@ -52,51 +44,57 @@ def examples(release: Release) -> list[Path]:
 
 def not_aliased(release: Release, *, of_features: bool = False) -> set[str]:
     """The names or features that the upgrade page lists, because they cannot have an alias."""
-    file = release.stored / "rust_not_aliased.txt"
-    lines = file.read_text().splitlines() if file.exists() else []
-    rows = {line for line in lines if line and not line.startswith("#")}
+    rows = release.listed("rust_not_aliased.txt")
     return {row for row in rows if row.startswith("features = ") == of_features}
 
 
-def name_of(line: str) -> str:
-    return line.partition(" // ")[2]
+def names(release: Release) -> list[str]:
+    return (release.stored / "names.rs").read_text().splitlines()
 
 
-def broken_names(library: Library, lines: list[str], folder: Path) -> dict[str, str]:
-    """The names whose lines do not compile, each with its error."""
-    broken: dict[str, str] = {}
-    source = folder / "names.rs"
-    # Some errors hide others, so this repeats until the rest compiles.
-    while True:
-        lines = [line for line in lines if name_of(line) not in broken]
-        source.write_text("\n".join(lines))
-        errors = library.compile(source, folder / "out", "--crate-type=lib", "--emit=metadata")
-        if not errors:
-            return broken
-        found = {
-            name_of(lines[span["line_start"] - 1]): error["message"]
-            for error in errors
-            for span in error["spans"]
-            if span["is_primary"] and span["file_name"] == str(source)
-        }
-        assert found, errors
-        assert "" not in found, errors
-        broken |= found
+def assert_compiles(library: Library, source: Path, output: Path, *options: str) -> None:
+    errors = library.compile(source, output, *options)
+    assert not errors, "".join(error["rendered"] for error in errors)
+
+
+def as_one_program(files: list[Path], folder: Path) -> Path:
+    """The source of a program that runs the example in its argument, so that it is linked once."""
+    for file in files:
+        source = file.read_text().replace("\nasync fn main", "\npub async fn main")
+        (folder / file.name).write_text(source)
+    modules = "".join(f'#[path = "{file.name}"] mod of_{file.stem};\n' for file in files)
+    arms = "".join(f'"{file.stem}" => of_{file.stem}::main().unwrap(),\n' for file in files)
+    main = f"fn main() {{ match &*std::env::args().nth(1).unwrap() {{ {arms} _ => panic!() }} }}"
+    (folder / "all.rs").write_text(modules + main)
+    return folder / "all.rs"
 
 
 @each_release
 def test_every_public_name_keeps_its_types(release, library, tmp_path):
-    lines = (release.stored / "names.rs").read_text().splitlines()
-    broken, listed = broken_names(library, lines, tmp_path), not_aliased(release)
+    broken, listed = library.broken_names(names(release), tmp_path), not_aliased(release)
     assert {name: error for name, error in broken.items() if name not in listed} == {}
     assert listed - broken.keys() == set(), "these compile: remove them from rust_not_aliased.txt"
 
 
+# Cargo checks all dependencies again for other features.
+@pytest.mark.long
 @each_release
 def test_the_default_features_have_the_names_of_a_node(release, default_library, tmp_path):
-    lines = (release.stored / "names.rs").read_text().splitlines()
-    lines = [line for line in lines if not NOT_BY_DEFAULT.match(name_of(line))]
-    assert broken_names(default_library, lines, tmp_path).keys() - not_aliased(release) == set()
+    lines = [line for line in names(release) if not NOT_BY_DEFAULT.match(name_of(line))]
+    assert default_library.broken_names(lines, tmp_path).keys() - not_aliased(release) == set()
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    "features", ["", "local", "local-async", "client", "client,tls", "server", "tower"]
+)
+def test_each_small_build_has_the_names_that_it_had(features, tmp_path):
+    flags = ("--no-default-features", f"--features={features}")
+    former, today = (
+        Library.checked(*flags, source=source).broken_names(names(FORMER), tmp_path)
+        for source in (FORMER.source, ROOT)
+    )
+    assert {name: error for name, error in today.items() if name not in former} == {}
 
 
 @each_release
@@ -112,35 +110,41 @@ def test_every_feature_enables_what_it_did(release):
     assert smaller == not_aliased(release, of_features=True)
 
 
+@pytest.mark.long
 @each_release
 def test_examples_that_needed_only_a_node_compile_by_default(release, default_library, tmp_path):
     manifest = (release.source / "Cargo.toml").read_text()
     needs = dict(re.findall(r'\[\[example]]\nname = "(.*)"\nrequired-features = (.*)', manifest))
     plain = [file for file in examples(release) if needs.get(file.stem, '["node"]') == '["node"]']
     assert plain
-    for file in plain:
-        errors = default_library.compile(file, tmp_path / "out", "--emit=metadata")
-        assert not errors, "".join(error["rendered"] for error in errors)
+    program = as_one_program(plain, tmp_path)
+    assert_compiles(default_library, program, tmp_path / "out", "--emit=metadata")
 
 
 @each_release
-def test_examples_run_unchanged(release, library, node, tmp_path):
+def test_all_examples_compile(release, library, tmp_path):
+    program = as_one_program(examples(release), tmp_path)
+    assert_compiles(library, program, tmp_path / "out", "--emit=metadata")
+
+
+@newest_or_long()
+@pytest.mark.fixed_deadlines
+def test_examples_run_unchanged(release, library, tmp_path):
     # An example finds the program beside its own folder, as in `target`.
     (tmp_path / "examples").mkdir()
     (tmp_path / "turnstile").symlink_to(TODAY)
-    variables = {**environment(), "TURNSTILE_NODES": node.address, "NO_PROXY": "127.0.0.1"}
+    program = tmp_path / "examples/all"
+    assert_compiles(library, as_one_program(examples(release), tmp_path), program, STRIP)
 
     def run(file: Path) -> None:
-        program = tmp_path / "examples" / file.stem
-        errors = library.compile(file, program, "-Cstrip=debuginfo")
-        assert not errors, "".join(error["rendered"] for error in errors)
-        ran = subprocess.run([program], env=variables, capture_output=True, text=True, timeout=60)
-        program.unlink()
-        assert ran.returncode == 0, f"{file.name}: {ran.stderr}"
+        variables = {**environment(), "TURNSTILE_NODES": node.address, "NO_PROXY": "127.0.0.1"}
+        command = [program, file.stem]
+        subprocess.run(command, env=variables, check=True, timeout=PATIENCE)
 
     # Most of the time of an example is spent waiting for its limit.
-    with ThreadPoolExecutor(3) as pool:
+    with NodeProcess(["--memory"]) as node, ThreadPoolExecutor(4) as pool:
         list(pool.map(run, examples(release)))
+    program.unlink()
 
 
 @each_release
@@ -156,9 +160,31 @@ def test_the_examples_contain_all_rust_code_of_the_pages(release):
         assert any(stripped(block) in source for source in sources), block
 
 
-def test_aliases_behave_as_they_did(library, tmp_path):
-    program = tmp_path / "aliases"
-    errors = library.compile(Path(__file__).with_name("aliases.rs"), program, "--test")
-    assert not errors, "".join(error["rendered"] for error in errors)
-    ran = subprocess.run([program], capture_output=True, text=True, timeout=60)
+@pytest.fixture(scope="module")
+def checks(library: Library, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
+    """The test program of `programs/checks.rs`."""
+    program = tmp_path_factory.mktemp("checks") / "checks"
+    assert_compiles(library, PROGRAMS / "checks.rs", program, "--test", STRIP)
+    yield program
+    program.unlink()
+
+
+def assert_checks_pass(checks: Path, module: str, **variables: str) -> None:
+    command, options = [checks, module], {"capture_output": True, "text": True, "timeout": PATIENCE}
+    ran = subprocess.run(command, env=environment() | variables, check=False, **options)
     assert ran.returncode == 0, ran.stdout
+    assert " 0 passed" not in ran.stdout
+
+
+@pytest.mark.fixed_deadlines
+def test_aliases_behave_as_they_did(checks):
+    assert_checks_pass(checks, "aliases::")
+
+
+@each_release
+def test_values_that_a_release_saved_with_serde_are_loaded(release, checks):
+    file = release.stored / "saved_with_serde.txt"
+    if not file.exists():
+        subprocess.run([checks, "--ignored"], env={"SAVED": str(file)}, check=True)
+        pytest.fail(f"{file} is new: review and commit it")
+    assert_checks_pass(checks, "saved::", SAVED=str(file))

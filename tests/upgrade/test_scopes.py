@@ -5,11 +5,12 @@ from __future__ import annotations
 import json
 from concurrent.futures import ThreadPoolExecutor
 
+import pytest
 from harness import wait_until
 
-from nodes import TIMEOUT, run
-from releases import FORMER, TODAY
-from test_rolling import DAILY, Fleet
+from fleet import DAILY, Fleet, save_snapshots
+from nodes import run
+from releases import LEVEL_1, TODAY
 
 APP = "/v1/connections/jira/app"
 
@@ -51,9 +52,10 @@ def export_with_scope(path):
     return path
 
 
+@pytest.mark.long
 def test_scopes_are_refused_until_the_last_former_node_is_gone(processes, tmp_path):
     fleet = Fleet(processes, tmp_path, 3)
-    fleet.start(FORMER.program, 0, 1)
+    fleet.start(LEVEL_1.program, 0, 1)
     settings = tmp_path / "node.toml"
     settings.write_text(
         'limits = { "jira/app".scopes = { "big/*" = "3/1d" }, "jira/plain" = "5/1d" }\n'
@@ -61,7 +63,7 @@ def test_scopes_are_refused_until_the_last_former_node_is_gone(processes, tmp_pa
     )
     today = fleet.nodes[2] = fleet.spawn(2, TODAY, more=["--config", settings]).ready()
     fleet.settle()
-    wait_until(lambda: "do not apply yet" in today.output, TIMEOUT, "the warning")
+    wait_until(lambda: "do not apply yet" in today.output, what="the warning")
     assert "UPGRADE_NEEDED" in json.dumps(attempt(today, "a"))
     assert fleet.nodes[0].request("POST", f"{APP}/pause?scope=a", {})[0] == 400
 
@@ -92,23 +94,25 @@ def test_scopes_are_refused_until_the_last_former_node_is_gone(processes, tmp_pa
     # Two of these nodes ask the owner on another one.
     for node in fleet.nodes.values():
         path = f"{APP}?scope=declared"
-        wait_until(lambda n=node, p=path: n.request("GET", p)[1]["isPaused"], TIMEOUT, "the pause")
+        wait_until(lambda n=node, p=path: n.request("GET", p)[1]["isPaused"], what="the pause")
     scopes = ("declared", "imported", "big/1", "other")
     assert [grants(fleet.nodes[0], scope) for scope in scopes] == [0, 0, 3, 2]
 
 
+@pytest.mark.long
 def test_a_client_does_not_pause_the_whole_connection_at_a_former_node(processes, tmp_path):
     made = run(TODAY, "token", "client", "worker").stdout.splitlines()
     (tmp_path / "access").write_text(made[3].strip())
     token = made[1].strip()
     (tmp_path / "token").write_text(token)
-    node = processes.node(FORMER.program, "--memory", "--access-file", tmp_path / "access").ready()
+    node = processes.node(LEVEL_1.program, "--memory", "--access-file", tmp_path / "access").ready()
     flags = ["--for", "1h", "--node", node.address, "--token-file", tmp_path / "token"]
     assert "has no scopes" in run(TODAY, "pause", "jira/app", "--scope", "a", *flags).stderr
     request = {"platform": "jira", "connection": "app", "rateLimits": DAILY}
     assert node.request("POST", "/v1/try", request, {"Turnstile-Token": token})[0] == 200
 
 
+@pytest.mark.fixed_deadlines
 def test_scopes_survive_a_restart_from_the_log_and_from_a_snapshot(processes, tmp_path):
     def start():
         flags = ["--data", tmp_path / "data", "--gateway-allow-hosts", "127.0.0.1"]
@@ -118,10 +122,6 @@ def test_scopes_survive_a_restart_from_the_log_and_from_a_snapshot(processes, tm
         scopes = ("full", "paused", "imported", fresh)
         assert [grants(node, scope) for scope in scopes] == [0, 0, 0, 3]
         assert not node.request("GET", APP)[1]["isPaused"]
-
-    def snapshot():
-        path = tmp_path / "data" / "snapshot"
-        return path.read_bytes() if path.exists() else None
 
     node = start()
     limits = {"rateLimit": {"requestCount": 3, "windowSeconds": 86400}}
@@ -134,9 +134,6 @@ def test_scopes_survive_a_restart_from_the_log_and_from_a_snapshot(processes, tm
     node = start()
     verify(node, "big/1")
 
-    before = snapshot()
-    while snapshot() == before:
-        upstream = {"url": "http://127.0.0.1:9/" + "long" * 400, "rateLimits": DAILY}
-        assert node.request("PUT", "/v1/upstreams/long", upstream)[0] in {200, 201}
+    save_snapshots(node, tmp_path / "data")
     node.kill()
     verify(start(), "big/2")

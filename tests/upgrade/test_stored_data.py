@@ -7,19 +7,20 @@ import os
 import shutil
 import struct
 import subprocess
+import time
 import zlib
 
 import pytest
 from harness import wait_until
 
-from nodes import Processes, files_in, run
-from releases import FORMER, RELEASES, TODAY
-from stored import Stored
+from fleet import may_starve, save_snapshots
+from nodes import Processes, files_in, run, version_of
+from releases import FORMAT_3, FORMER, LEVEL_1, RELEASES, TODAY, each_release
+from stored import Stored, expectations, verify
 
-ARCHIVES = ("single-log.tar.gz", "single-snapshot.tar.gz", "cluster.tar.gz")
+ARCHIVES = [(release, name) for release in RELEASES for name in expectations(release)["archives"]]
+EXPORTS = [(it, name) for it in RELEASES for name in expectations(it).get("exports", {})]
 
-# The release whose directories are migrated.
-FORMAT_3 = RELEASES[0]
 MIGRATED = "migrated the data directory"
 
 needs_strace = pytest.mark.skipif(not shutil.which("strace"), reason="strace is not installed")
@@ -38,8 +39,8 @@ def strace(call, action):
     ]
 
 
-@pytest.mark.parametrize("archive", ARCHIVES)
-@pytest.mark.parametrize("release", RELEASES, ids=str)
+@pytest.mark.parametrize(("release", "archive"), ARCHIVES, ids=str)
+@may_starve
 def test_a_stored_directory_shows_everything_also_after_a_second_start(release, archive, tmp_path):
     stored = Stored(release, archive, tmp_path)
     with Processes() as processes:
@@ -53,9 +54,64 @@ def test_a_stored_directory_shows_everything_also_after_a_second_start(release, 
         assert not any(MIGRATED in node.output for node in nodes)
 
 
+@pytest.mark.parametrize(
+    ("release", "archive"),
+    [
+        # The nodes take up to 45 s to forget a declaration.
+        pytest.param(release, name, marks=() if name.startswith("single-s") else pytest.mark.long)
+        for release, name in ARCHIVES
+        if expectations(release)["archives"][name].get("undeclared")
+    ],
+    ids=str,
+)
+def test_what_a_former_settings_file_declared_ends_with_its_entry(
+    release, archive, tmp_path, processes
+):
+    stored = Stored(release, archive, tmp_path)
+    (tmp_path / "empty.toml").write_text("# Nothing is declared.\n")
+    stored.flags += ["--config", tmp_path / "empty.toml"]
+    stored.verify(stored.start(processes), "undeclared")
+
+
+@pytest.mark.parametrize(("release", "name"), EXPORTS, ids=str)
+@pytest.mark.fixed_deadlines
+def test_an_export_is_imported_whole(release, name, processes):
+    # An imported quota counts in the period of the import, and periods end at full and half hours.
+    wait_until(lambda: time.time() % 1800 < 1800 - 20, what="the next half hour")
+    flags = ["--memory", "--cold-start-hold", "0s", *expectations(release)["flags"]]
+    node = processes.node(TODAY, *flags).ready()
+    imported = run(TODAY, "import", release.stored / name, "--node", node.address)
+    assert imported.returncode == 0, imported.stderr
+    for check in expectations(release)["exports"][name]:
+        verify(node, check)
+
+
+@pytest.mark.parametrize("archive", ["single-snapshot.tar.gz", "quotas.tar.gz"])
+def test_the_newest_release_opens_a_directory_that_todays_node_has_written(archive, tmp_path):
+    """Both have one level. With a higher one, the release must refuse the directory instead."""
+    stored = Stored(FORMER, archive, tmp_path)
+    with Processes() as processes:
+        [node] = stored.start(processes)
+        save_snapshots(node.ready(), *stored.directories)
+        assert node.request("DELETE", "/v1/upstreams/long")[0] in {200, 204}
+        node.stop()
+    with Processes() as processes:
+        nodes = stored.start(processes, FORMER.program)
+        stored.verify(nodes)
+        stored.verify(nodes, "changes")
+
+
 @needs_strace
 @pytest.mark.parametrize(
-    "call", ["mkdir", "write", "fsync", "fdatasync", "rename", "unlink", "rmdir"]
+    "call",
+    [
+        # A migration takes effect with one of its renames.
+        "rename",
+        *(
+            pytest.param(call, marks=pytest.mark.long)
+            for call in ("mkdir", "write", "fsync", "fdatasync", "unlink", "rmdir")
+        ),
+    ],
 )
 def test_a_kill_at_any_step_of_a_migration_loses_nothing(call, tmp_path):
     # Some processors have only the calls that end in "at".
@@ -96,22 +152,22 @@ def refusal(stored, processes, program=TODAY, **options):
     return output
 
 
-def upgraded(archive, home, release=FORMER):
+def upgraded(archive, home, release=LEVEL_1):
     """Stored directories that today's program has used."""
     stored = Stored(release, archive, home)
     with Processes() as processes:
         [node] = stored.start(processes)
         node.ready()
         wait_until((stored.directories[0] / "format").exists, what="the raised level")
-        node.terminate()
-        assert ("raised the ledger's level" if release == FORMER else MIGRATED) in node.output
+        node.stop()
+        assert ("raised the ledger's level" if release == LEVEL_1 else MIGRATED) in node.output
     return stored
 
 
 def test_a_directory_of_a_newer_release_is_refused_with_that_release(tmp_path, processes):
     stored = upgraded("single-log.tar.gz", tmp_path)
     path = stored.directories[0] / "format"
-    version = run(TODAY, "--version").stdout.split()[1]
+    version = version_of(TODAY)
     path.write_text("format 200\nrelease 31.4.0\nsomething new\n")
     (stored.directories[0] / "vote.tmp").write_text("only that release knows what this is")
     output = refusal(stored, processes)
@@ -122,7 +178,7 @@ def test_a_directory_of_a_newer_release_is_refused_with_that_release(tmp_path, p
     ("version", "remedy"), [(5, "start the program that wrote it"), (200, "start a newer release")]
 )
 def test_a_directory_of_an_unknown_format_is_refused(version, remedy, tmp_path, processes):
-    stored = Stored(FORMER, "single-log.tar.gz", tmp_path)
+    stored = Stored(LEVEL_1, "single-log.tar.gz", tmp_path)
     path = stored.directories[0] / "identity"
     file = bytearray(path.read_bytes())
     file[24] = version
@@ -148,13 +204,13 @@ def test_a_directory_with_files_of_two_formats_is_refused(name, is_reversed, tmp
 
 
 def test_files_that_no_migration_has_left_are_not_moved_into_place(tmp_path, processes):
-    stored = Stored(FORMER, "single-snapshot.tar.gz", tmp_path)
+    stored = Stored(LEVEL_1, "single-snapshot.tar.gz", tmp_path)
     other = upgraded("single-log.tar.gz", tmp_path / "other", FORMAT_3)
     shutil.copytree(other.directories[0], stored.directories[0] / "migration")
     assert "only partly migrated" in refusal(stored, processes)
 
 
-@pytest.mark.parametrize("release", RELEASES, ids=str)
+@each_release
 def test_a_read_only_directory_is_refused(release, tmp_path, processes):
     stored = Stored(release, "single-log.tar.gz", tmp_path)
     script = 'mount --bind -o ro "$0" "$0" && exec "$@"'
@@ -183,7 +239,16 @@ def test_the_directory_of_another_node_is_not_migrated(tmp_path, processes):
     assert "not to node 0123456789abcdef" in refusal(stored, processes)
 
 
-@pytest.mark.parametrize("release", RELEASES, ids=str)
-def test_the_former_release_refuses_an_upgraded_directory(release, tmp_path, processes):
-    stored = upgraded("single-log.tar.gz", tmp_path, release)
-    assert "start a newer release" in refusal(stored, processes, FORMER.program)
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("release", "message"),
+    [(FORMAT_3, "this release reads version 3"), (LEVEL_1, "start a newer release")],
+    ids=str,
+)
+@pytest.mark.parametrize("written_by", [FORMAT_3, LEVEL_1], ids=str)
+def test_a_release_of_a_lower_level_refuses_an_upgraded_directory(
+    written_by, release, message, tmp_path, processes
+):
+    stored = upgraded("single-log.tar.gz", tmp_path, written_by)
+    stored.flags = list(expectations(release)["flags"])
+    assert message in refusal(stored, processes, release.program)

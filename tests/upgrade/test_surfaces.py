@@ -5,11 +5,10 @@ from fnmatch import fnmatchcase
 
 import pytest
 
-from releases import FORMER, RELEASES, TODAY
+from nodes import run
+from releases import FORMER, JOINING, RELEASES, TODAY, each_release, newest_or_long
+from stored import expectations
 from surface import arguments, facts, record, scenario
-from surface.program import Program
-
-PROGRAM = Program(TODAY)
 
 # What cannot hold beside the meaning that a later release gave to the same name, as patterns for
 # section, subject and fact. docs/operations/upgrading.md has a row for each.
@@ -23,21 +22,6 @@ EXCEPTIONS = {
         ("commands", "turnstile worker", "*"),
     ],
 }
-
-each_release = pytest.mark.parametrize("release", RELEASES, ids=str)
-
-
-@pytest.fixture(scope="module")
-def played(tmp_path_factory):
-    folder = tmp_path_factory.mktemp("today")
-    with scenario.played(PROGRAM, PROGRAM, folder, FORMER.stored / "history.jsonl") as played:
-        served = record.served(played)
-    return played, served
-
-
-@pytest.fixture(scope="module")
-def demos(tmp_path_factory):
-    return scenario.demos(PROGRAM, tmp_path_factory.mktemp("demos"))
 
 
 def assert_kept(release, section, today):
@@ -56,80 +40,106 @@ def assert_kept(release, section, today):
     )
 
 
-@each_release
-@pytest.mark.parametrize("section", ["openapi", "http", "metrics", "output"])
-def test_a_cluster_shows_everything_that_a_release_showed(release, section, played):
-    assert_kept(release, section, played[1][section])
+@pytest.mark.fixed_deadlines
+def test_a_cluster_and_its_commands_show_everything_that_a_release_showed(tmp_path):
+    with scenario.played(TODAY, TODAY, tmp_path, FORMER.stored / "history.jsonl") as played:
+        served = record.served(played)
+    for release in RELEASES:
+        for section, today in served.items():
+            assert_kept(release, section, today)
+        assert_alerts_have_their_metrics(release, served["metrics"])
+    assert_each_route_and_json_command_has_a_step(played, served["openapi"])
+    assert_former_fields_equal_their_successors(played.printed)
 
 
-@each_release
-def test_the_demo_prints_every_field_of_a_release(release, demos):
-    assert_kept(release, "demo", demos.output)
+# A demo that has not measured anything in its three seconds prints no result.
+@pytest.mark.timed
+@pytest.mark.fixed_deadlines
+def test_the_demo_prints_every_field_of_each_release(tmp_path):
+    demos = scenario.demos(TODAY, tmp_path)
+    for release in RELEASES:
+        assert_kept(release, "demo", demos.output)
+    demo = demos.printed["demo --seconds 3 --json"]
+    assert_same(demo, lost="unanswered", killed_node="killedNode", rejected_by_platform="refused")
+    assert demo["all_promises_hold"] == (demo["verdict"] != "violated")
+    waits = {str(one["niceness"]): one["waitSeconds"] for one in demo["byNiceness"]}
+    assert demo["wait_p99_seconds"] == {key: wait["p99"] for key, wait in waits.items() if wait}
 
 
-@each_release
-def test_every_command_and_flag_of_a_release_is_accepted(release):
-    recorded = record.read(release)["commands"]
-    assert_kept(release, "commands", arguments.accepted_commands(PROGRAM, recorded))
+def recorded_by_all(section):
+    """The facts that any release has recorded, so that today's program is asked only once."""
+    merged = {}
+    for release in RELEASES:
+        for subject, found in record.read(release)[section].items():
+            merged.setdefault(subject, set()).update(found)
+    return merged
 
 
-@each_release
-def test_every_setting_of_a_release_works_in_every_source(release, tmp_path):
-    recorded = record.read(release)["settings"]
+def test_every_command_and_flag_of_each_release_is_accepted():
+    accepted = arguments.accepted_commands(TODAY, recorded_by_all("commands"))
+    for release in RELEASES:
+        assert_kept(release, "commands", accepted)
+
+
+def test_every_setting_of_each_release_works_in_every_source(tmp_path):
+    recorded = recorded_by_all("settings")
     assert all({"file", "environment", "flag"} < sources for sources in recorded.values())
-    assert_kept(release, "settings", arguments.accepted_settings(PROGRAM, recorded, tmp_path))
+    accepted = arguments.accepted_settings(TODAY, recorded, tmp_path)
+    for release in RELEASES:
+        assert_kept(release, "settings", accepted)
 
 
 @each_release
-def test_the_settings_file_of_a_release_is_valid(release):
-    run = PROGRAM.run("config", "check", "--config", release.stored / "turnstile.toml")
-    assert (run.returncode, run.stdout) == (0, "ok\n"), run.stderr
+def test_the_settings_files_of_a_release_are_valid(release):
+    commands = expectations(release)["files"]
+    for file in release.stored.glob("*.toml"):
+        ran = run(TODAY, *(file if word == "FILE" else word for word in commands[file.name]))
+        assert (ran.returncode, ran.stdout) == (0, "ok\n"), ran.stderr
 
 
 @each_release
 def test_the_history_of_a_release_passes_the_check(release):
-    run = PROGRAM.run("check", release.stored / "history.jsonl")
-    assert run.returncode == 0, run.stdout + run.stderr
+    ran = run(TODAY, "check", release.stored / "history.jsonl")
+    assert ran.returncode == 0, ran.stdout + ran.stderr
 
 
-@each_release
-def test_the_alerts_of_a_release_use_metrics_that_exist(release, played):
+def assert_alerts_have_their_metrics(release, metrics):
     rules = (release.source / "deploy/alerts.yml").read_text()
     used = {name.removesuffix("_bucket") for name in re.findall(r"turnstile_\w+", rules)}
     assert len(used) > 5
-    assert used <= played[1]["metrics"].keys()
+    assert used <= metrics.keys()
 
 
-def test_the_scenario_has_a_step_for_every_route_and_json_command(played, demos):
+def assert_each_route_and_json_command_has_a_step(steps, openapi):
     """Otherwise the record of the next release would not protect them."""
-    steps, served = played
     called = [step.partition("?")[0].split()[:2] for step in steps.http]
-    for operation in served["openapi"].keys() - {"problem"}:
+    for operation in openapi.keys() - {"problem"}:
         method, path = operation.split()
         pattern = re.sub(r"\{\w+\}", "[^/]+", path)
         assert any(used == method and re.fullmatch(pattern, to) for used, to in called), operation
-    printed = [f"turnstile {step} " for step in [*steps.printed, *demos.printed]]
-    for command, page in arguments.help_pages(PROGRAM).items():
+    printed = [f"turnstile {step} " for step in [*steps.printed, *scenario.DEMOS]]
+    for command, page in arguments.help_pages(TODAY).items():
         if "--json" in arguments.listed_flags(page):
             assert any(step.startswith(f"{command} ") for step in printed), command
 
 
+@newest_or_long(JOINING)
 @pytest.mark.parametrize("former", ["nodes", "commands"])
-def test_commands_work_with_nodes_of_the_other_release(former, tmp_path):
+@pytest.mark.fixed_deadlines
+def test_commands_work_with_nodes_of_the_other_release(release, former, tmp_path):
     """During a rolling upgrade, an operator has either program and meets both kinds of node."""
-    programs = [PROGRAM, Program(FORMER.program)]
+    programs = [TODAY, release.program]
     cli, server = programs if former == "nodes" else reversed(programs)
-    with scenario.played(cli, server, tmp_path, FORMER.stored / "history.jsonl") as played:
-        assert_kept(FORMER, "output", played.output)
+    with scenario.played(cli, server, tmp_path, release.stored / "history.jsonl") as played:
+        assert_kept(release, "output", played.output)
 
 
-def test_former_fields_have_the_values_of_their_successors(played, demos):
-    printed = {**played[0].printed, **demos.printed}
+def assert_same(found, **successors):
+    for former, current in successors.items():
+        assert found[former] == found[current], former
 
-    def assert_same(found, **successors):
-        for former, current in successors.items():
-            assert found[former] == found[current], former
 
+def assert_former_fields_equal_their_successors(printed):
     def of(start):
         return next(value for step, value in printed.items() if step.startswith(start))
 
@@ -151,8 +161,3 @@ def test_former_fields_have_the_values_of_their_successors(played, demos):
     policy = {"platform": "p", "connection": "idle", "rateLimits": [limit]}
     assert of("limits set") == {**policy, "hasReplaced": False}
     assert of("limits get") == policy
-    demo = printed["demo --seconds 3 --json"]
-    assert_same(demo, lost="unanswered", killed_node="killedNode", rejected_by_platform="refused")
-    assert demo["all_promises_hold"] == (demo["verdict"] != "violated")
-    waits = {str(one["niceness"]): one["waitSeconds"] for one in demo["byNiceness"]}
-    assert demo["wait_p99_seconds"] == {key: wait["p99"] for key, wait in waits.items() if wait}

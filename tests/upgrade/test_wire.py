@@ -7,12 +7,15 @@ import uuid
 
 import grpc
 import pytest
+from harness import PATIENCE, free_addresses
 
-from nodes import TIMEOUT, field, free_addresses
+from nodes import field
 from releases import TODAY
 
 ID = uuid.UUID("0a9f1c5e-2f5b-4c41-9d52-6a1f0e6b7c88")
 
+# A node refuses a try that it could not decide within a second.
+pytestmark = pytest.mark.fixed_deadlines
 
 KEY = field(1, b"slack") + field(2, b"acme")
 
@@ -32,7 +35,7 @@ def channel(processes):
 
 
 def call(channel, method, request):
-    return channel.unary_unary(f"/turnstile.v1.{method}")(request, timeout=TIMEOUT)
+    return channel.unary_unary(f"/turnstile.v1.{method}")(request, timeout=PATIENCE)
 
 
 @pytest.mark.parametrize("method", ["Acquire", "TryAcquire"])
@@ -46,7 +49,7 @@ def test_16_bytes_and_their_uuid_are_one_request(channel):
     call(channel, "ThrottleService/Acquire", field(1, acquire(b"first")))
     requests = queue.SimpleQueue()
     session = channel.stream_stream("/turnstile.v1.ThrottleService/Session")
-    responses = session(iter(requests.get, None), timeout=TIMEOUT)
+    responses = session(iter(requests.get, None), timeout=PATIENCE)
     requests.put(field(2, acquire(ID.bytes)))
     # The answer to a later try shows that the acquire has arrived.
     requests.put(field(3, acquire(b"\xfe" * 16)))

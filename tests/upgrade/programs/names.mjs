@@ -1,5 +1,6 @@
 /**
- * Prints the public surface of a built package as JSON: `node names.mjs PACKAGE`.
+ * Prints the public surface of a built package as JSON: `node names.mjs ABSOLUTE_PATH`. A release
+ * keeps the output as `typescript_names.json`.
  *
  * `offers` lists what a program can rely on. `demands` lists, by type, the members that a program
  * must supply if it creates a value of an interface, or extends an abstract class.
@@ -74,4 +75,4 @@ for (const [path, entry] of entries) {
     }
   }
 }
-console.log(JSON.stringify({ offers: [...offers], demands }));
+console.log(JSON.stringify({ offers: [...offers], demands }, null, 1));

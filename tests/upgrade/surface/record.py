@@ -10,10 +10,10 @@ import sys
 import tempfile
 from pathlib import Path
 
+from nodes import call
 from releases import Release
 from surface import arguments, facts, scenario
 from surface.facts import Section
-from surface.program import Program, call
 
 
 def read(release: Release) -> dict[str, Section]:
@@ -36,7 +36,7 @@ def served(played: scenario.Scenario) -> dict[str, Section]:
 
 
 def write(release: Release, folder: Path) -> None:
-    program = Program(release.program)
+    program = release.program
     with scenario.played(program, program, folder, release.stored / "history.jsonl") as played:
         sections = served(played)
     sections["demo"] = scenario.demos(program, folder).output

@@ -7,19 +7,24 @@ depends on it. New routes and commands get new steps.
 from __future__ import annotations
 
 import json
+import select
 import shlex
 import socket
+import subprocess
+import sys
 from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from harness import wait_until
+from harness import PATIENCE, Cluster, wait_until
 
+from nodes import Processes, call, run
 from surface import facts
 from surface.facts import Section
-from surface.program import TIMEOUT_SECONDS, Program, call, ready_line
+
+DEMOS = ("demo --seconds 3 --json", "demo --seconds 3 --allocation --json")
 
 _ID = "0123456789abcdef0123456789abcdef"
 _HOURLY = {"requestCount": 1, "windowSeconds": 3600}
@@ -38,7 +43,7 @@ source = "a test"
 class Scenario:
     """The command line of one program, the nodes of the same or another, and what they answer."""
 
-    cli: Program
+    cli: Path
     nodes: list[str]
     folder: Path
     http: Section = field(default_factory=dict)
@@ -61,13 +66,14 @@ class Scenario:
     def command(self, step: str, note: str = "", **values: object) -> None:
         """Runs a command, and notes its exit code and the facts of its last JSON value."""
         arguments = shlex.split(step.format(**values))
-        run = self.cli.run(*arguments, env={"TURNSTILE_NODES": ",".join(self.nodes)})
-        if run.stderr.startswith("error: "):
+        ran = run(self.cli, *arguments, env={"TURNSTILE_NODES": ",".join(self.nodes)})
+        print(step, ran.stderr, file=sys.stderr)
+        if ran.stderr.startswith("error: "):
             return
-        text = run.stderr if arguments[0] == "exec" else run.stdout
+        text = ran.stderr if arguments[0] == "exec" else ran.stdout
         step = f"{step} {note}".strip()
         # Whether a run can be judged depends on how busy the machine is.
-        self.output[step] = {"runs" if arguments[0] == "demo" else f"exit {run.returncode}"}
+        self.output[step] = {"runs" if arguments[0] == "demo" else f"exit {ran.returncode}"}
         if "--json" in arguments and text:
             is_indented = text.startswith("{\n")
             self.printed[step] = json.loads(text if is_indented else text.splitlines()[-1])
@@ -75,18 +81,18 @@ class Scenario:
 
 
 @contextmanager
-def played(cli: Program, server: Program, folder: Path, history: Path) -> Iterator[Scenario]:
+def played(cli: Path, server: Path, folder: Path, history: Path) -> Iterator[Scenario]:
     """Plays all steps that need a cluster, which then runs until the block ends."""
     flags = ["--enable-fault-injection"]
-    if "--gateway-allow-hosts" in server.run("node", "--help").stdout:
+    if "--gateway-allow-hosts" in run(server, "node", "--help").stdout:
         flags += ["--gateway-allow-hosts", "127.0.0.1"]
     (folder / "platform.toml").write_text(_PLATFORM)
-    with ExitStack() as stack:
-        lines = stack.enter_context(server.cluster(folder, *flags))
-        emulator = server.background("platform", "--limits", folder / "platform.toml")
-        platform = ready_line(stack.enter_context(emulator))["listening"]
-        scenario = Scenario(cli, [line["listening"] for line in lines], folder)
-        scenario.output["node"] = set(facts.fields(lines[0]))
+    with Processes() as stack:
+        cluster = stack.enter_context(Cluster.start(folder, flags, program=server))
+        wait_until(lambda: all(map(_is_complete, cluster.addresses)), what="three voters")
+        platform = _start_platform(stack, server, folder / "platform.toml")
+        scenario = Scenario(cli, cluster.addresses, folder)
+        scenario.output["node"] = set(facts.fields(cluster.nodes[0].wait_until_serving()))
         _slots(scenario)
         stack.enter_context(_waiting_request(scenario))
         _operator_calls(scenario)
@@ -104,12 +110,26 @@ def played(cli: Program, server: Program, folder: Path, history: Path) -> Iterat
         yield scenario
 
 
-def demos(cli: Program, folder: Path) -> Scenario:
+def demos(cli: Path, folder: Path) -> Scenario:
     """Plays the demos, which start their own clusters."""
     scenario = Scenario(cli, [], folder)
-    scenario.command("demo --seconds 3 --json")
-    scenario.command("demo --seconds 3 --allocation --json")
+    for step in DEMOS:
+        scenario.command(step)
     return scenario
+
+
+def _is_complete(node: str) -> bool:
+    # A new node gets ready only after it has heard from all voters itself.
+    is_ready = call(node, "GET", "/readyz").status == 200
+    return is_ready and len(call(node, "GET", "/v1/cluster").body["voters"]) == 3
+
+
+def _start_platform(processes: Processes, program: Path, limits: Path) -> str:
+    """Starts the emulator of a platform, and returns its address."""
+    pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
+    output = processes.start(program, "platform", "--limits", limits, **pipes).stdout
+    assert select.select([output], [], [], PATIENCE)[0], "the platform did not start"
+    return str(json.loads(output.readline())["listening"])
 
 
 def _slots(scenario: Scenario) -> None:
@@ -140,7 +160,7 @@ def _waiting_request(scenario: Scenario) -> Iterator[None]:
         caller.sendall(f"{head}Content-Length: {len(text)}\r\n\r\n{text}".encode())
         wait_until(
             lambda: call(address, "GET", "/v1/connections/p/busy").body["waiting"],
-            TIMEOUT_SECONDS,
+            PATIENCE,
             "a waiting request",
         )
         yield
@@ -257,7 +277,7 @@ def _operator_commands(scenario: Scenario) -> None:
 
 
 def _scopes(scenario: Scenario) -> None:
-    if "--scope" not in scenario.cli.run("pause", "--help").stdout:
+    if "--scope" not in run(scenario.cli, "pause", "--help").stdout:
         return
     scenario.request("PUT /v1/limits/p/parts?scope=a*", {"rateLimits": [_HOURLY]})
     scenario.request("POST /v1/connections/p/parts/penalize", {"seconds": 60, "scope": "a"})
@@ -297,7 +317,7 @@ def _waiters(scenario: Scenario) -> None:
 
 
 def _state(scenario: Scenario) -> None:
-    exported = scenario.cli.run("export", env={"TURNSTILE_NODES": ",".join(scenario.nodes)})
+    exported = run(scenario.cli, "export", env={"TURNSTILE_NODES": ",".join(scenario.nodes)})
     file = scenario.folder / "state.jsonl"
     file.write_text(exported.stdout)
     scenario.command("export")

@@ -1,4 +1,4 @@
-//! What the types of the deprecated Rust names do not prove. `test_rust.py` compiles and runs it.
+//! What the types of the deprecated Rust names do not prove.
 
 use std::time::Duration;
 

@@ -1,0 +1,160 @@
+"""The tests that each release had for its clients pass with today's clients and today's node.
+
+A release lists the exceptions in ``client_tests_left_out.txt``, as ``LANGUAGE FILE`` or as
+``LANGUAGE FILE::TEST``, where ``*`` stands for any text. Many of these tests bound real time, so
+each has three attempts, and the short form runs only files in which a stall rarely matters.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import shutil
+import sys
+from collections.abc import Callable, Iterable
+from fnmatch import fnmatchcase
+from pathlib import Path
+
+import pytest
+
+from client_packages import attempt, python_package, typescript_package, typescript_project
+from releases import ATTEMPTS, FORMER, RELEASES, Release
+
+Failures = dict[str, str]
+"""The output of each test that has failed, by ``FILE::TEST``."""
+
+# Files of the newest release that use a fake with its own clock, or only check values.
+SHORT_PYTHON = (
+    "test_connection.py",
+    "test_deprecated.py",
+    "test_durations.py",
+    "test_errors.py",
+    "test_limit_kinds.py",
+    "test_numbers.py",
+    "test_schedules.py",
+    "test_testing.py",
+    "test_testing_holds.py",
+)
+SHORT_TYPESCRIPT = (
+    "test/deprecated.test.ts",
+    "test/fake.test.ts",
+    "test/fake_headroom_tickets.test.ts",
+    "test/fake_holds.test.ts",
+    "test/limit_kinds.test.ts",
+)
+
+
+def forms(short: tuple[str, ...]) -> pytest.MarkDecorator:
+    """Runs a test with these files of the newest release, and in the long form with all."""
+    long = [pytest.param(it, (), marks=pytest.mark.long, id=f"{it}-all") for it in RELEASES]
+    cases = [pytest.param(FORMER, short, id=f"{FORMER}-short"), *long]
+    return pytest.mark.parametrize(("release", "selection"), cases)
+
+
+def is_left_out(release: Release, language: str, name: str) -> bool:
+    names = (f"{language} {name}", f"{language} {name.partition('::')[0]}")
+    # Brackets are a part of the names of tests.
+    patterns = (line.replace("[", "[[]") for line in release.listed("client_tests_left_out.txt"))
+    return any(fnmatchcase(one, pattern) for pattern in patterns for one in names)
+
+
+def assert_pass(
+    release: Release, language: str, files: Iterable[str], run: Callable[[list[str]], Failures]
+) -> None:
+    """Runs the files, and then again the tests that have failed in every attempt so far."""
+    pending = [file for file in files if not is_left_out(release, language, file)]
+    assert pending
+    for number in range(ATTEMPTS):
+        failures = run(pending)
+        pending = [
+            name
+            for name in failures
+            if not is_left_out(release, language, name) and (number == 0 or name in pending)
+        ]
+        if not pending:
+            return
+    pytest.fail("\n\n".join(f"{language} {name}\n{failures[name]}" for name in pending), False)
+
+
+@pytest.fixture
+def variables(tmp_path: Path) -> dict[str, str]:
+    """Keeps the tests away from the local node of the user."""
+    (tmp_path / "home").mkdir(mode=0o700)
+    return dict.fromkeys(("HOME", "XDG_RUNTIME_DIR", "TMPDIR"), str(tmp_path / "home"))
+
+
+@forms(SHORT_PYTHON)
+def test_the_python_tests_of_a_release_pass(
+    release: Release, selection: tuple[str, ...], variables: dict[str, str]
+) -> None:
+    tests = release.source / "clients/python/tests"
+    flags = ["-q", "-rfE", "--tb=short", "-pno:cacheprovider", "--continue-on-collection-errors"]
+    # The releases turn warnings into errors, but a deprecated name still works.
+    flags.append("-Wignore::DeprecationWarning")
+    # pytest cuts the lines of its summary to the width of the terminal.
+    variables |= {"PYTHONPATH": str(python_package()), "COLUMNS": "1000"}
+
+    def run(names: list[str]) -> Failures:
+        ran = attempt(sys.executable, "-m", "pytest", *flags, *names, cwd=tests, **variables)
+        print(ran.stdout, ran.stderr)
+        failed = dict(re.findall(r"^(?:FAILED|ERROR) (test_.*?)(?: - (.*))?$", ran.stdout, re.M))
+        assert bool(failed) == bool(ran.returncode)
+        return failed
+
+    files = selection or sorted(file.name for file in tests.glob("test_*.py"))
+    assert_pass(release, "python", files, run)
+
+
+def compile_with_todays_package(release: Release, folder: Path) -> Path:
+    """Checks the types of a release's tests and examples, and returns the project with them."""
+    package, client = typescript_package(), release.source / "clients/typescript"
+    # Some tests read files of their repository, such as the cases of refusals.
+    for name in ("docs", "proto", "src", "tests"):
+        (folder / name).symlink_to(release.source / name)
+    (folder / "clients").mkdir()
+    project = typescript_project(package, folder / "clients")
+    shutil.copy(client / "tsconfig.json", project)
+    parts = {"test": client / "test", "examples": client / "examples"}
+    parts["service"] = release.source / "examples/connectors-worker/src"
+    for name, source in parts.items():
+        if source.exists():
+            shutil.copytree(source, project / name, ignore=shutil.ignore_patterns("*.json"))
+    # The tests import the package by the path of its source.
+    (project / "build").mkdir()
+    for place in (project, project / "build"):
+        (place / "src").symlink_to(package / "dist")
+    settings = json.dumps({"extends": "./tsconfig.json", "include": list(parts)})
+    (project / "all.json").write_text(settings)
+    ran = attempt("tsc", "-p", "all.json", "--declaration", "false", cwd=project)
+    errors = re.findall(r"^(\S+)\(\d+,\d+\): (error .*)", ran.stdout, re.MULTILINE)
+    assert bool(errors) == bool(ran.returncode), ran.stdout + ran.stderr
+    unlisted = [it for it in errors if not is_left_out(release, "typescript", f"{it[0]}::types")]
+    if unlisted:
+        pytest.fail("\n".join(map(": ".join, unlisted)), False)
+    return project
+
+
+@forms(SHORT_TYPESCRIPT)
+def test_the_typescript_tests_and_examples_of_a_release_compile_and_pass(
+    release: Release, selection: tuple[str, ...], variables: dict[str, str], tmp_path: Path
+) -> None:
+    project = compile_with_todays_package(release, tmp_path)
+
+    def failures_of(file: str) -> Failures:
+        built = Path("build", file).with_suffix(".js")
+        node = ("node", "--disable-warning=TurnstileWarning", "--test-reporter=tap")
+        ran = attempt("timeout", "10m", *node, built, cwd=project, **variables)
+        print(ran.stdout, ran.stderr)
+        found = re.findall(r"^ *not ok \d+ - ([^\n]*)\n(.*?)^ *\.\.\.$", ran.stdout, re.M | re.S)
+        # A test whose subtest has failed is reported, too.
+        failed = {f"{file}::{name}": text for name, text in found if "subtestsFailed" not in text}
+        return failed or ({file: ran.stderr} if ran.returncode else {})
+
+    def run(names: list[str]) -> Failures:
+        files = sorted({name.partition("::")[0] for name in names})
+        return {name: text for file in files for name, text in failures_of(file).items()}
+
+    tests = [*project.glob("test/*.test.ts"), *project.glob("examples/test/*.test.ts")]
+    files = selection or sorted(os.path.relpath(file, project) for file in tests)
+    assert_pass(release, "typescript", files, run)
