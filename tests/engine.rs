@@ -1,4 +1,5 @@
-//! The tests that need only the engine: the simulator, the model checker, and the oracles of limits.
+//! The tests that need only the engine: the simulator, the model checker, and the oracles of
+//! limits.
 //!
 //! This program belongs to the engine's crate, so it is optimised as the engine is, and a change in
 //! another crate does not build it again.

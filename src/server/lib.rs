@@ -1,4 +1,5 @@
-//! The complete node of Turnstile: its settings, and its public port with gRPC, HTTP and the gateway.
+//! The complete node of Turnstile: its settings, and its public port with gRPC, HTTP and the
+//! gateway.
 //!
 //! Programs use the crate `turnstile`. What is public here and not exported there may change.
 

@@ -1,5 +1,5 @@
-//! Writes `src/core/wire/v1/generated.rs` and `src/core/wire/v1/descriptors.bin` from `proto/turnstile/v1`.
-//! With `--check`, it only compares them, and fails if they are not current.
+//! Writes `src/core/wire/v1/generated.rs` and `src/core/wire/v1/descriptors.bin` from
+//! `proto/turnstile/v1`. With `--check`, it only compares them, and fails if they are not current.
 
 use std::error::Error;
 use std::fs;

@@ -19,7 +19,8 @@ use crate::stop_reason::StopReason;
 /// The reason why an acquire ended without a permit. There is one variant for each decision that
 /// the caller can make.
 ///
-/// If the connection has scopes, match on [`AcquireError::kind`] or [`AcquireError::without_scope`].
+/// If the connection has scopes, match on [`AcquireError::kind`] or
+/// [`AcquireError::without_scope`].
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 #[non_exhaustive]
 pub enum AcquireError {

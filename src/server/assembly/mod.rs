@@ -37,8 +37,8 @@ use crate::settings::Security;
 /// The released target of this module's events.
 const TARGET: &str = "turnstile::cli::node";
 
-/// A node with all that `turnstile node` has: settings, declared limits, probes, the public API, the
-/// gateway and the page.
+/// A node with all that `turnstile node` has: settings, declared limits, probes, the public API,
+/// the gateway and the page.
 ///
 /// ```
 /// # mod turnstile { pub use {turnstile_core::*, turnstile_server::assembly::*}; }
@@ -110,7 +110,8 @@ impl Server {
             }
             let recovery = Recovery::default();
             port.offer_recovery(&recovery, &gate);
-            // Cancelling the start is like a crash, which the log survives. Nothing was granted yet.
+            // Cancelling the start is like a crash, which the log survives. Nothing was granted
+            // yet.
             let starting = unless(&mut cancelled, Node::start_with(values.node, recovery));
             let Some(node) = port.while_starting(starting).await.transpose()? else {
                 return Ok(None);
@@ -199,8 +200,8 @@ impl Server {
         }
     }
 
-    /// Closes the public port, and then stops the node as [`Node::shutdown`] does. Calls to the port
-    /// have 5 s to end, and those that the gateway has forwarded have `gateway_drain`.
+    /// Closes the public port, and then stops the node as [`Node::shutdown`] does. Calls to the
+    /// port have 5 s to end, and those that the gateway has forwarded have `gateway_drain`.
     pub async fn shutdown(self) {
         let Self { node, closing, mut serving, .. } = self;
         tracing::info!(target: TARGET, node = %node.id(), "shutting down");

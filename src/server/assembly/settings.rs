@@ -14,8 +14,8 @@ use crate::spelling::without_secrets;
 /// variables and the same file.
 ///
 /// Two defaults differ, so that a worker runs without any setting: the log is in memory, and the
-/// public port is a free one on loopback. `log`, `log_format`, `threads` and `otlp_endpoint` have no
-/// effect, because the logger, the runtime and the tracer are those of your program.
+/// public port is a free one on loopback. `log`, `log_format`, `threads` and `otlp_endpoint` have
+/// no effect, because the logger, the runtime and the tracer are those of your program.
 #[derive(Debug, Clone)]
 pub struct Settings {
     pub(super) values: Values,

@@ -232,8 +232,8 @@ impl Problem {
         Self::unavailable(code, message)
     }
 
-    /// For the last arm of a match on an error of another crate, which the compiler requires. clippy
-    /// reports each variant that would reach it.
+    /// For the last arm of a match on an error of another crate, which the compiler requires.
+    /// clippy reports each variant that would reach it.
     pub(crate) fn unlisted(message: String) -> Self {
         Self::unavailable("NODE_FAILED", message)
     }

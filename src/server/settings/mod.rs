@@ -1,5 +1,5 @@
-//! The settings of a node. Flags or the calls of a program override the environment, which overrides
-//! the file and the defaults. [`table`] declares each of them.
+//! The settings of a node. Flags or the calls of a program override the environment, which
+//! overrides the file and the defaults. [`table`] declares each of them.
 //!
 //! ```text
 //! flags, TURNSTILE_*, file, defaults ──► the strongest value ──► its rule ──► Values

@@ -1,4 +1,5 @@
-//! The strongest source of settings: the flags of the program, or the calls of one that embeds a node.
+//! The strongest source of settings: the flags of the program, or the calls of one that embeds a
+//! node.
 
 use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};

@@ -252,9 +252,9 @@ settings! {
             default_text: "the host that the client calls",
             example: r#""https://turnstile.example.com""#,
         }
-        /// A header of `limit_by` names connections by a hash of its value, if its name has a word such
-        /// as key, token or auth. The headers that are known to carry credentials are always hashed.
-        /// Give all nodes the same list.
+        /// A header of `limit_by` names connections by a hash of its value, if its name has a word
+        /// such as key, token or auth. The headers that are known to carry credentials are always
+        /// hashed. Give all nodes the same list.
         GATEWAY_PLAIN_HEADERS: Vec<String> = HEADERS => gateway.plain_headers {
             name: "gateway_plain_headers",
             help: "Headers whose values name connections without being hashed",

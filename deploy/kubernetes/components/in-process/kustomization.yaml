@@ -1,6 +1,6 @@
-# For workers that start a node themselves: `Node::start` in Rust, `embedded()` in Python and
-# TypeScript. In each Deployment that has the label turnstile.dev/node: "true", the first container
-# gets the settings as variables.
+# For workers that start a node themselves: `Server::start` or `Node::start` in Rust, `embedded()` in
+# Python and TypeScript. In each Deployment that has the label turnstile.dev/node: "true", the first
+# container gets the settings as variables.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 components:

@@ -1,9 +1,14 @@
-# The same workers, if they are written in Rust and start a node themselves:
+# The same workers, if they are written in Rust and call `Server::start`, as
+# examples/connectors_worker.rs does. They need the variables and the probe of `embedded()`:
 # kubectl apply -k deploy/kubernetes/overlays/connectors-worker-library
+#
+# A worker that calls `Node::start` serves no probe. It needs only the component `in-process`.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
-  - ../../base
-  - ../../workers
-components:
-  - ../../components/in-process
+  - ../connectors-worker-embedded
+configMapGenerator:
+  - name: turnstile-settings
+    behavior: replace
+    files: [turnstile.toml]
+    options: {disableNameSuffixHash: true}
