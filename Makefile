@@ -1,5 +1,5 @@
-# Everything a developer or user runs. `make` alone lists the targets, in the order and the groups
-# (##@) of this file.
+# Everything a developer or user runs. `make` alone lists the main targets, and `make help-all` all of
+# them, in the order and the groups (##@) of this file.
 
 SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
@@ -10,10 +10,15 @@ export PATH := $(HOME)/.cargo/bin:$(PATH)
 CARGO_FLAGS := --locked --workspace --features cli,local-async,tower,reqwest-middleware,openapi
 DEMO_FLAGS ?=
 
+MAIN_TARGETS := cluster status logs kill restart stop demo test test-clients quick verify fix generate dist help-all
+
+# Lists the targets whose names match a pattern.
+list_targets = awk -F ':.*\#\# ' '/^\#\#@ / { group = gap substr($$0, 5) "\n" } \
+	/^[a-z-]+:.*\#\# / && $$1 ~ /^($(1))$$/ { printf "%s  make %-23s %s\n", group, $$1, $$2; group = ""; gap = "\n" }' $(MAKEFILE_LIST)
+
 .PHONY: help
 help:
-	@awk -F ':.*## ' '/^##@ / { printf "%s%s\n", gap, substr($$0, 5); gap = "\n" } \
-		/^[a-z-]+:.*## / { printf "  make %-23s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@$(call list_targets,$(subst $() ,|,$(MAIN_TARGETS)))
 
 ##@ A cluster on this machine
 
@@ -93,8 +98,25 @@ binary: toolchain
 ##@ Tests
 
 .PHONY: test
-test: toolchain schemathesis proto-check ## Run all tests
-	cargo test $(CARGO_FLAGS)
+test: proto-check test-untimed test-timed ## Run the tests in Rust: the engine, the simulator, real clusters and the docs
+
+# nextest runs the tests of all programs side by side. It is not required.
+HAS_NEXTEST := cargo nextest --version >/dev/null 2>&1
+
+.PHONY: test-untimed
+test-untimed: test-build schemathesis
+	if $(HAS_NEXTEST); then cargo nextest run $(CARGO_FLAGS) && cargo test $(CARGO_FLAGS) --doc; \
+	else cargo test $(CARGO_FLAGS) -- --skip timed::; fi
+
+# The few tests that bound real time, one after the other.
+.PHONY: test-timed
+test-timed: test-build
+	cargo test $(CARGO_FLAGS) --test cluster --test surfaces -- --test-threads 1 timed::
+
+# The example gives the dependencies the features that they have in tests.
+.PHONY: test-program
+test-program: toolchain
+	cargo build $(CARGO_FLAGS) --bin turnstile --example first
 
 .PHONY: test-build
 test-build: toolchain
@@ -449,19 +471,19 @@ conformance-mutants: toolchain clients/python/.venv/installed typescript-client 
 
 .PHONY: quick
 quick: toolchain ## Check the formatting, and lint and test the engine, in two minutes
-	cargo fmt --check
-	cargo clippy --locked --lib --no-default-features -- -D warnings -D clippy::float_arithmetic
-	cargo test --profile dev --locked --lib --no-default-features
+	cargo fmt --all --check
+	cargo clippy --locked --package turnstile-engine -- -D warnings -D clippy::float_arithmetic
+	cargo test --locked --package turnstile-engine --lib --config profile.dev.package.turnstile-engine.opt-level=0
 
 .PHONY: verify
 verify: lint test ## Check everything and change nothing
 
 .PHONY: lint
 lint: toolchain ## Check the formatting, lints, the small builds and the docs
-	cargo fmt --check
+	cargo fmt --all --check
 	cargo clippy $(CARGO_FLAGS) --all-targets -- -D warnings
 	cargo clippy --locked --lib --no-default-features -- -D warnings -D clippy::float_arithmetic
-	cargo clippy --locked --lib --features node -- -D warnings
+	cargo clippy --locked --lib -- -D warnings
 	cargo clippy --locked --lib --no-default-features --features client -- -D warnings
 	cargo clippy --locked --lib --no-default-features --features client,tls -- -D warnings
 	cargo clippy --locked --lib --no-default-features --features server -- -D warnings
@@ -483,7 +505,7 @@ lint-scripts: clients/python/.venv/installed connectors-worker-build ## Check th
 .PHONY: fix
 fix: toolchain ## Format, and apply what clippy can mend
 	cargo clippy $(CARGO_FLAGS) --all-targets --fix --allow-dirty --allow-staged
-	cargo fmt
+	cargo fmt --all
 
 .PHONY: generate
 generate: proto refusal-tables ## Write all generated files: protobuf code, reference pages and example settings
@@ -570,6 +592,12 @@ image: ## Build the container image with Docker, Podman or Buildah (IMAGE=turnst
 	@engine="$(ENGINE)"; \
 		[ -n "$$engine" ] || { echo "make: no container engine answers: start Docker, or install Podman or Buildah" >&2; exit 1; }; \
 		"$$engine" build -f deploy/Dockerfile -t "$(IMAGE)" $(IMAGE_FLAGS) .
+
+##@ Help
+
+.PHONY: help-all
+help-all: ## List all targets, also those for faults, proofs and benchmarks
+	@$(call list_targets,.*)
 
 .PHONY: toolchain
 toolchain:

@@ -133,7 +133,8 @@ fn rust_blocks_are_parts_of_examples_and_every_example_runs() {
     assert!(count >= 4, "only {count}");
     let node =
         ServerProcess::start(&mut turnstile(&["node", "--memory", "--listen", "127.0.0.1:0"]));
-    for file in files {
+    // That worker runs until SIGTERM. The tests of fleets start it.
+    for file in files.iter().filter(|file| !file.ends_with("connectors_worker.rs")) {
         let example = binary().parent().unwrap().join("examples").join(file.file_stem().unwrap());
         assert!(example.exists(), "{example:?} is missing; build it with cargo test");
         let nodes = node.address().to_string();

@@ -25,8 +25,14 @@ def log(cluster: Path, node: int, text: str) -> None:
         file.write(text)
 
 
-def test_help_lists_each_target_in_a_group_and_the_cluster_first() -> None:
-    groups = run("make", "help").split("\n\n")
+def test_help_lists_only_the_main_targets() -> None:
+    listed = re.findall(r"^  make (\S+)", run("make", "help"), re.MULTILINE)
+    assert {"demo", "test", "help-all"} <= set(listed)
+    assert len(listed) <= 16
+
+
+def test_help_all_lists_each_target_in_a_group_and_the_cluster_first() -> None:
+    groups = run("make", "help-all").split("\n\n")
     assert all(re.match(r"\w.*\n  make ", group) for group in groups)
     listed = [re.findall(r"^  make (\S+)", group, re.MULTILINE) for group in groups]
     assert listed[0][:4] == ["cluster", "status", "top", "logs"]

@@ -30,15 +30,19 @@ fi
 if [ "$wanted" = program ] && [ ! -x "$home/turnstile" ]; then
     source=$(tests/upgrade/release.sh source "$commit")
     echo "Compiling release $commit. This takes a few minutes, once." >&2
-    # The oldest release has no profile for the demo.
-    profile=()
-    grep -q '^\[profile.demo\]' "$source/Cargo.toml" || profile=(
-        --config 'profile.demo.inherits="dev"' --config profile.demo.opt-level=0
-        --config 'profile.demo.package."*".opt-level=0' --config profile.demo.debug=false
-    )
-    cargo build --quiet --locked --manifest-path "$source/Cargo.toml" --target-dir "$home/build" \
-        "${profile[@]}" --profile demo --features cli --bin turnstile
-    mv "$home/build/demo/turnstile" "$home/turnstile"
+    # With today's profile and the features of today's tests, the dependencies are already compiled.
+    # An example adds the features that they have in tests.
+    rm -rf "$home/build" && mkdir "$home/build" && cp -R "$source" "$home/build/source"
+    manifest=$home/build/source/Cargo.toml
+    awk '/^\[/ { kept = !/^\[profile/ } kept' "$source/Cargo.toml" >"$manifest"
+    awk '/^\[/ { kept = /^\[profile.dev/ } kept && !/^turnstile/' Cargo.toml >>"$manifest"
+    echo '[workspace]' >>"$manifest"
+    features=$(sed -n 's/^CARGO_FLAGS := .*--features //p' Makefile | tr , '\n' |
+        grep -xFf <(sed -n 's/ = \[.*//p' "$manifest") | paste -sd,)
+    CARGO_BUILD_BUILD_DIR=$(realpath -m "${CARGO_TARGET_DIR:-target}") CARGO_INCREMENTAL=0 \
+        cargo build --quiet --locked --manifest-path "$manifest" --target-dir "$home/build" \
+        --config profile.dev.debug=false --features "$features" --bin turnstile --example quickstart
+    mv "$home/build/debug/turnstile" "$home/turnstile"
     rm -rf "$home/build"
 fi
 

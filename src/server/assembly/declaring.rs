@@ -121,7 +121,10 @@ impl Declarer {
         };
         match &result {
             Err(error) if !self.has_failed && !self.declaration.settings.is_empty() => {
-                tracing::warn!(target: TARGET, %error, "cannot declare the settings file yet; trying again");
+                tracing::warn!(
+                    target: TARGET, %error,
+                    "cannot declare the settings file yet; trying again"
+                );
             }
             Ok(()) | Err(_) => {}
         }
@@ -155,19 +158,24 @@ impl Declarer {
         };
         let refused = self.admin.report_file(report).await?.refused;
         if refused > 0 {
-            tracing::error!(target: TARGET,
+            tracing::error!(
+                target: TARGET,
                 refused,
                 "the cluster has no room for some entries of the settings file; delete others, and \
                  change the file again"
             );
         }
         if is_new && !status.is_known && status.versions >= MAX_FILES {
-            tracing::error!(target: TARGET,
+            tracing::error!(
+                target: TARGET,
                 "the nodes have {MAX_FILES} different settings files, the maximum; the entries of \
                  this one wait until there are fewer"
             );
         } else if is_new {
-            tracing::info!(target: TARGET, entries = settings.len(), "declared the entries of the settings file");
+            tracing::info!(
+                target: TARGET, entries = settings.len(),
+                "declared the entries of the settings file"
+            );
         }
         self.reported = Some(current);
         Ok(())
@@ -206,7 +214,10 @@ impl Declarer {
                     match self.admin.set_upstream(name.clone(), upstream.clone()).await {
                         // The file is reported when the level is raised, with this entry.
                         Err(AdminError::UpgradeNeeded(error)) => {
-                            tracing::warn!(target: TARGET, upstream = %name, %error, "cannot register it yet");
+                            tracing::warn!(
+                                target: TARGET, upstream = %name, %error,
+                                "cannot register it yet"
+                            );
                         }
                         set => drop(set?),
                     }
@@ -214,13 +225,15 @@ impl Declarer {
             }
         }
         if is_new {
-            tracing::info!(target: TARGET,
+            tracing::info!(
+                target: TARGET,
                 "set the entries of the settings file; until all nodes are upgraded, an entry \
                  that leaves the file stays in the cluster"
             );
         }
         if is_new && let entries @ 1.. = self.postponed_entries() {
-            tracing::warn!(target: TARGET,
+            tracing::warn!(
+                target: TARGET,
                 entries,
                 "some entries of the settings file, such as those for scopes, concurrent calls or \
                  calendar quotas, do not apply yet; upgrade all nodes"

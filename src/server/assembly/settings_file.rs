@@ -90,13 +90,17 @@ impl SettingsFile {
                 }
                 if !others.is_empty() {
                     let settings = others.join(", ");
-                    tracing::warn!(target: TARGET, %path, settings, "changed settings apply at the next start");
+                    tracing::warn!(
+                        target: TARGET, %path, settings,
+                        "changed settings apply at the next start"
+                    );
                 }
                 Some(declaration)
             }
             Err(problems) => {
                 if self.problems.as_ref() != Some(&problems) {
-                    tracing::error!(target: TARGET,
+                    tracing::error!(
+                        target: TARGET,
                         %path, problems,
                         "the settings file is invalid; its former entries stay in force"
                     );

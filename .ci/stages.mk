@@ -1,0 +1,81 @@
+# The stages of .ci/run. Each begins when its prerequisites have ended.
+#
+# Tests mostly wait, for windows, leases and elections. So two lanes of them run beside the compiler,
+# which yields to every test.
+
+SHELL := /bin/bash
+STAGE = $(if $(filter $@,$(or $(ONLY),$@)),.ci/stage $@,true)
+# A test that fails does not stop its lane. .ci/run finds the failure in the stage's record.
+TEST = -$(STAGE)
+
+# The lints and the former release are compiled in a copy of the build folder, so that they use its
+# dependencies and do not wait for its lock.
+SECOND := env CARGO_TARGET_DIR=target/second
+FORMER := $(shell sed -n 's/^RELEASES = .*"\(.*\)".*/\1/p' tests/upgrade/releases.py)
+
+# The tests that bound real time run last, on an idle machine.
+timed: rust upgrade lint-rust lint-others
+	$(TEST) make --keep-going test-timed test-upgrade-timed
+
+toolchain:
+	$(STAGE) make toolchain
+
+tools: toolchain
+	$(STAGE) sh -c '.ci/packages && make test-tools sdks typescript-tests-build connectors-worker-build'
+
+program: toolchain
+	$(STAGE) sh -c 'make test-program && mkdir -p target/second && cp -au target/debug target/second'
+
+build-tests: program
+	$(STAGE) nice -n 10 make test-build
+
+former: program
+	$(STAGE) $(SECOND) nice -n 10 tests/upgrade/release.sh program $(FORMER)
+
+lint-rust: former
+	$(TEST) $(SECOND) nice -n 19 make lint proto-check
+
+lint-others: tools
+	$(TEST) nice -n 19 make --keep-going lint-python-client lint-typescript-client lint-scripts lint-page
+
+# The first lane.
+
+python: program tools
+	$(TEST) make --old-file=lint-python-client test-harness test-clients-python
+
+sdks: python
+	$(TEST) make test-sdks
+
+platforms: sdks
+	$(TEST) make --keep-going test-platforms test-holders
+
+deploy: platforms
+	$(TEST) make deploy-check
+
+rust: deploy build-tests
+	$(TEST) make --old-file=proto-check --old-file=test-timed test
+
+# The second lane.
+
+typescript: program tools
+	$(TEST) make --old-file=lint-typescript-client test-clients-typescript
+
+same-result: typescript
+	$(TEST) make test-same-result
+
+page: same-result
+	$(TEST) make test-page
+
+example: page
+	$(TEST) make test-connectors-worker
+
+packages: example
+	$(TEST) make test-packages
+
+conformance: packages build-tests
+	$(TEST) make --keep-going test-conformance
+
+upgrade: conformance former
+	$(TEST) make test-upgrade
+
+.PHONY: $(shell sed -n 's/^\([a-z-]*\):.*/\1/p' $(MAKEFILE_LIST))
