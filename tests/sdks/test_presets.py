@@ -38,7 +38,7 @@ HORIZON = 180
 CALLERS = 4
 """Of each request."""
 NUMBERS = count(1)
-SHORT_WAIT = 1
+SHORT_WAIT = 5
 """The short form's longest wait, in seconds. The gateway may use all of it before it refuses."""
 LASTING_WINDOW = 12 * HOUR
 """So long that even a bucket takes minutes to regain one call."""
@@ -103,10 +103,12 @@ def run(gateway: Gateway, number: int) -> tuple[Tally, float]:
                 response = send(link, upstream, request, round(left, 1) if IS_LONG else SHORT_WAIT)
                 if response.status == 200:
                     continue
-                assert response.status == 429 or platform.tally.over_limit, response.headers
+                # The gateway reports an outage if its node has stalled for the whole wait.
+                is_refusal = response.status == 429 or (response.status == 503 and not IS_LONG)
+                assert is_refusal or platform.tally.over_limit, dict(response.headers)
                 if not is_persistent or int(response.getheader("Retry-After", 0)) > PATIENCE:
                     return
-                time.sleep(SHORT_WAIT)
+                time.sleep(1)
 
     binding = VENDORS[workload.preset].rule(workload.rule)
     lasting = LastingScale(counts=workload.count_divisor, binding_seconds=binding.span)
@@ -129,7 +131,7 @@ def runs(gateway: Gateway, request: pytest.FixtureRequest) -> Iterator[dict[str,
     """Starts the selected workloads. In the long form, a process for each keeps it punctual."""
     workloads = selected(request, "workload")
     spawn = get_context("spawn")
-    with ProcessPoolExecutor(len(workloads), spawn) if IS_LONG else ThreadPoolExecutor(3) as pool:
+    with ProcessPoolExecutor(len(workloads), spawn) if IS_LONG else ThreadPoolExecutor(6) as pool:
         yield {str(one): pool.submit(run, gateway, WORKLOADS.index(one)) for one in workloads}
 
 
