@@ -39,7 +39,8 @@ class Cluster:
                 node.spawn()
             for node in cluster.nodes:
                 node.wait_until_serving()
-            wait_until(cluster.is_complete, what="a cluster of three owners")
+            wait_until(lambda: cluster._exited() or cluster.is_complete(), what="three owners")
+            assert not cluster._exited(), [node.output for node in cluster._exited()]
         except BaseException:
             cluster.end()
             raise
@@ -122,6 +123,9 @@ class Cluster:
         """Ends all nodes."""
         for node in self.nodes:
             node.end()
+
+    def _exited(self) -> list[NodeProcess]:
+        return [node for node in self.nodes if not node.is_running]
 
     def _running(self) -> Cluster:
         return Cluster([node for node in self.nodes if node.is_running])
