@@ -399,6 +399,11 @@ test-tools: schemathesis $(TEMPORAL) $(MINIMAL)/installed $(DEPLOY_CHECK)/instal
 failover: toolchain ## Kill owners, leading or not, and show how long nobody is served (RUNS=10 of each)
 	@TURNSTILE_TEST_RUNS="$(or $(RUNS),10)" cargo test -q $(CARGO_FLAGS) --test cluster kills::owners -- --ignored --nocapture
 
+.PHONY: time-bounds
+time-bounds: toolchain schemathesis ## Run the tests of nodes one at a time, and enforce all their bounds on time (needs an idle machine)
+	@cargo build -q $(CARGO_FLAGS) --examples
+	TURNSTILE_TEST_TIMED=1 cargo test $(CARGO_FLAGS) --test cluster --test surfaces -- --test-threads 1
+
 .PHONY: chaos
 chaos: toolchain ## Do things to clusters under load, one by one, and have what their callers saw judged (SEED=1 NEMESIS=KillOwner; RUNS=1 of each fault of healing)
 	@TURNSTILE_TEST_SEED="$(or $(SEED),1)" TURNSTILE_TEST_NEMESIS="$(NEMESIS)" TURNSTILE_TEST_RUNS="$(RUNS)" \
@@ -420,7 +425,7 @@ holders: $(if $(TURNSTILE_BIN),,binary) clients/python/.venv/installed ## Share 
 .PHONY: margins
 margins: toolchain ## Measure what guards and headroom cost, for five minutes
 	@cargo test -q $(ENGINE_ONLY) --test engine -- --nocapture --test-threads 1 sim::backlog::
-	@cargo test -q $(CARGO_FLAGS) --test node -- --ignored --nocapture margins::
+	@cargo test -q $(CARGO_FLAGS) --test surfaces -- --ignored --nocapture node::margins::
 
 .PHONY: model
 model: toolchain ## Explore every order of events in a small cluster, and show how each rule left out breaks it

@@ -18,11 +18,8 @@
 
 mod forwarder;
 mod machine;
-#[path = "../tests/support"]
-mod support {
-    pub(crate) mod process;
-    pub(crate) mod server_process;
-}
+#[path = "../tests/support/mod.rs"]
+mod support;
 
 use std::net::SocketAddr;
 use std::process::Command;
@@ -35,8 +32,7 @@ use hyper::client::conn::http1::SendRequest;
 use tokio::task::JoinSet;
 
 use forwarder::{EVENT_PAUSE, connect, start_upstream};
-use support::process::turnstile;
-use support::server_process::ServerProcess;
+use support::{ServerProcess, eventually, memory_node};
 
 /// The allocator of the node.
 #[cfg(feature = "jemalloc")]
@@ -69,15 +65,9 @@ fn main() {
 async fn measure() {
     let upstream = start_upstream().await;
     let program = std::env::current_exe().unwrap();
-    let bare = Command::new(program).args(["forward", &upstream.to_string()]).spawn_server();
-    let node = turnstile(&[
-        "node",
-        "--memory",
-        "--listen=127.0.0.1:0",
-        "--log=warn",
-        "--gateway-allow-hosts=127.0.0.1",
-    ])
-    .spawn_server();
+    let bare = ServerProcess::start(Command::new(program).args(["forward", &upstream.to_string()]));
+    let node =
+        ServerProcess::start(memory_node().args(["--log=warn", "--gateway-allow-hosts=127.0.0.1"]));
     let url = format!("http://{upstream}");
     register(node.address(), "free", &format!(r#"{{"url":"{url}"}}"#)).await;
     for (name, count, window) in [("limited", 1_000_000, 1), ("full", 1, 28)] {
@@ -103,16 +93,6 @@ async fn measure() {
     println!("the slowest of {EVENTS} events is passed on within {delay:.2?} (target 5 ms)");
     let bytes = memory_of_waiting_requests(&node).await;
     println!("{WAITING} waiting requests take {} MB (target 100)", bytes / 1_000_000);
-}
-
-trait SpawnServer {
-    fn spawn_server(&mut self) -> ServerProcess;
-}
-
-impl SpawnServer for Command {
-    fn spawn_server(&mut self) -> ServerProcess {
-        ServerProcess::start(self)
-    }
 }
 
 /// Measures each way in turn, and returns the median of each.
@@ -207,7 +187,7 @@ async fn slowest_event(address: SocketAddr, path: &str) -> Duration {
 /// Bytes that the node takes for requests that wait.
 async fn memory_of_waiting_requests(node: &ServerProcess) -> u64 {
     let memory = || {
-        let status = format!("/proc/{}/status", node.process.0.id());
+        let status = format!("/proc/{}/status", node.pid());
         let status = std::fs::read_to_string(status).unwrap();
         let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:")).unwrap();
         line.trim_end_matches("kB").trim().parse::<u64>().unwrap() * 1024
@@ -224,13 +204,12 @@ async fn memory_of_waiting_requests(node: &ServerProcess) -> u64 {
         waiting.push(tokio::spawn(async move { client.send_request(request).await }));
     }
     let mut client = connect(node.address()).await;
-    loop {
+    eventually("all requests wait", async || {
         let answer = send(&mut client, Method::GET, "/metrics", Body::empty()).await;
         let metrics = answer.into_body().collect().await.unwrap().to_bytes();
-        if str::from_utf8(&metrics).unwrap().contains("turnstile_gateway_waiting 3000") {
-            break;
-        }
-    }
+        str::from_utf8(&metrics).unwrap().contains("turnstile_gateway_waiting 3000")
+    })
+    .await;
     let after = memory();
     waiting.into_iter().for_each(|request| request.abort());
     after - before

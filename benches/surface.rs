@@ -28,14 +28,10 @@ use turnstile::api::v1::session_response::Message as Response;
 use turnstile::api::v1::throttle_service_client::ThrottleServiceClient;
 
 mod machine;
-#[path = "../tests/support"]
-mod support {
-    pub(crate) mod process;
-    pub(crate) mod server_process;
-}
+#[path = "../tests/support/mod.rs"]
+mod support;
 
-use support::process::turnstile;
-use support::server_process::ServerProcess;
+use support::{ServerProcess, memory_node};
 
 /// The allocator of the node, so that the client uses as little processor time.
 #[cfg(feature = "jemalloc")]
@@ -57,8 +53,7 @@ type Client = ThrottleServiceClient<Channel>;
 
 fn main() {
     machine::print_size();
-    let args = ["node", "--memory", "--listen", "127.0.0.1:0", "--log", "warn"];
-    let node = ServerProcess::start(&mut turnstile(&args));
+    let node = ServerProcess::start(memory_node().arg("--log=warn"));
     let url = format!("http://{}", node.address());
     let runtime = tokio::runtime::Runtime::new().unwrap();
     for in_flight in IN_FLIGHT {

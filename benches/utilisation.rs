@@ -29,15 +29,10 @@ use tokio::task::JoinSet;
 use turnstile::{Connection, RateLimit, Throttler};
 
 mod machine;
-#[path = "../tests/support"]
-mod support {
-    pub(crate) mod platform;
-    pub(crate) mod process;
-    pub(crate) mod server_process;
-}
+#[path = "../tests/support/mod.rs"]
+mod support;
 
-use support::platform::start_platform;
-use support::server_process::ServerProcess;
+use support::{ServerProcess, start_platform};
 
 /// How long a limit is measured: in windows for long ones, in seconds for limits per second.
 const LONG_WINDOWS: u32 = 3;

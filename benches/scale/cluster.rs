@@ -1,17 +1,14 @@
 //! Clusters of nodes in separate processes. They are killed on drop.
 
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Command;
 use std::time::Duration;
 
 use tempfile::TempDir;
 
-use crate::support::distance::start_proxy;
-use crate::support::ports::free_addresses;
-use crate::support::process::{remove_settings, turnstile};
-use crate::support::server_process::ServerProcess;
-
-const READY_TIMEOUT: Duration = Duration::from_secs(60);
+use crate::support::{
+    ServerProcess, Tool, eventually, free_addresses, remove_settings, start_proxy, turnstile,
+};
 
 /// How long jemalloc takes to return freed memory to the system.
 pub(crate) const MEMORY_DECAY: Duration = Duration::from_secs(12);
@@ -65,14 +62,7 @@ impl Cluster {
     /// Starts one node that may have at most `count` open files, sockets included.
     pub(crate) async fn with_descriptors(count: u32) -> Self {
         let home = tempfile::tempdir().unwrap();
-        let node = node(home.path(), 0);
-        let mut command = Command::new("sh");
-        remove_settings(&mut command);
-        command
-            .args(["-c", &format!("ulimit -n {count} && exec \"$@\""), "sh"])
-            .arg(node.get_program())
-            .args(node.get_args())
-            .stdin(Stdio::null());
+        let command = Tool::few_descriptors(count).wrap(&node(home.path(), 0));
         Self::of(vec![command], Vec::new(), home).await
     }
 
@@ -93,11 +83,10 @@ impl Cluster {
     }
 
     async fn of(commands: Vec<Command>, peers: Vec<String>, home: TempDir) -> Self {
-        let start =
-            |mut command: Command| (command.stdout(Stdio::piped()).spawn().unwrap(), command);
+        let start = |mut command: Command| (ServerProcess::spawn(&mut command), command);
         let starting: Vec<_> = commands.into_iter().map(start).collect();
         let nodes = starting.into_iter().enumerate().map(|(index, (process, command))| {
-            Node::of(ServerProcess::wait_until_ready(process), command, data(home.path(), index))
+            Node::of(process.until_ready(), command, data(home.path(), index))
         });
         let nodes: Vec<_> = nodes.collect();
         for node in &nodes {
@@ -180,15 +169,11 @@ impl Node {
     }
 
     async fn until_ready(&self) {
-        let ready = async {
-            while !reqwest::get(format!("{}/readyz", self.url))
-                .await
-                .is_ok_and(|answer| answer.status().is_success())
-            {
-                tokio::time::sleep(Duration::from_millis(20)).await;
-            }
-        };
-        tokio::time::timeout(READY_TIMEOUT, ready).await.expect("the node is ready in time");
+        eventually("the node is ready", async || {
+            let answer = reqwest::get(format!("{}/readyz", self.url)).await;
+            answer.is_ok_and(|answer| answer.status().is_success())
+        })
+        .await;
     }
 
     /// The sum of a metric over all its labels.
@@ -202,13 +187,12 @@ impl Node {
 
     /// Resets the peak of the process's memory (`VmHWM`).
     pub(crate) fn reset_peak_memory(&self) {
-        std::fs::write(format!("/proc/{}/clear_refs", self.server.process.0.id()), "5").unwrap();
+        std::fs::write(format!("/proc/{}/clear_refs", self.server.pid()), "5").unwrap();
     }
 
     /// The processor time that the process has used.
     pub(crate) fn processor_time(&self) -> Duration {
-        let status =
-            std::fs::read_to_string(format!("/proc/{}/stat", self.server.process.0.id())).unwrap();
+        let status = std::fs::read_to_string(format!("/proc/{}/stat", self.server.pid())).unwrap();
         let fields: Vec<&str> = status.rsplit(')').next().unwrap().split_whitespace().collect();
         // User time and system time, in hundredths of a second.
         let hundredths: u64 = fields[11..13].iter().map(|part| part.parse::<u64>().unwrap()).sum();
@@ -218,8 +202,7 @@ impl Node {
     /// A field of `/proc/PID/status`, in bytes.
     pub(crate) fn memory(&self, field: &str) -> u64 {
         let status =
-            std::fs::read_to_string(format!("/proc/{}/status", self.server.process.0.id()))
-                .unwrap();
+            std::fs::read_to_string(format!("/proc/{}/status", self.server.pid())).unwrap();
         let line = status
             .lines()
             .find_map(|line| line.strip_prefix(field))

@@ -27,17 +27,13 @@ mod locks;
 #[path = "../machine/mod.rs"]
 mod machine;
 mod nodes;
+#[path = "../../tests/support/owner.rs"]
+mod owner;
 mod policies;
 mod scopes;
 mod session;
-#[path = "../../tests/support"]
-mod support {
-    pub(crate) mod distance;
-    pub(crate) mod owner;
-    pub(crate) mod ports;
-    pub(crate) mod process;
-    pub(crate) mod server_process;
-}
+#[path = "../../tests/support/mod.rs"]
+mod support;
 mod tracked;
 mod waiters;
 
@@ -49,9 +45,7 @@ static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 fn main() {
     machine::print_size();
     // Each of the thousands of clients needs a file descriptor in this process.
-    let limit = rustix::process::getrlimit(rustix::process::Resource::Nofile);
-    let raised = rustix::process::Rlimit { current: limit.maximum, ..limit };
-    rustix::process::setrlimit(rustix::process::Resource::Nofile, raised).unwrap();
+    support::raise_descriptor_limit();
     // Cargo adds flags.
     let wanted = std::env::args().skip(1).find(|argument| !argument.starts_with("--"));
     let is_wanted = |part: &str| wanted.as_deref().is_none_or(|wanted| part == wanted);

@@ -9,7 +9,7 @@ use turnstile::engine::scope::{Scope, ScopeName, Scoping, Tenant};
 use turnstile::engine::throttle::Acquire;
 
 use crate::cluster::{Cluster, program};
-use crate::support::owner::{Owner, exact_limit, request};
+use crate::owner::{Owner, exact_limit, request};
 
 const SIZES: [usize; 3] = [100, 1_000, 100_000];
 const GRANTS: usize = 400_000;

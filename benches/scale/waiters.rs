@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 
 use crate::cluster::{Cluster, MEMORY_DECAY};
 use crate::session::{Probe, Session};
+use crate::support::eventually;
 
 const SIZES: [u32; 3] = [1_000, 10_000, 100_000];
 /// The number of open requests per session.
@@ -35,9 +36,8 @@ pub(crate) async fn measure() {
             }
             sessions.push(session);
         }
-        while node.metric("turnstile_queued_requests").await < f64::from(size - 2) {
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
+        let queued = async || node.metric("turnstile_queued_requests").await;
+        eventually("all requests wait", async || queued().await >= f64::from(size - 2)).await;
         let resident = || node.memory("VmRSS:").saturating_sub(before) / u64::from(size);
         let on_arrival = resident();
         tokio::time::sleep(MEMORY_DECAY).await;

@@ -10,6 +10,8 @@ use tower::{Layer as _, ServiceExt as _, service_fn};
 use turnstile::adaptors::{ThrottleLayer, ThrottleMiddleware};
 use turnstile::{Connection, Node, NodeConfig, RateLimit, Throttler};
 
+use crate::support::TryPatiently;
+
 fn one_place() -> Connection {
     let limit = RateLimit::concurrent(1).unwrap().with_lease(Duration::from_secs(3600)).unwrap();
     Connection::new("test", "places", limit).unwrap()
@@ -17,7 +19,7 @@ fn one_place() -> Connection {
 
 async fn is_free(throttler: &Throttler) -> bool {
     throttler.flush().await;
-    let is_free = throttler.try_throttle(&one_place(), || async {}).await.unwrap().is_some();
+    let is_free = throttler.request(&one_place()).try_patiently().await.unwrap().is_some();
     throttler.flush().await;
     is_free
 }

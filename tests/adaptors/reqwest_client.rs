@@ -11,7 +11,7 @@ use reqwest_middleware::{ClientBuilder, ClientWithMiddleware, Error};
 use turnstile::adaptors::{ThrottleMiddleware, take_permit};
 use turnstile::{AcquireError, Connection, Dimension, Node, NodeConfig, RateLimit, Scope};
 
-use crate::connection;
+use super::connection;
 
 const HOUR: Duration = Duration::from_secs(3600);
 

@@ -5,7 +5,8 @@ use serde_json::{Value, json};
 use turnstile::api::v1;
 use turnstile::api::v1::admin_service_client::AdminServiceClient;
 
-use crate::support::{RunningNode, connect, run, turnstile, unused_address};
+use super::support::{RunningNode, run, unused_address};
+use crate::support::{connect, turnstile};
 
 /// The arguments of `command` for a connection of the platform `test`.
 fn for_connection<'a>(command: &[&'a str], connection: &'a str, more: &[&'a str]) -> Vec<&'a str> {

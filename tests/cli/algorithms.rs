@@ -2,7 +2,8 @@
 
 use serde_json::{Value, json};
 
-use crate::support::{CommandOutput, run, turnstile};
+use super::support::{CommandOutput, run};
+use crate::support::turnstile;
 
 fn run_algorithms(flags: &str) -> CommandOutput {
     run(turnstile(&["algorithms"]).args(flags.split(' ')))

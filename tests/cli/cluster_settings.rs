@@ -2,7 +2,8 @@
 
 use serde_json::{Value, json};
 
-use crate::support::{run, turnstile};
+use super::support::run;
+use crate::support::{temporary_directory, turnstile};
 
 fn check_config(flags: &[&str]) -> (Option<i32>, Vec<String>) {
     let output = run(turnstile(&["config", "check", "--memory", "--insecure"]).args(flags));
@@ -34,7 +35,7 @@ const THREE: &str = "--peers=10.0.0.1:7978,10.0.0.2:7978,10.0.0.3:7978";
 
 #[test]
 fn peers_in_a_flag_override_the_environment_and_the_file() {
-    let directory = tempfile::tempdir().unwrap();
+    let directory = temporary_directory();
     let file = directory.path().join("node.toml");
     let text = "memory = true\npeer_listen = \"10.0.0.1:1\"\npeers = [\"10.0.0.2:1\", \
                 \"10.0.0.3:1\"]\nexpect = 3\nenable_fault_injection = true\n";

@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
-use crate::support::{RunningNode, run, turnstile, unused_address, wait_until};
+use super::support::{RunningNode, run, unused_address};
+use crate::support::{temporary_directory, turnstile, wait_until};
 
 const NODE: &str = "memory = true\nlisten = \"127.0.0.1:0\"\ncold_start_hold = \"0s\"\n";
 
@@ -18,7 +19,7 @@ struct ConfigMap {
 
 impl ConfigMap {
     fn new(tables: &str) -> Self {
-        let mut map = Self { directory: tempfile::tempdir().unwrap(), version: 0 };
+        let mut map = Self { directory: temporary_directory(), version: 0 };
         map.update(tables);
         symlink("..data/node.toml", map.file()).unwrap();
         map
@@ -104,7 +105,7 @@ fn the_cluster_follows_the_file_and_keeps_what_commands_have_set() {
     node.succeed("limits set --platform test --connection own --limit 8/1h");
     node.succeed("pause --platform test --connection also");
     let acquire = ["acquire", "--limit", "9/1h", "--platform", "test", "--connection", "ends"];
-    let waiting = node.start_command(&[&acquire[..], &["--timeout", "20"]].concat());
+    let waiting = node.start_command(&[&acquire[..], &["--timeout", "60"]].concat());
     node.wait_for_waiters("ends", 1);
     assert!(is_granted(&node, "begins"));
 
@@ -120,14 +121,12 @@ fn the_cluster_follows_the_file_and_keeps_what_commands_have_set() {
 
 #[test]
 fn an_invalid_file_changes_nothing_and_is_logged_once() {
-    let home = tempfile::tempdir().unwrap();
-    let (file, log) = (home.path().join("node.toml"), home.path().join("log"));
+    let home = temporary_directory();
+    let file = home.path().join("node.toml");
     let write = |tables: &str| fs::write(&file, format!("{NODE}[limits]\n{tables}")).unwrap();
     write("\"test/a\" = \"1/1h\"\n");
-    let mut command = std::process::Command::new("sh");
-    command.args(["-c", r#"exec "$0" node --config "$1" 2>"$2""#, env!("CARGO_BIN_EXE_turnstile")]);
-    let node = RunningNode::start(command.arg(&file).arg(&log));
-    let errors = || fs::read_to_string(&log).unwrap().matches("settings file is invalid").count();
+    let node = start(&file);
+    let errors = || node.server.log().matches("settings file is invalid").count();
 
     write("\"test/a\" = \"2/1h\"\n\"test/b\" = \"2/");
     wait_until("the half-written file is logged", || errors() > 0);

@@ -4,7 +4,8 @@ use std::fs::{self, File};
 
 use serde_json::{Value, json};
 
-use crate::support::{CommandOutput, RunningNode, run, turnstile, unused_address};
+use super::support::{CommandOutput, RunningNode, run, unused_address};
+use crate::support::{memory_node, temporary_directory, turnstile};
 
 const DAILY: &str = "--platform test --connection daily --limit 10/1d";
 
@@ -84,8 +85,7 @@ fn a_cluster_that_replaces_all_nodes_continues_from_an_export() {
 fn a_held_cluster_takes_an_import_and_keeps_the_age_of_its_charges() {
     let peer = unused_address();
     let flags = ["--peer-listen", &peer, "--peers", &peer, "--cold-start-hold", "1h"];
-    let node =
-        RunningNode::start(turnstile(&["node", "--memory", "--listen=127.0.0.1:0"]).args(flags));
+    let node = RunningNode::start(memory_node().args(flags));
     assert_eq!(grants(&node), 0);
     let output = import(&node, &export_of([charges_entry("daily", 7, 7200)]));
     assert_eq!(output.code, Some(0), "{}", output.stderr);
@@ -156,7 +156,7 @@ fn an_export_of_many_pages_has_every_connection_once() {
 
 #[test]
 fn secrets_and_imports_need_an_operator() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let made =
         ["reader", "operator"].map(|role| run(&mut turnstile(&["token", role, role])).stdout);
     let lines = |number| made.each_ref().map(|text| text.lines().nth(number).unwrap().trim());
@@ -191,7 +191,7 @@ fn secrets_and_imports_need_an_operator() {
 
 #[test]
 fn the_settings_file_wins_over_the_declared_entries_of_an_older_export() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let start = |tables: &str| {
         let file = tempfile::NamedTempFile::new_in(&home).unwrap().keep().unwrap().1;
         fs::write(&file, format!("memory = true\nlisten = \"127.0.0.1:0\"\n{tables}")).unwrap();

@@ -2,7 +2,8 @@
 
 use std::path::Path;
 
-use crate::support::{CommandOutput, RunningNode, run, turnstile};
+use super::support::{CommandOutput, RunningNode, run};
+use crate::support::{temporary_directory, turnstile};
 
 fn force_new_cluster(data: &Path) -> CommandOutput {
     run(turnstile(&["force-new-cluster", "--yes", "--data"]).arg(data))
@@ -10,7 +11,7 @@ fn force_new_cluster(data: &Path) -> CommandOutput {
 
 #[test]
 fn a_running_node_and_a_standalone_node_are_refused() {
-    let directory = tempfile::tempdir().unwrap();
+    let directory = temporary_directory();
     let mut node = RunningNode::on_disk(directory.path());
     let runs = force_new_cluster(directory.path());
     let reason = format!(
@@ -31,7 +32,7 @@ fn a_running_node_and_a_standalone_node_are_refused() {
 
 #[test]
 fn a_missing_or_foreign_directory_is_refused() {
-    let directory = tempfile::tempdir().unwrap();
+    let directory = temporary_directory();
     let missing = directory.path().join("data");
     let output = force_new_cluster(&missing);
     let reason = format!("turnstile: {} is not the data directory of a node\n", missing.display());

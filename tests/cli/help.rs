@@ -2,7 +2,8 @@
 
 use serde_json::Value;
 
-use crate::support::{run, turnstile};
+use super::support::run;
+use crate::support::turnstile;
 
 #[test]
 fn the_help_lists_every_setting_with_default_and_sources() {

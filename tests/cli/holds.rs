@@ -5,7 +5,8 @@ use std::sync::mpsc;
 use std::time::Duration;
 use std::{fs, thread};
 
-use crate::support::{BackgroundCommand, RunningNode, turnstile};
+use super::support::{BackgroundCommand, RunningNode};
+use crate::support::turnstile;
 
 fn args<'a>(command: &'a str, limit: &'a str, more: &[&'a str]) -> Vec<&'a str> {
     [&[command, "test/app", "--limit", limit], more].concat()
@@ -23,7 +24,7 @@ fn exec_holds_a_place_while_its_command_runs() {
     running.wait();
     for (program, code) in [("false", 1), ("/no/such/program", 127), ("true", 0)] {
         assert_eq!(
-            node.run(&args("exec", limit, &["--timeout", "15", "--", program])).code,
+            node.run(&args("exec", limit, &["--timeout", "60", "--", program])).code,
             Some(code)
         );
     }

@@ -1,10 +1,11 @@
 //! Invalid settings: each error names the source, the value and the rule.
 
-use crate::support::{run, turnstile};
+use super::support::run;
+use crate::support::{temporary_directory, turnstile};
 
 /// The errors of `config check` for a file, environment variables and flags.
 fn config_errors(file: &str, variables: &[(&str, &str)], flags: &[&str]) -> Vec<String> {
-    let directory = tempfile::tempdir().unwrap();
+    let directory = temporary_directory();
     std::fs::write(directory.path().join("node.toml"), file).unwrap();
     let mut command = turnstile(&["config", "check", "--config", "node.toml"]);
     let output =
@@ -119,7 +120,7 @@ fn an_unreadable_file_is_refused_with_the_setting_that_names_it() {
 
 #[test]
 fn a_node_with_invalid_settings_does_not_start() {
-    let directory = tempfile::tempdir().unwrap();
+    let directory = temporary_directory();
     let data = directory.path().join("data");
     let output = run(turnstile(&["node", "--shards", "0", "--data"]).arg(&data));
     assert_eq!((output.code, output.stdout.as_str()), (Some(2), ""));

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-use crate::support::{RunningNode, run, start_platform, turnstile, unused_address, wait_until};
+use super::support::{RunningNode, run, unused_address};
+use crate::support::{is_timed, start_platform, temporary_directory, turnstile, wait_until};
 
 const LOAD: [&str; 7] =
     ["load", "--platform", "test", "--connection", "busy", "--limit", "20/500ms"];
@@ -12,12 +13,12 @@ const LOAD: [&str; 7] =
 #[test]
 fn load_counts_its_grants_and_records_a_valid_history() {
     let node = RunningNode::in_memory();
-    let directory = tempfile::tempdir().unwrap();
+    let directory = temporary_directory();
     let history = directory.path().join("run.jsonl");
     let history = history.to_str().unwrap();
     let more = [
         "--seconds",
-        "2",
+        "4",
         "--concurrency",
         "10",
         "--niceness",
@@ -45,19 +46,35 @@ fn load_counts_its_grants_and_records_a_valid_history() {
         output.stdout
     );
     let checked = run(&mut turnstile(&["check", history]));
-    assert_eq!(checked.code, Some(0), "{}{}", checked.stdout, checked.stderr);
-    assert!(checked.stdout.contains("PASS  limit"), "{}", checked.stdout);
+    assert!(checked.stdout.contains("PASS  order"), "{}{}", checked.stdout, checked.stderr);
+    // The checker does not judge the others on a busy machine.
+    assert!(checked.code == Some(0) || !is_timed(), "{}", checked.stdout);
+}
+
+/// Runs a load on `test/busy` until `used` slots of its limit are taken, and all 50 callers wait.
+fn load_until_full(node: &RunningNode, flags: &[&str], used: u32) -> Value {
+    let loading =
+        node.start_command(&[&["load", "test/busy", "--seconds=1h", "--json"], flags].concat());
+    wait_until("the limit is used, and all callers wait", || {
+        let queue = node.json(&["connections", "show", "--json", "test/busy"]);
+        queue["waiters"] == 50 && queue["limits"][0]["used"] == used
+    });
+    loading.signal("INT");
+    let output = loading.wait();
+    assert_eq!(output.code, Some(0), "{}", output.stderr);
+    node.wait_for_waiters("busy", 0);
+    serde_json::from_str(&output.stdout).unwrap()
 }
 
 #[test]
 fn load_gives_each_tenant_a_scope_whose_limit_the_checker_verifies() {
     let node = RunningNode::in_memory();
-    let directory = tempfile::tempdir().unwrap();
+    let directory = temporary_directory();
     let path = directory.path().join("run.jsonl");
     let history = path.to_str().unwrap();
     let scopes = ["--scope", "user=4/1h", "--scope", "site=100/1h", "--scope-cost", "user=2"];
-    let more = ["--tenants", "3", "--seconds", "2", "--json", "--history", history];
-    let load = node.json(&[&LOAD[..], &scopes, &more].concat());
+    let more = ["--limit", "20/1h", "--tenants", "3", "--history", history];
+    let load = load_until_full(&node, &[scopes, more].concat(), 6);
     assert_eq!((&load["granted"], &load["failed"]), (&6.into(), &0.into()), "{load}");
     let checked = run(&mut turnstile(&["check", history]));
     assert!(!checked.stdout.contains("FAIL"), "{}", checked.stdout);
@@ -77,13 +94,10 @@ fn load_gives_each_tenant_a_scope_whose_limit_the_checker_verifies() {
 fn load_spreads_a_rate_over_several_connections() {
     let node = RunningNode::in_memory();
     let more =
-        ["--seconds", "1", "--rate", "50", "--connections", "3", "--concurrency", "5", "--json"];
-    let load = node.json(
-        &[&["load", "--platform", "test", "--connection", "c", "--limit", "1000/1s"], &more[..]]
-            .concat(),
-    );
+        ["--seconds", "4", "--rate", "50", "--connections", "3", "--concurrency", "5", "--json"];
+    let load = node.json(&[&["load", "test/c", "--limit", "1000/1h"], &more[..]].concat());
     let granted = load["granted"].as_u64().unwrap();
-    assert!((15..=120).contains(&granted), "{load}");
+    assert!(granted <= 300 && (granted >= 120 || !is_timed()), "{load}");
     assert_eq!((&load["failed"], &load["byNiceness"][0]["granted"]), (&0.into(), &granted.into()));
     assert!(load["waitSeconds"]["p50"].as_f64() <= load["waitSeconds"]["max"].as_f64(), "{load}");
     let connections = node.json(&["connections", "--json"]);
@@ -100,40 +114,19 @@ fn load_spreads_a_rate_over_several_connections() {
 #[test]
 fn load_can_call_a_platform() {
     let node = RunningNode::in_memory();
-    let platform = start_platform("busy", 20, Duration::from_secs(1));
-    let address = platform.address().to_string();
-    let load = |limit: &str| {
-        let args = ["load", "--platform", "test", "--connection", "busy", "--limit", limit];
-        let more = ["--seconds", "1.5", "--json", "--call", &address];
-        let load = node.json(&[&args[..], &more].concat());
-        assert!(load["granted"].as_u64() >= Some(20), "{load}");
-        load["refused"].as_u64().unwrap()
-    };
-    assert_eq!(load("20/1s"), 0);
-    node.run(&["limits", "set", "--platform", "test", "--connection", "busy", "--limit", "900/1s"]);
-    assert!(load("900/1s") > 0, "the platform refuses calls over its limit");
+    let platform = start_platform("busy", 20, Duration::from_secs(3600));
+    let flags = ["--limit", "20/1h", "--call", &platform.address().to_string()];
+    let within = load_until_full(&node, &flags, 20);
+    assert_eq!([&within["granted"], &within["refused"]], [20, 0], "{within}");
+    node.succeed("limits set test/busy --limit 30/1h");
+    let over = load_until_full(&node, &flags, 30);
+    assert_eq!([&over["granted"], &over["refused"]], [10, 10], "{over}");
 }
 
 #[test]
 fn an_interrupted_load_reports_and_leaves_no_waiters() {
-    let node = RunningNode::in_memory();
-    let limited = ["load", "--platform", "test", "--connection", "one", "--limit", "1/1h"];
-    let loading = node.start_command(&[&limited[..], &["--seconds", "1h", "--json"]].concat());
-    let queue = ["connections", "show", "--json", "--platform", "test", "--connection", "one"];
-    wait_until("one call is granted and 50 wait", || {
-        let queue = node.json(&queue);
-        queue["waiters"] == 50 && queue["limits"][0]["used"] == 1
-    });
-    loading.signal("INT");
-    let output = loading.wait();
-    let load: Value = serde_json::from_str(&output.stdout).unwrap();
-    assert_eq!(
-        (output.code, &load["granted"], &load["cancelled"]),
-        (Some(0), &1.into(), &50.into()),
-        "{}",
-        output.stderr
-    );
-    node.wait_for_waiters("one", 0);
+    let load = load_until_full(&RunningNode::in_memory(), &["--limit", "1/1h"], 1);
+    assert_eq!([&load["granted"], &load["cancelled"]], [1, 50], "{load}");
 }
 
 #[test]

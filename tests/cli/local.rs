@@ -12,7 +12,10 @@ use rustix::process::geteuid;
 use serde_json::Value;
 use tempfile::TempDir;
 
-use crate::support::{BackgroundCommand, CommandOutput, run, turnstile, wait_until};
+use super::support::{CommandOutput, run};
+use crate::support::{
+    ServerProcess, memory_node, skip, temporary_directory, turnstile, wait_until,
+};
 
 /// A user with directories of its own. The node ends with it.
 struct User {
@@ -23,7 +26,7 @@ struct User {
 
 impl User {
     fn new() -> Self {
-        let [home, runtime, temporary] = [(); 3].map(|()| tempfile::tempdir().unwrap());
+        let [home, runtime, temporary] = [(); 3].map(|()| temporary_directory());
         Self { home, runtime, temporary }
     }
 
@@ -178,7 +181,7 @@ fn a_node_that_replaces_a_killed_one_first_holds_back_one_window() {
 #[test]
 fn a_node_that_is_not_used_ends_and_leaves_nothing_to_hold_back_for() {
     let user = User::new();
-    let started = run(&mut user.command(&["local", "--idle-timeout", "50ms"]));
+    let started = run(&mut user.command(&["local", "--idle-timeout", "3s"]));
     let node: Value = serde_json::from_str(&started.stdout).unwrap();
     wait_until("the node has ended", || has_ended(&node["pid"].to_string()));
     assert!(!user.socket().exists());
@@ -187,7 +190,7 @@ fn a_node_that_is_not_used_ends_and_leaves_nothing_to_hold_back_for() {
 
 #[test]
 fn a_node_with_a_directory_keeps_its_windows() {
-    let (user, data) = (User::new(), tempfile::tempdir().unwrap());
+    let (user, data) = (User::new(), temporary_directory());
     let local = || {
         let found = run(user.command(&["local", "--data"]).arg(data.path()));
         serde_json::from_str::<Value>(&found.stdout).unwrap()
@@ -237,16 +240,16 @@ fn a_directory_that_others_can_change_is_refused() {
 #[test]
 fn an_unused_node_stays_while_a_charge_counts() {
     let user = User::new();
-    let node = FoundNode::by(&mut user.command(&["local", "--idle-timeout", "1500ms"]));
+    let node = FoundNode::by(&mut user.command(&["local", "--idle-timeout", "4s"]));
     let began = Instant::now();
-    assert!(node.grants("1/3s"));
+    assert!(node.grants("1/7s"));
     wait_until("the node has ended", || node.has_ended());
-    assert!(began.elapsed() >= Duration::from_secs(3), "{:?}", began.elapsed());
+    assert!(began.elapsed() >= Duration::from_secs(7), "{:?}", began.elapsed());
 }
 
 #[test]
 fn a_killed_node_with_a_directory_counts_its_downtime_once() {
-    let (user, data) = (User::new(), tempfile::tempdir().unwrap());
+    let (user, data) = (User::new(), temporary_directory());
     let grants = || {
         let node = user.node_with(data.path());
         [node.grants("1/1h"), node.grants("1/3h")]
@@ -265,19 +268,18 @@ fn a_killed_node_with_a_directory_counts_its_downtime_once() {
 
 #[test]
 fn downtime_is_not_counted_after_another_program_has_used_the_directory() {
-    let (user, data) = (User::new(), tempfile::tempdir().unwrap());
+    let (user, data) = (User::new(), temporary_directory());
     drop(user.node_with(data.path()));
     move_wall_clock(data.path(), 2);
     let mut other = turnstile(&["node", "--listen=127.0.0.1:0", "--log=error", "--data"]);
-    let mut other = BackgroundCommand::start(other.arg(data.path()));
-    assert!(FoundNode(serde_json::from_str(&other.next_line()).unwrap()).grants("1/1h"));
+    let other = ServerProcess::start(other.arg(data.path()));
+    assert!(FoundNode(other.ready.clone()).grants("1/1h"));
     assert!(!user.node_with(data.path()).grants("1/1h"));
 }
 
 #[test]
 fn all_logins_of_a_user_get_the_same_node() {
-    let (user, first, second) =
-        (User::new(), tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let (user, first, second) = (User::new(), temporary_directory(), temporary_directory());
     let node = FoundNode::by(&mut user.in_login(first.path()));
     // A logout removes the runtime directory.
     first.close().unwrap();
@@ -300,13 +302,13 @@ fn former_releases_find_the_node_with_and_without_a_session() {
 
 #[test]
 fn the_node_of_a_former_release_is_found_from_other_logins() {
-    let (user, login) = (User::new(), tempfile::tempdir().unwrap());
+    let (user, login) = (User::new(), temporary_directory());
     fs::DirBuilder::new().mode(0o700).create(user.former_directory()).unwrap();
     // This is how a former release starts its node from cron.
-    let mut former = turnstile(&["node", "--memory", "--listen=127.0.0.1:0", "--idle-timeout=1m"]);
-    former.arg("--shared-socket").arg(user.former_directory().join("node.sock"));
-    let mut former = BackgroundCommand::start(&mut former);
-    let node: Value = serde_json::from_str(&former.next_line()).unwrap();
+    let mut former = memory_node();
+    former.args(["--idle-timeout=1m", "--shared-socket"]);
+    let former = ServerProcess::start(former.arg(user.former_directory().join("node.sock")));
+    let node = former.ready.clone();
     assert_eq!(user.node(), node);
     assert_eq!(ready_line(&mut user.in_login(login.path())), node);
     assert_eq!(found_by_former_release(&user.socket()), node);
@@ -339,7 +341,7 @@ fn a_user_without_a_home_directory_of_its_own_has_a_node() {
 #[test]
 fn another_user_of_the_machine_cannot_use_the_node_or_read_its_data() {
     if !geteuid().is_root() {
-        return eprintln!("skipped: only root can run a process of another user");
+        return skip("only root can run a process of another user");
     }
     let user = User::new();
     let data = user.home.path().join("new/data");

@@ -7,12 +7,13 @@ use std::time::Duration;
 use serde_json::Value;
 use turnstile::{Connection, Node, NodeConfig, RateLimit};
 
-use crate::support::{RunningNode, run, turnstile};
+use super::support::{RunningNode, run};
+use crate::support::{memory_node, temporary_directory, turnstile};
 
 #[test]
 fn a_node_prints_its_address_and_exits_with_0_on_a_signal() {
     for signal in ["TERM", "INT"] {
-        let directory = tempfile::tempdir().unwrap();
+        let directory = temporary_directory();
         let mut node = RunningNode::on_disk(&directory.path().join("data"));
         assert_eq!(node.id.len(), 16);
         TcpStream::connect(&node.address).unwrap();
@@ -26,9 +27,8 @@ fn a_node_prints_its_address_and_exits_with_0_on_a_signal() {
 #[test]
 fn a_node_starts_as_many_threads_as_it_is_told() {
     let threads_with = |flag| {
-        let node =
-            RunningNode::start(&mut turnstile(&["node", "--memory", "--listen=127.0.0.1:0", flag]));
-        std::fs::read_dir(format!("/proc/{}/task", node.pid)).unwrap().count()
+        let node = RunningNode::start(memory_node().arg(flag));
+        std::fs::read_dir(format!("/proc/{}/task", node.server.pid())).unwrap().count()
     };
     // A few other threads write the log and the snapshots.
     assert!(threads_with("--threads=1") < 40 && threads_with("--threads=40") > 40);
@@ -47,7 +47,7 @@ fn an_open_socket_does_not_delay_the_exit() {
 
 #[test]
 fn a_data_directory_is_free_after_an_exit_and_after_a_kill() {
-    let directory = tempfile::tempdir().unwrap();
+    let directory = temporary_directory();
     let data = directory.path().join("data");
     let mut first = RunningNode::on_disk(&data);
     first.signal("TERM");
@@ -63,7 +63,7 @@ fn a_data_directory_is_free_after_an_exit_and_after_a_kill() {
 fn an_address_in_use_is_refused_before_data_is_created() {
     let taken = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = taken.local_addr().unwrap().to_string();
-    let directory = tempfile::tempdir().unwrap();
+    let directory = temporary_directory();
     let data = directory.path().join("data");
     let output = run(turnstile(&["node", "--listen", &address, "--data"]).arg(&data));
     assert_eq!((output.code, output.stdout.as_str()), (Some(1), ""));
@@ -76,7 +76,7 @@ fn an_address_in_use_is_refused_before_data_is_created() {
 
 #[test]
 fn a_directory_in_use_is_refused() {
-    let directory = tempfile::tempdir().unwrap();
+    let directory = temporary_directory();
     let _first = RunningNode::on_disk(directory.path());
     let output =
         run(turnstile(&["node", "--listen", "127.0.0.1:0", "--data"]).arg(directory.path()));
@@ -89,7 +89,7 @@ fn a_directory_in_use_is_refused() {
 
 #[test]
 fn the_directory_of_another_node_is_refused_with_both_ids() {
-    let directory = tempfile::tempdir().unwrap();
+    let directory = temporary_directory();
     let mut first = RunningNode::on_disk(directory.path());
     first.signal("TERM");
     first.wait();
@@ -109,8 +109,7 @@ fn the_directory_of_another_node_is_refused_with_both_ids() {
 
 #[test]
 fn the_log_can_be_json() {
-    let flags = ["node", "--memory", "--listen", "127.0.0.1:0", "--log-format", "json"];
-    let mut node = RunningNode::start(&mut turnstile(&flags));
+    let mut node = RunningNode::start(memory_node().arg("--log-format=json"));
     node.signal("TERM");
     let output = node.wait();
     let lines: Vec<Value> =
@@ -124,14 +123,7 @@ fn the_log_can_be_json() {
 
 #[test]
 fn the_log_can_be_turned_off() {
-    let mut node = RunningNode::start(&mut turnstile(&[
-        "node",
-        "--memory",
-        "--listen",
-        "127.0.0.1:0",
-        "--log",
-        "off",
-    ]));
+    let mut node = RunningNode::start(memory_node().arg("--log=off"));
     node.signal("TERM");
     assert_eq!(node.wait().stderr, "");
 }
@@ -165,7 +157,7 @@ fn settings_for_tls_belong_together() {
         assert_eq!(output.stderr, format!("turnstile: {reason}\n"), "{flags:?}");
     }
     let files = ["--tls-cert=/no/cert", "--tls-key=/no/key"];
-    let output = run(turnstile(&["node", "--memory", "--listen=127.0.0.1:0"]).args(files));
+    let output = run(memory_node().args(files));
     assert!(
         output.stderr.ends_with("cannot read /no/cert: No such file or directory (os error 2)\n")
     );
@@ -183,7 +175,7 @@ async fn fill_a_window(data: &Path) {
 
 #[tokio::test]
 async fn a_node_with_a_failing_disk_exits_with_1_and_the_reason() {
-    let directory = tempfile::tempdir().unwrap();
+    let directory = temporary_directory();
     fill_a_window(directory.path()).await;
     let mut node = RunningNode::on_disk(directory.path());
     let Some(_strace) = node.fail_syncs() else {

@@ -6,7 +6,8 @@ use serde_json::{Value, json};
 use turnstile::api::v1;
 use turnstile::api::v1::throttle_service_client::ThrottleServiceClient;
 
-use crate::support::{RunningNode, acquire, connect, run, soon, turnstile, wait_until};
+use super::support::{RunningNode, run};
+use crate::support::{acquire, connect, try_over_grpc, turnstile, wait_until};
 
 /// A request for `test/app`, in a scope with two slots a day.
 fn in_scope(name: &str) -> v1::Acquire {
@@ -18,10 +19,9 @@ fn in_scope(name: &str) -> v1::Acquire {
 
 /// How many of five requests in a scope are granted.
 async fn grants(node: &RunningNode, scope: &str) -> usize {
-    let mut client = ThrottleServiceClient::new(connect(node.address.parse().unwrap()).await);
+    let client = ThrottleServiceClient::new(connect(node.address.parse().unwrap()).await);
     for granted in 0..5 {
-        let request = v1::TryAcquireRequest { acquire: Some(in_scope(scope)) };
-        if soon(client.try_acquire(request)).await.unwrap().into_inner().grant.is_none() {
+        if try_over_grpc(&client, in_scope(scope)).await.grant.is_none() {
             return granted;
         }
     }

@@ -4,7 +4,8 @@ use std::path::Path;
 
 use serde_json::Value;
 
-use crate::support::{run, turnstile};
+use super::support::run;
+use crate::support::{temporary_directory, turnstile};
 
 fn run_json(command: &mut std::process::Command) -> Value {
     let output = run(command);
@@ -14,7 +15,7 @@ fn run_json(command: &mut std::process::Command) -> Value {
 
 #[test]
 fn flags_override_the_environment_which_overrides_the_file() {
-    let directory = tempfile::tempdir().unwrap();
+    let directory = temporary_directory();
     let file = directory.path().join("node.toml");
     std::fs::write(&file, "memory = true\nshards = 2\nmax_keys = 2\nmax_in_flight = 2\n").unwrap();
     let file = file.to_str().unwrap();
@@ -41,7 +42,7 @@ fn flags_override_the_environment_which_overrides_the_file() {
 
 #[test]
 fn the_table_names_the_source_of_each_setting() {
-    let directory = tempfile::tempdir().unwrap();
+    let directory = temporary_directory();
     let file = directory.path().join("node.toml");
     std::fs::write(&file, "data = \"/var/lib/turnstile\"\n").unwrap();
     let mut command = turnstile(&["config", "show", "--log", "warn"]);
@@ -63,7 +64,7 @@ fn the_table_names_the_source_of_each_setting() {
 
 #[test]
 fn the_config_flag_overrides_its_variable() {
-    let directory = tempfile::tempdir().unwrap();
+    let directory = temporary_directory();
     let file = directory.path().join("node.toml");
     std::fs::write(&file, "memory = true\nshards = 7\n").unwrap();
     let mut command = turnstile(&["config", "show", "--json", "--config", file.to_str().unwrap()]);

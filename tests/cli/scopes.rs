@@ -1,6 +1,6 @@
 //! The flags of `acquire`, `try` and `exec` for scopes and fairness keys.
 
-use crate::support::RunningNode;
+use super::support::RunningNode;
 
 /// The arguments of `command` for a connection with three slots an hour.
 fn args<'a>(command: &'a str, flags: &'a str) -> Vec<&'a str> {

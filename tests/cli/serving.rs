@@ -10,7 +10,8 @@ use turnstile::api::v1::session_request::Message;
 use turnstile::api::v1::session_response::Message as Reply;
 use turnstile::api::v1::throttle_service_client::ThrottleServiceClient;
 
-use crate::support::{RunningNode, acquire, connect, soon};
+use super::support::RunningNode;
+use crate::support::{acquire, connect, soon};
 
 /// A request of a connection with two slots an hour.
 fn request(id: &str) -> v1::Acquire {

@@ -4,7 +4,8 @@ use std::fs;
 
 use serde_json::{Value, json};
 
-use crate::support::{RunningNode, run, turnstile};
+use super::support::{RunningNode, run};
+use crate::support::{temporary_directory, turnstile};
 
 const LISTEN: &str = "--listen=127.0.0.1:0";
 
@@ -40,7 +41,7 @@ fn the_address_of_a_node_may_be_a_url() {
 
 #[test]
 fn a_settings_file_is_read_as_editors_save_it() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let text = "\u{feff}data = \"~/ledger\"\r\ncold_start_hold = \"1d\"\r\n\
         client_timeout = \"1.5s\"\r\n\
         [limits]\r\n\"p/c\" = \"500/min\"\r\n\
@@ -113,7 +114,7 @@ fn the_entries_of_a_list_have_no_spaces() {
 
 #[test]
 fn an_export_and_a_token_may_have_a_byte_order_mark() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let made = run(&mut turnstile(&["token", "operator", "me"])).stdout;
     let [token, line] = [1, 3].map(|number| made.lines().nth(number).unwrap().trim());
     let save = |name: &str, text: &str| {
@@ -134,7 +135,7 @@ fn an_export_and_a_token_may_have_a_byte_order_mark() {
 
 #[test]
 fn a_check_does_not_pass_a_file_that_it_cannot_read() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let missing = home.path().join("missing").display().to_string();
     let args = ["config", "check", "--memory", "--access-file", &missing];
     run(&mut turnstile(&args)).check_refused(&["cannot read", &missing]);

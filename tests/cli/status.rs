@@ -4,10 +4,11 @@ use std::net::TcpListener;
 
 use serde_json::Value;
 
-use crate::support::{CommandOutput, RunningNode, run, turnstile};
+use super::support::{CommandOutput, RunningNode, run, unused_address};
+use crate::support::{memory_node, turnstile};
 
 fn start_node(flags: &[&str]) -> RunningNode {
-    RunningNode::start(turnstile(&["node", "--memory", "--listen", "127.0.0.1:0"]).args(flags))
+    RunningNode::start(memory_node().args(flags))
 }
 
 /// A listener that accepts no connection, and its address.
@@ -58,7 +59,7 @@ fn a_standalone_node_is_its_own_leader() {
 #[test]
 fn status_shows_why_a_node_is_unreachable() {
     let node = start_node(&[]);
-    // First the connection is accepted but gets no reply, then it is refused.
+    // One address accepts the connection but sends no reply, and another refuses it.
     let (listener, address) = silent_listener();
     let hangs = run_command("status", &["--node", &node.address, "--node", &address]);
     assert_eq!(hangs.code, Some(1));
@@ -68,6 +69,7 @@ fn status_shows_why_a_node_is_unreachable() {
     );
     assert_eq!(row(&hangs, &node.address)[2], "leader");
     drop(listener);
+    let address = unused_address();
     let nodes = format!("{},{address}", node.address);
     let gone = run_command("status", &["--json", "--node", &nodes]);
     let status: Value = serde_json::from_str(&gone.stdout).unwrap();

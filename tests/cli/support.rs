@@ -3,31 +3,15 @@
 use std::io::{BufRead as _, BufReader, Read as _};
 use std::path::Path;
 use std::process::{ChildStdout, Command, Output, Stdio};
+use std::time::Instant;
 
 use serde_json::Value;
+use turnstile::engine::attempts::TRY_TIMEOUT;
 
-#[path = "../support"]
-mod shared {
-    pub(crate) mod blocking;
-    pub(crate) mod deadline;
-    pub(crate) mod grpc;
-    pub(crate) mod platform;
-    pub(crate) mod ports;
-    pub(crate) mod process;
-    pub(crate) mod server_process;
-    pub(crate) mod signal;
-    pub(crate) mod syncs;
-}
-
-pub(crate) use shared::blocking::wait_until;
-pub(crate) use shared::deadline::soon;
-pub(crate) use shared::grpc::{acquire, connect};
-pub(crate) use shared::platform::start_platform;
-use shared::ports::free_addresses;
-use shared::process::KillOnDrop;
-pub(crate) use shared::process::turnstile;
-use shared::signal::send_signal;
-use shared::syncs::fail_syncs;
+use crate::support::{
+    KillOnDrop, ServerProcess, fail_syncs, free_addresses, memory_node, send_signal, turnstile,
+    wait_until,
+};
 
 /// The output and the exit code of a command. `code` is `None` after a signal.
 pub(crate) struct CommandOutput {
@@ -79,10 +63,6 @@ impl BackgroundCommand {
 
     /// Waits for the exit, and returns the output that was not read yet.
     pub(crate) fn wait(mut self) -> CommandOutput {
-        self.finish()
-    }
-
-    fn finish(&mut self) -> CommandOutput {
         let (mut stdout, mut stderr) = (String::new(), String::new());
         self.stdout.read_to_string(&mut stdout).unwrap();
         self.process.0.stderr.take().unwrap().read_to_string(&mut stderr).unwrap();
@@ -93,29 +73,22 @@ impl BackgroundCommand {
 
 /// A node process that is ready. It is killed when it is dropped.
 pub(crate) struct RunningNode {
-    command: BackgroundCommand,
+    pub(crate) server: ServerProcess,
     pub(crate) id: String,
     pub(crate) address: String,
-    pub(crate) pid: u64,
 }
 
 impl RunningNode {
     /// Starts a node, and waits for the line that reports its address.
     pub(crate) fn start(command: &mut Command) -> Self {
-        let mut command = BackgroundCommand::start(command);
-        let line = command.next_line();
-        if line.is_empty() {
-            panic!("the node did not start: {}", command.finish().stderr);
-        }
-        let ready: Value = serde_json::from_str(&line).unwrap();
-        let text = |name: &str| ready[name].as_str().unwrap().to_owned();
-        let pid = ready["pid"].as_u64().unwrap();
-        Self { command, id: text("node"), address: text("listening"), pid }
+        let server = ServerProcess::start(command);
+        let id = server.ready["node"].as_str().unwrap().to_owned();
+        Self { id, address: server.address().to_string(), server }
     }
 
     /// Starts a node with its log in memory, on a free port.
     pub(crate) fn in_memory() -> Self {
-        Self::start(&mut turnstile(&["node", "--memory", "--listen", "127.0.0.1:0"]))
+        Self::start(&mut memory_node())
     }
 
     /// Starts a node with this data directory, on a free port.
@@ -123,9 +96,15 @@ impl RunningNode {
         Self::start(turnstile(&["node", "--listen", "127.0.0.1:0", "--data"]).arg(data))
     }
 
-    /// Runs a command against this node.
+    /// Runs a command against this node. Repeats it if it has timed out, because the node stalled.
     pub(crate) fn run(&self, args: &[&str]) -> CommandOutput {
-        run(turnstile(args).env("TURNSTILE_NODES", &self.address))
+        let mut output = None;
+        wait_until("the node answers", || {
+            let began = Instant::now();
+            let output = output.insert(run(turnstile(args).env("TURNSTILE_NODES", &self.address)));
+            began.elapsed() < TRY_TIMEOUT || !output.stderr.contains("no node served the request")
+        });
+        output.unwrap()
     }
 
     /// Runs a command against this node, and parses its output.
@@ -158,17 +137,19 @@ impl RunningNode {
 
     /// Sends a signal, such as `TERM`.
     pub(crate) fn signal(&self, name: &str) {
-        self.command.signal(name);
+        self.server.signal(name);
     }
 
     /// Makes each sync of the log fail from now on. Returns `None` if `strace` does not work.
     pub(crate) fn fail_syncs(&self) -> Option<KillOnDrop> {
-        fail_syncs(self.command.process.0.id())
+        fail_syncs(self.server.pid())
     }
 
-    /// Waits for the exit, and returns the output that was not read yet.
+    /// Waits for the exit, and returns the log and the output after the address.
     pub(crate) fn wait(&mut self) -> CommandOutput {
-        self.command.finish()
+        let code = self.server.wait().code();
+        let stdout = self.server.output().split_inclusive('\n').skip(1).collect();
+        CommandOutput { stdout, stderr: self.server.log(), code }
     }
 }
 

@@ -3,7 +3,8 @@
 use std::io::{Read as _, Write as _};
 use std::process::{Child, Command, Stdio};
 
-use crate::support::{RunningNode, turnstile};
+use super::support::RunningNode;
+use crate::support::turnstile;
 
 /// Enters the alternate screen, and turns cursor and line wrapping off. `LEAVE` reverts it.
 const ENTER: &str = "\x1b[?1049h\x1b[?25l\x1b[?7l";

@@ -4,7 +4,8 @@ use std::path::Path;
 
 use serde_json::{Value, json};
 
-use crate::support::{RunningNode, run, turnstile};
+use super::support::{RunningNode, run};
+use crate::support::{temporary_directory, turnstile};
 
 #[test]
 fn upstreams_are_set_shown_and_deleted() {
@@ -93,7 +94,7 @@ fn url(node: &RunningNode, name: &str) -> Value {
 
 #[test]
 fn a_node_registers_the_upstreams_of_its_settings_file() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let first = r#"
         [upstreams.local]
         url = "http://localhost:1/"
@@ -127,7 +128,7 @@ fn a_node_registers_the_upstreams_of_its_settings_file() {
 
 #[test]
 fn invalid_upstreams_in_the_settings_file_are_reported_together() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let upstreams = r#"
         [upstreams.a]
         url = "https://example.com"
@@ -151,7 +152,7 @@ fn invalid_upstreams_in_the_settings_file_are_reported_together() {
 
 #[test]
 fn routes_are_the_same_in_flags_the_settings_file_and_an_export() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let file = r#"
         [upstreams.file]
         url = "https://example.com"
@@ -238,7 +239,7 @@ fn an_invalid_route_is_named_in_flags_and_in_the_settings_file() {
     ] {
         run(turnstile(&set).arg(route)).check_refused(&[expected]);
     }
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let upstreams = r#"
         [upstreams]
         a = { url = "https://h", routes = [{ path = "/" }, { path = "/", qeue = "q" }] }

@@ -1,6 +1,6 @@
 //! `turnstile waiters`.
 
-use crate::support::RunningNode;
+use super::support::RunningNode;
 
 #[test]
 fn waiters_are_listed_with_label_and_cause_and_a_label_stays_text() {

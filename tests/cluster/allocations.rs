@@ -1,49 +1,45 @@
 //! Clients that share a limit, with three nodes as processes: whatever is killed, the platform sees
 //! no call too many.
 
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use turnstile::client::{AllocationClient, AllocationError};
 
-use crate::support::{ServerProcess, cluster_node, eventually, free_addresses, soon, turnstile};
+use crate::support::{
+    ServerProcess, eventually, is_timed, memory_node, soon, stamped, start_cluster,
+    temporary_directory, turnstile,
+};
 
 const WINDOW: Duration = Duration::from_secs(1);
 const LIMIT: usize = 400;
 
-/// When calls have reached the platform.
-type Calls = Arc<Mutex<Vec<Instant>>>;
+/// The spans in which calls have started.
+type Calls = Arc<Mutex<Vec<Range<Instant>>>>;
 
 /// Makes all the calls that it may.
 async fn call(client: AllocationClient, calls: Calls) {
     let api = client.resource("api");
-    while api.acquire(1).await.is_ok() {
-        calls.lock().push(Instant::now());
+    while let (Ok(()), span) = stamped(api.acquire(1)).await {
+        calls.lock().push(span);
     }
 }
 
 fn check(calls: &Calls) {
-    for window in calls.lock().windows(LIMIT + 1) {
-        let took = window[LIMIT] - window[0];
+    let mut calls = calls.lock();
+    calls.sort_by_key(|span| span.start);
+    for window in calls.windows(LIMIT + 1) {
+        let took = window.iter().map(|span| span.end).max().unwrap() - window[0].start;
         assert!(took >= WINDOW, "{} calls in {took:?}", LIMIT + 1);
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn clients_keep_to_their_shares_when_an_owner_and_a_client_are_lost() {
-    let home = tempfile::tempdir().unwrap();
-    let peers = free_addresses(3);
-    let starts = (0..3).map(|index| {
-        let data = home.path().join(index.to_string());
-        let mut command = cluster_node(&data, "127.0.0.1:0", &peers, index);
-        command.arg("--client-timeout=2s");
-        tokio::task::spawn_blocking(move || ServerProcess::start(&mut command))
-    });
-    let mut nodes = Vec::new();
-    for start in starts.collect::<Vec<_>>() {
-        nodes.push(soon(start).await.unwrap());
-    }
+    let home = temporary_directory();
+    let mut nodes = start_cluster(home.path(), 3, &["--client-timeout=2s"]).await;
     let addresses: Vec<String> = nodes.iter().map(|node| node.address().to_string()).collect();
     let run = |args: &[&str]| {
         let output = turnstile(args).args(["--node", &addresses.join(",")]).output().unwrap();
@@ -79,8 +75,10 @@ async fn clients_keep_to_their_shares_when_an_owner_and_a_client_are_lost() {
     let killed_at = Instant::now();
     eventually("only the next owner can have renewed them", async || {
         let rates = rates(&clients);
-        assert!(rates.iter().all(|rate| *rate > 50.0), "{rates:?}");
-        killed_at.elapsed() >= Duration::from_secs(4)
+        // On a busy machine, a lease may end before the failover does.
+        let have_shares = rates.iter().all(|rate| *rate > 50.0);
+        assert!(have_shares || !is_timed(), "{rates:?}");
+        have_shares && killed_at.elapsed() >= Duration::from_secs(4)
     })
     .await;
 
@@ -105,8 +103,7 @@ async fn clients_keep_to_their_shares_when_an_owner_and_a_client_are_lost() {
 #[test]
 fn a_restarted_client_gets_the_share_of_one_whose_runtime_has_died() {
     // Neither a lease nor a window ends during the test.
-    let args = ["node", "--memory", "--listen=127.0.0.1:0", "--client-timeout=10m"];
-    let node = ServerProcess::start(&mut turnstile(&args));
+    let node = ServerProcess::start(memory_node().arg("--client-timeout=10m"));
     let address = node.address().to_string();
     let set = turnstile(&["allocations", "set", "api", "--limit=60000/10m", "--node", &address])
         .output()

@@ -12,7 +12,8 @@ use turnstile::api::v1;
 use turnstile::engine::format::{Format, RELEASE};
 
 use crate::fake_peer::{FakePeer, NODE};
-use crate::support::{PREFACE, connection, free_addresses, noise, shut_down, soon, start};
+use crate::nodes::{connection, shut_down, start};
+use crate::support::{PREFACE, free_addresses, noise, short_or_long, soon, temporary_directory};
 
 const RAFT: i32 = v1::CallKind::Raft as i32;
 const COMMIT: i32 = v1::CallKind::Commit as i32;
@@ -21,7 +22,7 @@ const ADMIN_QUERY: i32 = v1::CallKind::AdminQuery as i32;
 
 /// Starts three nodes. Returns their data directory, the nodes and their addresses.
 pub(crate) async fn cluster() -> (tempfile::TempDir, Vec<Node>, Vec<SocketAddr>) {
-    let (home, addresses) = (tempfile::tempdir().unwrap(), free_addresses(3));
+    let (home, addresses) = (temporary_directory(), free_addresses(3));
     let nodes = start(home.path(), &addresses).await;
     (home, nodes, addresses)
 }
@@ -34,7 +35,7 @@ pub(crate) async fn assert_still_serving(nodes: Vec<Node>) {
             drop(soon(node.throttler().acquire(&connection)).await.unwrap());
         }
         let status = node.admin().status().await;
-        assert_eq!(status.voters.len(), 3, "{status:?}");
+        assert_eq!(status.voters.len(), nodes.len(), "{status:?}");
     }
     shut_down(nodes).await;
 }
@@ -169,7 +170,7 @@ async fn an_invalid_call_is_refused_with_the_name_of_its_field() {
                 (Code::InvalidArgument, reason.as_str())
             );
         }
-        for seed in 0..200 {
+        for seed in (0..200).step_by(short_or_long(4, 1)) {
             // No variant has the number 200, so random bytes never decode.
             let body =
                 [&[VERSION, 200][..], &noise(seed, usize::try_from(seed).unwrap() * 7)].concat();

@@ -3,6 +3,7 @@
 //! A message out of order changes nothing. A malformed message ends its session with an error that
 //! names the field.
 
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use tonic::Code;
@@ -16,18 +17,25 @@ use turnstile::{Connection, Node};
 
 use crate::bad_peers::{assert_still_serving, cluster};
 use crate::fake_peer::{FakePeer, FakeSession, routed_acquire};
-use crate::support::{connection, soon, wait_for_waiters};
+use crate::nodes::{connection, start_one};
+use crate::support::{soon, temporary_directory, wait_for_waiters};
 
 const HOUR: Duration = Duration::from_secs(3600);
 const END: v1::RoutedEnd = v1::RoutedEnd {};
 const DONE: v1::RoutedDone = v1::RoutedDone { started_age: None, duration: None };
 
+/// Starts a cluster of one node. In a larger one, a busy machine could move its connections away.
+async fn owner() -> (tempfile::TempDir, Node, SocketAddr) {
+    let home = temporary_directory();
+    let (node, address) = start_one(home.path()).await;
+    (home, node, address)
+}
+
 /// The name of a connection that this node owns.
 fn owned_by(node: &Node, prefix: &str) -> String {
     let mut names = (0..).map(|number| format!("{prefix}-{number}"));
-    let owner =
-        |name: &String| node.admin().owner(&ConnectionKey::new("test", name).unwrap()).unwrap().0;
-    names.find(|name| owner(name) == node.id()).unwrap()
+    let owner = |name: &String| node.admin().owner(&ConnectionKey::new("test", name).unwrap());
+    names.find(|name| owner(name).is_some_and(|(owner, _)| owner == node.id())).unwrap()
 }
 
 /// A connection with a limit of one call an hour.
@@ -50,42 +58,42 @@ async fn expect_grant(session: &mut FakeSession, number: u64) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn repeated_request_numbers_and_early_cancels_change_nothing() {
-    let (_home, nodes, addresses) = cluster().await;
-    let mut session = FakePeer::connect(addresses[0]).await.open_session().await;
-    let (name, other) = (owned_by(&nodes[0], "twice"), owned_by(&nodes[0], "other"));
+    let (_home, node, address) = owner().await;
+    let mut session = FakePeer::connect(address).await.open_session().await;
+    let (name, other) = ("twice", "other");
     session
-        .send([(1, RouterPayload::Cancel(END)), (1, RouterPayload::Acquire(acquire(&name, 1)))])
+        .send([(1, RouterPayload::Cancel(END)), (1, RouterPayload::Acquire(acquire(name, 1)))])
         .await;
     expect_grant(&mut session, 1).await;
     // A repeated number still refers to its first request, even if the second is for another
     // connection.
     session
         .send([
-            (1, RouterPayload::Acquire(acquire(&other, 2))),
-            (2, RouterPayload::Acquire(acquire(&name, 3))),
+            (1, RouterPayload::Acquire(acquire(other, 2))),
+            (2, RouterPayload::Acquire(acquire(name, 3))),
         ])
         .await;
-    let v1::RoutedAcquire { key, request_id, .. } = acquire(&other, 4);
+    let v1::RoutedAcquire { key, request_id, .. } = acquire(other, 4);
     session
         .send([
-            (2, RouterPayload::Acquire(acquire(&other, 4))),
+            (2, RouterPayload::Acquire(acquire(other, 4))),
             (2, RouterPayload::Explain(v1::RoutedQuestion { key, request_id })),
         ])
         .await;
-    wait_for_waiters(&nodes[0].throttler(), 1).await;
+    wait_for_waiters(&node.throttler(), 1).await;
     // The repeated acquires took no slot of the other connection.
-    drop(soon(nodes[1].throttler().acquire(&hourly(&other))).await.unwrap());
+    drop(soon(node.throttler().acquire(&hourly(other))).await.unwrap());
     session.send([(2, RouterPayload::Cancel(END)), (2, RouterPayload::Cancel(END))]).await;
-    wait_for_waiters(&nodes[0].throttler(), 0).await;
-    assert_still_serving(nodes).await;
+    wait_for_waiters(&node.throttler(), 0).await;
+    assert_still_serving(vec![node]).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_slot_ends_once_and_later_messages_about_it_are_ignored() {
-    let (_home, nodes, addresses) = cluster().await;
-    let mut session = FakePeer::connect(addresses[0]).await.open_session().await;
-    let name = owned_by(&nodes[0], "ends");
-    session.send([(1, RouterPayload::Acquire(acquire(&name, 1)))]).await;
+    let (_home, node, address) = owner().await;
+    let mut session = FakePeer::connect(address).await.open_session().await;
+    let name = "ends";
+    session.send([(1, RouterPayload::Acquire(acquire(name, 1)))]).await;
     expect_grant(&mut session, 1).await;
     // After `Done` the slot stays used.
     let after = [
@@ -97,8 +105,8 @@ async fn a_slot_ends_once_and_later_messages_about_it_are_ignored() {
     session
         .send(after.into_iter().chain([RouterPayload::Cancel(END)]).map(|message| (1, message)))
         .await;
-    session.send([(2, RouterPayload::Acquire(acquire(&name, 2)))]).await;
-    wait_for_waiters(&nodes[0].throttler(), 1).await;
+    session.send([(2, RouterPayload::Acquire(acquire(name, 2)))]).await;
+    wait_for_waiters(&node.throttler(), 1).await;
     // None of these messages applies to a waiting request.
     session
         .send(
@@ -106,15 +114,15 @@ async fn a_slot_ends_once_and_later_messages_about_it_are_ignored() {
                 .map(|message| (2, message)),
         )
         .await;
-    let tried = nodes[1].throttler().try_throttle(&hourly(&name), || async {}).await.unwrap();
+    let tried = node.throttler().try_throttle(&hourly(name), || async {}).await.unwrap();
     assert_eq!(tried, None, "a used slot was returned");
-    wait_for_waiters(&nodes[0].throttler(), 1).await;
+    wait_for_waiters(&node.throttler(), 1).await;
     session.send([(2, RouterPayload::Cancel(END))]).await;
-    wait_for_waiters(&nodes[0].throttler(), 0).await;
+    wait_for_waiters(&node.throttler(), 0).await;
 
     // A slot can be returned only once.
-    let name = owned_by(&nodes[0], "back");
-    session.send([(3, RouterPayload::Acquire(acquire(&name, 3)))]).await;
+    let name = "back";
+    session.send([(3, RouterPayload::Acquire(acquire(name, 3)))]).await;
     expect_grant(&mut session, 3).await;
     session
         .send(
@@ -126,13 +134,13 @@ async fn a_slot_ends_once_and_later_messages_about_it_are_ignored() {
             .map(|message| (3, message)),
         )
         .await;
-    drop(soon(nodes[2].throttler().acquire(&hourly(&name))).await.unwrap());
+    drop(soon(node.throttler().acquire(&hourly(name))).await.unwrap());
     session.send([(3, RouterPayload::GiveBack(END)), (3, RouterPayload::Cancel(END))]).await;
-    session.send([(4, RouterPayload::Acquire(acquire(&name, 4)))]).await;
-    wait_for_waiters(&nodes[0].throttler(), 1).await;
-    let tried = nodes[1].throttler().try_throttle(&hourly(&name), || async {}).await.unwrap();
+    session.send([(4, RouterPayload::Acquire(acquire(name, 4)))]).await;
+    wait_for_waiters(&node.throttler(), 1).await;
+    let tried = node.throttler().try_throttle(&hourly(name), || async {}).await.unwrap();
     assert_eq!(tried, None, "a slot was returned twice");
-    assert_still_serving(nodes).await;
+    assert_still_serving(vec![node]).await;
 }
 
 type Corrupt = fn(&mut v1::RoutedAcquire);
@@ -159,20 +167,20 @@ const BROKEN: &[(Corrupt, &str)] = &[
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_malformed_message_ends_its_session_and_removes_its_waiters() {
-    let (_home, nodes, addresses) = cluster().await;
-    let mut peer = FakePeer::connect(addresses[0]).await;
-    let name = owned_by(&nodes[0], "broken");
-    let held = soon(nodes[0].throttler().acquire(&hourly(&name))).await.unwrap();
+    let (_home, node, address) = owner().await;
+    let mut peer = FakePeer::connect(address).await;
+    let name = "broken";
+    let held = soon(node.throttler().acquire(&hourly(name))).await.unwrap();
     for (corrupt, reason) in BROKEN {
         let mut session = peer.open_session().await;
-        session.send([(1, RouterPayload::Acquire(acquire(&name, 1)))]).await;
-        wait_for_waiters(&nodes[0].throttler(), 1).await;
-        let mut broken = acquire(&name, 2);
+        session.send([(1, RouterPayload::Acquire(acquire(name, 1)))]).await;
+        wait_for_waiters(&node.throttler(), 1).await;
+        let mut broken = acquire(name, 2);
         corrupt(&mut broken);
         session.send([(2, RouterPayload::Acquire(broken))]).await;
         let end = session.end().await.unwrap_err();
         assert_eq!((end.code(), end.message()), (Code::InvalidArgument, *reason));
-        wait_for_waiters(&nodes[0].throttler(), 0).await;
+        wait_for_waiters(&node.throttler(), 0).await;
     }
     let mut session = peer.open_session().await;
     session.send([(1, RouterPayload::Adjust(v1::RoutedAdjustment::default()))]).await;
@@ -181,15 +189,15 @@ async fn a_malformed_message_ends_its_session_and_removes_its_waiters() {
         "adjustment: is not set: it is required"
     );
     drop(held);
-    assert_still_serving(nodes).await;
+    assert_still_serving(vec![node]).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn maximum_numbers_and_empty_messages_do_not_disturb_the_cluster() {
-    let (_home, nodes, addresses) = cluster().await;
-    let mut peer = FakePeer::connect(addresses[0]).await;
+    let (_home, node, address) = owner().await;
+    let mut peer = FakePeer::connect(address).await;
     let mut session = peer.open_session().await;
-    let (name, sender) = (owned_by(&nodes[0], "large"), Some(peer.sender()));
+    let (name, sender) = ("large", Some(peer.sender()));
     let empty = |number| v1::RouterMessage { number, message: None };
     session
         .send_frame(v1::RouteRequest {
@@ -205,7 +213,7 @@ async fn maximum_numbers_and_empty_messages_do_not_disturb_the_cluster() {
         epoch: u64::MAX,
         began_at_nanos: Some(u64::MAX),
         patience,
-        ..acquire(&name, u128::MAX)
+        ..acquire(name, u128::MAX)
     };
     session.send([(u64::MAX, RouterPayload::Acquire(large.clone()))]).await;
     let (number, answer) = session.next_reply().await;
@@ -247,7 +255,7 @@ async fn maximum_numbers_and_empty_messages_do_not_disturb_the_cluster() {
     let (reconcile, pause) = (Adjustment::Reconcile(reconcile), Adjustment::Penalize(longest));
     for (number, adjustment) in [(2, reconcile), (3, pause)] {
         let routed = v1::RoutedAdjustment {
-            key: acquire(&name, 1).key,
+            key: acquire(name, 1).key,
             epoch: u64::MAX,
             adjustment: Some(adjustment),
         };
@@ -261,27 +269,27 @@ async fn maximum_numbers_and_empty_messages_do_not_disturb_the_cluster() {
         answers,
         [(2, adjusted(Adjusted::Unknown(END))), (3, adjusted(Adjusted::PausedUntilNanos(until)))]
     );
-    assert_still_serving(nodes).await;
+    assert_still_serving(vec![node]).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_second_session_of_a_node_ends_the_first_one() {
-    let (_home, nodes, addresses) = cluster().await;
-    let mut peer = FakePeer::connect(addresses[0]).await;
-    let name = owned_by(&nodes[0], "second");
-    let held = soon(nodes[0].throttler().acquire(&hourly(&name))).await.unwrap();
+    let (_home, node, address) = owner().await;
+    let mut peer = FakePeer::connect(address).await;
+    let name = "second";
+    let held = soon(node.throttler().acquire(&hourly(name))).await.unwrap();
     let mut first = peer.open_session().await;
-    first.send([(1, RouterPayload::Acquire(acquire(&name, 1)))]).await;
-    wait_for_waiters(&nodes[0].throttler(), 1).await;
+    first.send([(1, RouterPayload::Acquire(acquire(name, 1)))]).await;
+    wait_for_waiters(&node.throttler(), 1).await;
     let mut second = peer.open_session().await;
     first.end().await.unwrap();
-    wait_for_waiters(&nodes[0].throttler(), 0).await;
-    first.try_send((2, RouterPayload::Acquire(acquire(&name, 2))));
-    second.send([(1, RouterPayload::Acquire(acquire(&name, 3)))]).await;
-    wait_for_waiters(&nodes[0].throttler(), 1).await;
+    wait_for_waiters(&node.throttler(), 0).await;
+    first.try_send((2, RouterPayload::Acquire(acquire(name, 2))));
+    second.send([(1, RouterPayload::Acquire(acquire(name, 3)))]).await;
+    wait_for_waiters(&node.throttler(), 1).await;
     held.give_back();
     expect_grant(&mut second, 1).await;
-    assert_still_serving(nodes).await;
+    assert_still_serving(vec![node]).await;
 }
 
 /// If acquires shared a stream with pings and Raft, a slow router would look like a dead node.

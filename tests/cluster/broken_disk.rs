@@ -3,9 +3,11 @@
 use std::path::Path;
 use std::time::Duration;
 
-use crate::checks::{COUNT, QUIET, WINDOW, check_windows, collect, gap, owned_by, starts_of};
+use crate::checks::{COUNT, WINDOW, await_all, check_windows, collect, gap, owned_by, starts_of};
 use crate::process::{Worker, now};
-use crate::support::{Tool, fail_syncs, free_addresses};
+use crate::support::{
+    TIME_LIMIT, Tool, check_time, fail_syncs, free_addresses, temporary_directory,
+};
 
 /// A cluster whose node 2 runs with `tool` and keeps its data in `disk`.
 fn cluster(home: &Path, tool: &Tool, disk: &Path) -> (Vec<Worker>, Vec<String>) {
@@ -14,8 +16,8 @@ fn cluster(home: &Path, tool: &Tool, disk: &Path) -> (Vec<Worker>, Vec<String>) 
         2 => Worker::spawn_with_tool(tool, disk, &addresses, index),
         _ => Worker::spawn(home, &addresses, index),
     };
-    let workers: Vec<Worker> = (0..3).map(spawn).collect();
-    let ids = workers.iter().map(|worker| worker.expect_line("serving")).collect();
+    let mut workers: Vec<Worker> = (0..3).map(spawn).collect();
+    let ids = await_all(&mut workers);
     (workers, ids)
 }
 
@@ -29,13 +31,14 @@ fn fail_disk_under_load<B>(
     keep_process: bool,
     break_disk: impl FnOnce(&mut Worker) -> Option<B>,
 ) -> Option<String> {
-    const CALLS: usize = 30;
+    const CALLS: usize = 20;
     let name = owned_by(&mut workers, &ids[2], "broken");
     let load = format!("load {name} {COUNT} {} 0 {CALLS}", WINDOW.as_millis());
     workers[..2].iter_mut().for_each(|worker| worker.send(&load));
-    let mut starts = workers[0].starts(3, QUIET);
-    // The calls on node 2 start last, so that some of them still wait when it stops.
+    let mut starts = workers[0].starts(3, TIME_LIMIT);
     workers[2].send(&load);
+    // One of these calls still waits when the node stops, however late that is.
+    workers[2].send("load hourly 1 3600000 0 2");
     workers[2].query("status", "status");
     let _broken = break_disk(&mut workers[2])?;
     let reason = workers[2].expect_line("stopped");
@@ -51,18 +54,15 @@ fn fail_disk_under_load<B>(
     collect(&workers, &mut starts, by_2 + 2 * CALLS);
     assert_eq!(starts.len(), by_2 + 2 * CALLS, "every call on the other nodes is granted once");
     let own = starts_of(&name, &starts);
-    let gap = gap(&own, stopped_at);
-    println!("{reason}\nthe others continued {gap:?} after the stop, or after a slot was free");
-    assert!(gap <= Duration::from_millis(1500), "{gap:?}");
-    let members = workers[0].query("status", "status");
-    assert!(members.starts_with("2 "), "the stopped node is still a member: {members}");
+    check_time("the pause after the stop", gap(&own, stopped_at), Duration::from_millis(1500));
+    workers[0].wait_for_reply("members", |members| !members.contains(&ids[2]));
     check_windows(&own);
     Some(reason)
 }
 
 #[test]
 fn a_node_with_a_full_disk_stops_and_the_others_keep_serving() {
-    let (home, disk) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let (home, disk) = (temporary_directory(), temporary_directory());
     let Some(tool) = Tool::small_disk(disk.path(), 64) else { return };
     let (workers, ids) = cluster(home.path(), &tool, disk.path());
     // Each connection adds an entry to the log.
@@ -78,7 +78,7 @@ fn a_node_with_a_full_disk_stops_and_the_others_keep_serving() {
 
 #[test]
 fn a_node_with_failing_syncs_stops_and_the_others_keep_serving() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let (workers, ids) = cluster(home.path(), &Tool::none(), home.path());
     let Some(reason) =
         fail_disk_under_load(workers, &ids, false, |worker| fail_syncs(worker.pid()))
@@ -92,7 +92,7 @@ fn a_node_with_failing_syncs_stops_and_the_others_keep_serving() {
 
 #[test]
 fn a_stopped_node_in_a_living_process_is_marked_as_down() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let (workers, ids) = cluster(home.path(), &Tool::none(), home.path());
     fail_disk_under_load(workers, &ids, true, |worker| fail_syncs(worker.pid()));
 }

@@ -18,7 +18,7 @@ const FEBRUARY_1: i64 = 1_832_976_000;
 /// An acquire that waits for a failover, but not for another period.
 fn acquire(per: &str, zone: &str) -> Value {
     let limit = json!({ "requestCount": COUNT, "per": per, "timeZone": zone });
-    json!({ "platform": "test", "connection": "quota", "rateLimit": limit, "maxWaitSeconds": 15 })
+    json!({ "platform": "test", "connection": "quota", "rateLimit": limit, "maxWaitSeconds": 45 })
 }
 
 /// Takes what is left of the quota. Returns how much that was, and when the next period opens.

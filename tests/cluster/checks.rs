@@ -1,17 +1,14 @@
 //! Starts clusters of workers, and checks limits, order and pauses of their started calls.
 
-use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use crate::process::{Start, Worker};
-use crate::support::{Tool, free_addresses};
+use crate::support::{TIME_LIMIT, Tool, free_addresses};
 
 /// Calls per window.
 pub(crate) const COUNT: u32 = 10;
 /// Length of the window.
 pub(crate) const WINDOW: Duration = Duration::from_secs(1);
-/// How long a worker with waiting calls may write nothing.
-pub(crate) const QUIET: Duration = Duration::from_secs(8);
 
 /// Starts three workers. Returns them with their node ids and addresses.
 pub(crate) fn cluster(
@@ -35,24 +32,28 @@ pub(crate) fn cluster_with_tools(
     (workers, ids, addresses)
 }
 
-/// Waits until each worker serves and knows all others. Returns their node ids.
+/// Waits until each of three workers serves and knows the others. Returns their node ids.
 pub(crate) fn await_all(workers: &mut [Worker]) -> Vec<String> {
     let ids = workers.iter().map(|worker| worker.expect_line("serving")).collect();
-    let all = format!("{} ", workers.len());
-    // A node starts to serve before it knows all other members.
-    for worker in workers {
-        worker.wait_for_reply(4 * QUIET, "status", |status| status.starts_with(&all));
-    }
+    await_complete(workers);
     ids
 }
 
-/// Adds started calls to `starts` until there are `total`, or until no call starts for [`QUIET`].
+/// Waits until each of three workers knows all as members and voters. A node serves before that.
+pub(crate) fn await_complete(workers: &mut [Worker]) {
+    for worker in workers {
+        worker.await_members(3);
+        worker.wait_for_reply("replicas", |replicas| replicas == "Voter 3 0");
+    }
+}
+
+/// Adds started calls to `starts` until there are `total`, or until no call starts any more.
 pub(crate) fn collect(workers: &[Worker], starts: &mut Vec<Start>, total: usize) {
     let mut last = Instant::now();
-    while starts.len() < total && last.elapsed() < QUIET {
+    while starts.len() < total && last.elapsed() < TIME_LIMIT {
         let before = starts.len();
         starts.extend(
-            workers.iter().flat_map(|worker| worker.starts(usize::MAX, Duration::from_millis(50))),
+            workers.iter().flat_map(|worker| worker.starts(usize::MAX, Duration::from_millis(20))),
         );
         if starts.len() > before {
             last = Instant::now();
@@ -82,35 +83,42 @@ pub(crate) fn owned_by(workers: &mut [Worker], id: &str, prefix: &str) -> String
 
 /// Fails if more than [`COUNT`] calls started within any rolling window.
 pub(crate) fn check_windows(starts: &[Start]) {
-    let mut at: Vec<Duration> = starts.iter().map(|start| start.at).collect();
-    at.sort_unstable();
-    for many in at.windows(usize::try_from(COUNT).unwrap() + 1) {
-        let span = *many.last().unwrap() - many[0];
-        assert!(span >= WINDOW, "{} calls within {span:?}", many.len());
+    check_limit(starts, usize::try_from(COUNT).unwrap(), WINDOW);
+}
+
+/// Fails if more than `count` calls certainly started within any rolling `window`.
+pub(crate) fn check_limit(starts: &[Start], count: usize, window: Duration) {
+    for first in starts {
+        let is_within =
+            |start: &&Start| start.earliest >= first.earliest && start.at < first.earliest + window;
+        let within = starts.iter().filter(is_within).count();
+        assert!(within <= count, "{within} calls within {window:?} of {first:?}");
     }
 }
 
 /// Fails if an owner granted a slot while another request waited ahead of the one that got it.
 pub(crate) fn check_order(starts: &[Start]) {
-    let mut starts: Vec<&Start> = starts.iter().collect();
-    starts.sort_by_key(|start| start.grant_number);
-    for (position, first) in starts.iter().enumerate() {
-        for second in &starts[position + 1..] {
-            let waited_already = second.requeued_at < first.grant_number;
-            let is_before = (second.niceness, second.arrival) < (first.niceness, first.arrival);
-            assert!(!(waited_already && is_before), "{first:?} before {second:?}");
-        }
-    }
-    let workers: BTreeSet<usize> = starts.iter().map(|start| start.worker).collect();
-    for worker in workers {
-        for niceness in [0, 5] {
-            let own =
-                starts.iter().filter(|start| start.worker == worker && start.niceness == niceness);
-            let own: Vec<&&Start> = own.collect();
-            assert!(
-                own.is_sorted_by_key(|start| start.index),
-                "worker {worker}, niceness {niceness}: {own:#?}"
-            );
+    check_precedence(starts, |start, other| {
+        (start.niceness, start.arrival) < (other.niceness, other.arrival)
+    });
+}
+
+/// Fails if an owner passed over a waiting call for a later one of the same worker and niceness.
+/// This holds only for calls whose session was open, so the ring must not have changed before them.
+pub(crate) fn check_order_of_each_worker(starts: &[Start]) {
+    check_precedence(starts, |start, other| {
+        (start.worker, start.niceness) == (other.worker, other.niceness)
+            && start.index < other.index
+    });
+}
+
+/// Only the grants of one owner compare, and a busy machine may cause a failover at any time.
+fn check_precedence(starts: &[Start], precedes: impl Fn(&Start, &Start) -> bool) {
+    for first in starts {
+        for second in starts.iter().filter(|it| it.owner_generation == first.owner_generation) {
+            let waited =
+                (second.requeued_at + 1..second.grant_number).contains(&first.grant_number);
+            assert!(!(waited && precedes(second, first)), "{first:?} before {second:?}");
         }
     }
 }
@@ -120,7 +128,7 @@ pub(crate) fn gap(starts: &[Start], since: Duration) -> Duration {
     let mut at: Vec<Duration> = starts.iter().map(|start| start.at).collect();
     at.sort_unstable();
     let before = at.iter().filter(|at| **at <= since).count();
-    let next = at[before];
+    let Some(next) = at.get(before) else { return Duration::ZERO };
     // A slot counts for its window, the delivery bound and the guard.
     let margin = Duration::from_millis(300 + 10) + WINDOW / 2000;
     let room = before
@@ -129,17 +137,12 @@ pub(crate) fn gap(starts: &[Start], since: Duration) -> Duration {
     next.saturating_sub(since.max(room))
 }
 
-/// The `count` longest pauses between started calls after `since`, longest first. Each is reduced
-/// by the time that a full window takes with its margins.
-pub(crate) fn longest_gaps(starts: &[Start], since: Duration, count: usize) -> Vec<Duration> {
+/// The longest pause between started calls after `since`, reduced by the time that a full window
+/// takes with its margins.
+pub(crate) fn longest_gap(starts: &[Start], since: Duration) -> Duration {
     let mut at: Vec<Duration> =
         starts.iter().map(|start| start.at).filter(|at| *at > since).collect();
     at.sort_unstable();
     let margin = WINDOW + Duration::from_millis(310) + WINDOW / 2000;
-    let mut gaps: Vec<Duration> =
-        at.windows(2).map(|two| (two[1] - two[0]).saturating_sub(margin)).collect();
-    gaps.sort_unstable();
-    gaps.reverse();
-    gaps.truncate(count);
-    gaps
+    at.windows(2).map(|two| (two[1] - two[0]).saturating_sub(margin)).max().unwrap_or_default()
 }

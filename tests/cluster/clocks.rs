@@ -3,11 +3,10 @@
 use std::time::Duration;
 
 use crate::checks::{
-    COUNT, QUIET, WINDOW, check_windows, cluster_with_tools, collect, collect_all, longest_gaps,
-    owned_by,
+    COUNT, WINDOW, check_windows, cluster_with_tools, collect_all, longest_gap, owned_by,
 };
 use crate::process::{Worker, now};
-use crate::support::Tool;
+use crate::support::{TIME_LIMIT, Tool, check_time, temporary_directory};
 use crate::tools::set_clock_offset;
 
 /// Size of each jump.
@@ -22,21 +21,20 @@ fn wall(worker: &mut Worker) -> u64 {
 /// the leader.
 fn jump_one(is_leader: bool) {
     const CALLS: usize = 20;
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let clocks: Vec<_> = (0..3).map(|index| home.path().join(format!("clock-{index}"))).collect();
     let tools: Option<Vec<Tool>> =
         clocks.iter().map(|clock| Tool::adjustable_clock(clock)).collect();
     let Some(tools) = tools else { return };
     let (mut workers, ids, _) = cluster_with_tools(&tools, home.path());
-    let status = workers[0].query("status", "status");
-    let leader = ids.iter().position(|id| status.ends_with(id.as_str())).unwrap();
+    let leader = workers[0].leader(&ids);
     let jumps = if is_leader { leader } else { (leader + 1) % 3 };
     let name = owned_by(&mut workers, &ids[jumps], "jumped");
-    let before = workers[0].query("status", "status");
+
     for worker in &mut workers {
         worker.send(&format!("load {name} {COUNT} {} 0 {CALLS}", WINDOW.as_millis()));
     }
-    let mut starts = workers[0].starts(3, QUIET);
+    let mut starts = workers[0].starts(3, TIME_LIMIT);
     let began = now();
     for by in ["+3600", "-3600", "+0"] {
         let real = wall(&mut workers[(jumps + 1) % 3]);
@@ -52,13 +50,8 @@ fn jump_one(is_leader: bool) {
     }
     collect_all(&workers, &mut starts, 3 * CALLS);
     check_windows(&starts);
-    let pauses = longest_gaps(&starts, began, 3);
-    println!("longest pauses beyond the window: {pauses:?}");
-    // A busy machine may cause an election at any time.
-    assert!(pauses.iter().all(|pause| *pause < Duration::from_millis(1500)), "{pauses:?}");
-    let after = workers[0].query("status", "status");
-    println!("members, waiters, leader: {before}, then {after}");
-    assert!(after.starts_with("3 "), "a node left the cluster: {after}");
+    check_time("the longest pause", longest_gap(&starts, began), Duration::from_millis(1500));
+    workers[0].await_members(3);
 }
 
 #[test]
@@ -74,8 +67,10 @@ fn a_jump_of_a_followers_wall_clock_has_no_effect() {
 #[test]
 fn slewed_monotonic_clocks_break_no_limit() {
     const CALLS: usize = 10;
-    let home = tempfile::tempdir().unwrap();
-    let Some(slewed) = Tool::slewed_clock(home.path()) else { return };
+    let home = temporary_directory();
+    // A directory in memory may forbid programs.
+    let library = tempfile::tempdir().unwrap();
+    let Some(slewed) = Tool::slewed_clock(library.path()) else { return };
     let (mut workers, ids, _) =
         cluster_with_tools(&[slewed.clone(), slewed.clone(), slewed], home.path());
     let name = owned_by(&mut workers, &ids[0], "slewed");
@@ -83,6 +78,6 @@ fn slewed_monotonic_clocks_break_no_limit() {
         worker.send(&format!("load {name} {COUNT} {} 0 {CALLS}", WINDOW.as_millis()));
     }
     let mut starts = Vec::new();
-    collect(&workers, &mut starts, 3 * CALLS);
+    collect_all(&workers, &mut starts, 3 * CALLS);
     check_windows(&starts);
 }

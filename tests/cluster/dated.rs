@@ -2,13 +2,15 @@
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::process::Stdio;
+use std::process::Command;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use serde_json::Value;
 use tempfile::TempDir;
 
-use crate::support::{ServerProcess, Tool, cluster_node, free_addresses, send_request};
+use crate::support::{
+    ServerProcess, Tool, cluster_node, free_addresses, send_request, temporary_directory,
+};
 use crate::tools::set_clock_offset;
 
 pub(crate) const JSON: &str = "Content-Type: application/json";
@@ -27,7 +29,7 @@ pub(crate) struct DatedCluster {
 impl DatedCluster {
     /// Starts `count` nodes at a time in seconds since 1970. `None` without libfaketime.
     pub(crate) fn start(count: usize, at: i64) -> Option<Self> {
-        let home = tempfile::tempdir().unwrap();
+        let home = temporary_directory();
         let tools = (0..count).map(|index| Tool::adjustable_clock(&clock(home.path(), index)));
         let (tools, mut peers) = (tools.collect::<Option<_>>()?, free_addresses(2 * count));
         let addresses = peers.split_off(count);
@@ -40,26 +42,20 @@ impl DatedCluster {
     pub(crate) fn restart_at(&mut self, at: i64) {
         self.nodes.clear();
         self.offset = at - UNIX_EPOCH.elapsed().unwrap().as_secs().cast_signed();
-        let children: Vec<_> = (0..self.peers.len()).map(|index| self.spawn(index)).collect();
-        self.nodes = children.into_iter().map(ServerProcess::wait_until_ready).map(Some).collect();
+        let commands = (0..self.peers.len()).map(|index| self.command(index));
+        self.nodes = ServerProcess::start_all(commands).into_iter().map(Some).collect();
     }
 
     /// Kills a node, and starts it again with the right time.
     pub(crate) fn restart(&mut self, index: usize) {
         self.nodes[index] = None;
-        self.nodes[index] = Some(ServerProcess::wait_until_ready(self.spawn(index)));
+        self.nodes[index] = Some(ServerProcess::start(&mut self.command(index)));
     }
 
-    fn spawn(&self, index: usize) -> std::process::Child {
+    fn command(&self, index: usize) -> Command {
         self.set_error(index, 0);
         let (data, listen) = (self.home.path().join(index.to_string()), self.addresses[index]);
-        let node = cluster_node(&data, &listen.to_string(), &self.peers, index);
-        let mut command = self.tools[index].command(Path::new(node.get_program()));
-        for (name, _) in node.get_envs() {
-            command.env_remove(name);
-        }
-        command.args(node.get_args()).args(["--log", "error"]);
-        command.stdin(Stdio::null()).stdout(Stdio::piped()).spawn().unwrap()
+        self.tools[index].wrap(&cluster_node(&data, &listen.to_string(), &self.peers, index))
     }
 
     /// Makes the clock of a node wrong by so many seconds.

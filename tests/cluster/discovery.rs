@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use turnstile::discovery::{DiscoveredPeers, Discovery, DiscoveryError, PeerSource};
 
 use crate::name_server::{AAAA, NameServer, Record, address_records, service_record};
+use crate::support::check_time;
 
 fn source(text: &str) -> PeerSource {
     text.parse().unwrap()
@@ -125,7 +126,7 @@ async fn a_silent_name_server_delays_discovery_by_at_most_four_seconds() {
     ];
     let expected = addresses(&["node-1:7978", "10.0.0.1:2", "10.0.0.1:3"]);
     assert_eq!(found, DiscoveredPeers { addresses: expected, errors: errors.into() });
-    assert!(began.elapsed() < Duration::from_secs(5), "{:?}", began.elapsed());
+    check_time("the discovery", began.elapsed(), Duration::from_secs(5));
 }
 
 #[tokio::test]

@@ -13,7 +13,7 @@ use turnstile::api::v1::owner_message::Message as OwnerPayload;
 use turnstile::api::v1::peer_service_client::PeerServiceClient;
 use turnstile::api::v1::router_message::Message as RouterPayload;
 
-use crate::support::{connect, key, soon};
+use crate::support::{Polling, connect, key, soon};
 
 /// The node id that the fake peer claims. No real node has it, because ids are random.
 pub(crate) const NODE: u64 = 0x0bad_0bad_0bad_0bad;
@@ -108,7 +108,7 @@ pub(crate) struct FakeSession {
     frames: mpsc::Sender<v1::RouteRequest>,
     answers: Streaming<v1::RouteResponse>,
     /// Messages of the last frame that have not been read yet.
-    buffered: Vec<v1::OwnerMessage>,
+    buffered: Vec<(u64, OwnerPayload)>,
 }
 
 impl FakeSession {
@@ -163,14 +163,17 @@ impl FakeSession {
         messages.into_iter().map(|answer| (answer.number, answer.message.unwrap())).collect()
     }
 
-    /// The next reply, with the number of its request.
+    /// The next reply, with the number of its request. Sends keep-alives meanwhile, because an
+    /// owner grants nothing to a session that has been silent.
     pub(crate) async fn next_reply(&mut self) -> (u64, OwnerPayload) {
+        let polling = Polling::start();
         while self.buffered.is_empty() {
-            self.buffered =
-                soon(self.answers.message()).await.unwrap().expect("the session goes on").messages;
+            self.buffered = self.receive(polling.next_pause("a reply")).await;
+            if self.buffered.is_empty() {
+                self.send([]).await;
+            }
         }
-        let v1::OwnerMessage { number, message } = self.buffered.remove(0);
-        (number, message.unwrap())
+        self.buffered.remove(0)
     }
 
     /// Waits for the end of the session. Fails if another reply arrives first.

@@ -5,9 +5,11 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use crate::checks::{
-    COUNT, QUIET, WINDOW, check_windows, cluster, collect, longest_gaps, owned_by,
+    COUNT, WINDOW, await_complete, check_windows, cluster, collect, collect_all, longest_gap,
+    owned_by, starts_of,
 };
 use crate::process::{Start, Worker, now};
+use crate::support::{TIME_LIMIT, check_time, temporary_directory};
 
 /// Starts `calls` concurrent acquires on each worker, and returns when they wait.
 fn load(workers: &mut [Worker], name: &str, calls: usize) {
@@ -27,26 +29,25 @@ fn report(workers: &mut [Worker], starts: &[Start]) {
     }
 }
 
+/// The time from `since` until the next of these calls started.
+fn next_start(starts: &[Start], since: Duration) -> Duration {
+    starts.iter().filter_map(|start| start.at.checked_sub(since)).min().unwrap_or_default()
+}
+
 fn restart(home: &Path, addresses: &[SocketAddr], index: usize) -> Worker {
     let worker = Worker::spawn(home, addresses, index);
     worker.expect_line("serving");
     worker
 }
 
-/// Waits until a worker reports this number of members.
-fn await_members(worker: &mut Worker, members: usize, within: Duration) {
-    let members = format!("{members} ");
-    worker.wait_for_reply(within, "status", |status| status.starts_with(&members));
-}
-
 /// Owners must start only when their ring is applied. With an older ledger time, they take windows
 /// for younger than they are, and connections wait for seconds (chaos, `KillAll`).
 #[test]
 fn limits_hold_after_all_nodes_are_killed_and_restarted() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let (mut workers, _, addresses) = cluster(home.path());
     load(&mut workers[..1], "busy", 50);
-    let mut starts = workers[0].starts(usize::try_from(COUNT).unwrap() + 3, QUIET);
+    let mut starts = workers[0].starts(usize::try_from(COUNT).unwrap() + 3, TIME_LIMIT);
     starts.extend(workers.into_iter().flat_map(Worker::kill));
     let began = Instant::now();
     let mut workers: Vec<Worker> =
@@ -56,28 +57,23 @@ fn limits_hold_after_all_nodes_are_killed_and_restarted() {
     }
     println!("serving again after {:?}", began.elapsed());
     load(&mut workers, "busy", 5);
-    let first = workers[0].starts(1, QUIET);
-    println!("first grant {:?} after the restart", began.elapsed());
-    assert!(began.elapsed() < Duration::from_secs(5), "{:?}", began.elapsed());
+    let first = workers[0].starts(1, TIME_LIMIT);
+    check_time("the first grant after the restart", began.elapsed(), Duration::from_secs(5));
+    let total = starts.len() + 15;
     starts.extend(first);
-    starts.extend(
-        workers
-            .iter()
-            .enumerate()
-            .flat_map(|(index, worker)| worker.starts(if index == 0 { 4 } else { 5 }, QUIET)),
-    );
+    collect_all(&workers, &mut starts, total);
     check_windows(&starts);
 }
 
 #[test]
 fn calls_do_not_start_with_grants_that_expired_during_a_stop() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let (mut workers, ids, _) = cluster(home.path());
     let name = owned_by(&mut workers, &ids[1], "stopped");
-    load(&mut workers[..1], &name, 60);
-    let mut starts = workers[0].starts(8, QUIET);
+    load(&mut workers[..1], &name, 30);
+    let mut starts = workers[0].starts(8, TIME_LIMIT);
     // Calls on the owner's node wait there as well as those on the others.
-    load(&mut workers[1..], &name, 60);
+    load(&mut workers[1..], &name, 30);
     workers[1].signal("STOP");
     let stopped_at = now();
     let resume_at = Instant::now() + Duration::from_secs(5);
@@ -89,65 +85,54 @@ fn calls_do_not_start_with_grants_that_expired_during_a_stop() {
     };
     until(&mut starts);
     workers[1].signal("CONT");
-    collect(&workers, &mut starts, 180);
+    collect(&workers, &mut starts, 90);
     report(&mut workers, &starts);
-    assert_eq!(starts.len(), 180, "every call is granted once");
+    assert_eq!(starts.len(), 90, "every call is granted once");
     check_windows(&starts);
-    println!("longest pauses {:?}", longest_gaps(&starts, stopped_at, 3));
+    println!("the longest pause: {:?}", longest_gap(&starts, stopped_at));
 }
 
 #[test]
 fn an_isolated_owner_grants_nothing_and_the_others_keep_serving() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let (mut workers, ids, _) = cluster(home.path());
     let name = owned_by(&mut workers, &ids[1], "cut");
     load(&mut workers[..1], &name, 30);
-    let mut starts = workers[0].starts(8, QUIET);
+    let mut starts = workers[0].starts(8, TIME_LIMIT);
     load(&mut workers[1..], &name, 30);
     let others = format!("{},{}", ids[0], ids[2]);
     workers[1].query(&format!("refuse {others}"), "refusing");
     workers[0].query(&format!("refuse {}", ids[1]), "refusing");
     workers[2].query(&format!("refuse {}", ids[1]), "refusing");
     let cut_at = now();
+    load(&mut workers[1..2], "isolated", 1);
     // The majority serves its own callers.
     for index in [0, 2] {
         let before = starts.iter().filter(|start| start.worker == index).count();
-        starts.extend(workers[index].starts(30 - before, QUIET));
+        starts.extend(workers[index].starts(30 - before, TIME_LIMIT));
     }
-    let majority =
-        starts.iter().filter(|start| start.at > cut_at).map(|start| start.at).min().unwrap();
-    println!("the majority continued after {:?}", majority - cut_at);
+    check_time("the majority's pause", next_start(&starts, cut_at), Duration::from_secs(3));
     let minority = workers[1].starts(usize::MAX, Duration::from_millis(50));
-    assert!(
-        minority.iter().all(|start| start.at < cut_at + Duration::from_millis(600)),
-        "{minority:?}"
-    );
+    assert_eq!(starts_of("isolated", &minority), [], "an isolated node has granted a slot");
+    let last = minority.iter().map(|start| start.at.saturating_sub(cut_at)).max();
+    check_time("the last grant on its way", last.unwrap_or_default(), Duration::from_millis(600));
     starts.extend(minority);
     for worker in &mut workers {
         worker.query("refuse ", "refusing");
     }
     let healed_at = now();
     let before = starts.iter().filter(|start| start.worker == 1).count();
-    starts.extend(workers[1].starts(30 - before, QUIET));
-    let healed = starts
-        .iter()
-        .filter(|start| start.worker == 1 && start.at > healed_at)
-        .map(|start| start.at)
-        .min();
-    println!(
-        "the minority continued {:?} after the partition ended",
-        healed.map(|at| at - healed_at)
-    );
-    assert!(majority - cut_at <= Duration::from_secs(3), "{:?}", majority - cut_at);
-    assert!(healed.is_some_and(|at| at - healed_at <= Duration::from_secs(2)));
+    let healed = workers[1].starts(31 - before, TIME_LIMIT);
+    check_time("the minority's pause", next_start(&healed, healed_at), Duration::from_secs(2));
+    starts.extend(healed);
     report(&mut workers, &starts);
-    assert_eq!(starts.len(), 90, "every call is granted once");
-    check_windows(&starts);
+    assert_eq!(starts.len(), 91, "every call is granted once");
+    check_windows(&starts_of(&name, &starts));
 }
 
 #[test]
 fn a_rolling_restart_never_stops_grants_for_long() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let (mut workers, _, addresses) = cluster(home.path());
     let mut starts = Vec::new();
     let mut issued = 0;
@@ -155,33 +140,33 @@ fn a_rolling_restart_never_stops_grants_for_long() {
     for index in 0..3 {
         // A worker that stays keeps calling.
         let stays = (index + 1) % 3;
-        load(&mut workers[stays..=stays], "rolling", 60);
-        issued += 60;
-        starts.extend(workers[stays].starts(5, QUIET));
+        load(&mut workers[stays..=stays], "rolling", 40);
+        issued += 40;
+        starts.extend(workers[stays].starts(5, TIME_LIMIT));
         let leaving = workers.remove(index);
         starts.extend(leaving.leave());
         workers.insert(index, restart(home.path(), &addresses, index));
+        await_complete(&mut workers);
         let before = starts.len();
-        starts.extend(workers[stays].starts(issued - before, QUIET));
+        starts.extend(workers[stays].starts(issued - before, TIME_LIMIT));
     }
     assert_eq!(starts.len(), issued, "every call is granted once");
     check_windows(&starts);
-    let pauses = longest_gaps(&starts, began, 3);
-    println!("longest pauses beyond the window: {pauses:?}");
+    println!("the longest pause beyond the window: {:?}", longest_gap(&starts, began));
 }
 
 #[test]
 fn a_node_that_missed_entries_gets_them_from_its_peers() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let (mut workers, _, addresses) = cluster(home.path());
     drop(workers.pop().unwrap().kill());
-    await_members(&mut workers[0], 2, Duration::from_secs(5));
+    workers[0].await_members(2);
     for round in 0..20 {
         load(&mut workers[..1], &format!("missed-{round}"), 5);
-        assert_eq!(workers[0].starts(5, QUIET).len(), 5);
+        assert_eq!(workers[0].starts(5, TIME_LIMIT).len(), 5);
     }
     let mut back = restart(home.path(), &addresses, 2);
-    await_members(&mut back, 3, Duration::from_secs(5));
+    back.await_members(3);
     back.send(&format!("load late {COUNT} {} 0 5", WINDOW.as_millis()));
-    assert_eq!(back.starts(5, QUIET).len(), 5);
+    assert_eq!(back.starts(5, TIME_LIMIT).len(), 5);
 }

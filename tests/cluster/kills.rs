@@ -3,9 +3,11 @@
 use std::time::Duration;
 
 use crate::checks::{
-    COUNT, QUIET, WINDOW, check_order, check_windows, cluster, collect_all, gap, owned_by,
+    COUNT, WINDOW, check_order, check_order_of_each_worker, check_windows, cluster, collect_all,
+    gap, owned_by,
 };
-use crate::process::{Start, now};
+use crate::process::{Start, Worker, now};
+use crate::support::{TIME_LIMIT, check_time, temporary_directory};
 
 enum Victim {
     Owner,
@@ -16,12 +18,10 @@ enum Victim {
 /// Kills a node while requests wait for a connection, and returns how long no slot was granted. The
 /// victim owns the connection, unless it is a follower.
 fn kill_under_load(victim: &Victim) -> Duration {
-    const CALLS: usize = 30;
-    let home = tempfile::tempdir().unwrap();
+    const CALLS: usize = 15;
+    let home = temporary_directory();
     let (mut workers, ids, _) = cluster(home.path());
-    let status = workers[0].query("status", "status");
-    let leader = status.split(' ').nth(2).unwrap().to_owned();
-    let leader = ids.iter().position(|id| *id == leader).unwrap();
+    let leader = workers[0].leader(&ids);
     let follower = (leader + 1) % 3;
     let dies = match victim {
         Victim::Leader => leader,
@@ -31,12 +31,13 @@ fn kill_under_load(victim: &Victim) -> Duration {
         Victim::Owner | Victim::Leader => dies,
         Victim::Follower => leader,
     };
+    let epoch = workers[0].query("epoch", "epoch");
     let name = owned_by(&mut workers, &ids[owner], "busy");
     // Opens each worker's session with the owner, so that its calls arrive there in order.
     let warm = owned_by(&mut workers, &ids[owner], "warm");
     for worker in &mut workers {
         worker.send(&format!("load {warm} {COUNT} {} 0 1", WINDOW.as_millis()));
-        assert_eq!(worker.starts(1, QUIET).len(), 1);
+        assert_eq!(worker.starts(1, TIME_LIMIT).len(), 1);
     }
     let mut starts = Vec::new();
     for worker in workers.iter_mut().filter(|worker| worker.index != dies) {
@@ -46,46 +47,36 @@ fn kill_under_load(victim: &Victim) -> Duration {
     }
     // The kill happens in mid-window, with a backlog.
     let first = workers.iter().find(|worker| worker.index != dies).unwrap();
-    starts.extend(first.starts(8, QUIET));
+    starts.extend(first.starts(8, TIME_LIMIT));
+    let had_sessions = workers[0].query("epoch", "epoch") == epoch;
     let dying = workers.remove(dies);
     let killed_at = now();
     starts.extend(dying.kill());
     collect_all(&workers, &mut starts, 4 * CALLS);
     check_windows(&starts);
-    // A new owner starts its numbers again, so only its own grants are compared.
-    let settled = killed_at + Duration::from_millis(300);
-    let after: Vec<Start> = starts.iter().filter(|start| start.at > settled).cloned().collect();
-    check_order(&after);
+    check_order(&starts);
+    if had_sessions {
+        check_order_of_each_worker(&starts);
+    }
     gap(&starts, killed_at)
 }
 
 /// Longest allowed time without a grant.
 const MAX_OUTAGE: Duration = Duration::from_millis(1500);
 
-/// Fails unless one of three kills has a pause within `bound`. A busy machine can split an election,
-/// which doubles one pause. `make failover` bounds each of many.
-fn check_pause(bound: Duration, kill: impl Fn() -> Duration) {
-    let mut pauses = Vec::new();
-    while pauses.last().is_none_or(|pause| *pause > bound) {
-        assert!(pauses.len() < 3, "no grant for {pauses:?}, at most {bound:?}");
-        pauses.push(kill());
-    }
-    println!("no grant for {pauses:?}, at most {bound:?}");
+#[test]
+fn the_waiters_of_a_killed_owner_are_served_in_order() {
+    check_time("the pause", kill_under_load(&Victim::Owner), MAX_OUTAGE);
 }
 
 #[test]
-fn a_killed_owner_costs_its_waiters_only_a_short_pause() {
-    check_pause(MAX_OUTAGE, || kill_under_load(&Victim::Owner));
-}
-
-#[test]
-fn a_killed_leader_costs_its_waiters_only_a_short_pause() {
-    check_pause(MAX_OUTAGE, || kill_under_load(&Victim::Leader));
+fn the_waiters_of_a_killed_leader_are_served_in_order() {
+    check_time("the pause", kill_under_load(&Victim::Leader), MAX_OUTAGE);
 }
 
 #[test]
 fn a_killed_follower_does_not_interrupt_another_owner() {
-    check_pause(MAX_OUTAGE, || kill_under_load(&Victim::Follower));
+    check_time("the pause", kill_under_load(&Victim::Follower), MAX_OUTAGE);
 }
 
 /// The node that owns the connection of an outage test.
@@ -97,16 +88,19 @@ enum ConnectionOwner {
     Survivor,
 }
 
-/// Kills a node under load, and returns the longest time without a started call. `leads` selects
+/// Ends a node under load, and returns the longest time without a started call. `leads` selects
 /// the leader.
 ///
 /// The connection never reaches its limit, so no full window hides the outage.
-fn outage(leads: bool, connection_owner: ConnectionOwner) -> Duration {
+fn outage(
+    leads: bool,
+    connection_owner: ConnectionOwner,
+    end: fn(Worker) -> Vec<Start>,
+) -> Duration {
     const CALLS: usize = 500;
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let (mut workers, ids, _) = cluster(home.path());
-    let status = workers[0].query("status", "status");
-    let leader = ids.iter().position(|id| status.ends_with(id.as_str())).unwrap();
+    let leader = workers[0].leader(&ids);
     let dies = if leads { leader } else { (leader + 1) % 3 };
     let owner = match connection_owner {
         ConnectionOwner::Killed => dies,
@@ -117,9 +111,9 @@ fn outage(leads: bool, connection_owner: ConnectionOwner) -> Duration {
     for worker in &mut workers {
         worker.send(&format!("chain {name} {CALLS}"));
     }
-    let mut starts = workers[0].starts(50, QUIET);
+    let mut starts = workers[0].starts(50, TIME_LIMIT);
     let killed_at = now();
-    starts.extend(dying.kill());
+    starts.extend(end(dying));
     collect_all(&workers, &mut starts, 2 * CALLS);
     let mut at: Vec<Duration> = starts.iter().map(|start| start.at).collect();
     at.sort_unstable();
@@ -133,7 +127,7 @@ fn outages(runs: usize, leads: bool) -> Duration {
     let victim = if leads { "owner and leader" } else { "owner" };
     let mut pauses = Vec::new();
     for run in 1..=runs {
-        let pause = outage(leads, ConnectionOwner::Killed);
+        let pause = outage(leads, ConnectionOwner::Killed, Worker::kill);
         println!("{victim} killed, run {run} of {runs}: no grant for {pause:?}");
         pauses.push(pause);
     }
@@ -144,17 +138,30 @@ fn outages(runs: usize, leads: bool) -> Duration {
     median
 }
 
-#[test]
-fn a_killed_owner_is_replaced_within_a_second_and_a_half() {
-    check_pause(MAX_OUTAGE, || outage(false, ConnectionOwner::Killed));
-}
+/// `make failover` bounds each of many pauses.
+mod timed {
+    use super::ConnectionOwner::{Killed, Survivor};
+    use super::{Duration, MAX_OUTAGE, Worker, outage};
+    use crate::support::check_best_of_three;
 
-#[test]
-fn other_owners_pause_only_during_an_election() {
-    // An election takes longer than this.
-    const NO_ELECTION: Duration = Duration::from_millis(500);
-    check_pause(NO_ELECTION, || outage(false, ConnectionOwner::Survivor));
-    check_pause(MAX_OUTAGE, || outage(true, ConnectionOwner::Survivor));
+    #[test]
+    fn a_killed_owner_is_replaced_within_a_second_and_a_half() {
+        check_best_of_three(MAX_OUTAGE, || outage(false, Killed, Worker::kill));
+        check_best_of_three(MAX_OUTAGE, || outage(true, Killed, Worker::kill));
+    }
+
+    #[test]
+    fn other_owners_pause_only_during_an_election() {
+        // An election takes longer than this.
+        const NO_ELECTION: Duration = Duration::from_millis(500);
+        check_best_of_three(NO_ELECTION, || outage(false, Survivor, Worker::kill));
+        check_best_of_three(MAX_OUTAGE, || outage(true, Survivor, Worker::kill));
+    }
+
+    #[test]
+    fn a_leader_that_leaves_interrupts_grants_for_at_most_a_second() {
+        check_best_of_three(Duration::from_secs(1), || outage(true, Killed, Worker::leave));
+    }
 }
 
 #[test]

@@ -2,29 +2,23 @@
 
 use std::time::{Duration, Instant};
 
-use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::io::AsyncReadExt as _;
 use tokio::net::TcpStream;
 use turnstile::Node;
 
 use crate::fake_peer::FakePeer;
+use crate::nodes::{config, connection, shut_down, start, start_one};
 use crate::support::{
-    config, connect, connection, free_addresses, shut_down, soon, start, start_one,
+    check_time, connect, free_addresses, raise_descriptor_limit, soon, temporary_directory,
 };
 
 /// More connections than the listener keeps open.
 const MANY: usize = 1100;
 
-/// Raises the limit on open files, because both ends of each connection are in this process.
-fn raise_descriptor_limit() {
-    let allowed = getrlimit(Resource::Nofile).maximum;
-    setrlimit(Resource::Nofile, Rlimit { current: allowed, maximum: allowed }).unwrap();
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn silent_connections_do_not_keep_peers_out() {
     raise_descriptor_limit();
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let (node, address) = start_one(home.path()).await;
     let began = Instant::now();
     let mut silent = Vec::new();
@@ -35,15 +29,14 @@ async fn silent_connections_do_not_keep_peers_out() {
         assert!(!matches!(soon(stream.read(&mut [0])).await, Ok(1..)));
     }
     drop(FakePeer::connect(address).await.open_session().await);
-    println!("all silent connections were closed after {:?}", began.elapsed());
-    assert!(began.elapsed() < Duration::from_secs(10), "{:?}", began.elapsed());
+    check_time("closing all silent connections", began.elapsed(), Duration::from_secs(10));
     soon(node.shutdown()).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_replica_can_connect_to_a_full_listener() {
     raise_descriptor_limit();
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let addresses = free_addresses(3);
     let mut nodes = start(home.path(), &addresses).await;
     let mut others = Vec::new();

@@ -34,6 +34,7 @@ mod kills;
 mod listener;
 mod membership;
 mod name_server;
+mod nodes;
 mod observers;
 mod policies;
 mod process;
@@ -45,6 +46,7 @@ mod slow_disks;
 mod snapshots;
 mod start_errors;
 mod stopped_router;
+#[path = "../support/mod.rs"]
 mod support;
 mod tickets;
 mod tokens;

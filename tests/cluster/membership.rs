@@ -5,14 +5,14 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use crate::checks::{
-    COUNT, QUIET, WINDOW, check_windows, cluster, collect, collect_all, gap, longest_gaps,
-    owned_by, starts_of,
+    COUNT, WINDOW, check_windows, cluster, collect, collect_all, gap, longest_gap, owned_by,
+    starts_of,
 };
 use crate::process::{Worker, now};
-use crate::support::{free_addresses, wait_within};
+use crate::support::{TIME_LIMIT, check_time, free_addresses, temporary_directory, wait_until};
 
-/// How long the cluster may take to replace a replica.
-const TIMEOUT: Duration = Duration::from_secs(15);
+/// How long a hand-over may interrupt grants.
+const HAND_OVER: Duration = Duration::from_secs(1);
 
 /// Starts one more worker, which knows the addresses in `known`. Returns it with its own address.
 pub(crate) fn join(home: &Path, known: &[SocketAddr], index: usize) -> (Worker, SocketAddr) {
@@ -37,12 +37,12 @@ pub(crate) fn load(worker: &mut Worker, name: &str, niceness: u32, calls: usize)
 /// Waits until a worker reports these replicas: its own role, and the numbers of voters and
 /// learners.
 pub(crate) fn await_replicas(worker: &mut Worker, expected: &str) {
-    worker.wait_for_reply(TIMEOUT, "replicas", |found| found == expected);
+    worker.wait_for_reply("replicas", |found| found == expected);
 }
 
 #[test]
 fn joining_nodes_become_learners_then_observers_and_all_are_served() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let (mut workers, _, addresses) = cluster(home.path());
     let mut known = addresses;
     for index in 3..6 {
@@ -54,8 +54,8 @@ fn joining_nodes_become_learners_then_observers_and_all_are_served() {
     let mut observers = 0;
     for worker in &mut workers {
         // A change reaches the nodes at different times.
-        worker.wait_for_reply(TIMEOUT, "replicas", |replicas| replicas.ends_with(" 3 2"));
-        worker.wait_for_reply(TIMEOUT, "status", |status| status.starts_with("5 "));
+        worker.wait_for_reply("replicas", |replicas| replicas.ends_with(" 3 2"));
+        worker.await_members(5);
         observers += usize::from(worker.query("replicas", "replicas").starts_with("Observer"));
     }
     assert_eq!(observers, 1);
@@ -69,7 +69,7 @@ fn joining_nodes_become_learners_then_observers_and_all_are_served() {
 
 #[test]
 fn no_waiting_request_is_lost_when_nodes_join_and_leave() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let (mut workers, ids, addresses) = cluster(home.path());
     // One connection of each owner, so that every change of members moves some.
     let names: Vec<String> = ids.iter().map(|id| owned_by(&mut workers, id, "moved")).collect();
@@ -84,34 +84,26 @@ fn no_waiting_request_is_lost_when_nodes_join_and_leave() {
     workers.push(joiner);
     // `join` has returned, so the node is a member.
     let joined = now();
-    let enough = starts.len() + 60;
+    let total = 2 * 30 * names.len();
+    let enough = total.min(starts.len() + 60);
     collect(&workers, &mut starts, enough);
     let leaves_at = now();
     starts.extend(workers.remove(2).leave());
     println!("joined after {:?}; left after {:?}", joined - joined_at, now() - leaves_at);
-    collect_all(&workers, &mut starts, 2 * 30 * names.len());
+    collect_all(&workers, &mut starts, total);
     for name in &names {
         let own = starts_of(name, &starts);
         check_windows(&own);
-        let (join_gap, leave_gap) = (gap(&own, joined_at), gap(&own, leaves_at));
-        println!(
-            "{name}: {join_gap:?} after the join, {leave_gap:?} after the leave; longest pauses \
-             {:?}",
-            longest_gaps(&own, joined_at, 2)
-        );
-        assert!(
-            join_gap <= Duration::from_secs(1) && leave_gap <= Duration::from_secs(1),
-            "{name}: {join_gap:?}, {leave_gap:?}"
-        );
+        check_time("the pause after the join", gap(&own, joined_at), HAND_OVER);
+        check_time("the pause after the leave", gap(&own, leaves_at), HAND_OVER);
     }
 }
 
 #[test]
-fn a_leader_that_leaves_interrupts_grants_for_at_most_a_second() {
-    let home = tempfile::tempdir().unwrap();
+fn no_waiting_request_is_lost_when_the_leader_leaves() {
+    let home = temporary_directory();
     let (mut workers, ids, _) = cluster(home.path());
-    let status = workers[0].query("status", "status");
-    let leader = ids.iter().position(|id| status.ends_with(id.as_str())).unwrap();
+    let leader = workers[0].leader(&ids);
     let names: Vec<String> = ids.iter().map(|id| owned_by(&mut workers, id, "led")).collect();
     let leader = workers.remove(leader);
     for worker in &mut workers {
@@ -126,36 +118,32 @@ fn a_leader_that_leaves_interrupts_grants_for_at_most_a_second() {
     for name in &names {
         let own = starts_of(name, &starts);
         check_windows(&own);
-        let pauses = longest_gaps(&own, leaves_at, 2);
-        println!("{name}: longest pauses beyond the window {pauses:?}");
-        assert!(pauses[0] <= Duration::from_secs(1), "{name}: {pauses:?}");
+        check_time("the longest pause", longest_gap(&own, leaves_at), HAND_OVER);
     }
 }
 
 #[test]
 fn the_only_voter_can_leave_when_another_node_replaces_it() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let addresses = free_addresses(1);
     let mut first = Worker::spawn(home.path(), &addresses, 0);
     first.expect_line("serving");
     let (mut second, _) = join(home.path(), &addresses, 1);
     await_replicas(&mut first, "Voter 1 1");
     load(&mut second, "left", 0, 30);
-    let mut starts = second.starts(15, QUIET);
+    let mut starts = second.starts(15, TIME_LIMIT);
     let leaves_at = now();
     first.leave();
-    starts.extend(second.starts(15, QUIET));
+    starts.extend(second.starts(15, TIME_LIMIT));
     assert_eq!(starts.len(), 30, "every call is granted once");
     check_windows(&starts);
-    let pauses = longest_gaps(&starts, leaves_at, 2);
-    println!("longest pauses beyond the window: {pauses:?}");
-    assert!(pauses[0] <= Duration::from_secs(1), "{pauses:?}");
+    check_time("the longest pause", longest_gap(&starts, leaves_at), HAND_OVER);
     await_replicas(&mut second, "Voter 1 0");
 }
 
 #[test]
 fn replacing_every_node_breaks_no_limit_and_hardly_pauses_grants() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let (mut workers, ids, mut known) = cluster(home.path());
     let name = owned_by(&mut workers, &ids[0], "replaced");
     let began = now();
@@ -175,15 +163,13 @@ fn replacing_every_node_breaks_no_limit_and_hardly_pauses_grants() {
     }
     collect_all(&workers, &mut starts, 3 * 40);
     check_windows(&starts);
-    let pauses = longest_gaps(&starts, began, 3);
-    println!("longest pauses beyond the window: {pauses:?}");
-    assert!(pauses[0] <= Duration::from_millis(1500), "{pauses:?}");
+    check_time("the longest pause", longest_gap(&starts, began), Duration::from_millis(1500));
     await_replicas(&mut workers[0], "Voter 3 0");
 }
 
 #[test]
 fn learners_replace_killed_voters() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let (mut workers, _, mut known) = cluster(home.path());
     for index in 3..5 {
         let (worker, address) = join(home.path(), &known[..1], index);
@@ -199,7 +185,7 @@ fn learners_replace_killed_voters() {
         // Two of three voters are a majority, so the next kill has to wait for a replacement.
         let last = workers.len() - 1;
         let began = Instant::now();
-        wait_within(TIMEOUT, "the killed voter is replaced", || {
+        wait_until("the killed voter is replaced", || {
             workers[last].query("replicas", "replicas").contains(" 3 ") && is_replaced(&mut workers)
         });
         println!("replaced after {:?}", began.elapsed());
@@ -220,10 +206,10 @@ fn is_replaced(workers: &mut [Worker]) -> bool {
 
 #[test]
 fn nodes_that_restart_at_new_addresses_respect_their_windows() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let (mut workers, _, _) = cluster(home.path());
     load(&mut workers[0], "moved", 0, 30);
-    let mut starts = workers[0].starts(usize::try_from(COUNT).unwrap() + 3, QUIET);
+    let mut starts = workers[0].starts(usize::try_from(COUNT).unwrap() + 3, TIME_LIMIT);
     starts.extend(workers.into_iter().flat_map(Worker::kill));
     let addresses = free_addresses(3);
     let mut workers: Vec<Worker> =

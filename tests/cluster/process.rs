@@ -11,11 +11,8 @@ use std::time::{Duration, Instant};
 
 use rustix::time::{ClockId, clock_gettime};
 
-use crate::support::{KillOnDrop, Tool, send_signal};
+use crate::support::{KillOnDrop, Polling, TIME_LIMIT, Tool, send_signal, test_again};
 use crate::worker::WORKER_ENV;
-
-/// How long a test waits for a line of a worker.
-const LINE_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A started call, as its worker reported it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -25,10 +22,14 @@ pub(crate) struct Start {
     pub(crate) niceness: u32,
     /// Index of the call in its worker's load, in order of arrival.
     pub(crate) index: usize,
+    /// The next three numbers compare only within one generation.
+    pub(crate) owner_generation: u64,
     pub(crate) arrival: u64,
     pub(crate) requeued_at: u64,
     pub(crate) grant_number: u64,
-    /// When the call started, by the clock of [`now`].
+    /// The call started between these times, by the clock of [`now`]. They are close together,
+    /// unless the worker stalled.
+    pub(crate) earliest: Duration,
     pub(crate) at: Duration,
 }
 
@@ -57,8 +58,7 @@ impl Worker {
         index: usize,
     ) -> Self {
         let list: Vec<String> = addresses.iter().map(ToString::to_string).collect();
-        let mut command = tool.command(&std::env::current_exe().unwrap());
-        command.args(["worker::run", "--exact", "--nocapture", "--ignored"]);
+        let mut command = tool.wrap(&test_again("worker::run"));
         command.env(WORKER_ENV, format!("{index} {} {}", home.display(), list.join(",")));
         Self::from_command(command, index)
     }
@@ -94,7 +94,7 @@ impl Worker {
         {
             return line[word.len()..].trim().to_owned();
         }
-        let until = Instant::now() + LINE_TIMEOUT;
+        let until = Instant::now() + TIME_LIMIT;
         loop {
             let line = self.lines.recv_timeout(until.saturating_duration_since(Instant::now()));
             let line = line
@@ -112,22 +112,32 @@ impl Worker {
         self.expect_line(word)
     }
 
-    /// Repeats a query until its reply is as expected. Fails with the last reply after `limit`.
+    /// Repeats a query until its reply is as expected, and returns that reply.
     pub(crate) fn wait_for_reply(
         &mut self,
-        limit: Duration,
         query: &str,
         is_expected: impl Fn(&str) -> bool,
-    ) {
-        let (word, began) = (query.split(' ').next().unwrap(), Instant::now());
+    ) -> String {
+        let (word, polling) = (query.split(' ').next().unwrap(), Polling::start());
         loop {
             let reply = self.query(query, word);
             if is_expected(&reply) {
-                return;
+                return reply;
             }
-            let index = self.index;
-            assert!(began.elapsed() < limit, "worker {index}: {query}: still {reply:?}");
+            let what = format!("worker {}: {query}: a reply other than {reply:?}", self.index);
+            std::thread::sleep(polling.next_pause(what));
         }
+    }
+
+    /// Waits until the node knows a leader, and returns its position in `ids`.
+    pub(crate) fn leader(&mut self, ids: &[String]) -> usize {
+        let position = |status: &str| ids.iter().position(|id| status.ends_with(id.as_str()));
+        position(&self.wait_for_reply("status", |status| position(status).is_some())).unwrap()
+    }
+
+    /// Waits until the node knows `count` members, which own the connections.
+    pub(crate) fn await_members(&mut self, count: usize) {
+        self.wait_for_reply("members", |members| members.split_whitespace().count() == count);
     }
 
     /// Reads up to `count` started calls. Stops early if the worker writes nothing for `quiet`.
@@ -153,10 +163,12 @@ impl Worker {
             connection: fields[0].to_owned(),
             niceness: fields[1].parse().unwrap(),
             index: fields[2].parse().unwrap(),
-            arrival: fields[3].parse().unwrap(),
-            requeued_at: fields[4].parse().unwrap(),
-            grant_number: fields[5].parse().unwrap(),
-            at: Duration::from_nanos(fields[6].parse().unwrap()),
+            owner_generation: fields[3].parse().unwrap(),
+            arrival: fields[4].parse().unwrap(),
+            requeued_at: fields[5].parse().unwrap(),
+            grant_number: fields[6].parse().unwrap(),
+            earliest: Duration::from_nanos(fields[7].parse().unwrap()),
+            at: Duration::from_nanos(fields[8].parse().unwrap()),
         }
     }
 
@@ -197,7 +209,7 @@ impl Worker {
     pub(crate) fn kill_and_take_lines(mut self, word: &str) -> Vec<String> {
         self.process.0.kill().unwrap();
         self.process.0.wait().unwrap();
-        self.take_lines(word, LINE_TIMEOUT)
+        self.take_lines(word, TIME_LIMIT)
     }
 
     pub(crate) fn pid(&self) -> u32 {
@@ -212,7 +224,7 @@ impl Worker {
     /// Has the node leave the cluster, waits for the process to end, and returns its started calls.
     pub(crate) fn leave(mut self) -> Vec<Start> {
         self.send("leave");
-        let starts = self.starts(usize::MAX, LINE_TIMEOUT);
+        let starts = self.starts(usize::MAX, TIME_LIMIT);
         assert!(self.process.0.wait().unwrap().success());
         starts
     }
@@ -220,7 +232,7 @@ impl Worker {
     /// Like [`Self::leave`], but returns the lines that begin with `word`, without it.
     pub(crate) fn leave_and_take_lines(mut self, word: &str) -> Vec<String> {
         self.send("leave");
-        let taken = self.take_lines(word, LINE_TIMEOUT);
+        let taken = self.take_lines(word, TIME_LIMIT);
         assert!(self.process.0.wait().unwrap().success());
         taken
     }

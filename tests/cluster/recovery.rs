@@ -4,9 +4,9 @@ use std::path::Path;
 use std::process::Output;
 use std::time::Duration;
 
-use crate::checks::{QUIET, cluster, starts_of};
-use crate::process::{Start, Worker, now};
-use crate::support::turnstile;
+use crate::checks::{check_limit, cluster, starts_of};
+use crate::process::{Worker, now};
+use crate::support::{TIME_LIMIT, temporary_directory, turnstile};
 
 const COUNT: usize = 5;
 const WINDOW: Duration = Duration::from_secs(2);
@@ -22,22 +22,13 @@ fn load(worker: &mut Worker, name: &str, calls: usize) {
     worker.send(&format!("load {name} {COUNT} {} 0 {calls}", WINDOW.as_millis()));
 }
 
-/// Fails if more calls than the limit started within any rolling window.
-fn check_windows(mut starts: Vec<Start>) {
-    starts.sort_by_key(|start| start.at);
-    for many in starts.windows(COUNT + 1) {
-        let span = many[COUNT].at - many[0].at;
-        assert!(span >= WINDOW, "{} calls within {span:?}", many.len());
-    }
-}
-
 #[test]
 fn a_recovered_node_grants_nothing_before_a_full_window_has_passed() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let (mut workers, ids, addresses) = cluster(home.path());
     let (data, former) = (home.path().join("node-2"), workers[2].query("cluster", "cluster"));
     load(&mut workers[0], "busy", 60);
-    let mut starts = workers[0].starts(COUNT + 1, QUIET);
+    let mut starts = workers[0].starts(COUNT + 1, TIME_LIMIT);
     let mut last = workers.pop().unwrap();
     for (index, worker) in workers.into_iter().enumerate() {
         starts.extend(worker.kill());
@@ -45,9 +36,9 @@ fn a_recovered_node_grants_nothing_before_a_full_window_has_passed() {
     }
     // Grants from before the kill may still arrive through the node's own session.
     load(&mut last, "busy", COUNT);
-    starts.extend(last.starts(COUNT, WINDOW / 4));
     load(&mut last, "fresh", COUNT);
-    assert_eq!(last.starts(COUNT, 2 * WINDOW), [], "a minority grants nothing");
+    starts.extend(last.starts(usize::MAX, 2 * WINDOW));
+    assert_eq!(starts_of("fresh", &starts), [], "a minority grants nothing");
     let (code, output) = force_new_cluster(&data, &["--yes"]);
     assert!(code == Some(1) && output.contains("in use by another node"), "{output}");
     starts.extend(last.kill());
@@ -81,13 +72,13 @@ fn a_recovered_node_grants_nothing_before_a_full_window_has_passed() {
     for name in ["busy", "fresh"] {
         load(&mut alone, name, 2 * COUNT);
     }
-    let granted = alone.starts(4 * COUNT, QUIET);
+    let granted = alone.starts(4 * COUNT, TIME_LIMIT);
     assert_eq!(granted.len(), 4 * COUNT, "every call is granted once");
     let first = granted.iter().map(|start| start.at - recovered_at).min().unwrap();
     println!("the first grant came {first:?} after the recovery");
     assert!(first >= WINDOW, "{first:?}");
     starts.extend(granted);
     for name in ["busy", "fresh"] {
-        check_windows(starts_of(name, &starts));
+        check_limit(&starts_of(name, &starts), COUNT, WINDOW);
     }
 }

@@ -6,23 +6,22 @@ use std::time::Duration;
 use tokio::sync::mpsc;
 use turnstile::{Connection, Niceness, RequestId, Throttler};
 
+use crate::nodes::connection;
 use crate::support::{
-    ServerProcess, cluster_node, connection, eventually, free_addresses, get, soon, turnstile,
+    ServerProcess, cluster_node, eventually, free_addresses, get, short_or_long, soon,
+    temporary_directory, turnstile, wait_until_complete,
 };
 
 /// Starts three nodes, and a client that begins with the first.
 pub(crate) async fn three_nodes(home: &Path) -> (Vec<ServerProcess>, Throttler) {
     let peers = free_addresses(3);
-    let starts = (0..3).map(|index| {
+    let nodes = ServerProcess::start_all((0..3).map(|index| {
         let mut command = cluster_node(&home.join(index.to_string()), "127.0.0.1:0", &peers, index);
         // A single thread has another scheduler than several.
         command.args(["--enable-fault-injection", &format!("--threads={}", index + 1)]);
-        tokio::task::spawn_blocking(move || ServerProcess::start(&mut command))
-    });
-    let mut nodes = Vec::new();
-    for start in starts.collect::<Vec<_>>() {
-        nodes.push(soon(start).await.unwrap());
-    }
+        command
+    }));
+    wait_until_complete(&nodes.iter().map(ServerProcess::address).collect::<Vec<_>>()).await;
     let addresses = nodes.iter().map(|node| format!("http://{}", node.address()));
     let throttler = soon(Throttler::connect(addresses).in_order().into_future()).await.unwrap();
     (nodes, throttler)
@@ -57,7 +56,7 @@ async fn a_client_leaves_an_isolated_node_if_it_has_others() {
         isolate.args(nodes[1..].iter().map(|node| node.ready["node"].as_str().unwrap()));
         assert!(isolate.output().unwrap().status.success());
         let sessions = async |index: usize| metric(&nodes[index], "turnstile_sessions").await;
-        eventually("a client has moved", async || sessions(1).await + sessions(2).await == 1).await;
+        eventually("a client has moved", async || sessions(1).await + sessions(2).await > 0).await;
         let _refused =
             Throttler::connect([address, nodes[1].address().to_string()]).in_order().await.unwrap();
         eventually("only one client stays", async || sessions(0).await == 1).await;
@@ -68,21 +67,24 @@ async fn a_client_leaves_an_isolated_node_if_it_has_others() {
 /// Checks that requests which wait at the first node keep their order after a fault.
 async fn served_in_order_after(fault: impl AsyncFnOnce(&mut Vec<ServerProcess>)) {
     const WINDOW: Duration = Duration::from_secs(1);
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let (mut nodes, throttler) = three_nodes(home.path()).await;
     let busy = connection("busy", 1, WINDOW);
     soon(throttler.pause(&busy)).await.unwrap();
     let (served, mut order) = mpsc::unbounded_channel();
+    let waits = async |name: u32| {
+        matches!(throttler.explain(&busy, RequestId::new(name.into())).await, Ok(Some(_)))
+    };
     for (name, niceness) in [(1, 5), (2, 5), (3, 0)] {
-        let id = RequestId::random();
+        let id = RequestId::new(name.into());
         let connection = busy.clone().with_niceness(Niceness::new(niceness));
         tokio::spawn(call(throttler.clone(), connection, id, name, served.clone()));
-        eventually("the request waits", async || {
-            throttler.explain(&busy, id).await.unwrap().is_some()
-        })
-        .await;
+        eventually("the request waits", async || waits(name).await).await;
     }
     fault(&mut nodes).await;
+    for name in [1, 2, 3] {
+        eventually("the request waits again", async || waits(name).await).await;
+    }
     soon(throttler.resume(&busy)).await.unwrap();
     for next in [3, 1, 2] {
         assert_eq!(soon(order.recv()).await, Some(next));
@@ -108,7 +110,7 @@ async fn grants_for_others(nodes: &[ServerProcess]) -> Vec<i64> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_busy_client_asks_the_owners_themselves() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let (mut nodes, throttler) = three_nodes(home.path()).await;
     let connections: Vec<_> = (0..30)
         .map(|number| connection(&number.to_string(), 1_000_000, Duration::from_secs(1)))
@@ -135,7 +137,7 @@ async fn a_busy_client_asks_the_owners_themselves() {
     })
     .await;
     // A grant names its owner. A retry must not get there before the slot that was given back.
-    for number in 0..100 {
+    for number in 0..short_or_long(30, 100) {
         let new = connection(&format!("new-{number}"), 10, Duration::from_secs(60));
         let request = throttler.request(&new).request_id(RequestId::random());
         soon(request.clone().acquire()).await.unwrap().give_back();

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
-use rustix::time::{ClockId, clock_gettime};
+
 use serde_json::Value;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
@@ -15,17 +15,14 @@ use turnstile::{Connection, RateLimit, Throttler};
 
 use crate::name_server::{NameServer, address_records};
 use crate::support::{
-    ServerProcess, eventually_within, free_addresses, get, send_request, send_signal, soon,
-    start_platform, turnstile,
+    ServerProcess, call_platform, eventually, free_addresses, get, short_or_long, soon, stamped,
+    start_platform, temporary_directory, turnstile,
 };
 
 const WINDOW: Duration = Duration::from_secs(1);
-const LIMIT: u32 = 50;
+const LIMIT: u32 = 20;
 const CALLERS: usize = 10;
 const PODS: &str = "pods.example";
-
-/// An empty cluster grants nothing for the TTL of its name plus 11 s.
-const AFTER_PROBATION: Duration = Duration::from_secs(45);
 
 /// Numbered calls that the workers make. One that a worker has not begun when it ends is made by
 /// another.
@@ -79,7 +76,7 @@ impl Deployment {
         // A pod is found before it is ready.
         self.publish(&new);
         let start = |address: &String| {
-            let mut command = turnstile(&["node", "--log=error", "--expect=3"]);
+            let mut command = turnstile(&["node", "--expect=3"]);
             command.args([
                 format!("--data={}", self.home.join(address).display()),
                 format!("--listen={address}:{}", self.public_port),
@@ -87,14 +84,13 @@ impl Deployment {
                 format!("--peers=dns:{PODS}:{}", self.peer_port),
                 format!("--nameserver={}", self.names.address()),
             ]);
-            tokio::task::spawn_blocking(move || ServerProcess::start(&mut command))
+            command
         };
-        let starting: Vec<_> = new.iter().map(start).collect();
-        for (address, node) in new.into_iter().zip(starting) {
-            let node = soon(node).await.unwrap();
+        let nodes = ServerProcess::start_all(new.iter().map(start));
+        for (address, node) in new.into_iter().zip(nodes) {
             let (stop, stopped) = watch::channel(());
             let platform = self.platform.address();
-            let throttler = Throttler::connect([node.address().to_string()]).await.unwrap();
+            let throttler = Throttler::connect([node.address().to_string()]).lazy().unwrap();
             let worker = Worker { throttler, platform, jobs: Arc::clone(&self.jobs) };
             let callers = (0..CALLERS).map(|_| worker.clone().run(stopped.clone())).collect();
             self.pods.push(Pod { address, node, stop, callers });
@@ -110,12 +106,11 @@ impl Deployment {
         for Pod { node, stop, callers, .. } in ending {
             drop(stop);
             soon(callers.join_all()).await;
-            send_signal(&node.process.0, "TERM");
+            node.signal("TERM");
             nodes.push(node);
         }
         for mut node in nodes {
-            let ended = tokio::task::spawn_blocking(move || node.process.0.wait().unwrap());
-            assert!(soon(ended).await.unwrap().success());
+            assert!(node.wait().success());
         }
     }
 
@@ -131,7 +126,7 @@ impl Deployment {
     async fn continue_after(&self, what: &str, began: Instant) {
         let done = || self.jobs.lock().done.iter().filter(|(_, at)| *at >= began).count();
         let target = done() + usize::try_from(LIMIT).unwrap();
-        eventually_within(AFTER_PROBATION, what, async || done() >= target).await;
+        eventually(what, async || done() >= target).await;
         let jobs = self.jobs.lock();
         let times = jobs.done.iter().map(|(_, at)| *at).filter(|at| *at >= began);
         let times: Vec<Instant> = std::iter::once(began).chain(times).collect();
@@ -160,18 +155,13 @@ impl Worker {
                     jobs.last
                 })
             };
-            let permit = tokio::select! {
-                permit = self.throttler.acquire(&connection) => permit.unwrap(),
+            let (permit, granted) = tokio::select! {
+                acquired = stamped(self.throttler.acquire(&connection)) => acquired,
                 _ = stopped.changed() => return self.jobs.lock().returned.push(job),
             };
-            // When the call should arrive: a machine that stalls makes it late.
-            let now = clock_gettime(ClockId::MonotonicRaw);
-            let due =
-                Duration::new(now.tv_sec.try_into().unwrap(), now.tv_nsec.try_into().unwrap())
-                    + permit.margin().guard;
-            let headers = [format!("x-request-id: {job}"), format!("x-due: {}", due.as_nanos())];
-            let headers = headers.each_ref().map(String::as_str);
-            let answer = send_request(self.platform, "GET", "/test/acme", &headers, b"").await;
+            let permit = permit.unwrap();
+            let due_at = granted.start + permit.margin().guard;
+            let answer = call_platform(self.platform, "acme", &job.to_string(), due_at).await;
             assert!(answer.status == 200 || answer.body.contains("refused_late"), "{answer:?}");
             self.jobs.lock().done.push((job, Instant::now()));
         }
@@ -180,7 +170,7 @@ impl Worker {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn workers_keep_to_the_limit_while_all_their_pods_are_replaced() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let mut pods = Deployment::new(home.path());
     pods.start(4).await;
     pods.continue_after("a new cluster", Instant::now()).await;
@@ -191,11 +181,12 @@ async fn workers_keep_to_the_limit_while_all_their_pods_are_replaced() {
         pods.continue_after(&format!("pod {number} of 4 was replaced"), began).await;
     }
     let began = Instant::now();
-    pods.start(8).await;
-    pods.continue_after("4 pods became 12", began).await;
+    let most = short_or_long(8, 12);
+    pods.start(most - 4).await;
+    pods.continue_after(&format!("4 pods became {most}"), began).await;
     let began = Instant::now();
-    pods.end(10).await;
-    pods.continue_after("12 pods became 2", began).await;
+    pods.end(most - 2).await;
+    pods.continue_after(&format!("{most} pods became 2"), began).await;
     let began = Instant::now();
     pods.start(2).await;
     pods.continue_after("2 pods became 4", began).await;

@@ -7,9 +7,10 @@ use turnstile::api::v1::owner_message::Message as OwnerPayload;
 use turnstile::api::v1::router_message::Message as RouterPayload;
 
 use crate::fake_peer::{FakePeer, routed_acquire};
-use crate::support::{connection, soon, start_one};
+use crate::nodes::{connection, start_one};
+use crate::support::{check_time, soon, temporary_directory};
 
-const WINDOW: Duration = Duration::from_millis(300);
+const WINDOW: Duration = Duration::from_secs(1);
 
 /// An epoch that no ring reaches.
 const FUTURE_EPOCH: u64 = u64::MAX;
@@ -33,43 +34,36 @@ fn is_moved(answer: &OwnerPayload) -> bool {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_acquire_with_a_future_epoch_delays_no_other_request() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let (node, address) = start_one(home.path()).await;
     let roomy = |number, epoch| acquire(number, epoch, "roomy", 100, Duration::from_secs(1));
     let mut session = FakePeer::connect(address).await.open_session().await;
     let began = Instant::now();
     session.send([roomy(1, FUTURE_EPOCH), roomy(2, FUTURE_EPOCH), roomy(3, 0)]).await;
     session.send([(2, RouterPayload::Cancel(v1::RoutedEnd {})), roomy(4, FUTURE_EPOCH)]).await;
-    let mut answers = session.receive(Duration::from_secs(5)).await;
-    assert!(matches!(answers[..], [(3, OwnerPayload::Granted(_))]), "{answers:?}");
-    let granted_after = began.elapsed();
-    assert!(granted_after < Duration::from_millis(800), "{granted_after:?}");
+    let first = session.next_reply().await;
+    assert!(matches!(first, (3, OwnerPayload::Granted(_))), "{first:?}");
+    check_time("the grant", began.elapsed(), Duration::from_millis(800));
     // After a second, the requests with a future epoch are refused in order. Request 2 was
     // cancelled.
-    answers.clear();
-    while answers.len() < 2 {
-        answers.extend(session.receive(Duration::from_secs(5)).await);
-    }
+    let answers = [session.next_reply().await, session.next_reply().await];
     assert!(began.elapsed() >= Duration::from_secs(1), "{:?}", began.elapsed());
     assert_eq!(
         answers.iter().map(|(number, answer)| (*number, is_moved(answer))).collect::<Vec<_>>(),
         [(1, true), (4, true)]
     );
-    println!("granted after {granted_after:?}, refused after {:?}", began.elapsed());
+
     soon(node.shutdown()).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_silent_session_holds_no_slots_and_keeps_its_place_in_the_queue() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let (node, address) = start_one(home.path()).await;
     let narrow = connection("narrow", 1, WINDOW);
     let mut session = FakePeer::connect(address).await.open_session().await;
     session.send((1..=4).map(|number| acquire(number, 0, "narrow", 1, WINDOW))).await;
-    assert!(matches!(
-        session.receive(Duration::from_secs(5)).await[..],
-        [(1, OwnerPayload::Granted(_))]
-    ));
+    assert!(matches!(session.next_reply().await, (1, OwnerPayload::Granted(_))));
     // Later requests of another router get slots at once while this session sends nothing.
     let mut others = Vec::new();
     for _ in 0..2 {

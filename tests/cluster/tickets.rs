@@ -6,7 +6,7 @@ use futures_util::future::join_all;
 use turnstile::{AcquireError, Connection, RateLimit, RequestId, Throttler, Ticket};
 
 use crate::remote_clients::three_nodes;
-use crate::support::{eventually, get, soon};
+use crate::support::{eventually, get, soon, temporary_directory};
 
 async fn deferral(throttler: &Throttler, connection: &Connection) -> Ticket {
     match soon(throttler.request(connection).defer_after(Duration::ZERO).acquire()).await {
@@ -17,7 +17,7 @@ async fn deferral(throttler: &Throttler, connection: &Connection) -> Ticket {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn holders_return_to_their_places_at_other_nodes_after_their_owner_was_killed() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let (mut nodes, first) = three_nodes(home.path()).await;
     let limit = RateLimit::new(1, Duration::from_secs(3600)).unwrap();
     let hourly = Connection::new("test", "deferred", limit).unwrap();

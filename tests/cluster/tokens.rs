@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use turnstile::{Connection, Dimension, RateLimit};
 
-use crate::support::{free_addresses, shut_down, soon, start};
+use crate::nodes::{shut_down, start};
+use crate::support::{free_addresses, soon, temporary_directory};
 
 /// A connection that this node owns, with a limit of 1,000 tokens an hour.
 fn owned_by(node: &turnstile::Node) -> Connection {
@@ -20,7 +21,7 @@ fn owned_by(node: &turnstile::Node) -> Connection {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_reconcile_reaches_a_remote_owner_and_its_successor() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let mut nodes = start(home.path(), &free_addresses(3)).await;
     let model = owned_by(&nodes[0]);
     let throttler = nodes[1].throttler();
@@ -34,7 +35,7 @@ async fn a_reconcile_reaches_a_remote_owner_and_its_successor() {
     assert_eq!(soon(second.reconcile(700)).await.unwrap().overage.tokens, 100);
     let throttler = nodes[1].throttler();
     let tried = |tokens| {
-        throttler.request(&model).tokens(tokens).max_wait(Duration::from_secs(5)).acquire()
+        throttler.request(&model).tokens(tokens).max_wait(Duration::from_secs(1800)).acquire()
     };
     assert!(soon(tried(201)).await.is_err(), "800 of 1,000 tokens are used");
     assert!(soon(tried(200)).await.is_ok());

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use crate::support::{KillOnDrop, Tool, inject_into_syncs};
+use crate::support::{KillOnDrop, Tool, inject_into_syncs, skip};
 
 impl Tool {
     /// Starts the program directly.
@@ -16,11 +16,12 @@ impl Tool {
     pub(crate) fn slow_syncs(micros: u32) -> Option<Self> {
         let inject = format!("inject=fsync,fdatasync:delay_exit={micros}");
         // `-D` runs strace beside the process. As a child of strace, the process would outlive a
-        // kill.
+        // kill. `--seccomp-bpf` keeps it from stopping the process at every other system call.
         Self::probe(&[
             "strace",
             "-D",
             "-f",
+            "--seccomp-bpf",
             "-qq",
             "-o",
             "/dev/null",
@@ -36,12 +37,6 @@ impl Tool {
         Self(vec!["env".to_owned(), format!("{name}={value}")])
     }
 
-    /// Limits the number of open file descriptors.
-    pub(crate) fn few_descriptors(count: u32) -> Self {
-        let words = ["sh", "-c", &format!("ulimit -n {count} && exec \"$@\""), "sh"];
-        Self(words.map(str::to_owned).into())
-    }
-
     /// Shifts the wall clock, and no other clock, by the offset in `file`. See
     /// [`set_clock_offset`].
     pub(crate) fn adjustable_clock(file: &Path) -> Option<Self> {
@@ -49,7 +44,7 @@ impl Tool {
         let library = ["x86_64-linux-gnu", "aarch64-linux-gnu"]
             .map(|target| format!("/usr/lib/{target}/faketime/libfaketime.so.1"));
         let Some(library) = library.into_iter().find(|library| Path::new(library).exists()) else {
-            eprintln!("SKIPPED, nothing was tested: libfaketime is not installed");
+            skip("libfaketime is not installed");
             return None;
         };
         let (preload, file) = (
@@ -74,7 +69,7 @@ impl Tool {
             .args([&library, &source])
             .status();
         if !compiled.is_ok_and(|status| status.success()) {
-            eprintln!("SKIPPED, nothing was tested: cc does not work here");
+            skip("cc does not work here");
             return None;
         }
         Some(Self::environment("LD_PRELOAD", library.to_str().unwrap()))

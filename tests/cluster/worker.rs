@@ -10,11 +10,12 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use tokio::sync::mpsc::UnboundedReceiver;
 use turnstile::client::ConnectionKey;
-use turnstile::{Niceness, Node, Permit};
+use turnstile::{Connection, Niceness, Node, Throttler};
 
 use crate::chaos::commands;
+use crate::nodes::{config, connection};
 use crate::process::now;
-use crate::support::{config, connection};
+use crate::support::stamped;
 
 /// Environment variable that makes this process a worker: `index home address,address,…`.
 pub(crate) const WORKER_ENV: &str = "TURNSTILE_TEST_WORKER";
@@ -108,6 +109,15 @@ async fn run_commands(node: &Node, index: usize, commands: &mut UnboundedReceive
                     status.learners.len()
                 );
             }
+            ["epoch"] => println!("epoch {}", node.admin().status().await.epoch),
+            ["id"] => println!("id {}", node.id()),
+            ["members"] => {
+                let members = node.admin().status().await.members;
+                println!(
+                    "members {}",
+                    members.iter().map(|id| format!("{id} ")).collect::<String>()
+                );
+            }
             ["cluster"] => println!("cluster {}", node.admin().status().await.cluster),
             ["trouble", address] => {
                 let peers = node.admin().status().await.peers;
@@ -138,15 +148,24 @@ fn print_owner(node: &Node, platform: &str, name: &str) {
     println!("owner {}", owner.map_or(String::new(), |(node, _)| node.to_string()));
 }
 
-/// The numbers of a permit and the current time, as in a `start` line.
-fn permit_fields(permit: &Permit) -> String {
-    let at = now().as_nanos();
-    format!(
-        "{} {} {} {at}",
-        permit.arrival().get(),
-        permit.requeued_at().get(),
-        permit.grant_number().get()
-    )
+/// Waits for a slot, and writes a `start` or a `failed` line for the call with this index.
+async fn call(throttler: &Throttler, connection: &Connection, index: usize) {
+    let (acquired, span) = stamped(throttler.acquire(connection)).await;
+    // In this order, a stall can only widen the span.
+    let (earliest, at) = (now() - span.start.elapsed(), now());
+    let (name, niceness) = (connection.key().connection(), connection.niceness().get());
+    match acquired {
+        Ok(permit) => println!(
+            "start {name} {niceness} {index} {} {} {} {} {} {}",
+            permit.owner_generation().get(),
+            permit.arrival().get(),
+            permit.requeued_at().get(),
+            permit.grant_number().get(),
+            earliest.as_nanos(),
+            at.as_nanos()
+        ),
+        Err(error) => println!("failed {name} {niceness} {index}: {error}"),
+    }
 }
 
 /// Starts `calls` concurrent acquires, and reports the result of each.
@@ -154,36 +173,26 @@ fn load(node: &Node, name: &str, count: u32, window: u64, niceness: u32, calls: 
     let connection = connection(name, count, Duration::from_millis(window))
         .with_niceness(Niceness::new(niceness));
     for index in 0..calls {
-        let (throttler, connection, name) = (node.throttler(), connection.clone(), name.to_owned());
+        let (throttler, connection) = (node.throttler(), connection.clone());
         // Exempt from tokio's cooperative budget. This loop would use it up, and the first poll
         // would no longer queue a call.
-        let mut call = Box::pin(tokio::task::unconstrained(async move {
-            match throttler.acquire(&connection).await {
-                Ok(permit) => {
-                    println!("start {name} {niceness} {index} {}", permit_fields(&permit));
-                }
-                Err(error) => println!("failed {name} {niceness} {index}: {error}"),
-            }
+        let mut waiting = Box::pin(tokio::task::unconstrained(async move {
+            call(&throttler, &connection, index).await;
         }));
         // The first poll queues the call, so calls wait in the sequence of their indices.
-        if call.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_pending() {
-            tokio::spawn(call);
+        if waiting.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_pending() {
+            tokio::spawn(waiting);
         }
     }
 }
 
 /// Makes `calls` acquires in sequence, for a connection that never reaches its limit.
 fn chain(node: &Node, name: &str, calls: usize) {
-    let (throttler, connection, name) =
-        (node.throttler(), connection(name, 1_000_000, Duration::from_secs(1)), name.to_owned());
+    let (throttler, connection) =
+        (node.throttler(), connection(name, 1_000_000, Duration::from_secs(1)));
     tokio::spawn(async move {
         for index in 0..calls {
-            match throttler.acquire(&connection).await {
-                Ok(permit) => {
-                    println!("start {name} 0 {index} {}", permit_fields(&permit));
-                }
-                Err(error) => println!("failed {name} 0 {index}: {error}"),
-            }
+            call(&throttler, &connection, index).await;
         }
     });
 }

@@ -6,9 +6,9 @@ use serde_json::json;
 use turnstile::NodeConfig;
 use turnstile::api::Bounds;
 
-use crate::node::{Gateway, limit, with};
+use super::node::{Gateway, limit, with};
+use super::upstream::{Reply, Upstream};
 use crate::support::{read_response, send_request, soon};
-use crate::upstream::{Reply, Upstream};
 
 #[tokio::test]
 async fn too_many_headers_are_refused_in_both_directions() {

@@ -1,35 +1,22 @@
 //! Merged queries: the cases of the batching proxy's specification that need one node.
 
-use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
-use parking_lot::Mutex;
 use serde_json::{Value, json};
 
-use crate::node::{Gateway, with};
+use super::node::{Gateway, with};
+use super::upstream::{Reply, Seen, Upstream};
 use crate::support::{HttpResponse, answer, query, read_response, send_request, soon};
-use crate::upstream::{Reply, Seen, Upstream};
 
 pub(crate) const TREATS: &[&str] = &["biolink:treats"];
 const AFFECTS: &[&str] = &["biolink:affects"];
-const SECOND: Duration = Duration::from_secs(1);
+/// How many seconds the first request waits for others: longer than a busy machine stalls.
+pub(crate) const DELAY: f64 = 2.5;
 pub(crate) const JSON: &str = "Content-Type: application/json";
 
-/// An upstream that answers queries, and refuses those beyond `count` per `window`.
-pub(crate) async fn provider(count: usize, window: Duration) -> Upstream {
-    let recent = Mutex::new(VecDeque::new());
-    Upstream::start(move |seen, _| {
-        let mut recent = recent.lock();
-        while recent.front().is_some_and(|at: &Instant| at.elapsed() >= window) {
-            recent.pop_front();
-        }
-        if recent.len() >= count {
-            return Reply::refuse("429 Too Many Requests", &["Retry-After: 1"], "");
-        }
-        recent.push_back(seen.at);
-        answer_to(seen)
-    })
-    .await
+/// An upstream that answers queries.
+pub(crate) async fn provider() -> Upstream {
+    Upstream::start(|seen, _| answer_to(seen)).await
 }
 
 fn answer_to(seen: &Seen) -> Reply {
@@ -47,7 +34,7 @@ pub(crate) async fn start(
     let node = Gateway::start_with_defaults().await;
     let mut registration = json!({
         "url": format!("http://{}/query", upstream.address), "request_qty": quantity,
-        "request_duration": seconds, "batch_delay": 0.3,
+        "request_duration": seconds, "batch_delay": DELAY,
     });
     registration.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());
     let registered = register(&node, &registration).await;
@@ -92,7 +79,7 @@ pub(crate) fn result_count(answer: &Value) -> usize {
 
 #[tokio::test]
 async fn case_01_three_queries_become_one_call() {
-    let upstream = provider(3, SECOND).await;
+    let upstream = provider().await;
     let node = start(&upstream, 1, 1.0, json!({})).await;
     let queries = ["CHEBI:6801", "CHEBI:6802", "CHEBI:6803"].map(|id| query(&[id], TREATS, &[]));
     for (query, given) in queries.iter().zip(ask(&node, &queries).await) {
@@ -104,7 +91,7 @@ async fn case_01_three_queries_become_one_call() {
 
 #[tokio::test]
 async fn case_02_queries_with_another_predicate_are_sent_alone() {
-    let upstream = provider(9, SECOND).await;
+    let upstream = provider().await;
     let node = start(&upstream, 0, 1.0, json!({})).await;
     let queries = [("CHEBI:6801", TREATS), ("CHEBI:6801", AFFECTS), ("CHEBI:6802", TREATS)]
         .map(|(id, predicates)| query(&[id], predicates, &[]));
@@ -115,7 +102,11 @@ async fn case_02_queries_with_another_predicate_are_sent_alone() {
 
 #[tokio::test]
 async fn case_03_a_refused_batch_waits_and_is_sent_again() {
-    let upstream = provider(1, SECOND).await;
+    let upstream = Upstream::start(|seen, number| match number {
+        1 => Reply::refuse("429 Too Many Requests", &["Retry-After: 1"], ""),
+        _ => answer_to(seen),
+    })
+    .await;
     let node = start(&upstream, 1, 0.75, json!({ "batch_delay": 0.01 })).await;
     let queries = [TREATS, AFFECTS].map(|predicates| query(&["CHEBI:6801"], predicates, &[]));
     assert_eq!(ask(&node, &queries).await, queries.each_ref().map(answer));
@@ -141,7 +132,7 @@ async fn cases_04_and_05_results_are_never_missing() {
 
 #[tokio::test]
 async fn case_08_pairs_are_no_cross_product() {
-    let upstream = provider(9, SECOND).await;
+    let upstream = provider().await;
     let node = start(&upstream, 0, 1.0, json!({})).await;
     let pairs = [("CHEBI:6801", "MONDO:0005148"), ("CHEBI:6802", "MONDO:0005149")];
     let queries = pairs.map(|(chemical, disease)| query(&[chemical], TREATS, &[disease]));
@@ -152,11 +143,13 @@ async fn case_08_pairs_are_no_cross_product() {
 
 #[tokio::test]
 async fn case_09_batches_have_a_largest_size_and_a_pace() {
-    let upstream = provider(1, SECOND).await;
-    let node = start(&upstream, 1, 1.05, json!({ "max_batch_size": 1 })).await;
+    let upstream = provider().await;
+    let more = json!({ "max_batch_size": 1, "batch_delay": 0.01 });
+    let (node, began) = (start(&upstream, 1, 1.0, more).await, Instant::now());
     let queries = ["CHEBI:6801", "CHEBI:6802"].map(|id| query(&[id], TREATS, &[]));
     assert_eq!(ask(&node, &queries).await, queries.each_ref().map(answer));
     assert_eq!(calls(&upstream), [["CHEBI:6801"], ["CHEBI:6802"]]);
+    upstream.check_pace(began, 1, Duration::from_secs(1));
 }
 
 #[tokio::test]
@@ -169,7 +162,7 @@ async fn case_10_the_meta_knowledge_graph_is_passed_through() {
 
 #[tokio::test]
 async fn case_11_the_first_registration_is_kept() {
-    let upstream = provider(9, SECOND).await;
+    let upstream = provider().await;
     let node = start(&upstream, 3, 60.0, json!({})).await;
     let before = node.get("/v1/upstreams/kp").await.json();
     assert_eq!(
@@ -191,7 +184,7 @@ async fn case_11_the_first_registration_is_kept() {
 
 #[tokio::test]
 async fn case_12_without_a_limit_there_is_no_spacing() {
-    let upstream = provider(99, SECOND).await;
+    let upstream = provider().await;
     let node = start(&upstream, 0, 3600.0, json!({ "batch_delay": 0.01 })).await;
     let queries: Vec<Value> =
         (0..10).map(|number| with(query(&["a"], TREATS, &[]), "number", number)).collect();
@@ -201,7 +194,7 @@ async fn case_12_without_a_limit_there_is_no_spacing() {
 
 #[tokio::test]
 async fn case_15_interleaved_groups_become_two_calls() {
-    let upstream = provider(9, SECOND).await;
+    let upstream = provider().await;
     let node = start(&upstream, 0, 1.0, json!({ "max_batch_size": 2 })).await;
     let queries = [("1", TREATS), ("2", AFFECTS), ("3", TREATS), ("4", AFFECTS)]
         .map(|(id, predicates)| query(&[id], predicates, &[]));
@@ -211,7 +204,7 @@ async fn case_15_interleaved_groups_become_two_calls() {
 
 #[tokio::test]
 async fn case_16_a_shared_result_goes_to_both_callers() {
-    let upstream = provider(9, SECOND).await;
+    let upstream = provider().await;
     let node = start(&upstream, 0, 1.0, json!({})).await;
     let queries = [&["CHEBI:6801", "CHEBI:6802"], &["CHEBI:6802", "CHEBI:6803"]]
         .map(|ids| query(ids, TREATS, &[]));
@@ -221,7 +214,7 @@ async fn case_16_a_shared_result_goes_to_both_callers() {
 
 #[tokio::test]
 async fn cases_17_to_19_other_queries_are_not_merged() {
-    let upstream = provider(9, SECOND).await;
+    let upstream = provider().await;
     let node = start(&upstream, 0, 1.0, json!({})).await;
     let both = ["biolink:treats", "biolink:affects"];
     let reversed = ["biolink:affects", "biolink:treats"];

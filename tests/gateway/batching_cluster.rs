@@ -1,24 +1,21 @@
 //! Merged queries on nodes that are processes.
 
 use std::net::SocketAddr;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
+use futures_util::future::join_all;
 use serde_json::{Value, json};
-use tempfile::tempdir;
 
-use crate::batching::{calls, provider};
-use crate::node::with;
+use super::batching::{calls, provider};
+use super::node::with;
+use super::upstream::Upstream;
 use crate::support::{
-    ServerProcess, answer, eventually, get, query, read_response, send_request, soon,
-    start_cluster, start_request, turnstile,
+    ServerProcess, answer, eventually, get, query, read_response, send_request, short_or_long,
+    soon, start_cluster, start_request, temporary_directory, turnstile,
 };
-use crate::upstream::{Seen, Upstream};
 
 const JSON: &str = "Content-Type: application/json";
 const ALLOWED: [&str; 2] = ["--gateway-allow-hosts", "127.0.0.1"];
-
-/// How much later a busy machine delivers one call than another.
-const DELIVERY: Duration = Duration::from_millis(100);
 
 async fn post(address: SocketAddr, path: &str, body: &Value) {
     let posted = send_request(address, "POST", path, &[JSON], body.to_string().as_bytes()).await;
@@ -28,7 +25,7 @@ async fn post(address: SocketAddr, path: &str, body: &Value) {
 async fn register(address: SocketAddr, upstream: &Upstream, seconds: f64) {
     let url = format!("http://{}/query", upstream.address);
     let registration = json!({
-        "url": url, "request_qty": 1, "request_duration": seconds, "batch_delay": 0.3,
+        "url": url, "request_qty": 1, "request_duration": seconds, "batch_delay": 0.01,
     });
     post(address, "/register/kp", &registration).await;
 }
@@ -38,18 +35,20 @@ fn numbered(number: usize) -> Value {
     with(query(&["CHEBI:6801"], &["biolink:treats"], &[]), "number", number)
 }
 
-fn assert_pace(seen: &[Seen], distance: Duration) {
-    for pair in seen.windows(2) {
-        let between = pair[1].at - pair[0].at;
-        assert!(between + DELIVERY >= distance, "{between:?}");
-    }
+/// Pauses the upstream, so that the next requests are merged however late they arrive.
+async fn pause(address: SocketAddr) {
+    post(address, "/v1/connections/proxy/kp/penalize", &json!({ "seconds": 55 })).await;
+}
+
+async fn resume(address: SocketAddr) {
+    post(address, "/v1/connections/proxy/kp/resume", &json!({})).await;
 }
 
 #[tokio::test]
 async fn cases_21_and_22_nodes_share_a_limit_and_survive_its_owner() {
-    let (home, distance) = (tempdir().unwrap(), Duration::from_millis(250));
-    let upstream = provider(99, Duration::from_secs(1)).await;
-    let mut nodes = start_cluster(home.path(), 3, &ALLOWED);
+    let (home, distance) = (temporary_directory(), Duration::from_millis(250));
+    let upstream = provider().await;
+    let mut nodes = start_cluster(home.path(), 3, &ALLOWED).await;
     register(nodes[0].address(), &upstream, distance.as_secs_f64()).await;
     let path = "/v1/connections/proxy/kp";
     for node in &nodes {
@@ -57,6 +56,7 @@ async fn cases_21_and_22_nodes_share_a_limit_and_survive_its_owner() {
         eventually("the node knows the upstream", known).await;
     }
     // The owner merges the queries of all nodes.
+    pause(nodes[0].address()).await;
     let mut open = Vec::new();
     for (node, chemical) in nodes.iter().zip(["CHEBI:6801", "CHEBI:6802", "CHEBI:6803"]) {
         let query = query(&[chemical], &["biolink:treats"], &[]);
@@ -64,13 +64,16 @@ async fn cases_21_and_22_nodes_share_a_limit_and_survive_its_owner() {
         let stream = start_request(address, "POST", "/kp/query", &[JSON], body.as_bytes());
         open.push((query, stream.await));
     }
+    let all_wait = async || join_all(nodes.iter().map(waiting)).await.contains(&3);
+    eventually("all three wait at the owner", all_wait).await;
+    resume(nodes[0].address()).await;
     for (query, stream) in open {
         assert_eq!(soon(read_response(stream)).await.json(), answer(&query));
     }
     assert_eq!(calls(&upstream).len(), 1);
     let owner = get(nodes[1].address(), path).await.json()["owner"].clone();
     let index = nodes.iter().position(|node| node.ready["node"] == owner).unwrap();
-    let victim = nodes.remove(index);
+    let (victim, began) = (nodes.remove(index), Instant::now());
     let mut open = Vec::new();
     for number in 0..16 {
         let (address, body) = (nodes[number % 2].address(), numbered(number).to_string());
@@ -84,7 +87,7 @@ async fn cases_21_and_22_nodes_share_a_limit_and_survive_its_owner() {
         assert_eq!(given.json(), answer(&numbered(number)));
     }
     assert!(upstream.seen().len() >= 17);
-    assert_pace(&upstream.seen(), distance);
+    upstream.check_pace(began, 1, distance);
 }
 
 /// How many requests wait at a node.
@@ -98,15 +101,15 @@ async fn waiting(node: &ServerProcess) -> usize {
 async fn many_callers_share_few_calls() {
     const CALLERS: usize = 200;
     const GROUPS: usize = 10;
-    let upstream = provider(10, Duration::from_secs(1)).await;
+    let upstream = provider().await;
     let node = ServerProcess::start(
         turnstile(&["proxy", "--listen", "127.0.0.1:0", "--log", "error"]).args(ALLOWED),
     );
     let address = node.address();
     register(address, &upstream, 0.1).await;
     let chemicals = ["CHEBI:6801", "CHEBI:6802", "CHEBI:6803", "CHEBI:6804", "CHEBI:6805"];
-    for round in 1..=10 {
-        post(address, "/v1/connections/proxy/kp/penalize", &json!({ "seconds": 60 })).await;
+    for round in 1..=short_or_long(2, 10) {
+        pause(address).await;
         let mut open = Vec::new();
         for caller in 0..CALLERS {
             let chemical = chemicals[(caller / GROUPS) % chemicals.len()];
@@ -120,7 +123,7 @@ async fn many_callers_share_few_calls() {
         // A quarter of the callers leaves.
         open.truncate(CALLERS * 3 / 4);
         eventually("the others wait", async || waiting(&node).await == open.len()).await;
-        post(address, "/v1/connections/proxy/kp/resume", &json!({})).await;
+        resume(address).await;
         for (query, stream) in open {
             assert_eq!(soon(read_response(stream)).await.json(), answer(&query));
         }

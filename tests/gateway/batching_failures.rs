@@ -2,10 +2,10 @@
 
 use serde_json::{Value, json};
 
-use crate::batching::{JSON, TREATS, ask, register, result_count, start};
-use crate::node::Gateway;
+use super::batching::{DELAY, JSON, TREATS, ask, register, result_count, start};
+use super::node::Gateway;
+use super::upstream::{Reply, Upstream};
 use crate::support::{eventually, free_addresses, get, query, read_response, send_request, soon};
-use crate::upstream::{Reply, Upstream};
 
 #[tokio::test]
 async fn case_06_a_caller_that_gives_up_leaves_nothing_behind() {
@@ -33,7 +33,7 @@ async fn cases_13_and_14_a_failing_upstream_is_named_in_the_answers() {
     let node = start(&failing, 0, 1.0, json!({})).await;
     let nowhere = json!({
         "url": format!("http://{}/query", free_addresses(1)[0]), "request_qty": 0,
-        "request_duration": 1, "batch_delay": 0.3,
+        "request_duration": 1, "batch_delay": 0.01,
     });
     let queries: Vec<Value> = (0..5).map(|_| query(&["a"], TREATS, &[])).collect();
     for (code, reason) in
@@ -65,7 +65,7 @@ async fn one_bad_request_does_not_fail_the_others() {
         )
     })
     .await;
-    let batching = json!({ "format": "json-array", "path": "/items", "delaySeconds": 0.3 });
+    let batching = json!({ "format": "json-array", "path": "/items", "delaySeconds": DELAY });
     let node = Gateway::start(&upstream, json!({ "batching": batching })).await;
     let mut open = Vec::new();
     for id in ["a", "bad", "b"] {

@@ -7,15 +7,20 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::timeout;
 
-use crate::node::{Gateway, limit, register};
-use crate::support::{HttpResponse, ServerProcess, eventually, read_response, soon, turnstile};
-use crate::upstream::{Reply, Upstream};
+use super::node::{Gateway, limit, register};
+use super::upstream::{Reply, Upstream};
+use crate::support::{
+    HttpResponse, ServerProcess, eventually, memory_node, noise, read_response, soon,
+};
 
 const MIB: usize = 1 << 20;
 
-/// A body that differs in every part.
+/// A body whose parts cannot be swapped unnoticed, because its period is a large prime.
 fn body(bytes: usize) -> Vec<u8> {
-    (0_u32..).flat_map(u32::to_le_bytes).take(bytes).collect()
+    const PERIOD: usize = 100_003;
+    let mut body = noise(1, PERIOD).repeat(bytes.div_ceil(PERIOD));
+    body.truncate(bytes);
+    body
 }
 
 #[tokio::test]
@@ -40,12 +45,7 @@ async fn case_24_a_client_that_asks_first_may_send_at_once() {
 #[tokio::test]
 async fn case_24_a_large_upload_takes_little_memory() {
     let upstream = Upstream::echo().await;
-    let node = ServerProcess::start(&mut turnstile(&[
-        "node",
-        "--memory",
-        "--listen=127.0.0.1:0",
-        "--gateway-allow-hosts=127.0.0.1",
-    ]));
+    let node = ServerProcess::start(memory_node().arg("--gateway-allow-hosts=127.0.0.1"));
     register(node.address(), "u", &format!("http://{}", upstream.address), json!({})).await;
     let upload = async |sent: &[u8]| {
         let mut client = TcpStream::connect(node.address()).await.unwrap();
@@ -61,7 +61,7 @@ async fn case_24_a_large_upload_takes_little_memory() {
         assert_eq!(soon(read_response(client)).await.status, 200);
     };
     let peak = || {
-        let status = format!("/proc/{}/status", node.process.0.id());
+        let status = format!("/proc/{}/status", node.pid());
         let status = std::fs::read_to_string(status).unwrap();
         let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).unwrap();
         line.trim_end_matches("kB").trim().parse::<usize>().unwrap() * 1024

@@ -1,28 +1,17 @@
 //! Several nodes in front of one upstream.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-use crate::node::{Gateway, limit};
-use crate::support::{eventually, get, read_response, soon};
-use crate::upstream::{Seen, Upstream};
-
-/// How much later a busy machine delivers one call than another.
-const DELIVERY: Duration = Duration::from_millis(150);
-
-/// Fails if the upstream got more than `count` calls in a window.
-fn assert_limit_held(seen: &[Seen], count: usize, window: Duration) {
-    for calls in seen.windows(count + 1) {
-        let span = calls[count].at - calls[0].at;
-        assert!(span + DELIVERY >= window, "{} calls within {span:?}", count + 1);
-    }
-}
+use super::node::{Gateway, limit};
+use super::upstream::Upstream;
+use crate::support::{check_time, eventually, get, read_response, soon};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn case_03_three_nodes_share_one_limit() {
     let (count, window) = (5, Duration::from_secs(2));
     let upstream = Upstream::echo().await;
     let nodes = Gateway::cluster(3, &upstream, limit(5, window)).await;
-    let mut open = Vec::new();
+    let (mut open, began) = (Vec::new(), Instant::now());
     for number in 0..20 {
         open.push(nodes[number % 3].start_get(&format!("/proxy/u/{number}")).await);
     }
@@ -31,9 +20,8 @@ async fn case_03_three_nodes_share_one_limit() {
     }
     let seen = upstream.seen();
     assert_eq!(seen.len(), 20);
-    assert_limit_held(&seen, count, window);
-    let took = seen[19].at - seen[0].at;
-    assert!(took < 4 * window, "a window was skipped: {took:?}");
+    upstream.check_pace(began, count, window);
+    check_time("four windows, if none is skipped", seen[19].at - seen[0].at, 4 * window);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -44,7 +32,7 @@ async fn case_29_all_requests_are_answered_in_order_although_the_owner_dies() {
     let owner = get(nodes[0].address, "/v1/connections/u/u").await.json()["owner"].clone();
     let index = nodes.iter().position(|node| owner == node.id()).unwrap();
     let victim = nodes.remove(index);
-    let mut open = Vec::new();
+    let (mut open, began) = (Vec::new(), Instant::now());
     for number in 0..50 {
         open.push(nodes[number % 2].start_get(&format!("/proxy/u/{number:02}")).await);
     }
@@ -55,5 +43,5 @@ async fn case_29_all_requests_are_answered_in_order_although_the_owner_dies() {
     }
     let seen = upstream.seen();
     assert_eq!(seen.len(), 50);
-    assert_limit_held(&seen, count, window);
+    upstream.check_pace(began, count, window);
 }

@@ -2,9 +2,9 @@
 
 use serde_json::json;
 
-use crate::node::{Gateway, limit, with};
+use super::node::{Gateway, limit, with};
+use super::upstream::{Reply, Upstream};
 use crate::support::{HttpResponse, get, send_request};
-use crate::upstream::{Reply, Upstream};
 
 const HOUR: std::time::Duration = std::time::Duration::from_secs(3600);
 
@@ -109,7 +109,7 @@ async fn case_28_each_credential_has_its_own_limit() {
     let definition = with(limit(1, HOUR), "limitBy", json!(["credential"]));
     let node = Gateway::start(&upstream, definition).await;
     let call = async |header| {
-        let headers = [header, "Turnstile-Max-Wait: 0"];
+        let headers = [header, "Turnstile-Max-Wait: 30"];
         send_request(node.address, "GET", "/proxy/u/a", &headers, b"").await.status
     };
     assert_eq!(call("Authorization: Bearer secret-a").await, 200);

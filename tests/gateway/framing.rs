@@ -2,9 +2,9 @@
 
 use serde_json::json;
 
-use crate::node::Gateway;
+use super::node::Gateway;
+use super::upstream::{Reply, Upstream};
 use crate::support::{HttpResponse, send_request};
-use crate::upstream::{Reply, Upstream};
 
 /// Returns what a client gets if the upstream sends `bytes` and closes the connection.
 async fn through_gateway(method: &str, bytes: &'static str) -> HttpResponse {

@@ -6,9 +6,9 @@ use serde_json::{Value, json};
 use tokio::io::AsyncReadExt as _;
 use tokio::sync::Semaphore;
 
-use crate::node::Gateway;
+use super::node::Gateway;
+use super::upstream::{Reply, Upstream};
 use crate::support::{eventually, read_response, soon};
-use crate::upstream::{Reply, Upstream};
 
 fn one_place(lease: u32) -> Value {
     json!({ "rateLimits": [{ "maxConcurrent": 1, "leaseSeconds": lease }] })

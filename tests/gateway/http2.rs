@@ -14,10 +14,10 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
 use tokio_rustls::TlsAcceptor;
 
-use crate::node::{limit, register};
-use crate::site::Site;
+use super::node::{limit, register};
+use super::site::Site;
 use crate::support::{
-    ServerProcess, eventually, get, read_response, send_request, soon, start_request,
+    ServerProcess, eventually, get, read_response, send_request, short_or_long, soon, start_request,
 };
 
 const DATA: u8 = 0;
@@ -237,7 +237,8 @@ async fn load(site: &Site, nginx: SocketAddr, method: reqwest::Method, count: us
 async fn no_request_fails_behind_nginx_with_its_defaults() {
     let site = Site::new();
     let Some(nginx) = site.nginx("").await else { return };
-    let count = if std::env::var_os("TURNSTILE_TEST_LONG").is_some() { 8000 } else { 2200 };
+    // It closes a connection after 1,000 requests.
+    let count = short_or_long(1100, 8000);
     load(&site, nginx.address, reqwest::Method::GET, count).await;
 }
 
@@ -246,5 +247,5 @@ async fn no_post_fails_or_is_doubled_behind_nginx_with_few_streams() {
     let site = Site::new();
     let few = "keepalive_requests 30; http2_max_concurrent_streams 8;";
     let Some(nginx) = site.nginx(few).await else { return };
-    load(&site, nginx.address, reqwest::Method::POST, 600).await;
+    load(&site, nginx.address, reqwest::Method::POST, short_or_long(200, 600)).await;
 }

@@ -1,14 +1,14 @@
 //! Requests whose clients have left: they keep their places, and are in the way of no other.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 use tokio::net::TcpStream;
 
-use crate::batching::JSON;
-use crate::node::{Gateway, limit, with};
-use crate::support::{eventually, eventually_within, read_response, send_request, soon};
-use crate::upstream::Upstream;
+use super::batching::JSON;
+use super::node::{Gateway, limit, one_at_a_time, with};
+use super::upstream::Upstream;
+use crate::support::{eventually, read_response, send_request, soon};
 
 const CONNECTION: &str = "/v1/connections/u/u";
 
@@ -26,8 +26,9 @@ async fn queue(node: &Gateway, path: &str) -> TcpStream {
 
 /// Waits until `count` requests are left, for less than the 10 s for which a place is kept.
 async fn only(node: &Gateway, count: u64) {
-    let limit = Duration::from_secs(8);
-    eventually_within(limit, "the others have left", async || waiting(node).await == count).await;
+    let began = Instant::now();
+    eventually("the others have left", async || waiting(node).await == count).await;
+    assert!(began.elapsed() < Duration::from_secs(9), "they have counted until their places ended");
 }
 
 async fn operate(node: &Gateway, action: &str, body: &str) {
@@ -96,8 +97,7 @@ async fn no_room_is_kept_for_them() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_client_that_comes_back_has_its_place_at_every_node() {
     let upstream = Upstream::echo().await;
-    let definition = with(limit(1, Duration::from_millis(50)), "maxWaitSeconds", 86_400);
-    let nodes = Gateway::cluster(3, &upstream, definition).await;
+    let nodes = Gateway::cluster(3, &upstream, one_at_a_time()).await;
     for node in &nodes {
         operate(node, "penalize", r#"{"seconds": 600}"#).await;
         let mut open = vec![queue(node, "1").await];

@@ -2,12 +2,13 @@
 
 use serde_json::{Value, json};
 
-use crate::batching::{JSON, TREATS, ask, calls, register, start};
-use crate::node::{Gateway, register as register_upstream};
+use super::batching::{DELAY, JSON, TREATS, ask, calls, register, start};
+use super::node::{Gateway, register as register_upstream};
+use super::upstream::{Reply, Seen, Upstream};
 use crate::support::{
-    HttpResponse, ServerProcess, answer, query, read_response, soon, start_request, turnstile,
+    HttpResponse, ServerProcess, answer, memory_node, query, read_response, skip, soon,
+    start_request,
 };
-use crate::upstream::{Reply, Seen, Upstream};
 
 fn ids_of(seen: &Seen) -> Vec<Value> {
     let request: Value = serde_json::from_slice(&seen.body).unwrap();
@@ -20,7 +21,7 @@ fn ok(body: &Value) -> Reply {
 
 /// A node that merges the requests for `/items`. `more` has other fields of `batching`.
 async fn merging(upstream: &Upstream, more: Value) -> Gateway {
-    let mut batching = json!({ "format": "json-array", "path": "/items", "delaySeconds": 0.3 });
+    let mut batching = json!({ "format": "json-array", "path": "/items", "delaySeconds": DELAY });
     batching.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());
     Gateway::start(upstream, json!({ "batching": batching })).await
 }
@@ -111,7 +112,7 @@ async fn callers_get_the_error_of_the_provider_before_their_time_is_over() {
     let node = start(&upstream, 1, 3_600.0, json!({})).await;
     let mut open = Vec::new();
     for id in ["a", "b", "c"] {
-        let (headers, body) = ([JSON, "Request-Timeout: 3"], query(&[id], TREATS, &[]).to_string());
+        let (headers, body) = ([JSON, "Request-Timeout: 7"], query(&[id], TREATS, &[]).to_string());
         open.push(node.start_request("POST", "/kp/query", &headers, body.as_bytes()).await);
     }
     for stream in open {
@@ -143,10 +144,10 @@ async fn the_parts_of_a_large_answer_share_its_memory() {
         ok(&ids_of(seen).iter().map(|id| json!({ "id": id, "text": text(id) })).collect())
     })
     .await;
-    let mut command = turnstile(&["node", "--memory", "--listen=127.0.0.1:0"]);
+    let mut command = memory_node();
     command.args(["--gateway-allow-hosts=127.0.0.1", "--gateway-buffer-bytes=32MiB"]);
     let node = ServerProcess::start(&mut command);
-    let batching = json!({ "format": "json-array", "path": "/items", "delaySeconds": 0.5 });
+    let batching = json!({ "format": "json-array", "path": "/items", "delaySeconds": DELAY });
     let url = format!("http://{}", upstream.address);
     register_upstream(node.address(), "u", &url, json!({ "batching": batching })).await;
     let peak = || {
@@ -154,7 +155,7 @@ async fn the_parts_of_a_large_answer_share_its_memory() {
         let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:"))?;
         line.trim_end_matches("kB").trim().parse::<usize>().ok()
     };
-    let Some(before) = peak() else { return eprintln!("skipped: this system has no /proc") };
+    let Some(before) = peak() else { return skip("this system has no /proc") };
     let answers = look_up(node.address(), (1..=60).map(|id| (ANYONE, format!("[0,{id}]")))).await;
     assert!(answers.iter().all(|given| given.status == 200 && given.body.len() > LARGE));
     let grown = peak().unwrap() - before;

@@ -12,11 +12,11 @@ use turnstile::api::{self, ApiServices, Bounds, GatewayConfig};
 use turnstile::discovery::PeerSource;
 use turnstile::{ClusterConfig, ConnectionKey, Node, NodeConfig, Throttler};
 
+use super::upstream::Upstream;
 use crate::support::{
-    HttpResponse, eventually, free_addresses, get, send_request, soon, start_request,
-    wait_for_waiters,
+    HttpResponse, free_addresses, get, send_request, soon, start_request, wait_for_waiters,
+    wait_until_complete,
 };
-use crate::upstream::Upstream;
 
 /// A node and its server.
 pub(crate) struct Gateway {
@@ -67,13 +67,8 @@ impl Gateway {
             Self::start_with(config.with_cold_start_hold(Duration::ZERO), Bounds::default())
         });
         let nodes = soon(futures_util::future::join_all(starting)).await;
+        wait_until_complete(&nodes.iter().map(|node| node.address).collect::<Vec<_>>()).await;
         for node in &nodes {
-            // Until then, the cluster acts as if it had nodes of a former release.
-            eventually("the level is raised", async || {
-                let status = node.get("/v1/cluster").await.json();
-                status["level"] == status["newestLevel"]
-            })
-            .await;
             let url = format!("http://{}", upstream.address);
             node.register("u", &url, definition.clone()).await;
         }
@@ -117,6 +112,11 @@ impl Gateway {
         self.throttler.penalize(&key, pause).await.unwrap();
     }
 
+    /// Ends the pause of a connection of the upstream `u`.
+    pub(crate) async fn resume(&self, connection: &str) {
+        self.throttler.resume(&ConnectionKey::new("u", connection).unwrap()).await.unwrap();
+    }
+
     /// The node's id.
     pub(crate) fn id(&self) -> String {
         self.node.id().to_string()
@@ -150,6 +150,11 @@ pub(crate) fn limit(count: u32, window: Duration) -> Value {
     json!({ "rateLimits": [{
         "requestCount": count, "windowSeconds": window.as_secs_f64(),
     }] })
+}
+
+/// A limit of one call at a time, so that the upstream sees the order of the grants.
+pub(crate) fn one_at_a_time() -> Value {
+    json!({ "rateLimits": [{ "maxConcurrent": 1, "leaseSeconds": 3600 }], "maxWaitSeconds": 86_400 })
 }
 
 /// Adds a field to a definition.

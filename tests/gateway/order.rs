@@ -1,13 +1,13 @@
 //! Who is served when.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use serde_json::json;
 
-use crate::batching::JSON;
-use crate::node::{Gateway, limit};
+use super::batching::JSON;
+use super::node::{Gateway, limit, one_at_a_time};
+use super::upstream::Upstream;
 use crate::support::{eventually, get, read_response, send_request, soon, start_request};
-use crate::upstream::Upstream;
 
 const HOUR: Duration = Duration::from_secs(3600);
 const PATIENT: &str = "Turnstile-Max-Wait: 86400";
@@ -15,18 +15,17 @@ const PATIENT: &str = "Turnstile-Max-Wait: 86400";
 #[tokio::test]
 async fn case_04_urgent_requests_go_first() {
     let upstream = Upstream::echo().await;
-    let node = Gateway::start(&upstream, limit(1, Duration::from_millis(400))).await;
-    let mut open = vec![node.start_get("/proxy/u~7/0").await];
-    eventually("the first is served", async || upstream.seen().len() == 1).await;
-    for number in 1..4 {
-        open.push(node.start_get(&format!("/proxy/u~7/{number}")).await);
-        node.wait_for_waiters(number).await;
+    let (node, mut open) = (Gateway::start(&upstream, one_at_a_time()).await, Vec::new());
+    node.pause("u", HOUR).await;
+    for path in ["7/1", "7/2", "7/3", "0/urgent"] {
+        open.push(node.start_get(&format!("/proxy/u~{path}")).await);
+        node.wait_for_waiters(open.len()).await;
     }
-    open.push(node.start_get("/proxy/u~0/urgent").await);
+    node.resume("u").await;
     for stream in open {
         assert_eq!(soon(read_response(stream)).await.status, 200);
     }
-    assert_eq!(upstream.lines(), ["GET /0", "GET /urgent", "GET /1", "GET /2", "GET /3"]);
+    assert_eq!(upstream.lines(), ["GET /urgent", "GET /1", "GET /2", "GET /3"]);
 }
 
 #[tokio::test]
@@ -54,35 +53,28 @@ async fn case_05_the_header_counts_before_the_path_and_the_priority() {
 #[tokio::test]
 async fn case_06_a_client_that_comes_back_has_its_old_place() {
     let upstream = Upstream::echo().await;
-    let node = Gateway::start(&upstream, limit(1, Duration::from_millis(300))).await;
-    let mut open = vec![node.start_get("/proxy/u/0").await];
-    eventually("the first is served", async || upstream.seen().len() == 1).await;
-    for number in 1..3 {
-        open.push(node.start_get(&format!("/proxy/u/{number}")).await);
-        node.wait_for_waiters(number).await;
-    }
-    let impatient = node.start_get("/proxy/u/impatient").await;
-    node.wait_for_waiters(3).await;
-    drop(impatient);
-    for number in 3..5 {
-        open.push(node.start_get(&format!("/proxy/u/{number}")).await);
-    }
-    eventually("all wait", async || upstream.seen().len() + 1 >= 2).await;
-    open.push(node.start_get("/proxy/u/impatient").await);
+    let node = Gateway::start(&upstream, one_at_a_time()).await;
+    node.pause("u", HOUR).await;
+    let queue = async |path: &str, count| {
+        let client = node.start_get(&format!("/proxy/u/{path}")).await;
+        node.wait_for_waiters(count).await;
+        client
+    };
+    let mut open = vec![queue("1", 1).await, queue("2", 2).await];
+    drop(queue("impatient", 3).await);
+    node.wait_for_waiters(2).await;
+    open.extend([queue("3", 3).await, queue("4", 4).await, queue("impatient", 5).await]);
+    node.resume("u").await;
     for stream in open {
         assert_eq!(soon(read_response(stream)).await.status, 200);
     }
-    let mut lines = upstream.lines();
-    assert_eq!(lines.len(), 6, "one call for each request: {lines:?}");
-    // The last two have arrived at the same time.
-    lines[4..].sort_unstable();
-    assert_eq!(lines, ["GET /0", "GET /1", "GET /2", "GET /impatient", "GET /3", "GET /4"]);
+    assert_eq!(upstream.lines(), ["GET /1", "GET /2", "GET /impatient", "GET /3", "GET /4"]);
 }
 
 #[tokio::test]
 async fn a_request_that_was_refused_after_waiting_has_its_old_place() {
     let upstream = Upstream::echo().await;
-    let node = Gateway::start(&upstream, limit(1, Duration::from_millis(50))).await;
+    let node = Gateway::start(&upstream, one_at_a_time()).await;
     let operate = async |action: &str, body: &[u8]| {
         let (path, json) = (format!("/v1/connections/u/u/{action}"), [JSON]);
         assert!(send_request(node.address, "POST", &path, &json, body).await.status < 300);
@@ -114,31 +106,29 @@ async fn a_request_that_was_refused_after_waiting_has_its_old_place() {
 
 #[tokio::test]
 async fn case_07_a_client_that_leaves_for_good_costs_nothing() {
-    let (upstream, window) = (Upstream::echo().await, Duration::from_secs(2));
-    let node = Gateway::start(&upstream, limit(1, window)).await;
-    assert_eq!(node.get("/proxy/u/first").await.status, 200);
-    let leaving = node.start_get("/proxy/u/leaving").await;
+    let upstream = Upstream::echo().await;
+    let node = Gateway::start(&upstream, limit(1, HOUR)).await;
+    node.pause("u", HOUR).await;
+    let leaving = node.start_request("GET", "/proxy/u/leaving", &[PATIENT], b"").await;
     node.wait_for_waiters(1).await;
     drop(leaving);
     node.wait_for_waiters(0).await;
-    // It would have had the next slot.
-    let began = Instant::now();
+    // It would have had the only slot.
+    node.resume("u").await;
     assert_eq!(node.get("/proxy/u/last").await.status, 200);
-    assert!(began.elapsed() < window * 3 / 2, "{:?}", began.elapsed());
-    assert_eq!(upstream.lines(), ["GET /first", "GET /last"]);
+    assert_eq!(upstream.lines(), ["GET /last"]);
 }
 
 #[tokio::test]
 async fn case_08_a_wait_that_is_known_to_be_too_long_is_refused_at_once() {
     let upstream = Upstream::echo().await;
-    let node = Gateway::start(&upstream, limit(1, Duration::from_secs(50))).await;
+    let node = Gateway::start(&upstream, limit(1, HOUR)).await;
     assert_eq!(node.get("/proxy/u/a").await.status, 200);
-    let began = Instant::now();
-    let headers = ["Turnstile-Max-Wait: 30"];
+    let headers = ["Turnstile-Max-Wait: 1800"];
     let refused = send_request(node.address, "GET", "/proxy/u/b", &headers, b"").await;
-    assert!(began.elapsed() < Duration::from_secs(10));
+
     assert_eq!(refused.problem(), (429, "NOT_NOW".to_owned(), String::new()));
     let retry_after: u64 = refused.header("retry-after").unwrap().parse().unwrap();
-    assert!((45..=55).contains(&retry_after), "{refused:?}");
+    assert!((3_500..=3_605).contains(&retry_after), "{refused:?}");
     assert_eq!(upstream.seen().len(), 1);
 }

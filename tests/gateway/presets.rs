@@ -2,11 +2,11 @@
 
 use serde_json::json;
 
-use crate::batching::JSON;
-use crate::node::Gateway;
-use crate::routes::connections;
+use super::batching::JSON;
+use super::node::Gateway;
+use super::routes::connections;
+use super::upstream::Upstream;
 use crate::support::{send_request, turnstile};
-use crate::upstream::Upstream;
 
 /// A gateway whose upstream `u` is a preset in front of a mock.
 struct Platform {

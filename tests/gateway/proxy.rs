@@ -6,11 +6,11 @@ use std::time::Duration;
 use serde_json::json;
 use tokio::net::{TcpListener, TcpStream};
 
-use crate::http2::acceptor;
-use crate::node::{limit, register};
-use crate::site::Site;
+use super::http2::acceptor;
+use super::node::{limit, register};
+use super::site::Site;
+use super::upstream::Upstream;
 use crate::support::{HttpResponse, ServerProcess, free_addresses, get, send_request, turnstile};
-use crate::upstream::Upstream;
 
 const USER: &str = "BasicAuth me secret-7";
 

@@ -2,10 +2,10 @@
 
 use serde_json::{Value, json};
 
-use crate::batching::JSON;
-use crate::node::Gateway;
+use super::batching::JSON;
+use super::node::Gateway;
+use super::upstream::{Reply, Upstream};
 use crate::support::{HttpResponse, eventually, read_response, send_request, soon};
-use crate::upstream::{Reply, Upstream};
 
 pub(crate) fn hourly(count: u32) -> Value {
     json!([{ "requestCount": count, "windowSeconds": 3600 }])

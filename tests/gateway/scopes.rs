@@ -7,11 +7,11 @@ use tokio::net::TcpStream;
 use turnstile::NodeConfig;
 use turnstile::api::Bounds;
 
-use crate::batching::JSON;
-use crate::node::{Gateway, limit, with};
-use crate::routes::{check, hourly, send};
+use super::batching::JSON;
+use super::node::{Gateway, one_at_a_time, with};
+use super::routes::{check, hourly, send};
+use super::upstream::{Reply, Upstream};
 use crate::support::{read_response, send_request, soon};
-use crate::upstream::{Reply, Upstream};
 
 const HOUR: Duration = Duration::from_secs(3600);
 
@@ -24,11 +24,6 @@ fn by_caller(count: u32) -> Value {
 async fn start(node: &Gateway, path: &str, headers: &[&str]) -> TcpStream {
     let headers = [headers, &["Turnstile-Max-Wait: 24h"]].concat();
     node.start_request("GET", &format!("/proxy/u{path}"), &headers, b"").await
-}
-
-async fn resume(node: &Gateway) {
-    let resumed = send_request(node.address, "POST", "/v1/connections/u/u/resume", &[JSON], b"{}");
-    assert!(matches!(resumed.await.status, 200 | 204));
 }
 
 #[tokio::test]
@@ -115,8 +110,7 @@ async fn a_refusal_pauses_the_scope_that_it_concerns() {
 #[tokio::test]
 async fn tenants_take_turns_by_their_weights_and_cannot_raise_their_share() {
     let upstream = Upstream::echo().await;
-    // One call at a time, so that the upstream sees their order.
-    let definition = with(limit(1, Duration::from_millis(150)), "fairnessWeights", json!(["b*=2"]));
+    let definition = with(one_at_a_time(), "fairnessWeights", json!(["b*=2"]));
     let definition = with(definition, "fairnessBy", json!(["header:turnstile-tenant"]));
     let node = Gateway::start(&upstream, definition).await;
     check(&node, &[("GET @own/", 400)]).await;
@@ -130,7 +124,7 @@ async fn tenants_take_turns_by_their_weights_and_cannot_raise_their_share() {
         open.push(start(&node, "/b", &["Turnstile-Tenant: big"]).await);
     }
     node.wait_for_waiters(12).await;
-    resume(&node).await;
+    node.resume("u").await;
     for stream in open {
         assert_eq!(soon(read_response(stream)).await.status, 200);
     }

@@ -6,7 +6,9 @@ use std::process::{Command, Stdio};
 use tempfile::TempDir;
 use tokio::net::TcpStream;
 
-use crate::support::{Authority, KillOnDrop, ServerProcess, eventually, free_addresses, turnstile};
+use crate::support::{
+    Authority, KillOnDrop, ServerProcess, eventually, free_addresses, memory_node, skip,
+};
 
 /// A directory with a CA and a certificate for this machine.
 pub(crate) struct Site {
@@ -32,7 +34,7 @@ impl Site {
 
     /// Starts a node that may call 127.0.0.1, and has no proxy variables but these.
     pub(crate) fn node(&self, flags: &[&str], variables: &[(&str, &str)]) -> ServerProcess {
-        let mut command = turnstile(&["node", "--memory", "--listen=127.0.0.1:0"]);
+        let mut command = memory_node();
         command.arg("--gateway-allow-hosts=127.0.0.1").args(flags);
         for name in ["http_proxy", "https_proxy", "no_proxy"] {
             command.env_remove(name).env_remove(name.to_uppercase());
@@ -91,7 +93,7 @@ impl Site {
         let started =
             Command::new(name).args(flags).arg("-c").arg(file).stdin(Stdio::null()).spawn();
         let Ok(child) = started else {
-            eprintln!("SKIPPED, nothing was tested: {name} is not in PATH");
+            skip(&format!("{name} is not in PATH"));
             return None;
         };
         let program = Program { address, _process: KillOnDrop(child) };

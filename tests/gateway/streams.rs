@@ -5,11 +5,9 @@ use std::time::{Duration, Instant};
 use serde_json::json;
 use tokio::io::AsyncReadExt as _;
 
-use crate::node::{Gateway, limit, with};
-use crate::support::{
-    eventually, eventually_within, free_addresses, read_response, soon, start_request,
-};
-use crate::upstream::{Reply, Upstream};
+use super::node::{Gateway, limit, with};
+use super::upstream::{Reply, Upstream};
+use crate::support::{eventually, free_addresses, read_response, soon, start_request};
 
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -46,15 +44,15 @@ async fn case_21_a_client_that_leaves_ends_the_call() {
 async fn case_22_waiting_does_not_count_as_silence() {
     let upstream =
         Upstream::start(|_, number| if number == 0 { Reply::ok("") } else { Reply::Silence }).await;
-    let definition = with(limit(1, Duration::from_millis(1500)), "firstByteSeconds", 1);
+    let definition = with(limit(1, 4 * SECOND), "firstByteSeconds", 3);
     let node = Gateway::start(&upstream, definition).await;
-    assert_eq!(node.get("/proxy/u/a").await.status, 200);
     let began = Instant::now();
+    assert_eq!(node.get("/proxy/u/a").await.status, 200);
     let refused = node.get("/proxy/u/b").await;
     let took = began.elapsed();
     assert_eq!(refused.problem(), (504, "UPSTREAM_TIMEOUT".to_owned(), String::new()));
     assert_eq!(refused.header("x-should-retry"), Some("false"));
-    assert!(took > 2 * SECOND, "{took:?}");
+    assert!(took >= 7 * SECOND, "{took:?}");
     eventually("the call has ended", async || upstream.left() == 1).await;
 }
 
@@ -114,8 +112,5 @@ async fn case_30_a_stopping_server_refuses_waiting_requests_and_finishes_calls()
     let answer = soon(read_response(streaming)).await;
     assert!(answer.body.contains("first ") && answer.body.ends_with("0\r\n\r\n"), "{answer:?}");
     let node = soon(stopping).await.unwrap();
-    eventually_within(5 * SECOND, "no request is left", async || {
-        node.throttler().report().await.waiters == 0
-    })
-    .await;
+    eventually("no request is left", async || node.throttler().report().await.waiters == 0).await;
 }

@@ -12,9 +12,9 @@ use tokio::io::AsyncWriteExt as _;
 use tokio::net::TcpStream;
 use tokio::sync::Semaphore;
 
-use crate::node::{Gateway, with};
+use super::node::{Gateway, with};
+use super::upstream::{Reply, Upstream};
 use crate::support::{HttpResponse, eventually, free_addresses, read_response, soon};
-use crate::upstream::{Reply, Upstream};
 
 const JSON: &str = "Content-Type: application/json";
 const MESSAGES: &str = "/v1/messages";

@@ -9,9 +9,9 @@ use opentelemetry_sdk::trace::SdkTracerProvider;
 use prost::Message;
 use turnstile::{Connection, Node, NodeConfig, RateLimit};
 
-use crate::node::{limit, register};
-use crate::support::{ServerProcess, eventually, send_request, turnstile};
-use crate::upstream::{Reply, Upstream};
+use super::node::{limit, register};
+use super::upstream::{Reply, Upstream};
+use crate::support::{ServerProcess, eventually, memory_node, send_request};
 
 /// The parts of the protocol's messages that these tests read, with its field numbers.
 #[derive(Clone, PartialEq, Message)]
@@ -66,13 +66,13 @@ impl Span {
     }
 }
 
-/// Waits until a collector has got `count` spans.
-async fn spans(collector: &Upstream, count: usize) -> Vec<Span> {
+/// Waits until a collector has got `count` spans that are `wanted`, and returns those.
+async fn spans(collector: &Upstream, count: usize, wanted: fn(&Span) -> bool) -> Vec<Span> {
     let mut spans = Vec::new();
     eventually("the collector has all spans", async || {
         let posts = collector.seen().into_iter().filter(|seen| seen.line == "POST /v1/traces");
         let resources = posts.flat_map(|post| Export::decode(&*post.body).unwrap().resources);
-        spans = resources.flat_map(|it| it.scopes).flat_map(|it| it.spans).collect();
+        spans = resources.flat_map(|it| it.scopes).flat_map(|it| it.spans).filter(wanted).collect();
         spans.len() >= count
     })
     .await;
@@ -83,12 +83,12 @@ async fn spans(collector: &Upstream, count: usize) -> Vec<Span> {
 async fn the_gateway_exports_a_span_with_its_wait_and_passes_the_trace_on() {
     let (collector, upstream) =
         (Upstream::start(|_, _| Reply::ok("")).await, Upstream::echo().await);
-    let mut node = turnstile(&["node", "--memory", "--listen", "127.0.0.1:0"]);
+    let mut node = memory_node();
     node.args(["--gateway-allow-hosts", "127.0.0.1", "--otlp-endpoint"]);
     node.arg(format!("http://{}", collector.address)).env("OTEL_BSP_SCHEDULE_DELAY", "50");
     let node = ServerProcess::start(node.env("NO_PROXY", "*"));
     let url = format!("http://{}", upstream.address);
-    register(node.address(), "u", &url, limit(1, Duration::from_secs(2))).await;
+    register(node.address(), "u", &url, limit(1, Duration::from_secs(5))).await;
     let parent = |sampled| format!("00-{}-{}-0{sampled}", "ab".repeat(16), "cd".repeat(8));
     for sampled in [0, 1] {
         let headers = [&format!("traceparent: {}", parent(sampled)), "Turnstile-Label: sync"];
@@ -96,7 +96,9 @@ async fn the_gateway_exports_a_span_with_its_wait_and_passes_the_trace_on() {
         assert_eq!(answer.await.status, 200);
         assert_eq!(upstream.seen()[sampled].header("traceparent"), Some(&*parent(sampled)));
     }
-    let [wait, request] = &spans(&collector, 2).await[..] else { panic!("more than two spans") };
+    let [wait, request] = &spans(&collector, 2, |_| true).await[..] else {
+        panic!("more than two spans")
+    };
     assert_eq!((&*request.name, &*wait.name), ("turnstile.gateway", "turnstile.wait"));
     assert_eq!((&*request.trace, &*request.parent), (&[0xab; 16][..], &[0xcd; 8][..]));
     assert_eq!((&wait.parent, request.text("turnstile.outcome")), (&request.id, Some("answered")));
@@ -121,10 +123,12 @@ async fn a_throttler_makes_a_span_for_each_wait_within_a_recorded_one() {
     throttler.throttle(&connection, || async {}).await.unwrap();
 
     let job = Context::new().with_span(global::tracer("test").start("job"));
-    let request = throttler.request(&connection).timeout(Duration::from_secs(2));
+    let request = throttler.request(&connection).timeout(Duration::from_secs(4));
     request.acquire().with_context(job.clone()).await.unwrap_err();
     tokio::task::block_in_place(|| provider.force_flush()).unwrap();
-    let [wait] = &spans(&collector, 1).await[..] else { panic!("more than one span") };
+    // The provider is global, so other tests of this process may export spans, too.
+    let is_own = |span: &Span| span.text("turnstile.label") == Some("job 7");
+    let [wait] = &spans(&collector, 1, is_own).await[..] else { panic!("more than one span") };
     assert_eq!(wait.parent, job.span().span_context().span_id().to_bytes());
     let names = ["connection", "label", "cause.text", "outcome"];
     let expected = ["acme", "job 7", "the limit of 1 per 3600s has no room", "deadline_exceeded"];

@@ -2,13 +2,15 @@
 
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Semaphore;
 use tokio::task::JoinHandle;
+
+use crate::support::check_time;
 
 /// A request as the upstream has got it.
 #[derive(Debug, Clone)]
@@ -110,6 +112,24 @@ impl Upstream {
     /// Methods and paths of all requests so far.
     pub(crate) fn lines(&self) -> Vec<String> {
         self.seen().into_iter().map(|seen| seen.line).collect()
+    }
+
+    /// Fails if the requests that were sent after `began` came faster than `count` in a window.
+    ///
+    /// Only the time since `began` is judged. A call that a busy machine delays comes closer to the
+    /// next one, but no call can come early.
+    pub(crate) fn check_pace(&self, began: Instant, count: usize, window: Duration) {
+        let mut times: Vec<Instant> = self.seen().iter().map(|seen| seen.at).collect();
+        times.retain(|at| *at >= began);
+        times.sort_unstable();
+        for (windows, calls) in (0..).zip(times.chunks(count)) {
+            let after = calls[0] - began;
+            assert!(after >= windows * window, "window {windows} has opened after {after:?}");
+        }
+        for calls in times.windows(count + 1) {
+            let early = window.saturating_sub(calls[count] - calls[0]);
+            check_time("a call was early", early, Duration::from_millis(100));
+        }
     }
 
     /// How many requests have begun, with or without their bodies.

@@ -2,9 +2,9 @@
 
 use serde_json::{Value, json};
 
-use crate::node::Gateway;
+use super::node::Gateway;
+use super::upstream::{Reply, Seen, Upstream};
 use crate::support::send_request;
-use crate::upstream::{Reply, Seen, Upstream};
 
 const JSON: &str = "Content-Type: application/json; charset=utf-8";
 

@@ -6,7 +6,8 @@ use tonic_types::StatusExt;
 use turnstile::api::v1::admin_service_client::AdminServiceClient;
 use turnstile::api::{Bounds, FaultInjection, v1};
 
-use crate::support::{HOUR, Server, acquire, acquire_request, connect, key, soon};
+use super::support::HOUR;
+use crate::support::{Server, acquire, acquire_request, connect, key, soon};
 
 async fn admin(server: &Server) -> AdminServiceClient<Channel> {
     AdminServiceClient::new(connect(server.address).await)

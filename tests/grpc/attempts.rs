@@ -5,9 +5,8 @@ use turnstile::api::v1;
 use turnstile::api::v1::session_request::Message;
 use turnstile::api::v1::session_response::Message as Reply;
 
-use crate::support::{
-    Client, HOUR, Server, Session, acquire, acquire_request, soon, try_request, with_id,
-};
+use super::support::{Client, HOUR, Session, with_id};
+use crate::support::{Server, acquire, acquire_request, soon, try_over_grpc};
 
 /// An acquire with this attempt number. The connection allows one request an hour.
 fn attempt(attempt: u64) -> v1::Acquire {
@@ -15,11 +14,8 @@ fn attempt(attempt: u64) -> v1::Acquire {
 }
 
 /// Returns whether another request gets a slot.
-async fn has_room(client: &mut Client) -> bool {
-    let tried = soon(client.try_acquire(try_request(with_id(2, acquire("hourly", 1, HOUR)))))
-        .await
-        .unwrap();
-    tried.into_inner().outcome() == v1::Outcome::Granted
+async fn has_room(client: &Client) -> bool {
+    try_over_grpc(client, with_id(2, acquire("hourly", 1, HOUR))).await.grant.is_some()
 }
 
 #[tokio::test]
@@ -38,7 +34,7 @@ async fn a_lost_grant_is_sent_again_to_the_same_attempt_only() {
         assert!(grant.grant_number > newest, "the grant has a new number");
         newest = grant.grant_number;
         drop(session);
-        assert!(!has_room(&mut client).await, "it is the same slot");
+        assert!(!has_room(&client).await, "it is the same slot");
     }
     let mut client = server.client().await;
     for other in [0, 8] {
@@ -46,6 +42,6 @@ async fn a_lost_grant_is_sent_again_to_the_same_attempt_only() {
         assert_eq!(refused.code(), Code::AlreadyExists, "{refused}");
     }
     soon(client.acquire(acquire_request(attempt(7)))).await.unwrap();
-    assert!(!has_room(&mut client).await);
+    assert!(!has_room(&client).await);
     server.stop().await;
 }

@@ -7,9 +7,8 @@ use tonic_types::StatusExt;
 use turnstile::api::v1;
 use turnstile::api::v1::admin_service_client::AdminServiceClient;
 
-use crate::support::{
-    HOUR, SECOND, Server, acquire, acquire_request, connect, key, soon, to_proto, try_request,
-};
+use super::support::{HOUR, SECOND, to_proto};
+use crate::support::{Server, acquire, acquire_request, connect, key, soon, try_request};
 
 /// Returns the field and the rule that an error names.
 fn field_violation(status: &Status) -> (String, String) {

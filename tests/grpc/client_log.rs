@@ -1,30 +1,28 @@
 //! What the Rust clients report through `tracing`.
 
-use std::time::Duration;
-
 use tracing::Dispatch;
-use tracing::subscriber::{DefaultGuard, NoSubscriber};
+use tracing::subscriber::DefaultGuard;
 use turnstile::client::{AllocationClient, Credentials};
 use turnstile::{Node, NodeConfig, Throttler};
 
-use crate::rust_client::{Front, hourly};
-use crate::support::{eventually, soon};
+use super::rust_client::{Front, hourly};
+use crate::support::{eventually, short_or_long, soon, subscribe};
 
 const TOKEN: &str = "not-for-any-log";
 
 /// The events of the client on this thread.
 struct Log {
     file: tempfile::NamedTempFile,
-    /// With only one subscriber, a thread of another test could disable the events for all.
+
     _guards: (DefaultGuard, Dispatch),
 }
 
 impl Log {
     fn start() -> Self {
-        let (file, other) = (tempfile::NamedTempFile::new().unwrap(), NoSubscriber::new().into());
+        let file = tempfile::NamedTempFile::new().unwrap();
         let subscriber = tracing_subscriber::fmt().with_ansi(false);
         let subscriber = subscriber.with_writer(file.reopen().unwrap()).finish();
-        Self { file, _guards: (tracing::subscriber::set_default(subscriber), other) }
+        Self { file, _guards: subscribe(subscriber) }
     }
 
     fn lines(&self) -> Vec<String> {
@@ -59,7 +57,7 @@ async fn a_failover_a_lost_cluster_and_its_return_are_reported() {
 
 #[tokio::test]
 async fn many_long_waits_are_one_warning_of_each_client() {
-    let count = if std::env::var_os("TURNSTILE_TEST_LONG").is_some() { 100_000 } else { 200 };
+    let count = short_or_long(200, 100_000);
     let (log, node) = (Log::start(), Node::start(NodeConfig::in_memory()).await.unwrap());
     let front = Front::of(&node).await;
     let nodes = [front.address.to_string()];
@@ -73,11 +71,7 @@ async fn many_long_waits_are_one_warning_of_each_client() {
     let api = shares.resource("unknown");
     tokio::spawn(async move { api.acquire(1).await });
     let waits = || log.lines().into_iter().filter(|line| line.starts_with("a call has waited"));
-    let began = std::time::Instant::now();
-    while waits().count() < 2 {
-        assert!(began.elapsed() < Duration::from_secs(120), "{:?}", log.lines());
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
+    eventually("both clients warn", async || waits().count() >= 2).await;
     let mut found: Vec<String> = waits().collect();
     found.sort();
     let [calls, share] = found.as_slice() else { panic!("{found:?}") };

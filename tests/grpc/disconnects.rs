@@ -5,10 +5,10 @@ use tonic::Code;
 use tonic_types::StatusExt;
 use turnstile::api::v1::session_request::Message;
 
-use crate::relay::Relay;
+use super::relay::Relay;
+use super::support::{Client, HOUR, SECOND, Session, with_id};
 use crate::support::{
-    Client, HOUR, SECOND, Server, Session, acquire, acquire_request, connect, soon,
-    wait_for_waiters, with_id,
+    Server, acquire, acquire_request, connect, short_or_long, soon, wait_for_waiters,
 };
 
 #[tokio::test]
@@ -58,7 +58,7 @@ async fn early_cancellations_do_not_close_the_connection() {
     // they are cancelled.
     for yields in 0..20 {
         let mut calls = JoinSet::new();
-        for _ in 0..200 {
+        for _ in 0..short_or_long(60, 200) {
             let mut client = client.clone();
             let request = acquire_request(acquire("full", 1, HOUR));
             calls.spawn(async move { client.acquire(request).await });

@@ -17,8 +17,9 @@ use turnstile::{
     AcquireError, Connection, Node, NodeConfig, OnUnreachable, RateLimit, RequestId, Throttler,
 };
 
-use crate::scripted_node::{SCRIPTED, Script, ScriptedNode, Step};
-use crate::support::{HOUR, SECOND, Server, eventually, id, soon};
+use super::scripted_node::{SCRIPTED, Script, ScriptedNode, Step};
+use super::support::{HOUR, SECOND, id};
+use crate::support::{Server, eventually, repeat_if_stalled, soon, temporary_directory};
 
 /// Servers that refuse each call, with a part of the error that the caller gets.
 const REFUSING: [(Script, &str); 9] = [
@@ -90,6 +91,11 @@ async fn try_open(throttler: &Throttler) -> Result<Option<()>, AcquireError> {
     soon(request.try_throttle(|| async {})).await
 }
 
+/// A try that must not fail open. It does if the answer of the node takes a second.
+async fn try_refused(throttler: &Throttler) -> Result<Option<()>, AcquireError> {
+    repeat_if_stalled(Result::is_ok, || try_open(throttler)).await
+}
+
 async fn throttle(throttler: &Throttler) -> Result<(), AcquireError> {
     soon(throttler.throttle(&connection(), || async {})).await
 }
@@ -107,9 +113,9 @@ async fn an_error_of_protocol_or_input_is_returned_and_no_call_runs() {
     let cases = REFUSING.into_iter().chain(BREAKING).map(async |(script, part)| {
         let node = ScriptedNode::start(script).await;
         let throttler = throttler(&[node.address]);
-        assert_refused(&try_open(&throttler).await, part);
+        assert_refused(&try_refused(&throttler).await, part);
         assert_refused(&throttle(&throttler).await, part);
-        assert_refused(&try_open(&throttler).await, part);
+        assert_refused(&try_refused(&throttler).await, part);
     });
     join_all(cases).await;
 }
@@ -147,7 +153,7 @@ async fn a_refusal_is_returned_if_the_other_nodes_are_unreachable() {
     let silent = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let cases = [down.address, silent.local_addr().unwrap()].map(async |other| {
         let throttler = throttler(&[bad.address, other]);
-        assert_refused(&try_open(&throttler).await, SCRIPTED);
+        assert_refused(&try_refused(&throttler).await, SCRIPTED);
         assert_refused(&throttle(&throttler).await, &bad.address.to_string());
     });
     join_all(cases).await;
@@ -171,7 +177,7 @@ async fn a_request_outlasts_a_bad_node_while_a_good_one_starts() {
 async fn a_node_that_has_refused_and_is_now_down_fails_open() {
     let node = ScriptedNode::start(Script::Status(Code::Unimplemented)).await;
     let throttler = throttler(&[node.address]);
-    assert_refused(&try_open(&throttler).await, SCRIPTED);
+    assert_refused(&try_refused(&throttler).await, SCRIPTED);
     drop(node);
     eventually("a call runs", async || try_open(&throttler).await == Ok(Some(()))).await;
 }
@@ -181,7 +187,7 @@ async fn requests_wait_for_a_full_node_but_do_not_fail_open() {
     let node = ScriptedNode::start(Script::Status(Code::ResourceExhausted)).await;
     let (throttler, connection) = (throttler(&[node.address]), connection());
     let waiting = throttler.request(&connection).timeout(SECOND).acquire();
-    let (tried, waited) = tokio::join!(try_open(&throttler), soon(waiting));
+    let (tried, waited) = tokio::join!(try_refused(&throttler), soon(waiting));
     assert_refused(&tried, SCRIPTED);
     assert!(matches!(waited, Err(AcquireError::DeadlineExceeded { .. })), "{waited:?}");
 }
@@ -198,7 +204,7 @@ async fn a_retry_is_answered_although_the_node_refuses_the_cancel_before_it() {
 
 #[tokio::test]
 async fn a_client_without_tls_does_not_fail_open_at_a_node_with_tls() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let issued = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
     let (cert, key) = (home.path().join("cert.pem"), home.path().join("key.pem"));
     std::fs::write(&cert, issued.cert.pem()).unwrap();
@@ -208,7 +214,7 @@ async fn a_client_without_tls_does_not_fail_open_at_a_node_with_tls() {
     let address = listener.local_addr().unwrap();
     let mut node = StartingApi::new(listener).with_tls(&files).unwrap();
     node.serve_while(async {
-        assert_refused(&try_open(&throttler(&[address])).await, "https://");
+        assert_refused(&try_refused(&throttler(&[address])).await, "https://");
         // The certificate is not for this address.
         let credentials = Credentials::default().with_tls(files);
         let connect = Throttler::connect([format!("https://{address}")]).credentials(credentials);

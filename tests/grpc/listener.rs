@@ -6,9 +6,8 @@ use tonic::Code;
 use tonic_types::StatusExt;
 use turnstile::api::Bounds;
 
-use crate::support::{
-    HOUR, PREFACE, Server, acquire, acquire_request, connect, eventually, noise, soon,
-};
+use super::support::HOUR;
+use crate::support::{PREFACE, Server, acquire, acquire_request, connect, eventually, noise, soon};
 
 #[tokio::test]
 async fn random_bytes_close_only_their_own_connection() {

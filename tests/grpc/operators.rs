@@ -8,10 +8,8 @@ use turnstile::api::v1::admin_service_client::AdminServiceClient;
 use turnstile::api::v1::session_request::Message;
 use turnstile::api::v1::session_response::Message as Reply;
 
-use crate::support::{
-    HOUR, SECOND, Server, Session, acquire, acquire_request, connect, from_proto, key, soon,
-    to_proto, try_request, with_id,
-};
+use super::support::{HOUR, SECOND, Session, from_proto, to_proto, with_id};
+use crate::support::{Server, acquire, acquire_request, connect, key, soon, try_request};
 
 type Admin = AdminServiceClient<Channel>;
 
@@ -185,7 +183,7 @@ async fn a_paused_connection_grants_nothing_and_keeps_its_order() {
         .await
         .unwrap();
     let (first, second) = (session.receive().await.0, session.receive().await.0);
-    assert_eq!([first, second], [crate::support::id(2), crate::support::id(1)]);
+    assert_eq!([first, second], [super::support::id(2), super::support::id(1)]);
 
     let penalty = v1::PenalizeConnectionRequest { key: key("paused"), pause: Some(to_proto(HOUR)) };
     soon(admin.penalize_connection(penalty)).await.unwrap();

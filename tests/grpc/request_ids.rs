@@ -6,7 +6,8 @@ use turnstile::api::v1;
 use turnstile::api::v1::session_request::Message;
 use turnstile::api::v1::session_response::Message as Reply;
 
-use crate::support::{HOUR, Server, Session, acquire, acquire_request, key, soon};
+use super::support::{HOUR, Session};
+use crate::support::{Server, acquire, acquire_request, key, soon};
 
 const UPPER: &str = "0A9F1C5E-2F5B-4C41-9D52-6A1F0E6B7C88";
 const PLAIN: &str = "0a9f1c5e2f5b4c419d526a1f0e6b7c88";

@@ -13,7 +13,8 @@ use turnstile::{
     RateLimit, RequestId, Throttler,
 };
 
-use crate::support::{HOUR, SECOND, Server, soon, wait_for_waiters};
+use super::support::{HOUR, SECOND};
+use crate::support::{Server, TryPatiently, free_addresses, soon, wait_for_waiters};
 
 /// A server in front of a node that may have several.
 pub(crate) struct Front {
@@ -24,7 +25,8 @@ pub(crate) struct Front {
 
 impl Front {
     pub(crate) async fn of(node: &Node) -> Self {
-        Self::at(node, TcpListener::bind("127.0.0.1:0").await.unwrap())
+        // No other server gets this port after this one has stopped.
+        Self::at(node, TcpListener::bind(free_addresses(1)[0]).await.unwrap())
     }
 
     pub(crate) fn at(node: &Node, listener: TcpListener) -> Self {
@@ -44,11 +46,6 @@ impl Front {
 async fn connect(nodes: &[SocketAddr]) -> Throttler {
     let nodes = nodes.iter().map(|address| format!("http://{address}"));
     soon(Throttler::connect(nodes).in_order().into_future()).await.unwrap()
-}
-
-/// An address that refuses connections.
-async fn unused_address() -> SocketAddr {
-    TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap()
 }
 
 /// A connection with `count` slots per hour and no margins.
@@ -115,7 +112,10 @@ async fn a_permit_that_is_done_keeps_its_slot() {
     for (name, throttler) in [("embedded", node.throttler()), ("remote", remote)] {
         let single = hourly(name, 1);
         soon(throttler.acquire(&single)).await.unwrap().done();
-        assert!(soon(throttler.request(&single).try_acquire()).await.unwrap().is_none(), "{name}");
+        assert!(
+            soon(throttler.request(&single).try_patiently()).await.unwrap().is_none(),
+            "{name}"
+        );
     }
     front.stop().await;
     soon(node.shutdown()).await;
@@ -173,7 +173,7 @@ async fn dropped_requests_leave_the_queue_and_dropped_permits_end() {
 
 #[tokio::test]
 async fn a_throttler_connects_to_the_first_node_that_answers() {
-    let (server, gone) = (Server::start().await, unused_address().await);
+    let (server, gone) = (Server::start().await, free_addresses(1)[0]);
     let remote = connect(&[gone, server.address]).await;
     let answer = soon(remote.throttle(&hourly("one", 1), || async { "answer" })).await;
     assert_eq!(answer, Ok("answer"));
@@ -187,25 +187,25 @@ async fn a_throttler_connects_to_the_first_node_that_answers() {
 
 #[tokio::test]
 async fn addresses_that_are_invalid_or_do_not_answer_are_named() {
-    let gone = unused_address().await;
+    let gone = free_addresses(1)[0];
     for address in ["", "node-1", "ftp://node-1:7878", "http://node-1", "http://a:1/path", "a:0"] {
         let error = Throttler::connect([address]).await.unwrap_err();
         assert_eq!(error, ConnectError::InvalidAddress { address: address.to_owned() });
     }
     assert_eq!(Throttler::connect([""; 0]).await.unwrap_err(), ConnectError::NoAddress);
-    let short = Duration::from_millis(200);
+    let short = 3 * SECOND;
     let node = format!("http://{gone}");
     let error = Throttler::connect([&node]).timeout(short).await.unwrap_err().to_string();
-    let expected = format!("no node answered within 200ms: {node}: Connection refused");
+    let expected = format!("no node answered within 3s: {node}: Connection refused");
     assert!(error.starts_with(&expected) && error.contains("; check the addresses"), "{error}");
 }
 
 #[tokio::test]
 async fn requests_of_a_throttler_without_a_node_fail_with_its_addresses() {
-    let gone = unused_address().await;
+    let gone = free_addresses(1)[0];
     let remote = Throttler::connect([gone.to_string()]).lazy().unwrap();
     let connection = hourly("one", 1);
-    let failed = remote.request(&connection).max_wait(SECOND / 5).acquire();
+    let failed = remote.request(&connection).max_wait(3 * SECOND).acquire();
     let error = soon(failed).await.unwrap_err().to_string();
     assert!(error.contains(&format!("{gone}: Connection refused")), "{error}");
     let failed = remote.request(&connection).timeout(SECOND / 5).acquire();
@@ -239,8 +239,8 @@ async fn requests_have_the_options_and_errors_of_a_node_in_the_process() {
     let request = || remote.request(&connection).cost(2).request_id(id);
     drop(soon(request().acquire()).await.unwrap());
     assert_eq!(soon(request().acquire()).await.unwrap_err(), AcquireError::AlreadyGranted);
-    assert!(soon(remote.request(&connection).cost(2).try_acquire()).await.unwrap().is_none());
-    let error = soon(remote.request(&connection).cost(2).max_wait(SECOND).acquire()).await;
+    assert!(soon(remote.request(&connection).cost(2).try_patiently()).await.unwrap().is_none());
+    let error = soon(remote.request(&connection).cost(2).max_wait(HOUR / 2).acquire()).await;
     match error.unwrap_err() {
         AcquireError::NotNow { retry_after, blocked_by: Blocker::Limit { limit, .. } } => {
             assert!(retry_after > SECOND && limit == *connection.limits().iter().next().unwrap());
@@ -295,7 +295,7 @@ async fn pauses_apply_to_all_callers() {
     soon(remote.resume(&connection)).await.unwrap();
     drop(soon(server.throttler.acquire(&connection)).await.unwrap());
     soon(remote.penalize(&connection, HOUR)).await.unwrap();
-    let paused = soon(remote.request(&connection).max_wait(SECOND).acquire()).await;
+    let paused = soon(remote.request(&connection).max_wait(HOUR / 2).acquire()).await;
     assert!(paused.as_ref().is_err_and(is_paused), "{paused:?}");
     server.stop().await;
 }

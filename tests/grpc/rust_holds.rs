@@ -6,9 +6,10 @@ use std::time::{Duration, Instant};
 use futures_util::FutureExt as _;
 use turnstile::{AcquireError, Connection, Node, NodeConfig, RateLimit, Throttler};
 
-use crate::rust_client::Front;
-use crate::rust_scopes::embedded_and_remote;
-use crate::support::{HOUR, SECOND, soon};
+use super::rust_client::Front;
+use super::rust_scopes::embedded_and_remote;
+use super::support::{HOUR, SECOND};
+use crate::support::soon;
 
 fn one_place(lease: Duration) -> Connection {
     let limit = RateLimit::concurrent(1).unwrap().with_lease(lease).unwrap();
@@ -46,11 +47,11 @@ async fn a_hold_ends_with_its_call_also_on_an_error_a_panic_or_a_cancellation() 
 #[tokio::test]
 async fn a_slow_call_keeps_its_place_beyond_the_lease() {
     embedded_and_remote(NodeConfig::in_memory(), async |throttler, _| {
-        let connection = one_place(2 * SECOND);
+        let connection = one_place(5 * SECOND);
         let other = || {
             let (throttler, connection) = (throttler.clone(), connection.clone());
             tokio::spawn(async move {
-                throttler.request(&connection).timeout(3 * SECOND).acquire().await
+                throttler.request(&connection).timeout(6 * SECOND).acquire().await
             })
         };
         let waited = throttler.throttle(&connection, other).await.unwrap().unwrap();

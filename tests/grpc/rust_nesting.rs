@@ -7,9 +7,10 @@ use turnstile::{
     AcquireError, Connection, Headroom, Niceness, NodeConfig, RateLimit, Scope, Throttler,
 };
 
-use crate::rust_client::hourly;
-use crate::rust_scopes::embedded_and_remote;
-use crate::support::{HOUR, wait_for_waiters};
+use super::rust_client::hourly;
+use super::rust_scopes::embedded_and_remote;
+use super::support::HOUR;
+use crate::support::wait_for_waiters;
 
 fn places(count: u32) -> RateLimit {
     RateLimit::concurrent(count).unwrap().with_lease(HOUR).unwrap()
@@ -107,7 +108,7 @@ async fn an_inner_call_waits_for_a_place_that_another_call_will_free() {
         let (nested, ()) = tokio::join!(nest(throttler, &connection, &connection), async {
             wait_for_waiters(&node.throttler(), 1).await;
             // The inner call asks for the cause of its wait several times meanwhile.
-            let later = throttler.request(&connection).timeout(crate::support::SECOND / 2);
+            let later = throttler.request(&connection).timeout(super::support::SECOND / 2);
             assert!(matches!(later.acquire().await, Err(AcquireError::DeadlineExceeded { .. })));
             other.done();
         });

@@ -8,8 +8,9 @@ use futures_util::future::join_all;
 use tracing::Instrument as _;
 use turnstile::{Connection, NodeConfig, RateLimit, Throttler};
 
-use crate::rust_scopes::embedded_and_remote;
-use crate::support::{HOUR, eventually};
+use super::rust_scopes::embedded_and_remote;
+use super::support::HOUR;
+use crate::support::{eventually, short_or_long, subscribe};
 
 tokio::task_local! {
     static CUSTOMER: Arc<usize>;
@@ -31,7 +32,7 @@ async fn call<F: Future>(throttler: Option<&Throttler>, call: impl FnOnce() -> F
 
 /// Returns the customer and the span that each call of a fan-out sees.
 async fn fan_out(throttler: Option<&Throttler>) -> Vec<(usize, &'static str)> {
-    let calls = (0..1000).map(|customer| {
+    let calls = (0..short_or_long(400, 1000)).map(|customer| {
         let span = if customer % 2 == 0 {
             tracing::info_span!("even")
         } else {
@@ -48,9 +49,9 @@ async fn fan_out(throttler: Option<&Throttler>) -> Vec<(usize, &'static str)> {
 
 #[tokio::test]
 async fn each_call_of_a_fan_out_has_the_task_locals_and_the_span_of_its_caller() {
-    let _subscriber = tracing::subscriber::set_default(tracing_subscriber::registry());
+    let _subscriber = subscribe(tracing_subscriber::registry());
     let without = fan_out(None).await;
-    assert_eq!(without[998..], [(998, "even"), (999, "odd")]);
+    assert_eq!(without[398..400], [(398, "even"), (399, "odd")]);
     embedded_and_remote(NodeConfig::in_memory(), async |throttler, _| {
         assert_eq!(fan_out(Some(throttler)).await, without);
     })

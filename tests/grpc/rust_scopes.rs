@@ -11,9 +11,10 @@ use turnstile::{
     RequestId, Scope, Throttler,
 };
 
-use crate::rust_client::{Front, hourly};
-use crate::scripted_node::{Script, ScriptedNode};
-use crate::support::{HOUR, eventually, soon, wait_for_waiters};
+use super::rust_client::{Front, hourly};
+use super::scripted_node::{Script, ScriptedNode};
+use super::support::HOUR;
+use crate::support::{eventually, repeat_if_stalled, soon, wait_for_waiters};
 
 fn limit(count: u32) -> RateLimit {
     *hourly("any", count).limits().iter().next().unwrap()
@@ -41,7 +42,8 @@ pub(crate) async fn embedded_and_remote(config: NodeConfig, test: impl AsyncFn(&
 }
 
 async fn now(throttler: &Throttler, connection: &Connection) -> Result<Permit, AcquireError> {
-    throttler.request(connection).max_wait(Duration::ZERO).acquire().await
+    let attempt = || throttler.request(connection).max_wait(Duration::ZERO).acquire();
+    repeat_if_stalled(Result::is_err, attempt).await
 }
 
 /// The scope that blocks a request, and what blocks it there.

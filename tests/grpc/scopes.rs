@@ -6,9 +6,8 @@ use turnstile::api::v1;
 use turnstile::api::v1::session_request::Message;
 use turnstile::api::v1::session_response::Message as Reply;
 
-use crate::support::{
-    Client, HOUR, Server, Session, acquire, acquire_request, id, key, soon, try_request, with_id,
-};
+use super::support::{HOUR, Session, id, with_id};
+use crate::support::{Server, acquire, acquire_request, key, soon, try_over_grpc};
 
 /// A scope with `count` slots an hour.
 fn scope(name: &str, count: u32) -> v1::Scope {
@@ -18,10 +17,6 @@ fn scope(name: &str, count: u32) -> v1::Scope {
 /// An acquire of a connection with `count` slots an hour.
 fn scoped(count: u32, scopes: impl Into<Vec<v1::Scope>>) -> v1::Acquire {
     v1::Acquire { scopes: scopes.into(), ..acquire("app", count, HOUR) }
-}
-
-async fn try_acquire(client: &mut Client, acquire: v1::Acquire) -> v1::TryAcquireResponse {
-    soon(client.try_acquire(try_request(acquire))).await.unwrap().into_inner()
 }
 
 /// The field and the rule in the details of an error.
@@ -40,7 +35,7 @@ async fn a_grant_is_marked_if_its_acquire_had_scopes_or_a_fairness_key() {
     let fair = v1::Acquire { fairness_key: "acme".to_owned(), ..scoped(9, []) };
     let cases = [(scoped(9, []), false), (scoped(9, [scope("a", 9)]), true), (fair, true)];
     for (number, (acquire, is_scoped)) in (1..).zip(cases) {
-        let grant = try_acquire(&mut client, acquire.clone()).await.grant.unwrap();
+        let grant = try_over_grpc(&client, acquire.clone()).await.grant.unwrap();
         assert_eq!(grant.is_scoped, is_scoped, "{acquire:?}");
         session.send(Message::Acquire(with_id(number, acquire))).await;
         let (_, Reply::Granted(granted)) = session.receive().await else { panic!("no grant") };
@@ -55,8 +50,8 @@ async fn answers_name_the_scope_that_blocks_until_a_slot_is_given_back() {
     let mut client = server.client().await;
     let mut session = Session::open(&mut client).await;
     let of = |issue: &str| scoped(9, [scope(issue, 1), scope("site", 1)]);
-    let permit = try_acquire(&mut client, of("issue/1")).await.grant.unwrap().permit;
-    let refused = try_acquire(&mut client, of("issue/2")).await;
+    let permit = try_over_grpc(&client, of("issue/1")).await.grant.unwrap().permit;
+    let refused = try_over_grpc(&client, of("issue/2")).await;
     assert_eq!(refused.blocked_by.unwrap().scope, "site");
     session.send(Message::TryAcquire(with_id(1, of("issue/2")))).await;
     let (_, Reply::Throttled(throttled)) = session.receive().await else { panic!("a slot") };
@@ -86,7 +81,7 @@ async fn the_longest_permit_can_be_given_back() {
     let mut acquire = scoped(1, ["a", "b", "c", "d"].map(costly));
     acquire.key =
         Some(v1::ConnectionKey { platform: long("p"), connection: long("c"), scope: "".into() });
-    let permit = try_acquire(&mut client, acquire.clone()).await.grant.unwrap().permit;
+    let permit = try_over_grpc(&client, acquire.clone()).await.grant.unwrap().permit;
     soon(client.give_back(v1::GiveBackRequest { permit })).await.unwrap();
     soon(client.acquire(acquire_request(acquire))).await.unwrap();
     server.stop().await;
@@ -111,7 +106,7 @@ async fn bad_scopes_are_refused_with_field_and_rule_and_charge_nothing() {
     };
     let mut in_key = good();
     in_key.key.as_mut().unwrap().scope = "user".to_owned();
-    try_acquire(&mut client, good()).await.grant.unwrap();
+    try_over_grpc(&client, good()).await.grant.unwrap();
     for (acquire, field, parts) in [
         (scoped(2, [team(), user()]), "scopes", ["\"user\"", "order"]),
         (many(5), "scopes", ["5", "4"]),
@@ -140,6 +135,6 @@ async fn bad_scopes_are_refused_with_field_and_rule_and_charge_nothing() {
     let oversize = scoped(2, vec![v1::Scope::default(); 50_000]);
     let status = soon(client.acquire(acquire_request(oversize))).await.unwrap_err();
     assert!(status.message().contains("65536"), "{status}");
-    try_acquire(&mut client, good()).await.grant.unwrap();
+    try_over_grpc(&client, good()).await.grant.unwrap();
     server.stop().await;
 }

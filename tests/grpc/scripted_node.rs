@@ -22,6 +22,8 @@ use tonic::{Code, Status};
 use turnstile::api::v1;
 use turnstile::api::v1::session_request::Message;
 
+use crate::support::free_addresses;
+
 /// The message of each status of a script.
 pub(crate) const SCRIPTED: &str = "as the script says";
 
@@ -65,7 +67,8 @@ pub(crate) struct ScriptedNode {
 
 impl ScriptedNode {
     pub(crate) async fn start(script: Script) -> Self {
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        // No other server gets this port after the node is dropped.
+        let listener = TcpListener::bind(free_addresses(1)[0]).await.unwrap();
         let address = listener.local_addr().unwrap();
         let (script, connections) = (Arc::new(Mutex::new(script)), Arc::<AtomicUsize>::default());
         let (current, count) = (Arc::clone(&script), Arc::clone(&connections));

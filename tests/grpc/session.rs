@@ -9,10 +9,8 @@ use turnstile::api::v1::session_request::Message;
 use turnstile::api::v1::session_response::Message as Reply;
 use turnstile::api::{Bounds, v1};
 
-use crate::support::{
-    HOUR, SECOND, Server, Session, acquire, acquire_request, from_proto, id, soon, to_proto,
-    with_id,
-};
+use super::support::{HOUR, SECOND, Session, from_proto, id, to_proto, with_id};
+use crate::support::{Server, acquire, acquire_request, soon};
 
 /// The status that a unary call would have returned.
 fn failure(reply: Reply) -> Status {

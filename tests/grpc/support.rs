@@ -1,4 +1,4 @@
-//! The client side of the gRPC tests, and what they share with other tests.
+//! The client side of the gRPC tests.
 
 use std::time::Duration;
 
@@ -12,24 +12,7 @@ use turnstile::api::v1::session_request::Message;
 use turnstile::api::v1::session_response::Message as Reply;
 use turnstile::api::v1::throttle_service_client::ThrottleServiceClient;
 
-#[path = "../support"]
-mod shared {
-    pub(crate) mod deadline;
-    pub(crate) mod grpc;
-    pub(crate) mod noise;
-    pub(crate) mod polling;
-    pub(crate) mod requests;
-    pub(crate) mod server;
-    pub(crate) mod waiters;
-}
-
-pub(crate) use shared::deadline::soon;
-pub(crate) use shared::grpc::{acquire, connect, key};
-pub(crate) use shared::noise::{PREFACE, noise};
-pub(crate) use shared::polling::eventually;
-pub(crate) use shared::requests::{acquire_request, try_request};
-pub(crate) use shared::server::Server;
-pub(crate) use shared::waiters::wait_for_waiters;
+use crate::support::{Server, connect, soon};
 
 pub(crate) const HOUR: Duration = Duration::from_secs(3600);
 pub(crate) const SECOND: Duration = Duration::from_secs(1);

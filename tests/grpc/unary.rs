@@ -5,10 +5,8 @@ use tonic::Code;
 use tonic_types::StatusExt;
 use turnstile::api::v1;
 
-use crate::support::{
-    HOUR, SECOND, Server, acquire, acquire_request, from_proto, id, soon, to_proto, try_request,
-    with_id,
-};
+use super::support::{HOUR, SECOND, from_proto, id, to_proto, with_id};
+use crate::support::{Server, acquire, acquire_request, soon, try_request};
 
 #[tokio::test]
 async fn a_grant_describes_its_slot() {
@@ -89,11 +87,10 @@ async fn max_wait_refuses_a_longer_wait_at_once() {
     let server = Server::start().await;
     let mut client = server.client().await;
     soon(client.acquire(acquire_request(acquire("full", 1, HOUR)))).await.unwrap();
-    let impatient =
-        v1::Acquire { max_wait: Some(to_proto(60 * SECOND)), ..acquire("full", 1, HOUR) };
+    let impatient = v1::Acquire { max_wait: Some(to_proto(HOUR / 2)), ..acquire("full", 1, HOUR) };
     let response = soon(client.acquire(acquire_request(impatient))).await.unwrap().into_inner();
     assert_eq!((response.outcome(), response.grant), (v1::Outcome::Throttled, None));
-    assert!(from_proto(response.retry_after) > 60 * SECOND);
+    assert!(from_proto(response.retry_after) > HOUR / 2);
     server.stop().await;
 }
 

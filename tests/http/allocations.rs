@@ -2,15 +2,19 @@
 
 use serde_json::{Value, json};
 
-use crate::support::{JSON, ServerProcess, eventually, get, post, send_request, turnstile};
+use super::support::{JSON, post};
+use crate::support::{ServerProcess, eventually, get, memory_node, send_request, turnstile};
 
 struct Node(ServerProcess);
 
 impl Node {
-    /// A node that forgets clients after one second of silence.
+    /// A node that forgets no client during a test.
     fn start() -> Self {
-        let args = ["node", "--memory", "--listen=127.0.0.1:0", "--client-timeout=1s"];
-        Self(ServerProcess::start(&mut turnstile(&args)))
+        Self::with_timeout("10m")
+    }
+
+    fn with_timeout(timeout: &str) -> Self {
+        Self(ServerProcess::start(memory_node().args(["--client-timeout", timeout])))
     }
 
     async fn send(&self, method: &str, path: &str, body: &Value) -> (u16, Value) {
@@ -89,7 +93,7 @@ async fn clients_share_a_rate_equally() {
 
 #[tokio::test]
 async fn a_client_that_is_unknown_or_was_silent_must_register() {
-    let node = Node::start();
+    let node = Node::with_timeout("4s");
     let resource = "/v1/resources/resource/api";
     node.send("PUT", resource, &json!({ "rate": 100 })).await;
     let interest = json!({ "resourceId": "api" });
@@ -102,7 +106,7 @@ async fn a_client_that_is_unknown_or_was_silent_must_register() {
         get(node.0.address(), resource).await.json()["activeClientCount"] == 0
     })
     .await;
-    assert_eq!(node.beat("a", &interest).await.0, 404, "silent for a second");
+    assert_eq!(node.beat("a", &interest).await.0, 404, "silent for too long");
     assert_eq!(node.send("DELETE", "/v1/clients/a", &Value::Null).await.0, 204);
 }
 
@@ -123,8 +127,7 @@ async fn the_older_of_two_processes_with_one_id_learns_why() {
 
 #[tokio::test]
 async fn a_later_run_gets_the_share_when_the_end_of_the_former_one_is_reported() {
-    let args = ["node", "--memory", "--listen=127.0.0.1:0", "--client-timeout=10m"];
-    let node = Node(ServerProcess::start(&mut turnstile(&args)));
+    let node = Node::start();
     node.send("PUT", "/v1/resources/resource/api", &json!({ "rate": 100 })).await;
     let (api, older) = (json!({ "resourceId": "api" }), node.register("a").await);
     assert_eq!(node.beat("a", &api).await.1["rate"], 100.0);

@@ -6,7 +6,8 @@ use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
-use crate::support::{HttpResponse, JSON, Server, hourly, send_request, soon, with_fields};
+use super::support::{JSON, hourly, with_fields};
+use crate::support::{HttpResponse, Server, send_request, soon};
 
 /// Fields that make an acquire invalid, with the field name and part of the rule in the error.
 fn invalid_fields() -> Vec<(Value, &'static str, &'static str)> {
@@ -243,8 +244,8 @@ async fn an_incomplete_body_times_out_and_queues_nothing() {
     dropped.write_all(head.as_bytes()).await.unwrap();
     drop(dropped);
     let mut slow = TcpStream::connect(server.address).await.unwrap();
-    slow.write_all(head.as_bytes()).await.unwrap();
     let began = Instant::now();
+    slow.write_all(head.as_bytes()).await.unwrap();
     let mut response = Vec::new();
     soon(slow.read_buf(&mut response)).await.unwrap();
     let timed_out_after = began.elapsed();

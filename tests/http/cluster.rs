@@ -5,10 +5,10 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 
-use crate::nodes::standalone;
+use super::support::{JSON, hourly, post, start_acquire, with_fields};
 use crate::support::{
-    JSON, ServerProcess, eventually, hourly, post, read_response, send_request, start_acquire,
-    start_cluster, with_fields,
+    ServerProcess, eventually, memory_node, read_response, send_request, skip, start_cluster,
+    temporary_directory,
 };
 
 async fn get(address: SocketAddr, path: &str) -> Value {
@@ -39,8 +39,8 @@ async fn owned_and_not(nodes: &[ServerProcess], by: &ServerProcess) -> [String; 
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_request_retried_at_another_node_after_a_kill_is_charged_once() {
-    let home = tempfile::tempdir().unwrap();
-    let mut nodes = start_cluster(home.path(), 3, &[]);
+    let home = temporary_directory();
+    let mut nodes = start_cluster(home.path(), 3, &[]).await;
     let victim = nodes.pop().unwrap();
     let connections = owned_and_not(&nodes, &victim).await;
     let (mut permits, mut lost, mut bodies) = (Vec::new(), Vec::new(), Vec::new());
@@ -95,9 +95,14 @@ async fn a_request_retried_at_another_node_after_a_kill_is_charged_once() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn limits_set_at_one_node_apply_at_all_and_survive_it() {
-    let home = tempfile::tempdir().unwrap();
-    let mut nodes = start_cluster(home.path(), 3, &[]);
-    let leader = get(nodes[0].address(), "/v1/cluster").await["leader"].clone();
+    let home = temporary_directory();
+    let mut nodes = start_cluster(home.path(), 3, &[]).await;
+    let mut leader = Value::Null;
+    eventually("there is a leader", async || {
+        leader = get(nodes[0].address(), "/v1/cluster").await["leader"].clone();
+        leader.is_string()
+    })
+    .await;
     let index = nodes.iter().position(|node| leader == node.ready["node"]).unwrap();
     let leading = nodes.remove(index);
     let limit = json!({ "rateLimit": { "requestCount": 2, "windowSeconds": 3600 } });
@@ -122,7 +127,7 @@ async fn limits_set_at_one_node_apply_at_all_and_survive_it() {
         let response = post(
             node.address(),
             "/v1/acquire",
-            &with_fields(hourly("ruled", 9), &json!({ "maxWaitSeconds": 5 })),
+            &with_fields(hourly("ruled", 9), &json!({ "maxWaitSeconds": 1800 })),
         )
         .await;
         granted += u32::from(response.status == 200);
@@ -142,8 +147,8 @@ async fn limits_set_at_one_node_apply_at_all_and_survive_it() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn without_a_quorum_changes_fail_but_the_status_is_served() {
-    let home = tempfile::tempdir().unwrap();
-    let mut nodes = start_cluster(home.path(), 3, &[]);
+    let home = temporary_directory();
+    let mut nodes = start_cluster(home.path(), 3, &[]).await;
     nodes.truncate(1);
     let limit = json!({ "rateLimit": { "requestCount": 2, "windowSeconds": 3600 } }).to_string();
     let refused =
@@ -153,22 +158,22 @@ async fn without_a_quorum_changes_fail_but_the_status_is_served() {
     assert_eq!((refused.status, refused.header("retry-after")), (503, Some("1")));
     let cluster = get(nodes[0].address(), "/v1/cluster").await;
     assert_eq!(cluster["peers"].as_array().map(Vec::len), Some(2));
-    let tried = post(nodes[0].address(), "/v1/try", &hourly("any", 9)).await;
+    let body = hourly("any", 9).to_string();
+    let tried = send_request(nodes[0].address(), "POST", "/v1/try", &[JSON], body.as_bytes()).await;
     assert_eq!(tried.status, 503);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn curl_can_take_a_slot() {
     if Command::new("curl").arg("--version").output().is_err() {
-        println!("SKIPPED: there is no curl");
-        return;
+        return skip("curl is not installed");
     }
-    let node = standalone();
+    let node = ServerProcess::start(&mut memory_node());
     let body = hourly("curled", 1).to_string();
     let url = format!("http://{}/v1/try", node.address());
     let curl = |more: &[&str]| {
         let output = Command::new("curl")
-            .args(["-s", "-m", "20", "--json", &body])
+            .args(["-s", "-m", "60", "--json", &body])
             .args(more)
             .arg(&url)
             .output()

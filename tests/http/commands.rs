@@ -4,8 +4,9 @@ use std::net::SocketAddr;
 
 use serde_json::{Value, json};
 
+use super::support::{post, start_acquire, with_fields};
 use crate::support::{
-    eventually, get, post, send_request, start_acquire, start_cluster, turnstile, with_fields,
+    Polling, eventually, get, send_request, start_cluster, temporary_directory, turnstile,
 };
 
 /// Values that differ between two calls, because time passes and the log grows.
@@ -42,37 +43,46 @@ fn print(address: SocketAddr, command: &[&str]) -> Value {
         .unwrap_or_else(|_| panic!("{command:?}: {}", String::from_utf8_lossy(&output.stderr)))
 }
 
-/// Fails at the first field that one of them lacks, or that has another value. Only the types of
-/// changing values are compared.
-fn assert_same(path: &str, printed: &Value, responded: &Value) {
+/// The first field that one of them lacks, or that has another value. Only the types of changing
+/// values are compared.
+fn difference(path: &str, printed: &Value, responded: &Value) -> Option<String> {
+    let differ = || Some(format!("{path}: {printed} is printed, and {responded} is responded"));
     match (printed, responded) {
         (Value::Object(one), Value::Object(other)) => {
-            let names = |object: &serde_json::Map<String, Value>| {
-                object.keys().cloned().collect::<std::collections::BTreeSet<_>>()
-            };
-            let mut printed = names(one);
-            printed.retain(|name| other.contains_key(name) || !DEPRECATED.contains(&name.as_str()));
-            assert_eq!(printed, names(other), "{path}");
-            for (name, value) in other {
-                assert_same(&format!("{path}.{name}"), &one[name], value);
+            let is_extra =
+                |name: &String| !other.contains_key(name) && !DEPRECATED.contains(&name.as_str());
+            if one.keys().any(is_extra) || other.keys().any(|name| !one.contains_key(name)) {
+                return differ();
             }
+            other
+                .iter()
+                .find_map(|(name, it)| difference(&format!("{path}.{name}"), &one[name], it))
         }
         (Value::Array(one), Value::Array(other)) if one.len() == other.len() => {
-            for (index, (value, other)) in one.iter().zip(other).enumerate() {
-                assert_same(&format!("{path}[{index}]"), value, other);
-            }
+            (0..one.len()).find_map(|at| difference(&format!("{path}[{at}]"), &one[at], &other[at]))
         }
         (one, other) if CHANGING.iter().any(|name| path.ends_with(&format!(".{name}"))) => {
-            assert_eq!((one.is_number(), one.is_string()), (other.is_number(), other.is_string()));
+            let kind = |value: &Value| (value.is_number(), value.is_string());
+            if kind(one) == kind(other) { None } else { differ() }
         }
-        _ => assert_eq!(printed, responded, "{path}"),
+        _ if printed == responded => None,
+        _ => differ(),
+    }
+}
+
+/// Compares what is `printed` with the response at `path`. It is repeated if they differ, because an
+/// election between the two changes what both show.
+async fn assert_same(node: SocketAddr, path: &str, printed: impl Fn() -> Value) {
+    let polling = Polling::start();
+    while let Some(found) = difference(path, &printed(), &get(node, path).await.json()) {
+        tokio::time::sleep(polling.next_pause(found)).await;
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn commands_print_what_the_api_responds() {
-    let home = tempfile::tempdir().unwrap();
-    let nodes = start_cluster(home.path(), 3, &[]);
+    let home = temporary_directory();
+    let nodes = start_cluster(home.path(), 3, &[]).await;
     let node = nodes[0].address();
     let limit = json!({ "rateLimit": { "requestCount": 1, "windowSeconds": 3600 } });
     let hourly = |connection: &str| {
@@ -94,12 +104,15 @@ async fn commands_print_what_the_api_responds() {
     let set = ["upstreams", "set", "openai", "--preset", "openai"];
     assert_eq!(print(node, &set), json!({ "hasReplaced": false }));
 
-    let mut status = print(node, &["status"])["nodes"][0].take();
-    for name in ["address", "state"] {
-        assert!(status.as_object_mut().unwrap().remove(name).is_some(), "{status}");
-    }
-    assert_eq!(status["peers"].as_array().map(Vec::len), Some(2));
-    assert_same("status", &status, &get(node, "/v1/cluster").await.json());
+    let status = || {
+        let mut status = print(node, &["status"])["nodes"][0].take();
+        for name in ["address", "state"] {
+            assert!(status.as_object_mut().unwrap().remove(name).is_some(), "{status}");
+        }
+        status
+    };
+    assert_same(node, "/v1/cluster", status).await;
+    assert_eq!(get(node, "/v1/cluster").await.json()["peers"].as_array().map(Vec::len), Some(2));
 
     let explain = format!("/v1/explain?platform=test&connection=busy&requestId={id}");
     for (command, path) in [
@@ -112,8 +125,7 @@ async fn commands_print_what_the_api_responds() {
         ("upstreams list", "/v1/upstreams"),
         (&format!("explain --platform test --connection busy --request-id {id}"), &explain),
     ] {
-        let printed = print(node, &command.split(' ').collect::<Vec<_>>());
-        assert_same(command, &printed, &get(node, path).await.json());
+        assert_same(node, path, || print(node, &command.split(' ').collect::<Vec<_>>())).await;
     }
 
     let take = |connection| {
@@ -121,7 +133,7 @@ async fn commands_print_what_the_api_responds() {
         print(node, &[&key[..], &["--limit", "1/1h"]].concat())
     };
     let refused = post(node, "/v1/try", &hourly("busy")).await;
-    assert_same("refused", &take("busy"), &refused.json());
+    assert_eq!(difference("refused", &take("busy"), &refused.json()), None);
     let fields = |grant: &Value| grant.as_object().unwrap().keys().cloned().collect::<Vec<_>>();
     let granted = post(node, "/v1/try", &hourly("one")).await.granted();
     assert_eq!(fields(&take("other")), fields(&granted));

@@ -4,9 +4,9 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
+use super::support::{JSON, hourly, post, start_acquire, with_fields};
 use crate::support::{
-    JSON, Server, eventually, get, hourly, post, read_response, send_request, soon, start_acquire,
-    start_cluster, with_fields,
+    Server, eventually, get, read_response, send_request, soon, start_cluster, temporary_directory,
 };
 
 fn limited(limits: &Value) -> Value {
@@ -72,7 +72,7 @@ async fn a_hold_that_has_ended_or_is_foreign_is_reported_and_changes_nothing() {
 
 #[tokio::test]
 async fn a_renewed_hold_outlasts_its_lease_and_a_silent_one_does_not() {
-    let (server, acquire) = (Server::start().await, places(2, 2));
+    let (server, acquire) = (Server::start().await, places(2, 5));
     let began = Instant::now();
     let (renewed, silent) = (hold(&server, &acquire).await, hold(&server, &acquire).await);
     let renewing = async {
@@ -82,7 +82,7 @@ async fn a_renewed_hold_outlasts_its_lease_and_a_silent_one_does_not() {
         }
     };
     tokio::select! {
-        _ = hold(&server, &acquire) => assert!(began.elapsed() >= Duration::from_secs(2)),
+        _ = hold(&server, &acquire) => assert!(began.elapsed() >= Duration::from_secs(5)),
         () = renewing => panic!("the renewed hold was lost"),
     }
     assert_eq!(server.post("/v1/renew", &silent).await.status, 404);
@@ -179,8 +179,8 @@ async fn a_bad_limit_of_any_kind_is_refused_with_field_and_rule() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_death_of_an_owner_neither_frees_nor_doubles_a_place() {
-    let home = tempfile::tempdir().unwrap();
-    let (mut nodes, acquire) = (start_cluster(home.path(), 3, &[]), places(2, 600));
+    let home = temporary_directory();
+    let (mut nodes, acquire) = (start_cluster(home.path(), 3, &[]).await, places(2, 600));
     let mut permits = Vec::new();
     for node in &nodes[..2] {
         let grant = post(node.address(), "/v1/acquire", &acquire).await.granted();

@@ -2,9 +2,8 @@
 
 use serde_json::{Value, json};
 
-use crate::support::{
-    JSON, Server, hourly, read_response, send_request, start_acquire, with_fields,
-};
+use super::support::{JSON, hourly, start_acquire, with_fields};
+use crate::support::{Server, read_response, send_request};
 
 fn with_headroom(headroom: Value, more: &Value) -> Value {
     let mut body = with_fields(hourly("kept", 3), more);
@@ -64,7 +63,7 @@ async fn invalid_headroom_is_refused_by_its_field() {
 async fn a_deferred_request_has_its_own_time_and_comes_back_to_its_place() {
     let server = Server::start().await;
     let plain = hourly("queue", 1);
-    let deferrable = with_fields(plain.clone(), &json!({ "deferAfterSeconds": 1 }));
+    let deferrable = with_fields(plain.clone(), &json!({ "deferAfterSeconds": 30 }));
     let permit = server.post("/v1/acquire", &deferrable).await.granted()["permit"].clone();
     let mut tickets = Vec::new();
     for hours in [1.0, 2.0] {

@@ -9,10 +9,12 @@ use turnstile::api::v1;
 use turnstile::api::v1::session_request::Message;
 use turnstile::api::v1::throttle_service_client::ThrottleServiceClient;
 
-use crate::support::{Server, acquire, connect, hourly, read_response, soon, start_acquire};
+use super::support::{hourly, start_acquire};
+use crate::support::{Server, acquire, connect, raise_descriptor_limit, read_response, soon};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn five_hundred_disconnected_requests_leave_the_queue() {
+    raise_descriptor_limit();
     let server = Server::start().await;
     let permit = server.post("/v1/acquire", &hourly("full", 1)).await.granted()["permit"].clone();
     let patient = server.start_waiting_request("full").await;
@@ -54,6 +56,7 @@ async fn all_requests_of_a_closed_session_leave_the_queue() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_thousand_idle_sockets_block_no_request() {
+    raise_descriptor_limit();
     let server = Server::start().await;
     let mut idle = Vec::new();
     for _ in 0..1000 {

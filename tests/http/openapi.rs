@@ -3,17 +3,16 @@
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-use crate::nodes::standalone;
+use crate::support::{ServerProcess, memory_node, short_or_long, skip, temporary_directory};
 
 #[test]
 fn the_server_conforms_to_its_openapi_file() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let schemathesis = root.join("target/schemathesis/bin/schemathesis");
     if !schemathesis.exists() {
-        println!("SKIPPED: schemathesis is not installed; run `make schemathesis`");
-        return;
+        return skip("schemathesis is not installed; run `make schemathesis`");
     }
-    let (node, scratch) = (standalone(), tempfile::tempdir().unwrap());
+    let (node, scratch) = (ServerProcess::start(&mut memory_node()), temporary_directory());
     let mut run = Command::new(schemathesis);
     run.current_dir(scratch.path()).stdin(Stdio::null());
     run.env("SCHEMATHESIS_HOOKS", "schemathesis_hooks")
@@ -27,13 +26,19 @@ fn the_server_conforms_to_its_openapi_file() {
         "--url",
         &format!("http://{}", node.address()),
         "--max-examples",
-        "20",
+        short_or_long("5", "20"),
         "--seed",
         "1",
         "--request-timeout",
-        "10",
+        "60",
     ]);
-    run.args(["--generation-database", "none", "--no-color"]);
+    run.args([
+        "--generation-database",
+        "none",
+        "--suppress-health-check",
+        "too_slow",
+        "--no-color",
+    ]);
     let output = run.output().unwrap();
     assert!(
         output.status.success(),

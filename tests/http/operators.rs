@@ -2,9 +2,8 @@
 
 use serde_json::{Value, json};
 
-use crate::support::{
-    HttpResponse, JSON, Server, hourly, read_response, send_request, with_fields,
-};
+use super::support::{JSON, hourly, with_fields};
+use crate::support::{HttpResponse, Server, read_response, send_request};
 
 impl Server {
     async fn put(&self, path: &str, body: &Value) -> HttpResponse {
@@ -152,7 +151,7 @@ async fn a_single_node_serves_its_status_and_its_openapi_file() {
         (described.header("content-type"), &described.json()["openapi"]),
         (Some("application/json"), &json!("3.1.0"))
     );
-    let waiting = with_fields(hourly("x", 1), &json!({ "timeoutSeconds": 1 }));
+    let waiting = with_fields(hourly("x", 1), &json!({ "timeoutSeconds": 60 }));
     server.post("/v1/acquire", &waiting).await.granted();
     server.stop().await;
 }

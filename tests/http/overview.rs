@@ -6,11 +6,12 @@ use serde_json::{Value, json};
 use tokio::io::AsyncReadExt as _;
 use tokio::net::TcpStream;
 
+use super::support::{hourly, post, with_fields};
+use super::waiters::wait;
 use crate::support::{
-    Server, eventually, get, hourly, post, read_response, soon, start_cluster, start_request,
-    turnstile, with_fields,
+    Server, eventually, get, read_response, soon, start_cluster, start_request,
+    temporary_directory, turnstile, wait_until,
 };
-use crate::waiters::wait;
 
 /// The names in all pages of a list.
 async fn names(address: SocketAddr, query: &str) -> Vec<String> {
@@ -37,8 +38,8 @@ async fn read_events(viewer: &mut TcpStream, count: usize) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn any_node_shows_the_whole_cluster_and_what_happened_to_a_dead_one() {
-    let home = tempfile::tempdir().unwrap();
-    let mut nodes = start_cluster(home.path(), 3, &[]);
+    let home = temporary_directory();
+    let mut nodes = start_cluster(home.path(), 3, &[]).await;
     let (address, mut waiting) = (nodes[0].address(), Vec::new());
     // The later a name, the emptier its limit.
     let all: Vec<String> = (0..10).map(|number| format!("C{number}")).collect();
@@ -50,25 +51,39 @@ async fn any_node_shows_the_whole_cluster_and_what_happened_to_a_dead_one() {
         waiting.push(wait(address, &with_fields(hourly(name, count), &fields)).await);
     }
     let at = nodes[1].address();
-    assert_eq!(names(at, "sort=name").await, all);
-    assert_eq!(names(at, "sort=utilization").await, all);
-    assert_eq!(names(at, "sort=waiters").await[..3], ["C7", "C4", "C0"]);
-    assert_eq!(names(at, "sort=wait").await[..2], ["C4", "C7"]);
-    assert_eq!(names(at, "search=+T%2Fc3").await, ["C3"]);
-
-    let shown = get(at, "/v1/overview?platform=test&connection=C7&offset=1").await.json();
+    // The overview leaves out a node that has stalled for a second.
+    for (query, first) in [
+        ("sort=name", all.join(" ")),
+        ("sort=utilization", all.join(" ")),
+        ("sort=waiters", "C7 C4 C0".to_owned()),
+        ("sort=wait", "C4 C7".to_owned()),
+    ] {
+        eventually(query, async || {
+            let names = names(at, query).await;
+            names.len() == all.len() && names.join(" ").starts_with(&first)
+        })
+        .await;
+    }
+    eventually("the search", async || names(at, "search=+T%2Fc3").await == ["C3"]).await;
+    let mut shown = Value::Null;
+    eventually("all owners have answered", async || {
+        shown = get(at, "/v1/overview?platform=test&connection=C7&offset=1").await.json();
+        let waits = shown["waits"].as_array().unwrap().iter();
+        let granted: u64 = waits.map(|it| it["count"].as_u64().unwrap()).sum();
+        shown["waiters"] == 3 && shown["queue"].is_object() && granted == 10
+    })
+    .await;
     let waiting_by_niceness =
         json!([{ "niceness": 0, "count": 1 }, { "niceness": 20, "count": 2 }]);
-    assert_eq!((&shown["waiters"], &shown["waiting"]), (&json!(3), &waiting_by_niceness));
+    assert_eq!(shown["waiting"], waiting_by_niceness);
     assert_eq!(shown["oldestWait"]["connection"], "C4");
     assert_eq!(shown["queue"]["waiters"][0]["niceness"], 20, "{shown}");
-    let granted = shown["waits"].as_array().unwrap().iter().map(|it| it["count"].as_u64().unwrap());
-    assert_eq!(granted.sum::<u64>(), 10);
 
     for node in &nodes {
-        let top = turnstile(&["top", "--once", "--node", &node.address().to_string()]).output();
-        let top = String::from_utf8(top.unwrap().stdout).unwrap();
-        assert!(top.contains("waiting requests: 3"), "{top}");
+        wait_until("`top` shows all waiters", || {
+            let top = turnstile(&["top", "--once", "--node", &node.address().to_string()]).output();
+            String::from_utf8(top.unwrap().stdout).unwrap().contains("waiting requests: 3")
+        });
     }
 
     let dead = nodes.pop().unwrap().ready["node"].as_str().unwrap().to_owned();

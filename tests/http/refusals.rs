@@ -2,7 +2,8 @@
 
 use serde_json::json;
 
-use crate::support::{Server, hourly, with_fields};
+use super::support::{hourly, with_fields};
+use crate::support::Server;
 
 const WEEK: u32 = 7 * 24 * 3600;
 

@@ -4,9 +4,10 @@ use std::net::SocketAddr;
 
 use serde_json::{Value, json};
 
+use super::support::{JSON, hourly, post, start_acquire, with_fields};
 use crate::support::{
-    HttpResponse, JSON, Server, eventually, get, hourly, post, read_response, send_request, soon,
-    start_acquire, start_cluster, with_fields,
+    HttpResponse, Server, eventually, get, read_response, send_request, soon, start_cluster,
+    temporary_directory,
 };
 
 /// A scope with `count` slots an hour.
@@ -153,14 +154,9 @@ async fn a_share_of_a_limit_refuses_scopes() {
 /// Each check uses a connection of its own at one node. Most nodes do not own theirs.
 #[tokio::test(flavor = "multi_thread")]
 async fn every_node_serves_scopes() {
-    let home = tempfile::tempdir().unwrap();
-    let nodes = start_cluster(home.path(), 3, &[]);
-    for node in &nodes {
-        // The cluster reaches its level a moment after it was founded.
-        let probe = scoped("probe", 1000, &[scope("a", 1000)]);
-        let is_granted = async || post(node.address(), "/v1/try", &probe).await.status == 200;
-        eventually("scopes are granted", is_granted).await;
-    }
+    let home = temporary_directory();
+    let nodes = start_cluster(home.path(), 3, &[]).await;
+
     let mut others = Vec::new();
     for number in 0..4 {
         let name = format!("c{number}");
@@ -177,22 +173,9 @@ async fn every_node_serves_scopes() {
     );
 }
 
-/// Repeats a try until the owner answers it in time, which it may not on a busy machine.
-async fn try_at(node: SocketAddr, body: &Value) -> HttpResponse {
-    soon(async {
-        loop {
-            let response = post(node, "/v1/try", body).await;
-            if response.status != 503 {
-                return response;
-            }
-        }
-    })
-    .await
-}
-
 async fn charges_all_or_nothing((node, connection): (SocketAddr, &str)) {
     let body = |issue: &str, site: &str| scoped(connection, 2, &[scope(issue, 1), scope(site, 1)]);
-    let send = async |issue, site| try_at(node, &body(issue, site)).await;
+    let send = async |issue, site| post(node, "/v1/try", &body(issue, site)).await;
     let acquire = async |issue, site| post(node, "/v1/acquire", &body(issue, site)).await;
     let first = acquire("issue/1", "site/a").await.granted();
     assert_eq!(blocking_scope(&send("issue/2", "site/a").await), "site/a");
@@ -225,7 +208,7 @@ async fn reconciles_every_scope((node, connection): (SocketAddr, &str)) {
     assert_eq!(reconciled.json()["refunded"]["tokens"], 60, "{reconciled:?}");
     for scope in scopes.chunks(1) {
         post(node, "/v1/acquire", &body(scope, 70)).await.granted();
-        assert_eq!(blocking_scope(&try_at(node, &body(scope, 1)).await), scope[0]["name"]);
+        assert_eq!(blocking_scope(&post(node, "/v1/try", &body(scope, 1)).await), scope[0]["name"]);
     }
 }
 
@@ -233,12 +216,13 @@ async fn pauses_one_scope((node, connection): (SocketAddr, &str)) {
     let path = format!("/v1/connections/test/{connection}/penalize");
     let paused = post(node, &path, &json!({ "seconds": 3600, "scope": "site/a" })).await;
     assert_eq!(paused.status, 204, "{paused:?}");
-    let send =
-        async |site: &str| try_at(node, &scoped(connection, 9, &[json!({ "name": site })])).await;
+    let send = async |site: &str| {
+        post(node, "/v1/try", &scoped(connection, 9, &[json!({ "name": site })])).await
+    };
     let refused = send("site/a").await;
     assert_eq!(refused.json()["blockedBy"], json!({ "kind": "pause", "scope": "site/a" }));
     send("site/b").await.granted();
-    try_at(node, &hourly(connection, 9)).await.granted();
+    post(node, "/v1/try", &hourly(connection, 9)).await.granted();
     let unnamed = post(node, &path, &json!({ "seconds": 1, "scope": "" })).await;
     assert_eq!(unnamed.problem(), (400, "BAD_INPUT".to_owned(), "scope".to_owned()));
 }

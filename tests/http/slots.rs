@@ -6,10 +6,8 @@ use serde_json::json;
 use tokio::io::AsyncReadExt as _;
 use turnstile::{Connection, RateLimit};
 
-use crate::support::{
-    JSON, Server, hourly, post, read_response, send_request, soon, start_acquire, start_request,
-    with_fields,
-};
+use super::support::{JSON, hourly, post, start_acquire, with_fields};
+use crate::support::{Server, read_response, send_request, soon, start_request};
 
 #[tokio::test]
 async fn a_grant_describes_its_slot() {
@@ -43,7 +41,10 @@ async fn a_throttled_request_gets_429_with_retry_after() {
     let refusals = [
         server.post("/v1/try", &hourly("full", 1)).await,
         server
-            .post("/v1/acquire", &with_fields(hourly("full", 1), &json!({ "maxWaitSeconds": 1.5 })))
+            .post(
+                "/v1/acquire",
+                &with_fields(hourly("full", 1), &json!({ "maxWaitSeconds": 30.5 })),
+            )
             .await,
     ];
     for refused in refusals {

@@ -1,34 +1,11 @@
-//! The client side of the HTTP tests, and what they share with other tests.
+//! The client side of the HTTP tests.
 
 use std::net::SocketAddr;
 
 use serde_json::{Value, json};
 use tokio::net::TcpStream;
 
-#[path = "../support"]
-mod shared {
-    pub(crate) mod cluster_node;
-    pub(crate) mod cluster_processes;
-    pub(crate) mod deadline;
-    pub(crate) mod grpc;
-    pub(crate) mod http;
-    pub(crate) mod polling;
-    pub(crate) mod ports;
-    pub(crate) mod problem;
-    pub(crate) mod process;
-    pub(crate) mod server;
-    pub(crate) mod server_process;
-    pub(crate) mod waiters;
-}
-
-pub(crate) use shared::cluster_processes::start_cluster;
-pub(crate) use shared::deadline::soon;
-pub(crate) use shared::grpc::{acquire, connect};
-pub(crate) use shared::http::{HttpResponse, get, read_response, send_request, start_request};
-pub(crate) use shared::polling::eventually;
-pub(crate) use shared::process::turnstile;
-pub(crate) use shared::server::Server;
-pub(crate) use shared::server_process::ServerProcess;
+use crate::support::{HttpResponse, Server, get, repeat_if_stalled, send_request, start_request};
 
 pub(crate) const JSON: &str = "Content-Type: application/json";
 
@@ -59,8 +36,12 @@ impl HttpResponse {
     }
 }
 
+/// Posts JSON. A try that has timed out is repeated.
 pub(crate) async fn post(address: SocketAddr, path: &str, body: &Value) -> HttpResponse {
-    send_request(address, "POST", path, &[JSON], body.to_string().as_bytes()).await
+    let body = body.to_string();
+    let has_failed = |response: &HttpResponse| path == "/v1/try" && response.status == 503;
+    repeat_if_stalled(has_failed, || send_request(address, "POST", path, &[JSON], body.as_bytes()))
+        .await
 }
 
 /// Sends an acquire. `read_response` reads the response.

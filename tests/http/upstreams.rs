@@ -4,9 +4,10 @@ use std::net::SocketAddr;
 
 use serde_json::{Value, json};
 
+use super::support::{JSON, with_fields};
 use crate::support::{
-    HttpResponse, JSON, Server, ServerProcess, eventually, get, send_request, start_cluster,
-    with_fields,
+    HttpResponse, Server, ServerProcess, eventually, get, send_request, start_cluster,
+    temporary_directory,
 };
 
 async fn put(address: SocketAddr, name: &str, body: &Value) -> HttpResponse {
@@ -116,9 +117,9 @@ async fn role(node: &ServerProcess) -> Value {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_node_knows_every_change_of_the_upstreams() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     // Three voters, two learners and an observer, which has no log.
-    let nodes = start_cluster(home.path(), 6, &[]);
+    let nodes = start_cluster(home.path(), 6, &[]).await;
     eventually("one node is an observer", async || {
         let mut observers = 0;
         for node in &nodes {

@@ -5,9 +5,10 @@ use std::net::SocketAddr;
 use serde_json::{Value, json};
 use tokio::net::TcpStream;
 
+use super::support::{hourly, post, start_acquire, with_fields};
 use crate::support::{
-    Server, ServerProcess, eventually, get, hourly, post, start_acquire, start_cluster, turnstile,
-    with_fields,
+    Server, ServerProcess, eventually, get, memory_node, start_cluster, temporary_directory,
+    turnstile,
 };
 
 const WAITERS: &str = "/v1/connections/test/c/waiters";
@@ -34,8 +35,8 @@ async fn cause(address: SocketAddr, kind: &str) -> Value {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn any_node_lists_the_waiters_in_their_order_and_in_pages() {
-    let home = tempfile::tempdir().unwrap();
-    let nodes = start_cluster(home.path(), 3, &[]);
+    let home = temporary_directory();
+    let nodes = start_cluster(home.path(), 3, &[]).await;
     post(nodes[0].address(), "/v1/acquire", &hourly("c", 1)).await.granted();
     let mut waiting = Vec::new();
     for (node, (niceness, label)) in nodes.iter().zip([(5, "first"), (5, "<b>é"), (0, "urgent")]) {
@@ -109,8 +110,7 @@ async fn room_that_earlier_waiters_will_take_does_not_count() {
 
 #[tokio::test]
 async fn a_new_cluster_says_that_it_holds_a_first_call() {
-    let flags = ["node", "--memory", "--listen", "127.0.0.1:0", "--cold-start-hold", "10m"];
-    let node = ServerProcess::start(&mut turnstile(&flags));
+    let node = ServerProcess::start(memory_node().arg("--cold-start-hold=10m"));
     let _waiting = wait(node.address(), &hourly("c", 5)).await;
     let found = cause(node.address(), "coldStart").await;
     assert!((500.0..=601.0).contains(&found["leftSeconds"].as_f64().unwrap()), "{found}");

@@ -6,7 +6,8 @@ use futures_util::FutureExt as _;
 use turnstile::client::InvalidInput;
 use turnstile::{AcquireError, Node, NodeConfig, RequestId};
 
-use crate::support::{connection, node, soon, wait_for_waiters};
+use super::support::{connection, node};
+use crate::support::{soon, wait_for_waiters};
 
 const SECOND: Duration = Duration::from_secs(1);
 

@@ -8,7 +8,8 @@ use tokio::task::JoinSet;
 use turnstile::client::Bound;
 use turnstile::{AcquireError, Connection, Node, NodeConfig, Throttler};
 
-use crate::support::{bare_limit, connection, eventually_within, soon, wait_for_waiters};
+use super::support::{bare_limit, connection};
+use crate::support::{TryPatiently, eventually, soon, wait_for_waiters};
 
 const HOUR: Duration = Duration::from_secs(3600);
 const SECOND: Duration = Duration::from_secs(1);
@@ -54,7 +55,7 @@ async fn too_many_keys_are_refused_until_one_leaves_memory() {
     config.max_keys = 2;
     let node = Node::start(config).await.unwrap();
     let throttler = node.throttler();
-    let window = Duration::from_millis(300);
+    let window = 5 * SECOND;
     for name in ["a", "b"] {
         drop(throttler.acquire(&connection(name, 5, window)).await.unwrap());
     }
@@ -62,10 +63,8 @@ async fn too_many_keys_are_refused_until_one_leaves_memory() {
     let refused = throttler.acquire(&third).await.map(drop);
     assert_eq!(refused, Err(AcquireError::BoundReached { bound: Bound::MaxKeys, max: 2 }));
     drop(throttler.acquire(&connection("a", 5, window)).await.unwrap());
-    eventually_within(Duration::from_secs(5), "one key has left memory", || async {
-        throttler.acquire(&third).await.is_ok()
-    })
-    .await;
+    eventually("one key has left memory", || async { throttler.acquire(&third).await.is_ok() })
+        .await;
     node.shutdown().await;
 }
 
@@ -107,7 +106,7 @@ async fn waiting_acquires_and_held_permits_count_as_in_flight() {
 
 #[tokio::test]
 async fn more_than_eight_limits_of_one_connection_are_refused() {
-    let node = crate::support::node().await;
+    let node = super::support::node().await;
     let throttler = node.throttler();
     for count in 100..108 {
         drop(throttler.acquire(&connection("limits", count, HOUR)).await.unwrap());
@@ -148,19 +147,19 @@ async fn dropped_calls_count_until_their_owner_has_removed_them() {
     }
     let next = poll_once(throttler.acquire(&hourly)).expect("a result at once");
     assert_eq!(next.map(drop), Err(refused.clone()));
-    eventually_within(SECOND, "there is room again", || async {
+    eventually("there is room again", || async {
         throttler.acquire(&connection("free", 9, SECOND)).await.is_ok()
     })
     .await;
     assert!(
-        throttler.request(&hourly).try_acquire().await.unwrap().is_some(),
+        throttler.request(&hourly).try_patiently().await.unwrap().is_some(),
         "the dropped calls have cost nothing"
     );
     for _ in 0..MAX {
         assert!(poll_once(throttler.penalize(&hourly, SECOND)).is_none());
     }
     assert_eq!(poll_once(throttler.penalize(&hourly, SECOND)), Some(Err(refused)));
-    eventually_within(SECOND, "there is room again", || async {
+    eventually("there is room again", || async {
         throttler.penalize(&hourly, SECOND).await.is_ok()
     })
     .await;

@@ -8,7 +8,8 @@ use tokio::task::JoinSet;
 use turnstile::client::InvalidInput;
 use turnstile::{AcquireError, Niceness, RequestId, StopReason};
 
-use crate::support::{connection, node, soon, wait_for_waiters};
+use super::support::{HOUR, connection, node};
+use crate::support::{soon, wait_for_waiters};
 
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -47,7 +48,7 @@ async fn grants_follow_niceness_and_then_arrival_order() {
     let node = node().await;
     let throttler = node.throttler();
     let base = connection("order", 1, Duration::from_millis(100));
-    drop(throttler.acquire(&base).await.unwrap());
+    throttler.pause(&base).await.unwrap();
     let mut calls = JoinSet::new();
     for (name, niceness) in
         [("gc 1", 20), ("gc 2", 20), ("fresh 1", 0), ("usual", 5), ("fresh 2", 0)]
@@ -58,6 +59,7 @@ async fn grants_follow_niceness_and_then_arrival_order() {
         let waiting = calls.len();
         wait_for_waiters(&throttler, waiting).await;
     }
+    throttler.resume(&base).await.unwrap();
     let mut order = soon(calls.join_all()).await;
     order.sort_unstable();
     let names: Vec<&str> = order.into_iter().map(|(_, name)| name).collect();
@@ -69,7 +71,7 @@ async fn grants_follow_niceness_and_then_arrival_order() {
 async fn a_connection_at_its_limit_does_not_delay_others() {
     let node = node().await;
     let throttler = node.throttler();
-    let full = connection("full", 1, Duration::from_secs(3600));
+    let full = connection("full", 1, HOUR);
     drop(throttler.acquire(&full).await.unwrap());
     let mut stuck = JoinSet::new();
     for _ in 0..500 {
@@ -90,28 +92,22 @@ async fn a_connection_at_its_limit_does_not_delay_others() {
 async fn a_dropped_acquire_leaves_the_queue_and_costs_no_slot() {
     let node = node().await;
     let throttler = node.throttler();
-    let connection = connection("dropped", 1, Duration::from_millis(300));
-    let began = Instant::now();
-    drop(throttler.acquire(&connection).await.unwrap());
+    let connection = connection("dropped", 1, HOUR);
+    let held = throttler.acquire(&connection).await.unwrap();
     for _ in 0..50 {
         let impatient =
             tokio::time::timeout(Duration::from_millis(2), throttler.acquire(&connection)).await;
         assert!(impatient.is_err(), "the window is full");
     }
+    held.give_back();
     drop(soon(throttler.acquire(&connection)).await.unwrap());
-    assert!(
-        began.elapsed() < Duration::from_millis(600),
-        "a dropped acquire took a slot: {:?}",
-        began.elapsed()
-    );
     node.shutdown().await;
 }
 
 #[tokio::test]
 async fn a_returned_permit_frees_its_slot_but_a_dropped_one_does_not() {
     let node = node().await;
-    let (throttler, hourly) =
-        (node.throttler(), connection("given back", 1, Duration::from_secs(3600)));
+    let (throttler, hourly) = (node.throttler(), connection("given back", 1, HOUR));
     let permit = throttler.acquire(&hourly).await.unwrap();
     let waiting = {
         let (throttler, hourly) = (throttler.clone(), hourly.clone());
@@ -129,18 +125,21 @@ async fn a_returned_permit_frees_its_slot_but_a_dropped_one_does_not() {
 #[tokio::test]
 async fn a_large_request_holds_back_small_ones_behind_it() {
     let node = node().await;
-    let throttler = node.throttler();
-    let connection = connection("large", 4, Duration::from_millis(300));
-    drop(throttler.request(&connection).cost(1).acquire().await.unwrap());
-    let (large, small) = (throttler.clone(), throttler.clone());
-    let (one, two) = (connection.clone(), connection.clone());
-    let large = tokio::spawn(async move {
-        let permit = large.request(&one).cost(4).acquire().await.unwrap();
-        permit.grant_number()
-    });
+    let (throttler, connection) = (node.throttler(), connection("large", 4, HOUR));
+    let acquire = |cost| {
+        let (throttler, connection) = (throttler.clone(), connection.clone());
+        tokio::spawn(
+            async move { throttler.request(&connection).cost(cost).acquire().await.unwrap() },
+        )
+    };
+    let held = soon(acquire(1)).await.unwrap();
+    let large = acquire(4);
     wait_for_waiters(&throttler, 1).await;
-    let small = tokio::spawn(async move { small.acquire(&two).await.unwrap().grant_number() });
-    assert!(soon(large).await.unwrap() < soon(small).await.unwrap());
+    let small = acquire(1);
+    wait_for_waiters(&throttler, 2).await;
+    held.give_back();
+    soon(large).await.unwrap().give_back();
+    drop(soon(small).await.unwrap());
     node.shutdown().await;
 }
 
@@ -149,9 +148,11 @@ async fn a_penalty_pauses_the_connection_for_all_callers() {
     let node = node().await;
     let throttler = node.throttler();
     let connection = connection("penalty", 100, SECOND);
+    throttler.penalize(&connection, HOUR).await.unwrap();
+    assert_eq!(throttler.try_throttle(&connection, || async {}).await.unwrap(), None);
+    throttler.resume(&connection).await.unwrap();
     let began = Instant::now();
     throttler.penalize(&connection, Duration::from_millis(300)).await.unwrap();
-    assert_eq!(throttler.try_throttle(&connection, || async {}).await.unwrap(), None);
     drop(soon(throttler.acquire(&connection)).await.unwrap());
     assert!(began.elapsed() >= Duration::from_millis(299), "after {:?}", began.elapsed());
     // Platforms send a pause of zero to mean "at once".
@@ -166,7 +167,7 @@ async fn a_penalty_pauses_the_connection_for_all_callers() {
 async fn waiting_acquires_fail_with_the_reason_when_the_node_stops() {
     let node = node().await;
     let throttler = node.throttler();
-    let connection = connection("ended", 1, Duration::from_secs(3600));
+    let connection = connection("ended", 1, HOUR);
     drop(throttler.acquire(&connection).await.unwrap());
     let mut waiting = JoinSet::new();
     for request in 0..20 {

@@ -3,14 +3,16 @@
 use std::io::{BufRead as _, BufReader};
 use std::net::SocketAddr;
 use std::path::Path;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use std::time::Duration;
 
-use turnstile::{Connection, Node, NodeConfig, RateLimit};
+use turnstile::{Connection, Node, NodeConfig, RateLimit, RequestId};
 
-use crate::support::{KillOnDrop, get, start_platform};
+use crate::support::{
+    KillOnDrop, call_platform, get, stamped, start_platform, temporary_directory, test_again,
+};
 
-const THIS_TEST: &str = "crash::a_node_killed_in_mid_window_never_exceeds_the_limit";
+const THIS_TEST: &str = "node::crash::a_node_killed_in_mid_window_never_exceeds_the_limit";
 const DATA: &str = "TURNSTILE_TEST_DATA";
 const PLATFORM: &str = "TURNSTILE_TEST_PLATFORM";
 const LIMIT: u32 = 20;
@@ -18,11 +20,8 @@ const WINDOW: Duration = Duration::from_secs(1);
 
 /// Runs this test again as a worker: a node on `DATA` calls `PLATFORM` and prints a line a call.
 fn start_worker(data: &Path, platform: SocketAddr) -> KillOnDrop {
-    let mut command = Command::new(std::env::current_exe().unwrap());
-    command
-        .args([THIS_TEST, "--exact", "--nocapture"])
-        .env(DATA, data)
-        .env(PLATFORM, platform.to_string());
+    let mut command = test_again(THIS_TEST);
+    command.env(DATA, data).env(PLATFORM, platform.to_string());
     KillOnDrop(command.stdin(Stdio::null()).stdout(Stdio::piped()).spawn().unwrap())
 }
 
@@ -32,8 +31,11 @@ async fn run_worker(data: &str, platform: SocketAddr) {
     let connection =
         Connection::new("test", "crash", RateLimit::new(LIMIT, WINDOW).unwrap()).unwrap();
     loop {
-        let response =
-            throttler.throttle(&connection, || get(platform, "/test/crash/call")).await.unwrap();
+        let (permit, granted) = stamped(throttler.acquire(&connection)).await;
+        let mut permit = permit.unwrap();
+        permit.start();
+        let (id, due_at) = (RequestId::random().to_string(), granted.start + permit.margin().guard);
+        let response = call_platform(platform, "crash", &id, due_at).await;
         println!("called {}", response.status);
     }
 }
@@ -43,7 +45,7 @@ async fn a_node_killed_in_mid_window_never_exceeds_the_limit() {
     if let (Ok(data), Ok(platform)) = (std::env::var(DATA), std::env::var(PLATFORM)) {
         return run_worker(&data, platform.parse().unwrap()).await;
     }
-    let directory = tempfile::tempdir().unwrap();
+    let directory = temporary_directory();
     let platform = start_platform("crash", LIMIT, WINDOW);
     for round in 0..5_usize {
         let mut worker = start_worker(&directory.path().join("data"), platform.address());
@@ -57,6 +59,6 @@ async fn a_node_killed_in_mid_window_never_exceeds_the_limit() {
     }
     let report = get(platform.address(), "/_report").await.json();
     let connection = &report["connections"][0];
-    assert_eq!(connection["refused"], 0, "{report}");
+    assert_eq!(connection["refused"], connection["stalled"], "{report}");
     assert!(connection["accepted"].as_u64().unwrap() >= 5 * u64::from(LIMIT), "{report}");
 }

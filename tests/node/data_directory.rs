@@ -7,7 +7,8 @@ use std::time::Duration;
 use turnstile::admin::NodeId;
 use turnstile::{Connection, Node, NodeConfig, Throttler};
 
-use crate::support::connection;
+use super::support::connection;
+use crate::support::{TryPatiently, temporary_directory};
 
 const HOUR: Duration = Duration::from_secs(3600);
 
@@ -17,14 +18,14 @@ fn hourly() -> Connection {
 
 async fn take(throttler: &Throttler, count: usize) {
     for _ in 0..count {
-        assert!(throttler.request(&hourly()).try_acquire().await.unwrap().is_some());
+        assert!(throttler.request(&hourly()).try_patiently().await.unwrap().is_some());
     }
 }
 
 /// Takes all free slots, and returns their number.
 async fn remaining(throttler: &Throttler) -> usize {
     let mut left = 0;
-    while throttler.request(&hourly()).try_acquire().await.unwrap().is_some() {
+    while throttler.request(&hourly()).try_patiently().await.unwrap().is_some() {
         left += 1;
     }
     left
@@ -32,7 +33,7 @@ async fn remaining(throttler: &Throttler) -> usize {
 
 /// A data directory after a clean shutdown. 4 of 10 slots are used.
 async fn used_directory() -> (tempfile::TempDir, PathBuf) {
-    let parent = tempfile::tempdir().unwrap();
+    let parent = temporary_directory();
     let data = parent.path().join("data");
     let node = Node::start(NodeConfig::on_disk(&data)).await.unwrap();
     take(&node.throttler(), 4).await;
@@ -90,7 +91,7 @@ async fn a_node_in_memory_cannot_have_an_expected_id() {
 
 #[tokio::test]
 async fn a_directory_in_use_is_refused() {
-    let parent = tempfile::tempdir().unwrap();
+    let parent = temporary_directory();
     let config = NodeConfig::on_disk(parent.path().join("data"));
     let node = Node::start(config.clone()).await.unwrap();
     let message = start_error(config.clone()).await;
@@ -101,7 +102,7 @@ async fn a_directory_in_use_is_refused() {
 
 #[tokio::test]
 async fn a_directory_with_foreign_files_is_refused_and_not_changed() {
-    let parent = tempfile::tempdir().unwrap();
+    let parent = temporary_directory();
     fs::write(parent.path().join("thesis.txt"), "years of work").unwrap();
     let message = start_error(NodeConfig::on_disk(parent.path())).await;
     assert!(message.contains("thesis.txt"), "{message}");

@@ -9,6 +9,8 @@ use turnstile::local::{LocalError, TooManyKeys};
 use turnstile::node::{BindError, CodecError, LogDamage, StorageError, UnknownLevel};
 use turnstile::{AcquireError, Node, NodeConfig, StartError, StopReason};
 
+use crate::support::temporary_directory;
+
 #[test]
 fn every_public_error_can_be_named_and_shared() {
     const fn check<E: Error + Send + Sync + 'static>() {}
@@ -33,7 +35,7 @@ fn every_public_error_can_be_named_and_shared() {
 
 #[tokio::test]
 async fn a_start_error_leads_to_the_error_of_the_operating_system() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let file = home.path().join("file");
     std::fs::write(&file, "not a directory").unwrap();
     let error = Node::start(NodeConfig::on_disk(file.join("data"))).await.unwrap_err();

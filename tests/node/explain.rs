@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use turnstile::{Niceness, RequestId};
 
-use crate::support::{connection, eventually, node, soon, wait_for_waiters};
+use super::support::{connection, node};
+use crate::support::{eventually, soon, wait_for_waiters};
 
 const HOUR: Duration = Duration::from_secs(3600);
 

@@ -2,16 +2,17 @@
 //! count.
 
 use std::path::{Path, PathBuf};
-use std::process::Stdio;
+
 use std::time::Duration;
 
 use tokio::task::JoinSet;
 use turnstile::admin::{AdminError, LimitPattern, NotReady};
 use turnstile::{AcquireError, Connection, Node, NodeConfig, StopReason, Throttler};
 
-use crate::support::{Tool, connection, soon, wait_for_waiters};
+use super::support::connection;
+use crate::support::{Tool, TryPatiently, soon, temporary_directory, test_again, wait_for_waiters};
 
-const THIS_TEST: &str = "full_disk::a_full_disk_stops_the_node_but_loses_no_grant";
+const THIS_TEST: &str = "node::full_disk::a_full_disk_stops_the_node_but_loses_no_grant";
 /// The path of the small disk. Set in the process that runs on it.
 const DISK: &str = "TURNSTILE_TEST_FULL_DISK";
 const HOUR: Duration = Duration::from_secs(3600);
@@ -64,13 +65,14 @@ async fn run_on_small_disk(disk: &Path) {
     let node = Node::start(NodeConfig::on_disk(&data)).await.unwrap();
     let throttler = node.throttler();
     assert!(
-        throttler.request(&full).try_acquire().await.unwrap().is_none(),
+        throttler.request(&full).try_patiently().await.unwrap().is_none(),
         "its only slot is used"
     );
     let one_too_many =
-        throttler.request(&roomy()).cost(COUNT - granted + 1).try_acquire().await.unwrap();
+        throttler.request(&roomy()).cost(COUNT - granted + 1).try_patiently().await.unwrap();
     assert!(one_too_many.is_none(), "{granted} were granted");
-    let most = throttler.request(&roomy()).cost(COUNT - granted - 10).try_acquire().await.unwrap();
+    let most =
+        throttler.request(&roomy()).cost(COUNT - granted - 10).try_patiently().await.unwrap();
     assert!(most.is_some(), "{granted} were granted, and few more charged");
     node.shutdown().await;
 }
@@ -81,11 +83,9 @@ fn a_full_disk_stops_the_node_but_loses_no_grant() {
         let runtime = tokio::runtime::Runtime::new().unwrap();
         return runtime.block_on(run_on_small_disk(&disk));
     }
-    let disk = tempfile::tempdir().unwrap();
-    let Some(tool) = Tool::small_disk(disk.path(), 224) else { return };
-    let mut again = tool.command(&std::env::current_exe().unwrap());
-    again.args([THIS_TEST, "--exact", "--nocapture"]).env(DISK, disk.path()).stdin(Stdio::null());
-    let output = again.output().unwrap();
+    let disk = temporary_directory();
+    let Some(tool) = Tool::small_disk(disk.path(), 96) else { return };
+    let output = tool.wrap(&test_again(THIS_TEST)).env(DISK, disk.path()).output().unwrap();
     let (stdout, stderr) =
         (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
     assert!(output.status.success() && stdout.contains("1 passed"), "{stdout}\n{stderr}");

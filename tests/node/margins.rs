@@ -2,8 +2,6 @@
 //!
 //! `make margins` runs the long tests, which print the tables of the guides.
 
-#![expect(clippy::print_stdout, reason = "the long tests print tables")]
-
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -13,7 +11,8 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 use turnstile::{AcquireError, Connection, Headroom, Niceness, RateLimit, Throttler};
 
-use crate::support::{node, soon};
+use super::support::node;
+use crate::support::soon;
 
 const SECOND: Duration = Duration::from_secs(1);
 const MILLI: Duration = Duration::from_millis(1);
@@ -77,7 +76,7 @@ async fn a_call_counts_until_it_has_returned_and_no_longer_than_its_guard() {
         let connection = Connection::new("test", name, limit).unwrap();
         let began = Instant::now();
         soon(throttler.throttle(&connection, || sleep(answer))).await.unwrap();
-        match soon(throttler.request(&connection).max_wait(SECOND).acquire()).await {
+        match soon(throttler.request(&connection).max_wait(60 * SECOND).acquire()).await {
             Err(AcquireError::NotNow { retry_after, .. }) => (retry_after, began.elapsed()),
             other => panic!("{other:?}"),
         }

@@ -1,15 +1,16 @@
 //! The memory of idle connections is returned to the system.
 
 use std::fs;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use std::time::Duration;
 
 use tokio::task::JoinSet;
 use turnstile::{Node, NodeConfig, Throttler};
 
-use crate::support::{connection, eventually_within};
+use super::support::connection;
+use crate::support::{eventually, short_or_long, skip, temporary_directory, test_again};
 
-const THIS_TEST: &str = "memory::idle_connections_give_their_memory_back";
+const THIS_TEST: &str = "node::memory::idle_connections_give_their_memory_back";
 /// The allocator of the released program, from its Debian package. To build it takes two minutes.
 const ALLOCATOR: &str = "libjemalloc.so.2";
 const CHILD: &str = "TURNSTILE_TEST_MEMORY";
@@ -55,7 +56,7 @@ async fn use_once(throttler: &Throttler, names: std::ops::Range<usize>) {
 }
 
 async fn wait_until_idle(throttler: &Throttler) {
-    eventually_within(Duration::from_secs(60), "all connections have left memory", || async {
+    eventually("all connections have left memory", || async {
         throttler.report().await.connections == 0
     })
     .await;
@@ -63,21 +64,19 @@ async fn wait_until_idle(throttler: &Throttler) {
 
 /// Measures a node in its own process, without the memory of other tests.
 async fn measure() {
-    let directory = tempfile::tempdir().unwrap();
+    let directory = temporary_directory();
     let node = Node::start(NodeConfig::on_disk(directory.path().join("data"))).await.unwrap();
     let throttler = node.throttler();
     // The baseline is a node that has already served requests.
-    use_once(&throttler, 0..10_000).await;
+    use_once(&throttler, 0..short_or_long(2_000, 10_000)).await;
     wait_until_idle(&throttler).await;
     let before = lowest_resident_kib(Duration::from_secs(12)).await;
-    use_once(&throttler, 0..100_000).await;
+    let count = short_or_long(25_000, 100_000);
+    use_once(&throttler, 0..count).await;
     let most = resident_kib();
     wait_until_idle(&throttler).await;
-    println!("resident: {before} KiB before, {most} KiB with 100,000 connections");
-    eventually_within(Duration::from_secs(60), "the memory is back", || async {
-        resident_kib() <= before * 120 / 100
-    })
-    .await;
+    println!("resident: {before} KiB before, {most} KiB with {count} connections");
+    eventually("the memory is back", || async { resident_kib() <= before * 120 / 100 }).await;
     println!("resident: {} KiB after their windows", resident_kib());
     node.shutdown().await;
 }
@@ -86,15 +85,15 @@ async fn measure() {
 fn idle_connections_give_their_memory_back() {
     if std::env::var_os(CHILD).is_some() {
         if !fs::read_to_string("/proc/self/maps").unwrap().contains(ALLOCATOR) {
-            return println!("SKIPPED, nothing was tested: libjemalloc2 is not installed");
+            return skip("libjemalloc2 is not installed");
         }
         return tokio::runtime::Runtime::new().unwrap().block_on(measure());
     }
-    let mut child = Command::new(std::env::current_exe().unwrap());
-    child.args([THIS_TEST, "--exact", "--nocapture"]).env(CHILD, "yes").stdin(Stdio::null());
+    let mut child = test_again(THIS_TEST);
+    child.env(CHILD, "yes").stdin(Stdio::null()).stderr(Stdio::inherit());
     child.env("LD_PRELOAD", ALLOCATOR).env("MALLOC_CONF", "background_thread:true");
     let output = child.output().unwrap();
     let stdout = String::from_utf8_lossy(&output.stdout);
     print!("{stdout}");
-    assert!(output.status.success(), "{stdout}{}", String::from_utf8_lossy(&output.stderr));
+    assert!(output.status.success() && stdout.contains("1 passed"));
 }

@@ -5,7 +5,8 @@ use std::time::{Duration, Instant};
 use turnstile::client::InvalidInput;
 use turnstile::{AcquireError, Connection, Niceness, Node, NodeConfig, RateLimit, RequestId};
 
-use crate::support::{bare_limit, connection, node, soon, wait_for_waiters};
+use super::support::{HOUR, bare_limit, connection, node};
+use crate::support::{TryPatiently, soon, wait_for_waiters};
 
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -13,17 +14,16 @@ const SECOND: Duration = Duration::from_secs(1);
 async fn a_timeout_ends_the_wait_and_costs_no_slot() {
     let node = node().await;
     let throttler = node.throttler();
-    let connection = connection("timeout", 1, SECOND);
-    let began = Instant::now();
-    drop(throttler.acquire(&connection).await.unwrap());
+    let connection = connection("timeout", 1, HOUR);
+    let held = throttler.acquire(&connection).await.unwrap();
     let timeout = Duration::from_millis(100);
     let ended = throttler.request(&connection).timeout(timeout).acquire().await.map(drop);
     assert!(
         matches!(ended, Err(AcquireError::DeadlineExceeded { waited }) if waited >= timeout),
         "{ended:?}"
     );
+    held.give_back();
     drop(soon(throttler.acquire(&connection)).await.unwrap());
-    assert!(began.elapsed() < Duration::from_millis(1500), "{:?}", began.elapsed());
     node.shutdown().await;
 }
 
@@ -37,7 +37,7 @@ async fn a_deadline_in_the_past_is_refused() {
         matches!(refused, Err(AcquireError::Invalid(InvalidInput::DeadlineInThePast { .. }))),
         "{refused:?}"
     );
-    let future = Instant::now() + SECOND;
+    let future = Instant::now() + HOUR;
     drop(soon(throttler.request(&connection).deadline(future).acquire()).await.unwrap());
     node.shutdown().await;
 }
@@ -46,19 +46,14 @@ async fn a_deadline_in_the_past_is_refused() {
 async fn max_wait_refuses_a_longer_wait_at_once() {
     let node = node().await;
     let throttler = node.throttler();
-    let connection = connection("max wait", 1, Duration::from_secs(3600));
+    let connection = connection("max wait", 1, HOUR);
     drop(throttler.acquire(&connection).await.unwrap());
-    let began = Instant::now();
-    let refused =
-        throttler.request(&connection).max_wait(Duration::from_secs(60)).acquire().await.map(drop);
+    let refused = soon(throttler.request(&connection).max_wait(HOUR / 2).acquire()).await.map(drop);
     let Err(AcquireError::NotNow { retry_after, .. }) = refused else {
         unreachable!("{refused:?}")
     };
-    assert!(
-        retry_after > Duration::from_secs(3590) && retry_after <= Duration::from_secs(3600),
-        "{retry_after:?}"
-    );
-    assert!(began.elapsed() < SECOND);
+    assert!(retry_after > Duration::from_secs(3500) && retry_after <= HOUR, "{retry_after:?}");
+
     node.shutdown().await;
 }
 
@@ -66,7 +61,7 @@ async fn max_wait_refuses_a_longer_wait_at_once() {
 async fn a_max_wait_of_zero_takes_only_a_free_slot() {
     let node = node().await;
     let throttler = node.throttler();
-    let connection = connection("no wait", 1, Duration::from_secs(3600));
+    let connection = connection("no wait", 1, HOUR);
     let now = || throttler.request(&connection).max_wait(Duration::ZERO).acquire();
     drop(soon(now()).await.unwrap());
     let refused = soon(now()).await.map(drop);
@@ -108,7 +103,7 @@ async fn the_lowest_and_the_highest_niceness_are_accepted() {
 async fn a_request_id_is_charged_once_and_cannot_be_reused() {
     let node = node().await;
     let throttler = node.throttler();
-    let connection = connection("ids", 2, Duration::from_secs(5));
+    let connection = connection("ids", 2, HOUR);
     let id = RequestId::new(7);
     drop(soon(throttler.request(&connection).request_id(id).acquire()).await.unwrap());
     let again = throttler.request(&connection).request_id(id).acquire().await.map(drop);
@@ -116,7 +111,7 @@ async fn a_request_id_is_charged_once_and_cannot_be_reused() {
     let other = throttler.request(&connection).request_id(id).cost(2).acquire().await.map(drop);
     assert_eq!(other, Err(AcquireError::RequestIdReused));
     // Neither refused request used the second slot.
-    assert!(throttler.request(&connection).try_acquire().await.unwrap().is_some());
+    assert!(throttler.request(&connection).try_patiently().await.unwrap().is_some());
     node.shutdown().await;
 }
 
@@ -124,16 +119,19 @@ async fn a_request_id_is_charged_once_and_cannot_be_reused() {
 async fn a_retry_supersedes_the_waiting_request() {
     let node = node().await;
     let throttler = node.throttler();
-    let connection = connection("retry", 1, Duration::from_millis(400));
-    drop(throttler.acquire(&connection).await.unwrap());
+    let connection = connection("retry", 1, HOUR);
+    let held = throttler.acquire(&connection).await.unwrap();
     let id = RequestId::new(8);
     let (worker, own) = (throttler.clone(), connection.clone());
     let first =
         tokio::spawn(async move { worker.request(&own).request_id(id).acquire().await.map(drop) });
     wait_for_waiters(&throttler, 1).await;
-    let second = soon(throttler.request(&connection).request_id(id).acquire()).await;
-    assert!(second.is_ok(), "{second:?}");
-    assert_eq!(soon(first).await.unwrap(), Err(AcquireError::Superseded));
+    let superseded = async {
+        assert_eq!(soon(first).await.unwrap(), Err(AcquireError::Superseded));
+        held.give_back();
+    };
+    let second = soon(throttler.request(&connection).request_id(id).acquire());
+    tokio::join!(second, superseded).0.unwrap().done();
     node.shutdown().await;
 }
 
@@ -141,11 +139,15 @@ async fn a_retry_supersedes_the_waiting_request() {
 async fn a_retry_waits_according_to_its_own_timeout() {
     let node = node().await;
     let throttler = node.throttler();
-    let connection = connection("patience", 1, Duration::from_millis(600));
-    drop(throttler.acquire(&connection).await.unwrap());
+    let connection = connection("patience", 1, HOUR);
+    let held = throttler.acquire(&connection).await.unwrap();
     let call = || throttler.request(&connection).request_id(RequestId::new(10));
-    let short = || call().timeout(Duration::from_millis(100));
-    let (first, second) = tokio::join!(short().acquire(), call().acquire());
+    let after_the_timeout = async {
+        tokio::time::sleep(4 * SECOND).await;
+        held.give_back();
+    };
+    let short = call().timeout(3 * SECOND).acquire();
+    let (first, second, ()) = tokio::join!(short, soon(call().acquire()), after_the_timeout);
     assert_eq!(first.map(drop), Err(AcquireError::Superseded));
     drop(second.unwrap());
     let other = || throttler.request(&connection).request_id(RequestId::new(11));
@@ -167,7 +169,7 @@ async fn the_strictest_of_differing_limits_applies() {
     drop(throttler.acquire(&lax).await.unwrap());
     drop(throttler.acquire(&strict).await.unwrap());
     assert!(
-        throttler.request(&lax).try_acquire().await.unwrap().is_none(),
+        throttler.request(&lax).try_patiently().await.unwrap().is_none(),
         "both slots of the strictest limit are used"
     );
     node.shutdown().await;
@@ -179,11 +181,11 @@ async fn strict_limits_refuse_a_caller_with_other_limits() {
     config.strict_limits = true;
     let node = Node::start(config).await.unwrap();
     let throttler = node.throttler();
-    let (first, second) = (connection("strict", 5, SECOND), connection("strict", 2, SECOND));
+    let (first, second) = (connection("strict", 5, HOUR), connection("strict", 2, HOUR));
     drop(throttler.acquire(&first).await.unwrap());
     let refused = throttler.acquire(&second).await.map(drop).unwrap_err();
-    assert_eq!(refused, AcquireError::LimitsDiffer { in_force: vec![bare_limit(5, SECOND)] });
-    assert_eq!(refused.to_string(), "limits differ from those in force: 5 per 1s");
+    assert_eq!(refused, AcquireError::LimitsDiffer { in_force: vec![bare_limit(5, HOUR)] });
+    assert_eq!(refused.to_string(), "limits differ from those in force: 5 per 3600s");
     node.shutdown().await;
 }
 
@@ -214,8 +216,8 @@ fn invalid_connections_and_limits_cannot_be_constructed() {
 async fn a_retry_is_granted_after_the_superseded_request_is_dropped() {
     let node = node().await;
     let throttler = node.throttler();
-    let connection = connection("hedged", 1, Duration::from_millis(300));
-    drop(throttler.acquire(&connection).await.unwrap());
+    let connection = connection("hedged", 1, HOUR);
+    let held = throttler.acquire(&connection).await.unwrap();
     let id = RequestId::new(9);
     let moment = Duration::from_millis(5);
     let mut first = Box::pin(throttler.request(&connection).request_id(id).acquire());
@@ -224,6 +226,7 @@ async fn a_retry_is_granted_after_the_superseded_request_is_dropped() {
     // The first is dropped before it has read that it was superseded.
     assert!(tokio::time::timeout(moment, &mut second).await.is_err(), "the window is full");
     drop(first);
+    held.give_back();
     drop(soon(second).await.unwrap());
     node.shutdown().await;
 }

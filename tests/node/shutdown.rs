@@ -5,9 +5,9 @@ use std::time::Duration;
 use tokio::runtime::Handle;
 use turnstile::{AcquireError, Node, NodeConfig, StopReason};
 
-use crate::support::{connection, eventually_within, soon, wait_for_waiters};
+use super::support::connection;
+use crate::support::{TryPatiently, eventually, soon, temporary_directory, wait_for_waiters};
 
-const SECOND: Duration = Duration::from_secs(1);
 const HOUR: Duration = Duration::from_secs(3600);
 
 fn running_tasks() -> usize {
@@ -17,12 +17,12 @@ fn running_tasks() -> usize {
 /// Waits until as many tasks run as before a test.
 async fn wait_for_tasks(before: usize) {
     let what = "all tasks have ended";
-    eventually_within(10 * SECOND, what, async || running_tasks() == before).await;
+    eventually(what, async || running_tasks() == before).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_dropped_node_fails_its_waiters_and_frees_its_directory() {
-    let parent = tempfile::tempdir().unwrap();
+    let parent = temporary_directory();
     let config = NodeConfig::on_disk(parent.path().join("data"));
     let before = running_tasks();
     let node = Node::start(config.clone()).await.unwrap();
@@ -37,7 +37,7 @@ async fn a_dropped_node_fails_its_waiters_and_frees_its_directory() {
     wait_for_tasks(before).await;
     let again = Node::start(config).await.unwrap();
     assert!(
-        again.throttler().request(&hourly).try_acquire().await.unwrap().is_none(),
+        again.throttler().request(&hourly).try_patiently().await.unwrap().is_none(),
         "the slot of this hour is still used"
     );
     again.shutdown().await;
@@ -45,7 +45,7 @@ async fn a_dropped_node_fails_its_waiters_and_frees_its_directory() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_shutdown_frees_the_directory_at_once() {
-    let parent = tempfile::tempdir().unwrap();
+    let parent = temporary_directory();
     let config = NodeConfig::on_disk(parent.path().join("data"));
     let before = running_tasks();
     for round in 0..40 {
@@ -63,7 +63,7 @@ async fn a_shutdown_frees_the_directory_at_once() {
 
 #[tokio::test]
 async fn a_cancelled_start_leaves_nothing_running() {
-    let parent = tempfile::tempdir().unwrap();
+    let parent = temporary_directory();
     let config = NodeConfig::on_disk(parent.path().join("data"));
     let before = running_tasks();
     for millis in [0, 1, 2, 5, 10, 20, 50, 100, 200] {
@@ -71,7 +71,7 @@ async fn a_cancelled_start_leaves_nothing_running() {
             tokio::time::timeout(Duration::from_millis(millis), Node::start(config.clone())).await;
         drop(cancelled);
         wait_for_tasks(before).await;
-        eventually_within(10 * SECOND, "the data directory is free", || async {
+        eventually("the data directory is free", || async {
             Node::start(config.clone()).await.is_ok()
         })
         .await;
@@ -81,7 +81,7 @@ async fn a_cancelled_start_leaves_nothing_running() {
 
 #[tokio::test]
 async fn a_node_stops_although_its_throttlers_still_exist() {
-    let parent = tempfile::tempdir().unwrap();
+    let parent = temporary_directory();
     let node = Node::start(NodeConfig::on_disk(parent.path().join("data"))).await.unwrap();
     let throttler = node.throttler();
     node.shutdown().await;

@@ -4,16 +4,29 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use tokio::task::JoinSet;
-use turnstile::{Node, NodeConfig, Throttler};
+use turnstile::{Connection, Node, NodeConfig, Throttler};
 
-use crate::support::{connection, eventually};
+use super::support::connection;
+use crate::support::{eventually, short_or_long, temporary_directory};
 
 const HOUR: Duration = Duration::from_secs(3600);
-const CONNECTIONS: usize = 15_000;
-/// Many slots for each connection, so that the log is much longer than the ledger. A snapshot is
-/// due when the log has a quarter to half of the ledger's size in memory.
-const SLOTS: u32 = 22;
+
 const MIB: u64 = 1 << 20;
+
+fn connections() -> usize {
+    short_or_long(5_000, 15_000)
+}
+
+/// Several slots for each connection, so that the log is much longer than the ledger. A snapshot is
+/// due when the log has a quarter to half of the ledger's size in memory.
+fn slots() -> u32 {
+    short_or_long(3, 22)
+}
+
+/// Its name is long, so that few connections make a large snapshot.
+fn numbered(name: usize) -> Connection {
+    connection(&format!("{name:x<250}"), slots(), HOUR)
+}
 
 /// Returns the total size of the files with this ending.
 fn total_bytes(directory: &Path, ending: &str) -> u64 {
@@ -24,9 +37,9 @@ fn total_bytes(directory: &Path, ending: &str) -> u64 {
         .sum()
 }
 
-/// The number of slots that connection `name` uses, out of [`SLOTS`] an hour.
+/// The number of slots that connection `name` uses, out of [`slots`] an hour.
 fn slots_used(name: usize) -> u32 {
-    SLOTS - u32::try_from(name % 3).unwrap()
+    slots() - u32::try_from(name % 2).unwrap()
 }
 
 /// Uses all connections with 100 tasks. Returns the longest time of one acquire.
@@ -36,15 +49,11 @@ async fn use_all(throttler: &Throttler) -> Duration {
         let throttler = throttler.clone();
         workers.spawn(async move {
             let mut longest = Duration::ZERO;
-            for name in (0..CONNECTIONS).skip(worker).step_by(100) {
-                for _ in 0..slots_used(name) {
+            for round in 0..slots() {
+                let names = (worker..connections()).step_by(100);
+                for name in names.filter(|name| round < slots_used(*name)) {
                     let began = Instant::now();
-                    drop(
-                        throttler
-                            .acquire(&connection(&format!("connection {name}"), SLOTS, HOUR))
-                            .await
-                            .unwrap(),
-                    );
+                    drop(throttler.acquire(&numbered(name)).await.unwrap());
                     longest = longest.max(began.elapsed());
                 }
             }
@@ -60,13 +69,13 @@ async fn check_all(throttler: &Throttler) {
     for worker in 0..100 {
         let throttler = throttler.clone();
         workers.spawn(async move {
-            for name in (0..CONNECTIONS).skip(worker).step_by(100) {
-                let connection = connection(&format!("connection {name}"), SLOTS, HOUR);
+            for name in (worker..connections()).step_by(100) {
+                let connection = numbered(name);
                 let mut left = 0;
-                while throttler.request(&connection).try_acquire().await.unwrap().is_some() {
+                while throttler.request(&connection).max_wait(HOUR / 2).acquire().await.is_ok() {
                     left += 1;
                 }
-                assert_eq!(left, SLOTS - slots_used(name), "{connection:?}");
+                assert_eq!(left, slots() - slots_used(name), "{connection:?}");
             }
         });
     }
@@ -75,7 +84,7 @@ async fn check_all(throttler: &Throttler) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn windows_survive_snapshots_under_load_and_a_restart() {
-    let parent = tempfile::tempdir().unwrap();
+    let parent = temporary_directory();
     let data = parent.path().join("data");
     let node = Node::start(NodeConfig::on_disk(&data)).await.unwrap();
     let longest = use_all(&node.throttler()).await;

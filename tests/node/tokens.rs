@@ -5,7 +5,8 @@ use std::time::Duration;
 use turnstile::client::ReconcileError;
 use turnstile::{AcquireError, Connection, Dimension, Node, NodeConfig};
 
-use crate::support::bare_limit;
+use super::support::bare_limit;
+use crate::support::{TryPatiently, temporary_directory};
 
 const HOUR: Duration = Duration::from_secs(3600);
 
@@ -24,7 +25,7 @@ async fn unused_tokens_are_refunded_and_overage_is_charged() {
     let (throttler, model) = (node.throttler(), model("gpt"));
     let first = throttler.request(&model).tokens(900).acquire().await.unwrap();
     assert!(
-        throttler.request(&model).tokens(101).try_acquire().await.unwrap().is_none(),
+        throttler.request(&model).tokens(101).try_patiently().await.unwrap().is_none(),
         "900 of 1,000 are estimated"
     );
     let reconciled = first.reconcile(300).await.unwrap();
@@ -35,14 +36,14 @@ async fn unused_tokens_are_refunded_and_overage_is_charged() {
     let second = throttler
         .request(&model)
         .tokens(700)
-        .try_acquire()
+        .try_patiently()
         .await
         .unwrap()
         .expect("300 of 1,000 are used");
     let reconciled = second.reconcile(2_000).await.unwrap();
     assert_eq!((reconciled.refunded.tokens, reconciled.overage.tokens), (0, 1_300));
     assert!(
-        throttler.request(&model).tokens(1).try_acquire().await.unwrap().is_none(),
+        throttler.request(&model).tokens(1).try_patiently().await.unwrap().is_none(),
         "more than the limit is used"
     );
     node.shutdown().await;
@@ -53,7 +54,7 @@ async fn a_missing_estimate_counts_as_one_token() {
     let node = Node::start(NodeConfig::in_memory()).await.unwrap();
     let (throttler, model) = (node.throttler(), model("gpt"));
     let unstated = throttler.acquire(&model).await.unwrap();
-    assert!(throttler.request(&model).tokens(1000).try_acquire().await.unwrap().is_none());
+    assert!(throttler.request(&model).tokens(1000).try_patiently().await.unwrap().is_none());
     assert_eq!(unstated.reconcile(500).await.unwrap().overage.tokens, 499);
     let over = throttler.request(&model).tokens(1001).acquire().await.unwrap_err();
     assert!(matches!(over, AcquireError::CostOverLimit { .. }), "{over}");
@@ -73,7 +74,7 @@ async fn input_and_output_tokens_can_have_separate_limits() {
         throttler
             .request(&claude)
             .input_output_tokens(100, 11)
-            .try_acquire()
+            .try_patiently()
             .await
             .unwrap()
             .is_none(),
@@ -85,7 +86,7 @@ async fn input_and_output_tokens_can_have_separate_limits() {
         throttler
             .request(&claude)
             .input_output_tokens(50, 80)
-            .try_acquire()
+            .try_patiently()
             .await
             .unwrap()
             .is_some()
@@ -111,7 +112,7 @@ async fn a_permit_needs_an_open_estimate_to_be_reconciled() {
 
 #[tokio::test]
 async fn reconciled_tokens_survive_a_restart() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let (node, model) =
         (Node::start(NodeConfig::on_disk(home.path())).await.unwrap(), model("gpt"));
     let permit = node.throttler().request(&model).tokens(900).acquire().await.unwrap();
@@ -119,7 +120,7 @@ async fn reconciled_tokens_survive_a_restart() {
     node.shutdown().await;
     let node = Node::start(NodeConfig::on_disk(home.path())).await.unwrap();
     let throttler = node.throttler();
-    assert!(throttler.request(&model).tokens(901).try_acquire().await.unwrap().is_none());
-    assert!(throttler.request(&model).tokens(900).try_acquire().await.unwrap().is_some());
+    assert!(throttler.request(&model).tokens(901).try_patiently().await.unwrap().is_none());
+    assert!(throttler.request(&model).tokens(900).try_patiently().await.unwrap().is_some());
     node.shutdown().await;
 }

@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use turnstile::{Node, NodeConfig};
 
-use crate::support::{connection, soon, wait_for_waiters};
+use super::support::connection;
+use crate::support::{soon, wait_for_waiters};
 
 const HOUR: Duration = Duration::from_secs(3600);
 

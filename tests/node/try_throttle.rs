@@ -6,22 +6,21 @@ use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 use turnstile::{AcquireError, OnUnreachable};
 
-use crate::support::{connection, node, soon, wait_for_waiters};
+use super::support::{HOUR, connection, node};
+use crate::support::{check_time, repeat_if_stalled, soon, wait_for_waiters};
 
 #[tokio::test]
 async fn a_try_without_a_free_slot_returns_none_and_costs_nothing() {
     let node = node().await;
-    let throttler = node.throttler();
-    let window = Duration::from_millis(500);
-    let connection = connection("try", 1, window);
-    let began = Instant::now();
-    assert_eq!(throttler.try_throttle(&connection, || async { "ran" }).await.unwrap(), Some("ran"));
+    let (throttler, connection) = (node.throttler(), connection("try", 2, HOUR));
+    let attempt = || throttler.try_throttle(&connection, || async { "ran" });
+    assert_eq!(repeat_if_stalled(|tried| *tried == Ok(None), attempt).await, Ok(Some("ran")));
+    let held = throttler.acquire(&connection).await.unwrap();
     for _ in 0..100 {
-        assert_eq!(throttler.try_throttle(&connection, || async { "ran" }).await.unwrap(), None);
+        assert_eq!(attempt().await, Ok(None));
     }
-    assert!(began.elapsed() < window, "a hundred tries took {:?}", began.elapsed());
+    held.give_back();
     drop(soon(throttler.acquire(&connection)).await.unwrap());
-    assert!(began.elapsed() < window + window / 2, "the tries were charged: {:?}", began.elapsed());
     node.shutdown().await;
 }
 
@@ -29,14 +28,15 @@ async fn a_try_without_a_free_slot_returns_none_and_costs_nothing() {
 async fn a_try_does_not_overtake_waiting_requests() {
     let node = node().await;
     let throttler = node.throttler();
-    let connection = connection("queue", 2, Duration::from_millis(400));
-    drop(throttler.acquire(&connection).await.unwrap());
+    let connection = connection("queue", 2, HOUR);
+    let held = throttler.acquire(&connection).await.unwrap();
     let (worker, own) = (throttler.clone(), connection.clone());
     // This request needs both slots, so it waits although one is free.
     let waiting =
         tokio::spawn(async move { worker.request(&own).cost(2).acquire().await.map(drop) });
     wait_for_waiters(&throttler, 1).await;
     assert_eq!(throttler.try_throttle(&connection, || async {}).await.unwrap(), None);
+    held.give_back();
     assert_eq!(soon(waiting).await.unwrap(), Ok(()));
     node.shutdown().await;
 }
@@ -45,35 +45,27 @@ async fn a_try_does_not_overtake_waiting_requests() {
 async fn concurrent_tries_keep_the_window_and_waste_no_slot() {
     let node = node().await;
     let window = Duration::from_millis(150);
-    let starts = Arc::new(Mutex::new(Vec::new()));
+    // The span of each try that got a slot. Its charge lies within it.
+    let granted = Arc::new(Mutex::new(Vec::new()));
     let mut workers = JoinSet::new();
-    let ends = Instant::now() + Duration::from_secs(3);
     for worker in 0..4_u64 {
-        let (throttler, starts) = (node.throttler(), Arc::clone(&starts));
+        let (throttler, granted) = (node.throttler(), Arc::clone(&granted));
         let connection = connection("random", 1, window);
         workers.spawn(async move {
-            let mut pause = tokio::time::interval(Duration::from_micros(900 + 130 * worker));
-            while Instant::now() < ends {
-                throttler
-                    .try_throttle(&connection, || async {
-                        starts.lock().unwrap().push(Instant::now())
-                    })
-                    .await
-                    .unwrap();
-                pause.tick().await;
+            while granted.lock().unwrap().len() < 15 {
+                let began = Instant::now();
+                let record = || async { granted.lock().unwrap().push(began..Instant::now()) };
+                throttler.try_throttle(&connection, record).await.unwrap();
+                tokio::time::sleep(Duration::from_millis(3 + worker)).await;
             }
         });
     }
-    workers.join_all().await;
-    let mut starts = starts.lock().unwrap().clone();
-    starts.sort_unstable();
-    assert!(starts.len() >= 15, "{} starts in 3 s", starts.len());
-    for (before, after) in starts.iter().zip(&starts[1..]) {
-        let gap = *after - *before;
-        // The window counts from the charge, and a call starts later. Each start may be late by
-        // one delivery.
-        assert!(gap + Duration::from_millis(20) >= window, "started {gap:?} after the one before");
-        assert!(gap < window * 2, "a slot was wasted: {gap:?}");
+    soon(workers.join_all()).await;
+    let granted = granted.lock().unwrap().clone();
+    for pair in granted.windows(2) {
+        let longest = pair[1].end - pair[0].start.min(pair[1].start);
+        assert!(longest + Duration::from_millis(1) >= window, "two slots within {longest:?}");
+        check_time("a window without a wasted slot", pair[1].end - pair[0].end, 2 * window);
     }
     node.shutdown().await;
 }

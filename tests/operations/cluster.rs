@@ -1,13 +1,16 @@
 //! A cluster of node processes that end with their test.
 
-use std::fs::File;
 use std::net::SocketAddr;
-use std::path::PathBuf;
+
 use std::process::Stdio;
 
 use tempfile::TempDir;
 
-use crate::support::{KillOnDrop, Scrape, cluster_node, eventually, free_addresses, get};
+use super::support::Scrape;
+use crate::support::{
+    ServerProcess, cluster_node, eventually, free_addresses, get, temporary_directory,
+    wait_until_complete,
+};
 
 /// A cluster of nodes, which are numbered from 0.
 pub(crate) struct Cluster {
@@ -15,7 +18,8 @@ pub(crate) struct Cluster {
     /// The address of each node for clients.
     pub(crate) addresses: Vec<SocketAddr>,
     peers: Vec<SocketAddr>,
-    processes: Vec<Option<KillOnDrop>>,
+    /// The latest process of each node, which may have ended.
+    processes: Vec<Option<ServerProcess>>,
 }
 
 impl Cluster {
@@ -25,7 +29,7 @@ impl Cluster {
         let (addresses, peers) = addresses.split_at(count);
         let processes = (0..count).map(|_| None).collect();
         Self {
-            home: tempfile::tempdir().unwrap(),
+            home: temporary_directory(),
             addresses: addresses.to_vec(),
             peers: peers.to_vec(),
             processes,
@@ -46,10 +50,7 @@ impl Cluster {
         let listen = self.addresses[index].to_string();
         let mut command = cluster_node(&data, &listen, &self.peers, index);
         command.args(["--log-format", "json", "--until-input-ends"]);
-        let log = File::options().create(true).append(true).open(self.log_path(index)).unwrap();
-        self.processes[index] = Some(KillOnDrop(
-            command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(log).spawn().unwrap(),
-        ));
+        self.processes[index] = Some(ServerProcess::spawn(command.stdin(Stdio::piped())));
     }
 
     /// Waits until each node is ready and reaches all others.
@@ -64,27 +65,24 @@ impl Cluster {
             })
             .await;
         }
+        wait_until_complete(&self.addresses).await;
     }
 
     /// Kills a node with SIGKILL.
     pub(crate) fn kill(&mut self, index: usize) {
-        drop(self.processes[index].take());
+        self.processes[index].as_mut().unwrap().kill();
     }
 
     /// Closes the standard input of a node, and waits until it exits.
     pub(crate) async fn stop(&mut self, index: usize) {
-        let mut process = self.processes[index].take().unwrap();
-        drop(process.0.stdin.take());
-        eventually("the node ends", async || process.0.try_wait().unwrap().is_some()).await;
+        let node = self.processes[index].as_mut().unwrap();
+        drop(node.process.0.stdin.take());
+        eventually("the node ends", async || node.has_ended()).await;
     }
 
-    fn log_path(&self, index: usize) -> PathBuf {
-        self.home.path().join(format!("{index}.log"))
-    }
-
-    /// Returns all log lines of a node.
+    /// Returns the log of a node since its latest start.
     pub(crate) fn read_log(&self, index: usize) -> String {
-        std::fs::read_to_string(self.log_path(index)).unwrap()
+        self.processes[index].as_ref().unwrap().log()
     }
 }
 

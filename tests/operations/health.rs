@@ -8,10 +8,10 @@ use turnstile::api::v1::admin_service_client::AdminServiceClient;
 use turnstile::api::{self, ApiServices, v1};
 use turnstile::{Connection, Node, NodeConfig, RateLimit, Throttler};
 
-use crate::cluster::{Cluster, is_up};
+use super::cluster::{Cluster, is_up};
+use super::support::{HOUR, SECOND, client, problem_reason};
 use crate::support::{
-    HOUR, SECOND, acquire, client, connect, eventually, get, problem_reason, send_request, soon,
-    try_request,
+    acquire, connect, eventually, get, send_request, soon, subscribe, try_request,
 };
 
 #[tokio::test]
@@ -39,11 +39,11 @@ async fn a_starting_node_is_live_but_not_ready() {
     cluster.wait_until_connected().await;
     assert_eq!(get(first, "/startz").await.json(), json!({ "status": "ok" }));
     // The same client still works. Its connection was opened while the node was starting.
-    let mut granted = None;
-    while granted.is_none() {
-        granted = soon(early_client.try_acquire(try_request(acquire("early", 1, HOUR)))).await.ok();
-    }
-    assert_eq!(granted.unwrap().into_inner().outcome(), v1::Outcome::Granted);
+    eventually("the client gets a slot", async || {
+        let tried = early_client.try_acquire(try_request(acquire("early", 1, HOUR))).await;
+        tried.is_ok_and(|tried| tried.into_inner().outcome() == v1::Outcome::Granted)
+    })
+    .await;
 }
 
 #[tokio::test]
@@ -52,11 +52,8 @@ async fn a_node_without_a_quorum_is_live_but_not_ready() {
     let first = cluster.addresses[0];
     let head = send_request(first, "HEAD", "/readyz", &[], b"").await;
     assert_eq!((head.status, head.body.as_str()), (200, ""));
-    // After the loss of one node, the others stay ready.
     cluster.kill(1);
-    for _ in 0..200 {
-        assert_eq!(get(first, "/readyz").await.status, 200, "after the death of one of three");
-    }
+    eventually("two of three are ready", async || get(first, "/readyz").await.status == 200).await;
 
     cluster.kill(2);
     eventually("it is not ready", || async { get(first, "/readyz").await.status == 503 }).await;
@@ -108,12 +105,13 @@ async fn a_client_with_one_address_warns_with_the_message_of_its_isolated_node()
     let log = tempfile::NamedTempFile::new().unwrap();
     let subscriber = tracing_subscriber::fmt().with_max_level(tracing::Level::WARN);
     let subscriber = subscriber.with_ansi(false).with_writer(log.reopen().unwrap());
-    let _logging = tracing::subscriber::set_default(subscriber.finish());
+    let _logging = subscribe(subscriber.finish());
     let read_log = || std::fs::read_to_string(log.path()).unwrap();
 
     let mut cluster = Cluster::started(3).await;
     let first = cluster.addresses[0];
-    let throttler = soon(Throttler::connect([first.to_string()]).into_future()).await.unwrap();
+    let throttler =
+        soon(Throttler::connect([first.to_string()]).timeout(HOUR).into_future()).await.unwrap();
     cluster.kill(1);
     cluster.kill(2);
     let connection = Connection::new("test", "waits", RateLimit::new(1, HOUR).unwrap()).unwrap();
@@ -125,4 +123,18 @@ async fn a_client_with_one_address_warns_with_the_message_of_its_isolated_node()
     cluster.start(1);
     soon(waiting).await.unwrap().unwrap();
     assert_eq!(read_log().matches(&warning).count(), 1, "{}", read_log());
+}
+
+mod timed {
+    use super::{Cluster, get};
+
+    /// The election must end before the others miss their quorum.
+    #[tokio::test]
+    async fn the_others_stay_ready_after_the_loss_of_one_node() {
+        let mut cluster = Cluster::started(3).await;
+        cluster.kill(1);
+        for _ in 0..200 {
+            assert_eq!(get(cluster.addresses[0], "/readyz").await.status, 200);
+        }
+    }
 }

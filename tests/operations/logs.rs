@@ -3,12 +3,14 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::net::SocketAddr;
 
 use serde::de::{Deserialize, Deserializer, Error as _, MapAccess, Visitor};
 use serde_json::Value;
 
-use crate::cluster::Cluster;
-use crate::support::{HOUR, acquire, client, eventually, get, soon, try_request};
+use super::cluster::Cluster;
+use super::support::{HOUR, client};
+use crate::support::{acquire, eventually, get, try_over_grpc};
 
 /// A JSON object without duplicate names.
 struct LogLine(BTreeMap<String, Value>);
@@ -66,38 +68,40 @@ fn with_message<'a>(lines: &'a [LogLine], message: &str) -> Vec<&'a LogLine> {
     lines.iter().filter(|line| line.text("message").starts_with(message)).collect()
 }
 
-#[tokio::test]
-async fn cluster_events_are_logged_once_and_calls_are_not() {
-    let mut cluster = Cluster::started(3).await;
-    let first = cluster.addresses[0];
-    let mut caller = client(first).await;
+/// Tries each of 30 connections with a limit of `count` an hour.
+async fn try_all(address: SocketAddr, count: u32) {
+    let caller = client(address).await;
     for name in 0..30 {
-        for count in [2, 3] {
-            soon(caller.try_acquire(try_request(acquire(
-                &format!("connection {name}"),
-                count,
-                HOUR,
-            ))))
-            .await
-            .unwrap();
-        }
+        try_over_grpc(&caller, acquire(&format!("connection {name}"), count, HOUR)).await;
     }
-    let before: usize = (0..3).map(|index| log_lines(&cluster, index).len()).sum();
-    for call in 0..300 {
-        let name = format!("connection {}", call % 30);
-        soon(caller.try_acquire(try_request(acquire(&name, 2 + call % 2, HOUR)))).await.unwrap();
+}
+
+/// With one node, because a busy machine causes events in a larger cluster.
+#[tokio::test]
+async fn differing_limits_are_logged_once_and_calls_are_not() {
+    let cluster = Cluster::started(1).await;
+    for count in [2, 3] {
+        try_all(cluster.addresses[0], count).await;
     }
-    let after: Vec<_> = (0..3).map(|index| log_lines(&cluster, index)).collect();
-    assert_eq!(after.iter().map(Vec::len).sum::<usize>(), before, "300 calls are not logged");
-    let differing: Vec<_> = after
-        .iter()
-        .flat_map(|lines| with_message(lines, "callers state different limits"))
-        .collect();
+    let before = log_lines(&cluster, 0).len();
+    for count in [2, 3].repeat(5) {
+        try_all(cluster.addresses[0], count).await;
+    }
+    let after = log_lines(&cluster, 0);
+    assert_eq!(after.len(), before, "300 calls are not logged: {}", cluster.read_log(0));
+    let differing = with_message(&after, "callers state different limits");
     assert_eq!(differing.len(), 30, "once for each connection");
     assert!(
         differing.iter().all(|line| line.has(&["key", "limits"]) && line.text("level") == "WARN")
     );
-    for lines in &after {
+}
+
+#[tokio::test]
+async fn cluster_events_are_logged() {
+    let mut cluster = Cluster::started(3).await;
+    let first = cluster.addresses[0];
+    try_all(first, 2).await;
+    for lines in &[0, 1, 2].map(|index| log_lines(&cluster, index)) {
         assert_eq!(
             with_message(lines, "serving")
                 .iter()
@@ -118,20 +122,9 @@ async fn cluster_events_are_logged_once_and_calls_are_not() {
     }
 
     cluster.kill(2);
-    let gone = |lines: &[LogLine]| {
-        with_message(lines, "the owners of connections have changed")
-            .iter()
-            .filter(|line| !line.text("left").is_empty())
-            .count()
-    };
-    eventually("the change of owners is logged", || async { gone(&log_lines(&cluster, 0)) == 1 })
-        .await;
+    wait_until_left(&cluster, 2).await;
     // The new owners load the connections of the third node, and return them when it is back.
-    for name in 0..30 {
-        soon(caller.try_acquire(try_request(acquire(&format!("connection {name}"), 2, HOUR))))
-            .await
-            .unwrap();
-    }
+    try_all(first, 2).await;
     cluster.start(2);
     cluster.wait_until_connected().await;
     let moved = |index: usize| {
@@ -152,16 +145,17 @@ async fn cluster_events_are_logged_once_and_calls_are_not() {
             "{message}"
         );
     }
-    eventually("the ring without the drained node is logged", || async {
-        with_message(&log_lines(&cluster, 0), "the owners of connections have changed")
-            .iter()
-            .any(|line| line.text("left") == node_id(&ended))
-    })
-    .await;
+    wait_until_left(&cluster, 1).await;
     assert_eq!(get(first, "/livez").await.status, 200);
 }
 
-/// Returns the id of the node that wrote this log.
-fn node_id(lines: &[LogLine]) -> String {
-    with_message(lines, "serving")[0].text("node").to_owned()
+/// Waits until node 0 has logged a ring without the node at `index`.
+async fn wait_until_left(cluster: &Cluster, index: usize) {
+    let id = with_message(&log_lines(cluster, index), "serving")[0].text("node").to_owned();
+    eventually("the change of owners is logged", async || {
+        let lines = log_lines(cluster, 0);
+        let changes = with_message(&lines, "the owners of connections have changed");
+        changes.iter().any(|line| line.text("left").contains(&id))
+    })
+    .await;
 }

@@ -2,13 +2,14 @@
 
 use std::io::{Read as _, Write as _};
 use std::net::{SocketAddr, TcpStream};
-use std::process::{Child, Command, Stdio};
+use std::path::Path;
+use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures_util::future::join_all;
 use hyper_util::rt::TokioIo;
-use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
@@ -18,26 +19,19 @@ use tonic_health::pb::HealthCheckRequest;
 use tonic_health::pb::health_check_response::ServingStatus;
 use tonic_health::pb::health_client::HealthClient;
 
-use crate::certificates::Authority;
-use crate::cluster::is_up;
+use super::support::{HOUR, client, problem_reason};
 use crate::support::{
-    HOUR, KillOnDrop, acquire, acquire_request, client, eventually, free_addresses, get,
-    problem_reason, soon,
+    Authority, ServerProcess, Tool, acquire, acquire_request, eventually, get, is_timed,
+    raise_descriptor_limit, soon, temporary_directory, turnstile,
 };
 
-/// Starts a node with a hard limit on open descriptors. It must raise its soft limit itself. It
-/// exits when its standard input is closed.
-fn start_node(descriptors: u32, address: SocketAddr, home: &std::path::Path) -> Child {
-    node_command(descriptors, address, home).spawn().unwrap()
-}
-
-fn node_command(descriptors: u32, address: SocketAddr, home: &std::path::Path) -> Command {
-    let (listen, data) = (address.to_string(), home.join("data"));
-    let mut command = Command::new("sh");
-    command.args(["-c", &format!("ulimit -n {descriptors} && ulimit -Sn 64 && exec \"$@\""), "sh"]);
-    command.args([env!("CARGO_BIN_EXE_turnstile"), "node", "--log", "error"]);
-    command.args(["--until-input-ends", "--listen", &listen, "--data"]).arg(data);
-    command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::piped());
+/// The command for a node with a hard limit on open descriptors. It must raise its soft limit
+/// itself. It exits when its standard input is closed.
+fn node_command(descriptors: u32, home: &Path) -> Command {
+    let mut node = turnstile(&["node", "--until-input-ends", "--listen=127.0.0.1:0", "--data"]);
+    let limits = Tool::after(&format!("ulimit -n {descriptors} && ulimit -Sn 64"));
+    let mut command = limits.wrap(node.arg(home.join("data")));
+    command.stdin(Stdio::piped());
     command
 }
 
@@ -55,13 +49,10 @@ fn connect_idle_client(address: SocketAddr) -> Option<TcpStream> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn idle_clients_at_the_maximum_affect_neither_calls_nor_health() {
-    let home = tempfile::tempdir().unwrap();
-    let address = free_addresses(1)[0];
-    let mut node = start_node(256, address, home.path());
-    eventually("the node serves", || async {
-        is_up(address).await && get(address, "/readyz").await.status == 200
-    })
-    .await;
+    let home = temporary_directory();
+    let mut node = ServerProcess::start(&mut node_command(256, home.path()));
+    let address = node.address();
+    eventually("the node is ready", async || get(address, "/readyz").await.status == 200).await;
     let mut caller = client(address).await;
     let idle: Vec<TcpStream> = std::iter::from_fn(|| connect_idle_client(address)).collect();
     assert!(
@@ -77,14 +68,14 @@ async fn idle_clients_at_the_maximum_affect_neither_calls_nor_health() {
     drop(idle);
     eventually("there is room again", || async { get(address, "/v1/cluster").await.status == 200 })
         .await;
-    drop((caller, node.stdin.take()));
-    assert!(node.wait().unwrap().success());
+    drop((caller, node.process.0.stdin.take()));
+    assert!(node.wait().success());
 }
 
 #[test]
 fn a_node_with_too_few_descriptors_reports_how_many_it_needs() {
-    let home = tempfile::tempdir().unwrap();
-    let output = start_node(64, free_addresses(1)[0], home.path()).wait_with_output().unwrap();
+    let home = temporary_directory();
+    let output = node_command(64, home.path()).output().unwrap();
     let stderr = String::from_utf8_lossy(&output.stderr);
     let expected = "this process may open 64 files and connections; a node needs at least 128: \
                     raise the limit with `ulimit -n 128`";
@@ -125,9 +116,12 @@ impl Port {
         (&start == b"HTTP/1.1 200").then_some(stream)
     }
 
-    async fn check_health(&self) {
+    /// Whether all probes succeed. One that stalls loses its connection to the idle clients.
+    async fn is_healthy(&self) -> bool {
         for path in ["/livez", "/readyz", "/startz"] {
-            assert!(self.get(path).await.is_some(), "{path}");
+            if self.get(path).await.is_none() {
+                return false;
+            }
         }
         let port = self.clone();
         let connector = tower::service_fn(move |_| {
@@ -135,8 +129,9 @@ impl Port {
             async move { port.connect().await.map(TokioIo::new) }
         });
         let channel = Endpoint::from_static("http://node").connect_with_connector(connector).await;
-        let health = HealthClient::new(channel.unwrap()).check(HealthCheckRequest::default()).await;
-        assert_eq!(health.unwrap().into_inner().status(), ServingStatus::Serving);
+        let Ok(channel) = channel else { return false };
+        let health = HealthClient::new(channel).check(HealthCheckRequest::default()).await;
+        health.is_ok_and(|health| health.into_inner().status() == ServingStatus::Serving)
     }
 }
 
@@ -152,21 +147,25 @@ fn tls_connector(ca: &Authority) -> TlsConnector {
 }
 
 /// 1,100 clients at `ulimit -n 1024`: 768 have the regular connections, and 332 come after them.
-async fn check_health_behind_idle_clients(has_tls: bool) {
-    let limit = getrlimit(Resource::Nofile);
-    setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, ..limit }).unwrap();
-    let (home, address) = (tempfile::tempdir().unwrap(), free_addresses(1)[0]);
+///
+/// On an idle machine, each first probe must succeed, and soon. A busy one gets a quarter of these
+/// numbers, because the first connections would time out before the last handshake.
+async fn check_health_behind_idle_clients(has_tls: bool, is_idle: bool) {
+    raise_descriptor_limit();
+    let home = temporary_directory();
     let ca = Authority::new(home.path(), "ca");
-    let mut command = node_command(1024, address, home.path());
+    let quarters = if is_idle { 4 } else { 1 };
+    let mut command = node_command(quarters * 256, home.path());
     if has_tls {
         let [cert, key] = ca.issue("node", &["127.0.0.1"]);
         command.args(["--tls-cert", &cert, "--tls-key", &key]);
     }
-    let _node = KillOnDrop(command.spawn().unwrap());
+    let node = ServerProcess::start(&mut command);
+    let address = node.address();
     let port = Port { address, tls: has_tls.then(|| tls_connector(&ca)) };
     eventually("the node serves", || async { port.get("/readyz").await.is_some() }).await;
     let mut regular = Vec::new();
-    for _ in 0..768 / 32 {
+    for _ in 0..quarters * 192 / 32 {
         regular.extend(soon(join_all((0..32).map(|_| port.get("/livez")))).await);
     }
 
@@ -174,22 +173,27 @@ async fn check_health_behind_idle_clients(has_tls: bool) {
     let http2: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0";
     for (idle_port, first_bytes) in [(&without_handshake, &[][..]), (&port, http2)] {
         let began = Instant::now();
-        let idle = soon(join_all((0..332).map(|_| idle_port.send(first_bytes)))).await;
-        soon(port.check_health()).await;
+        let idle = soon(join_all((0..quarters * 83).map(|_| idle_port.send(first_bytes)))).await;
+        if !soon(port.is_healthy()).await {
+            assert!(!is_idle, "a probe has failed");
+            eventually("the probes succeed", async || port.is_healthy().await).await;
+        }
         // It takes a tenth of this on an idle machine. If idle clients kept their reserved
         // connections for their whole lifetime, it would take 9 s.
-        assert!(began.elapsed() < Duration::from_secs(5), "{:?}", began.elapsed());
+        assert!(began.elapsed() < Duration::from_secs(5) || !is_idle, "{:?}", began.elapsed());
         drop(idle);
     }
     assert!(port.get("/v1/cluster").await.is_none(), "all regular connections are still taken");
 }
 
 #[tokio::test]
-async fn health_checks_do_not_wait_for_idle_clients() {
-    check_health_behind_idle_clients(false).await;
+async fn health_checks_with_tls_succeed_behind_idle_clients() {
+    check_health_behind_idle_clients(true, is_timed()).await;
 }
 
-#[tokio::test]
-async fn health_checks_with_tls_do_not_wait_for_idle_clients() {
-    check_health_behind_idle_clients(true).await;
+mod timed {
+    #[tokio::test]
+    async fn health_checks_do_not_wait_for_idle_clients() {
+        super::check_health_behind_idle_clients(false, true).await;
+    }
 }

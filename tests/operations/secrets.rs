@@ -1,7 +1,7 @@
 //! Keys and certificates as people save them, and what errors and logs show.
 
 use std::fs;
-use std::path::Path;
+
 use std::process::{Command, Output};
 
 use rcgen::date_time_ymd;
@@ -9,13 +9,16 @@ use serde_json::json;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpListener;
 
-use crate::certificates::Authority;
-use crate::support::{ServerProcess, eventually, send_request, turnstile};
+use crate::support::{
+    Authority, ServerProcess, eventually, memory_node, send_request, temporary_directory, turnstile,
+};
 
 const EXPIRY: &str = "turnstile_certificate_expiry_timestamp_seconds";
 
 fn node_with([cert, key]: &[String; 2]) -> Command {
-    turnstile(&["node", "--memory", "--listen=127.0.0.1:0", "--tls-cert", cert, "--tls-key", key])
+    let mut command = memory_node();
+    command.args(["--tls-cert", cert, "--tls-key", key]);
+    command
 }
 
 fn printed(Output { stdout, stderr, .. }: Output) -> String {
@@ -31,7 +34,7 @@ fn curl(node: &ServerProcess, path: &str, ca: &Authority) -> String {
 
 #[test]
 fn no_error_has_the_content_of_a_key() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let [cert, path] = Authority::new(home.path(), "ca").issue("node", &["127.0.0.1"]);
     let key = fs::read_to_string(&path).unwrap();
     let secret = key.lines().nth(2).unwrap();
@@ -73,7 +76,7 @@ fn no_error_has_the_content_of_a_key() {
 
 #[test]
 fn a_bundle_keeps_each_ca_however_it_was_saved() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let [ca, other] = ["ca", "other"].map(|name| Authority::new(home.path(), name));
     let node = ServerProcess::start(&mut node_with(&ca.issue("node", &["127.0.0.1"])));
     let [own, other] = [ca, other].map(|ca| fs::read_to_string(ca.file()).unwrap());
@@ -96,8 +99,8 @@ fn a_bundle_keeps_each_ca_however_it_was_saved() {
 
 #[test]
 fn https_to_a_node_without_tls_names_the_cause() {
-    let home = tempfile::tempdir().unwrap();
-    let node = ServerProcess::start(&mut turnstile(&["node", "--memory", "--listen=127.0.0.1:0"]));
+    let home = temporary_directory();
+    let node = ServerProcess::start(&mut memory_node());
     let (address, ca) = (format!("https://{}", node.address()), Authority::new(home.path(), "ca"));
     let output = turnstile(&["status", "--node", &address, "--tls-ca", &ca.file()]).output();
     let printed = printed(output.unwrap());
@@ -106,21 +109,19 @@ fn https_to_a_node_without_tls_names_the_cause() {
 
 #[tokio::test]
 async fn an_expired_certificate_does_not_replace_a_valid_one() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let ca = Authority::new(home.path(), "ca");
     let issue = |year| {
         let not_after = date_time_ymd(year, 1, 1);
         let files = ca.issue_with("node", &["127.0.0.1"], |params| params.not_after = not_after);
         (files, format!("{EXPIRY} {}\n", not_after.unix_timestamp()))
     };
-    let ((files, first), log) = (issue(2200), home.path().join("log"));
-    let mut command = node_with(&files);
-    let node =
-        ServerProcess::start(command.arg("--log=warn").stderr(fs::File::create(&log).unwrap()));
+    let (files, first) = issue(2200);
+    let node = ServerProcess::start(&mut node_with(&files));
     issue(2020);
     eventually("the certificate is refused", async || {
         assert!(curl(&node, "/metrics", &ca).contains(&first));
-        fs::read_to_string(&log).unwrap().contains("has expired: renew it")
+        node.log().contains("has expired: renew it")
     })
     .await;
     let (_, renewed) = issue(2300);
@@ -130,7 +131,7 @@ async fn an_expired_certificate_does_not_replace_a_valid_one() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_with_tls_rewrites_links_to_https() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let ca = Authority::new(home.path(), "ca");
     let platform = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}", platform.local_addr().unwrap());
@@ -152,10 +153,7 @@ async fn a_node_with_tls_rewrites_links_to_https() {
 
 #[tokio::test]
 async fn the_text_of_a_caller_cannot_control_the_log_or_a_terminal() {
-    let home = tempfile::tempdir().unwrap();
-    let log = home.path().join("log");
-    let mut command = turnstile(&["node", "--memory", "--listen=127.0.0.1:0", "--log=debug"]);
-    let node = ServerProcess::start(command.stderr(fs::File::create(&log).unwrap()));
+    let node = ServerProcess::start(memory_node().arg("--log=debug"));
     let name = "a\nERROR forged\u{1b}[2J\u{202e}";
     for count in [1, 2] {
         let limit = json!({ "requestCount": count, "windowSeconds": 3600 });
@@ -163,9 +161,9 @@ async fn the_text_of_a_caller_cannot_control_the_log_or_a_terminal() {
         let kind = ["Content-Type: application/json"];
         send_request(node.address(), "POST", "/v1/try", &kind, body.as_bytes()).await;
     }
-    let logged = |log: &Path| fs::read_to_string(log).unwrap();
-    eventually("the name is logged", async || logged(&log).contains("forged")).await;
-    let mut texts = vec![logged(&log)];
+
+    eventually("the name is logged", async || node.log().contains("forged")).await;
+    let mut texts = vec![node.log()];
     let key = ["--platform", name, "--connection", name];
     for args in [
         [&["limits", "set", "--limit=1/1h"][..], &key].concat(),

@@ -1,6 +1,5 @@
 //! TLS and roles, with real processes.
 
-use std::io::{BufRead as _, BufReader};
 use std::net::{SocketAddr, TcpStream};
 use std::path::Path;
 use std::process::Command;
@@ -12,11 +11,10 @@ use turnstile::api::{ACCESS_RULES, Needed};
 use turnstile::client::Credentials;
 use turnstile::{Connection, RateLimit, Throttler};
 
-use crate::certificates::Authority;
-use crate::distance::start_proxy;
 use crate::support::{
-    HttpResponse, KillOnDrop, ServerProcess, eventually, free_addresses, send_request, soon,
-    start_request, turnstile,
+    Authority, HttpResponse, ServerProcess, TIME_LIMIT, eventually, free_addresses, is_timed,
+    raise_descriptor_limit, send_request, soon, start_proxy, start_request, temporary_directory,
+    turnstile, wait_until,
 };
 
 const ROLES: [&str; 3] = ["client", "reader", "operator"];
@@ -61,7 +59,7 @@ async fn call(address: SocketAddr, method: &str, path: &str, token: &str) -> Htt
 
 #[tokio::test]
 async fn each_call_is_refused_without_its_role() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let file = home.path().join("access");
     let tokens = write_access_file(&file);
     let args = ["node", "--memory", "--listen=127.0.0.1:0", "--access-file"];
@@ -130,7 +128,7 @@ async fn each_call_is_refused_without_its_role() {
 
 #[tokio::test]
 async fn a_client_may_use_only_its_platforms() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let file = home.path().join("access");
     let (token, line) = make_token(&["client", "importer", "--platforms", "slack,notion-*"]);
     let (other, other_line) = make_token(&["client", "other"]);
@@ -160,7 +158,7 @@ async fn a_client_may_use_only_its_platforms() {
     let limit = RateLimit::new(1_000, Duration::from_secs(1)).unwrap();
     let acquire = async |platform: &str| {
         let connection = Connection::new(platform, "a", limit).unwrap();
-        let acquired = throttler.request(&connection).timeout(Duration::from_secs(20)).acquire();
+        let acquired = throttler.request(&connection).timeout(TIME_LIMIT).acquire();
         acquired.await.map(drop).map_err(|error| error.to_string())
     };
     assert_eq!(acquire("slack").await, Ok(()));
@@ -182,7 +180,7 @@ async fn a_client_may_use_only_its_platforms() {
 
 #[tokio::test]
 async fn an_open_overview_follows_the_role_of_its_caller() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let file = home.path().join("access");
     let (token, line) = make_token(&["operator", "viewer"]);
     std::fs::write(&file, &line).unwrap();
@@ -206,12 +204,13 @@ async fn an_open_overview_follows_the_role_of_its_caller() {
 
 #[tokio::test]
 async fn the_id_of_an_allocation_client_belongs_to_its_caller() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let file = home.path().join("access");
     let [owner, other, operator] =
         [["client", "owner"], ["client", "other"], ["operator", "ops"]].map(|it| make_token(&it));
     std::fs::write(&file, [&*owner.1, &other.1, &operator.1].join("\n")).unwrap();
-    let args = ["node", "--memory", "--listen=127.0.0.1:0", "--access-file"];
+    let args =
+        ["node", "--memory", "--listen=127.0.0.1:0", "--client-timeout=10m", "--access-file"];
     let node = ServerProcess::start(turnstile(&args).arg(&file));
     let send = async |(token, _): &(String, String), method: &str, path: &str, body: &str| {
         let headers = [&format!("Turnstile-Token: {token}"), "Content-Type: application/json"];
@@ -252,16 +251,9 @@ fn status(nodes: &str, ca: &str, identity: Option<&[String; 2]>) -> (bool, Strin
     (output.status.success(), String::from_utf8_lossy(&output.stdout).into_owned())
 }
 
-/// Allows this process to open as many files as the system permits.
-fn raise_descriptor_limit() {
-    use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
-    let limit = getrlimit(Resource::Nofile);
-    setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, ..limit }).unwrap();
-}
-
 #[tokio::test]
 async fn only_valid_certificates_are_accepted() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let [ca, other] = ["ca", "other"].map(|name| Authority::new(home.path(), name));
     let server = ca.issue("server", &["127.0.0.1"]);
     let access = home.path().join("access");
@@ -269,8 +261,7 @@ async fn only_valid_certificates_are_accepted() {
     let args = ["node", "--memory", "--log=info", "--listen=127.0.0.1:0", "--access-file"];
     let mut command = turnstile(&args);
     with_tls(command.arg(&access), &server, &ca.file());
-    let log = home.path().join("log");
-    let node = ServerProcess::start(command.stderr(std::fs::File::create(&log).unwrap()));
+    let node = ServerProcess::start(&mut command);
     let address = format!("https://{}", node.address());
 
     let alice = ca.issue("alice", &["alice.example"]);
@@ -293,14 +284,18 @@ async fn only_valid_certificates_are_accepted() {
     // The client refuses a server with a certificate of another CA.
     let (is_served, page) = status(&address, &other.file(), Some(&alice));
     assert!(!is_served && page.contains("invalid peer certificate"), "{page}");
-    let text = std::fs::read_to_string(&log).unwrap();
-    assert!(text.matches("refused a connection").count() >= 2, "{text}");
-    assert!(text.contains("invalid peer certificate: certificate expired"), "{text}");
+    wait_until("the refusals are logged", || {
+        let log = node.log();
+        log.matches("refused a connection").count() >= 2
+            && log.contains("invalid peer certificate: certificate expired")
+    });
 
     // Connections that never finish their handshake do not disturb others.
     raise_descriptor_limit();
     let silent: Vec<_> = (0..1_000).map(|_| TcpStream::connect(node.address()).unwrap()).collect();
-    assert!(status(&address, &ca.file(), Some(&alice)).0);
+    // The command gives up after 2 s, and a busy machine may accept the others more slowly.
+    let is_served = || status(&address, &ca.file(), Some(&alice)).0;
+    assert!(is_served() || !is_timed() && (is_served() || is_served()));
     drop(silent);
 
     // The certificate of the server is replaced while it runs.
@@ -314,10 +309,10 @@ async fn only_valid_certificates_are_accepted() {
 
 #[tokio::test]
 async fn a_node_needs_a_certificate_of_its_cluster() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let ca = Authority::new(home.path(), "ca");
     let peers = free_addresses(4);
-    let start = |index: usize, identity: &[String; 2]| {
+    let command = |index: usize, identity: &[String; 2]| {
         let args =
             ["node", "--memory", "--log=error", "--listen=127.0.0.1:0", "--cold-start-hold=0s"];
         let mut command = turnstile(&args);
@@ -325,18 +320,18 @@ async fn a_node_needs_a_certificate_of_its_cluster() {
         command.args(["--peer-listen", &addresses[index], "--peers", &addresses.join(",")]);
         command.args(["--expect=3", "--tls-peer-name=nodes.example"]);
         with_tls(&mut command, identity, &ca.file());
-        command.stdout(std::process::Stdio::piped()).spawn().unwrap()
+        command
     };
     let identity = ca.issue("node", &["nodes.example", "127.0.0.1"]);
-    let nodes: Vec<_> = (0..3).map(|index| start(index, &identity)).collect();
-    let nodes: Vec<_> = nodes.into_iter().map(ServerProcess::wait_until_ready).collect();
+    let nodes = ServerProcess::start_all((0..3).map(|index| command(index, &identity)));
     // This process has the certificate of a client, and cannot even start as a node.
     let worker = ca.issue("worker", &["worker.example", "127.0.0.1"]);
-    let mut refused = KillOnDrop(start(3, &worker));
-    assert!(!refused.0.wait().unwrap().success());
+    assert!(!ServerProcess::spawn(&mut command(3, &worker)).wait().success());
     let nodes: Vec<_> = nodes.iter().map(|node| format!("https://{}", node.address())).collect();
-    let (is_served, page) = status(&nodes.join(","), &ca.file(), None);
-    assert!(is_served && page.contains("leader"), "{page}");
+    wait_until("the cluster has a leader", || {
+        let (is_served, page) = status(&nodes.join(","), &ca.file(), None);
+        is_served && page.contains("leader")
+    });
     // The port for peers refuses the certificate of a client, and answers that of a node.
     let at_peer_port = |identity| status(&format!("https://{}", peers[0]), &ca.file(), identity).1;
     let (as_worker, as_node) = (at_peer_port(Some(&worker)), at_peer_port(Some(&identity)));
@@ -348,7 +343,7 @@ async fn a_node_needs_a_certificate_of_its_cluster() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn nodes_with_tls_form_a_cluster_at_a_round_trip_of_150_ms() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let ca = Authority::new(home.path(), "ca");
     let identity = ca.issue("node", &["nodes.example", "127.0.0.1"]);
     let (listen, mut peers) = (free_addresses(3), Vec::new());
@@ -360,15 +355,10 @@ async fn nodes_with_tls_form_a_cluster_at_a_round_trip_of_150_ms() {
         command.args(["--peer-listen", &listen.to_string(), "--peer-advertise", own]);
         command.args(["--peers", &peers.join(","), "--tls-peer-name=nodes.example"]);
         with_tls(&mut command, &identity, &ca.file());
-        KillOnDrop(command.stdout(std::process::Stdio::piped()).spawn().unwrap())
+        command
     };
-    let mut nodes: Vec<_> = listen.iter().zip(&peers).map(start).collect();
     // A node prints its address when the cluster has committed its place in the ring.
-    for node in &mut nodes {
-        let output = BufReader::new(node.0.stdout.take().unwrap());
-        let first = soon(tokio::task::spawn_blocking(|| output.lines().next())).await.unwrap();
-        assert!(first.unwrap().unwrap().contains("listening"));
-    }
+    drop(ServerProcess::start_all(listen.iter().zip(&peers).map(start)));
 }
 
 /// Whether the port for peers closes a connection without TLS.

@@ -7,29 +7,7 @@ use std::time::Duration;
 use tonic::transport::Channel;
 use turnstile::api::v1::throttle_service_client::ThrottleServiceClient;
 
-#[path = "../support"]
-mod shared {
-    pub(crate) mod cluster_node;
-    pub(crate) mod deadline;
-    pub(crate) mod grpc;
-    pub(crate) mod http;
-    pub(crate) mod polling;
-    pub(crate) mod ports;
-    pub(crate) mod problem;
-    pub(crate) mod process;
-    pub(crate) mod requests;
-    pub(crate) mod server_process;
-}
-
-pub(crate) use shared::cluster_node::cluster_node;
-pub(crate) use shared::deadline::soon;
-pub(crate) use shared::grpc::{acquire, connect};
-pub(crate) use shared::http::{HttpResponse, get, read_response, send_request, start_request};
-pub(crate) use shared::polling::eventually;
-pub(crate) use shared::ports::free_addresses;
-pub(crate) use shared::process::{KillOnDrop, turnstile};
-pub(crate) use shared::requests::{acquire_request, try_request};
-pub(crate) use shared::server_process::ServerProcess;
+use crate::support::{HttpResponse, connect, get};
 
 pub(crate) const SECOND: Duration = Duration::from_secs(1);
 pub(crate) const HOUR: Duration = Duration::from_secs(3600);

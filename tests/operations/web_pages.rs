@@ -9,7 +9,8 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
 
 use crate::support::{
-    KillOnDrop, ServerProcess, get, read_response, send_request, soon, turnstile,
+    KillOnDrop, ServerProcess, get, memory_node, read_response, send_request, skip, soon,
+    temporary_directory,
 };
 
 /// A form, an image and a rebound name, each with a change that an operator could make.
@@ -24,7 +25,7 @@ fetch("/v1/upstreams/new", { method: "PUT", headers, body: '{"url": "http://127.
 </script>"#;
 
 async fn start_node(flags: &[&str]) -> ServerProcess {
-    let mut command = turnstile(&["node", "--memory", "--listen=127.0.0.1:0"]);
+    let mut command = memory_node();
     let node = ServerProcess::start(command.arg("--gateway-allow-hosts=127.0.0.1").args(flags));
     let (kind, body) = (["Content-Type: application/json"], br#"{"url": "http://127.0.0.1:1"}"#);
     let set = send_request(node.address(), "PUT", "/v1/upstreams/old", &kind, body).await;
@@ -64,7 +65,7 @@ async fn serve(mut browser: TcpStream, node: SocketAddr) -> bool {
 async fn visit(node: SocketAddr) -> [bool; 3] {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://page.test:{}/", listener.local_addr().unwrap().port());
-    let profile = tempfile::tempdir().unwrap();
+    let profile = temporary_directory();
     let mut command = Command::new("chromium");
     command.args(["--headless", "--disable-gpu", "--no-proxy-server", "--no-first-run"]);
     // Chromium does not start as root with its sandbox.
@@ -95,7 +96,7 @@ async fn visit(node: SocketAddr) -> [bool; 3] {
 #[tokio::test]
 async fn a_page_in_chromium_operates_a_node_only_if_its_origin_is_allowed() {
     if Command::new("chromium").arg("--version").output().is_err() {
-        return eprintln!("skipped: chromium is not installed");
+        return skip("chromium is not installed");
     }
     assert_eq!(visit(start_node(&[]).await.address()).await, [false; 3]);
     let allowing = start_node(&["--allow-origins=page.test"]).await;

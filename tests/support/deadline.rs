@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-/// Keeps a broken test from hanging. A test that checks a time states its own limit.
-pub(crate) const TIME_LIMIT: Duration = Duration::from_secs(20);
+/// Keeps a broken test from hanging. It is no claim about speed.
+pub(crate) const TIME_LIMIT: Duration = Duration::from_secs(120);
 
 /// Fails if `future` takes longer than [`TIME_LIMIT`].
 pub(crate) async fn soon<F: Future>(future: F) -> F::Output {

@@ -2,6 +2,8 @@
 
 use std::process::{Child, Command, Stdio};
 
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+
 /// The binary with these arguments.
 pub(crate) fn turnstile(args: &[&str]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_turnstile"));
@@ -17,6 +19,26 @@ pub(crate) fn remove_settings(command: &mut Command) {
             command.env_remove(name);
         }
     }
+}
+
+/// This test program, which runs only the test with this full name, even if it is ignored.
+pub(crate) fn test_again(name: &str) -> Command {
+    let mut command = Command::new(std::env::current_exe().unwrap());
+    // Without `--quiet`, the harness may print the name on the first line of the test's output.
+    command.args([name, "--exact", "--include-ignored", "--nocapture", "--quiet"]);
+    command
+}
+
+/// Sends a signal, given by its name without `SIG`.
+pub(crate) fn send_signal(process: &Child, name: &str) {
+    let mut kill = Command::new("kill");
+    assert!(kill.arg(format!("-{name}")).arg(process.id().to_string()).status().unwrap().success());
+}
+
+/// Allows this process to open as many files as the system permits.
+pub(crate) fn raise_descriptor_limit() {
+    let limit = getrlimit(Resource::Nofile);
+    setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, ..limit }).unwrap();
 }
 
 /// Kills its process when it is dropped.

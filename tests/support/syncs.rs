@@ -5,6 +5,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 
 use super::process::KillOnDrop;
+use super::skip::skip;
 
 /// Makes every sync of a process fail until the result is dropped. Returns `None` if `strace` does
 /// not work on this machine.
@@ -23,7 +24,7 @@ pub(crate) fn inject_into_syncs(pid: u32, fault: &str, trace: &Path) -> Option<K
     let stderr = tracer.as_mut().and_then(|tracer| tracer.0.stderr.as_mut());
     drop(stderr.map(|stderr| BufReader::new(stderr).read_line(&mut line)));
     if !line.contains("attached") {
-        eprintln!("SKIPPED, nothing was tested: strace does not work here");
+        skip("strace does not work here");
         return None;
     }
     tracer

@@ -3,8 +3,11 @@
 //! The started program keeps the process id of the tool. So signals reach it, and a kill leaves
 //! nothing behind.
 
+use std::ffi::OsStr;
 use std::path::Path;
 use std::process::{Command, Stdio};
+
+use super::skip::skip;
 
 /// A command prefix: a program and its arguments, followed by the program that it starts.
 #[derive(Debug, Clone)]
@@ -24,19 +27,36 @@ impl Tool {
     /// Returns `None` if the tool does not work on this machine.
     pub(crate) fn probe(words: &[&str]) -> Option<Self> {
         let tool = Self(words.iter().map(|word| (*word).to_owned()).collect());
-        let output = tool.command(Path::new("true")).stdin(Stdio::null()).output();
+        let output = tool.wrap(&Command::new("true")).output();
         let works = output.is_ok_and(|output| output.status.success());
         if !works {
-            eprintln!("SKIPPED, nothing was tested: {words:?} does not work here");
+            skip(&format!("{words:?} does not work here"));
         }
         works.then_some(tool)
     }
 
-    /// The command that starts `program` with this tool.
-    pub(crate) fn command(&self, program: &Path) -> Command {
-        let Some((tool, arguments)) = self.0.split_first() else { return Command::new(program) };
-        let mut command = Command::new(tool);
-        command.args(arguments).arg(program);
+    /// Limits the number of open file descriptors.
+    pub(crate) fn few_descriptors(count: u32) -> Self {
+        Self::after(&format!("ulimit -n {count}"))
+    }
+
+    /// Starts the program from a shell, after these commands.
+    pub(crate) fn after(commands: &str) -> Self {
+        Self(["sh", "-c", &format!("{commands} && exec \"$@\""), "sh"].map(str::to_owned).into())
+    }
+
+    /// The same command with its environment, started by this tool and without input.
+    pub(crate) fn wrap(&self, inner: &Command) -> Command {
+        let words = self.0.iter().map(OsStr::new).chain([inner.get_program()]);
+        let words: Vec<&OsStr> = words.chain(inner.get_args()).collect();
+        let mut command = Command::new(words[0]);
+        command.args(&words[1..]).stdin(Stdio::null());
+        for (name, value) in inner.get_envs() {
+            match value {
+                Some(value) => command.env(name, value),
+                None => command.env_remove(name),
+            };
+        }
         command
     }
 }

@@ -1,14 +1,13 @@
 //! A client process without a node. It waits for slots over gRPC, and is killed before it uses any.
 
 use std::net::SocketAddr;
-use std::process::Command;
 
 use turnstile::api::v1;
 use turnstile::api::v1::throttle_service_client::ThrottleServiceClient;
 
 use super::callers::{CONNECTIONS, COUNT, WINDOW};
 use crate::process::Worker;
-use crate::support::connect;
+use crate::support::{connect, test_again};
 
 /// Environment variable that makes this process a client of the node at the given address.
 const CLIENT_ENV: &str = "TURNSTILE_TEST_CLIENT";
@@ -19,10 +18,8 @@ pub(crate) const ALL_CALLS: u64 = CALLS * CONNECTIONS;
 
 /// Starts a client. It writes `waiting` once it has sent its calls.
 pub(crate) fn spawn(address: &str) -> Worker {
-    let mut command = Command::new(std::env::current_exe().unwrap());
-    command
-        .args(["chaos::client::client", "--exact", "--nocapture", "--ignored"])
-        .env(CLIENT_ENV, address);
+    let mut command = test_again("chaos::client::client");
+    command.env(CLIENT_ENV, address);
     Worker::from_command(command, 3)
 }
 

@@ -11,7 +11,6 @@ use serde_json::{Value, json};
 use tokio::time::sleep;
 
 use crate::dated::{DatedCluster, date};
-use crate::support::send_signal;
 
 const MIDNIGHT: i64 = 1_798_761_600;
 const PLACES: usize = 5;
@@ -113,10 +112,10 @@ fn inject_faults(cluster: &mut DatedCluster, mut random: StdRng, until: Instant)
             0 => cluster.set_error(index, [-90_000, -20, 20, 90_000][random.random_range(0..4)]),
             1 => cluster.restart(index),
             _ => {
-                let process = &cluster.nodes[index].as_ref().unwrap().process.0;
-                send_signal(process, "STOP");
+                let node = cluster.nodes[index].as_ref().unwrap();
+                node.signal("STOP");
                 std::thread::sleep(Duration::from_millis(random.random_range(200..2_500)));
-                send_signal(process, "CONT");
+                node.signal("CONT");
             }
         }
     }
@@ -138,7 +137,7 @@ async fn run(duration: Duration, seed: u64) -> Option<Seen> {
     }
     let seen = std::mem::take(&mut *caller.seen.lock().unwrap());
     let living = |at: &Instant| seen.calls.iter().filter(|it| (it.0..it.1).contains(at)).count();
-    let most = seen.calls.iter().map(|(began, _)| living(began)).max().unwrap();
+    let most = seen.calls.iter().map(|(began, _)| living(began)).max().unwrap_or_default();
     let Seen { calls, by_day, crashes, late, accepted_late } = &seen;
     println!(
         "holds: {} calls, at most {most} of {PLACES} at once, {crashes} crashed holders, \

@@ -1,10 +1,9 @@
 //! Bugs planted in real processes, which chaos runs must find.
 
-use std::process::Command;
-
 use turnstile::engine::fault::Fault;
 
 use super::nemesis::Nemesis;
+use crate::support::test_again;
 
 /// Environment variable with the bug that is planted in a process and in those that it starts.
 const PLANTED_ENV: &str = "TURNSTILE_TEST_PLANTED";
@@ -54,8 +53,7 @@ fn planted_faults_are_found() {
 
 /// Runs a fault with a planted bug. Returns the printed row if it shows a violation.
 fn violation_row(fault: &str, nemesis: &str, seed: u64) -> Option<String> {
-    let mut chaos = Command::new(std::env::current_exe().unwrap());
-    chaos.args(["chaos::no_fault_breaks_a_promise", "--exact", "--nocapture", "--ignored"]);
+    let mut chaos = test_again("chaos::no_fault_breaks_a_promise");
     chaos
         .env(PLANTED_ENV, fault)
         .env("TURNSTILE_TEST_NEMESIS", nemesis)

@@ -17,7 +17,10 @@ pub(crate) enum RunOutcome {
     Passed,
     /// This machine cannot inject the fault.
     Skipped,
-    /// A promise was broken, a time limit was exceeded, or the fault had no effect.
+    /// A limit or the order was broken.
+    Broken,
+    /// Another promise was broken, a time limit was exceeded, or the fault had no effect. A machine
+    /// that stalls can cause these, too.
     Failed,
 }
 
@@ -84,6 +87,8 @@ pub(crate) fn run_and_print(nemesis: Nemesis, duration: Duration, seed: u64) -> 
     );
     if summary["verdict"] == "holds" && run.failures.is_empty() {
         RunOutcome::Passed
+    } else if ["overTheLimit", "priorityInversions", "fifoInversions"].map(number) != [0; 3] {
+        RunOutcome::Broken
     } else {
         RunOutcome::Failed
     }

@@ -107,14 +107,8 @@ impl Run {
 
     /// Waits until there is a leader, and returns its index.
     pub(crate) fn leader(&mut self) -> usize {
-        let began = Instant::now();
-        loop {
-            let status = self.worker(0).query("status", "status");
-            if let Some(leader) = self.ids.iter().position(|id| status.ends_with(id.as_str())) {
-                return leader;
-            }
-            assert!(began.elapsed() < Duration::from_secs(10), "no leader was elected");
-        }
+        let ids = self.ids.clone();
+        self.worker(0).leader(&ids)
     }
 
     /// Kills a worker. Its waiting calls are recorded as cancelled.

@@ -10,15 +10,13 @@ use std::time::{Duration, Instant};
 use parking_lot::Mutex;
 use tokio::task::JoinSet;
 
-use super::pods::{Api, Fleet, NAME, until};
+use super::pods::{Api, Fleet, NAME};
 use super::{in_groups, runs};
-use crate::support::turnstile;
+use crate::support::{ServerProcess, eventually, short_or_long, turnstile};
 
 /// The limit of the full connection. The hold is as long as its window.
 const COUNT: u32 = 5;
 const WINDOW: Duration = Duration::from_secs(2);
-
-const CALL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// How long a fault of DNS lasts: longer than records support a mandate.
 const DNS_FAULT: Duration = Duration::from_secs(14);
@@ -77,7 +75,7 @@ async fn take(api: &Api, connection: &str, count: u32) -> Option<Grant> {
 }
 
 async fn call(api: Api, history: Arc<Mutex<History>>) {
-    let mut turns = tokio::time::interval(CALL_INTERVAL);
+    let mut turns = tokio::time::interval(Duration::from_millis(short_or_long(500, 200)));
     turns.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     loop {
         turns.tick().await;
@@ -109,7 +107,7 @@ impl Run {
     async fn one_more_window(&self) {
         let wanted = self.history.lock().limited.len() + usize::try_from(COUNT).unwrap();
         let is_reached = async || self.history.lock().limited.len() >= wanted;
-        until("the load is served", is_reached).await;
+        eventually("the load is served", is_reached).await;
     }
 
     /// Creates the data directory of a pod, so that its id is known before it runs.
@@ -122,9 +120,9 @@ impl Run {
             format!("--peers={peer},127.0.3.250:{}", self.fleet.peer_port),
         ];
         let mut node = turnstile(&["node", "--listen=127.0.0.1:0", "--log=error", &data]);
-        let node = crate::support::KillOnDrop(node.args(flags).spawn().unwrap());
+        let node = ServerProcess::spawn(node.args(flags));
         let listens = async || tokio::net::TcpStream::connect(&peer).await.is_ok();
-        until("the node listens", listens).await;
+        eventually("the node listens", listens).await;
         let identity =
             crate::fake_peer::FakePeer::connect(peer.parse().unwrap()).await.node_identity;
         drop(node);

@@ -8,10 +8,11 @@ use tokio::task::JoinHandle;
 use turnstile::admin::Role;
 use turnstile::{CannotHeal, ClusterConfig, Node, NodeConfig, StartError};
 
-use super::pods::{Fleet, HEALED_WITHIN, NAME, PATIENCE, request, until};
+use super::pods::{Fleet, HEALED_WITHIN, NAME, request};
 use super::{in_groups, runs};
 use crate::name_server::{NameServer, Record};
-use crate::support::{connection, free_addresses, soon};
+use crate::nodes::connection;
+use crate::support::{TIME_LIMIT, eventually, free_addresses, soon, turnstile};
 
 const HOLD: Duration = Duration::from_secs(1);
 const HOUR: Duration = Duration::from_secs(3600);
@@ -34,8 +35,8 @@ async fn kill_majority(storage: &[&str], stay_listed: bool) -> Healed {
     let mut fleet = Fleet::of_four(&[storage, &["--cold-start-hold=1s"]].concat()).await;
     let (killed, mut running) = fleet.two_voters_and_rest(&[0, 1, 2, 3]).await;
     let survivor = fleet.api(running[1]).clone();
-    until("the hold ends", async || survivor.take("daily", 2, 86_400).await).await;
-    assert!(survivor.take("daily", 2, 86_400).await);
+    eventually("the hold ends", async || survivor.take("daily", 2, 86_400).await).await;
+    eventually("the other slot", async || survivor.take("daily", 2, 86_400).await).await;
     survivor.succeed("pause --platform test --connection paused").await;
     survivor.succeed("limits set --platform test --connection strict --limit 1/1h").await;
     survivor.succeed("allocations set test/shared --limit 100/1s").await;
@@ -50,7 +51,7 @@ async fn kill_majority(storage: &[&str], stay_listed: bool) -> Healed {
     fleet.kill(&killed);
     fleet.set_listed(&killed, stay_listed);
     running.extend(fleet.start(2));
-    let waiting = survivor.call("/v1/acquire", Some(request("waits", 1, 1)), PATIENCE).await;
+    let waiting = survivor.call("/v1/acquire", Some(request("waits", 1, 1)), TIME_LIMIT).await;
     let outage = began.elapsed();
     assert_eq!(waiting.map(|(status, _)| status), Some(200), "a waiting request is granted");
     assert_ne!(fleet.until_complete(&running).await, former);
@@ -58,7 +59,7 @@ async fn kill_majority(storage: &[&str], stay_listed: bool) -> Healed {
         assert_eq!(&fleet.api(running[3]).succeed(command).await, before, "{command}");
         assert_eq!(&survivor.succeed(command).await, before, "{command}");
     }
-    until("the hold ends", async || survivor.take("strict", 9, 1).await).await;
+    eventually("the hold ends", async || survivor.take("strict", 9, 1).await).await;
     assert!(!survivor.take("strict", 9, 1).await, "the operator's limit applies");
     assert!(!survivor.take("daily", 2, 86_400).await, "the window is still full");
     assert!(!survivor.take("paused", 9, 1).await, "the pause is kept");
@@ -122,21 +123,22 @@ async fn the_handles_of_a_node_in_memory_stay_valid_when_it_heals() {
         nodes.push(soon(started).await.unwrap().unwrap());
     }
     let (throttler, admin) = (nodes[0].throttler(), nodes[0].admin());
+    eventually("all nodes vote", async || admin.status().await.voters.len() == 3).await;
     let hourly = connection("hourly", 1, HOUR);
     soon(throttler.throttle(&hourly, || async {})).await.unwrap();
     // A later entry shows that this node has applied the charge.
-    until("the charge is applied", async || admin.status().await.tracked == 1).await;
+    eventually("the charge is applied", async || admin.status().await.tracked == 1).await;
     let former = admin.status().await.cluster;
 
     nodes.truncate(1);
     // Before that, the dropped nodes could still grant, and a new node could copy the log and
     // become the heir.
-    until("the majority is lost", async || admin.outage().is_some()).await;
+    eventually("the majority is lost", async || admin.outage().is_some()).await;
     list([1, 4, 5]);
     let new = [4, 5].map(start);
     // A leader without a majority still writes the charge to its log, where the heir finds it.
     let waits = connection("waits", 1, Duration::from_millis(100));
-    let waiting = tokio::time::timeout(PATIENCE, throttler.throttle(&waits, || async {}));
+    let waiting = tokio::time::timeout(TIME_LIMIT, throttler.throttle(&waits, || async {}));
     waiting.await.unwrap().unwrap();
     assert_eq!(throttler.try_throttle(&hourly, || async {}).await, Ok(None));
     let status = admin.status().await;
@@ -159,7 +161,7 @@ async fn healing_with_a_plain_address_is_refused_with_the_reason() {
     assert!(reason.to_string().contains(&address.to_string()), "{reason}");
 
     let flags = [format!("--peer-listen={address}"), format!("--peers={address}")];
-    let mut node = crate::support::turnstile(&["node", "--memory", "--heal"]);
+    let mut node = turnstile(&["node", "--memory", "--heal"]);
     let output = node.args(flags).output().unwrap();
     let message = format!("turnstile: --heal is true, but {reason}\n");
     assert_eq!(

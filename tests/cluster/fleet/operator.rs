@@ -1,6 +1,7 @@
 //! A fleet that does not heal explains its outage, and an operator ends it without a restart.
 
-use super::pods::{Fleet, until};
+use super::pods::Fleet;
+use crate::support::eventually;
 
 const CAUSE: &str = "2 of its 3 voters do not answer";
 const REMEDY: &str = "turnstile force-new-cluster --node";
@@ -18,18 +19,21 @@ async fn an_outage_names_cause_and_remedy_and_a_running_node_becomes_a_new_clust
     fleet.kill(&killed);
     fleet.set_listed(&killed, false);
     let explains = |text: &str| text.contains(CAUSE) && text.contains(REMEDY);
-    until("the log explains", async || explains(&fleet.log(running[1]))).await;
+    eventually("the log explains", async || explains(&fleet.log(running[1]))).await;
     let (status, problem) = learner.get("/readyz").await.unwrap();
     assert!(status == 503 && explains(&problem.to_string()), "{problem}");
-    let status = learner.command("status").await;
-    let page = String::from_utf8_lossy(&status.stdout);
-    assert!(explains(&page) && page.contains("2 of 4 replicas are up"), "{page}");
-    assert_eq!(status.status.code(), Some(1));
+    eventually("the status explains", async || {
+        let status = learner.command("status").await;
+        assert_eq!(status.status.code(), Some(1));
+        let page = String::from_utf8_lossy(&status.stdout);
+        explains(&page) && page.contains("2 of 4 replicas are up")
+    })
+    .await;
 
     // A node that restarts without a majority never finishes its start.
     fleet.kill(&running[..1]);
     fleet.run(&running[..1]);
-    until("a starting node explains", async || {
+    eventually("a starting node explains", async || {
         voter.get("/readyz").await.is_some_and(|(_, problem)| explains(&problem.to_string()))
     })
     .await;
@@ -46,7 +50,7 @@ async fn an_outage_names_cause_and_remedy_and_a_running_node_becomes_a_new_clust
     let cluster = fleet.until_complete(&running).await;
     assert!(done.contains(cluster.as_str().unwrap()), "{done}");
     assert_eq!(learner.succeed("limits list").await, limits);
-    until("a grant", async || learner.take("short", 1, 1).await).await;
+    eventually("a grant", async || learner.take("short", 1, 1).await).await;
     assert!(!learner.take("long", 9, 3600).await, "each connection is held for its whole window");
 
     // After a restart, the heir no longer tells former voters to join it.
@@ -57,7 +61,7 @@ async fn an_outage_names_cause_and_remedy_and_a_running_node_becomes_a_new_clust
     fleet.run(&killed[..1]);
     let (former, rival) =
         (fleet.api(killed[0]), format!("grants in cluster {}", cluster.as_str().unwrap()));
-    until("a former voter names the new cluster", async || {
+    eventually("a former voter names the new cluster", async || {
         former.get("/readyz").await.is_some_and(|(_, problem)| problem.to_string().contains(&rival))
     })
     .await;

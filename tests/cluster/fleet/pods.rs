@@ -2,35 +2,21 @@
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
-use std::process::{Output, Stdio};
-use std::time::{Duration, Instant};
+use std::process::Output;
+use std::time::Duration;
 
 use serde_json::{Value, json};
 
 use crate::name_server::{NameServer, Record};
-use crate::support::{KillOnDrop, free_addresses, send_signal, turnstile};
+use crate::support::{ServerProcess, eventually, free_addresses, temporary_directory, turnstile};
 
 pub(crate) const NAME: &str = "pods.example";
 
 /// The longest time from the loss of a majority until a new cluster serves.
 pub(crate) const HEALED_WITHIN: Duration = Duration::from_secs(20);
 
-/// How long a test waits for a fleet. It is no claim about speed.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
-
-const CHECK_INTERVAL: Duration = Duration::from_millis(100);
-
 /// How long a node may take to answer. One that is paused never does.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(3);
-
-/// Waits until `condition` holds. It is checked seldom, because each check is work for the nodes.
-pub(crate) async fn until(what: &str, mut condition: impl AsyncFnMut() -> bool) {
-    let began = Instant::now();
-    while !condition().await {
-        assert!(began.elapsed() < PATIENCE, "{what}: not within {PATIENCE:?}");
-        tokio::time::sleep(CHECK_INTERVAL).await;
-    }
-}
 
 /// The public API of one pod.
 #[derive(Debug, Clone)]
@@ -107,7 +93,8 @@ pub(crate) struct Pod {
     pub(crate) is_stale: bool,
     pub(crate) data: PathBuf,
     is_listed: bool,
-    process: Option<KillOnDrop>,
+    /// Its latest process, which may have ended.
+    process: Option<ServerProcess>,
 }
 
 pub(crate) struct Fleet {
@@ -130,7 +117,7 @@ impl Fleet {
             peer_port: ports[0].port(),
             public_port: ports[1].port(),
             http: reqwest::Client::builder().no_proxy().build().unwrap(),
-            home: tempfile::tempdir().unwrap(),
+            home: temporary_directory(),
         }
     }
 
@@ -179,10 +166,7 @@ impl Fleet {
             if !self.flags.iter().any(|flag| flag == "--memory") {
                 command.arg(format!("--data={}", pod.data.display()));
             }
-            let mut log = std::fs::File::options();
-            let log = log.create(true).append(true).open(pod.data.with_extension("log")).unwrap();
-            pod.process =
-                Some(KillOnDrop(command.stdout(Stdio::null()).stderr(log).spawn().unwrap()));
+            pod.process = Some(ServerProcess::spawn(&mut command));
         }
     }
 
@@ -197,12 +181,12 @@ impl Fleet {
 
     /// Kills these pods without a warning. They stay listed.
     pub(crate) fn kill(&mut self, pods: &[usize]) {
-        pods.iter().for_each(|index| self.pods[*index].process = None);
+        pods.iter().for_each(|index| self.pods[*index].process.as_mut().unwrap().kill());
     }
 
     pub(crate) fn signal(&self, pods: &[usize], name: &str) {
         for index in pods {
-            send_signal(&self.pods[*index].process.as_ref().unwrap().0, name);
+            self.pods[*index].process.as_ref().unwrap().signal(name);
         }
     }
 
@@ -210,8 +194,7 @@ impl Fleet {
     pub(crate) fn unlist_ended(&mut self, pods: &[usize]) -> bool {
         let mut ended = pods.to_vec();
         ended.retain(|index| {
-            let process = self.pods[*index].process.as_mut();
-            process.is_none_or(|process| process.0.try_wait().unwrap().is_some())
+            self.pods[*index].process.as_mut().is_none_or(ServerProcess::has_ended)
         });
         self.set_listed(&ended, false);
         ended.len() == pods.len()
@@ -222,7 +205,7 @@ impl Fleet {
     }
 
     pub(crate) fn log(&self, pod: usize) -> String {
-        std::fs::read_to_string(self.pods[pod].data.with_extension("log")).unwrap_or_default()
+        self.pods[pod].process.as_ref().map(ServerProcess::log).unwrap_or_default()
     }
 
     /// Splits pods into two voters and the rest. The first of the two is the leader.
@@ -242,7 +225,7 @@ impl Fleet {
     /// Returns its id.
     pub(crate) async fn until_complete(&self, pods: &[usize]) -> Value {
         let mut cluster = Value::Null;
-        until("the pods are one cluster", async || {
+        eventually("the pods are one cluster", async || {
             cluster = self.api(pods[0]).status().await["cluster"].clone();
             for pod in pods {
                 let status = self.api(*pod).status().await;
@@ -258,13 +241,5 @@ impl Fleet {
         })
         .await;
         cluster
-    }
-}
-
-impl Drop for Fleet {
-    fn drop(&mut self) {
-        if std::thread::panicking() {
-            (0..self.pods.len()).for_each(|pod| println!("--- pod {pod}\n{}", self.log(pod)));
-        }
     }
 }

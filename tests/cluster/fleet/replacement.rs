@@ -5,9 +5,10 @@ use std::time::{Duration, Instant};
 
 use turnstile::api::v1;
 
-use super::pods::{Fleet, until};
+use super::pods::Fleet;
 use super::{in_groups, runs};
 use crate::fake_peer::FakePeer;
+use crate::support::{eventually, short_or_long};
 
 const NO_HOLD: &str = "--cold-start-hold=0s";
 
@@ -20,7 +21,7 @@ async fn a_binding_lapses_if_the_node_never_gets_the_log() {
     let mut pods = fleet.start(1);
     let address = SocketAddr::new(fleet.api(0).address.ip(), fleet.peer_port);
     let listens = async || tokio::net::TcpStream::connect(address).await.is_ok();
-    until("the node listens", listens).await;
+    eventually("the node listens", listens).await;
     // The last message of a leader that then ends. It binds the node, and carries no entry.
     let mut leader = FakePeer::connect(address).await;
     drop(leader.call(Some(leader.sender()), v1::CallKind::Raft.into(), Vec::new()).await);
@@ -39,7 +40,7 @@ async fn a_new_pod_is_ready_only_when_the_dead_voter_is_replaced() {
     fleet.kill(&[0]);
     fleet.set_listed(&[0], false);
     let new = fleet.start(1)[0];
-    until("the pod is ready", async || fleet.api(new).is_ready().await).await;
+    eventually("the pod is ready", async || fleet.api(new).is_ready().await).await;
     let status = fleet.api(new).status().await;
     assert_eq!(status["role"], "voter");
     assert!(!status["voters"].as_array().unwrap().contains(&dead), "{status}");
@@ -58,10 +59,10 @@ async fn replace_all(heal: &str, delay: Duration) -> (bool, Duration) {
         tokio::time::sleep(left.min(Duration::from_millis(20))).await;
     }
     let new = fleet.start(4);
-    until("the old pods end", async || fleet.unlist_ended(&old)).await;
+    eventually("the old pods end", async || fleet.unlist_ended(&old)).await;
     fleet.until_complete(&new).await;
     let took = starts_at.elapsed();
-    until("a grant", async || fleet.api(new[0]).take("any", 1, 1).await).await;
+    eventually("a grant", async || fleet.api(new[0]).take("any", 1, 1).await).await;
     (fleet.api(new[0]).succeed("limits list").await.contains("kept"), took)
 }
 
@@ -80,7 +81,7 @@ async fn replace_all_with_delays(heal: &'static str, count: usize, longest: Dura
 #[tokio::test(flavor = "multi_thread")]
 async fn a_cluster_that_ends_hands_its_ledger_over_or_takes_no_newcomer() {
     // Without healing, which would repair a failure.
-    replace_all_with_delays("--heal=false", 4, Duration::from_millis(1500)).await;
+    replace_all_with_delays("--heal=false", short_or_long(3, 4), Duration::from_millis(1500)).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -1,14 +1,5 @@
 //! The `turnstile` binary: the output and the exit codes of its subcommands.
 
-#![allow(
-    clippy::disallowed_methods,
-    clippy::expect_used,
-    clippy::indexing_slicing,
-    clippy::panic,
-    clippy::unwrap_used,
-    reason = "tests may panic and read the clock"
-)]
-
 mod admin;
 mod algorithms;
 mod client;

@@ -1,17 +1,6 @@
 //! The gRPC API: a real server on a loopback port, called by the generated client and by the Rust
 //! client.
 
-#![allow(
-    clippy::disallowed_methods,
-    clippy::expect_used,
-    clippy::indexing_slicing,
-    clippy::large_futures,
-    clippy::panic,
-    clippy::unwrap_used,
-    clippy::wildcard_enum_match_arm,
-    reason = "tests may panic and read the clock"
-)]
-
 mod admin;
 mod attempts;
 mod bad_input;

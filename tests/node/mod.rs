@@ -1,14 +1,5 @@
 //! One node through the public API of the library: calls, bounds and data directory.
 
-#![allow(
-    clippy::disallowed_methods,
-    clippy::expect_used,
-    clippy::indexing_slicing,
-    clippy::panic,
-    clippy::unwrap_used,
-    reason = "tests may panic and read the clock"
-)]
-
 mod batches;
 mod bounds;
 mod calls;

@@ -4,30 +4,15 @@
 //! In the output of a command digits, ids and spaces may differ, `…` stands for any text, and lines
 //! may be missing. Arguments of `make` must be targets; nothing is made.
 
-#![allow(
-    clippy::expect_used,
-    clippy::indexing_slicing,
-    clippy::panic,
-    clippy::unwrap_used,
-    reason = "a test stops at the first surprise"
-)]
-
 use std::collections::BTreeSet;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-mod support {
-    pub(crate) mod knowledge_provider;
-    pub(crate) mod process;
-    pub(crate) mod server_process;
-}
-
 use serde_json::{Value, json};
-use support::knowledge_provider;
-use support::process::{remove_settings, turnstile};
-use support::server_process::ServerProcess;
+
+use crate::support::{ServerProcess, answer, memory_node, remove_settings, temporary_directory};
 
 /// Folders with what was built or installed. Their pages are not ours.
 const NOT_OURS: [&str; 4] = ["target", "node_modules", "build", "dist"];
@@ -131,8 +116,7 @@ fn rust_blocks_are_parts_of_examples_and_every_example_runs() {
         }
     }
     assert!(count >= 4, "only {count}");
-    let node =
-        ServerProcess::start(&mut turnstile(&["node", "--memory", "--listen", "127.0.0.1:0"]));
+    let node = ServerProcess::start(&mut memory_node());
     // That worker runs until SIGTERM. The tests of fleets start it.
     for file in files.iter().filter(|file| !file.ends_with("connectors_worker.rs")) {
         let example = binary().parent().unwrap().join("examples").join(file.file_stem().unwrap());
@@ -147,7 +131,7 @@ fn rust_blocks_are_parts_of_examples_and_every_example_runs() {
 
 #[test]
 fn settings_in_the_pages_are_valid() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let blocks: Vec<String> = pages()
         .flat_map(|(_, text)| {
             blocks(&text, "toml").iter().map(|block| block.join("\n")).collect::<Vec<_>>()
@@ -165,7 +149,7 @@ fn settings_in_the_pages_are_valid() {
 
 #[test]
 fn commands_print_what_the_pages_show() {
-    let home = tempfile::tempdir().unwrap();
+    let home = temporary_directory();
     let mut count = 0;
     let provider = start_provider();
     for (page, text) in pages() {
@@ -175,9 +159,7 @@ fn commands_print_what_the_pages_show() {
                 continue;
             }
             // Each block starts with unused limits.
-            let args = ["node", "--memory", "--listen", "127.0.0.1:0", "--log", "warn"];
-            let allowed = ["--gateway-allow-hosts", "127.0.0.1"];
-            let node = ServerProcess::start(turnstile(&args).args(allowed));
+            let node = ServerProcess::start(memory_node().arg("--gateway-allow-hosts=127.0.0.1"));
             let address = node.address().to_string();
             for (command, expected) in commands {
                 count += 1;
@@ -314,11 +296,11 @@ fn start_provider() -> String {
             stream.read_exact(&mut body).unwrap();
             let request: Value = serde_json::from_slice(&body).unwrap();
             let item = |id: &Value| json!({ "id": id });
-            let answer = match request["ids"].as_array() {
+            let body = match request["ids"].as_array() {
                 Some(ids) => json!({ "items": ids.iter().map(item).collect::<Vec<_>>() }),
-                None => knowledge_provider::answer(&request),
+                None => answer(&request),
             };
-            let answer = answer.to_string();
+            let answer = body.to_string();
             let head = "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nConnection: close";
             let response = format!("{head}\r\nContent-Length: {}\r\n\r\n{answer}", answer.len());
             stream.get_mut().write_all(response.as_bytes()).unwrap();

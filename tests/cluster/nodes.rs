@@ -1,4 +1,4 @@
-//! Nodes that run in this process, and what these tests share with others.
+//! Nodes that run in this process.
 
 use std::net::SocketAddr;
 use std::num::NonZeroUsize;
@@ -8,41 +8,7 @@ use std::time::Duration;
 use turnstile::discovery::PeerSource;
 use turnstile::{ClusterConfig, Connection, Node, NodeConfig, RateLimit};
 
-#[path = "../support"]
-mod shared {
-    pub(crate) mod blocking;
-    pub(crate) mod cluster_node;
-    pub(crate) mod deadline;
-    #[expect(dead_code, reason = "these tests build their own acquires")]
-    pub(crate) mod grpc;
-    pub(crate) mod http;
-    pub(crate) mod noise;
-    pub(crate) mod platform;
-    pub(crate) mod polling;
-    pub(crate) mod ports;
-    pub(crate) mod process;
-    pub(crate) mod server_process;
-    pub(crate) mod signal;
-    pub(crate) mod syncs;
-    pub(crate) mod tool;
-    pub(crate) mod waiters;
-}
-
-pub(crate) use shared::blocking::{wait_until, wait_within};
-pub(crate) use shared::cluster_node::cluster_node;
-pub(crate) use shared::deadline::soon;
-pub(crate) use shared::grpc::{connect, key};
-pub(crate) use shared::http::{get, send_request};
-pub(crate) use shared::noise::{PREFACE, noise};
-pub(crate) use shared::platform::start_platform;
-pub(crate) use shared::polling::{eventually, eventually_within};
-pub(crate) use shared::ports::free_addresses;
-pub(crate) use shared::process::{KillOnDrop, turnstile};
-pub(crate) use shared::server_process::ServerProcess;
-pub(crate) use shared::signal::send_signal;
-pub(crate) use shared::syncs::{fail_syncs, inject_into_syncs};
-pub(crate) use shared::tool::Tool;
-pub(crate) use shared::waiters::wait_for_waiters;
+use crate::support::{eventually, free_addresses, soon};
 
 /// The configuration of the node at `addresses[index]`, with its data under `home`.
 pub(crate) fn config(home: &Path, addresses: &[SocketAddr], index: usize) -> NodeConfig {
@@ -62,10 +28,12 @@ pub(crate) async fn start(home: &Path, addresses: &[SocketAddr]) -> Vec<Node> {
     for start in starts.collect::<Vec<_>>() {
         nodes.push(soon(start).await.unwrap().unwrap());
     }
-    // A node starts to serve before it knows all other members.
+    // A node starts to serve before it knows all other members and voters.
+    let voters = addresses.len().min(3);
     for node in &nodes {
         eventually("the node knows all others", async || {
-            node.admin().status().await.members.len() == addresses.len()
+            let status = node.admin().status().await;
+            (status.members.len(), status.voters.len()) == (addresses.len(), voters)
         })
         .await;
     }

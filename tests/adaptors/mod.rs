@@ -1,13 +1,5 @@
 //! The adaptors for `tower` and `reqwest-middleware`: requests of other libraries are throttled.
 
-#![allow(
-    clippy::unwrap_used,
-    clippy::indexing_slicing,
-    clippy::disallowed_methods,
-    missing_docs,
-    reason = "tests may panic and read the clock"
-)]
-
 mod holds;
 mod reqwest_client;
 
@@ -22,6 +14,8 @@ use reqwest_middleware::{ClientBuilder, Error};
 use tower::{ServiceBuilder, ServiceExt as _, service_fn};
 use turnstile::adaptors::{ThrottleLayer, ThrottleMiddleware, ThrottledError};
 use turnstile::{AcquireError, Connection, Node, NodeConfig, RateLimit, Scope};
+
+use crate::support::TryPatiently;
 
 const WINDOW: Duration = Duration::from_millis(300);
 
@@ -43,6 +37,7 @@ async fn a_tower_service_delays_only_throttled_requests() {
         (*request < 100).then(|| limited.clone())
     });
     let service = ServiceBuilder::new().layer(layer).service(inner);
+    let began = Instant::now();
     let requests =
         [1, 2, 3, 100, 101].map(|request| tokio::spawn(service.clone().oneshot(request)));
     for (request, response) in [1, 2, 3, 100, 101].into_iter().zip(requests) {
@@ -52,7 +47,7 @@ async fn a_tower_service_delays_only_throttled_requests() {
     let at: Vec<Instant> =
         starts.iter().filter(|(request, _)| *request < 100).map(|(_, at)| *at).collect();
     assert_eq!((starts.len(), at.len()), (5, 3));
-    assert!(at.windows(2).all(|two| two[1] - two[0] >= WINDOW), "{at:?}");
+    assert!((0..).zip(&at).all(|(number, at)| *at - began >= number * WINDOW), "{at:?}");
     assert!(
         starts.iter().position(|(request, _)| *request == 101).unwrap() < 4,
         "a request without a connection does not wait"
@@ -111,9 +106,9 @@ async fn a_tower_service_charges_the_scopes_of_each_request() {
     let inner = service_fn(async |user: &'static str| Ok::<_, Infallible>(user));
     let service = ServiceBuilder::new().layer(ThrottleLayer::new(node.throttler(), of));
     assert_eq!(service.service(inner).oneshot("ann").await.unwrap(), "ann");
-    for (user, ran) in [("ann", None), ("bob", Some(()))] {
-        let tried = node.throttler().try_throttle(&of(&user).unwrap(), || async {}).await;
-        assert_eq!(tried, Ok(ran), "{user}");
+    for (user, has_room) in [("ann", false), ("bob", true)] {
+        let tried = node.throttler().request(&of(&user).unwrap()).try_patiently().await;
+        assert_eq!(tried.unwrap().is_some(), has_room, "{user}");
     }
     node.shutdown().await;
 }
