@@ -3,6 +3,7 @@
 #![allow(
     dead_code,
     private_interfaces,
+    unreachable_pub,
     unused_imports,
     clippy::unwrap_used,
     reason = "a benchmark uses a part of the module, and panics on an unexpected result"

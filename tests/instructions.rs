@@ -34,6 +34,7 @@ use turnstile_engine::limiter::Limiter;
 use turnstile_engine::pattern::LimitPattern;
 use turnstile_engine::rate::{Limits, Niceness, RateLimit};
 use turnstile_engine::scope::{Scope, Scoping, Tenant};
+use turnstile_engine::terms::Terms;
 use turnstile_engine::throttle::{Acquire, Now, Patience, Throttle, ThrottleConfig};
 use turnstile_engine::time::{LedgerTime, Timestamp};
 
@@ -132,16 +133,18 @@ fn resume(times: u64) {
     let acquire = |number: u64| Acquire {
         ticket: None,
         request: RequestId::new(number.into()),
-        retryable: true,
+        terms: Terms {
+            retryable: true,
+            niceness: Niceness::URGENT,
+            cost: Cost::ONE,
+            limits: limits.clone(),
+            scoping: None,
+            label: None,
+        },
         attempt: None,
-        niceness: Niceness::URGENT,
-        cost: Cost::ONE,
-        limits: limits.clone(),
         waited: Duration::ZERO,
         patience: Patience::Endless,
         reply: (),
-        scoping: None,
-        label: None,
     };
     for number in 0..10_000 {
         throttle.acquire(now, acquire(number), config, &mut sequence, &mut effects);

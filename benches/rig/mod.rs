@@ -8,6 +8,7 @@ use turnstile_engine::grant::{RequestId, Sequence};
 use turnstile_engine::ledger::{Action, Verdict};
 use turnstile_engine::limiter::Limiter;
 use turnstile_engine::rate::{Limits, Niceness, RateLimit};
+use turnstile_engine::terms::Terms;
 use turnstile_engine::throttle::{Acquire, Effect, Now, Patience, Throttle, ThrottleConfig};
 use turnstile_engine::time::{LedgerTime, Timestamp};
 
@@ -57,16 +58,18 @@ impl Rig {
             request: RequestId::new(
                 self.next_request.wrapping_mul(0x9E37_79B9_7F4A_7C15_F39C_C060_5CED_C835),
             ),
-            retryable: false,
+            terms: Terms {
+                retryable: false,
+                niceness: Niceness::URGENT,
+                cost: Cost::ONE,
+                limits: self.limits.clone(),
+                scoping: None,
+                label: None,
+            },
             attempt: None,
-            niceness: Niceness::URGENT,
-            cost: Cost::ONE,
-            limits: self.limits.clone(),
             waited: Duration::ZERO,
             patience: Patience::Endless,
             reply: 0,
-            scoping: None,
-            label: None,
         };
         let now = self.now();
         self.throttle.acquire(now, acquire, BOUNDS, &mut self.sequence, &mut self.effects);

@@ -151,7 +151,7 @@ impl Router {
                 }
                 answer => answer,
             };
-            guard.finish(request.niceness, &routed);
+            guard.finish(request.terms.niceness, &routed);
             routed
         })
     }
@@ -217,7 +217,7 @@ impl Router {
                 };
                 let now = self.clock.now();
                 if !slot.grant().is_expired(now) {
-                    request.scoping.iter().for_each(|scoping| slot.set_scoping(scoping));
+                    request.terms.scoping.iter().for_each(|scoping| slot.set_scoping(scoping));
                     let waited = now.saturating_since(attempts.began_at());
                     return Ok(RoutedGrant { slot, ticket, waited });
                 }

@@ -2,14 +2,11 @@
 
 use std::time::Duration;
 
-use crate::cost::Cost;
 use crate::grant::{Attempt, RequestId};
 use crate::invalid::InvalidInput;
 use crate::key::ConnectionKey;
-use crate::label::Label;
 use crate::queue::Patience;
-use crate::rate::{Limits, Niceness};
-use crate::scope::Scoping;
+use crate::terms::Terms;
 use crate::ticket::Ticket;
 use crate::time::Timestamp;
 
@@ -20,18 +17,8 @@ pub struct AcquireRequest {
     pub key: ConnectionKey,
     /// Identifies the request across retries.
     pub id: RequestId,
-    /// Whether the caller chose `id` and may send the request again.
-    pub retryable: bool,
-    /// The priority. 0 is served first.
-    pub niceness: Niceness,
-    /// The cost of the call.
-    pub cost: Cost,
-    /// The connection's limits as the caller has configured them.
-    pub limits: Limits,
-    /// Its scopes and its tenant, if it has any.
-    pub scoping: Option<Scoping>,
-    /// The caller's text for operators.
-    pub label: Option<Label>,
+    /// Its priority, cost, limits, scopes and label.
+    pub terms: Terms,
     /// How long the caller is willing to wait.
     pub patience: Patience,
     /// The ticket by which it has its place. Boxed, because few requests have one.

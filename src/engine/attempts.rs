@@ -88,6 +88,7 @@ mod tests {
     use crate::grant::RequestId;
     use crate::key::ConnectionKey;
     use crate::rate::{Limits, Niceness, RateLimit};
+    use crate::terms::Terms;
 
     const fn at(millis: u64) -> Timestamp {
         Timestamp::from_nanos(millis * 1_000_000)
@@ -97,16 +98,18 @@ mod tests {
         AcquireRequest {
             key: ConnectionKey::new("test", "attempts").unwrap(),
             id: RequestId::new(1),
-            retryable: false,
-            niceness: Niceness::URGENT,
-            cost: Cost::ONE,
-            limits: Limits::new([RateLimit::new(1, Duration::from_secs(1)).unwrap()]).unwrap(),
+            terms: Terms {
+                retryable: false,
+                niceness: Niceness::URGENT,
+                cost: Cost::ONE,
+                limits: Limits::new([RateLimit::new(1, Duration::from_secs(1)).unwrap()]).unwrap(),
+                scoping: None,
+                label: None,
+            },
             patience,
             ticket: None,
             waited: Duration::from_millis(waited_millis),
             attempt: Attempt::new(7),
-            scoping: None,
-            label: None,
         }
     }
 

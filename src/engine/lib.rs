@@ -70,6 +70,7 @@ pub mod session;
 pub mod shard;
 mod shedding;
 pub mod spelling;
+pub mod terms;
 pub mod throttle;
 pub mod ticket;
 pub mod time;

@@ -8,6 +8,7 @@ use turnstile_engine::algorithm::Algorithm;
 use turnstile_engine::cost::{Cost, Dimension};
 use turnstile_engine::ledger::Command;
 use turnstile_engine::rate::{Limits, RateLimit};
+use turnstile_engine::terms::Terms;
 use turnstile_engine::throttle::{Acquire, Patience};
 use turnstile_engine::time::Timestamp;
 
@@ -202,7 +203,7 @@ fn feed(world: &mut World, limits: &Limits, input: Input) {
             };
             let limits = if halved { &halves(limits) } else { limits };
             let acquire = world.simple_acquire(niceness, cost, limits, patience);
-            world.acquire(Acquire { retryable, ..acquire });
+            world.acquire(Acquire { terms: Terms { retryable, ..acquire.terms }, ..acquire });
         }
         Input::Retry(back) => world.retry(back),
         Input::Cancel(back) => world.cancel(back),

@@ -8,6 +8,7 @@ use turnstile_engine::cost::Cost;
 use turnstile_engine::grant::{ArrivalNumber, RequestId, Sequence};
 use turnstile_engine::queue::{Patience, Queue, Waiter};
 use turnstile_engine::rate::{Limits, Niceness, RateLimit};
+use turnstile_engine::terms::Terms;
 use turnstile_engine::time::Timestamp;
 
 use crate::limits::{QUEUE_CASES, cases};
@@ -149,29 +150,31 @@ fn waiter(entry: Entry, limits: &Limits) -> Waiter<u32> {
     Waiter {
         since: None,
         request: RequestId::new(entry.request),
-        retryable: false,
+        terms: Terms {
+            retryable: false,
+            niceness: Niceness::new(entry.niceness),
+            cost: Cost::of(entry.units),
+            limits: limits.clone(),
+            scoping: None,
+            label: None,
+        },
         attempt: None,
-        niceness: Niceness::new(entry.niceness),
-        cost: Cost::of(entry.units),
-        limits: limits.clone(),
         arrived_at: Timestamp::from_nanos(entry.arrived_at),
         arrival: entry.arrival,
         requeued_at: entry.requeued_at,
         patience: entry.patience,
         reply: entry.reply,
-        scoping: None,
-        label: None,
     }
 }
 
 fn entry(waiter: &Waiter<u32>) -> Entry {
     Entry {
-        niceness: waiter.niceness.get(),
+        niceness: waiter.terms.niceness.get(),
         arrived_at: waiter.arrived_at.as_nanos(),
         arrival: waiter.arrival,
         requeued_at: waiter.requeued_at,
         request: waiter.request.get(),
-        units: waiter.cost.units,
+        units: waiter.terms.cost.units,
         patience: waiter.patience,
         reply: waiter.reply,
     }
@@ -237,7 +240,7 @@ proptest! {
                 }
                 Step::Drain(units) => {
                     let gone: Vec<Entry> = queue
-                        .drain_where(|waiter| waiter.cost.units >= units)
+                        .drain_where(|waiter| waiter.terms.cost.units >= units)
                         .iter()
                         .map(entry)
                         .collect();
@@ -266,12 +269,12 @@ proptest! {
                         .for_each(|entry| (entry.reply, entry.patience) = (7, Patience::Endless));
                 }
                 Step::Suspend(units) => {
-                    queue.suspend_while(|waiter| waiter.cost.units < units);
+                    queue.suspend_while(|waiter| waiter.terms.cost.units < units);
                     oracle.suspend_while(|entry| entry.units < units);
                 }
                 Step::Recall(units) => {
                     let mut same = sequence.clone();
-                    queue.recall(&mut sequence, |waiter| waiter.cost.units >= units);
+                    queue.recall(&mut sequence, |waiter| waiter.terms.cost.units >= units);
                     oracle.recall(&mut same, |entry| entry.units >= units);
                     prop_assert_eq!(sequence.last(), same.last());
                 }

@@ -19,6 +19,7 @@ use turnstile_engine::ledger::{
 };
 use turnstile_engine::limiter::Limiter;
 use turnstile_engine::rate::{Niceness, RateLimit};
+use turnstile_engine::terms::Terms;
 use turnstile_engine::throttle::{
     Acquire, Effect, Now, Patience, Refusal, Throttle, ThrottleConfig,
 };
@@ -123,10 +124,14 @@ impl Run {
         job.runs += 1;
         let acquire = Acquire {
             request: RequestId::new(number as u128),
-            retryable: false,
-            niceness: Niceness::new(job.niceness),
-            cost: Cost::ONE,
-            limits: self.limit.into(),
+            terms: Terms {
+                retryable: false,
+                niceness: Niceness::new(job.niceness),
+                cost: Cost::ONE,
+                limits: self.limit.into(),
+                scoping: None,
+                label: None,
+            },
             attempt: None,
             waited: Duration::ZERO,
             patience: self
@@ -134,8 +139,6 @@ impl Run {
                 .map_or(Patience::Endless, |it| Patience::Defer(now.local + it)),
             ticket: job.ticket.clone(),
             reply: number,
-            scoping: None,
-            label: None,
         };
         let config = ThrottleConfig { max_waiters: 100_000, strict_limits: false };
         self.throttle.acquire(now, acquire, config, &mut self.sequence, effects);

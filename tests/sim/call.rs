@@ -12,6 +12,7 @@ use turnstile_engine::cost::Cost;
 use turnstile_engine::grant::{Attempt, Epoch, RequestId};
 use turnstile_engine::rate::Niceness;
 use turnstile_engine::session::PatienceLeft;
+use turnstile_engine::terms::Terms;
 use turnstile_engine::throttle::{Patience, Refusal};
 use turnstile_engine::ticket::Ticket;
 use turnstile_engine::time::Timestamp;
@@ -137,12 +138,14 @@ impl World {
         let request = AcquireRequest {
             key: described.key.clone(),
             id: RequestId::new(self.random.random()),
-            retryable,
-            niceness: Niceness::new(self.random.random_range(0..4)),
-            cost: Cost::of(units),
-            limits,
-            scoping,
-            label: None,
+            terms: Terms {
+                retryable,
+                niceness: Niceness::new(self.random.random_range(0..4)),
+                cost: Cost::of(units),
+                limits,
+                scoping,
+                label: None,
+            },
             patience: Patience::Endless,
             ticket: None,
             waited: Duration::ZERO,
@@ -193,7 +196,7 @@ impl World {
         };
         call.deferred_at.get_or_insert(self.now);
         call.request.id = RequestId::new(self.random.random());
-        (call.request.ticket, call.request.retryable) = (Some(ticket), false);
+        (call.request.ticket, call.request.terms.retryable) = (Some(ticket), false);
         let due = u64::try_from(after.as_nanos()).unwrap();
         let at = (due + self.random.random_range(0..SECOND)).saturating_sub(SECOND / 2);
         self.add_call(call, at);

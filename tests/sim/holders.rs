@@ -104,7 +104,7 @@ impl World {
     pub fn begin_hold(&mut self, call: usize, grant: &Grant) {
         let Some(terms) = grant.hold else { return };
         let (request, local) = (&self.calls[call].request, self.local(self.calls[call].node));
-        let scopes = Scoping::scopes_of(request.scoping.as_ref()).iter();
+        let scopes = Scoping::scopes_of(request.terms.scoping.as_ref()).iter();
         let keys = scopes.map(|scope| request.key.with_scope(scope.name()));
         let longest = if self.random.random_ratio(1, 5) { 8 * SECOND } else { SECOND };
         self.holders.all.push(Holder {

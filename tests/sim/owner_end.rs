@@ -75,7 +75,7 @@ impl World {
 
     fn give_back(&mut self, owner: usize, open: &OpenAcquire, (shard, grant): &(usize, Grant)) {
         self.with_shard(owner, *shard, |shard, local, view| {
-            let granted = (grant, open.acquire.scoping.as_ref());
+            let granted = (grant, open.acquire.terms.scoping.as_ref());
             shard.give_back(local, &open.acquire.key, open.acquire.id, granted, view)
         });
     }

@@ -376,13 +376,13 @@ impl Recorder {
 
     pub fn record_start(&mut self, call: &Call, grant: &Grant, reaches_at: Moment) {
         let binds = |limit: &RateLimit| limit.headroom().binds(grant.niceness);
-        self.coverage.bound_by_headroom += u64::from(call.request.limits.iter().any(binds));
+        self.coverage.bound_by_headroom += u64::from(call.request.terms.limits.iter().any(binds));
         match (&call.request.ticket, grant.arrival) {
             (None, _) => {}
             (Some(_), ArrivalNumber::NONE) => self.coverage.by_former_ticket += 1,
             (Some(_), _) => self.coverage.by_own_ticket += 1,
         }
-        let (request, scoping) = (call.request.id, call.request.scoping.as_ref());
+        let (request, scoping) = (call.request.id, call.request.terms.scoping.as_ref());
         self.coverage.in_several_scopes += u64::from(Scoping::scopes_of(scoping).len() > 1);
         for (key, grant) in as_charged(&call.request.key, grant, scoping) {
             self.history(&key).unwrap().starts.push(RecordedStart { request, grant, reaches_at });

@@ -36,7 +36,7 @@ impl World {
             }
             self.tell(Some(connection), || {
                 let Call { patience, request, .. } = &self.calls[call];
-                let (units, niceness) = (request.cost.units, request.niceness.get());
+                let (units, niceness) = (request.terms.cost.units, request.terms.niceness.get());
                 let waits = match patience {
                     PatienceLeft::Endless => "waits".to_owned(),
                     PatienceLeft::Deadline(time) => format!("waits for {time:?}"),
@@ -44,7 +44,7 @@ impl World {
                     PatienceLeft::Defer(time) => format!("is deferred after {time:?}"),
                     PatienceLeft::Never => "does not wait".to_owned(),
                 };
-                let what = format!("{units} units{}", describe(request.scoping.as_ref()));
+                let what = format!("{units} units{}", describe(request.terms.scoping.as_ref()));
                 format!("call {call} at node {node}, {what}, niceness {niceness}, {waits}")
             });
             self.nodes[node].unrouted.insert(call);
@@ -134,7 +134,7 @@ impl World {
             let Message { attempt, began_at } = call.attempts.next(&call.request);
             let routed = RoutedAcquire::new(&call.request, local, epoch, attempt, began_at);
             let end = &mut self.sessions.get_mut(&id).unwrap().at_router;
-            let at = end.open(Some(&routed.limits), number);
+            let at = end.open(Some(&routed.terms.limits), number);
             self.set_location(n, number, CallLocation::Remote(id, at));
             self.send_to_owner(id, Some((at, ToOwner::Acquire(routed))));
         }
@@ -159,7 +159,7 @@ impl World {
     /// Handles a grant by an owner on this node.
     pub fn grant_locally(&mut self, n: usize, call: usize, shard: usize, grant: Grant) {
         let (key, request) = (self.calls[call].request.key.clone(), self.calls[call].request.id);
-        let scoping = self.calls[call].request.scoping.clone();
+        let scoping = self.calls[call].request.terms.scoping.clone();
         if grant.is_expired(self.local(n)) {
             self.recorder.coverage.expired_grants += 1;
             let acquire = self.local_acquire(n, call);
@@ -211,7 +211,7 @@ impl World {
                 let grant = Grant { proposed_at: echoed.saturating_sub(age), ..grant };
                 if grant.is_expired(self.local(n)) {
                     self.recorder.coverage.expired_grants += 1;
-                    let limits = &self.calls[call].request.limits;
+                    let limits = &self.calls[call].request.terms.limits;
                     let end = &mut self.sessions.get_mut(&id).unwrap().at_router;
                     end.reopen(number, Some(limits), call);
                     self.send_to_owner(id, Some((number, ToOwner::TooLate)));
@@ -272,9 +272,10 @@ impl World {
         }
         let call = &self.calls[number];
         // The guard covers the way to the platform. A part of it is kept for clock drift.
-        let scopes = Scoping::scopes_of(call.request.scoping.as_ref());
+        let scopes = Scoping::scopes_of(call.request.terms.scoping.as_ref());
         let guard = call
             .request
+            .terms
             .limits
             .iter()
             .chain(scopes.iter().flat_map(|scope| scope.limits().iter()))

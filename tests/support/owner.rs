@@ -21,6 +21,7 @@ use turnstile_engine::rate::{Limits, Niceness, RateLimit};
 use turnstile_engine::ring::Ring;
 use turnstile_engine::scope::Scoping;
 use turnstile_engine::shard::{Effect, NodeView, ProposalResult, ReplyChannel, Shard, ShardConfig};
+use turnstile_engine::terms::Terms;
 use turnstile_engine::throttle::{Acquire, LedgerClock, Patience, Refusal, ThrottleConfig};
 use turnstile_engine::time::{LedgerTime, Timestamp};
 
@@ -56,12 +57,14 @@ pub(crate) fn request(number: usize, limits: &Limits, scoping: Option<Scoping>) 
     let id = (number as u128 + 1).wrapping_mul(0x9E37_79B9_7F4A_7C15_F39C_C060_5CED_C835);
     Acquire {
         request: RequestId::new(id),
-        retryable: false,
-        niceness: Niceness::URGENT,
-        cost: Cost::ONE,
-        limits: limits.clone(),
-        scoping,
-        label: None,
+        terms: Terms {
+            retryable: false,
+            niceness: Niceness::URGENT,
+            cost: Cost::ONE,
+            limits: limits.clone(),
+            scoping,
+            label: None,
+        },
         attempt: None,
         waited: Duration::ZERO,
         patience: Patience::Endless,

@@ -13,6 +13,7 @@ use crate::engine::grant::{Attempt, RequestId};
 use crate::engine::invalid::InvalidInput;
 use crate::engine::label::Label;
 use crate::engine::rate::Niceness;
+use crate::engine::terms::Terms;
 use crate::engine::throttle::Patience;
 use crate::engine::ticket::Ticket;
 
@@ -101,12 +102,14 @@ impl SlotArgs {
         let request = AcquireRequest {
             key: self.key.into_key(),
             id: id.unwrap_or_else(RequestId::random),
-            retryable: id.is_some(),
-            niceness: Niceness::new(self.niceness),
-            cost: TokenEstimate { tokens: self.tokens, input, output }.cost(self.cost.into()),
-            limits: self.limits.limits()?,
-            scoping: self.scoping.into_scoping()?,
-            label: self.label.and_then(|text| Label::new(&text).ok()?),
+            terms: Terms {
+                retryable: id.is_some(),
+                niceness: Niceness::new(self.niceness),
+                cost: TokenEstimate { tokens: self.tokens, input, output }.cost(self.cost.into()),
+                limits: self.limits.limits()?,
+                scoping: self.scoping.into_scoping()?,
+                label: self.label.and_then(|text| Label::new(&text).ok()?),
+            },
             patience: Patience::Endless,
             ticket: ticket.map(Box::new),
             waited: Duration::ZERO,

@@ -67,7 +67,8 @@ impl SlotRequest {
     /// Ends the permit, but not its hold. The caller of a command cannot report the start of its
     /// call, so the slot counts from the latest start that the grant allows, as over HTTP.
     fn to_grant(&self, mut permit: Permit) -> v1::Grant {
-        let allowance = start_allowance(&self.request.limits, self.request.scoping.as_ref());
+        let allowance =
+            start_allowance(&self.request.terms.limits, self.request.terms.scoping.as_ref());
         let start_within = permit.start_within().map(|within| within.min(allowance));
         permit.report(CallReport::started_at(permit.age() + start_within.unwrap_or_default()));
         v1::Grant {

@@ -136,7 +136,7 @@ impl Inner {
     /// The number of places of `limit` that the request may take.
     fn places(&self, limit: &RateLimit) -> usize {
         let (count, headroom) = (limit.request_count().get(), limit.headroom());
-        let is_urgent = self.request.niceness <= headroom.up_to_niceness;
+        let is_urgent = self.request.terms.niceness <= headroom.up_to_niceness;
         let places = if is_urgent { count } else { count.saturating_sub(headroom.reserve) };
         usize::try_from(places).unwrap_or(usize::MAX)
     }
@@ -147,7 +147,7 @@ impl Inner {
         let is_in = move |scopes: &[Scope]| {
             scope.is_none_or(|name| scopes.iter().any(|scope| scope.name() == name))
         };
-        let needs = is_in(Scoping::scopes_of(self.request.scoping.as_ref()));
+        let needs = is_in(Scoping::scopes_of(self.request.terms.scoping.as_ref()));
         self.outers.iter().filter(move |outer| needs && is_in(outer.connection.scopes()))
     }
 

@@ -10,6 +10,7 @@ use crate::engine::cost::TokenEstimate;
 use crate::engine::grant::{Attempt, RequestId};
 use crate::engine::invalid::InvalidInput;
 use crate::engine::rate::Niceness;
+use crate::engine::terms::Terms;
 use crate::engine::throttle::Patience;
 use crate::engine::ticket::Ticket;
 
@@ -237,12 +238,14 @@ impl<'a> Request<'a> {
         Ok(AcquireRequest {
             key: self.connection.key().clone(),
             id: self.id.unwrap_or_else(RequestId::random),
-            retryable: self.id.is_some(),
-            niceness: self.niceness,
-            cost: self.tokens.cost(self.units.into()),
-            limits,
-            scoping: self.connection.scoping().cloned(),
-            label: self.connection.label().cloned(),
+            terms: Terms {
+                retryable: self.id.is_some(),
+                niceness: self.niceness,
+                cost: self.tokens.cost(self.units.into()),
+                limits,
+                scoping: self.connection.scoping().cloned(),
+                label: self.connection.label().cloned(),
+            },
             patience,
             ticket: ticket.copied().map(Box::new),
             waited: Duration::ZERO,

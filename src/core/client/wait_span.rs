@@ -41,18 +41,22 @@ pub struct WaitSpan {
 impl WaitSpan {
     pub fn start(parent: &Context, request: &AcquireRequest) -> Self {
         let mut span = global::tracer(TRACER).start_with_context("turnstile.wait", parent);
-        let tenant = request.scoping.as_ref().and_then(Scoping::tenant).map_or("", |it| it.key());
+        let tenant =
+            request.terms.scoping.as_ref().and_then(Scoping::tenant).map_or("", |it| it.key());
         let texts = [
             ("turnstile.platform", request.key.platform()),
             ("turnstile.connection", request.key.connection()),
-            ("turnstile.label", Label::text_of(request.label.as_ref())),
+            ("turnstile.label", Label::text_of(request.terms.label.as_ref())),
             ("turnstile.tenant", tenant),
         ];
         let texts = texts.into_iter().filter(|(_, text)| !text.is_empty());
         span.set_attributes(texts.map(|(name, text)| KeyValue::new(name, text.to_owned())));
         span.set_attributes([
-            KeyValue::new("turnstile.niceness", i64::from(request.niceness.get())),
-            KeyValue::new("turnstile.cost", i64::try_from(request.cost.units).unwrap_or(i64::MAX)),
+            KeyValue::new("turnstile.niceness", i64::from(request.terms.niceness.get())),
+            KeyValue::new(
+                "turnstile.cost",
+                i64::try_from(request.terms.cost.units).unwrap_or(i64::MAX),
+            ),
         ]);
         Self { span, outcome: "cancelled" }
     }

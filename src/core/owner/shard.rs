@@ -227,12 +227,12 @@ impl Actor for Shard {
                     // counts too.
                     acquire.waited += now.saturating_since(sent_at);
                 }
-                shared.fit_to_level(&mut acquire.limits);
+                shared.fit_to_level(&mut acquire.terms.limits);
                 engine.acquire(now, &key, acquire, &**shared);
             }
             Message::Cancel(key, request, _ticket) => engine.cancel(now, &key, request),
             Message::Requeue(key, grant, mut acquire) => {
-                shared.fit_to_level(&mut acquire.limits);
+                shared.fit_to_level(&mut acquire.terms.limits);
                 engine.requeue(now, &key, &grant, acquire, &**shared)
             }
             Message::GiveBack(key, request, grant, scoping) => {

@@ -20,6 +20,7 @@ use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::Adjustment;
 use crate::engine::rate::Niceness;
 use crate::engine::session::{RoutedAcquire, RouterEnd};
+use crate::engine::terms::Terms;
 use crate::events;
 use crate::owner::{Admitted, Offer, OwnerReply, RemoteOwner};
 use crate::wire::adjustment::{RoutedAdjustment, to_adjustment};
@@ -46,7 +47,7 @@ struct OpenRequest {
 impl OpenRequest {
     fn of(acquire: &RoutedAcquire) -> (Self, oneshot::Receiver<OwnerReply>) {
         let (reply, answer) = oneshot::channel();
-        let RoutedAcquire { id, niceness, cost, ref key, .. } = *acquire;
+        let RoutedAcquire { id, terms: Terms { niceness, cost, .. }, ref key, .. } = *acquire;
         (Self { reply, key: key.clone(), id, niceness, cost, ticket: None }, answer)
     }
 }
@@ -87,7 +88,7 @@ impl RouterSession {
         let (request, answer) = OpenRequest::of(acquire);
         let message = RouterPayload::Acquire(peer::to_acquire(acquire));
         let mut state = self.state.lock();
-        let number = state.requests.open(Some(&acquire.limits), request);
+        let number = state.requests.open(Some(&acquire.terms.limits), request);
         self.push(&mut state, number, message);
         (number, answer)
     }
@@ -146,7 +147,7 @@ impl RouterSession {
     ) -> oneshot::Receiver<OwnerReply> {
         let (request, answer) = OpenRequest::of(acquire);
         let mut state = self.state.lock();
-        state.requests.reopen(number, Some(&acquire.limits), request);
+        state.requests.reopen(number, Some(&acquire.terms.limits), request);
         self.push(&mut state, number, RouterPayload::TooLate(v1::RoutedEnd {}));
         answer
     }

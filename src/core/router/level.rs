@@ -16,11 +16,11 @@ const SHORTEST_WAIT_FOR_LEVEL: Duration = Duration::from_millis(500);
 #[inline]
 pub(super) fn needed_by(request: &AcquireRequest) -> Option<Level> {
     let are_known = |limits: &Limits| limits.iter().all(RateLimit::is_known_to_former_releases);
-    let scopes = Scoping::scopes_of(request.scoping.as_ref());
-    if !are_known(&request.limits) || !scopes.iter().all(|scope| are_known(scope.limits())) {
+    let scopes = Scoping::scopes_of(request.terms.scoping.as_ref());
+    if !are_known(&request.terms.limits) || !scopes.iter().all(|scope| are_known(scope.limits())) {
         return Some(Level::of_limit_kinds());
     }
-    request.scoping.as_ref().map(|_| Level::of_scopes())
+    request.terms.scoping.as_ref().map(|_| Level::of_scopes())
 }
 
 impl Router {

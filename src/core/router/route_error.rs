@@ -49,9 +49,10 @@ impl RouteError {
     /// Completes the error of `request`: an owner on another node does not send the cost in a scope.
     pub(super) fn of(mut self, request: &AcquireRequest) -> Self {
         if let Self::Refused(Refusal::CostOverLimit { cost, scope: Some(name), .. }) = &mut self {
-            let mut scopes = Scoping::scopes_of(request.scoping.as_ref()).iter();
-            *cost =
-                scopes.find(|it| it.name() == name).map_or(*cost, |it| it.cost_of(request.cost));
+            let mut scopes = Scoping::scopes_of(request.terms.scoping.as_ref()).iter();
+            *cost = scopes
+                .find(|it| it.name() == name)
+                .map_or(*cost, |it| it.cost_of(request.terms.cost));
         }
         self
     }

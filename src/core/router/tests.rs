@@ -22,6 +22,7 @@ use crate::engine::cost::Cost;
 use crate::engine::grant::{Grant, Incarnation, RequestId, ShardId};
 use crate::engine::key::ConnectionKey;
 use crate::engine::rate::{Limits, Niceness, RateLimit};
+use crate::engine::terms::Terms;
 use crate::engine::throttle::{Acquire, Patience, Refusal};
 use crate::engine::time::Timestamp;
 use crate::owner::{Message, OwnerReply, Owners, ReplySender};
@@ -148,36 +149,38 @@ fn request(id: u128, limits: Limits) -> AcquireRequest {
         ticket: None,
         key: ConnectionKey::new("test", "owner").unwrap(),
         id: RequestId::new(id),
-        retryable: false,
+        terms: Terms {
+            retryable: false,
+            niceness: Niceness::new(0),
+            cost: Cost::ONE,
+            limits,
+            scoping: None,
+            label: None,
+        },
         attempt: None,
-        niceness: Niceness::new(0),
-        cost: Cost::ONE,
-        limits,
         patience: Patience::Endless,
         waited: Duration::ZERO,
-        scoping: None,
-        label: None,
     }
 }
 
 /// Sends an acquire to the shard's mailbox, like the router.
 fn send(shard: &ActorRef<Message>, request: &AcquireRequest) -> oneshot::Receiver<OwnerReply> {
     let (reply, answer) = ReplySender::channel();
-    let AcquireRequest { key, id, retryable, niceness, cost, limits, patience, .. } =
-        request.clone();
+    let AcquireRequest {
+        key,
+        id,
+        terms: Terms { retryable, niceness, cost, limits, .. },
+        patience,
+        ..
+    } = request.clone();
     let acquire = Acquire {
         ticket: None,
         request: id,
-        retryable,
+        terms: Terms { retryable, niceness, cost, limits, scoping: None, label: None },
         attempt: None,
-        niceness,
-        cost,
-        limits,
         waited: Duration::ZERO,
         patience,
         reply,
-        scoping: None,
-        label: None,
     };
     shard.cast(Message::Acquire(key, acquire, Timestamp::from_nanos(u64::MAX))).unwrap();
     answer
@@ -243,7 +246,10 @@ impl Wake for Bomb {
 async fn a_shard_that_panics_between_two_grants_reuses_no_number() {
     let parts = start_answering().await;
     let limits = limits(2, Duration::from_millis(200));
-    let both = AcquireRequest { cost: Cost::of(2), ..request(0, limits.clone()) };
+    let both = AcquireRequest {
+        terms: Terms { cost: Cost::of(2), ..request(0, limits.clone()).terms },
+        ..request(0, limits.clone())
+    };
     granted(soon(send(&parts.shard(), &both)).await.unwrap());
     let (one, mut two) = (
         send(&parts.shard(), &request(1, limits.clone())),

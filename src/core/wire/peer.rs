@@ -31,6 +31,7 @@ use crate::engine::ledger::AdjustmentOutcome;
 use crate::engine::rate::{Issuer, Niceness};
 use crate::engine::scope::{ScopeName, Scoping};
 use crate::engine::session::{PatienceLeft, RoutedAcquire, ToOwner};
+use crate::engine::terms::Terms;
 use crate::engine::throttle::{Explained, Refusal};
 use crate::engine::time::{LedgerTime, Timestamp};
 
@@ -79,8 +80,8 @@ pub(crate) fn to_acquire(acquire: &RoutedAcquire) -> v1::RoutedAcquire {
         PatienceLeft::Never => Some(RoutedPatience::Never(v1::RoutedEnd {})),
     };
     let ScopingFields { scopes, fairness_key, fairness_weight } =
-        to_scoping(acquire.scoping.as_ref());
-    let mut of_scopes = Scoping::scopes_of(acquire.scoping.as_ref()).iter();
+        to_scoping(acquire.terms.scoping.as_ref());
+    let mut of_scopes = Scoping::scopes_of(acquire.terms.scoping.as_ref()).iter();
     let to_issuer = |issuer: Option<Issuer>| issuer.map_or(0, |Issuer(number)| number.get().into());
     v1::RoutedAcquire {
         key: Some(to_key(&acquire.key)),
@@ -88,15 +89,15 @@ pub(crate) fn to_acquire(acquire: &RoutedAcquire) -> v1::RoutedAcquire {
         request_id: request_id_bytes(acquire.id),
         attempt: acquire.attempt.map_or(0, Attempt::get),
         turn: acquire.attempt.map_or(0, Attempt::message_number),
-        niceness: acquire.niceness.get(),
-        cost: Some(to_cost(acquire.cost)),
-        limits: to_limits(acquire.limits.iter()),
-        issuer: to_issuer(acquire.limits.issuer()),
+        niceness: acquire.terms.niceness.get(),
+        cost: Some(to_cost(acquire.terms.cost)),
+        limits: to_limits(acquire.terms.limits.iter()),
+        issuer: to_issuer(acquire.terms.limits.issuer()),
         scopes,
         scope_issuer: to_issuer(of_scopes.find_map(|scope| scope.limits().issuer())),
         fairness_key,
         fairness_weight,
-        label: Label::text_of(acquire.label.as_ref()).to_owned(),
+        label: Label::text_of(acquire.terms.label.as_ref()).to_owned(),
         began_at_nanos: acquire.began_at.map(Timestamp::as_nanos),
         patience,
         defers: matches!(acquire.patience, PatienceLeft::Defer(_)),
@@ -152,16 +153,19 @@ fn parse_acquire(message: v1::RoutedAcquire) -> Result<RoutedAcquire, BadField> 
         id: parse_request_id("request_id", &message.request_id)?,
         attempt: Attempt::new(message.attempt)
             .map(|attempt| attempt.with_message_number(message.turn)),
-        niceness: Niceness::new(message.niceness),
-        cost: parse_cost("cost", message.cost)?,
-        limits: if issuer.is_some() { limits.issued_by(issuer) } else { limits },
-        scoping: parse_scoping(
-            &message.scopes,
-            &message.fairness_key,
-            message.fairness_weight,
-            scope_issuer,
-        )?,
-        label: super::fields::parse_label("label", &message.label)?,
+        terms: Terms {
+            retryable: true,
+            niceness: Niceness::new(message.niceness),
+            cost: parse_cost("cost", message.cost)?,
+            limits: if issuer.is_some() { limits.issued_by(issuer) } else { limits },
+            scoping: parse_scoping(
+                &message.scopes,
+                &message.fairness_key,
+                message.fairness_weight,
+                scope_issuer,
+            )?,
+            label: super::fields::parse_label("label", &message.label)?,
+        },
         began_at: message.began_at_nanos.map(Timestamp::from_nanos),
         patience,
         ticket: parse_ticket("ticket", &message.ticket)?,

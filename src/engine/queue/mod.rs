@@ -34,6 +34,7 @@ use crate::fault::Fault;
 use crate::grant::{ArrivalNumber, Attempt, RequestId, Sequence};
 use crate::pages::PagedSlab;
 use crate::rate::Niceness;
+use crate::terms::Terms;
 use crate::time::Timestamp;
 
 /// How many empty lanes are kept, so that a queue that empties and fills again allocates nothing.
@@ -135,7 +136,7 @@ impl<T> Queue<T> {
     /// # Panics
     /// If there are more than `u32::MAX` waiters.
     pub fn insert(&mut self, waiter: Waiter<T>) {
-        let Waiter { request, niceness, cost, patience, .. } = waiter;
+        let Waiter { request, terms: Terms { niceness, cost, .. }, patience, .. } = waiter;
         let place = waiter.place();
         debug_assert!(self.find(request).is_none(), "a request id waits at most once");
         #[expect(clippy::expect_used, reason = "their memory alone would be 400 GB")]
@@ -199,7 +200,7 @@ impl<T> Queue<T> {
         let (lane, index) =
             self.lanes.values_mut().find_map(|lane| lane.first().map(|index| (lane, index)))?;
         let first = self.waiters.get(index as usize).filter(|first| is_served(first))?;
-        lane.pop_first(first.cost);
+        lane.pop_first(first.terms.cost);
         self.take(index)
     }
 
@@ -217,7 +218,7 @@ impl<T> Queue<T> {
 
     /// What a lane knows of a waiter.
     fn entry_of(&self, index: SlabIndex) -> Option<(Niceness, Place, Cost)> {
-        self.waiter(index).map(|waiter| (waiter.niceness, waiter.place(), waiter.cost))
+        self.waiter(index).map(|waiter| (waiter.terms.niceness, waiter.place(), waiter.terms.cost))
     }
 
     /// Removes a waiter that has already left its lane from everything else.
@@ -227,8 +228,10 @@ impl<T> Queue<T> {
         self.by_request.remove(waiter.request, index);
         self.untrack_patience(waiter.request, waiter.patience);
         let has_spare_lanes = self.lanes.len() > MAX_EMPTY_LANES;
-        if has_spare_lanes && self.lanes.get(&waiter.niceness).is_some_and(|lane| lane.len() == 0) {
-            self.lanes.remove(&waiter.niceness);
+        if has_spare_lanes
+            && self.lanes.get(&waiter.terms.niceness).is_some_and(|lane| lane.len() == 0)
+        {
+            self.lanes.remove(&waiter.terms.niceness);
         }
         Some(waiter)
     }
@@ -276,7 +279,7 @@ impl<T> Queue<T> {
         &'a self,
         waiter: &Waiter<T>,
     ) -> impl Iterator<Item = (Niceness, usize, Cost)> + 'a {
-        self.before(waiter.niceness, waiter.place())
+        self.before(waiter.terms.niceness, waiter.place())
     }
 
     /// The total cost of the waiters that are served before this one.
@@ -296,8 +299,8 @@ impl<T> Queue<T> {
                 return (niceness, lane.len(), lane.load());
             };
             let before = before.filter_map(|index| self.waiter(index));
-            let (count, load) =
-                before.fold((0, Cost::ZERO), |(count, load), other| (count + 1, load + other.cost));
+            let (count, load) = before
+                .fold((0, Cost::ZERO), |(count, load), other| (count + 1, load + other.terms.cost));
             (niceness, count, load)
         });
         ahead.filter(|(_, count, _)| *count > 0)
@@ -346,7 +349,7 @@ impl<T> Queue<T> {
     pub fn drain_where(&mut self, leaves: impl Fn(&Waiter<T>) -> bool) -> Vec<Waiter<T>> {
         let waiters = self.iter().chain(self.suspended()).filter(|waiter| leaves(waiter));
         let mut leaving: Vec<_> =
-            waiters.map(|waiter| (waiter.niceness, waiter.place(), waiter.request)).collect();
+            waiters.map(|waiter| (waiter.terms.niceness, waiter.place(), waiter.request)).collect();
         if !self.suspended.is_empty() {
             leaving.sort_unstable();
         }
@@ -371,15 +374,15 @@ impl<T> Queue<T> {
             if waiter.since.is_none() {
                 waiter.arrival = number;
             }
-            let lane = self.lanes.entry(waiter.niceness).or_default();
-            lane.insert(waiter.place(), index, waiter.cost);
+            let lane = self.lanes.entry(waiter.terms.niceness).or_default();
+            lane.insert(waiter.place(), index, waiter.terms.cost);
             self.changes.note(index);
         }
     }
 
     /// All waiters, suspended or not, in the order in which they would have been served.
     pub fn into_waiters(self) -> impl Iterator<Item = Waiter<T>> {
-        let order = self.sorted_by(|waiter| waiter.niceness);
+        let order = self.sorted_by(|waiter| waiter.terms.niceness);
         let mut waiters = self.waiters;
         order.filter_map(move |index| waiters.remove(index as usize))
     }

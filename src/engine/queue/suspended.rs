@@ -30,8 +30,12 @@ impl<T> Queue<T> {
             .find_map(|(niceness, lane)| lane.first().map(|index| (*niceness, lane, index)))
             && let Some(first) = self.waiters.get(index as usize).filter(|first| is_absent(first))
         {
-            lane.pop_first(first.cost);
-            self.suspended.entry(niceness).or_default().insert(first.place(), index, first.cost);
+            lane.pop_first(first.terms.cost);
+            self.suspended.entry(niceness).or_default().insert(
+                first.place(),
+                index,
+                first.terms.cost,
+            );
         }
     }
 

@@ -4,24 +4,27 @@ use std::time::Duration;
 
 use super::*;
 use crate::rate::{Limits, RateLimit};
+use crate::terms::Terms;
 
 fn waiter(request: u128, niceness: u32, sequence: &mut Sequence) -> Waiter<u128> {
     let arrival = sequence.next_arrival();
     Waiter {
         since: None,
         request: RequestId::new(request),
-        retryable: false,
+        terms: Terms {
+            retryable: false,
+            niceness: Niceness::new(niceness),
+            cost: Cost::ONE,
+            limits: Limits::new([RateLimit::new(10, Duration::from_secs(1)).unwrap()]).unwrap(),
+            scoping: None,
+            label: None,
+        },
         attempt: None,
-        niceness: Niceness::new(niceness),
-        cost: Cost::ONE,
-        limits: Limits::new([RateLimit::new(10, Duration::from_secs(1)).unwrap()]).unwrap(),
         arrived_at: Timestamp::from_nanos(100),
         arrival,
         requeued_at: arrival,
         patience: Patience::Endless,
         reply: request,
-        scoping: None,
-        label: None,
     }
 }
 

@@ -4,36 +4,26 @@ use std::num::NonZeroU64;
 use std::time::Duration;
 
 use super::Place;
-use crate::cost::Cost;
 use crate::grant::{ArrivalNumber, Attempt, RequestId};
-use crate::label::Label;
-use crate::rate::{Limits, Niceness};
-use crate::scope::Scoping;
+use crate::terms::Terms;
 use crate::time::{LedgerTime, Timestamp};
 
 /// How much longer than it asked a request waits before it is deferred. Its slot was estimated to
 /// come in time, and a charge takes a moment.
 const DEFERRAL_GRACE: Duration = Duration::from_millis(250);
 
+// A queue holds up to 100,000 of them.
+const _: () = assert!(size_of::<Waiter<()>>() <= 152);
+
 /// A waiting request.
 #[derive(Debug, Clone)]
 pub struct Waiter<T> {
     /// Identifies the request: a retry carries the same id.
     pub request: RequestId,
-    /// Whether the caller may send the request again.
-    pub retryable: bool,
     /// The call and message that this acquire came from, if known.
     pub attempt: Option<Attempt>,
-    /// The priority: 0 is served first.
-    pub niceness: Niceness,
-    /// What the request takes from each limit.
-    pub cost: Cost,
-    /// The limits that the caller states for the connection.
-    pub limits: Limits,
-    /// Its scopes and its tenant, if it has any.
-    pub scoping: Option<Scoping>,
-    /// The caller's text for operators.
-    pub label: Option<Label>,
+    /// Its priority, cost, limits, scopes and label.
+    pub terms: Terms,
     /// Local time at which the request arrived at its first owner. If that was another owner, this
     /// is computed from the time waited so far.
     pub arrived_at: Timestamp,

@@ -3,13 +3,10 @@
 use std::time::Duration;
 
 use crate::acquire_request::AcquireRequest;
-use crate::cost::Cost;
 use crate::grant::{Attempt, CallReport, Epoch, RequestId};
 use crate::key::ConnectionKey;
-use crate::label::Label;
 use crate::queue::Patience;
-use crate::rate::{Limits, Niceness};
-use crate::scope::Scoping;
+use crate::terms::Terms;
 use crate::ticket::Ticket;
 use crate::time::Timestamp;
 
@@ -65,16 +62,8 @@ pub struct RoutedAcquire {
     pub id: RequestId,
     /// Identifies the call among those with the same request id.
     pub attempt: Option<Attempt>,
-    /// The priority. 0 is served first.
-    pub niceness: Niceness,
-    /// The cost of the call.
-    pub cost: Cost,
-    /// Limits declared by the caller.
-    pub limits: Limits,
-    /// Its scopes and its tenant, if it has any.
-    pub scoping: Option<Scoping>,
-    /// The caller's text for operators.
-    pub label: Option<Label>,
+    /// Its priority, cost, limits, scopes and label.
+    pub terms: Terms,
     /// Start of the wait by the router's clock. Set only if the acquire has already waited at an
     /// earlier owner.
     pub began_at: Option<Timestamp>,
@@ -99,11 +88,8 @@ impl RoutedAcquire {
             epoch,
             id: request.id,
             attempt,
-            niceness: request.niceness,
-            cost: request.cost,
-            limits: request.limits.clone(),
-            scoping: request.scoping.clone(),
-            label: request.label.clone(),
+            // The router retries if the session is lost.
+            terms: Terms { retryable: true, ..request.terms.clone() },
             began_at,
             patience: PatienceLeft::of(request.patience, now),
             ticket: request.ticket.clone(),

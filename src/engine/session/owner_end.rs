@@ -40,25 +40,9 @@ pub struct OpenAcquire<T> {
 impl<T> OpenAcquire<T> {
     /// The acquire for a shard's queue. `waited` is the time that it has waited before.
     pub fn to_acquire<R>(&self, waited: Duration, reply: R) -> Acquire<R> {
-        let RoutedAcquire { id, attempt, niceness, cost, ref limits, .. } = self.acquire;
-        let (limits, patience, ticket) =
-            (limits.clone(), self.patience, self.acquire.ticket.clone());
-        // The router retries if the session is lost.
-        let retryable = true;
-        Acquire {
-            request: id,
-            retryable,
-            attempt,
-            niceness,
-            cost,
-            limits,
-            scoping: self.acquire.scoping.clone(),
-            label: self.acquire.label.clone(),
-            waited,
-            patience,
-            ticket,
-            reply,
-        }
+        let RoutedAcquire { id, attempt, ref terms, ref ticket, .. } = self.acquire;
+        let (terms, patience, ticket) = (terms.clone(), self.patience, ticket.clone());
+        Acquire { request: id, terms, attempt, waited, patience, ticket, reply }
     }
 }
 

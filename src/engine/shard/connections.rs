@@ -302,6 +302,7 @@ mod tests {
     use crate::grant::{RequestId, Sequence};
     use crate::limiter::Limiter;
     use crate::rate::{Limits, Niceness, RateLimit};
+    use crate::terms::Terms;
     use crate::throttle::{Acquire, Patience, ThrottleConfig};
 
     const NOW: Now = Now { local: Timestamp::ZERO, ledger: LedgerTime::ZERO };
@@ -316,17 +317,19 @@ mod tests {
         let config = ThrottleConfig { max_waiters: 10, strict_limits: false };
         let acquire = |is_present: bool| Acquire {
             request: RequestId::new(is_present.into()),
-            retryable: false,
-            niceness: Niceness::URGENT,
-            cost: Cost::ONE,
-            limits: Limits::new([RateLimit::new(5, Duration::from_secs(1)).unwrap()]).unwrap(),
+            terms: Terms {
+                retryable: false,
+                niceness: Niceness::URGENT,
+                cost: Cost::ONE,
+                limits: Limits::new([RateLimit::new(5, Duration::from_secs(1)).unwrap()]).unwrap(),
+                scoping: None,
+                label: None,
+            },
             attempt: None,
             waited: Duration::ZERO,
             patience: Patience::Endless,
             ticket: None,
             reply: is_present,
-            scoping: None,
-            label: None,
         };
         connections.change(&key, |connection| {
             let throttle = connection.throttle_mut();

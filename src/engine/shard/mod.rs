@@ -130,7 +130,7 @@ impl<T: ReplyChannel> Shard<T> {
             return;
         }
         if !(is_loaded || self.load(now, key, view))
-            || !self.load_scopes(now, key, acquire.scoping.as_ref(), view)
+            || !self.load_scopes(now, key, acquire.terms.scoping.as_ref(), view)
         {
             // What was loaded in vain needs its timer.
             self.poll(now, key);
@@ -209,7 +209,7 @@ impl<T: ReplyChannel> Shard<T> {
         self.slowest.observe(local, local.saturating_since(since));
         if grant.owner_generation == self.sequence.owner_generation()
             && self.load_if_owned(now, key, view)
-            && self.load_scopes(now, key, acquire.scoping.as_ref(), view)
+            && self.load_scopes(now, key, acquire.terms.scoping.as_ref(), view)
         {
             self.update(now, key, |throttle, sequence, throttle_effects| {
                 throttle.requeue(now, grant, acquire, sequence, throttle_effects)
@@ -217,7 +217,7 @@ impl<T: ReplyChannel> Shard<T> {
         } else {
             // Another shard granted the slot. The request is queued by the time it has waited.
             self.update(now, key, |throttle, _, _| {
-                throttle.give_back(now, acquire.request, grant, acquire.scoping.as_ref())
+                throttle.give_back(now, acquire.request, grant, acquire.terms.scoping.as_ref())
             });
             self.acquire(local, key, acquire, view);
         }

@@ -86,21 +86,22 @@ impl QueueReport {
         let mut listed = queue.listed_from(page.offset).take(page.count).peekable();
         let first = listed.peek().map_or(Cost::ZERO, |(_, first)| queue.cost_ahead_of(first));
         let listed = listed.scan(first, |sum, (index, waiter)| {
-            let own = if queue.is_suspended(index) { Cost::ZERO } else { waiter.cost };
+            let own = if queue.is_suspended(index) { Cost::ZERO } else { waiter.terms.cost };
             Some((index, waiter, mem::replace(sum, *sum + own)))
         });
         let waiters = listed.map(|(index, waiter, ahead)| WaiterReport {
             request: waiter.request,
-            niceness: waiter.niceness,
+            niceness: waiter.terms.niceness,
             waited: now.local.saturating_since(waiter.arrived_at),
-            cost: waiter.cost.units,
+            cost: waiter.terms.cost.units,
             tenant: waiter
+                .terms
                 .scoping
                 .as_ref()
                 .and_then(Scoping::tenant)
                 .map_or("", Tenant::key)
                 .into(),
-            label: Label::text_of(waiter.label.as_ref()).to_owned(),
+            label: Label::text_of(waiter.terms.label.as_ref()).to_owned(),
             cause: throttle.cause(now, (index, waiter), ahead, cold_start),
         });
         Self {

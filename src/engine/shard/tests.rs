@@ -15,6 +15,7 @@ use crate::ledger::{Action, Policies};
 use crate::limiter::{Limiter, Share};
 use crate::rate::{Limits, RateLimit};
 use crate::ring::Ring;
+use crate::terms::Terms;
 
 /// A waiter that is always present.
 #[derive(Debug)]
@@ -103,16 +104,18 @@ fn acquire_for<T>(reply: T, cost: Cost) -> Acquire<T> {
     Acquire {
         ticket: None,
         request: RequestId::new(1),
-        retryable: false,
+        terms: Terms {
+            retryable: false,
+            niceness: crate::rate::Niceness::new(5),
+            cost,
+            limits: limits(),
+            scoping: None,
+            label: None,
+        },
         attempt: None,
-        niceness: crate::rate::Niceness::new(5),
-        cost,
-        limits: limits(),
         waited: Duration::ZERO,
         patience: crate::throttle::Patience::Endless,
         reply,
-        scoping: None,
-        label: None,
     }
 }
 

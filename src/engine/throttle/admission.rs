@@ -60,7 +60,7 @@ impl<T> Admission<'_, T> {
         }
         // The limits of a request that does not wait apply to others only if it gets a slot.
         if let Some(scoping) =
-            acquire.scoping.as_ref().filter(|_| acquire.patience != Patience::Never)
+            acquire.terms.scoping.as_ref().filter(|_| acquire.patience != Patience::Never)
         {
             self.line.use_scopes(self.supply).declare(now, scoping);
         }
@@ -90,7 +90,7 @@ impl<T> Admission<'_, T> {
     /// Gives a call that the platform has refused, and that has paused its scope, its place by its
     /// age. A failover grace would do the same, but hold up the other scopes.
     fn return_after_pause(&self, waiter: &mut Waiter<T>, waited: Duration) {
-        if let Some((scoped, scoping)) = self.line.scoped().zip(waiter.scoping.as_ref())
+        if let Some((scoped, scoping)) = self.line.scoped().zip(waiter.terms.scoping.as_ref())
             && waiter.since.is_none()
             && self.line.grace_ends_at().is_none()
             && scoped.was_paused(self.now, scoping)
@@ -109,7 +109,7 @@ impl<T> Admission<'_, T> {
         if let Err(refusal) = self.recent_grants.reclaim(&acquire) {
             return self.refuse(acquire.reply, refusal);
         }
-        if let Some(scoping) = &acquire.scoping
+        if let Some(scoping) = &acquire.terms.scoping
             && let Err(refusal) = self.line.use_scopes(self.supply).state_order(self.now, scoping)
         {
             return self.refuse(acquire.reply, refusal);
@@ -140,12 +140,12 @@ impl<T> Admission<'_, T> {
             return Ok(None);
         };
         if state == SlotState::Granted {
-            let slot = SlotReturn::new(charge, acquire.cost);
+            let slot = SlotReturn::new(charge, acquire.terms.cost);
             self.line.give_back(
                 self.now,
                 self.supply,
                 (slot, grant_number),
-                acquire.scoping.as_ref(),
+                acquire.terms.scoping.as_ref(),
             );
         }
         Ok(Some((arrival, arrived_at)))
@@ -155,11 +155,11 @@ impl<T> Admission<'_, T> {
     /// limit allows are refused.
     fn admit(&mut self, acquire: &Acquire<T>, config: ThrottleConfig) -> Result<(), Refusal> {
         let now = self.now;
-        if acquire.scoping.is_some() {
+        if acquire.terms.scoping.is_some() {
             self.line.use_scopes(self.supply).admit(now, acquire, config)?;
         }
         // The bound counts for each tenant, so that one of them can't lock out the others.
-        let of_tenant = |scoped: &Scoped| scoped.waiters_like(acquire.scoping.as_ref());
+        let of_tenant = |scoped: &Scoped| scoped.waiters_like(acquire.terms.scoping.as_ref());
         if self.line.queue().len() >= config.max_waiters
             && self.line.scoped().is_none_or(|scoped| of_tenant(scoped) >= config.max_waiters)
         {
@@ -172,9 +172,9 @@ impl<T> Admission<'_, T> {
         };
         // Limits set by an operator replace those that callers state.
         let has_policy = self.supply.mirror().policy().is_some();
-        let limits = self.supply.mirror().effective_limits(&acquire.limits).clone();
+        let limits = self.supply.mirror().effective_limits(&acquire.terms.limits).clone();
         // A request that exceeds its own limit must not impose this limit on others.
-        let (cost, niceness) = (acquire.cost, acquire.niceness);
+        let (cost, niceness) = (acquire.terms.cost, acquire.terms.niceness);
         if let Some(&limit) = limits.iter().find(|limit| limit.is_exceeded_for(cost, niceness)) {
             return Err(Refusal::CostOverLimit { cost, limit, scope: None });
         }
@@ -194,7 +194,7 @@ impl<T> Admission<'_, T> {
         let limiter = self.supply.limiter();
         if differs && config.strict_limits && !has_policy && !replaces {
             let in_force: Vec<RateLimit> = limiter.in_force(now.ledger).collect();
-            if !in_force.is_empty() && !in_force.iter().eq(&acquire.limits) {
+            if !in_force.is_empty() && !in_force.iter().eq(&acquire.terms.limits) {
                 return Err(Refusal::LimitsDiffer { in_force, scope: None });
             }
         }

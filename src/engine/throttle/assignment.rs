@@ -12,6 +12,7 @@ use crate::grant::{Charge, Grant, Sequence, StartReport};
 use crate::ledger::Demand;
 use crate::queue::Waiter;
 use crate::rate::Niceness;
+use crate::terms::Terms;
 use crate::time::Timestamp;
 
 /// Hands out slots at one moment, with the parts of their connection that it borrows.
@@ -35,7 +36,7 @@ impl<T> Assignment<'_, T> {
         let (charge, first_effect) = (slots.charge, self.effects.len());
         if slots.are_fresh(self.now) {
             while let Some(waiter) = self.next_recipient(&slots, is_present) {
-                slots.cost = slots.cost - waiter.cost;
+                slots.cost = slots.cost - waiter.terms.cost;
                 let granted = self.grant(&slots, waiter);
                 self.effects.push(granted);
             }
@@ -124,30 +125,38 @@ impl<T> Assignment<'_, T> {
         let time_left = slots.charge.delivery.saturating_sub(age.unwrap_or_default());
         self.line.suspend_absent(time_left, is_present);
         let mirror = self.supply.mirror();
-        self.line
-            .pop_first_if(|first| first.cost.fits_in(slots.cost) && slots.may_go_to(first, mirror))
+        self.line.pop_first_if(|first| {
+            first.terms.cost.fits_in(slots.cost) && slots.may_go_to(first, mirror)
+        })
     }
 
     fn grant(&mut self, slots: &ChargedSlots, waiter: Waiter<T>) -> Effect<T> {
         let (now, &ChargedSlots { proposed_at, charge, .. }) = (self.now, slots);
         let grant_number = self.sequence.next_grant();
-        self.supply.count_grant(now, waiter.cost, &waiter.limits);
+        self.supply.count_grant(now, waiter.terms.cost, &waiter.terms.limits);
         let limiter = self.supply.limiter();
         if slots.class > Niceness::URGENT {
             self.line.pace_mut().count(
                 limiter,
                 now.ledger,
-                (waiter.cost, waiter.cost),
-                waiter.niceness,
+                (waiter.terms.cost, waiter.terms.cost),
+                waiter.terms.niceness,
             );
         }
-        if waiter.retryable {
+        if waiter.terms.retryable {
             // The limiter may expire within less than a window if a bucket has drained.
             let expires_at = limiter.expires_at().max(limiter.counts_until(charge));
             self.recent_grants.insert(&waiter, charge, grant_number, expires_at);
         }
-        let Waiter { request, niceness, cost, arrival, requeued_at, arrived_at, reply, .. } =
-            waiter;
+        let Waiter {
+            request,
+            terms: Terms { niceness, cost, .. },
+            arrival,
+            requeued_at,
+            arrived_at,
+            reply,
+            ..
+        } = waiter;
         let grant = Grant {
             owner_generation: self.sequence.owner_generation(),
             arrival,
@@ -164,7 +173,7 @@ impl<T> Assignment<'_, T> {
             report_within: Duration::ZERO,
             hold: None,
         };
-        Effect::Grant { reply, request, grant, scoping: waiter.scoping }
+        Effect::Grant { reply, request, grant, scoping: waiter.terms.scoping }
     }
 
     /// Requests reports of when the calls of the grants from `first_effect` on start, unless there
@@ -180,7 +189,7 @@ impl<T> Assignment<'_, T> {
         }
         self.supply.await_starts(charge, *first, granted.len());
         let (queue, mirror) = (self.line.queue(), self.supply.mirror_mut());
-        let next = queue.first().map(|first| first.niceness).unwrap_or_default();
+        let next = queue.first().map(|first| first.terms.niceness).unwrap_or_default();
         let others_wait = self.line.deferrals().is_in_use()
             || (!queue.is_empty() && !queue.load().fits_in(mirror.available_for(now.ledger, next)));
         let report_within = mirror.limiter().report_within();

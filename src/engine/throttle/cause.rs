@@ -117,13 +117,13 @@ impl<T> Forecast<'_, T> {
         cold_start: Option<ColdStart>,
     ) -> Cause {
         let at = (self.now.ledger, cold_start);
-        let with_cost = |cost| Cause::at((self.mirror, self.pace), at, waiter.niceness, cost);
+        let with_cost = |cost| Cause::at((self.mirror, self.pace), at, waiter.terms.niceness, cost);
         let cause = match self.scoped {
             Some(scoped) => scoped.cause(self, (index, waiter), cold_start),
             // Room that the waiters before it will take is no room for this one.
-            None => Some(with_cost(waiter.cost))
+            None => Some(with_cost(waiter.terms.cost))
                 .filter(|cause| cause.kind != CauseKind::Queue)
-                .unwrap_or_else(|| with_cost(waiter.cost + ahead)),
+                .unwrap_or_else(|| with_cost(waiter.terms.cost + ahead)),
         };
         let grace = self.opens_at.saturating_since(self.now.local);
         if matches!(cause.kind, CauseKind::Pause | CauseKind::ColdStart) {

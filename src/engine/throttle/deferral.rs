@@ -13,6 +13,7 @@ use crate::grant::{ArrivalNumber, Sequence};
 use crate::limiter::Limiter;
 use crate::queue::{Place, Waiter};
 use crate::rate::Niceness;
+use crate::terms::Terms;
 use crate::ticket::{MAX_OVERDUE, Ticket};
 use crate::time::LedgerTime;
 
@@ -51,7 +52,7 @@ impl Deferrals {
         due: LedgerTime,
         sequence: &Sequence,
     ) -> Ticket {
-        let &Waiter { niceness, cost, arrival, arrived_at, .. } = waiter;
+        let &Waiter { terms: Terms { niceness, cost, .. }, arrival, arrived_at, .. } = waiter;
         let holders = self.0.get_or_insert_with(|| Box::new(Holders::new(now)));
         holders.insert((niceness, waiter.place()), cost, due);
         let since = waiter.ticket_since().unwrap_or_else(|| holders.time_of(now, arrived_at));
@@ -117,7 +118,7 @@ impl Deferrals {
     pub(super) fn held_before<T>(&self, now: Now, waiter: &Waiter<T>) -> Cost {
         let Some(holders) = &self.0 else { return Cost::ZERO };
         let due = holders.due_within(now.ledger, Duration::ZERO);
-        let before = due.filter(|(rank, _)| *rank < (waiter.niceness, waiter.place()));
+        let before = due.filter(|(rank, _)| *rank < (waiter.terms.niceness, waiter.place()));
         before.fold(Cost::ZERO, |sum, (_, cost)| sum + cost)
     }
 

@@ -28,7 +28,7 @@ pub(super) fn next_demand<T>(
     let mirror = supply.mirror_mut();
     line.refuse_oversized_head(mirror.limiter(), effects);
     if let Some(first) = line.queue().first() {
-        mirror.keep_refusal_for(first.niceness);
+        mirror.keep_refusal_for(first.terms.niceness);
     }
     // Absent waiters further behind are found when the slots are assigned.
     if !mirror.is_refusing(now.ledger)
@@ -61,8 +61,9 @@ fn batch_waiters<T>(
     if mirror.is_refusing(now.ledger) {
         return None;
     }
-    let (mut limits, least) = (mirror.effective_limits(&first.limits).clone(), first.cost);
-    let niceness = first.niceness;
+    let (mut limits, least) =
+        (mirror.effective_limits(&first.terms.limits).clone(), first.terms.cost);
+    let niceness = first.terms.niceness;
     if let Err(until) = mirror.declare_provisionally(&limits, now.ledger) {
         mirror.expect_refusal(until);
         return None;
@@ -72,28 +73,31 @@ fn batch_waiters<T>(
     let (mut most, mut served) = (Cost::ZERO, 0);
     let (mut due, mut held) = (line.deferrals().due(now).into_iter().peekable(), Cost::ZERO);
     for waiter in line.queue().iter().take(MAX_WAITERS_PER_PROPOSAL) {
-        while let Some((_, cost)) = due.next_if(|(of, _)| *of < (waiter.niceness, waiter.place())) {
+        while let Some((_, cost)) =
+            due.next_if(|(of, _)| *of < (waiter.terms.niceness, waiter.place()))
+        {
             held = held + cost;
         }
-        if mirror.policy().is_none() && !limits.contains_all(&waiter.limits) {
+        if mirror.policy().is_none() && !limits.contains_all(&waiter.terms.limits) {
             // Callers state different limits. All of these limits apply to the whole demand.
-            let Ok(union) = limits.union(&waiter.limits) else {
+            let Ok(union) = limits.union(&waiter.terms.limits) else {
                 break;
             };
             if mirror.declare_provisionally(&union, now.ledger).is_err() {
                 break;
             }
             room = mirror.available_for(now.ledger, class);
-            if !(most + waiter.cost).fits_in(room)
-                || mirror.limiter().class_of(waiter.niceness) != class
+            if !(most + waiter.terms.cost).fits_in(room)
+                || mirror.limiter().class_of(waiter.terms.niceness) != class
             {
                 break;
             }
             limits = union;
         }
-        let (sum, limiter) = (most + waiter.cost, mirror.limiter());
+        let (sum, limiter) = (most + waiter.terms.cost, mirror.limiter());
         // The ledger checks one class for the whole demand.
-        let is_of_class = waiter.niceness == niceness || limiter.class_of(waiter.niceness) == class;
+        let is_of_class =
+            waiter.terms.niceness == niceness || limiter.class_of(waiter.terms.niceness) == class;
         if !(sum + held).fits_in(room)
             || !is_of_class
             || line.pace().holds_back(limiter, now.ledger, class, most)

@@ -6,10 +6,10 @@ use super::deferral::take_place;
 use crate::acquire_request::AcquireRequest;
 use crate::cost::Cost;
 use crate::grant::{ArrivalNumber, Attempt, Grant, RequestId, Sequence};
-use crate::label::Label;
 use crate::queue::Waiter;
-use crate::rate::{Limits, Niceness, RateLimit};
+use crate::rate::RateLimit;
 use crate::scope::{ScopeName, Scoping};
+use crate::terms::Terms;
 use crate::throttle::Blocker;
 use crate::ticket::Ticket;
 use crate::time::{LedgerTime, Timestamp};
@@ -38,18 +38,8 @@ impl Now {
 pub struct Acquire<T> {
     /// Identifies the request: a retry carries the same id.
     pub request: RequestId,
-    /// Whether the caller may send the request again. If so, its grant is remembered.
-    pub retryable: bool,
-    /// The priority: 0 is served first.
-    pub niceness: Niceness,
-    /// What the request takes from each limit. It is refused if a whole window has less.
-    pub cost: Cost,
-    /// The limits that the caller states for the connection.
-    pub limits: Limits,
-    /// Its scopes and its tenant, if it has any.
-    pub scoping: Option<Scoping>,
-    /// The caller's text for operators.
-    pub label: Option<Label>,
+    /// Its priority, cost, limits, scopes and label.
+    pub terms: Terms,
     /// The call and message that this acquire came from, if known. A call that sends its request
     /// again has received no answer, so that a slot it was granted is reclaimed.
     pub attempt: Option<Attempt>,
@@ -71,22 +61,17 @@ impl<T> Acquire<T> {
         waited: Duration,
         reply: T,
     ) -> Self {
-        let AcquireRequest { id, retryable, niceness, cost, patience, ref limits, .. } = *request;
-        let (limits, ticket) = (limits.clone(), request.ticket.clone());
-        Self {
-            request: id,
-            retryable,
-            niceness,
-            cost,
-            limits,
-            scoping: request.scoping.clone(),
-            label: request.label.clone(),
-            attempt,
-            waited,
-            patience,
-            ticket,
-            reply,
-        }
+        let AcquireRequest { id, ref terms, patience, ref ticket, .. } = *request;
+        let (terms, ticket) = (terms.clone(), ticket.clone());
+        Self { request: id, terms, attempt, waited, patience, ticket, reply }
+    }
+
+    /// The same acquire with other terms, for tests.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with(mut self, change: impl FnOnce(&mut Terms)) -> Self {
+        change(&mut self.terms);
+        self
     }
 
     pub(super) fn into_waiter(
@@ -96,29 +81,11 @@ impl<T> Acquire<T> {
         requeued_at: ArrivalNumber,
         sequence: &Sequence,
     ) -> Waiter<T> {
-        let Self {
-            request,
-            retryable,
-            attempt,
-            niceness,
-            cost,
-            limits,
-            scoping,
-            label,
-            patience,
-            ticket,
-            reply,
-            waited: _,
-        } = self;
+        let Self { request, attempt, terms, patience, ticket, reply, waited: _ } = self;
         let mut waiter = Waiter {
             request,
-            retryable,
             attempt,
-            niceness,
-            cost,
-            limits,
-            scoping,
-            label,
+            terms,
             arrived_at,
             arrival,
             requeued_at,
@@ -244,7 +211,8 @@ pub struct ThrottleConfig {
 impl<T> Acquire<T> {
     /// Whether the acquire has the same arguments as a waiter with the same id.
     pub(super) fn is_retry_of(&self, waiter: &Waiter<T>) -> bool {
-        (self.niceness, self.cost, &self.limits) == (waiter.niceness, waiter.cost, &waiter.limits)
-            && self.scoping == waiter.scoping
+        (self.terms.niceness, self.terms.cost, &self.terms.limits)
+            == (waiter.terms.niceness, waiter.terms.cost, &waiter.terms.limits)
+            && self.terms.scoping == waiter.terms.scoping
     }
 }

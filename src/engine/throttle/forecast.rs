@@ -54,37 +54,39 @@ impl<T> Forecast<'_, T> {
             Some(LedgerTime::END) => self.now.ledger + RETRY_WHILE_PAUSED,
             until => until.unwrap_or(self.now.ledger),
         };
-        let rank = (waiter.niceness, waiter.place());
-        Due::at(self.lower_bound(start, rank, waiter.cost, true).unwrap_or(start))
+        let rank = (waiter.terms.niceness, waiter.place());
+        Due::at(self.lower_bound(start, rank, waiter.terms.cost, true).unwrap_or(start))
     }
 
     /// Whether there is a slot now that none of the holders before this request is about to need.
     pub(super) fn may_skip_holders(&self, waiter: &Waiter<T>) -> bool {
-        let rank = (waiter.niceness, waiter.place());
+        let rank = (waiter.terms.niceness, waiter.place());
         self.scoped.is_none()
             && self.deferrals.let_pass(self.now, rank, self.mirror.limiter())
-            && self.earliest(rank, waiter.cost) <= self.now.local
+            && self.earliest(rank, waiter.terms.cost) <= self.now.local
     }
 
     /// When the first waiter may get its slot.
     pub(super) fn ready_at(&self, first: &Waiter<T>) -> LedgerTime {
         let (now, limiter) = (self.now, self.mirror.limiter());
-        let room_at = |cost| match limiter.check_for(now.ledger, cost, first.niceness) {
+        let room_at = |cost| match limiter.check_for(now.ledger, cost, first.terms.niceness) {
             Availability::Ready => now.ledger,
             Availability::NotBefore(at) => at,
             // Another limit may apply by then.
             Availability::Never => now.ledger + RETRY_IF_IMPOSSIBLE,
         };
-        let mut ready = room_at(first.cost + self.deferrals.held_before(now, first));
+        let mut ready = room_at(first.terms.cost + self.deferrals.held_before(now, first));
         if let Some((first_end, _)) = self.deferrals.holds_end(limiter) {
-            ready = ready.min(first_end.max(room_at(first.cost)));
+            ready = ready.min(first_end.max(room_at(first.terms.cost)));
         }
-        if let Availability::NotBefore(at) = limiter.check_places(now.ledger, 1, first.niceness) {
+        if let Availability::NotBefore(at) =
+            limiter.check_places(now.ledger, 1, first.terms.niceness)
+        {
             ready = ready.max(at);
         }
-        let turn = self.pace.turn(limiter, now.ledger, &|_| Cost::ZERO, first.niceness);
+        let turn = self.pace.turn(limiter, now.ledger, &|_| Cost::ZERO, first.terms.niceness);
         let turn = turn.map(|(turn, _)| turn).unwrap_or_default();
-        ready.max(turn).max(self.mirror.not_before_for(first.niceness))
+        ready.max(turn).max(self.mirror.not_before_for(first.terms.niceness))
     }
 
     /// As [`Forecast::ready_at`], where no room is kept for the holders of tickets.
@@ -135,13 +137,13 @@ impl<T> Forecast<'_, T> {
     pub(super) fn explain(&self, request: RequestId) -> Option<Explained> {
         let (now, index) = (self.now, self.queue.find(request)?);
         let waiter = self.queue.waiter(index)?;
-        let rank = (waiter.niceness, waiter.place());
+        let rank = (waiter.terms.niceness, waiter.place());
         let (Outlook { at: earliest, blocked_by, scope, .. }, ahead) = match self.scoped {
             Some(scoped) => scoped.explain(self, index)?,
             None => {
                 let start = self.paused_until().unwrap_or(now.ledger);
                 let can_be_deferred = matches!(waiter.patience, Patience::Defer(_));
-                let at = self.lower_bound(start, rank, waiter.cost, can_be_deferred);
+                let at = self.lower_bound(start, rank, waiter.terms.cost, can_be_deferred);
                 let wish = Wish::of_waiter(waiter, rank.1);
                 let blocked_by = blocker_in(self.mirror, self.pace, now.ledger, wish);
                 let ahead =

@@ -40,8 +40,8 @@ impl ChargedSlots {
     /// exceed any other.
     #[inline]
     pub(super) fn may_go_to<T>(&self, waiter: &Waiter<T>, mirror: &Mirror) -> bool {
-        mirror.limiter().class_of(waiter.niceness) <= self.class
-            && (mirror.policy().is_some() || self.limits.contains_all(&waiter.limits))
+        mirror.limiter().class_of(waiter.terms.niceness) <= self.class
+            && (mirror.policy().is_some() || self.limits.contains_all(&waiter.terms.limits))
     }
 }
 

@@ -359,10 +359,11 @@ impl<T> Line<T> {
     pub(super) fn refuse_over_own_limits(&mut self, effects: &mut Vec<Effect<T>>) {
         let exceeded = |waiter: &Waiter<T>| {
             waiter
+                .terms
                 .limits
                 .iter()
                 .copied()
-                .find(|it| it.is_exceeded_for(waiter.cost, waiter.niceness))
+                .find(|it| it.is_exceeded_for(waiter.terms.cost, waiter.terms.niceness))
         };
         self.refuse_exceeding(exceeded, effects);
     }
@@ -378,7 +379,8 @@ impl<T> Line<T> {
         }
         for waiter in self.queue.drain_where(|waiter| exceeded(waiter).is_some()) {
             if let Some(limit) = exceeded(&waiter) {
-                let refusal = Refusal::CostOverLimit { cost: waiter.cost, limit, scope: None };
+                let refusal =
+                    Refusal::CostOverLimit { cost: waiter.terms.cost, limit, scope: None };
                 effects.push(Effect::Refuse { reply: waiter.reply, refusal });
             }
         }
@@ -446,5 +448,5 @@ pub(super) fn is_absent<T>(
 }
 
 fn exceeded<T>(limiter: &Limiter, waiter: &Waiter<T>) -> Option<RateLimit> {
-    limiter.exceeded_for(waiter.cost, waiter.niceness)
+    limiter.exceeded_for(waiter.terms.cost, waiter.terms.niceness)
 }

@@ -178,7 +178,8 @@ impl<T> Throttle<T> {
         if self.supply.has_proposal_in_flight() {
             return None;
         }
-        let first = || self.line.queue().first().map(|first| (first.cost, first.niceness));
+        let first =
+            || self.line.queue().first().map(|first| (first.terms.cost, first.terms.niceness));
         let returns = self.supply.take_returns(now, first);
         let (demand, spare_until) =
             next_demand(now, slowest, &mut self.line, &mut self.supply, effects, &is_present);
@@ -236,7 +237,7 @@ impl<T> Throttle<T> {
         sequence: &mut Sequence,
         effects: &mut Vec<Effect<T>>,
     ) {
-        self.give_back(now, acquire.request, grant, acquire.scoping.as_ref());
+        self.give_back(now, acquire.request, grant, acquire.terms.scoping.as_ref());
         self.admission(now, sequence, effects).requeue(grant, acquire);
     }
 

@@ -18,6 +18,7 @@ use crate::growth::reserve_one;
 use crate::queue::Waiter;
 use crate::rate::{Limits, Niceness};
 use crate::scope::Scoping;
+use crate::terms::Terms;
 use crate::throttle::{Acquire, Refusal};
 use crate::time::{LedgerTime, Timestamp};
 
@@ -64,10 +65,10 @@ impl GrantRecord {
     fn has_same_arguments<T>(&self, acquire: &Acquire<T>) -> bool {
         self.fingerprint
             == fingerprint(
-                acquire.niceness,
-                acquire.cost,
-                &acquire.limits,
-                acquire.scoping.as_ref(),
+                acquire.terms.niceness,
+                acquire.terms.cost,
+                &acquire.terms.limits,
+                acquire.terms.scoping.as_ref(),
             )
     }
 
@@ -159,7 +160,14 @@ impl RecentGrants {
         grant_number: GrantNumber,
         expires_at: LedgerTime,
     ) {
-        let Waiter { request, attempt, niceness, cost, limits, arrival, arrived_at, .. } = waiter;
+        let Waiter {
+            request,
+            attempt,
+            terms: Terms { niceness, cost, limits, .. },
+            arrival,
+            arrived_at,
+            ..
+        } = waiter;
         let prior = PriorGrant {
             charge,
             grant_number,
@@ -182,7 +190,7 @@ impl RecentGrants {
             request: *request,
             attempt: *attempt,
             prior,
-            fingerprint: fingerprint(*niceness, *cost, limits, waiter.scoping.as_ref()),
+            fingerprint: fingerprint(*niceness, *cost, limits, waiter.terms.scoping.as_ref()),
             expires_at,
         });
         if self.index.is_none() && self.grants.len() > MAX_SCANNED {

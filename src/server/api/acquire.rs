@@ -7,6 +7,7 @@ use crate::client::AcquireError;
 use crate::engine::acquire_request::AcquireRequest;
 use crate::engine::grant::{Attempt, RequestId};
 use crate::engine::invalid::InvalidInput;
+use crate::engine::terms::Terms;
 use crate::engine::throttle::Patience;
 use crate::serving::{HeldPermit, Slots, Throttled};
 use crate::wire::fields::to_duration;
@@ -66,13 +67,15 @@ fn prepare(
     ticket.as_ref().map_or(Ok(()), |ticket| ticket.check_for(&key))?;
     Ok(AcquireRequest {
         key,
-        retryable: id.is_some(),
+        terms: Terms {
+            retryable: id.is_some(),
+            niceness,
+            cost: tokens.cost(units.into()),
+            limits,
+            scoping,
+            label: parsed.label,
+        },
         id: id.map_or_else(RequestId::random, |id| id.id),
-        niceness,
-        cost: tokens.cost(units.into()),
-        limits,
-        scoping,
-        label: parsed.label,
         patience,
         // A try does not wait, so a place is of no use to it.
         ticket: ticket.filter(|_| patience != Patience::Never),

@@ -74,7 +74,7 @@ impl Run {
                     *now,
                     key,
                     acquire.request,
-                    (&grant, acquire.scoping.as_ref()),
+                    (&grant, acquire.terms.scoping.as_ref()),
                     replica,
                 );
             }
@@ -103,14 +103,15 @@ impl Run {
         let number = self.acquires.len();
         let stated = Limits::new(limits(self.accounts[CONNECTION].stated)).unwrap();
         let acquire = Acquire {
-            niceness: Niceness::new(drawn.niceness),
-            cost: Cost::of(drawn.units.into()).with_tokens(drawn.tokens.into()),
             patience: match drawn.timeout {
                 None => Patience::Endless,
                 Some(0) => Patience::Never,
                 Some(millis) => Patience::Deadline(self.owner.now + ms(millis)),
             },
-            ..request(number, &stated, scoping)
+            ..request(number, &stated, scoping).with(|it| {
+                it.niceness = Niceness::new(drawn.niceness);
+                it.cost = Cost::of(drawn.units.into()).with_tokens(drawn.tokens.into());
+            })
         };
         self.acquires.push(acquire.clone());
         let (stands_since, may_have_stood) = Default::default();

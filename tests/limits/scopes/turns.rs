@@ -7,6 +7,7 @@ use proptest::sample::subsequence;
 use turnstile_engine::cost::Cost;
 use turnstile_engine::rate::{Limits, Niceness};
 use turnstile_engine::scope::{Scope, Scoping, Tenant};
+use turnstile_engine::terms::Terms;
 use turnstile_engine::throttle::Acquire;
 
 use crate::limits::ledger_oracle::ms;
@@ -37,7 +38,7 @@ impl Load {
         let plain = request(self.requests.len(), &self.limits, scoping.clone());
         self.requests.push((kind, cost));
         let (cost, niceness) = (Cost::of(cost), Niceness::new(niceness));
-        self.owner.acquire(Acquire { cost, niceness, ..plain });
+        self.owner.acquire(Acquire { terms: Terms { cost, niceness, ..plain.terms }, ..plain });
     }
 
     /// Waits for the next grants, and returns their kinds and costs.

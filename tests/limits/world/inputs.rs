@@ -6,6 +6,7 @@ use turnstile_engine::cost::Cost;
 use turnstile_engine::grant::RequestId;
 use turnstile_engine::ledger::{Action, Adjustment, AdjustmentOutcome, Command};
 use turnstile_engine::rate::{Limits, Niceness};
+use turnstile_engine::terms::Terms;
 use turnstile_engine::throttle::{Acquire, Patience, ThrottleConfig};
 use turnstile_engine::time::LedgerTime;
 
@@ -24,7 +25,7 @@ impl World {
 
     /// Sends a call again with its request id. `back` counts from the last call.
     pub(crate) fn retry(&mut self, back: usize) {
-        let sent = self.acquires.iter().rev().nth(back).filter(|acquire| acquire.retryable);
+        let sent = self.acquires.iter().rev().nth(back).filter(|acquire| acquire.terms.retryable);
         if let Some(acquire) = sent.cloned() {
             self.acquire(Acquire { reply: self.acquires.len(), ..acquire });
         }
@@ -88,16 +89,18 @@ impl World {
             request: RequestId::new(
                 u128::try_from(self.acquires.len()).expect("usize is narrower"),
             ),
-            retryable: false,
+            terms: Terms {
+                retryable: false,
+                niceness: Niceness::new(niceness),
+                cost,
+                limits: limits.clone(),
+                scoping: None,
+                label: None,
+            },
             attempt: None,
-            niceness: Niceness::new(niceness),
-            cost,
-            limits: limits.clone(),
             waited: Duration::ZERO,
             patience,
             reply: self.acquires.len(),
-            scoping: None,
-            label: None,
         }
     }
 }

@@ -11,7 +11,7 @@ const LONGEST_WAIT: Moment = 20 * SECOND;
 pub fn check(world: &World) -> Option<String> {
     let connection = world.scenario.connections.iter().position(has_blocked_scope)?;
     let calls = world.calls.iter().enumerate().filter(|(_, call)| call.connection == connection);
-    let mut free = calls.filter(|(_, call)| !is_blocked(call.request.scoping.as_ref()));
+    let mut free = calls.filter(|(_, call)| !is_blocked(call.request.terms.scoping.as_ref()));
     free.find_map(|(number, call)| {
         let waited = call.ended.saturating_sub(call.began.max(world.scenario.fault_period));
         (waited > LONGEST_WAIT)

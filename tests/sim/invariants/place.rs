@@ -12,8 +12,12 @@ pub fn check(world: &World) -> Option<String> {
         starts.iter().find(|start| start.request == call.request.id).map(|start| start.grant)
     };
     // Calls that share their id may have the place of the first of them.
-    let newcomers =
-        || world.calls.iter().filter(|call| call.deferred_at.is_none() && !call.request.retryable);
+    let newcomers = || {
+        world
+            .calls
+            .iter()
+            .filter(|call| call.deferred_at.is_none() && !call.request.terms.retryable)
+    };
     world.calls.iter().find_map(|holder| {
         let (since, own) = (holder.deferred_at?, grant_of(holder)?);
         let later = newcomers().filter(|it| it.connection == holder.connection && it.began > since);

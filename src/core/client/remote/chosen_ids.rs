@@ -20,7 +20,7 @@ pub(super) struct ChosenIds {
 
 impl ChosenIds {
     pub(super) fn on_unanswered(&mut self, request: &AcquireRequest) {
-        if request.retryable {
+        if request.terms.retryable {
             if self.unanswered.len() == MAX_UNANSWERED {
                 self.unanswered.pop_front();
             }

@@ -13,6 +13,7 @@ use crate::engine::grant::{
     ArrivalNumber, Attempt, GrantNumber, NodeId, OwnerGeneration, RequestId,
 };
 use crate::engine::label::Label;
+use crate::engine::terms::Terms;
 use crate::engine::throttle::{Blocker, Patience};
 use crate::engine::time::Timestamp;
 use crate::wire::blocker::parse_blocker;
@@ -113,7 +114,7 @@ impl ReceivedGrant {
             arrival: ArrivalNumber::from_wire(grant.arrival),
             requeued_at: ArrivalNumber::from_wire(grant.requeued_at),
             grant_number: GrantNumber::from_wire(grant.grant_number),
-            cost: waiting.request.cost,
+            cost: waiting.request.terms.cost,
             margin: PermitMargin {
                 delivery: parse_required_duration(
                     "granted.grant.margin.delivery",
@@ -132,15 +133,22 @@ impl ReceivedGrant {
         let owner = (owner_node != 0).then(|| NodeId::new(owner_node));
         let (attempt, queued_at) = (waiting.request.attempt, waiting.queued_at);
         let (ignores_scoping, token) =
-            (waiting.request.scoping.is_some() && !grant.is_scoped, grant.permit);
+            (waiting.request.terms.scoping.is_some() && !grant.is_scoped, grant.permit);
         Ok(Self { grant: summary, session, token, owner, attempt, queued_at, ignores_scoping })
     }
 }
 
 /// The message for a waiting request. `with_age` tells the node how long it has waited.
 pub(super) fn to_acquire(waiting: &WaitingAcquire, with_age: bool, now: Timestamp) -> v1::Acquire {
-    let AcquireRequest { key, id, niceness, cost, limits, patience, attempt, ticket, .. } =
-        &waiting.request;
+    let AcquireRequest {
+        key,
+        id,
+        terms: Terms { niceness, cost, limits, .. },
+        patience,
+        attempt,
+        ticket,
+        ..
+    } = &waiting.request;
     let left = |at: Timestamp| at.saturating_since(now);
     let (timeout, max_wait) = match *patience {
         Patience::Endless | Patience::Defer(_) => (None, None),
@@ -155,7 +163,7 @@ pub(super) fn to_acquire(waiting: &WaitingAcquire, with_age: bool, now: Timestam
     let waited = now.saturating_since(waiting.queued_at).min(MAX_WAIT);
     let tokens = to_usage(*cost);
     let ScopingFields { scopes, fairness_key, fairness_weight } =
-        to_scoping(waiting.request.scoping.as_ref());
+        to_scoping(waiting.request.terms.scoping.as_ref());
     v1::Acquire {
         request_id: id.to_text(),
         key: Some(to_key(key)),
@@ -174,6 +182,6 @@ pub(super) fn to_acquire(waiting: &WaitingAcquire, with_age: bool, now: Timestam
         scopes,
         fairness_key,
         fairness_weight,
-        label: Label::text_of(waiting.request.label.as_ref()).to_owned(),
+        label: Label::text_of(waiting.request.terms.label.as_ref()).to_owned(),
     }
 }

@@ -149,7 +149,7 @@ impl Remote {
     ) -> Result<Permit, AcquireError> {
         // All messages with one id use one session, so that a retry can't overtake the end of the
         // attempt before it.
-        let owners = self.owners.as_ref().filter(|_| !request.retryable);
+        let owners = self.owners.as_ref().filter(|_| !request.terms.retryable);
         let direct = owners.and_then(|owners| owners.session_of(&request.key));
         direct.as_ref().unwrap_or(self).acquire_here(request, owners).await
     }

@@ -72,9 +72,9 @@ pub(super) fn to_acquire_error(
 
 /// What a request costs in one of its scopes, or with `None` in its connection.
 fn cost_in(request: &AcquireRequest, name: Option<&ScopeName>) -> Cost {
-    let mut scopes = Scoping::scopes_of(request.scoping.as_ref()).iter();
+    let mut scopes = Scoping::scopes_of(request.terms.scoping.as_ref()).iter();
     let scope = scopes.find(|scope| Some(scope.name()) == name);
-    scope.map_or(request.cost, |scope| scope.cost_of(request.cost))
+    scope.map_or(request.terms.cost, |scope| scope.cost_of(request.terms.cost))
 }
 
 /// The error for a grant that was charged without the scopes or the tenant of its request.

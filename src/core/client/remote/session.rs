@@ -372,7 +372,7 @@ impl SessionClient {
             Answer::NotNow(error) => waiting.fail(error),
             Answer::Failed(status)
                 if waiting.times_sent > 1
-                    && !waiting.request.retryable
+                    && !waiting.request.terms.retryable
                     && matches!(status.code(), Code::AlreadyExists | Code::Aborted) =>
             {
                 // The request was granted in a session that broke before the response arrived, or
@@ -406,7 +406,7 @@ impl SessionClient {
         if reply.send(answer).is_err() || !is_usable {
             let request_id = request.id.to_text();
             self.send_end(request.id, Message::GiveBack(v1::GiveBack { request_id }));
-        } else if request.retryable {
+        } else if request.terms.retryable {
             self.chosen_ids.held.insert(request.id);
         }
     }

@@ -33,8 +33,8 @@ impl WaitingAcquire {
     /// Whether the other request, which has the same id, is the same request.
     pub(super) fn is_retry_of(&self, other: &Self) -> bool {
         let (new, old) = (&self.request, &other.request);
-        (&new.key, new.niceness, new.cost, &new.limits, &new.scoping)
-            == (&old.key, old.niceness, old.cost, &old.limits, &old.scoping)
+        (&new.key, new.terms.niceness, new.terms.cost, &new.terms.limits, &new.terms.scoping)
+            == (&old.key, old.terms.niceness, old.terms.cost, &old.terms.limits, &old.terms.scoping)
     }
 
     /// Ends the wait with an error.
@@ -45,7 +45,7 @@ impl WaitingAcquire {
 
     /// The tightest delivery bound of its limits and its scopes. `None` if they accept any delay.
     fn delivery_bound(&self) -> Option<Duration> {
-        let bounds = all_limits(&self.request.limits, self.request.scoping.as_ref())
+        let bounds = all_limits(&self.request.terms.limits, self.request.terms.scoping.as_ref())
             .map(RateLimit::delivery_bound);
         bounds.filter(|bound| !bound.is_zero()).min()
     }

@@ -6,6 +6,7 @@ use super::*;
 use crate::engine::ledger::AdjustmentOutcome;
 use crate::engine::rate::{Limits, RateLimit};
 use crate::engine::session::PatienceLeft;
+use crate::engine::terms::Terms;
 use crate::owner::Admission;
 use crate::wire::adjustment::to_adjusted;
 
@@ -21,13 +22,16 @@ fn acquire() -> RoutedAcquire {
         epoch: Epoch::default(),
         id: RequestId::new(1),
         attempt: None,
-        niceness: Niceness::URGENT,
-        cost: Cost::ONE,
-        limits: Limits::new([limit]).unwrap(),
+        terms: Terms {
+            retryable: true,
+            niceness: Niceness::URGENT,
+            cost: Cost::ONE,
+            limits: Limits::new([limit]).unwrap(),
+            scoping: None,
+            label: None,
+        },
         began_at: None,
         patience: PatienceLeft::Endless,
-        scoping: None,
-        label: None,
     }
 }
 

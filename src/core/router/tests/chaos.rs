@@ -7,6 +7,7 @@ use tokio::task::JoinSet;
 
 use super::*;
 use crate::engine::ledger::Adjustment;
+use crate::engine::terms::Terms;
 use crate::engine::time::LedgerTime;
 
 const WORKERS: u64 = 60;
@@ -42,11 +43,15 @@ async fn work(
             } else {
                 random.random()
             }),
-            retryable,
+            terms: Terms {
+                retryable,
+                niceness: Niceness::new(random.random_range(0..3)),
+                cost: Cost::of(random.random_range(1..=3)),
+                limits: limits(7, WINDOW),
+                scoping: None,
+                label: None,
+            },
             attempt: None,
-            niceness: Niceness::new(random.random_range(0..3)),
-            cost: Cost::of(random.random_range(1..=3)),
-            limits: limits(7, WINDOW),
             patience: match random.random_range(0..4) {
                 0 => Patience::Endless,
                 1 => Patience::Never,
@@ -54,8 +59,6 @@ async fn work(
                 _ => Patience::MaxWait(now + millis),
             },
             waited: Duration::ZERO,
-            scoping: None,
-            label: None,
         };
         if random.random_ratio(1, 300) {
             router
@@ -71,7 +74,7 @@ async fn work(
         if random.random_ratio(1, 8) {
             routed.slot.give_back();
         } else {
-            granted.push((request.key, request.cost, *routed.slot.grant()));
+            granted.push((request.key, request.terms.cost, *routed.slot.grant()));
         }
     }
     granted
@@ -116,7 +119,7 @@ async fn windows_hold_while_callers_cancel_and_retry_and_shards_crash() {
     for number in 0..CONNECTIONS {
         let whole = AcquireRequest {
             key: key(number),
-            cost: Cost::of(LIMIT),
+            terms: Terms { cost: Cost::of(LIMIT), ..request(1000, limits(7, WINDOW)).terms },
             ..request(1000, limits(7, WINDOW))
         };
         soon(parts.router.acquire(&whole)).await.unwrap();

@@ -6,6 +6,7 @@ use crate::grant::{LogIndex, RequestId};
 use crate::key::ConnectionKey;
 use crate::rate::{Limits, Niceness, RateLimit};
 use crate::session::PatienceLeft;
+use crate::terms::Terms;
 
 type End = OwnerEnd<(), &'static str, &'static str>;
 type AnyTask = Option<Task<(), (), &'static str, &'static str>>;
@@ -25,13 +26,16 @@ fn acquire(epoch: Epoch) -> RoutedAcquire {
         epoch,
         id: RequestId::new(1),
         attempt: None,
-        niceness: Niceness::URGENT,
-        cost: Cost::ONE,
-        limits: Limits::new([RateLimit::new(1, Duration::from_secs(1)).unwrap()]).unwrap(),
+        terms: Terms {
+            retryable: true,
+            niceness: Niceness::URGENT,
+            cost: Cost::ONE,
+            limits: Limits::new([RateLimit::new(1, Duration::from_secs(1)).unwrap()]).unwrap(),
+            scoping: None,
+            label: None,
+        },
         began_at: None,
         patience: PatienceLeft::Endless,
-        scoping: None,
-        label: None,
     }
 }
 

@@ -9,7 +9,7 @@ fn grant(
     key: &ConnectionKey,
     acquire: Acquire<Waiting>,
 ) -> Grant {
-    let cost = acquire.cost;
+    let cost = acquire.terms.cost;
     shard.acquire(Timestamp::ZERO, key, acquire, view);
     assert!(matches!(shard.take_effects().next(), Some(Effect::Propose(_))));
     answer(shard, key, Verdict::Charged { stamp: at(1), cost });
@@ -44,7 +44,7 @@ fn wake_until(last: Timestamp, shard: &mut Shard<Waiting>) {
 }
 
 fn retry() -> Acquire<Waiting> {
-    Acquire { retryable: true, ..acquire(Cost::ONE) }
+    acquire(Cost::ONE).with(|it| it.retryable = true)
 }
 
 #[test]

@@ -21,7 +21,13 @@ fn request(id: u128, scope: &str) -> Acquire<Waiting> {
     let per_second = |count| RateLimit::new(count, Duration::from_secs(1)).unwrap();
     let scoping = Scoping::new(vec![Scope::new(scope, [per_second(2)]).unwrap()], None).unwrap();
     let (request, limits) = (RequestId::new(id), per_second(1000).into());
-    Acquire { request, limits, scoping, ..acquire(Cost::ONE) }
+    Acquire {
+        request,
+        ..acquire(Cost::ONE).with(|it| {
+            it.limits = limits;
+            it.scoping = scoping;
+        })
+    }
 }
 
 impl Owner {
@@ -97,7 +103,7 @@ fn an_urgent_request_whose_scope_was_not_charged_keeps_its_room_and_holds_up_no_
     let mut owner = Owner::new();
     (1..=4).for_each(|id| owner.acquire(request(id, &id.to_string())));
     owner.commit();
-    owner.acquire(Acquire { niceness: Niceness::URGENT, ..request(5, "urgent") });
+    owner.acquire(request(5, "urgent").with(|it| it.niceness = Niceness::URGENT));
     owner.commit();
     assert_eq!(owner.granted, [1, 2, 3], "one of three slots is kept");
     owner.commit_all();

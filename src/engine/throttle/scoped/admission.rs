@@ -32,7 +32,7 @@ impl Scoped {
         acquire: &Acquire<T>,
         config: ThrottleConfig,
     ) -> Result<(), Refusal> {
-        let Some(scoping) = &acquire.scoping else { return Ok(()) };
+        let Some(scoping) = &acquire.terms.scoping else { return Ok(()) };
         for scope in scoping.scopes() {
             self.admit_to(now.ledger, scope, acquire, config)?;
         }
@@ -92,7 +92,7 @@ impl Scoped {
         let Some(mirror) = self.gates.get_mut(id).map(|gate| &mut gate.mirror) else {
             return Ok(());
         };
-        let (cost, niceness) = (scope.cost_of(acquire.cost), acquire.niceness);
+        let (cost, niceness) = (scope.cost_of(acquire.terms.cost), acquire.terms.niceness);
         let name = || Some(scope.name().clone());
         let limits = mirror.effective_limits(scope.limits()).clone();
         // A request that exceeds its own limit must not impose this limit on others.

@@ -145,7 +145,7 @@ impl Scoped {
                 budget -= 1;
                 continue;
             }
-            if !waiter.cost.fits_in(left.cost) || !slots.may_go_to(waiter, mirror) {
+            if !waiter.terms.cost.fits_in(left.cost) || !slots.may_go_to(waiter, mirror) {
                 break;
             }
             left = left - Load::of(entry.cost);

@@ -15,6 +15,7 @@ use crate::queue::{Place, SlabIndex, Waiter};
 use crate::rate::{Limits, Niceness, RateLimit};
 use crate::scope::{ScopeName, Scoping};
 use crate::shedding::{shed_map, shed_set};
+use crate::terms::Terms;
 use crate::time::LedgerTime;
 
 /// The most horizons of one connection. Further deferred requests are not spread.
@@ -32,12 +33,12 @@ pub(in crate::throttle) struct Wish<'a> {
 
 impl<'a> Wish<'a> {
     pub(in crate::throttle) const fn of_acquire<T>(it: &'a Acquire<T>, place: Place) -> Self {
-        let Acquire { niceness, cost, ref limits, ref scoping, .. } = *it;
+        let Acquire { terms: Terms { niceness, cost, ref limits, ref scoping, .. }, .. } = *it;
         Self { niceness, place, cost, limits, scoping: scoping.as_ref() }
     }
 
     pub(in crate::throttle) const fn of_waiter<T>(it: &'a Waiter<T>, place: Place) -> Self {
-        let Waiter { niceness, cost, ref limits, ref scoping, .. } = *it;
+        let Waiter { terms: Terms { niceness, cost, ref limits, ref scoping, .. }, .. } = *it;
         Self { niceness, place, cost, limits, scoping: scoping.as_ref() }
     }
 }
@@ -173,7 +174,7 @@ impl Scoped {
         let stages = self.stages(of, Wish::of_waiter(waiter, waiter.place())).skip(passed);
         let causes = stages.map(|Stage { name, mirror, pace, cost, .. }| {
             let cause =
-                Cause::at((mirror, pace), (of.now.ledger, cold_start), waiter.niceness, cost);
+                Cause::at((mirror, pace), (of.now.ledger, cold_start), waiter.terms.niceness, cost);
             Cause { scope: name.filter(|_| cause.kind != CauseKind::ColdStart).cloned(), ..cause }
         });
         let rank = |cause: &Cause| (cause.kind != CauseKind::Pause, cause.kind == CauseKind::Queue);

@@ -144,7 +144,7 @@ impl Scoped {
         waiter: &Waiter<T>,
         is_suspended: bool,
     ) -> Entry {
-        let scopes = Scoping::scopes_of(waiter.scoping.as_ref());
+        let scopes = Scoping::scopes_of(waiter.terms.scoping.as_ref());
         // An id of no scope never has room. Admission has found all of them in memory.
         let mut gates = [CONNECTION - 1; MAX_SCOPES];
         for (id, scope) in gates.iter_mut().zip(scopes) {
@@ -152,11 +152,11 @@ impl Scoped {
         }
         let entry = Entry {
             index,
-            niceness: waiter.niceness,
+            niceness: waiter.terms.niceness,
             place: waiter.place(),
-            cost: waiter.cost,
-            tenant: self.tenants.add_waiter(key_of(waiter.scoping.as_ref())),
-            scoping: waiter.scoping.clone(),
+            cost: waiter.terms.cost,
+            tenant: self.tenants.add_waiter(key_of(waiter.terms.scoping.as_ref())),
+            scoping: waiter.terms.scoping.clone(),
             gates,
             passed: 0,
             is_suspended,

@@ -114,7 +114,8 @@ impl Scoped {
             if plan.is_full {
                 break;
             }
-            let (cost, stated) = (entry.cost, step.queue.waiter(entry.index).map(|it| &it.limits));
+            let (cost, stated) =
+                (entry.cost, step.queue.waiter(entry.index).map(|it| &it.terms.limits));
             if let Some(limit) =
                 stated.and_then(|it| step.mirror.exceeded_for(it, cost, entry.niceness))
             {
@@ -292,10 +293,10 @@ impl Plan {
 fn with_call<T>(step: &mut Planning<'_, T>, plan: &Plan, index: SlabIndex) -> Option<Demand> {
     let former = plan.demand.as_ref();
     let (now, waiter, mirror) = (step.now.ledger, step.queue.waiter(index)?, &mut *step.mirror);
-    if mirror.not_before_for(waiter.niceness) > now {
+    if mirror.not_before_for(waiter.terms.niceness) > now {
         return None;
     }
-    let own = mirror.effective_limits(&waiter.limits);
+    let own = mirror.effective_limits(&waiter.terms.limits);
     let limits = match former.map(|former| &former.limits) {
         Some(limits) if limits.contains_all(own) => limits.clone(),
         Some(limits) => limits.union(own).ok()?,
@@ -305,14 +306,14 @@ fn with_call<T>(step: &mut Planning<'_, T>, plan: &Plan, index: SlabIndex) -> Op
         former.is_none().then(|| mirror.expect_refusal(until));
         return None;
     }
-    let class = mirror.limiter().class_of(waiter.niceness);
+    let class = mirror.limiter().class_of(waiter.terms.niceness);
     let (least, ahead, delivery) = match former {
         // The ledger checks one class for the whole demand.
         Some(former) if former.class != class => return None,
         Some(former) => (former.least, former.most, former.delivery),
-        None => (waiter.cost, Cost::ZERO, Duration::ZERO),
+        None => (waiter.terms.cost, Cost::ZERO, Duration::ZERO),
     };
-    let most = ahead + waiter.cost;
+    let most = ahead + waiter.terms.cost;
     (most.fits_in(mirror.available_for(now, class))
         && plan.calls.len() < mirror.limiter().free_places(now, class)
         && !step.pace.holds_back(mirror.limiter(), now, class, ahead))

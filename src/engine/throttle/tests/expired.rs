@@ -82,7 +82,7 @@ fn a_try_whose_grant_expired_is_refused() {
 #[test]
 fn a_request_that_was_sent_again_before_its_grant_expired_waits_once() {
     let mut owner = Owner::new();
-    let once = |reply| Acquire { retryable: false, reply, ..with_margins(wait(1)) };
+    let once = |reply| Acquire { reply, ..with_margins(wait(1)).with(|it| it.retryable = false) };
     owner.expect(&[
         (0, acquire(once(1)), &[demands(1)]),
         (1, charged(1), &[Release(1)]),

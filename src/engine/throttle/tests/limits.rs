@@ -117,7 +117,10 @@ fn tokens_are_counted_beside_the_requests() {
     let per_minute = bare(100, 60).counting(crate::cost::Dimension::Tokens);
     let tokens = |request, tokens| {
         let limits = Limits::new([bare(5, 60), per_minute]).unwrap();
-        Acquire { limits, cost: Cost::ONE.with_tokens(tokens), ..wait(request) }
+        wait(request).with(|it| {
+            it.limits = limits;
+            it.cost = Cost::ONE.with_tokens(tokens);
+        })
     };
     owner.expect(&[
         (0, acquire(tokens(1, 90)), &[demands(1)]),

@@ -21,6 +21,7 @@ use crate::cost::Cost;
 use crate::ledger::{ChargeStart, Demand};
 use crate::rate::Niceness;
 use crate::rate::RateLimit;
+use crate::terms::Terms;
 use crate::time::Timestamp;
 
 /// An input of the connection.
@@ -89,21 +90,23 @@ fn at_niceness(request: u128, niceness: u32) -> Acquire<u32> {
     Acquire {
         ticket: None,
         request: RequestId::new(request),
-        retryable: true,
+        terms: Terms {
+            retryable: true,
+            niceness: Niceness::new(niceness),
+            cost: Cost::ONE,
+            limits: limits(&[(2, 10)]),
+            scoping: None,
+            label: None,
+        },
         attempt: None,
-        niceness: Niceness::new(niceness),
-        cost: Cost::ONE,
-        limits: limits(&[(2, 10)]),
         waited: Duration::ZERO,
         patience: Patience::Endless,
         reply: u32::try_from(request).unwrap(),
-        scoping: None,
-        label: None,
     }
 }
 
 fn costly(request: u128, units: u64) -> Acquire<u32> {
-    Acquire { cost: Cost::of(units), ..wait(request) }
+    wait(request).with(|it| it.cost = Cost::of(units))
 }
 
 fn try_once(request: u128) -> Acquire<u32> {
@@ -119,7 +122,7 @@ fn with_max_wait(request: u128, latest: u64) -> Acquire<u32> {
 }
 
 fn with_limits(acquire: Acquire<u32>, stated: &[(u32, u64)]) -> Acquire<u32> {
-    Acquire { limits: limits(stated), ..acquire }
+    Acquire { terms: Terms { limits: limits(stated), ..acquire.terms }, ..acquire }
 }
 
 /// Limits of (count, seconds) without margins.
@@ -137,7 +140,7 @@ fn with_margins(acquire: Acquire<u32>) -> Acquire<u32> {
     let limit =
         RateLimit::new(2, Duration::from_secs(10)).unwrap().with_delivery_bound(ms(100)).unwrap();
     assert_eq!((limit.delivery_bound(), limit.guard()), (ms(100), ms(55)));
-    Acquire { limits: Limits::new([limit]).unwrap(), ..acquire }
+    Acquire { terms: Terms { limits: Limits::new([limit]).unwrap(), ..acquire.terms }, ..acquire }
 }
 
 const fn local(millis: u64) -> Timestamp {

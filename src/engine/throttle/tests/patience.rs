@@ -61,7 +61,7 @@ fn max_wait_is_refused_at_once_when_the_wait_is_known_to_be_longer() {
         (1_000, acquire(with_max_wait(3, 10_000)), &[]),
         // Two requests are ahead, so that this one needs the next window.
         (1_000, acquire(with_max_wait(4, 19_999)), &[Refuse(4, not_now(19_000))]),
-        (1_000, acquire(Acquire { niceness: Niceness::URGENT, ..with_max_wait(5, 10_000) }), &[]),
+        (1_000, acquire(with_max_wait(5, 10_000).with(|it| it.niceness = Niceness::URGENT)), &[]),
     ]);
 }
 
@@ -148,10 +148,11 @@ fn a_try_that_needs_more_than_was_charged_gets_its_own_demand() {
         (1, acquire(of_three(at_niceness(3, 6))), &[]),
         (
             2,
-            acquire(of_three(Acquire {
-                niceness: Niceness::URGENT,
-                ..Acquire { cost: Cost::of(3), ..try_once(2) }
-            })),
+            acquire(of_three(
+                try_once(2)
+                    .with(|it| it.cost = Cost::of(3))
+                    .with(|it| it.niceness = Niceness::URGENT),
+            )),
             &[],
         ),
         (3, charged(2), &[Returns(2), Demands(3, 3)]),

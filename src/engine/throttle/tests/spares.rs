@@ -6,7 +6,7 @@ use crate::algorithm::Algorithm;
 /// A request with a limit of 320 in 10 s, with the default margins.
 fn light(request: u128) -> Acquire<u32> {
     let limit = RateLimit::new(320, Duration::from_secs(10)).unwrap();
-    Acquire { limits: Limits::new([limit]).unwrap(), ..wait(request) }
+    wait(request).with(|it| it.limits = Limits::new([limit]).unwrap())
 }
 
 /// A connection that has granted a request every 500 ms for 5 s, one by one. With the next one, it
@@ -73,9 +73,9 @@ fn spares_go_to_the_first_waiters() {
     let mut owner = busy_owner();
     owner.expect(&[
         // The first waiter needs more than the spares, and the others wait for it.
-        (5_500, acquire(Acquire { cost: Cost::of(20), ..light(11) }), &[Demands(20, 20)]),
+        (5_500, acquire(light(11).with(|it| it.cost = Cost::of(20))), &[Demands(20, 20)]),
         (5_501, acquire(light(12)), &[]),
-        (5_502, acquire(Acquire { niceness: Niceness::new(1), ..light(13) }), &[Release(13)]),
+        (5_502, acquire(light(13).with(|it| it.niceness = Niceness::new(1))), &[Release(13)]),
         (5_503, charged(20), &[Release(11), Release(12)]),
     ]);
 }
@@ -113,7 +113,7 @@ fn spares_in_flight_are_returned_when_the_limits_change() {
 #[test]
 fn nothing_is_charged_ahead_by_the_size_of_a_deleted_policy() {
     let mut owner = busy_owner();
-    owner.throttle.supply.mirror_mut().adopt_policy(Some(light(0).limits));
+    owner.throttle.supply.mirror_mut().adopt_policy(Some(light(0).terms.limits));
     owner.expect(&[(5_500, In::SetPolicy(None), &[Returns(10)])]);
 }
 
@@ -122,7 +122,7 @@ fn spares_are_returned_if_the_first_waiter_needs_their_room() {
     let stricter = with_limits(light(11), &[(5, 1)]);
     busy_owner().expect(&[(5_500, acquire(stricter), &[Returns(10), demands(1)])]);
     for patience in [Patience::Endless, Patience::Never, Patience::MaxWait(local(5_600))] {
-        let large = Acquire { cost: Cost::of(305), patience, ..light(11) };
+        let large = Acquire { patience, ..light(11).with(|it| it.cost = Cost::of(305)) };
         busy_owner().expect(&[(5_500, acquire(large), &[Returns(10), Demands(305, 305)])]);
     }
 }
@@ -131,7 +131,7 @@ fn spares_are_returned_if_the_first_waiter_needs_their_room() {
 #[test]
 fn a_try_gets_a_spare_even_if_all_other_slots_are_used() {
     busy_owner().expect(&[
-        (5_500, acquire(Acquire { cost: Cost::of(299), ..light(11) }), &[Demands(299, 299)]),
+        (5_500, acquire(light(11).with(|it| it.cost = Cost::of(299))), &[Demands(299, 299)]),
         (5_502, charged(299), &[Release(11)]),
         (5_503, acquire(Acquire { patience: Patience::Never, ..light(12) }), &[Release(12)]),
     ]);
@@ -150,7 +150,7 @@ fn a_request_that_spares_cannot_help_in_time_is_refused_at_once() {
 #[test]
 fn slots_of_a_cancelled_request_do_not_become_spares() {
     steadily_used(light).expect(&[
-        (5_002, acquire(Acquire { cost: Cost::of(150), ..light(10) }), &[Demands(150, 160)]),
+        (5_002, acquire(light(10).with(|it| it.cost = Cost::of(150))), &[Demands(150, 160)]),
         (5_003, In::Cancel(10), &[]),
         // The usual number of spares is demanded again.
         (5_004, charged(160), &[Returns(160), demands(10)]),
@@ -169,7 +169,7 @@ fn spares_take_at_most_a_thirty_second_of_a_bucket() {
         for request in 0..1_000 {
             let at = 10 * u64::try_from(request).unwrap();
             let mut out =
-                owner.step(at, acquire(Acquire { limits: limit.into(), ..wait(request) }));
+                owner.step(at, acquire(wait(request).with(|it| it.limits = limit.into())));
             while owner.throttle.has_proposal_in_flight() {
                 let most = owner.demand.as_ref().map(|demand| demand.most);
                 out.extend(owner.step(at, most.map_or(In::Done, In::Charged)));
@@ -190,7 +190,7 @@ fn spares_take_at_most_a_thirty_second_of_a_bucket() {
 fn nothing_is_charged_ahead_if_half_of_the_limit_is_used() {
     let mut owner = Owner::new();
     let mut costly = |request: u128, at, expected| {
-        let acquired = Acquire { cost: Cost::of(17), ..light(request) };
+        let acquired = light(request).with(|it| it.cost = Cost::of(17));
         owner.expect(&[
             (at, acquire(acquired), &[expected]),
             (at + 2, charged(17), &[Release(u32::try_from(request).unwrap())]),
@@ -208,7 +208,10 @@ fn an_unused_connection_leaves_memory_before_its_window_ends() {
     let slow = |request| {
         let limit = RateLimit::new(320, Duration::from_secs(3600)).unwrap();
         let limits = Limits::new([limit]).unwrap();
-        Acquire { limits, retryable: false, ..wait(request) }
+        wait(request).with(|it| {
+            it.limits = limits;
+            it.retryable = false;
+        })
     };
     owner.expect(&[(5_000, acquire(slow(1)), &[demands(1)]), (5_002, charged(1), &[Release(1)])]);
     assert!(!owner.throttle.is_idle(now(14_999)));

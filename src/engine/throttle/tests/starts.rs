@@ -2,13 +2,14 @@
 
 use super::*;
 use crate::grant::StartReport;
+use crate::terms::Terms;
 
 /// Like [`with_margins`], with a delivery bound of 5 s. A slot counts for 15.055 s unless its call
 /// is known to have started.
 fn with_long_delivery(acquire: Acquire<u32>) -> Acquire<u32> {
     let limit =
         RateLimit::new(2, Duration::from_secs(10)).unwrap().with_delivery_bound(ms(5_000)).unwrap();
-    Acquire { limits: Limits::new([limit]).unwrap(), ..acquire }
+    Acquire { terms: Terms { limits: Limits::new([limit]).unwrap(), ..acquire.terms }, ..acquire }
 }
 
 /// An age as the ledger receives it.

@@ -82,13 +82,14 @@ impl Upstreams {
             registered.mark_unchanged();
             if let Some(upstream) = self.get(name) {
                 let limits = Some(upstream.limits_of(queue)).filter(|limits| {
-                    !limits.is_same(&request.limits)
+                    !limits.is_same(&request.terms.limits)
                         && queue.is_none_or(|queue| upstream.routes.has_queue(queue))
                 });
-                let scoping = request.scoping.as_ref().and_then(|it| upstream.scopes.renewed(it));
+                let scoping =
+                    request.terms.scoping.as_ref().and_then(|it| upstream.scopes.renewed(it));
                 if limits.is_some() || scoping.is_some() {
-                    let limits = limits.unwrap_or(&request.limits).clone();
-                    return (limits, scoping.or_else(|| request.scoping.clone()));
+                    let limits = limits.unwrap_or(&request.terms.limits).clone();
+                    return (limits, scoping.or_else(|| request.terms.scoping.clone()));
                 }
             }
             if registered.changed().await.is_err() {

@@ -52,11 +52,11 @@ impl Acquirer {
         let (upstream, queue) = (Arc::clone(&wanted.upstream), wanted.queue.clone());
         let mut request = AcquireRequest {
             id: place.id,
-            retryable: true,
             attempt: place.attempt,
             ticket: place.ticket,
             ..wanted.request(Patience::Endless)
         };
+        request.terms.retryable = true;
         let called_at = clock.now();
         let mut waited = place.began_at.map(|at| called_at.saturating_since(at));
         async move {
@@ -73,7 +73,7 @@ impl Acquirer {
                 };
                 let queue = queue.as_deref();
                 // Cancel-safe: a request that is dropped leaves the queue, and returns with its age.
-                (request.limits, request.scoping) = tokio::select! {
+                (request.terms.limits, request.terms.scoping) = tokio::select! {
                     biased;
                     limits = upstreams.other_limits(&upstream, queue, &request) => limits,
                     acquired = slots.acquire(&request) => match acquired {

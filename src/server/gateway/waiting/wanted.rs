@@ -11,6 +11,7 @@ use crate::engine::key::ConnectionKey;
 use crate::engine::label::Label;
 use crate::engine::rate::Niceness;
 use crate::engine::scope::Scoping;
+use crate::engine::terms::Terms;
 use crate::engine::throttle::Patience;
 use crate::gateway::Upstream;
 use crate::gateway::tokens::{OpenCall, Prompt};
@@ -76,16 +77,18 @@ impl Wanted {
         AcquireRequest {
             key: self.connection.key().clone(),
             id: RequestId::random(),
-            retryable: false,
-            niceness: self.connection.niceness(),
-            cost: self.tokens.cost(self.units.into()),
-            limits: self.connection.limits().clone(),
+            terms: Terms {
+                retryable: false,
+                niceness: self.connection.niceness(),
+                cost: self.tokens.cost(self.units.into()),
+                limits: self.connection.limits().clone(),
+                scoping: self.scoping.clone(),
+                label: self.label.clone(),
+            },
             patience,
             ticket: None,
             waited: Duration::ZERO,
             attempt: Attempt::new(rand::random()),
-            scoping: self.scoping.clone(),
-            label: self.label.clone(),
         }
     }
 }

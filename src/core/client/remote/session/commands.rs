@@ -105,7 +105,7 @@ impl SessionClient {
             self.cancel(&earlier.request);
             earlier.fail(AcquireError::Superseded);
         }
-        if waiting.request.retryable {
+        if waiting.request.terms.retryable {
             self.chosen_ids.continue_attempt(&mut waiting.request);
         }
         let number = waiting.number;
