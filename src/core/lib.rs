@@ -3,6 +3,8 @@
 //! Programs use the crate `turnstile`. What is public here and not exported there may change.
 
 #![allow(missing_debug_implementations, reason = "most types are public only for the crates above")]
+#![cfg_attr(not(feature = "cli"), allow(unreachable_pub, reason = "each feature exports a part"))]
+#![allow(rustdoc::private_intra_doc_links, reason = "these docs are read with the private items")]
 
 pub use turnstile_engine as engine;
 

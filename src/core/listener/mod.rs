@@ -149,10 +149,6 @@ impl HttpServer {
     }
 
     /// Marks the requests of other users of this machine in their [`Arrival`].
-    #[cfg_attr(
-        not(feature = "server"),
-        expect(dead_code, reason = "only the binary has such a server")
-    )]
     pub fn reserve_for_own_user(&mut self) {
         self.entrance.is_for_one_user = self.listener.local_addr().is_ok_and(same_user::is_listed);
         if !self.entrance.is_for_one_user {
