@@ -49,15 +49,17 @@ pub(super) struct Snapshots {
     store: SnapshotStore,
     /// The log position and membership that the newest snapshot covers.
     saved: Mutex<Meta>,
+    /// Held during a save. openraft may install a snapshot while another one is built.
+    writing: Mutex<()>,
 }
 
 impl Snapshots {
     /// The snapshots in `store`, of which the newest covers `saved`.
     pub(super) const fn new(store: SnapshotStore, saved: Meta) -> Self {
-        Self { store, saved: Mutex::new(saved) }
+        Self { store, saved: Mutex::new(saved), writing: Mutex::new(()) }
     }
 
-    /// Replaces the newest snapshot by the chunks of a ledger at `level`.
+    /// Replaces the newest snapshot by the chunks of a ledger at `level`, unless it covers more.
     ///
     /// # Errors
     /// When the disk write fails. The former snapshot remains.
@@ -67,6 +69,10 @@ impl Snapshots {
         level: Level,
         chunks: impl Iterator<Item = Result<Vec<u8>, CodecError>>,
     ) -> Result<(), storage::StorageError> {
+        let _writing = self.writing.lock();
+        if meta.last_log_id < self.saved.lock().last_log_id {
+            return Ok(());
+        }
         self.store.require_format(level.format())?;
         self.store.save(meta, chunks)?;
         *self.saved.lock() = meta.clone();

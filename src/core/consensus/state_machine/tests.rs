@@ -117,6 +117,22 @@ async fn replicas_have_equal_snapshots_even_after_installing_one() {
 }
 
 #[tokio::test]
+async fn a_snapshot_that_was_being_built_does_not_replace_a_newer_installed_one() {
+    let (log, home) = (log(), tempfile::tempdir().unwrap());
+    let store =
+        || SnapshotStore::on_disk(Arc::new(storage::DataDir::open(home.path(), None).unwrap()));
+    let mut follower = StateMachine::load(store(), Clock::start()).unwrap();
+    follower.apply(log[..10].to_vec()).await.unwrap();
+    let mut older = follower.get_snapshot_builder().await;
+    let newer = machine(log).await.get_current_snapshot().await.unwrap().unwrap();
+    follower.install_snapshot(&newer.meta, newer.snapshot).await.unwrap();
+    older.build_snapshot().await.unwrap();
+    drop((older, follower));
+    let mut restarted = StateMachine::load(store(), Clock::start()).unwrap();
+    assert_eq!(snapshot(&mut restarted).await.0, newer.meta);
+}
+
+#[tokio::test]
 async fn a_failed_snapshot_keeps_the_log_and_can_be_repeated() {
     let home = tempfile::tempdir().unwrap();
     let store =
