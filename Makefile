@@ -391,7 +391,7 @@ kubernetes-programs:
 
 # The tools of the tests that are installed only once.
 .PHONY: test-tools
-test-tools: schemathesis $(TEMPORAL) $(MINIMAL)/installed $(DEPLOY_CHECK)/installed kubernetes-programs
+test-tools: tests/ui/node_modules/installed schemathesis $(TEMPORAL) $(MINIMAL)/installed $(DEPLOY_CHECK)/installed kubernetes-programs
 
 ##@ Faults and proofs
 
