@@ -70,8 +70,8 @@ fn difference(path: &str, printed: &Value, responded: &Value) -> Option<String> 
     }
 }
 
-/// Compares what is `printed` with the response at `path`. It is repeated if they differ, because an
-/// election between the two changes what both show.
+/// Compares what is `printed` with the response at `path`. It is repeated if they differ, because
+/// an election between the two changes what both show.
 async fn assert_same(node: SocketAddr, path: &str, printed: impl Fn() -> Value) {
     let polling = Polling::start();
     while let Some(found) = difference(path, &printed(), &get(node, path).await.json()) {

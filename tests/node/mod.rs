@@ -11,6 +11,7 @@ mod full_disk;
 mod margins;
 mod memory;
 mod requests;
+mod server;
 mod shutdown;
 mod snapshots;
 mod support;

@@ -8,7 +8,7 @@ use tokio::task::JoinHandle;
 use turnstile::admin::Role;
 use turnstile::{CannotHeal, ClusterConfig, Node, NodeConfig, StartError};
 
-use super::pods::{Fleet, HEALED_WITHIN, NAME, request};
+use super::pods::{Fleet, HEALED_WITHIN, NAME, WORKERS, request};
 use super::{in_groups, runs};
 use crate::name_server::{NameServer, Record};
 use crate::nodes::connection;
@@ -78,6 +78,15 @@ async fn a_fleet_heals_with_its_state_and_a_returning_voter_joins_as_a_new_node(
     for pod in killed {
         assert!(!fleet.api(pod).take("daily", 2, 86_400).await);
         assert!(fleet.pods[pod].data.join("retired/identity").exists(), "its log is kept");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_fleet_of_workers_in_rust_heals_with_its_state() {
+    let Healed { mut fleet, running, .. } = kill_majority(&[WORKERS, "--memory"], false).await;
+    for pod in running {
+        let before = fleet.process(pod).output().len();
+        eventually("the worker calls", async || fleet.process(pod).output().len() > before).await;
     }
 }
 

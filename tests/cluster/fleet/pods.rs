@@ -1,14 +1,16 @@
 //! A Deployment of pods: node processes with addresses of their own, which find each other by DNS.
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
-use std::path::PathBuf;
-use std::process::Output;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Output};
 use std::time::Duration;
 
 use serde_json::{Value, json};
 
 use crate::name_server::{NameServer, Record};
-use crate::support::{ServerProcess, eventually, free_addresses, temporary_directory, turnstile};
+use crate::support::{
+    ServerProcess, eventually, free_addresses, remove_settings, temporary_directory, turnstile,
+};
 
 pub(crate) const NAME: &str = "pods.example";
 
@@ -83,6 +85,21 @@ impl Api {
 pub(crate) fn request(connection: &str, count: u32, seconds: u32) -> Value {
     let limit = json!({ "requestCount": count, "windowSeconds": seconds });
     json!({ "platform": "test", "connection": connection, "rateLimit": limit })
+}
+
+/// Among the flags of a fleet, it has the pods run the example `connectors_worker`.
+pub(crate) const WORKERS: &str = "workers";
+
+/// The example with the flags of `node` as its variables.
+fn worker_like(node: &Command) -> Command {
+    let mut worker =
+        Command::new(Path::new(node.get_program()).with_file_name("examples/connectors_worker"));
+    remove_settings(&mut worker);
+    for flag in node.get_args().filter_map(|word| word.to_str()?.strip_prefix("--")) {
+        let (name, value) = flag.split_once('=').unwrap_or((flag, "true"));
+        worker.env(format!("TURNSTILE_{}", name.replace('-', "_").to_uppercase()), value);
+    }
+    worker
 }
 
 pub(crate) struct Pod {
@@ -166,6 +183,9 @@ impl Fleet {
             if !self.flags.iter().any(|flag| flag == "--memory") {
                 command.arg(format!("--data={}", pod.data.display()));
             }
+            if self.flags.iter().any(|flag| flag == WORKERS) {
+                command = worker_like(&command);
+            }
             pod.process = Some(ServerProcess::spawn(&mut command));
         }
     }
@@ -202,6 +222,10 @@ impl Fleet {
 
     pub(crate) fn api(&self, pod: usize) -> &Api {
         &self.pods[pod].api
+    }
+
+    pub(crate) fn process(&mut self, pod: usize) -> &mut ServerProcess {
+        self.pods[pod].process.as_mut().unwrap()
     }
 
     pub(crate) fn log(&self, pod: usize) -> String {

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use turnstile::api::v1;
 
-use super::pods::Fleet;
+use super::pods::{Fleet, WORKERS};
 use super::{in_groups, runs};
 use crate::fake_peer::FakePeer;
 use crate::support::{eventually, short_or_long};
@@ -44,6 +44,25 @@ async fn a_new_pod_is_ready_only_when_the_dead_voter_is_replaced() {
     let status = fleet.api(new).status().await;
     assert_eq!(status["role"], "voter");
     assert!(!status["voters"].as_array().unwrap().contains(&dead), "{status}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn workers_in_rust_keep_their_ledger_through_a_rollout() {
+    let mut fleet = Fleet::of_four(&[WORKERS, "--memory", NO_HOLD]).await;
+    eventually("a grant", async || fleet.api(0).take("daily", 1, 86_400).await).await;
+    fleet.api(0).succeed("limits set --platform test --connection kept --limit 1/1h").await;
+    for old in 0..4 {
+        let new = fleet.start(1)[0];
+        eventually("the new pod is ready", async || fleet.api(new).is_ready().await).await;
+        fleet.signal(&[old], "TERM");
+        eventually("the old pod ends", async || fleet.unlist_ended(&[old])).await;
+        assert!(fleet.process(old).wait().success(), "{}", fleet.log(old));
+        assert!(fleet.log(old).contains("turnstile::cli::node: shutting down"));
+    }
+    fleet.until_complete(&[4, 5, 6, 7]).await;
+    assert!(fleet.api(7).succeed("limits list").await.contains("kept"));
+    eventually("a message", async || fleet.process(7).output().contains("sent a message")).await;
+    assert!(!fleet.api(7).take("daily", 1, 86_400).await, "the window is still full");
 }
 
 /// Ends all four pods, and starts four new ones after `delay`. Returns whether they have the ledger
