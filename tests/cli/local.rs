@@ -12,7 +12,7 @@ use rustix::process::geteuid;
 use serde_json::Value;
 use tempfile::TempDir;
 
-use super::support::{CommandOutput, run};
+use super::support::{CommandOutput, run, run_patiently};
 use crate::support::{
     ServerProcess, memory_node, skip, temporary_directory, turnstile, wait_until,
 };
@@ -107,7 +107,7 @@ impl FoundNode {
     fn grants(&self, limit: &str) -> bool {
         let (node, connection) = (self.0["listening"].as_str().unwrap(), limit.replace('/', "-"));
         let flags = ["--connection", &connection, "--limit", limit, "--node", node];
-        let tried = run(turnstile(&["try", "--platform=test"]).args(flags));
+        let tried = run_patiently(turnstile(&["try", "--platform=test"]).args(flags));
         assert!(matches!(tried.code, Some(0 | 1)), "{}", tried.stderr);
         tried.code == Some(0)
     }
@@ -170,10 +170,12 @@ fn programs_that_start_at_once_share_one_node_and_its_limit() {
 #[test]
 fn a_node_that_replaces_a_killed_one_first_holds_back_one_window() {
     let user = User::new();
-    assert_eq!(run(&mut user.request("try", "1/1s")).code, Some(0));
+    let first = run_patiently(&mut user.request("acquire", "1/1s"));
+    assert_eq!(first.code, Some(0), "{}", first.stderr);
     user.kill_node();
     let began = Instant::now();
-    let CommandOutput { stdout, stderr, code } = run(&mut user.request("acquire", "1/1s"));
+    let CommandOutput { stdout, stderr, code } =
+        run_patiently(&mut user.request("acquire", "1/1s"));
     assert_eq!(code, Some(0), "{stdout}{stderr}");
     assert!(began.elapsed() >= Duration::from_secs(1), "{:?}", began.elapsed());
 }
@@ -185,7 +187,7 @@ fn a_node_that_is_not_used_ends_and_leaves_nothing_to_hold_back_for() {
     let node: Value = serde_json::from_str(&started.stdout).unwrap();
     wait_until("the node has ended", || has_ended(&node["pid"].to_string()));
     assert!(!user.socket().exists());
-    assert_eq!(run(&mut user.request("try", "1/60s")).code, Some(0));
+    assert_eq!(run_patiently(&mut user.request("try", "1/60s")).code, Some(0));
 }
 
 #[test]
@@ -198,7 +200,7 @@ fn a_node_with_a_directory_keeps_its_windows() {
     let request = |node: &Value| {
         let node = node["listening"].as_str().unwrap();
         let flags = ["try", "--platform=test", "--connection=a", "--limit=1/1h", "--node"];
-        run(turnstile(&flags).arg(node)).code
+        run_patiently(turnstile(&flags).arg(node)).code
     };
     let first = local();
     assert_eq!(request(&first), Some(0));

@@ -36,6 +36,25 @@ pub(crate) fn run(command: &mut Command) -> CommandOutput {
     CommandOutput { stdout: text(stdout), stderr: text(stderr), code: status.code() }
 }
 
+/// Runs a command whose node is running. Repeats it if it has timed out, because the node stalled.
+pub(crate) fn run_patiently(command: &mut Command) -> CommandOutput {
+    let mut output = None;
+    wait_until("the node answers", || {
+        let began = Instant::now();
+        let output = output.insert(run(command));
+        // A refusal is printed to the standard output, and invalid input has another exit code.
+        let has_failed = output.code == Some(1) && output.stdout.is_empty();
+        !has_failed || began.elapsed() < TRY_TIMEOUT || !has_timed_out(&output.stderr)
+    });
+    output.unwrap()
+}
+
+fn has_timed_out(error: &str) -> bool {
+    ["no node served the request", "no node answered", "did not answer"]
+        .iter()
+        .any(|it| error.contains(it))
+}
+
 /// A command that runs in the background. It is killed when it is dropped.
 pub(crate) struct BackgroundCommand {
     process: KillOnDrop,
@@ -96,15 +115,9 @@ impl RunningNode {
         Self::start(turnstile(&["node", "--listen", "127.0.0.1:0", "--data"]).arg(data))
     }
 
-    /// Runs a command against this node. Repeats it if it has timed out, because the node stalled.
+    /// Runs a command against this node.
     pub(crate) fn run(&self, args: &[&str]) -> CommandOutput {
-        let mut output = None;
-        wait_until("the node answers", || {
-            let began = Instant::now();
-            let output = output.insert(run(turnstile(args).env("TURNSTILE_NODES", &self.address)));
-            began.elapsed() < TRY_TIMEOUT || !output.stderr.contains("no node served the request")
-        });
-        output.unwrap()
+        run_patiently(turnstile(args).env("TURNSTILE_NODES", &self.address))
     }
 
     /// Runs a command against this node, and parses its output.

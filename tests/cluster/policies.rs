@@ -63,6 +63,8 @@ async fn an_observer_sets_limits_and_lists_connections_of_the_whole_cluster() {
     assert_eq!(granted, 3);
     for node in &nodes {
         eventually("the node lists the connection with its owner", async || {
+            // After a failover, the new owner lists the connection only when it has had a request.
+            drop(node.throttler().request(&looser).try_acquire().await);
             let seen = node.admin().top_connections(10).await;
             let Ok((owner, one)) = node.admin().connection(looser.key()).await else {
                 return false;

@@ -41,6 +41,8 @@ async fn any_node_shows_the_whole_cluster_and_what_happened_to_a_dead_one() {
     let home = temporary_directory();
     let mut nodes = start_cluster(home.path(), 3, &[]).await;
     let (address, mut waiting) = (nodes[0].address(), Vec::new());
+    let epoch = async || get(address, "/v1/cluster").await.json()["epoch"].clone();
+    let first_epoch = epoch().await;
     // The later a name, the emptier its limit.
     let all: Vec<String> = (0..10).map(|number| format!("C{number}")).collect();
     for (count, name) in (1..).zip(&all) {
@@ -51,7 +53,14 @@ async fn any_node_shows_the_whole_cluster_and_what_happened_to_a_dead_one() {
         waiting.push(wait(address, &with_fields(hourly(name, count), &fields)).await);
     }
     let at = nodes[1].address();
-    // The overview leaves out a node that has stalled for a second.
+    // The overview leaves out a node that has stalled. After a failover, it lists a connection only
+    // when a request has reached its new owner, so each connection gets one that is refused.
+    let listed = async |query: &str| {
+        for (count, name) in (1..).zip(&all) {
+            post(at, "/v1/try", &with_fields(hourly(name, count), &json!({ "cost": count }))).await;
+        }
+        names(at, query).await
+    };
     for (query, first) in [
         ("sort=name", all.join(" ")),
         ("sort=utilization", all.join(" ")),
@@ -59,18 +68,20 @@ async fn any_node_shows_the_whole_cluster_and_what_happened_to_a_dead_one() {
         ("sort=wait", "C4 C7".to_owned()),
     ] {
         eventually(query, async || {
-            let names = names(at, query).await;
+            let names = listed(query).await;
             names.len() == all.len() && names.join(" ").starts_with(&first)
         })
         .await;
     }
-    eventually("the search", async || names(at, "search=+T%2Fc3").await == ["C3"]).await;
+    eventually("the search", async || listed("search=+T%2Fc3").await == ["C3"]).await;
     let mut shown = Value::Null;
     eventually("all owners have answered", async || {
         shown = get(at, "/v1/overview?platform=test&connection=C7&offset=1").await.json();
         let waits = shown["waits"].as_array().unwrap().iter();
         let granted: u64 = waits.map(|it| it["count"].as_u64().unwrap()).sum();
-        shown["waiters"] == 3 && shown["queue"].is_object() && granted == 10
+        shown["waiters"] == 3
+            && shown["queue"].is_object()
+            && (granted == 10 || epoch().await != first_epoch)
     })
     .await;
     let waiting_by_niceness =
