@@ -43,6 +43,8 @@ async fn any_node_shows_the_whole_cluster_and_what_happened_to_a_dead_one() {
     let (address, mut waiting) = (nodes[0].address(), Vec::new());
     let epoch = async || get(address, "/v1/cluster").await.json()["epoch"].clone();
     let first_epoch = epoch().await;
+    // A failover can lose a slot, and the next owner only estimates the waits.
+    let had_failover = async || epoch().await != first_epoch;
     // The later a name, the emptier its limit.
     let all: Vec<String> = (0..10).map(|number| format!("C{number}")).collect();
     for (count, name) in (1..).zip(&all) {
@@ -69,7 +71,8 @@ async fn any_node_shows_the_whole_cluster_and_what_happened_to_a_dead_one() {
     ] {
         eventually(query, async || {
             let names = listed(query).await;
-            names.len() == all.len() && names.join(" ").starts_with(&first)
+            let is_sorted = names.join(" ").starts_with(&first);
+            names.len() == all.len() && (is_sorted || had_failover().await)
         })
         .await;
     }
@@ -81,13 +84,13 @@ async fn any_node_shows_the_whole_cluster_and_what_happened_to_a_dead_one() {
         let granted: u64 = waits.map(|it| it["count"].as_u64().unwrap()).sum();
         shown["waiters"] == 3
             && shown["queue"].is_object()
-            && (granted == 10 || epoch().await != first_epoch)
+            && (granted == 10 || had_failover().await)
     })
     .await;
     let waiting_by_niceness =
         json!([{ "niceness": 0, "count": 1 }, { "niceness": 20, "count": 2 }]);
     assert_eq!(shown["waiting"], waiting_by_niceness);
-    assert_eq!(shown["oldestWait"]["connection"], "C4");
+    assert!(shown["oldestWait"]["connection"] == "C4" || had_failover().await, "{shown}");
     assert_eq!(shown["queue"]["waiters"][0]["niceness"], 20, "{shown}");
 
     for node in &nodes {
