@@ -154,7 +154,9 @@ pub(crate) fn limit(count: u32, window: Duration) -> Value {
 
 /// A limit of one call at a time, so that the upstream sees the order of the grants.
 pub(crate) fn one_at_a_time() -> Value {
-    json!({ "rateLimits": [{ "maxConcurrent": 1, "leaseSeconds": 3600 }], "maxWaitSeconds": 86_400 })
+    json!({
+        "rateLimits": [{ "maxConcurrent": 1, "leaseSeconds": 3600 }], "maxWaitSeconds": 86_400,
+    })
 }
 
 /// Adds a field to a definition.
