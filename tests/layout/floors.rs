@@ -6,7 +6,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// The top modules of each floor, lowest first.
-const FLOORS: [&str; 7] = [
+const FLOORS: [&str; 8] = [
+    "engine",
     "clock config consensus discovery events listener refusal security spelling stop_reason \
      telemetry wire",
     "admin drain owner peers router",

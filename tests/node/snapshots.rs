@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use futures_util::future::try_join_all;
 use tokio::task::JoinSet;
 use turnstile::{Connection, Node, NodeConfig, Throttler};
 
@@ -90,7 +91,14 @@ async fn windows_survive_snapshots_under_load_and_a_restart() {
     let longest = use_all(&node.throttler()).await;
     eventually("a snapshot", || async { total_bytes(&data, "snapshot") > MIB }).await;
     let first_log = data.join("log-00000000000000000000.wal");
-    eventually("the log before the snapshot is deleted", || async { !first_log.exists() }).await;
+    // A file of the log is deleted only when it is full, and a later snapshot covers it.
+    let (throttler, mut others) = (node.throttler(), connections()..);
+    eventually("the log before the snapshot is deleted", async || {
+        let others: Vec<_> = others.by_ref().take(200).map(numbered).collect();
+        drop(try_join_all(others.iter().map(|it| throttler.acquire(it))).await.unwrap());
+        !first_log.exists()
+    })
+    .await;
     println!(
         "longest acquire {longest:?}, log {} bytes, snapshot {} bytes",
         total_bytes(&data, ".wal"),
