@@ -124,9 +124,14 @@ test-build: toolchain
 
 PROTO_GENERATOR := cargo run --quiet --locked --manifest-path proto/generator/Cargo.toml --target-dir target/proto --
 
+# The generator takes a minute to compile. It is not needed while its inputs and outputs are those of
+# its last run.
+PROTO_SUMS := proto/generator/last_run.sha256
+SUM_PROTO := export LC_ALL=C; sha256sum proto/turnstile/v1/*.proto proto/generator/{Cargo.*,src/*} src/core/wire/v1/*
+
 .PHONY: proto-check
 proto-check: toolchain
-	@$(PROTO_GENERATOR) --check
+	@cmp -s $(PROTO_SUMS) <($(SUM_PROTO)) || $(PROTO_GENERATOR) --check
 
 # Succeeds if Python can create environments. Debian has that part in a package of its own.
 HAS_VENV := { python3 -c 'import ensurepip' 2>/dev/null || \
@@ -478,7 +483,7 @@ conformance-mutants: toolchain clients/python/.venv/installed typescript-client 
 quick: toolchain ## Check the formatting, and lint and test the engine, in two minutes
 	cargo fmt --all --check
 	cargo clippy --locked --package turnstile-engine -- -D warnings -D clippy::float_arithmetic
-	cargo test --locked --package turnstile-engine --lib --config profile.dev.package.turnstile-engine.opt-level=0
+	cargo test --locked --package turnstile-engine --lib $(addprefix --config profile.dev.package.turnstile-engine.,opt-level=0 incremental=true)
 
 .PHONY: verify
 verify: lint test ## Check everything and change nothing
@@ -526,6 +531,7 @@ refusal-tables:
 .PHONY: proto
 proto: toolchain ## Generate the Rust code of the protobuf definitions
 	@$(PROTO_GENERATOR)
+	@$(SUM_PROTO) >$(PROTO_SUMS)
 
 .PHONY: deny
 deny: toolchain ## Check licences and advisories of all dependencies (installs cargo-deny)
