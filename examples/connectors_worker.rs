@@ -7,11 +7,16 @@ use std::error::Error;
 use std::time::Duration;
 
 use tokio::signal::unix::{SignalKind, signal};
+use tracing_subscriber::filter::{LevelFilter, Targets};
+use tracing_subscriber::prelude::*;
 use turnstile::{AcquireError, Connection, Niceness, RateLimit, Server, Settings, Throttler};
 
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn Error>> {
-    tracing_subscriber::fmt().with_writer(std::io::stderr).with_ansi(false).init();
+    // openraft logs many internal details. The node logs the events that matter itself.
+    let filter = Targets::new().with_target("openraft", LevelFilter::OFF);
+    let lines = tracing_subscriber::fmt::layer().with_writer(std::io::stderr).with_ansi(false);
+    tracing_subscriber::registry().with(lines).with(filter.with_default(LevelFilter::INFO)).init();
     let mut sigterm = signal(SignalKind::terminate())?;
     let mut terminated = std::pin::pin!(async move { sigterm.recv().await.unwrap_or(()) });
 

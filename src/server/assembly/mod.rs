@@ -68,14 +68,15 @@ pub struct Server {
 }
 
 impl Server {
-    /// Starts a node in the current runtime, and returns when it serves. In a cluster that needs a
-    /// majority of the voters. Meanwhile `/livez` answers 200, and `/readyz` 503.
+    /// Starts a node in the current runtime, and returns when it serves, which needs a majority of
+    /// its cluster's voters. Meanwhile `/livez` answers 200, and `/readyz` 503.
     ///
     /// # Errors
     /// See [`ServerError`].
     pub async fn start(settings: Settings) -> Result<Self, ServerError> {
         match Self::start_unless(settings, std::future::pending()).await? {
             Some(server) => Ok(server),
+            // Nothing cancels this start.
             None => std::future::pending().await,
         }
     }
