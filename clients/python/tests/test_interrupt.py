@@ -17,7 +17,7 @@ from turnstile._interrupt import InterruptWatch
 from .patience import without_slowness
 
 PROGRAM = r"""
-import signal, sys
+import os, signal, sys
 from concurrent.futures import ThreadPoolExecutor
 from turnstile import Connection, RateLimit, Turnstile
 
@@ -27,16 +27,19 @@ address, name, count = sys.argv[1:]
 numbers = range(int(count))
 slack = Connection("test", name, rate_limit=RateLimit(2, 3600))
 
-def call(number):
+def say(text):
     # One write, because several threads print.
-    print(f"call {number}\n", end="", flush=True)
+    os.write(1, f"{text}\n".encode())
+
+def call(number):
+    say(f"call {number}")
 
 """
 
 IN_BLOCKS = """
 with Turnstile([address]) as client, ThreadPoolExecutor(4) as pool:
     calls = [pool.submit(client.throttle, slack, lambda: call(number)) for number in numbers]
-    print("submitted", flush=True)
+    say("submitted")
     for done in calls:
         done.result()
 """
@@ -44,7 +47,7 @@ with Turnstile([address]) as client, ThreadPoolExecutor(4) as pool:
 IN_FINALLY = """
 client, pool = Turnstile([address]), ThreadPoolExecutor(4)
 calls = pool.map(lambda number: client.throttle(slack, lambda: call(number)), numbers)
-print("submitted", flush=True)
+say("submitted")
 try:
     list(calls)
 finally:
@@ -54,7 +57,7 @@ finally:
 WITHOUT_BLOCKS = """
 client, pool = Turnstile([address]), ThreadPoolExecutor(4)
 calls = pool.map(lambda number: client.throttle(slack, lambda: call(number)), numbers)
-print("submitted", flush=True)
+say("submitted")
 list(calls)
 """
 
@@ -64,11 +67,11 @@ def retry():
         try:
             return client.throttle(slack, lambda: call(0))
         except Exception as error:
-            print(error)
+            say(error)
 
 with Turnstile([address]) as client, ThreadPoolExecutor(4) as pool:
     calls = [pool.submit(retry) for _ in numbers]
-    print("submitted", flush=True)
+    say("submitted")
     for done in calls:
         done.result()
 """
