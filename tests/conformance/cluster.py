@@ -6,6 +6,7 @@ import asyncio
 from contextlib import suppress
 
 from google.protobuf.message import DecodeError
+from harness import undisturbed_listener
 from turnstile.v1 import throttle_pb2 as v1
 
 import messages
@@ -56,7 +57,7 @@ class Node:
 
     async def listen(self) -> str:
         loop = asyncio.get_running_loop()
-        self._server = await loop.create_server(lambda: Peer(self), "127.0.0.1", 0)
+        self._server = await loop.create_server(lambda: Peer(self), sock=undisturbed_listener())
         return f"127.0.0.1:{self._server.sockets[0].getsockname()[1]}"
 
     def become(self, behaviour: str) -> None:

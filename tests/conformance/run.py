@@ -38,7 +38,8 @@ class Run:
     failed: dict[str, str] = field(default_factory=dict)
     """The report of each failed case, by its name."""
     skipped: int = 0
-    repeats: int = 0
+    repeats: list[str] = field(default_factory=list)
+    """The name and the failure of each case that was played again."""
     _clusters: list[Cluster] = field(default_factory=list)
     _node_stalls: Stalls = field(default_factory=Stalls)
 
@@ -92,7 +93,7 @@ class Run:
                 if runs == MAX_RUNS or not has_stalled:
                     self.failed[case.name] = report
                     return
-                self.repeats += 1
+                self.repeats.append(f"{case.name}: {report.splitlines()[0]}")
 
     async def _play(self, case: Case, shared: Adapter) -> tuple[str | None, bool]:
         """Returns the report of a failure, and whether a process has stalled before it."""
@@ -116,12 +117,14 @@ class Run:
 def play_and_print(title: str, run: Run, cases: list[Case]) -> bool:
     began_at = time.monotonic()
     asyncio.run(run.play(cases))
+    for repeat in run.repeats:
+        print(f"repeated {repeat}")
     for name, report in run.failed.items():
         print(f"FAILED {name}\n  {report}\n")
     required = sum(not case.needs for case in run.passed)
     print(
         f"{title}: {len(run.passed)} passed ({required} required), {len(run.failed)} failed, "
-        f"{run.skipped} do not apply, {run.repeats} repeated after a stall, "
+        f"{run.skipped} do not apply, {len(run.repeats)} repeated after a stall, "
         f"in {time.monotonic() - began_at:.1f} s"
     )
     return not run.failed

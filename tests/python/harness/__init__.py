@@ -7,7 +7,7 @@ from .cluster import Cluster
 from .measurements import MEASUREMENTS
 from .node import NodeProcess, labels, metric
 from .polling import until, wait_until
-from .ports import free_addresses, free_ports
+from .ports import free_addresses, free_ports, undisturbed_listener
 from .settings import BINARY, IS_LONG, PATIENCE, ROOT, environment
 
 __all__ = [
@@ -23,6 +23,7 @@ __all__ = [
     "free_ports",
     "labels",
     "metric",
+    "undisturbed_listener",
     "until",
     "wait_until",
 ]
