@@ -21,4 +21,5 @@ mod model;
 mod sim;
 mod support {
     pub(crate) mod owner;
+    pub(crate) mod size;
 }

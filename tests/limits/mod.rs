@@ -21,6 +21,8 @@ mod world;
 
 use proptest::test_runner::Config;
 
+use crate::support::size::short_or_long;
+
 /// The number of cases of all properties together. Each property has a share.
 const TOTAL_CASES: u32 = 100_000;
 const WINDOW_CASES: u32 = 28_000;
@@ -46,7 +48,8 @@ fn the_case_counts_add_up_to_the_total() {
     );
 }
 
-/// The environment variable `PROPTEST_CASES` overrides the number for every property.
+/// The short form tries a quarter of the cases. The environment variable `PROPTEST_CASES` overrides
+/// the number for every property.
 fn cases(cases: u32) -> Config {
-    Config::with_cases(cases)
+    Config::with_cases(short_or_long(cases / 4, cases))
 }
