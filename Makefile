@@ -113,10 +113,11 @@ test-untimed: test-build schemathesis
 test-timed: test-build
 	cargo test $(CARGO_FLAGS) --test cluster --test surfaces -- --test-threads 1 timed::
 
-# The example gives the dependencies the features that they have in tests.
+# The example is the adapter of the conformance cases. It also gives the dependencies the features
+# that they have in tests.
 .PHONY: test-program
 test-program: toolchain
-	cargo build $(CARGO_FLAGS) --bin turnstile --example first
+	cargo build $(CARGO_FLAGS) --bin turnstile --example conformance
 
 .PHONY: test-build
 test-build: toolchain
@@ -238,13 +239,11 @@ same-result: $(if $(TURNSTILE_BIN),,binary) $(TEMPORAL) ## The long form of thes
 CONFORMANCE = $(PYTHON_TOOLS)/python tests/conformance/run.py $(if $(ONLY),--only "$(ONLY)")
 ADAPTERS := tests/conformance/adapters
 
-# With the profile of the tests, the adapter in Rust is already built after `make test`.
 .PHONY: test-conformance
 test-conformance: $(addprefix test-conformance-,rust python typescript) test-minimal-client ## Check the three clients and the fakes against the session protocol (ONLY="a retry")
 
 .PHONY: test-conformance-rust
-test-conformance-rust: toolchain test-clients-binary clients/python/.venv/installed
-	cargo build --profile test $(CARGO_FLAGS) --example conformance
+test-conformance-rust: test-program test-clients-binary clients/python/.venv/installed
 	$(CONFORMANCE) --node "$(CLIENT_TESTS_BIN)" target/debug/examples/conformance
 
 .PHONY: test-conformance-python
@@ -365,11 +364,12 @@ upgrades: toolchain $(if $(TURNSTILE_BIN),,binary) clients/python/.venv/installe
 	export TURNSTILE_TEST_LONG=1 && $(UPGRADE_TESTS) -m "timed or not timed"
 
 # The environment of all tests and lints in Python, except for schemathesis and the minimal client.
+# Most of its modules are never imported, so pip does not compile them.
 clients/python/.venv/installed: clients/python/pyproject.toml tests/python/requirements.txt
 	@$(HAS_VENV) || { echo "make: Python 3.10 or later is needed, with venv" >&2; exit 1; }
 	@python3 -m venv clients/python/.venv
 	@clients/python/.venv/bin/python -m pip install -q --disable-pip-version-check --upgrade 'pip>=25.1'
-	@cd clients/python && .venv/bin/pip install -q --disable-pip-version-check --editable . --group dev -r ../../tests/python/requirements.txt
+	@cd clients/python && .venv/bin/pip install -q --disable-pip-version-check --no-compile --editable . --group dev -r ../../tests/python/requirements.txt
 	@touch $@
 
 # promtool comes from Debian's package, which is unpacked and not installed. Kubernetes and Helm come
@@ -489,15 +489,22 @@ quick: toolchain ## Check the formatting, and lint and test the engine, in two m
 verify: lint test ## Check everything and change nothing
 
 .PHONY: lint
-lint: toolchain ## Check the formatting, lints, the small builds and the docs
+lint: lint-all-features lint-small-builds ## Check the formatting, lints, the small builds and the docs
+
+# With an example, the docs reuse the dependencies that clippy has checked.
+.PHONY: lint-all-features
+lint-all-features: toolchain
 	cargo fmt --all --check
 	cargo clippy $(CARGO_FLAGS) --all-targets -- -D warnings
+	RUSTDOCFLAGS="-D warnings" cargo doc $(CARGO_FLAGS) --lib --example first --no-deps --document-private-items
+
+.PHONY: lint-small-builds
+lint-small-builds: toolchain
 	cargo clippy --locked --lib --no-default-features -- -D warnings -D clippy::float_arithmetic
 	cargo clippy --locked --lib -- -D warnings
 	cargo clippy --locked --lib --no-default-features --features client -- -D warnings
 	cargo clippy --locked --lib --no-default-features --features client,tls -- -D warnings
 	cargo clippy --locked --lib --no-default-features --features server -- -D warnings
-	RUSTDOCFLAGS="-D warnings" cargo doc $(CARGO_FLAGS) --no-deps --document-private-items
 
 # Git lists the files, so that those of a new folder are checked, too. The clients and the page have
 # settings of their own, and their tests lint them.

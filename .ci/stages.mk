@@ -7,10 +7,12 @@ SHELL := /bin/bash
 STAGE = $(if $(filter $@,$(or $(ONLY),$@)),.ci/stage $@,true)
 # A test that fails does not stop its lane. .ci/run finds the failure in the stage's record.
 TEST = -$(STAGE)
+# The allocator of rustc takes huge pages, which spares page faults.
+COMPILE := env MALLOC_CONF=thp:always,metadata_thp:always
 
 # The lints and the former release are compiled in a copy of the build folder, so that they use its
 # dependencies and do not wait for its lock.
-SECOND := env CARGO_TARGET_DIR=target/second
+SECOND := $(COMPILE) CARGO_TARGET_DIR=target/second
 FORMER := $(shell sed -n 's/^RELEASES = .*"\(.*\)".*/\1/p' tests/upgrade/releases.py)
 
 # The tests that bound real time run last, on an idle machine.
@@ -24,19 +26,23 @@ tools: toolchain
 	$(STAGE) sh -c '.ci/packages && make test-tools sdks typescript-tests-build connectors-worker-build'
 
 program: toolchain
-	$(STAGE) sh -c 'make test-program && mkdir -p target/second && cp -au target/debug target/second'
+	$(STAGE) $(COMPILE) sh -c 'make test-program && mkdir -p target/second && cp -au target/debug target/second'
 
 build-tests: program
-	$(STAGE) nice -n 10 make test-build
+	$(STAGE) $(COMPILE) nice -n 10 make test-build
 
 former: program
 	$(STAGE) $(SECOND) nice -n 10 tests/upgrade/release.sh program $(FORMER)
 
-lint-rust: former
-	$(TEST) $(SECOND) nice -n 19 make lint proto-check
+# What can use only one core goes first, so that both are busy until the end.
+small-builds: former
+	$(TEST) $(SECOND) nice -n 10 make lint-small-builds
+
+lint-rust: small-builds
+	$(TEST) $(SECOND) nice -n 19 make lint-all-features proto-check
 
 lint-others: tools
-	$(TEST) nice -n 19 make --keep-going lint-python-client lint-typescript-client lint-scripts lint-page
+	$(TEST) nice -n 15 make --keep-going lint-python-client lint-typescript-client lint-scripts lint-page
 
 # The first lane.
 
@@ -72,10 +78,10 @@ example: page
 packages: example
 	$(TEST) make test-packages
 
-conformance: packages build-tests
-	$(TEST) make --keep-going test-conformance
+conformance: packages
+	$(TEST) make --keep-going --old-file=test-program test-conformance
 
-upgrade: conformance former
+upgrade: conformance former build-tests
 	$(TEST) make test-upgrade
 
 .PHONY: $(shell sed -n 's/^\([a-z-]*\):.*/\1/p' $(MAKEFILE_LIST))

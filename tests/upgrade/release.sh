@@ -41,7 +41,9 @@ if [ "$wanted" = program ] && [ ! -x "$home/turnstile" ]; then
         grep -xFf <(sed -n 's/ = \[.*//p' "$manifest") | paste -sd,)
     CARGO_BUILD_BUILD_DIR=$(realpath -m "${CARGO_TARGET_DIR:-target}") CARGO_INCREMENTAL=0 \
         cargo build --quiet --locked --manifest-path "$manifest" --target-dir "$home/build" \
-        --config profile.dev.debug=false --features "$features" --bin turnstile --example quickstart
+        --config profile.dev.debug=false \
+        --config profile.dev.package.turnstile.debug-assertions=false \
+        --features "$features" --bin turnstile --example quickstart
     mv "$home/build/debug/turnstile" "$home/turnstile"
     rm -rf "$home/build"
 fi
