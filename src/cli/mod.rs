@@ -30,11 +30,11 @@ mod time;
 mod token;
 mod upstreams;
 
-use std::error::Error;
 use std::io;
 use std::process::ExitCode;
 
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
+use turnstile_server::assembly::with_causes;
 
 use admin::CommandError;
 use algorithms::AlgorithmsError;
@@ -302,22 +302,6 @@ fn dispatch(cli: Cli) -> Result<ExitCode, CliError> {
         Command::DemoClient(args) => runtime()?.block_on(demo::run_client(args))?,
     }
     Ok(ExitCode::SUCCESS)
-}
-
-/// Formats an error and its causes on one line.
-fn with_causes(error: &dyn Error) -> String {
-    let mut line = error.to_string();
-    let mut cause = error.source();
-    while let Some(inner) = cause {
-        let text = inner.to_string();
-        // Some errors quote their cause, for programs that show only the message.
-        if !line.contains(text.trim_end()) {
-            line.push_str(": ");
-            line.push_str(text.trim_end());
-        }
-        cause = inner.source();
-    }
-    line
 }
 
 #[cfg(test)]

@@ -70,6 +70,12 @@ fn a_port_that_other_machines_can_reach_is_refused_with_the_variables_that_prote
 }
 
 #[test]
+fn a_remedy_shows_a_variable_with_its_value() {
+    let problems = problems(Settings::builder().set("peers", "127.0.0.1:1,127.0.0.1:2"));
+    assert!(problems[0].contains("set TURNSTILE_PEER_LISTEN=ADDRESS:PORT"), "{problems:?}");
+}
+
+#[test]
 fn all_problems_are_reported_together_and_without_secrets() {
     let settings = Settings::builder().set("max-keys", 5).set("shards", 0);
     let settings = settings.set("gateway_proxy", "ftp://user:hunter2@127.0.0.1");
@@ -88,6 +94,8 @@ async fn an_address_in_use_is_named_with_its_setting() {
     let error = Server::start(settings).await.unwrap_err();
     assert!(matches!(error, ServerError::Listen { .. }), "{error:?}");
     assert_eq!(error.to_string(), format!("listen: cannot listen on {address}"));
+    let in_use = TcpListener::bind(address).await.unwrap_err();
+    assert_eq!(format!("{error:?}"), format!("{error}: {in_use}"), "`main` prints this form");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -1,14 +1,16 @@
 //! Why a server does not start.
 
-use std::io;
+use std::error::Error;
 use std::net::SocketAddr;
+use std::{fmt, io};
 
 use super::descriptors::MIN_DESCRIPTORS;
 use crate::node::StartError;
 use crate::security::SecurityError;
+use crate::spelling::without_secrets;
 
 /// The reason why a [`Server`](super::Server) did not start. Nothing keeps running then.
-#[derive(Debug, thiserror::Error)]
+#[derive(thiserror::Error)]
 #[non_exhaustive]
 pub enum ServerError {
     /// The limit of open files is too low.
@@ -39,4 +41,27 @@ pub enum ServerError {
     /// The storage, the address for peers or consensus has failed.
     #[error("the node did not start")]
     Node(#[from] StartError),
+}
+
+/// `main` prints the error that it returns in this form, so it is the one for people.
+impl fmt::Debug for ServerError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}", without_secrets(&with_causes(self)))
+    }
+}
+
+/// Formats an error and its causes on one line.
+pub fn with_causes(error: &dyn Error) -> String {
+    let mut line = error.to_string();
+    let mut cause = error.source();
+    while let Some(inner) = cause {
+        let text = inner.to_string();
+        // Some errors quote their cause, for programs that show only the message.
+        if !line.contains(text.trim_end()) {
+            line.push_str(": ");
+            line.push_str(text.trim_end());
+        }
+        cause = inner.source();
+    }
+    line
 }

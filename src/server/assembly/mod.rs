@@ -25,7 +25,7 @@ use tokio::sync::{oneshot, watch};
 use tokio::task::JoinSet;
 
 use self::declaring::Declarer;
-pub use self::error::ServerError;
+pub use self::error::{ServerError, with_causes};
 use self::public_api::PublicApi;
 pub use self::settings::{InvalidSettings, Settings, SettingsBuilder};
 use crate::admin::{Admin, Recovery};
@@ -54,7 +54,8 @@ const TARGET: &str = "turnstile::cli::node";
 /// # }
 /// ```
 ///
-/// Dropping it stops the node immediately, as a crash does. [`Server::shutdown`] stops it in order.
+/// [`Server::shutdown`] stops it in order, and returns when its ports and its data directory are
+/// free. Dropping it stops the node as a crash does, and frees them a moment later.
 #[derive(Debug)]
 pub struct Server {
     node: Node,
@@ -82,7 +83,8 @@ impl Server {
     }
 
     /// Like [`Server::start`], but returns `None` if `cancelled` completes first, as on SIGTERM. A
-    /// node that has already joined its cluster then leaves it in order.
+    /// node that has already joined its cluster then leaves it in order. One that has not frees its ports
+    /// and its data directory a moment later, as if it were dropped.
     ///
     /// # Errors
     /// See [`ServerError`].

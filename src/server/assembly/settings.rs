@@ -41,7 +41,8 @@ impl Settings {
     }
 
     /// Serves `/metrics`. `render` returns the metrics in Prometheus text format, from the recorder
-    /// that your program installs before it starts the server.
+    /// that your program installs before it starts the server. Give that recorder the buckets of
+    /// [`METRICS`](crate::telemetry::METRICS), because the alerts and the dashboard need them.
     #[must_use]
     pub fn with_metrics(self, render: impl Fn() -> String + Send + Sync + 'static) -> Self {
         Self { metrics: Some(MetricsRenderer::new(render)), ..self }
@@ -97,7 +98,8 @@ impl SettingsBuilder {
         self
     }
 
-    /// Reads the environment and the file, and checks all settings.
+    /// Reads the environment and the file, and checks all settings. The access file and the files
+    /// for TLS are read when the server starts.
     ///
     /// # Errors
     /// With all problems of the settings.
@@ -110,14 +112,18 @@ impl SettingsBuilder {
 /// The text of a problem, with variables in place of the flags that only `turnstile node` has.
 fn without_flags(problem: &SettingsProblem) -> String {
     let text = problem.to_string();
-    let words = text.split(' ').map(|word| {
+    let (mut words, mut changed) = (text.split(' ').peekable(), String::new());
+    while let Some(word) = words.next() {
         let name = word.trim_end_matches([',', ';']);
-        match ALL.iter().find(|key| flag(key.name) == name) {
-            Some(key) => word.replacen(name, &variable(key.name), 1),
-            None => word.to_owned(),
+        let key = ALL.iter().find(|key| flag(key.name) == name);
+        changed += &key.map_or(word.to_owned(), |key| word.replacen(name, &variable(key.name), 1));
+        if let Some(next) = words.peek() {
+            // A placeholder, as in `--data DIRECTORY`.
+            let is_value = key.is_some() && name == word && next.starts_with(char::is_uppercase);
+            changed.push(if is_value { '=' } else { ' ' });
         }
-    });
-    without_secrets(&words.collect::<Vec<_>>().join(" ")).to_string()
+    }
+    without_secrets(&changed).to_string()
 }
 
 /// All problems of the settings, one on each line.

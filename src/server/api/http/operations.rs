@@ -99,7 +99,8 @@ async fn ready(State(shared): State<HttpState>) -> Result<Json<Healthy>, HttpErr
 async fn metrics(State(shared): State<HttpState>) -> Result<Text, HttpError> {
     let Shared { admin, metrics: renderer, .. } = &*shared;
     let Some(renderer) = renderer else {
-        let message = "this server was started without metrics";
+        let message =
+            "this server was started without metrics; its program must call `with_metrics`";
         return Err(Problem::not_found("NO_METRICS", message).into());
     };
     if let Err(error) = clock::timeout(GAUGES_TIMEOUT, admin.measure()).await {
