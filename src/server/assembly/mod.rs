@@ -83,8 +83,8 @@ impl Server {
     }
 
     /// Like [`Server::start`], but returns `None` if `cancelled` completes first, as on SIGTERM. A
-    /// node that has already joined its cluster then leaves it in order. One that has not frees its ports
-    /// and its data directory a moment later, as if it were dropped.
+    /// node that has already joined its cluster then leaves it in order. One that has not frees its
+    /// ports and its data directory a moment later, as if it were dropped.
     ///
     /// # Errors
     /// See [`ServerError`].
