@@ -127,10 +127,11 @@ test("the strip moves between events, unless the user prefers reduced motion", a
   // Only an event can change the accessible name, and it does so before it draws.
   await page.evaluate(() => {
     const strip = document.querySelector(".strip");
+    Object.assign(document.body.dataset, { events: 0, frames: 0 });
     new MutationObserver((changes) => {
       const isEvent = changes.some(({ attributeName }) => attributeName === "aria-label");
       const name = isEvent ? "events" : "frames";
-      document.body.dataset[name] = Number(document.body.dataset[name] ?? 0) + 1;
+      document.body.dataset[name] = Number(document.body.dataset[name]) + 1;
     }).observe(strip, { subtree: true, attributeFilter: ["d", "aria-label"] });
   });
   const counts = () => page.evaluate(() => ({ ...document.body.dataset }));
