@@ -91,6 +91,25 @@ fn load_gives_each_tenant_a_scope_whose_limit_the_checker_verifies() {
 }
 
 #[test]
+fn load_records_places_and_quotas_for_the_checker() {
+    let node = RunningNode::in_memory();
+    let directory = temporary_directory();
+    let path = directory.path().join("run.jsonl");
+    let history = path.to_str().unwrap();
+    let limits = ["--limit", "3:concurrent:lease=1h", "--scope", "site=1000/calendar-month"];
+    let more = ["--hold", "1h", "--concurrency", "53", "--history", history];
+    load_until_full(&node, &[limits.as_slice(), &more].concat(), 3);
+    let checked = run(&mut turnstile(&["check", history]));
+    assert!(checked.stdout.contains("PASS  limit"), "{}{}", checked.stdout, checked.stderr);
+
+    let recorded = std::fs::read_to_string(&path).unwrap();
+    assert!(recorded.contains(r#""per":"month","time_zone":"UTC""#), "{recorded}");
+    std::fs::write(&path, recorded.replace(r#""requests":3,"#, r#""requests":2,"#)).unwrap();
+    let checked = run(&mut turnstile(&["check", history]));
+    assert!(checked.stdout.contains("3 calls had a hold at once, 2 are"), "{}", checked.stdout);
+}
+
+#[test]
 fn load_spreads_a_rate_over_several_connections() {
     let node = RunningNode::in_memory();
     let more =
@@ -151,6 +170,7 @@ fn an_impossible_load_is_refused_before_it_starts() {
         (["--rate", "0"], "1..=1000000"),
         (["--connections", "0"], "1..=100000"),
         (["--tenants", "0"], "1..=100000"),
+        (["--hold", "25h"], "it must be 0 to 24h"),
         (["--seed", "x"], "'x' for '--seed"),
         (["--limit", "1/1y"], "the window is \"1y\""),
     ] {

@@ -159,7 +159,8 @@ class Load:
         if IS_LONG:
             # This compares the times of calls, so it needs an idle machine.
             doubts = busy["inconclusiveBecause"]
-            is_only_busy = all(it.startswith("no waste: not judged, because") for it in doubts)
+            excused = ("no waste: not judged, because", "progress: not judged, because")
+            is_only_busy = all(it.startswith(excused) for it in doubts)
             assert busy["verdict"] == ("inconclusive" if doubts and is_only_busy else "holds")
 
     def _applied(self):

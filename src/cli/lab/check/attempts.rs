@@ -4,12 +4,13 @@
 //! with its number.
 
 use std::collections::HashMap;
-use std::num::NonZeroU32;
 use std::time::Duration;
 
+use super::calendar::WallClock;
 use super::history::{self, BadLine, Enqueue, Fault, Granted, Headroom, Line, Machine};
 use super::order::{OwnerGeneration, Sequence, Stay};
 use super::scopes::{Path, Paths, Scope};
+use super::stated::StatedLimit;
 use crate::cli::lab::connections::Limit;
 use crate::cli::lab::platform::PlatformAnswer;
 
@@ -26,6 +27,8 @@ pub(super) struct History {
     /// The names of those that did not.
     pub(super) missed_faults: Vec<String>,
     pub(super) machine: Option<Machine>,
+    /// Every history with a calendar quota has one.
+    pub(super) clock: Option<WallClock>,
     /// When no request waited any more, if the history has its end.
     pub(super) ended_at: Option<Duration>,
 }
@@ -57,6 +60,11 @@ impl ConnectionHistory {
         grants
     }
 
+    /// Whether windows and buckets are the only limits, also in the scopes.
+    pub(super) fn has_only_windows(&self) -> bool {
+        self.attempts.iter().flat_map(Attempt::all_limits).all(|limit| limit.window().is_some())
+    }
+
     /// The shortest and the longest window of all limits.
     pub(super) fn windows(&self) -> (Duration, Duration) {
         let limits = || self.attempts.iter().flat_map(|attempt| &attempt.limits);
@@ -70,8 +78,11 @@ impl ConnectionHistory {
 pub(super) struct Attempt {
     pub(super) request: String,
     pub(super) client: String,
+    /// Its limits of every kind.
+    pub(super) stated: Vec<StatedLimit>,
+    /// The windows and buckets among them.
     pub(super) limits: Vec<Limit>,
-    /// That of each limit.
+    /// That of each window or bucket.
     pub(super) headrooms: Vec<Headroom>,
     /// From narrow to wide.
     pub(super) scopes: Vec<Scope>,
@@ -89,6 +100,14 @@ pub(super) struct Attempt {
     /// Ends after the first.
     pub(super) more_ends: usize,
     pub(super) platform: Option<PlatformAnswer>,
+    pub(super) call_end: Option<CallEnd>,
+}
+
+/// The end of a call that was granted.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct CallEnd {
+    pub(super) at: Duration,
+    pub(super) is_hold_lost: bool,
 }
 
 /// How an attempt ended.
@@ -97,9 +116,12 @@ pub(super) enum End {
     Granted(Grant),
     /// Its caller gave up.
     Cancelled(Duration),
-    /// It got a ticket.
-    Deferred(Duration),
-    /// Its timeout passed, or it failed.
+    /// It got a ticket, and perhaps a time at which to come back.
+    Deferred {
+        at: Duration,
+        due: Option<Duration>,
+    },
+    TimedOut(Duration),
     Failed(Duration),
 }
 
@@ -123,6 +145,11 @@ impl Grant {
         self.delivery_bound + self.guard
     }
 
+    /// When the slot was charged at the earliest.
+    pub(super) fn charged_at(&self) -> Duration {
+        self.at.saturating_sub(self.age.unwrap_or(self.delivery_bound))
+    }
+
     pub(super) fn owner_generation(&self) -> Option<OwnerGeneration> {
         self.order.map(|(owner_generation, _)| owner_generation)
     }
@@ -134,10 +161,16 @@ impl Attempt {
         format!("{:?} of {}", self.request, self.client)
     }
 
+    /// The limits of its connection and of its scopes.
+    fn all_limits(&self) -> impl Iterator<Item = &StatedLimit> {
+        self.stated.iter().chain(self.scopes.iter().flat_map(|scope| &scope.stated))
+    }
+
     pub(super) const fn grant(&self) -> Option<&Grant> {
         match &self.end {
             Some(End::Granted(grant)) => Some(grant),
-            Some(End::Cancelled(_) | End::Deferred(_) | End::Failed(_)) | None => None,
+            Some(End::Cancelled(_) | End::Deferred { .. } | End::TimedOut(_) | End::Failed(_))
+            | None => None,
         }
     }
 
@@ -146,7 +179,8 @@ impl Attempt {
             Some(
                 End::Granted(Grant { at, .. })
                 | End::Cancelled(at)
-                | End::Deferred(at)
+                | End::Deferred { at, .. }
+                | End::TimedOut(at)
                 | End::Failed(at),
             ) => Some(*at),
             None => None,
@@ -171,6 +205,7 @@ pub(super) fn assemble(mut lines: Vec<(usize, Line)>) -> Result<History, BadLine
     let mut connections: HashMap<String, usize> = HashMap::new();
     let mut attempts: HashMap<(String, u32), (usize, usize)> = HashMap::new();
     let mut paths = Paths::default();
+    let has_clock = lines.iter().any(|(_, line)| matches!(line, Line::Clock { .. }));
     for (number, line) in lines {
         let bad = |reason: String| BadLine { number, reason };
         let at = line.at();
@@ -189,11 +224,19 @@ pub(super) fn assemble(mut lines: Vec<(usize, Line)>) -> Result<History, BadLine
                         "attempt {attempt} of request {request:?} was enqueued before"
                     )));
                 }
-                connection.attempts.push(enqueued(enqueue, at, &mut paths).map_err(bad)?);
+                let attempt = enqueued(enqueue, at, &mut paths).map_err(bad)?;
+                if !has_clock && attempt.all_limits().any(|limit| limit.cycle().is_some()) {
+                    return Err(bad("a calendar quota needs a line of the event clock".to_owned()));
+                }
+                connection.attempts.push(attempt);
             }
             Line::Fault(fault) if fault.struck => history.faults.push(fault),
             Line::Fault(fault) => history.missed_faults.push(fault.what),
             Line::Machine(machine) => history.machine = Some(machine),
+            Line::Clock { unix_seconds, .. } => {
+                let unix = span("unix_seconds", Some(unix_seconds)).map_err(bad)?;
+                history.clock = Some(WallClock { at, unix });
+            }
             Line::End { .. } => history.ended_at = Some(at),
             Line::Queued(_)
             | Line::Grant(_)
@@ -216,16 +259,13 @@ pub(super) fn assemble(mut lines: Vec<(usize, Line)>) -> Result<History, BadLine
     Ok(history)
 }
 
-/// The limits, and the headroom of each.
-fn checked(limits: &[history::Limit]) -> Result<(Vec<Limit>, Vec<Headroom>), String> {
-    let limit = |limit: &history::Limit| {
-        let window = span("window_seconds", Some(limit.window_seconds))?;
-        let requests = NonZeroU32::new(limit.requests).filter(|_| !window.is_zero());
-        let requests = requests
-            .ok_or_else(|| "a limit needs requests and window_seconds above 0".to_owned())?;
-        Ok((Limit { requests, window, algorithm: limit.algorithm }, limit.headroom))
-    };
-    limits.iter().map(limit).collect()
+fn checked(limits: &[history::Limit]) -> Result<Vec<StatedLimit>, String> {
+    limits.iter().map(StatedLimit::parse).collect()
+}
+
+/// The windows and buckets among these limits, and the headroom of each.
+fn windows(limits: &[StatedLimit]) -> (Vec<Limit>, Vec<Headroom>) {
+    limits.iter().filter_map(StatedLimit::window).unzip()
 }
 
 fn enqueued(enqueue: Enqueue, at: Duration, paths: &mut Paths) -> Result<Attempt, String> {
@@ -235,13 +275,16 @@ fn enqueued(enqueue: Enqueue, at: Duration, paths: &mut Paths) -> Result<Attempt
         if scopes.iter().any(|earlier| earlier.name == name) {
             return Err(format!("the scope {name:?} is listed twice"));
         }
-        let (limits, headrooms) = checked(&limits)?;
-        scopes.push(Scope { name, limits, headrooms, cost: own_cost.unwrap_or(cost).into() });
+        let (stated, cost) = (checked(&limits)?, own_cost.unwrap_or(cost).into());
+        let (limits, headrooms) = windows(&stated);
+        scopes.push(Scope { name, stated, limits, headrooms, cost });
     }
-    let (limits, headrooms) = checked(&limits)?;
+    let stated = checked(&limits)?;
+    let (limits, headrooms) = windows(&stated);
     Ok(Attempt {
         request,
         client,
+        stated,
         limits,
         headrooms,
         path: paths.of(&scopes),
@@ -258,6 +301,7 @@ fn enqueued(enqueue: Enqueue, at: Duration, paths: &mut Paths) -> Result<Attempt
         end: None,
         more_ends: 0,
         platform: None,
+        call_end: None,
     })
 }
 
@@ -270,6 +314,7 @@ fn continue_attempt(attempt: &mut Attempt, line: &Line) -> Result<(), String> {
         }
         Line::Done(done) if attempt.grant().is_some() => {
             attempt.platform = done.platform;
+            attempt.call_end = Some(CallEnd { at, is_hold_lost: done.hold_lost });
             return Ok(());
         }
         Line::Done(_) => {
@@ -277,9 +322,18 @@ fn continue_attempt(attempt: &mut Attempt, line: &Line) -> Result<(), String> {
         }
         Line::Grant(granted) => End::Granted(grant(granted, attempt)?),
         Line::Cancel(_) => End::Cancelled(at),
-        Line::Defer(_) => End::Deferred(at),
-        Line::Deadline(_) | Line::Error(_) => End::Failed(at),
-        Line::Enqueue(_) | Line::Fault(_) | Line::Machine(_) | Line::End { .. } => return Ok(()),
+        Line::Defer(deferred) => {
+            let after = span("retry_after_seconds", deferred.retry_after_seconds)?;
+            let due = deferred.retry_after_seconds.map(|_| at.saturating_add(after));
+            End::Deferred { at, due }
+        }
+        Line::Deadline(_) => End::TimedOut(at),
+        Line::Error(_) => End::Failed(at),
+        Line::Enqueue(_)
+        | Line::Fault(_)
+        | Line::Machine(_)
+        | Line::Clock { .. }
+        | Line::End { .. } => return Ok(()),
     };
     match &attempt.end {
         None => attempt.end = Some(end),
@@ -310,7 +364,7 @@ fn grant(granted: &Granted, attempt: &Attempt) -> Result<Grant, String> {
 }
 
 /// A number of seconds as a time; zero if there is none.
-fn span(field: &str, seconds: Option<f64>) -> Result<Duration, String> {
+pub(super) fn span(field: &str, seconds: Option<f64>) -> Result<Duration, String> {
     let seconds = seconds.unwrap_or_default();
     Duration::try_from_secs_f64(seconds)
         .map_err(|_| format!("{field} is {seconds}: it must be a number of at least 0"))

@@ -1,5 +1,7 @@
 //! I6: slots are not wasted. While a request waits and its limits have room, a grant follows soon.
 //! A fault may cost a pause, and the slots of one window.
+//!
+//! This knows only windows and buckets. `progress` also judges connections with other limits.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -7,6 +9,7 @@ use std::time::Duration;
 use super::attempts::{Attempt, ConnectionHistory, End, Grant, History, refill_time};
 use super::history::Headroom;
 use super::scopes;
+use super::tickets::{KEPT_AFTER_DUE, KEPT_BEFORE_DUE};
 use super::verdict::Finding;
 use crate::cli::lab::connections::Limit;
 
@@ -15,7 +18,7 @@ pub(crate) const LONGEST_GAP: Duration = Duration::from_millis(1500);
 
 /// How long a fault may disturb a connection, beside one window. A cluster whose nodes were all
 /// killed needs as long.
-const DISTURBED_FOR: Duration = Duration::from_secs(5);
+pub(super) const DISTURBED_FOR: Duration = Duration::from_secs(5);
 
 /// A shorter gap is not compared with the scopes of its request, which takes a pass over the whole
 /// connection.
@@ -33,6 +36,9 @@ pub(super) fn longest(
     history: &History,
     connection: &ConnectionHistory,
 ) -> (Option<Gap>, Option<Finding>) {
+    if !connection.has_only_windows() {
+        return (None, None);
+    }
     let gaps = gaps(connection);
     let window = connection.windows().1.max(scopes::longest_window(connection));
     let is_excused = |gap: &Gap| {
@@ -40,7 +46,7 @@ pub(super) fn longest(
             fault.at() <= gap.until && gap.until <= fault.until() + DISTURBED_FOR + window
         })
     };
-    let longest = LONGEST_GAP + kept_for_holders(connection);
+    let longest = LONGEST_GAP + kept_for_holders(connection, window);
     let too_long = gaps.iter().filter(|gap| gap.length > longest && !is_excused(gap)).max();
     let finding = too_long.map(|gap| {
         let what = format!(
@@ -52,11 +58,11 @@ pub(super) fn longest(
     (gaps.iter().max().copied(), finding)
 }
 
-/// How long room may be kept for the holder of a ticket that does not come back.
-fn kept_for_holders(connection: &ConnectionHistory) -> Duration {
-    let is_deferred = |attempt: &Attempt| matches!(attempt.end, Some(End::Deferred(_)));
-    let (shortest, _) = connection.windows();
-    let hold = (shortest / 20).min(Duration::from_secs(5));
+/// How long room may be kept for the holder of a ticket that is away. That depends on the shortest
+/// window of its request, which is at most `window`.
+fn kept_for_holders(connection: &ConnectionHistory, window: Duration) -> Duration {
+    let is_deferred = |attempt: &Attempt| matches!(attempt.end, Some(End::Deferred { .. }));
+    let hold = (window / 4).min(KEPT_BEFORE_DUE) + (window / 20).min(KEPT_AFTER_DUE);
     if connection.attempts.iter().any(is_deferred) { hold } else { Duration::ZERO }
 }
 

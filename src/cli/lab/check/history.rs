@@ -17,7 +17,13 @@
 //! owner.
 //!
 //! A limit may have `"headroom":{"reserve":1,"up_to_niceness":0,"pace":true}`. An attempt that is
-//! deferred ends with `defer`, and the next attempt of its request has `"ticket":true`.
+//! deferred ends with `defer`, which may have `retry_after_seconds`. The next attempt of its
+//! request has `"ticket":true`.
+//!
+//! A limit on concurrent calls is `{"requests":5,"lease_seconds":30}`. Its calls record `done`
+//! before they end their holds, with `"hold_lost":true` unless they still had them. A calendar
+//! quota is `{"requests":100,"per":"day","time_zone":"Europe/Berlin"}`, and needs one line
+//! `{"event":"clock","at_nanos":0,"unix_seconds":1798761600.5}`.
 //!
 //! An `enqueue` may have `"scopes":[{"name":"site/a","limits":[…],"cost":2}]`, a `fairness_key` and
 //! a `fairness_weight`.
@@ -44,10 +50,15 @@ pub(crate) enum Line {
     Done(Done),
     Cancel(AttemptEvent),
     Deadline(AttemptEvent),
-    Defer(AttemptEvent),
+    Defer(Deferred),
     Error(Failed),
     Fault(Fault),
     Machine(Machine),
+    /// The wall clock at one moment, which places the periods of calendar quotas.
+    Clock {
+        at_nanos: u64,
+        unix_seconds: f64,
+    },
     /// No request waits any more. One that has no answer by now was lost.
     End {
         at_nanos: u64,
@@ -64,10 +75,11 @@ impl Line {
             | Self::Done(Done { at_nanos, .. })
             | Self::Cancel(AttemptEvent { at_nanos, .. })
             | Self::Deadline(AttemptEvent { at_nanos, .. })
-            | Self::Defer(AttemptEvent { at_nanos, .. })
+            | Self::Defer(Deferred { at_nanos, .. })
             | Self::Error(Failed { at_nanos, .. })
             | Self::Fault(Fault { at_nanos, .. })
             | Self::Machine(Machine { at_nanos, .. })
+            | Self::Clock { at_nanos, .. }
             | Self::End { at_nanos } => *at_nanos,
         })
     }
@@ -81,9 +93,9 @@ impl Line {
             | Self::Done(Done { request, attempt, .. })
             | Self::Cancel(AttemptEvent { request, attempt, .. })
             | Self::Deadline(AttemptEvent { request, attempt, .. })
-            | Self::Defer(AttemptEvent { request, attempt, .. })
+            | Self::Defer(Deferred { request, attempt, .. })
             | Self::Error(Failed { request, attempt, .. }) => Some((request, *attempt)),
-            Self::Fault(_) | Self::Machine(_) | Self::End { .. } => None,
+            Self::Fault(_) | Self::Machine(_) | Self::Clock { .. } | Self::End { .. } => None,
         }
     }
 }
@@ -135,12 +147,23 @@ pub(crate) struct Scope {
     pub(crate) cost: Option<u32>,
 }
 
-/// So many units in any rolling window, or as the algorithm counts.
-#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+/// So many units in a window or a calendar period, or so many concurrent calls.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Limit {
     pub(crate) requests: u32,
-    pub(crate) window_seconds: f64,
+    /// The rolling window, or the time in which a bucket is refilled.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) window_seconds: Option<f64>,
+    /// The lease of a limit on concurrent calls.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) lease_seconds: Option<f64>,
+    /// The period of a calendar quota: `hour`, `day` or `month`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) per: Option<String>,
+    /// The zone of that period. By default, UTC.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) time_zone: Option<String>,
     #[serde(default, with = "by_name", skip_serializing_if = "by_name::is_default")]
     pub(crate) algorithm: Algorithm,
     #[serde(default, skip_serializing_if = "by_name::is_default")]
@@ -176,6 +199,19 @@ pub(crate) struct AttemptEvent {
     pub(crate) request: String,
     #[serde(default, skip_serializing_if = "is_zero")]
     pub(crate) attempt: u32,
+}
+
+/// A request got a ticket.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Deferred {
+    pub(crate) at_nanos: u64,
+    pub(crate) request: String,
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub(crate) attempt: u32,
+    /// The time until it is due. Without it, room may be kept for the request until it returns.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) retry_after_seconds: Option<f64>,
 }
 
 /// A call starts. The order numbers are optional: either all are given, or none. Their aliases are
@@ -219,6 +255,9 @@ pub(crate) struct Done {
     /// How the platform counted the call, if it tells.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) platform: Option<PlatformAnswer>,
+    /// Whether the call had a hold, and has lost it by now.
+    #[serde(default, skip_serializing_if = "by_name::is_default")]
+    pub(crate) hold_lost: bool,
 }
 
 /// A request failed.

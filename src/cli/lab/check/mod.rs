@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! run.jsonl ─► history ─► attempts ─► limit, turn, answer, gap ─► verdict
+//!                                  ├► places, quota, progress ──┤
 //!                                  ├► headroom, tickets, scopes ┤
 //!                                  └► slots, usage, failover ───┘
 //! ```
@@ -11,14 +12,19 @@
 
 mod answer;
 mod attempts;
+mod calendar;
 mod failover;
 mod gap;
 mod headroom;
 pub(crate) mod history;
 mod limit;
 mod order;
+mod places;
+mod progress;
+mod quota;
 mod scopes;
 mod slots;
+mod stated;
 #[cfg(test)]
 mod tests;
 mod tickets;

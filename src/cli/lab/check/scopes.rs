@@ -10,14 +10,18 @@ use std::time::Duration;
 use super::attempts::{Attempt, ConnectionHistory, Grant};
 use super::gap::room_since;
 use super::history::Headroom;
+use super::stated::StatedLimit;
 use crate::cli::lab::connections::Limit;
 
 /// A scope of one attempt.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(super) struct Scope {
     pub(super) name: String,
+    /// Its limits of every kind.
+    pub(super) stated: Vec<StatedLimit>,
+    /// The windows and buckets among them.
     pub(super) limits: Vec<Limit>,
-    /// That of each limit.
+    /// That of each window or bucket.
     pub(super) headrooms: Vec<Headroom>,
     pub(super) cost: u64,
 }
@@ -66,8 +70,9 @@ pub(super) fn histories(connection: &ConnectionHistory) -> impl Iterator<Item = 
 
 /// The attempt with the limits and the cost of one of its scopes.
 fn seen_by(scope: &Scope, attempt: &Attempt) -> Attempt {
-    let Scope { limits, headrooms, cost, .. } = scope.clone();
-    Attempt { limits, headrooms, cost, scopes: Vec::new(), path: Path::UNSCOPED, ..attempt.clone() }
+    let Scope { stated, limits, headrooms, cost, .. } = scope.clone();
+    let (scopes, path) = (Vec::new(), Path::UNSCOPED);
+    Attempt { stated, limits, headrooms, cost, scopes, path, ..attempt.clone() }
 }
 
 pub(super) fn longest_window(connection: &ConnectionHistory) -> Duration {

@@ -1,6 +1,8 @@
 //! Histories with known verdicts: written by hand, by correct servers, and by servers that break
 //! one guarantee.
 
+mod kinds;
+mod progress;
 mod scopes;
 mod servers;
 

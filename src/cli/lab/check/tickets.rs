@@ -7,13 +7,18 @@ use super::attempts::{Attempt, ConnectionHistory, End};
 use super::order::{OwnerGeneration, Sequence};
 use super::verdict::Finding;
 
-/// Holders of tickets whose owner has numbered them behind a request that came after their deferral.
+/// How long before and after it is due room is kept for a holder that is away, at most.
+pub(super) const KEPT_BEFORE_DUE: Duration = Duration::from_secs(30);
+pub(super) const KEPT_AFTER_DUE: Duration = Duration::from_secs(5);
+
+/// Holders of tickets whose owner has numbered them behind a request that came after their
+/// deferral.
 pub(super) fn lost_places(connection: &ConnectionHistory) -> Vec<Finding> {
     let mut deferred_at: HashMap<&str, Duration> = HashMap::new();
     // When each request without a ticket began, and the lowest number of it and all later ones.
     let mut newcomers: HashMap<(OwnerGeneration, u32), Vec<(Duration, Sequence)>> = HashMap::new();
     for attempt in connection.attempts.iter().rev().filter(|attempt| !attempt.has_ticket) {
-        if let Some(End::Deferred(at)) = attempt.end {
+        if let Some(End::Deferred { at, .. }) = attempt.end {
             deferred_at.entry(&attempt.request).or_insert(at);
         }
         if let Some((queue, arrival)) = number_of(attempt) {

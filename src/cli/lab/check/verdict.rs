@@ -6,12 +6,12 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-use super::attempts::{ConnectionHistory, History};
+use super::attempts::{Attempt, ConnectionHistory, History};
 use super::failover::Failover;
 use super::gap::{self, Gap};
 use super::history::Machine;
 use super::usage::{SteadyUsage, Usage};
-use super::{answer, headroom, limit, scopes, tickets, turn};
+use super::{answer, headroom, limit, places, progress, quota, scopes, tickets, turn};
 use crate::cli::lab::platform::PlatformAnswer;
 use crate::cli::palette::{Ink, Palette};
 
@@ -164,6 +164,7 @@ pub(crate) struct Summary {
     unanswered: u64,
     duplicates: u64,
     wasted: u64,
+    stalls: u64,
     longest_gap_seconds: Option<f64>,
     waste_percent: Option<f64>,
     inconclusive_because: Vec<String>,
@@ -178,7 +179,7 @@ fn guarantees(history: &History, granted: usize, pauses: Vec<Finding>) -> Vec<Gu
         });
         found.collect::<Vec<_>>()
     };
-    let in_scopes_too = |find: fn(&ConnectionHistory) -> Vec<Finding>| {
+    let in_scopes_too = |find: &dyn Fn(&ConnectionHistory) -> Vec<Finding>| {
         all(&|connection| {
             let of_scopes = scopes::histories(connection).flat_map(|scope| find(&scope));
             find(connection).into_iter().chain(of_scopes).collect()
@@ -197,11 +198,14 @@ fn guarantees(history: &History, granted: usize, pauses: Vec<Finding>) -> Vec<Gu
     let (priority, fifo): (Vec<_>, Vec<_>) =
         connections.iter().map(turn::inversions).map(|[priority, fifo]| (priority, fifo)).unzip();
     let passed_over = all(&|connection| turn::passed_over(history, connection));
+    let clock = history.clock.unwrap_or_default();
+    let overdrawn = in_scopes_too(&|connection| quota::overdrawn(clock, connection));
     vec![
-        timed("limit", in_scopes_too(limit::early_starts))
+        timed("limit", [in_scopes_too(&limit::early_starts), overdrawn].concat())
+            .and(in_scopes_too(&places::overbooked))
             .and(all(&limit::refused_calls))
             .counted(&format!("of {granted} calls were over a limit{late}")),
-        timed("priority", [passed_over, in_scopes_too(headroom::taken_reserves)].concat())
+        timed("priority", [passed_over, in_scopes_too(&headroom::taken_reserves)].concat())
             .and(priority.into_iter().flatten())
             .counted("times a more urgent request was passed over"),
         timed("order", Vec::new())
@@ -217,6 +221,8 @@ fn guarantees(history: &History, granted: usize, pauses: Vec<Finding>) -> Vec<Gu
             .counted("requests were answered, charged or run again"),
         timed("no waste", pauses)
             .counted("connections paused although a request waited and there was room"),
+        timed("progress", all(&|connection| progress::stalls(history, connection)))
+            .counted("times a request stalled although all its limits had room for it"),
     ]
 }
 
@@ -240,9 +246,11 @@ pub(super) fn judge(history: &History) -> Verdict {
     doubts.extend(guarantees.iter().filter_map(|guarantee| {
         guarantee.doubt.as_ref().map(|doubt| format!("{}: {doubt}", guarantee.name))
     }));
-    // Free slots of a connection are no waste while its requests wait for their scopes.
-    let unscoped = || {
-        connections.iter().filter(|it| it.attempts.iter().all(|attempt| attempt.scopes.is_empty()))
+    // Free slots of a connection are no waste while its requests wait for their scopes, for
+    // places or for a quota.
+    let is_plain = |attempt: &Attempt| attempt.scopes.is_empty() && !attempt.limits.is_empty();
+    let plain = || {
+        connections.iter().filter(|it| it.has_only_windows() && it.attempts.iter().all(is_plain))
     };
     let usage = |connection| Usage::between(connection, Duration::ZERO, Duration::MAX);
     let steady = |connection: &ConnectionHistory| {
@@ -251,7 +259,7 @@ pub(super) fn judge(history: &History) -> Verdict {
     let lasting = history.faults.iter().filter(|fault| fault.until_nanos.is_none());
     Verdict {
         guarantees,
-        steady_usage: unscoped().filter_map(steady).collect(),
+        steady_usage: plain().filter_map(steady).collect(),
         failovers: lasting.map(|fault| Failover::after(fault, history)).collect(),
         machine: history.machine,
         requests: attempts().count(),
@@ -259,7 +267,7 @@ pub(super) fn judge(history: &History) -> Verdict {
         connections: connections.len(),
         faults: history.faults.len(),
         longest_gap: gaps.into_iter().flatten().max(),
-        usage: unscoped().map(usage).fold(Usage::default(), Usage::and),
+        usage: plain().map(usage).fold(Usage::default(), Usage::and),
         doubts,
     }
 }
@@ -305,6 +313,7 @@ impl Verdict {
             unanswered: self.count("answer"),
             duplicates: self.count("once"),
             wasted: self.count("no waste"),
+            stalls: self.count("progress"),
             longest_gap_seconds: self.longest_gap.map(|gap| gap.length.as_secs_f64()),
             waste_percent: self.waste_percent(),
             inconclusive_because: self.doubts.clone(),

@@ -97,6 +97,8 @@ pub(crate) fn plan(
                 callers,
                 pace,
                 call: call(spec),
+                hold: Duration::ZERO,
+                defer_after: None,
             });
         }
     }

@@ -1,13 +1,14 @@
 //! One caller: it makes one request after another.
 //!
 //! ```text
-//! pause ─► acquire ─► call the platform, if there is one ─► return the permit ─► again
+//! pause ─► acquire ─► call the platform, if there is one ─► hold ─► return the permit ─► again
 //!   └─────────┴─ the load ends: the request leaves the queue. A call that has started is finished.
 //! ```
 
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::OptionFuture;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use tokio::sync::watch;
@@ -17,11 +18,18 @@ use super::recorder::{Class, Recorder, Request};
 use super::traffic::{Call, Pace, Traffic, Worker};
 use crate::cli::lab::platform::CallError;
 use crate::cli::time;
-use crate::client::PermitMargin;
-use crate::{Connection, Niceness, RateLimit};
+use crate::client::{AcquireError, Hold, PermitMargin};
+use crate::engine::ticket::Ticket;
+use crate::{Connection, Niceness, Permit, RateLimit};
 
 /// The pause after a failure, so that a node that refuses is not called in a tight loop.
 const PAUSE_AFTER_FAILURE: Duration = Duration::from_millis(100);
+
+/// How long before it is due a deferred request comes back, as the manual advises for jobs.
+const RETURN_EARLY_BY: Duration = Duration::from_secs(1);
+
+/// How long a deferred request stays away at least, so that it does not return in a tight loop.
+const SHORTEST_ABSENCE: Duration = Duration::from_millis(100);
 
 /// How much longer than the request the reported wait may be. Gateways report milliseconds.
 const WAIT_PRECISION: Duration = Duration::from_millis(1);
@@ -67,6 +75,8 @@ impl Caller {
                 Pace::Continuous => Duration::ZERO,
             };
         }
+        // Otherwise the places of the last calls would stay taken for their leases.
+        self.worker.throttler.flush().await;
         Ok(())
     }
 
@@ -82,44 +92,89 @@ impl Caller {
             worker: self.worker.number,
             class: Class { group: traffic.group, niceness: *niceness },
             enqueued: Duration::ZERO,
+            attempt: 0,
         };
         recorder.enqueued(&mut request, &connection);
         if let Call::Gateway(http, path) = &traffic.call {
             let (http, path) = (http.clone(), path.clone());
             return Ok(self.forward(&http, &path, &request, &connection).await);
         }
-        let acquired = tokio::select! {
-            biased;
-            // Dropping the acquire takes the request out of the queue.
-            () = stopped(&mut self.stopped) => {
-                recorder.cancelled(&request);
-                return Ok(false);
-            }
-            acquired = self.worker.throttler.acquire(&connection) => acquired,
-        };
-        match acquired {
-            Ok(mut permit) => {
-                // Read before the start is reported, because the slot counts from the report on.
-                let at = recorder.now();
-                let age = permit.age();
-                permit.start();
-                recorder.granted(&request, at, age, permit.margin(), Some(&permit));
-                let answer = match &traffic.call {
-                    Call::Platform(platform, path) => {
-                        let due = recorder.machine_time(at + permit.margin().guard);
-                        Some(platform.call(path, &request.name, due).await?)
-                    }
-                    Call::Nothing | Call::Gateway(..) => None,
-                };
-                drop(permit);
-                recorder.done(&request, answer);
-                Ok(true)
-            }
-            Err(error) => {
-                recorder.failed(&request, &error.to_string());
+        match self.acquire(&mut request, &connection).await {
+            None => Ok(false),
+            Some(Ok(permit)) => self.call(&request, permit).await.map(|()| true),
+            Some(Err(error)) => {
+                self.recorder.failed(&request, &error.to_string());
                 Ok(!self.pause(PAUSE_AFTER_FAILURE).await)
             }
         }
+    }
+
+    /// Waits for a slot, and comes back with its ticket after each deferral. `None` if the load has
+    /// ended.
+    async fn acquire(
+        &mut self,
+        request: &mut Request,
+        connection: &Connection,
+    ) -> Option<Result<Permit, AcquireError>> {
+        let mut ticket: Option<Box<Ticket>> = None;
+        loop {
+            let mut attempt = self.worker.throttler.request(connection);
+            if let Some(defer_after) = self.traffic.defer_after {
+                attempt = attempt.defer_after(defer_after);
+            }
+            if let Some(ticket) = &ticket {
+                attempt = attempt.ticket(ticket);
+            }
+            let acquired = tokio::select! {
+                biased;
+                // Dropping the acquire takes the request out of the queue.
+                () = stopped(&mut self.stopped) => {
+                    self.recorder.cancelled(request);
+                    return None;
+                }
+                acquired = attempt.acquire() => acquired,
+            };
+            let Err(AcquireError::Deferred { retry_after, ticket: next, .. }) =
+                acquired.as_ref().map_err(AcquireError::without_scope)
+            else {
+                return Some(acquired);
+            };
+            ticket = Some(next.clone());
+            self.recorder.deferred(request, *retry_after);
+            if self.pause(retry_after.saturating_sub(RETURN_EARLY_BY).max(SHORTEST_ABSENCE)).await {
+                self.recorder.stayed_away(request);
+                return None;
+            }
+            self.recorder.enqueued(request, connection);
+        }
+    }
+
+    /// Makes the call of a request that was granted.
+    async fn call(&mut self, request: &Request, mut permit: Permit) -> Result<(), CallError> {
+        let Self { recorder, traffic, stopped: stop, .. } = self;
+        // Read before the start is reported, because the slot counts from the report on.
+        let at = recorder.now();
+        let age = permit.age();
+        permit.start();
+        recorder.granted(request, at, age, permit.margin(), Some(&permit));
+        let answer = match &traffic.call {
+            Call::Platform(platform, path) => {
+                let due = recorder.machine_time(at + permit.margin().guard);
+                Some(platform.call(path, &request.name, due).await?)
+            }
+            Call::Nothing | Call::Gateway(..) => None,
+        };
+        if !traffic.hold.is_zero() {
+            let lost = OptionFuture::from(permit.hold().map(Hold::lost));
+            tokio::select! {
+                // All of them only wait.
+                () = time::sleep((at + traffic.hold).saturating_sub(recorder.now())) => {}
+                () = stopped(stop) => {}
+                Some(()) = lost => {}
+            }
+        }
+        recorder.done(request, answer, permit.hold());
+        Ok(())
     }
 
     /// Makes one request through the gateway. Returns false if the load has ended.
@@ -150,7 +205,7 @@ impl Caller {
                     recorder.queued(request, queued);
                 }
                 recorder.granted(request, at, age, margin, None);
-                recorder.done(request, Some(counted.answer));
+                recorder.done(request, Some(counted.answer), None);
                 true
             }
             Err(NoAnswer::NodeLost) => {

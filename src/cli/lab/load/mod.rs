@@ -1,12 +1,13 @@
 //! `turnstile load`: many callers request slots at once, through sessions with the given nodes.
 //!
 //! Promises: requests that still wait at the end leave their queues, and the seed determines all
-//! random numbers. Without `--call`, a slot is used up as soon as it is granted.
+//! random numbers. Without `--call` and `--hold`, a call ends as soon as it is granted.
 
 mod caller;
 mod gateways;
 mod history_file;
 mod json;
+mod limits;
 mod machine;
 mod recorder;
 mod report;
@@ -106,6 +107,20 @@ pub(crate) struct LoadArgs {
     /// With each slot, call the connection at the `turnstile platform` that listens there
     #[arg(long, value_name = "HOST:PORT", value_parser = address, conflicts_with = "connections")]
     call: Option<String>,
+    /// How long each call lasts, such as 200ms; under a limit on concurrent calls, it keeps its
+    /// place for that long
+    #[arg(
+        long,
+        value_name = "SECONDS",
+        value_parser = up_to_a_day,
+        default_value = "0",
+        allow_hyphen_values = true
+    )]
+    hold: Duration,
+    /// Longest wait in the queue; a request that would wait longer is deferred, and comes back with
+    /// its ticket [default: none]
+    #[arg(long, value_name = "SECONDS", value_parser = up_to_a_day, allow_hyphen_values = true)]
+    defer_after: Option<Duration>,
     /// Record a history for `turnstile check` in this file
     #[arg(long, value_name = "FILE", value_parser = crate::spelling::path)]
     history: Option<PathBuf>,
@@ -124,6 +139,12 @@ fn duration(text: &str) -> Result<Duration, String> {
     let is_valid =
         (Duration::from_millis(100)..=Duration::from_secs(24 * 3600)).contains(&duration);
     if is_valid { Ok(duration) } else { Err("it must be 0.1s to 24h".to_owned()) }
+}
+
+fn up_to_a_day(text: &str) -> Result<Duration, String> {
+    let duration = span(text)?;
+    let is_valid = duration <= Duration::from_hours(24);
+    if is_valid { Ok(duration) } else { Err("it must be 0 to 24h".to_owned()) }
 }
 
 /// Why there was no load, or no report of it.
@@ -169,6 +190,8 @@ pub(crate) async fn run(args: LoadArgs) -> Result<ExitCode, LoadError> {
         callers: args.concurrency,
         pace: args.rate.map_or(Pace::Continuous, |rate| Pace::Random { mean: second / rate }),
         call: call(&args)?,
+        hold: args.hold,
+        defer_after: args.defer_after,
     };
     let workers = u32::try_from(nodes.addresses().len()).unwrap_or(u32::MAX);
     let mut load = Load::start(vec![traffic], &nodes, workers, args.seed, &recorder)?;

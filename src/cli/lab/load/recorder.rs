@@ -12,14 +12,16 @@ use parking_lot::Mutex;
 use serde::Serialize;
 
 use super::history_file::HistoryFile;
+use super::limits;
 use super::machine::MachineDelays;
 use crate::cli::lab::check::history::{
-    AttemptEvent, Done, Enqueue, Failed, Fault, Granted, Headroom, Limit, Line, Scope,
+    AttemptEvent, Deferred, Done, Enqueue, Failed, Fault, Granted, Line, Scope,
 };
 use crate::cli::lab::platform::PlatformAnswer;
 use crate::cli::time::Stopwatch;
-use crate::client::PermitMargin;
-use crate::{Connection, Permit, RateLimit};
+use crate::client::{Hold, PermitMargin};
+use crate::clock::wall_now;
+use crate::{Connection, Permit};
 
 /// The longest wait that the counts distinguish: a day, in microseconds.
 const LONGEST_MICROS: u64 = 24 * 3600 * 1_000_000;
@@ -55,7 +57,17 @@ pub(super) struct Request {
     /// The number of the worker that makes it, from 1.
     pub(super) worker: u32,
     pub(super) class: Class,
+    /// When its first attempt began.
     pub(super) enqueued: Duration,
+    /// How often it was deferred.
+    pub(super) attempt: u32,
+}
+
+impl Request {
+    /// Its name and its attempt, by which lines refer to it.
+    fn identity(&self) -> (String, u32) {
+        (self.name.clone(), self.attempt)
+    }
 }
 
 /// The numbers of requests by what became of them.
@@ -88,6 +100,8 @@ struct State {
     first_failure: Option<String>,
     machine: MachineDelays,
     history: Option<HistoryFile>,
+    /// Whether the history has the wall clock.
+    has_clock: bool,
 }
 
 #[derive(Debug)]
@@ -114,6 +128,7 @@ impl Recorder {
             first_failure: None,
             machine: MachineDelays::default(),
             history: history.map(HistoryFile::create).transpose()?,
+            has_clock: false,
         };
         Ok(Self { clock: Stopwatch::start(), remembered_for, state: Mutex::new(state) })
     }
@@ -132,39 +147,40 @@ impl Recorder {
         self.clock.moment(at)
     }
 
-    /// The request starts to wait, now.
+    /// An attempt of the request starts to wait, now.
     pub(super) fn enqueued(&self, request: &mut Request, connection: &Connection) {
         let mut state = self.state.lock();
-        request.enqueued = self.now();
-        state.stats(request).counts.waiting += 1;
+        let at = self.now();
+        if request.attempt == 0 {
+            request.enqueued = at;
+            state.stats(request).counts.waiting += 1;
+        }
+        // Only a quota needs this line, which the checkers of former releases would refuse.
+        if state.history.is_some() && !state.has_clock && limits::has_quota(connection) {
+            state.has_clock = true;
+            state.write(|| Line::Clock {
+                at_nanos: nanos(at),
+                unix_seconds: wall_now().as_secs_f64(),
+            });
+        }
         state.write(|| {
-            let limit = |limit: &RateLimit| Limit {
-                requests: limit.request_count().get(),
-                window_seconds: limit.window().as_secs_f64(),
-                algorithm: limit.algorithm(),
-                headroom: Headroom {
-                    reserve: limit.headroom().reserve,
-                    up_to_niceness: limit.headroom().up_to_niceness.get(),
-                    pace: limit.headroom().pace,
-                },
-            };
             let scope = |scope: &crate::Scope| Scope {
                 name: scope.name().to_string(),
-                limits: scope.limits().iter().map(limit).collect(),
+                limits: limits::recorded(scope.limits()),
                 cost: scope.cost(),
             };
             Line::Enqueue(Enqueue {
-                at_nanos: nanos(request.enqueued),
+                at_nanos: nanos(at),
                 request: request.name.clone(),
-                attempt: 0,
+                attempt: request.attempt,
                 client: format!("worker {}", request.worker),
                 platform: connection.key().platform().to_owned(),
                 connection: connection.key().connection().to_owned(),
-                limits: connection.limits().iter().map(limit).collect(),
+                limits: limits::recorded(connection.limits()),
                 niceness: request.class.niceness,
                 cost: 1,
                 timeout_seconds: None,
-                ticket: false,
+                ticket: request.attempt > 0,
                 scopes: connection.scopes().iter().map(scope).collect(),
                 fairness_key: connection.fairness_key().map(str::to_owned),
                 fairness_weight: connection.fairness_weight(),
@@ -180,8 +196,8 @@ impl Recorder {
     /// By this moment, the request certainly waited at its owner.
     pub(super) fn queued(&self, request: &Request, at: Duration) {
         self.state.lock().write(|| {
-            let (at_nanos, request) = (nanos(at), request.name.clone());
-            Line::Queued(AttemptEvent { at_nanos, request, attempt: 0 })
+            let (request, attempt) = request.identity();
+            Line::Queued(AttemptEvent { at_nanos: nanos(at), request, attempt })
         });
     }
 
@@ -210,7 +226,7 @@ impl Recorder {
             Line::Grant(Granted {
                 at_nanos: nanos(at),
                 request: request.name.clone(),
-                attempt: 0,
+                attempt: request.attempt,
                 owner_generation: permit.map(|permit| permit.owner_generation().get()),
                 arrival: permit.map(|permit| permit.arrival().get()),
                 requeued_at: permit.map(|permit| permit.requeued_at().get()),
@@ -222,16 +238,42 @@ impl Recorder {
         });
     }
 
-    /// The call has ended, with this answer if it went to a platform.
-    pub(super) fn done(&self, request: &Request, platform: Option<PlatformAnswer>) {
+    /// The call has ended, with this answer if it went to a platform. Its hold must not be ended
+    /// before this, or the next call would seem to start in a place that is taken.
+    pub(super) fn done(
+        &self,
+        request: &Request,
+        platform: Option<PlatformAnswer>,
+        hold: Option<&Hold>,
+    ) {
         let mut state = self.state.lock();
         let is_refused =
             matches!(platform, Some(PlatformAnswer::Refused | PlatformAnswer::RefusedLate));
         state.stats(request).counts.refused += u64::from(is_refused);
-        let (at_nanos, request) = (nanos(self.now()), &request.name);
+        // In this order, a hold that is not lost has certainly lasted until the recorded time.
+        let (at_nanos, hold_lost) = (nanos(self.now()), hold.is_some_and(Hold::is_lost));
         state.write(|| {
-            Line::Done(Done { at_nanos, request: request.clone(), attempt: 0, platform })
+            let (request, attempt) = request.identity();
+            Line::Done(Done { at_nanos, request, attempt, platform, hold_lost })
         });
+    }
+
+    /// The request got a ticket, and counts as waiting while it is away.
+    pub(super) fn deferred(&self, request: &mut Request, retry_after: Duration) {
+        let (at_nanos, retry_after_seconds) = (nanos(self.now()), Some(retry_after.as_secs_f64()));
+        self.state.lock().write(|| {
+            let (request, attempt) = request.identity();
+            Line::Defer(Deferred { at_nanos, request, attempt, retry_after_seconds })
+        });
+        request.attempt += 1;
+    }
+
+    /// The request was away when the load ended. Its last attempt has its end in the history.
+    pub(super) fn stayed_away(&self, request: &Request) {
+        let mut state = self.state.lock();
+        let Stats { counts, .. } = state.stats(request);
+        counts.waiting -= 1;
+        counts.cancelled += 1;
     }
 
     /// The request failed instead of being granted.
@@ -241,10 +283,10 @@ impl Recorder {
         counts.waiting -= 1;
         counts.failed += 1;
         state.first_failure.get_or_insert_with(|| message.to_owned());
-        let (at_nanos, request) = (nanos(self.now()), &request.name);
+        let at_nanos = nanos(self.now());
         state.write(|| {
-            let message = message.to_owned();
-            Line::Error(Failed { at_nanos, request: request.clone(), attempt: 0, message })
+            let (request, attempt) = request.identity();
+            Line::Error(Failed { at_nanos, request, attempt, message: message.to_owned() })
         });
     }
 
@@ -254,9 +296,10 @@ impl Recorder {
         let Stats { counts, .. } = state.stats(request);
         counts.waiting -= 1;
         counts.cancelled += 1;
-        let (at_nanos, request) = (nanos(self.now()), &request.name);
+        let at_nanos = nanos(self.now());
         state.write(|| {
-            Line::Cancel(AttemptEvent { at_nanos, request: request.clone(), attempt: 0 })
+            let (request, attempt) = request.identity();
+            Line::Cancel(AttemptEvent { at_nanos, request, attempt })
         });
     }
 

@@ -52,6 +52,10 @@ pub(crate) struct Traffic {
     pub(crate) callers: u32,
     pub(crate) pace: Pace,
     pub(crate) call: Call,
+    /// How long each call lasts at least, unless the load ends or its hold is lost.
+    pub(crate) hold: Duration,
+    /// The longest wait without a deferral.
+    pub(crate) defer_after: Option<Duration>,
 }
 
 /// What each request of a load does.
