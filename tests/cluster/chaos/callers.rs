@@ -17,6 +17,7 @@ use turnstile::{
     AcquireError, Connection, Niceness, Permit, RateLimit, RequestId, Scope, Throttler,
 };
 
+use super::holders;
 use crate::process::now;
 
 /// Number of connections, and the limit of each.
@@ -114,6 +115,7 @@ pub(crate) async fn run_callers(
             calls.join_all().await;
         });
     }
+    callers.spawn(holders::run(throttler, worker, duration, seed));
     callers.join_all().await;
     println!("called");
 }
@@ -174,9 +176,14 @@ pub(crate) async fn retry(
 
 /// Runs an attempt to its end, and records its events.
 async fn run_attempt(throttler: &Throttler, worker: usize, attempt: Attempt) {
+    unless_ending(record_attempt(throttler, worker, attempt)).await;
+}
+
+/// Runs an attempt, unless the process is about to exit and could not record its end.
+pub(super) async fn unless_ending(attempt: impl Future<Output = ()>) {
     OPEN_ATTEMPTS.fetch_add(1, Ordering::SeqCst);
     if !IS_ENDING.load(Ordering::SeqCst) {
-        record_attempt(throttler, worker, attempt).await;
+        attempt.await;
     }
     OPEN_ATTEMPTS.fetch_sub(1, Ordering::SeqCst);
 }
@@ -222,26 +229,35 @@ async fn record_attempt(throttler: &Throttler, worker: usize, attempt: Attempt) 
 
 impl Attempt {
     fn record_grant(&self, permit: &Permit) {
-        let margin = permit.margin();
-        self.record("grant", |line| {
-            line["owner_generation"] = permit.owner_generation().get().into();
-            line["arrival"] = permit.arrival().get().into();
-            line["requeued_at"] = permit.requeued_at().get().into();
-            line["grant_number"] = permit.grant_number().get().into();
-            line["delivery_seconds"] = margin.delivery.as_secs_f64().into();
-            line["guard_seconds"] = margin.guard.as_secs_f64().into();
-        });
+        self.record("grant", |line| add_grant(line, permit));
     }
 
     fn record(&self, event: &str, add_fields: impl FnOnce(&mut Value)) {
-        let at = u64::try_from(now().as_nanos()).unwrap();
-        let mut line = json!({
-            "event": event,
-            "at_nanos": at,
-            "request": self.request,
-            "attempt": self.attempt,
-        });
-        add_fields(&mut line);
-        println!("history {line}");
+        record(event, &self.request, self.attempt, add_fields);
     }
+}
+
+/// Adds the order numbers and the margins of a grant to its line.
+pub(super) fn add_grant(line: &mut Value, permit: &Permit) {
+    let margin = permit.margin();
+    line["owner_generation"] = permit.owner_generation().get().into();
+    line["arrival"] = permit.arrival().get().into();
+    line["requeued_at"] = permit.requeued_at().get().into();
+    line["grant_number"] = permit.grant_number().get().into();
+    line["delivery_seconds"] = margin.delivery.as_secs_f64().into();
+    line["guard_seconds"] = margin.guard.as_secs_f64().into();
+}
+
+/// Writes a line of the history. Its time is read before its fields are added.
+pub(super) fn record(
+    event: &str,
+    request: &str,
+    attempt: u32,
+    add_fields: impl FnOnce(&mut Value),
+) {
+    let at = u64::try_from(now().as_nanos()).unwrap();
+    let mut line =
+        json!({ "event": event, "at_nanos": at, "request": request, "attempt": attempt });
+    add_fields(&mut line);
+    println!("history {line}");
 }

@@ -1,7 +1,7 @@
 //! Faults under load, checked by `turnstile check`. Each fault prints a row.
 //!
 //! ```text
-//! run        three workers make calls (callers, commands)
+//! run        three workers make calls (callers, holders, commands)
 //!  │
 //! injection  one of them, or the network, gets a fault (nemesis, proxies, client, retries)
 //!  │
@@ -10,11 +10,12 @@
 //! report     the verdict of `turnstile check`, and the time limits
 //! ```
 //!
-//! `holds` has callers and faults of its own, for concurrent calls and calendar quotas.
+//! `holds` has callers and faults of its own: holders that misbehave, and clocks around midnight.
 
 pub(crate) mod callers;
 mod client;
 pub(crate) mod commands;
+mod holders;
 mod holds;
 mod injection;
 mod nemesis;

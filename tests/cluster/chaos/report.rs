@@ -26,7 +26,7 @@ pub(crate) enum RunOutcome {
 
 pub(crate) fn print_header() {
     println!(
-        "{:<15}{:>9}{:>9}{:>6}{:>6}{:>12}{:>12}{:>13}{:>9}{:>9}{:>9}{:>8}",
+        "{:<15}{:>9}{:>9}{:>6}{:>6}{:>12}{:>12}{:>8}{:>13}{:>9}{:>9}{:>9}{:>8}",
         "nemesis",
         "requests",
         "granted",
@@ -34,6 +34,7 @@ pub(crate) fn print_header() {
         "lost",
         "duplicates",
         "inversions",
+        "stalls",
         "longest gap",
         "at most",
         "back in",
@@ -70,7 +71,7 @@ pub(crate) fn run_and_print(nemesis: Nemesis, duration: Duration, seed: u64) -> 
     let number = |name: &str| summary[name].as_u64().unwrap_or_default();
     let (back_in, back_within) = slowest.unwrap_or_default();
     println!(
-        "{name:<15}{:>9}{:>9}{:>6}{:>6}{:>12}{:>12}{:>11.3} s{:>7.1} \
+        "{name:<15}{:>9}{:>9}{:>6}{:>6}{:>12}{:>12}{:>8}{:>11.3} s{:>7.1} \
          s{back_in:>9}{back_within:>9}{:>6.1} %  {}{}{}",
         number("requests"),
         number("granted"),
@@ -78,6 +79,7 @@ pub(crate) fn run_and_print(nemesis: Nemesis, duration: Duration, seed: u64) -> 
         number("unanswered"),
         number("duplicates"),
         number("priorityInversions") + number("fifoInversions"),
+        number("stalls"),
         summary["longestGapSeconds"].as_f64().unwrap_or_default(),
         nemesis.longest_gap().as_secs_f64(),
         summary["wastePercent"].as_f64().unwrap_or_default(),

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::io::Write as _;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 use serde_json::{Value, json};
 
@@ -184,6 +184,9 @@ impl Run {
             worker.expect_line("called");
             self.history.extend(worker.take_lines("history ", Duration::from_millis(20)));
         }
+        let unix = SystemTime::UNIX_EPOCH.elapsed().unwrap().as_secs_f64();
+        let clock = json!({ "event": "clock", "at_nanos": nanos(now()), "unix_seconds": unix });
+        self.history.push(clock.to_string());
         self.history.push(json!({ "event": "end", "at_nanos": nanos(now()) }).to_string());
         let file = self.home.path().join("history.jsonl");
         std::fs::File::create(&file)
