@@ -7,7 +7,16 @@ import pickle
 
 import pytest
 
-from turnstile import Connection, Deferred, InvalidInput, NotNow, RateLimit, Scope, throttle
+from turnstile import (
+    Connection,
+    Deferred,
+    Headroom,
+    InvalidInput,
+    NotNow,
+    RateLimit,
+    Scope,
+    throttle,
+)
 from turnstile._job import Job, scoped
 from turnstile._scoping import JobScoping
 from turnstile.testing import FakeTurnstile
@@ -82,7 +91,7 @@ def test_bad_input_names_its_field_and_rule(fields, options, message):
     assert str(raised.value).startswith(message)
 
 
-def test_a_job_adds_the_widest_scopes_and_the_tenant_of_calls_without_one():
+def test_a_job_adds_the_last_scopes_and_the_tenant_of_calls_without_one():
     job = Job()
     stated = {"fairnessKey": "job", "fairnessWeight": 2, "scopes": {"test": [Scope("site")]}}
     job.scoping = JobScoping.of(stated, "scoping")
@@ -120,7 +129,7 @@ def test_a_decorated_function_has_the_scopes_of_its_arguments(either, name):
     assert [sync(site) for site in "aab"] == ["a", None, "b"]
 
 
-def test_a_pause_concerns_the_narrowest_scope_unless_it_names_more(either, name):
+def test_a_pause_concerns_the_first_scope_unless_it_names_more(either, name):
     def blockers():
         return [blocker(either, app(name, *it)) for it in (["a", "site"], ["b", "site"], [])]
 
@@ -133,7 +142,7 @@ def test_a_pause_concerns_the_narrowest_scope_unless_it_names_more(either, name)
 
 
 @pytest.mark.parametrize("library", LIBRARIES.values(), ids=LIBRARIES)
-def test_a_refusal_pauses_the_narrowest_scope_unless_it_concerns_more(library, platform):
+def test_a_refusal_pauses_the_first_scope_unless_it_concerns_more(library, platform):
     fake = FakeTurnstile()
     platform.answers.append(Answer(429, {"retry-after": "600"}))
     library.call(fake, lambda _: app("a", "user", "site"), platform.url)
@@ -173,12 +182,60 @@ def test_tenants_of_the_fake_take_turns_by_cost_over_weight():
     assert [order[1:29].count(key) for key in tenants] == [4, 8, 16]
 
 
-def test_a_request_of_the_fake_keeps_the_room_that_it_has_passed():
-    narrow, wide = Scope("narrow", RateLimit(1, 10)), Scope("wide", RateLimit(1, 60))
+def test_a_request_of_the_fake_keeps_no_room_at_a_limit_that_it_has_not_waited_for():
+    short, long = Scope("short", RateLimit(1, 10)), Scope("long", RateLimit(1, 60))
     fake = FakeTurnstile()
-    fake.acquire(app("a"), scopes=[wide])
-    calls = [("both", {"scopes": [narrow, wide]}), ("later", {"scopes": [narrow]}), ("free", {})]
-    assert served(fake, app("a"), calls) == [("free", 0), ("both", 60), ("later", 70)]
+    fake.acquire(app("a"), scopes=[long])
+    calls = [("both", {"scopes": [short, long]}), ("later", {"scopes": [short]}), ("free", {})]
+    assert served(fake, app("a"), calls) == [("later", 0), ("free", 0), ("both", 60)]
+
+
+def test_a_request_of_the_fake_keeps_the_room_of_a_longer_window_that_it_has_waited_for():
+    short, long = Scope("short", RateLimit(1, 50)), Scope("long", RateLimit(1, 60))
+    fake = FakeTurnstile()
+    fake.acquire(app("a"), scopes=[long])
+    calls = [("both", {"scopes": [short, long]}), ("later", {"scopes": [long]})]
+    calls += [("short", {"scopes": [short]})] * 2
+    order = [("short", 0), ("short", 50), ("both", 100), ("later", 160)]
+    assert served(fake, app("a"), calls) == order
+
+
+@pytest.mark.parametrize("is_paused", [True, False])
+def test_a_blocked_customer_of_the_fake_keeps_no_room_in_a_shared_scope(is_paused):
+    shared, fake = Scope("shared", RateLimit(1, 10)), FakeTurnstile()
+    first, second = Scope("first", ONE), Scope("second", ONE)
+    if is_paused:
+        fake.penalize(app("a"), HOUR, scope="first")
+    else:
+        fake.acquire(app("a"), scopes=[first])
+    calls = [(it.name, {"scopes": [shared, it]}) for it in (first, second)]
+    assert served(fake, app("a"), calls) == [("second", 0), ("first", HOUR)]
+
+
+def test_the_fake_serves_scopes_in_opposite_orders_by_arrival():
+    x, y = Scope("x", RateLimit(1, 10)), Scope("y", RateLimit(1, 10))
+    calls = [
+        (name, {"scopes": it}) for name, it in zip("abc", ([x, y], [y, x], [x, y]), strict=True)
+    ]
+    assert served(FakeTurnstile(), app("a"), calls) == [("a", 0), ("b", 10), ("c", 20)]
+
+
+def test_a_backlog_at_the_fake_leaves_a_shared_scope_to_a_newcomer():
+    shared, busy = Scope("shared", RateLimit(6, 60)), Scope("busy", RateLimit(1, 60))
+    calls = [("busy", {"scopes": [shared, busy]})] * 20
+    calls += [("new", {"scopes": [shared, Scope("new")], "max_wait": 1})]
+    order = served(FakeTurnstile(), app("a"), calls)
+    assert order == [("busy", 0), ("new", 0), *(("busy", 60 * it) for it in range(1, 20))]
+
+
+def test_a_pace_of_the_fake_gets_the_refund_of_an_earlier_call_back():
+    fake, limit = FakeTurnstile(), RateLimit(10, 100, headroom=Headroom(pace=True))
+    paced = Connection("test", "a", rate_limit=limit)
+    first = fake.acquire(paced, niceness=1)
+    fake.acquire(paced, niceness=1, cost=3).done()
+    first.give_back()
+    fake.acquire(paced, niceness=1)
+    assert fake.clock.now == 30
 
 
 def test_a_task_that_leaves_the_fake_is_not_charged():

@@ -9,18 +9,15 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from typing import TypeVar
 
-from ._check import NANOS, to_nanos
+from ._check import to_nanos
 from ._fake_calendar import LONGEST_NANOS, Calendar
 from ._fake_holds import NEVER, Place
+from ._fake_turns import Turns
 from ._messages import to_limit
 from .connection import Headroom, RateLimit, lease_of
-from .errors import AlreadyGranted, CostOverLimit, InvalidInput, RequestIdReused
+from .errors import AlreadyGranted, CostOverLimit, RequestIdReused
 from .v1 import throttle_pb2 as v1
 
-_MAX_HOLD_NANOS = 5 * NANOS
-"""The longest time for which a due ticket keeps its room."""
-
-_MAX_OVERDUE_NANOS = 3600 * NANOS
 _NO_HEADROOM = Headroom()
 
 T = TypeVar("T")
@@ -45,6 +42,8 @@ class Charge:
     """The number of calls in flight that it stands for."""
     place: Place | None = None
     """Its hold, once it is granted."""
+    corrects: Charge | None = None
+    """If it corrects an earlier charge: the unused part of that. Its own amounts are the excess."""
 
     @property
     def free_at(self) -> int:
@@ -88,6 +87,16 @@ class Request:
     tenant: str | None = None
     weight: int = 1
 
+    @property
+    def step(self) -> int:
+        """The length of its turn."""
+        return (self.charge.units << 32) // self.weight
+
+    @property
+    def shares_turns_by(self) -> tuple[int, str | None]:
+        """Its niceness and its tenant."""
+        return self.charge.niceness, self.tenant
+
     def check_cost(self, scope: str | None) -> None:
         """Raises :class:`~turnstile.CostOverLimit` if no wait is long enough."""
         for limit in self.limits:
@@ -102,29 +111,15 @@ class Request:
                 )
 
 
-@dataclass(slots=True)
-class _Turns:
-    """The turns of the tenants of one niceness. Time counts in units over weight."""
-
-    now: float = 0
-    ends: dict[str | None, float] = field(default_factory=dict)
-    """When the last turn of each tenant ends."""
-
-    def add(self, request: Request, ends: dict[str | None, float]) -> float:
-        """Adds the turn of a request to ``ends``, and returns its start."""
-        # An idle tenant saves no credit.
-        start = max(self.now, ends.get(request.tenant, self.ends.get(request.tenant, 0)))
-        ends[request.tenant] = start + request.charge.units / request.weight
-        return start
-
-
 @dataclass(frozen=True, slots=True)
-class _Ticket:
+class Absent:
+    """A request whose caller is away with a ticket."""
+
     request: Request
-    due_at: int
-    held_until: int
-    """Until when its room is kept."""
-    absent_from: FakeConnection
+    expected: range
+    """When its room is kept."""
+    waits_here: bool
+    """Whether it was deferred because of this scope or connection."""
 
 
 @dataclass(slots=True, eq=False)
@@ -132,14 +127,11 @@ class FakeConnection:
     """The state of one connection, or of one of its scopes."""
 
     scope: str | None = None
-    keeps_due_room: bool = True
-    """A connection with scoped requests keeps no room for the holders of tickets."""
     charges: list[Charge] = field(default_factory=list)
     paused_until: int = 0
-    _issued: dict[str, _Ticket] = field(default_factory=dict)
-    _absent: dict[int, _Ticket] = field(default_factory=dict)
-    """The tickets whose holders have not returned, by arrival."""
-    _turns: dict[int, _Turns] = field(default_factory=dict)
+    absent: dict[object, Absent] = field(default_factory=dict)
+    """By their holders."""
+    _turns: dict[int, Turns] = field(default_factory=dict)
     """By niceness."""
 
     def check_id(self, charge: Charge, now: int) -> None:
@@ -150,42 +142,27 @@ class FakeConnection:
                     raise AlreadyGranted("a request with this id was already granted")
                 raise RequestIdReused("the request id was used before with other arguments")
 
-    def defer(self, request: Request, due_at: int, ticket: str, blocker: FakeConnection) -> None:
-        """Keeps the place of a request at what blocks it, for the holder of this ticket."""
-        holds = (span_of(limit) // 20 for limit in request.limits)
-        kept = _Ticket(request, due_at, due_at + min([_MAX_HOLD_NANOS, *holds]), blocker)
-        self._issued[ticket] = blocker._absent[request.arrival] = kept
-
-    def redeem(self, ticket: str, now: int) -> int:
-        """Returns the arrival that a ticket stands for.
-
-        Raises :class:`~turnstile.InvalidInput` if the ticket is not valid.
-        """
-        kept = self._issued.get(ticket)
-        remedy = "send the request without it"
-        if kept is None:
-            raise InvalidInput("ticket", f"is damaged, or is for another connection: {remedy}")
-        if now > kept.due_at + _MAX_OVERDUE_NANOS:
-            raise InvalidInput("ticket", f"is more than an hour overdue: {remedy}")
-        kept.absent_from._absent.pop(kept.request.arrival, None)
-        return kept.request.arrival
+    def turns_of(self, request: Request) -> Turns:
+        """The turns at the niceness of a request."""
+        niceness = request.charge.niceness
+        return self._turns.get(niceness) or self._turns.setdefault(niceness, Turns())
 
     def start_of(self, request: Request, now: int) -> int:
         """When a request that waits gets its slot. It passes absent holders unless they are due."""
-        ahead = self._ahead_of(request, now) if self.keeps_due_room else []
+        ahead = self._ahead_of(request, now)
         start = self.room_at(self.charges, request, now)
-        while due := [kept for kept in ahead if kept.due_at <= start < kept.held_until]:
+        while due := [kept for kept in ahead if start in kept.expected]:
             held = [kept.request.charge.moved_to(start) for kept in due]
             after_them = self.room_at(self.charges + held, request, start)
             if after_them == start:
                 break
-            start = min(after_them, *(kept.held_until for kept in due))
+            start = min(after_them, *(kept.expected.stop for kept in due))
         return start
 
     def turn_of(self, request: Request, now: int) -> int:
         """When a request gets its slot if all holders ahead of it return in time."""
         charges, at = self.charges, now
-        for kept in self._ahead_of(request, now):
+        for kept in (it for it in self._ahead_of(request, now) if it.waits_here):
             at = self.room_at(charges, kept.request, at)
             charges = [past for past in charges if past.counts_after(at)]
             charges.append(kept.request.charge.moved_to(at))
@@ -193,7 +170,7 @@ class FakeConnection:
 
     def blocker(self, request: Request, now: int) -> v1.Blocker:
         """What blocks a request here. Its limit is the last to have room."""
-        times = {it: _limit_room_at(self.charges, request, it, now) for it in request.limits}
+        times = {it: _room_at(self.charges, request, it, now) for it in request.limits}
         limit = max((it for it in times if times[it] > now), key=times.__getitem__, default=None)
         return v1.Blocker(
             limit=None if limit is None else to_limit(limit),
@@ -203,33 +180,33 @@ class FakeConnection:
 
     def in_order(self, line: Iterable[tuple[Request, T]]) -> list[tuple[Request, T]]:
         """Sorts requests by niceness, by the turns of their tenants, and by arrival."""
-        ends: dict[int, dict[str | None, float]] = {}
+        steps: dict[tuple[int, str | None], int] = {}
 
-        def place(entry: tuple[Request, T]) -> tuple[int, float, int]:
-            request, niceness = entry[0], entry[0].charge.niceness
-            turns = self._turns.get(niceness) or _Turns()
-            return niceness, turns.add(request, ends.setdefault(niceness, {})), request.arrival
+        def place(entry: tuple[Request, T]) -> tuple[int, int, int]:
+            request = entry[0]
+            tenant = self.turns_of(request).tenants[request.tenant]
+            ahead = steps.get(request.shares_turns_by, 0)
+            steps[request.shares_turns_by] = ahead + request.step
+            turn = tenant.next + ahead if ahead else tenant.oldest
+            return request.charge.niceness, turn, request.arrival
 
         return sorted(sorted(line, key=lambda entry: entry[0].arrival), key=place)
 
     def grant(self, request: Request, now: int) -> Charge:
-        """Charges a request, and counts the turn of its tenant."""
-        turns = self._turns.setdefault(request.charge.niceness, _Turns())
-        turns.now = turns.add(request, turns.ends)
+        """Charges a request."""
         self.charges[:] = [past for past in self.charges if past.counts_after(now)]
         self.charges.append(request.charge.moved_to(now))
         return self.charges[-1]
 
-    def _ahead_of(self, request: Request, now: int) -> list[_Ticket]:
-        self._absent = {key: kept for key, kept in self._absent.items() if kept.held_until > now}
-        others = [(kept.request, kept) for kept in self._absent.values()]
-        line: list[tuple[Request, _Ticket | None]] = [(request, None), *others]
+    def _ahead_of(self, request: Request, now: int) -> list[Absent]:
+        others = [(kept.request, kept) for kept in self.absent.values() if kept.expected.stop > now]
+        line: list[tuple[Request, Absent | None]] = [(request, None), *others]
         tickets = [kept for _, kept in self.in_order(line)]
         return list(filter(None, tickets[: tickets.index(None)]))
 
     def room_at(self, charges: Sequence[Charge], request: Request, now: int) -> int:
         """The first time from ``now`` without a pause at which a request fits beside charges."""
-        times = (_limit_room_at(charges, request, limit, now) for limit in request.limits)
+        times = (_room_at(charges, request, limit, now) for limit in request.limits)
         return max(now, self.paused_until, *times)
 
 
@@ -250,28 +227,50 @@ def _headroom(limit: RateLimit, charge: Charge) -> Headroom:
     return headroom if charge.niceness > headroom.up_to_niceness else _NO_HEADROOM
 
 
-def _limit_room_at(charges: Sequence[Charge], request: Request, limit: RateLimit, now: int) -> int:
-    """The first time from ``now`` at which the limit has room."""
-    headroom = _headroom(limit, request.charge)
-    ends = ((past.leaves_at(limit, request.calendar), past) for past in charges)
+def _room_at(charges: Sequence[Charge], request: Request, limit: RateLimit, now: int) -> int:
+    return max(room_at(charges, request, limit, now) for room_at in (limit_room_at, pace_room_at))
+
+
+def _live(
+    charges: Sequence[Charge], limit: RateLimit, calendar: Calendar, now: int
+) -> list[tuple[int, Charge]]:
+    """The charges that a limit counts, each with its end, in the order of their ends."""
+    ends = ((past.leaves_at(limit, calendar), past) for past in charges)
     # A charge that is exactly one window old no longer counts.
-    live = sorted((entry for entry in ends if entry[0] > now), key=lambda entry: entry[0])
-    needed = sum(past.of(limit) for _, past in live) + request.charge.of(limit) + headroom.reserve
+    return sorted((entry for entry in ends if entry[0] > now), key=lambda entry: entry[0])
+
+
+def limit_room_at(charges: Sequence[Charge], request: Request, limit: RateLimit, now: int) -> int:
+    """The first time from ``now`` at which the limit has room, whatever its pace."""
+    live, reserve = (
+        _live(charges, limit, request.calendar, now),
+        _headroom(limit, request.charge).reserve,
+    )
+    needed = sum(past.of(limit) for _, past in live) + request.charge.of(limit) + reserve
     at = now
     for leaves_at, past in live:
         if needed <= _count_of(limit):
             break
         needed, at = needed - past.of(limit), leaves_at
-    return max(at, _paced_at(live, limit, headroom)) if headroom.pace else at
-
-
-def _paced_at(live: Sequence[tuple[int, Charge]], limit: RateLimit, headroom: Headroom) -> int:
-    """When the pauses after paced charges end. A quota spreads what is left over the time left."""
-    at, left = 0, limit.request_count - headroom.reserve
-    for leaves_at, past in live:
-        if _headroom(limit, past).pace:
-            amount = past.of(limit)
-            count = limit.request_count if limit.per is None else max(left, amount, 1)
-            at = max(at, past.at + amount * (leaves_at - past.at) // count)
-        left -= past.of(limit)
     return at
+
+
+def pace_room_at(charges: Sequence[Charge], request: Request, limit: RateLimit, now: int) -> int:
+    """When the pauses after paced charges end. A quota spreads what is left over the time left."""
+    headroom = _headroom(limit, request.charge)
+    if not headroom.pace:
+        return now
+    at, last_at, left = 0, 0, limit.request_count - headroom.reserve
+    for leaves_at, past in _live(charges, limit, request.calendar, now):
+        amount, span, unused = past.of(limit), leaves_at - past.at, past.corrects
+        count = limit.request_count if limit.per is None else max(left, amount, 1)
+        left -= amount
+        if not _headroom(limit, past).pace:
+            continue
+        if unused is None:
+            at, last_at = max(at, past.at + amount * span // count), past.at
+            continue
+        # The pause after the last charge is shorter already, because that charge is smaller.
+        is_refunded = unused.at < last_at and past.at < unused.leaves_at(limit, request.calendar)
+        at = max(at, past.at) + (amount - is_refunded * unused.of(limit)) * span // count
+    return max(at, now)

@@ -78,7 +78,7 @@ class WaitingTasks:
                 continue
             if earlier.pending.arguments != retry.pending.arguments:
                 raise RequestIdReused("the id waits with other arguments")
-            retry.parts = earlier.parts
+            retry.parts, retry.joined = earlier.parts, earlier.joined
             self._fail(earlier, Superseded("a retry with the same request id replaced this one"))
 
     def _serve(self) -> None:
@@ -99,17 +99,21 @@ class WaitingTasks:
         for waiter in list(self.answers) if self._fake._nesting else ():
             if isinstance(error := waiter.pending.answer.error(), NestedCall):
                 self._fail(waiter, error)
-        ready, blocked = line_up(list(self.answers), now)
-        for waiter in ready:
-            self.answers.pop(waiter).set_result(self._fake._grant(waiter))
-        for line in () if ready else blocked:
-            self._end_long_waits(line, now)
+        lines, unserved = (
+            line_up(self.answers, self._fake._tickets.due(now), now),
+            len(self.answers),
+        )
+        for line in lines:
+            for waiter in line.grants():
+                self.answers.pop(waiter).set_result(self._fake._grant(waiter))
+        if len(self.answers) == unserved:
+            self._end_long_waits([it for line in lines for it in line.blocked()], now)
         if len(self.answers) < waiting:
             self._idle_turns = 0
         elif self._idle_turns < _IDLE_TURNS:
             self._idle_turns += 1
         elif not self._resolve_nesting():
-            self._let_time_pass(blocked, now)
+            self._let_time_pass(min(line.changes_at for line in lines), now)
 
     def _resolve_nesting(self) -> bool:
         """Fails inner calls that are stuck. It repeats itself, because an outer call may begin to
@@ -126,8 +130,7 @@ class WaitingTasks:
         with fake._lock:
             return fake._nesting.resolve(fake.clock.nanos)
 
-    def _let_time_pass(self, blocked: list[Blocked], now: int) -> None:
-        room_at = min(next(line.estimates(now))[1] for line in blocked)
+    def _let_time_pass(self, room_at: int, now: int) -> None:
         limits = (waiter.waits_until for waiter in self.answers)
         until = min([room_at, *(it for it in limits if it is not None and it > now)])
         if room_at < NEVER:
@@ -144,20 +147,21 @@ class WaitingTasks:
         self._fake.clock._advance_to(nanos)
         self._resume()
 
-    def _end_long_waits(self, line: Blocked, now: int) -> None:
-        if any(map(_may_be_refused, line.waiters)):
-            for waiter, start in line.estimates(now):
-                latest = max((start, line.state), waiter.start_alone(now), key=lambda it: it[0])
+    def _end_long_waits(self, blocked: list[Blocked], now: int) -> None:
+        for line in (it for it in blocked if any(map(_may_be_refused, it.waiters))):
+            for waiter, start, state in line.estimates(now):
+                latest = max((start, state), waiter.start_alone(now), key=lambda it: it[0])
                 if error := self._fake._refusal(waiter, *latest):
                     self._fail(waiter, error)
-        for waiter in line.waiters:
-            deadline = waiter.deadline
-            if waiter in self.answers and deadline is not None and deadline <= now:
+        for waiter in list(self.answers):
+            if waiter.deadline is not None and waiter.deadline <= now:
                 self._fail(waiter, timed_out(waiter))
 
     def _fail(self, waiter: Waiter, error: TurnstileError) -> None:
         waiter.pending.answer.cancel()
         answer = self.answers.pop(waiter)
+        with self._fake._lock:
+            waiter.leave()
         if not answer.done():
             answer.set_exception(error)
 

@@ -27,9 +27,10 @@ from ._check import NANOS, to_nanos
 from ._fake_calendar import Calendar, find_zone
 from ._fake_connection import Charge, FakeConnection, Request, span_of
 from ._fake_holds import NEVER, PATIENCE_SECONDS, FakeHolds, FakeLease
-from ._fake_line import ScopeOrders, Waiter
+from ._fake_line import Waiter
 from ._fake_nesting import FakeNesting
 from ._fake_tasks import WaitingTasks, timed_out
+from ._fake_tickets import FakeTickets
 from ._lease import Lease
 from ._messages import Grant, describe_blocker
 from ._nested_lookups import FIRST_PAUSE_SECONDS
@@ -104,6 +105,14 @@ class _Charged:
         live = (it for it in self.limits if self.charge.leaves_at(it, calendar) > now)
         return {limit.dimension for limit in live if limit.dimension in _TOKENS}
 
+    def correct(self, now: int, unused: Charge, excess: dict[str, int]) -> None:
+        """Charges excess tokens, and notes what was not used, for the paces."""
+        tokens, input_tokens, output_tokens = (excess.get(name, 0) for name in _TOKENS)
+        until, niceness = now + self.charge.until - self.charge.at, self.charge.niceness
+        self.charges.append(
+            Charge(now, until, 0, tokens, input_tokens, output_tokens, niceness, corrects=unused)
+        )
+
 
 @dataclass(slots=True)
 class _FakeSlot:
@@ -154,6 +163,7 @@ class _FakeSlot:
             for part in self.parts:
                 if part.charge in part.charges:
                     part.charges.remove(part.charge)
+                    part.correct(self.fake.clock.nanos, part.charge, {})
 
     def reconcile(self, usage: Usage) -> Reconciled:
         """Refunds unused tokens, and adds a charge for excess tokens. Ends the hold."""
@@ -189,10 +199,11 @@ class _FakeSlot:
                     refunded[dimension] = max(estimated - used, 0)
                     for part in self.parts:
                         setattr(part.charge, dimension, min(estimated, used))
-            for part in self.parts if any(overage.values()) else ():
-                until = now + part.charge.until - part.charge.at
-                tokens, input_tokens, output_tokens = (overage[name] for name in _TOKENS)
-                part.charges.append(Charge(now, until, 0, tokens, input_tokens, output_tokens))
+            for part in self.parts:
+                unused = Charge(part.charge.at, now, 0, 0, 0, 0)
+                for dimension in _TOKENS:
+                    setattr(unused, dimension, refunded[dimension])
+                part.correct(now, unused, overage)
             return Reconciled(refunded=TokenCount(**refunded), overage=TokenCount(**overage))
 
     async def reconcile_async(self, usage: Usage) -> Reconciled:
@@ -230,7 +241,7 @@ class FakeTurnstile(BlockingThrottling):
     """Same as for :class:`~turnstile.Turnstile`."""
     _states: dict[tuple[str, str, str | None], FakeConnection] = field(default_factory=dict)
     """By platform, connection and scope."""
-    _orders: ScopeOrders = field(default_factory=ScopeOrders)
+    _tickets: FakeTickets = field(default_factory=FakeTickets)
     _tasks: dict[asyncio.AbstractEventLoop, WaitingTasks] = field(default_factory=dict)
     _numbers: count[int] = field(default_factory=lambda: count(1))
     _lock: RLock = field(default_factory=RLock)
@@ -270,9 +281,11 @@ class FakeTurnstile(BlockingThrottling):
             state = self._state_of(penalty.connection, penalty.scope)
             until = self.clock.nanos + to_nanos(penalty.seconds)
             state.paused_until = max(state.paused_until, until)
+            # The requests of a paused scope keep no room elsewhere.
+            self._wake_tasks()
 
     def _acquire(self, pending: PendingAcquire) -> Slot:
-        with self._lock, self._nesting.watching(waiter := self._admit(pending), blocks=True):
+        with self._lock, self._waiting(waiter := self._admit(pending), blocks=True):
             while True:
                 now, deadline = self.clock.nanos, waiter.deadline
                 start, blocker = waiter.start_alone(now)
@@ -289,7 +302,18 @@ class FakeTurnstile(BlockingThrottling):
                 self.clock._advance_to(deadline)
                 raise timed_out(waiter)
             self.clock._advance_to(start)
+            waiter.count_turns()
             return self._grant(waiter)
+
+    @contextmanager
+    def _waiting(self, waiter: Waiter, *, blocks: bool) -> Iterator[None]:
+        """Surrounds the wait of a request that was admitted."""
+        try:
+            with self._nesting.watching(waiter, blocks=blocks):
+                yield
+        finally:
+            with self._lock:
+                waiter.leave()
 
     def _wait_for_place(self, waiter: Waiter) -> None:
         until, has_others = waiter.waits_until, self._holds.has_other_threads
@@ -325,7 +349,7 @@ class FakeTurnstile(BlockingThrottling):
     def _state_of(self, connection: Connection, scope: str | None) -> FakeConnection:
         key = connection.platform, connection.connection, scope
         if key not in self._states:
-            self._states[key] = FakeConnection(scope, keeps_due_room=scope is None)
+            self._states[key] = FakeConnection(scope)
         return self._states[key]
 
     def _tasks_of(self, loop: asyncio.AbstractEventLoop) -> WaitingTasks:
@@ -340,7 +364,8 @@ class FakeTurnstile(BlockingThrottling):
         for limit in all_limits(connection):
             find_zone(limit.time_zone)
         state = self._state_of(connection, None)
-        arrival = state.redeem(ticket, now) if ticket else next(self._numbers)
+        holder = self._tickets.holder_of(ticket, state, now) if ticket else None
+        arrival = next(self._numbers) if holder is None else holder.arrival
 
         def part(limits: tuple[RateLimit, ...], cost: int | None) -> Request:
             charge = _create_charge(pending, limits, cost or pending.message.cost)
@@ -357,12 +382,15 @@ class FakeTurnstile(BlockingThrottling):
             )
             request.check_cost(scope.name)
         waiter = Waiter(pending, {**parts, state: whole}, now)
-        self._orders.add(waiter, (it for each in self._tasks.values() for it in each.answers), now)
-        state.keeps_due_room &= not pending.is_scoped
+        self._tickets.forget_overdue(now)
+        waiter.arrive()
+        if holder is not None:
+            self._tickets.remove(holder)
         return waiter
 
     def _grant(self, waiter: Waiter) -> Slot:
         now = self.clock.nanos
+        waiter.leave()
         parts = [
             _Charged(part.limits, state.charges, state.grant(part, now))
             for state, part in waiter.parts.items()
@@ -372,7 +400,7 @@ class FakeTurnstile(BlockingThrottling):
             part.charge.place = None if lease is None else lease.place
         grant = Grant(
             owner_generation=1,
-            arrival=waiter.parts[waiter.connection].arrival,
+            arrival=waiter.arrival,
             grant_number=next(self._numbers),
             permit=b"fake" if lease is None else lease.permit,
             delivery_nanos=0,
@@ -410,7 +438,7 @@ class FakeTurnstile(BlockingThrottling):
             due_at = max(start, turn) if turn < NEVER else start
             if due_at > waiter.began_at + to_nanos(defer_after):
                 ticket = f"fake-{next(self._numbers)}"
-                waiter.connection.defer(request, due_at, ticket, blocker)
+                self._tickets.issue(ticket, waiter, due_at, blocker)
                 return Deferred((due_at - now) / 1e9, cause, ticket, blocker.scope)
         return None
 
@@ -450,7 +478,7 @@ class FakeAsyncTurnstile(AsyncThrottling):
             if not (needs_line or tasks.answers):
                 return fake._acquire(pending)
             waiter = fake._admit(pending)
-        with fake._nesting.watching(waiter, blocks=False):
+        with fake._waiting(waiter, blocks=False):
             return await tasks.acquire(waiter)
 
 
