@@ -70,7 +70,7 @@ test("scopes of OAuth and misspelled properties are ignored with a warning", asy
   }
 });
 
-test("a job adds the widest scopes, and the tenant of calls without one", async () => {
+test("a job adds the last scopes, and the tenant of calls without one", async () => {
   const [fake, app] = [new FakeTurnstile(), connection(9, HOUR)];
   const scoping = parseJobScoping("scoping", {
     fairnessKey: "job",
@@ -94,7 +94,7 @@ test("a job adds the widest scopes, and the tenant of calls without one", async 
   );
 });
 
-test("a pause concerns the narrowest scope unless it names more", async (t) => {
+test("a pause concerns the first scope unless it names more", async (t) => {
   for (const throttler of [new FakeTurnstile(), client(t, (await startNode(t)).address)]) {
     const app = connection(100, HOUR);
     const scoped = { ...app, scopes: named("a", "site") };
@@ -112,7 +112,7 @@ test("a pause concerns the narrowest scope unless it names more", async (t) => {
   }
 });
 
-test("a refusal pauses the narrowest scope unless it concerns more", async () => {
+test("a refusal pauses the first scope unless it concerns more", async () => {
   const [fake, app] = [new FakeTurnstile(), connection(9, HOUR)];
   const fetch = () =>
     Promise.resolve(new Response("", { status: 429, headers: { "retry-after": "600" } }));
@@ -150,18 +150,96 @@ test("tenants of the fake take turns by cost over weight", async () => {
   assert.deepEqual(counts, [4, 8, 16]);
 });
 
-test("a request of the fake keeps the room that it has passed", async () => {
+test("a request of the fake keeps no room at a limit that it has not waited for", async () => {
   const [fake, app] = [new FakeTurnstile(), connection(100, HOUR)];
-  const [narrow, wide] = [perWindow("narrow", 10), perWindow("wide", 60)];
-  await fake.acquire(app, { scopes: [wide] });
+  const [short, long] = [perWindow("short", 10), perWindow("long", 60)];
+  await fake.acquire(app, { scopes: [long] });
   const order = await served(fake, app, [
-    ["both", { scopes: [narrow, wide] }],
-    ["later", { scopes: [narrow] }],
+    ["both", { scopes: [short, long] }],
+    ["later", { scopes: [short] }],
     ["free", {}],
   ]);
   assert.deepEqual(order, [
+    ["later", 0],
     ["free", 0],
     ["both", 60],
-    ["later", 70],
   ]);
+});
+
+test("a request of the fake keeps the room of a longer window that it has waited for", async () => {
+  const [fake, app] = [new FakeTurnstile(), connection(100, HOUR)];
+  const [short, long] = [perWindow("short", 50), perWindow("long", 60)];
+  await fake.acquire(app, { scopes: [long] });
+  const order = await served(fake, app, [
+    ["both", { scopes: [short, long] }],
+    ["later", { scopes: [long] }],
+    ["short", { scopes: [short] }],
+    ["short", { scopes: [short] }],
+  ]);
+  assert.deepEqual(order, [
+    ["short", 0],
+    ["short", 50],
+    ["both", 100],
+    ["later", 160],
+  ]);
+});
+
+for (const state of ["paused", "exhausted"]) {
+  test(`a customer of the fake that is ${state} keeps no room in a shared scope`, async () => {
+    const [fake, app] = [new FakeTurnstile(), connection(100, HOUR)];
+    const [shared, first] = [perWindow("shared", 10), perWindow("first", 60)];
+    if (state === "paused") await fake.penalize(app, 60, { scope: "first" });
+    else await fake.acquire(app, { scopes: [first] });
+    const order = await served(fake, app, [
+      ["first", { scopes: [shared, first] }],
+      ["second", { scopes: [shared, perWindow("second", 60)] }],
+    ]);
+    assert.deepEqual(order, [
+      ["second", 0],
+      ["first", 60],
+    ]);
+  });
+}
+
+test("the fake serves scopes in opposite orders by arrival", async () => {
+  const [x, y] = [perWindow("x", 10), perWindow("y", 10)];
+  const order = await served(new FakeTurnstile(), connection(100, HOUR), [
+    ["a", { scopes: [x, y] }],
+    ["b", { scopes: [y, x] }],
+    ["c", { scopes: [x, y] }],
+  ]);
+  assert.deepEqual(order, [
+    ["a", 0],
+    ["b", 10],
+    ["c", 20],
+  ]);
+});
+
+test("a backlog at the fake leaves a shared scope to a newcomer", async () => {
+  const shared = { name: "shared", rateLimit: { requestCount: 6, windowSeconds: 10 } };
+  const backlog = Array<[string, AcquireOptions]>(10).fill([
+    "busy",
+    { scopes: [shared, perWindow("busy", 10)] },
+  ]);
+  const order = await served(new FakeTurnstile(), connection(100, HOUR), [
+    ...backlog,
+    ["new", { scopes: [shared, { name: "new" }], maxWaitSeconds: 1 }],
+  ]);
+  assert.deepEqual(order.slice(0, 3), [
+    ["busy", 0],
+    ["new", 0],
+    ["busy", 10],
+  ]);
+  assert.deepEqual(order.at(-1), ["busy", 90]);
+});
+
+test("a pace of the fake gets the refund of an earlier call back", async () => {
+  const fake = new FakeTurnstile();
+  const rateLimit = { requestCount: 10, windowSeconds: 100, headroom: { pace: true } };
+  const paced = { platform: "test", connection: "paced", niceness: 1, rateLimit };
+  const first = await fake.acquire(paced);
+  await fake.advance(10);
+  await fake.acquire(paced, { cost: 3 });
+  await first.giveBack();
+  assert.deepEqual(await served(fake, paced, [["next", {}]]), [["next", 30]]);
 });

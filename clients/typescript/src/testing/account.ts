@@ -1,20 +1,38 @@
 /** The charges, the pause and the turns of one fake connection, or of one of its scopes. */
+import type { ParsedLimit } from "../rate_limits.js";
 import type { ParsedRequest } from "../request.js";
 import type { Calendar } from "./calendar.js";
-import { chargeOf, placeAt, readyAt, type Charge, type Demand } from "./charges.js";
+import { chargeOf, placeAt, readyAt, type Charge, type Demand, type Rule } from "./charges.js";
 import type { Place } from "./tickets.js";
+import { tenantOf, Turns } from "./turns.js";
 
-/** The turns of the tenants of one niceness. Time counts in units over weight. */
-interface Turns {
-  now: number;
-  /** When the last turn of each tenant ends. */
-  readonly ends: Map<string | undefined, number>;
+/** A limit of a scope, or the pace of that limit. */
+export interface Gate {
+  readonly account: Account;
+  readonly limit: ParsedLimit;
+  readonly rule: Rule;
+  /** The earliest time, from `now` on, at which a request has room here beside `charges`. */
+  readyAt(request: ParsedRequest, now: bigint, charges: readonly Charge[]): bigint;
+}
+
+/** Orders gates by the time in which their room returns, the longest first. */
+export function byWindow(a: Gate, b: Gate): number {
+  const returnsIn = ({ limit, rule }: Gate) =>
+    limit.windowNanos / BigInt(rule === "pace" ? limit.count : 1);
+  const [first = "", second = ""] = [a.account.scope, b.account.scope];
+  return (
+    Number(returnsIn(b) - returnsIn(a)) ||
+    Number(a.rule === "pace") - Number(b.rule === "pace") ||
+    a.limit.count - b.limit.count ||
+    Number(first > second) - Number(first < second)
+  );
 }
 
 export class Account {
   readonly charges: Charge[] = [];
   #pausedUntil = 0n;
   readonly #turns = new Map<number, Turns>();
+  readonly #gates = new Map<string, Gate>();
 
   constructor(
     readonly calendar: Calendar,
@@ -52,38 +70,66 @@ export class Account {
     return readyAt(this.demandOf(request), charges, this.openFrom(now), this.calendar);
   }
 
+  /** The gates of the limits that a request has here. Equal limits have the same gates. */
+  gatesOf(request: ParsedRequest): Gate[] {
+    return this.demandOf(request).limits.flatMap((limit) => {
+      const rules: Rule[] = limit.headroom?.pace === true ? ["count", "pace"] : ["count"];
+      return rules.map((rule) => this.#gateOf(limit, rule));
+    });
+  }
+
+  /** The turns at the niceness of a request. */
+  turnsOf({ niceness }: ParsedRequest): Turns {
+    const turns = this.#turns.get(niceness) ?? new Turns();
+    this.#turns.set(niceness, turns);
+    return turns;
+  }
+
+  /** The length of a request's turn. */
+  stepOf(request: ParsedRequest): bigint {
+    const weight = request.scoping?.tenant?.weight ?? 1;
+    return (BigInt(this.demandOf(request).cost.units) << 32n) / BigInt(weight);
+  }
+
   /** Sorts requests by niceness, by the turns of their tenants, and by arrival. */
   inOrder<P extends Place>(places: readonly P[]): P[] {
-    const planned = new Map<number, Turns["ends"]>();
+    const steps = new Map<string, bigint>();
     return [...places]
       .sort((a, b) => Number(a.arrival - b.arrival))
       .map((place) => {
-        const { niceness } = place.request;
-        const ends = planned.get(niceness) ?? new Map<string | undefined, number>();
-        planned.set(niceness, ends);
-        return { place, niceness, start: this.#addTurn(place.request, ends) };
+        const { request } = place;
+        const key = `${request.niceness} ${tenantOf(request) ?? ""}`;
+        const ahead = steps.get(key) ?? 0n;
+        steps.set(key, ahead + this.stepOf(request));
+        const turn = this.turnsOf(request).turnOf(request, ahead);
+        return { place, niceness: request.niceness, turn };
       })
-      .sort((a, b) => a.niceness - b.niceness || a.start - b.start)
+      .sort((a, b) => a.niceness - b.niceness || Number(a.turn - b.turn))
       .map(({ place }) => place);
   }
 
-  /** Charges a request, and counts the turn of its tenant. */
   charge(request: ParsedRequest, now: bigint): Charge {
-    const turns: Turns = this.#turns.get(request.niceness) ?? { now: 0, ends: new Map() };
-    this.#turns.set(request.niceness, turns);
-    turns.now = this.#addTurn(request, turns.ends);
     const charge = chargeOf(this.demandOf(request), now);
     this.charges.push(charge);
     return charge;
   }
 
-  /** Adds the turn of a request to `ends`, and returns its start. */
-  #addTurn(request: ParsedRequest, ends: Turns["ends"]): number {
-    const turns = this.#turns.get(request.niceness);
-    const { key, weight = 1 } = request.scoping?.tenant ?? {};
-    // An idle tenant saves no credit.
-    const start = Math.max(turns?.now ?? 0, ends.get(key) ?? turns?.ends.get(key) ?? 0);
-    ends.set(key, start + this.demandOf(request).cost.units / weight);
-    return start;
+  #gateOf(limit: ParsedLimit, rule: Rule): Gate {
+    const key = JSON.stringify([rule, limit], plain);
+    const gate: Gate = this.#gates.get(key) ?? {
+      account: this,
+      limit,
+      rule,
+      readyAt: (request, now, charges) => {
+        const demand = { ...this.demandOf(request), limits: [limit] };
+        return placeAt(demand, charges, readyAt(demand, charges, now, this.calendar, [rule]));
+      },
+    };
+    this.#gates.set(key, gate);
+    return gate;
   }
+}
+
+function plain(_: string, value: unknown): unknown {
+  return typeof value === "bigint" ? String(value) : value;
 }

@@ -7,10 +7,13 @@ import type { ParsedCost, ParsedRequest } from "../request.js";
 import type { Bounds, Calendar } from "./calendar.js";
 
 /** The time at which a request has room if it waits for the end of a hold. No clock reaches it. */
-const NEVER = 1n << 100n;
+export const NEVER = 1n << 100n;
 
 /** A request as one connection or scope counts it. */
 export type Demand = Pick<ParsedRequest, "limits" | "niceness" | "cost">;
+
+/** What a limit demands: that a request fits in its count, or that it keeps its pace. */
+export type Rule = "count" | "pace";
 
 /** The cost of a granted request. */
 export interface Charge {
@@ -20,6 +23,8 @@ export interface Charge {
   amounts: Record<Dimension, number>;
   /** The places that it takes in limits on concurrent calls. 0 after the end of its hold. */
   places: number;
+  /** If it corrects an earlier charge: the unused part of that. Its own amounts are the excess. */
+  readonly corrects?: Pick<Charge, "at" | "amounts">;
 }
 
 /** Returns the cost of a request in each dimension. Token counts that are not set count as 1. */
@@ -74,6 +79,7 @@ export function readyAt(
   charges: readonly Charge[],
   now: bigint,
   calendar: Calendar,
+  rules: readonly Rule[] = ["count", "pace"],
 ): bigint {
   const { limits, niceness, cost } = request;
   const amounts = amountsOf(cost);
@@ -84,10 +90,15 @@ export function readyAt(
       const amount = amounts[limit.dimension] + reserveFor(limit, niceness);
       if (limit.calendar !== undefined) {
         const period = calendar.periodAt(limit.calendar, now);
-        return [quotaReadyAt(limit, period, charges, amount, niceness)];
+        const times = quotaReadyAt(limit, period, charges, amount, niceness);
+        return rules.map((rule) => times[rule]);
       }
       const roomAt = limit.algorithm === "sliding_window" ? windowReadyAt : bucketReadyAt;
-      return [roomAt(limit, charges, amount, now), paceReadyAt(limit, charges, niceness)];
+      return rules.map((rule) =>
+        rule === "count"
+          ? roomAt(limit, charges, amount, now)
+          : paceReadyAt(limit, charges, niceness),
+      );
     })
     .reduce((a, b) => (a > b ? a : b), now);
 }
@@ -108,9 +119,24 @@ export function append(charges: Charge[], { at, niceness, amounts, places }: Cha
 function paceReadyAt(limit: ParsedLimit, charges: readonly Charge[], niceness: number): bigint {
   const { headroom, dimension, windowNanos, count } = limit;
   if (headroom?.pace !== true || niceness <= headroom.upToNiceness) return 0n;
-  const last = charges.filter((charge) => charge.niceness > headroom.upToNiceness).at(-1);
-  if (last === undefined) return 0n;
-  return last.at + (BigInt(last.amounts[dimension]) * windowNanos) / BigInt(count);
+  let [ready, lastAt] = [0n, 0n];
+  for (const charge of charges.filter((it) => it.niceness > headroom.upToNiceness)) {
+    // A charge that has left the window gets no refund.
+    if (charge.corrects !== undefined && charge.corrects.at + windowNanos <= charge.at) continue;
+    const from = charge.corrects !== undefined && ready > charge.at ? ready : charge.at;
+    ready = from + (BigInt(pacedAmount(charge, dimension, lastAt)) * windowNanos) / BigInt(count);
+    if (charge.corrects === undefined) lastAt = charge.at;
+  }
+  return ready;
+}
+
+/**
+ * The amount by which a charge moves a pace. A refund of the last charge, that of `lastAt`, moves
+ * nothing, because that charge is smaller already.
+ */
+function pacedAmount({ amounts, corrects }: Charge, dimension: Dimension, lastAt: bigint): number {
+  const isRefund = corrects !== undefined && corrects.at < lastAt;
+  return amounts[dimension] - (isRefund ? corrects.amounts[dimension] : 0);
 }
 
 /**
@@ -123,20 +149,23 @@ function quotaReadyAt(
   charges: readonly Charge[],
   amount: number,
   niceness: number,
-): bigint {
+): Record<Rule, bigint> {
   const isPaced = (other: number) => headroom?.pace === true && other > headroom.upToNiceness;
   let used = 0;
-  let pacedUntil = start;
+  let [pacedUntil, lastAt] = [start, start];
   for (const charge of charges.filter(({ at }) => at >= start)) {
     const own = charge.amounts[dimension];
-    if (isPaced(charge.niceness)) {
+    if (isPaced(charge.niceness) && (charge.corrects ?? charge).at >= start) {
       const left = Math.max(count - (headroom?.reserve ?? 0) - used, own, 1);
-      pacedUntil = charge.at + ((end - charge.at) * BigInt(own)) / BigInt(left);
+      const from = charge.corrects !== undefined && pacedUntil > charge.at ? pacedUntil : charge.at;
+      const paced = BigInt(pacedAmount(charge, dimension, lastAt));
+      pacedUntil = from + ((end - charge.at) * paced) / BigInt(left);
+      if (charge.corrects === undefined) lastAt = charge.at;
     }
     used += own;
   }
-  if (used + amount > count) return end;
-  return isPaced(niceness) ? pacedUntil : start;
+  const pace = isPaced(niceness) ? pacedUntil : start;
+  return { count: used + amount > count ? end : start, pace: pace < end ? pace : end };
 }
 
 /** The window is half-open: a charge that is exactly one window old does not count. */
@@ -185,6 +214,13 @@ function bucketReadyAt(
   return over <= 0n ? now : now + (over + rate - 1n) / rate;
 }
 
+/** Removes a charge, and notes that for the paces. */
+export function giveBack(charges: Charge[], charge: Charge, now: bigint): void {
+  charges.splice(charges.indexOf(charge), 1);
+  const amounts = { units: 0, tokens: 0, input_tokens: 0, output_tokens: 0 };
+  charges.push({ at: now, niceness: charge.niceness, amounts, places: 0, corrects: charge });
+}
+
 /** Replaces the estimate of a charge by the used tokens. Excess tokens count from `now`. */
 export function reconcile(
   charges: Charge[],
@@ -207,7 +243,8 @@ export function reconcile(
     refunded[dimension] = Math.max(0, estimated - actual);
     charge.amounts[dimension] = Math.min(estimated, actual);
   }
-  charges.push({ at: now, niceness: 0, amounts: overage, places: 0 });
+  const corrects = { at: charge.at, amounts: refunded };
+  charges.push({ at: now, niceness: charge.niceness, amounts: overage, places: 0, corrects });
   return withReconciledAliases({ refunded: toTokens(refunded), overage: toTokens(overage) });
 }
 

@@ -22,9 +22,10 @@ import { alreadyGranted, checkRetry, superseded } from "../session/request_ids.j
 import { Throttler, type NoSlot } from "../throttler.js";
 import { show } from "../values.js";
 import { Calendar } from "./calendar.js";
-import { chargeOf, estimateLifetime, reconcile } from "./charges.js";
-import { FakeConnection, pass } from "./connection.js";
+import { estimateLifetime, giveBack, reconcile } from "./charges.js";
+import { FakeConnection } from "./connection.js";
 import { FakeHolds } from "./holds.js";
+import { Line } from "./line.js";
 import { FakePermit, type FakePermitEffects } from "./permit.js";
 import { byPlace, FakeTickets, type Place } from "./tickets.js";
 
@@ -76,9 +77,9 @@ interface Waiter extends Place {
 
 /**
  * A client that grants slots as a cluster does: lowest niceness first, then by the turns of the
- * tenants, then in order of arrival. A request that does not fit blocks the requests behind it, at
- * its scope or its connection. Limits have no margins, and only the limits of the request itself
- * apply to it. A ticket, or the text of a hold, is valid only for the fake that issued it.
+ * tenants, then in order of arrival. A request that does not fit blocks the requests behind it only
+ * at the limits that it has waited for. Limits have no margins, and only the limits of the request
+ * itself apply to it. A ticket, or the text of a hold, is valid only for the fake that issued it.
  */
 export class FakeTurnstile extends Throttler {
   #now = 0n;
@@ -174,6 +175,8 @@ export class FakeTurnstile extends Throttler {
     this.#connectionOf(keyOf(key))
       .accountOf(key.scope)
       .pause(this.#now + nanosOf(seconds));
+    // The requests of a paused scope keep no room elsewhere.
+    this.#serve(keyOf(key));
     await Promise.resolve();
   }
 
@@ -205,10 +208,18 @@ export class FakeTurnstile extends Throttler {
     const key = keyOf(request);
     if (this.#supersede(request) !== undefined) this.#serve(key);
     const place = { request, arrival: this.#sequence + 1n };
-    const ready = this.#ready(key, [...(this.#queues.get(key) ?? []), place]);
-    if (!ready.includes(place)) return { noSlot: "not-now" };
+    const connection = this.#connectionOf(key);
+    connection.arrive(request);
+    const line = this.#lineOf(key, [...(this.#queues.get(key) ?? []), place]);
+    if (line.next === place) line.countTurns(place);
+    connection.leave(request);
+    if (line.next !== place) {
+      if (line.next !== undefined) this.#serve(key);
+      return { noSlot: "not-now" };
+    }
     this.#sequence += 1n;
     const permit = this.#charge(key, request, this.#sequence, this.#now);
+    this.#serve(key);
     return { started: await detached(() => start(permit)) };
   }
 
@@ -228,8 +239,13 @@ export class FakeTurnstile extends Throttler {
       checkRetry(request, past.request);
       throw alreadyGranted();
     }
-    const key = keyOf(request);
-    this.#connectionOf(key).admit(request, this.#queues.get(key) ?? [], this.#now);
+    this.#connectionOf(keyOf(request)).admit(request, this.#now);
+    this.#forgetOverdue();
+  }
+
+  #forgetOverdue(): void {
+    for (const { key, request } of this.#tickets.takeOverdue(this.#now))
+      this.#connectionOf(key).leave(request);
   }
 
   #connectionOf(key: string): FakeConnection {
@@ -246,12 +262,9 @@ export class FakeTurnstile extends Throttler {
     try {
       const granted = new Promise<Permit>((resolve, reject) => {
         this.#sequence += 1n;
-        const { ticket } = request;
-        const arrival =
-          ticket === undefined ? this.#sequence : this.#tickets.redeem(key, ticket, this.#now);
         const waiter: Waiter = {
           request,
-          arrival: this.#supersede(request)?.arrival ?? arrival,
+          arrival: this.#arrive(key, request),
           beganAt: this.#now,
           grant: (permit) => {
             nested?.end();
@@ -290,6 +303,22 @@ export class FakeTurnstile extends Throttler {
     }
   }
 
+  /** Returns the arrival of a request, which may take over that of a ticket or of a waiter. */
+  #arrive(key: string, request: ParsedRequest): bigint {
+    const connection = this.#connectionOf(key);
+    const { ticket } = request;
+    // The tenant keeps its turns if it has this request before it loses the earlier one.
+    connection.arrive(request);
+    try {
+      const held = ticket === undefined ? undefined : this.#tickets.redeem(key, ticket, this.#now);
+      for (const absent of held?.back ?? []) connection.leave(absent.request);
+      return this.#supersede(request)?.arrival ?? held?.arrival ?? this.#sequence;
+    } catch (error) {
+      connection.leave(request);
+      throw error;
+    }
+  }
+
   /** Ends and returns the waiting request of which this one is a retry. */
   #supersede(request: ParsedRequest): Waiter | undefined {
     const queue = request.hasCallerId ? (this.#queues.get(keyOf(request)) ?? []) : [];
@@ -297,6 +326,7 @@ export class FakeTurnstile extends Throttler {
     if (earlier === undefined) return undefined;
     checkRetry(request, earlier.request);
     queue.splice(queue.indexOf(earlier), 1);
+    this.#connectionOf(keyOf(request)).leave(earlier.request);
     earlier.fail(superseded());
     return earlier;
   }
@@ -307,33 +337,15 @@ export class FakeTurnstile extends Throttler {
     const index = queue.indexOf(waiter);
     if (index < 0) return;
     queue.splice(index, 1);
+    this.#connectionOf(key).leave(waiter.request);
     waiter.fail(error);
     this.#serve(key);
   }
 
-  /** The earliest time at which the connection has room for the request that is first there. */
-  #readyAt(key: string, place: Place): bigint {
-    const { whole, isScoped } = this.#connectionOf(key);
-    const from = whole.openFrom(this.#now);
-    const due = isScoped ? [] : this.#tickets.dueBefore(key, place, this.#now);
-    const kept = due.map(({ request }) => chargeOf(request, from));
-    const ready = whole.readyAt(place.request, from, [...whole.charges, ...kept]);
-    // The room of a deferred request is free again if its holder stays away.
-    return due.reduce((at, { keptUntil }) => (keptUntil < at ? keptUntil : at), ready);
-  }
-
-  /** Returns requests that can be granted now, in their order. More may follow their grants. */
-  #ready<P extends Place>(key: string, places: readonly P[]): P[] {
-    const connection = this.#connectionOf(key);
-    if (!connection.isScoped) {
-      const first = places.reduce<P | undefined>(
-        (a, b) => (a && byPlace(a, b) <= 0 ? a : b),
-        undefined,
-      );
-      return first !== undefined && this.#readyAt(key, first) <= this.#now ? [first] : [];
-    }
-    const line = connection.lineUp(places, this.#now).last.places;
-    return line.slice(0, line.length - pass(connection.whole, line, this.#now).places.length);
+  #lineOf<P extends Place>(key: string, waiting: readonly P[]): Line<P> {
+    this.#forgetOverdue();
+    const absent = this.#tickets.absent(key, this.#now);
+    return new Line(this.#connectionOf(key), waiting, absent, this.#now);
   }
 
   #serveAll(): void {
@@ -344,12 +356,13 @@ export class FakeTurnstile extends Throttler {
   #serve(key: string): void {
     const queue = this.#queues.get(key) ?? [];
     while (this.#isReachable) {
-      const ready = this.#ready(key, queue);
-      if (ready.length === 0) break;
-      for (const waiter of ready) {
-        queue.splice(queue.indexOf(waiter), 1);
-        waiter.grant(this.#charge(key, waiter.request, waiter.arrival, waiter.beganAt));
-      }
+      const line = this.#lineOf(key, queue);
+      const waiter = line.next;
+      if (waiter === undefined) break;
+      line.countTurns(waiter);
+      queue.splice(queue.indexOf(waiter), 1);
+      this.#connectionOf(key).leave(waiter.request);
+      waiter.grant(this.#charge(key, waiter.request, waiter.arrival, waiter.beganAt));
     }
     for (const waiter of [...queue]) {
       const latest = latestGrantOf(waiter);
@@ -382,9 +395,9 @@ export class FakeTurnstile extends Throttler {
     if (queue.every((waiter) => latestGrantOf(waiter) === undefined)) return false;
     const connection = this.#connectionOf(key);
     const absent = this.#tickets.absent(key, this.#now);
-    const present = connection.estimate(queue, this.#now);
-    const all =
-      absent.length === 0 ? present : connection.estimate([...queue, ...absent], this.#now);
+    const line = this.#lineOf(key, queue);
+    const present = line.estimate(queue);
+    const all = absent.length === 0 ? present : line.estimate([...queue, ...absent]);
     for (const [index, waiter] of queue.entries()) {
       const mayDefer = waiter.request.deferAfterNanos !== undefined;
       const { at = this.#now, scope } = (mayDefer ? all : present).get(waiter) ?? {};
@@ -394,6 +407,7 @@ export class FakeTurnstile extends Throttler {
       const ready = foundNoPlace ? this.#now + PLACE_RETRY_NANOS : at;
       if (ready <= latest) continue;
       queue.splice(index, 1);
+      if (!mayDefer) connection.leave(waiter.request);
       const retryAfterSeconds = secondsOf(ready - this.#now);
       waiter.fail(
         mayDefer
@@ -408,8 +422,8 @@ export class FakeTurnstile extends Throttler {
   #charge(key: string, request: ParsedRequest, arrival: bigint, beganAt: bigint): Permit {
     const at = this.#now;
     const parts = this.#connectionOf(key)
-      .pathOf(request)
-      .map((account) => ({ charges: account.charges, charge: account.charge(request, at) }));
+      .routeOf(request)
+      .path.map((account) => ({ charges: account.charges, charge: account.charge(request, at) }));
     if (request.hasCallerId) this.#granted.set(idOf(request), { request, at: this.#now });
     this.#grants.push({ ...summaryOf(request), atSeconds: this.nowSeconds });
     this.#sequence += 1n;
@@ -427,7 +441,7 @@ export class FakeTurnstile extends Throttler {
     const hold = lease === undefined ? undefined : this.#holds.add(lease, free);
     const effects: FakePermitEffects = {
       giveBack: () => {
-        for (const { charges, charge } of parts) charges.splice(charges.indexOf(charge), 1);
+        for (const { charges, charge } of parts) giveBack(charges, charge, this.#now);
         this.#granted.delete(idOf(request));
         this.#serve(key);
       },
@@ -457,14 +471,8 @@ export class FakeTurnstile extends Throttler {
     if (overdueAtMs !== undefined) consider(BigInt(overdueAtMs) * 1_000_000n);
     for (const [key, queue] of this.#queues) {
       if (this.#isReachable) {
-        const { scopes, last } = this.#connectionOf(key).lineUp(queue, this.#now);
-        for (const {
-          account,
-          charges,
-          places: [first],
-        } of scopes)
-          consider(first && account.readyAt(first.request, this.#now, charges));
-        consider(last.places[0] && this.#readyAt(key, last.places[0]));
+        const line = this.#lineOf(key, queue);
+        consider(line.next === undefined ? line.changesAt : this.#now);
       }
       for (const waiter of queue) {
         consider(deadlineOf(waiter));

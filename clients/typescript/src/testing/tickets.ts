@@ -5,6 +5,8 @@ import type { ParsedRequest } from "../request.js";
 const SECOND = 1_000_000_000n;
 const MAX_OVERDUE = 3600n * SECOND;
 const MAX_KEPT = 5n * SECOND;
+/** For how long a holder that has not returned keeps the turn of its tenant. */
+const TURN_KEPT = 60n * SECOND;
 
 /** A request and its position among those of the same niceness. */
 export interface Place {
@@ -42,17 +44,19 @@ export class FakeTickets {
   }
 
   /**
-   * Returns the arrival for which a ticket stands. Its holder is no longer away.
+   * Returns the arrival for which a ticket stands, and the requests with that arrival, which are no
+   * longer away.
    *
    * @throws InvalidRequestError if the ticket is not valid for this connection at this time.
    */
-  redeem(key: string, ticket: string, now: bigint): bigint {
+  redeem(key: string, ticket: string, now: bigint): { arrival: bigint; back: Absent[] } {
     const issued = this.#issued.get(ticket);
     if (issued === undefined) throw badTicket("is damaged");
     if (issued.key !== key) throw badTicket("is for another connection");
     if (now > issued.dueAt + MAX_OVERDUE) throw badTicket("is more than an hour overdue");
+    const back = this.#absent.filter(({ arrival }) => arrival === issued.arrival);
     this.#absent = this.#absent.filter(({ arrival }) => arrival !== issued.arrival);
-    return issued.arrival;
+    return { arrival: issued.arrival, back };
   }
 
   /** The deferred requests of a connection that are still expected. */
@@ -60,9 +64,12 @@ export class FakeTickets {
     return this.#absent.filter((absent) => absent.key === key && now < absent.keptUntil);
   }
 
-  /** The deferred requests for which the request at `place` must leave room now. */
-  dueBefore(key: string, place: Place, now: bigint): Absent[] {
-    return this.absent(key, now).filter((each) => each.dueAt <= now && byPlace(each, place) < 0);
+  /** Removes and returns the deferred requests that have stayed away for too long. */
+  takeOverdue(now: bigint): Absent[] {
+    const overdue = this.#absent.filter(({ keptUntil }) => keptUntil + TURN_KEPT <= now);
+    if (overdue.length > 0)
+      this.#absent = this.#absent.filter(({ keptUntil }) => keptUntil + TURN_KEPT > now);
+    return overdue;
   }
 }
 
