@@ -104,7 +104,7 @@ async fn a_refusal_pauses_the_connection_and_reaches_the_caller_whole() {
 }
 
 #[tokio::test]
-async fn a_refusal_pauses_only_the_narrowest_scope_unless_it_concerns_more() {
+async fn a_refusal_pauses_only_the_first_scope_unless_it_concerns_more() {
     let (node, platform) =
         (Node::start(NodeConfig::in_memory()).await.unwrap(), Platform::start().await);
     let get = async |user: &str, site: &str, path: &str| {

@@ -58,7 +58,6 @@ fn bad_scopes_are_refused_with_flag_and_rule_and_charge_nothing() {
     assert_eq!(node.run(&args("try", good)).code, Some(0));
     let many: String = (0..5_000).map(|number| format!("--scope {number} ")).collect();
     for (flags, parts) in [
-        ("--scope team --scope user", ["scopes", "\"user\"", "order"]),
         ("--scope a --scope b --scope c --scope d --scope e", ["--scope", "5 scopes", "4"]),
         (&many, ["--scope", "5000 scopes", "4"]),
         ("--scope a --scope a=1/1s", ["--scope", "\"a\"", "once"]),
@@ -76,5 +75,6 @@ fn bad_scopes_are_refused_with_flag_and_rule_and_charge_nothing() {
     ] {
         node.run(&args("try", flags)).check_refused(&parts);
     }
-    assert_eq!(node.run(&args("try", &format!("{good} --cost 2"))).code, Some(0));
+    let opposite = "--scope team=3/1h --scope user=3/1h --cost 2";
+    assert_eq!(node.run(&args("try", opposite)).code, Some(0));
 }

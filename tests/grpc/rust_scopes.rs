@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use turnstile::api::v1;
 use turnstile::api::v1::session_response::Message as Reply;
-use turnstile::client::{Blocker, Bound, InvalidInput};
+use turnstile::client::{Blocker, Bound};
 use turnstile::{
     AcquireError, Connection, Dimension, Node, NodeConfig, OnUnreachable, Permit, RateLimit,
     RequestId, Scope, Throttler,
@@ -105,7 +105,7 @@ async fn a_reconcile_reaches_every_scope() {
 }
 
 #[tokio::test]
-async fn a_pause_goes_to_the_narrowest_scope_unless_another_key_is_given() {
+async fn a_pause_goes_to_the_first_scope_unless_another_key_is_given() {
     embedded_and_remote(NodeConfig::in_memory(), async |throttler, _| {
         let of = |names: [&str; 2]| scoped(9, names.map(|name| Scope::new(name, []).unwrap()));
         let paused = |name: &str| (Some(name.to_owned()), Blocker::Pause);
@@ -197,9 +197,6 @@ async fn what_the_owner_refuses_names_the_scope_and_charges_nothing() {
         let refusal = async |scopes| throttler.acquire(&scoped(2, scopes)).await.unwrap_err();
         throttler.acquire(&scoped(2, [user(), team()])).await.unwrap().done();
 
-        let opposite = refusal([team(), user()]).await;
-        let is_order = matches!(opposite, AcquireError::Invalid(InvalidInput::ScopeOrder { .. }));
-        assert!(is_order, "{opposite:?}");
         let costly = refusal([user(), team().with_cost(3).unwrap()]).await;
         assert_eq!(costly.scope(), Some("team"));
         assert_eq!(
@@ -210,7 +207,8 @@ async fn what_the_owner_refuses_names_the_scope_and_charges_nothing() {
         assert_eq!(differing.scope(), Some("team"));
         let in_force = vec![limit(2)];
         assert_eq!(*differing.without_scope(), AcquireError::LimitsDiffer { in_force });
-        now(throttler, &scoped(2, [user(), team()])).await.unwrap().done();
+        // The order of the scopes is free.
+        now(throttler, &scoped(2, [team(), user()])).await.unwrap().done();
     })
     .await;
 }

@@ -108,7 +108,6 @@ async fn bad_scopes_are_refused_with_field_and_rule_and_charge_nothing() {
     in_key.key.as_mut().unwrap().scope = "user".to_owned();
     try_over_grpc(&client, good()).await.grant.unwrap();
     for (acquire, field, parts) in [
-        (scoped(2, [team(), user()]), "scopes", ["\"user\"", "order"]),
         (many(5), "scopes", ["5", "4"]),
         (many(5_000), "scopes", ["5000", "4"]),
         (scoped(2, [user(), user()]), "scopes", ["\"user\"", "once"]),
@@ -135,6 +134,7 @@ async fn bad_scopes_are_refused_with_field_and_rule_and_charge_nothing() {
     let oversize = scoped(2, vec![v1::Scope::default(); 50_000]);
     let status = soon(client.acquire(acquire_request(oversize))).await.unwrap_err();
     assert!(status.message().contains("65536"), "{status}");
-    try_over_grpc(&client, good()).await.grant.unwrap();
+    // The order of the scopes is free.
+    try_over_grpc(&client, scoped(2, [team(), user()])).await.grant.unwrap();
     server.stop().await;
 }

@@ -232,12 +232,9 @@ async fn refuses_what_only_the_owner_knows((node, connection): (SocketAddr, &str
         async |scopes: [Value; 2]| post(node, "/v1/acquire", &scoped(connection, 2, &scopes)).await;
     let (user, team) = (|| scope("user", 2), || scope("team", 2));
     send([user(), team()]).await.granted();
-    let opposite = send([team(), user()]).await;
-    assert_eq!(opposite.problem(), (400, "BAD_INPUT".to_owned(), "scopes".to_owned()));
-    let rule = opposite.json()["rule"].as_str().unwrap().to_owned();
-    assert!(["\"user\"", "\"team\"", "order"].iter().all(|part| rule.contains(part)), "{rule}");
     let costly = send([user(), with_fields(team(), &json!({ "cost": 3 }))]).await;
     assert_eq!(costly.problem(), (400, "COST_OVER_LIMIT".to_owned(), "scopes".to_owned()));
     assert_eq!(costly.json()["scope"], "team");
-    send([user(), team()]).await.granted();
+    // The order of the scopes is free.
+    send([team(), user()]).await.granted();
 }

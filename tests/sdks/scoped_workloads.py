@@ -24,7 +24,7 @@ class Step:
 
     request: Request
     scopes: dict[str, Sequence[Limit]]
-    """From narrow to wide. A name begins with that of the emulator's rule."""
+    """A refusal pauses the first. A name begins with that of the emulator's rule."""
     cost: int = 1
 
 

@@ -63,9 +63,21 @@
       metadata: {scope: site}
     - {result: error a, reason: COST_OVER_LIMIT}
 
-- name: scopes in the opposite order of another caller are refused
-  needs: [errors, scopes]
+- name: scopes in the opposite order of another caller are granted
+  needs: [scopes]
   fakes: all
+  steps:
+    - {program: acquire first, connection: a, scopes: [{name: x}, {name: y}]}
+    - client: acquire first
+    - node: granted first
+    - result: granted first
+    - {program: acquire second, connection: a, scopes: [{name: y}, {name: x}]}
+    - client: acquire second
+    - node: granted second
+    - result: granted second
+
+- name: a node of release 0.2.0 may refuse scopes in the opposite order of another caller
+  needs: [errors, scopes]
   steps:
     - {program: acquire first, connection: a, scopes: [{name: x}, {name: y}]}
     - client: acquire first
