@@ -2,7 +2,6 @@
 //!
 //! Promises: an invalid field is named as in the message, such as `routes[2].scopes[0].cost`.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU32;
 
 use super::{ScopeRule, Scopes};
@@ -35,10 +34,6 @@ struct Statements {
     unlimited: Limits,
 }
 
-/// For each scope, those that directly follow it somewhere.
-#[derive(Default)]
-struct Order<'a>(BTreeMap<&'a str, BTreeSet<&'a str>>);
-
 impl Scopes {
     /// Parses the scopes of the upstream `name` and of its routes, and brings their messages into
     /// one spelling.
@@ -56,10 +51,9 @@ impl Scopes {
         });
         let by_route = by_route.collect::<Result<_, _>>()?;
         let all = Statements { usual, by_route, unlimited: declared_limits(name, &[])? };
-        let mut order = Order::default();
-        let usual = all.rules(&[], None, routes, &mut order)?;
+        let usual = all.rules(&[], None, routes)?;
         let by_route = all.by_route.iter().enumerate().map(|(index, own)| {
-            let rules = all.rules(own, Some(index), routes, &mut order);
+            let rules = all.rules(own, Some(index), routes);
             rules.map_err(|bad| bad.within_item("routes", index))
         });
         Ok(Self { usual, by_route: by_route.collect::<Result<_, _>>()? })
@@ -68,12 +62,11 @@ impl Scopes {
 
 impl Statements {
     /// The rules of the route with the scopes `own`, or of the requests without a route.
-    fn rules<'a>(
-        &'a self,
-        own: &'a [Stated],
+    fn rules(
+        &self,
+        own: &[Stated],
         route: Option<usize>,
         routes: &Routes,
-        order: &mut Order<'a>,
     ) -> Result<Vec<ScopeRule>, BadField> {
         let stated = if route.is_some() { own } else { &self.usual };
         for (index, scope) in stated.iter().enumerate() {
@@ -90,16 +83,14 @@ impl Statements {
             }
         }
         // A scope of the upstream keeps its position if a route states it again.
-        let narrow = own.iter().filter(|scope| named(&self.usual, &scope.name).is_none());
-        let wide = self.usual.iter().map(|scope| named(own, &scope.name).unwrap_or(scope));
-        let all: Vec<&Stated> = narrow.chain(wide).collect();
+        let added = own.iter().filter(|scope| named(&self.usual, &scope.name).is_none());
+        let usual = self.usual.iter().map(|scope| named(own, &scope.name).unwrap_or(scope));
+        let all: Vec<&Stated> = added.chain(usual).collect();
         if all.len() > MAX_SCOPES {
             let count = all.len();
             let rule = format!("are {count} with the upstream's: must be at most {MAX_SCOPES}");
             return Err(BadField::new("scopes", rule));
         }
-        order.add(&all)?;
-        order.add(&own.iter().collect::<Vec<_>>())?;
         let rules: Vec<_> = all.into_iter().map(|scope| self.rule(scope)).collect();
         rules.iter().try_for_each(|rule| routes.check_scope_cost(route, rule))?;
         Ok(rules)
@@ -119,33 +110,6 @@ impl Statements {
             cost: scope.cost.or_else(|| named(&self.usual, &scope.name)?.cost),
             is_paused_on_refusal: own_first.find_map(|it| it.pause_on_refusal).unwrap_or(true),
         }
-    }
-}
-
-impl<'a> Order<'a> {
-    /// Adds the order of one list, unless it contradicts the former ones.
-    fn add(&mut self, scopes: &[&'a Stated]) -> Result<(), BadField> {
-        for (narrow, wide) in scopes.iter().copied().zip(scopes.iter().copied().skip(1)) {
-            let (narrow, wide) = (narrow.name.as_str(), wide.name.as_str());
-            if self.precedes(wide, narrow) {
-                let rule = format!(
-                    "list {narrow:?} before {wide:?}, but elsewhere it comes after it: list \
-                     scopes from narrow to wide everywhere, and those of the upstream last"
-                );
-                return Err(BadField::new("scopes", rule));
-            }
-            self.0.entry(narrow).or_default().insert(wide);
-        }
-        Ok(())
-    }
-
-    /// Whether `first` comes before `second`, also by way of other scopes.
-    fn precedes(&self, first: &'a str, second: &str) -> bool {
-        let (mut seen, mut open) = (BTreeSet::new(), vec![first]);
-        while let Some(name) = open.pop() {
-            open.extend(self.0.get(name).into_iter().flatten().filter(|it| seen.insert(**it)));
-        }
-        seen.contains(second)
     }
 }
 

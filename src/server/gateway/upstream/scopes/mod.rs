@@ -38,7 +38,7 @@ pub(in crate::gateway) struct ScopeRule {
 }
 
 impl Scopes {
-    /// The scopes of the requests of a route, or of those without one, from narrow to wide.
+    /// The scopes of the requests of a route, or of those without one.
     pub(in crate::gateway) fn of(&self, route: Option<usize>) -> &[ScopeRule] {
         route.and_then(|index| self.by_route.get(index)).unwrap_or(&self.usual)
     }

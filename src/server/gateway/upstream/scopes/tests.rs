@@ -49,7 +49,15 @@ fn a_route_puts_its_scopes_first_and_takes_what_it_does_not_state() {
 }
 
 #[test]
-fn a_refusal_pauses_the_narrowest_scope_that_it_concerns() {
+fn routes_list_scopes_in_any_order_and_those_of_the_upstream_stay_last() {
+    let upstream = parse(json!({ "scopes": scopes("u"), "routes": routes(&["ab", "ba", "ua"]) }));
+    let scopes = upstream.unwrap().scopes;
+    let names = |route| scopes.of(Some(route)).iter().map(|it| &*it.name).collect::<String>();
+    assert_eq!([0, 1, 2].map(names), ["abu", "bau", "au"]);
+}
+
+#[test]
+fn a_refusal_pauses_the_first_scope_that_it_concerns() {
     let upstream = parse(json!({ "scopes": [
         { "name": "own", "pauseOnRefusal": false },
         { "name": "endpoint", "by": ["method"] },
@@ -81,9 +89,6 @@ fn an_invalid_scope_is_named_with_its_rule() {
         (json!({ "scopes": scopes("abcde") }), "scopes", "at most 4"),
         (json!({ "scopes": scopes("abc"), "routes": routes(&["de"]) }), "routes[0].scopes", "5"),
         (json!({ "scopes": scopes("aba") }), "scopes[2].name", "repeats"),
-        (json!({ "routes": routes(&["ab", "ba"]) }), "routes[1].scopes", "narrow to wide"),
-        (json!({ "routes": routes(&["ab", "bc", "ca"]) }), "routes[2].scopes", "narrow to wide"),
-        (json!({ "scopes": scopes("a"), "routes": routes(&["ab"]) }), "routes[0].scopes", "last"),
         (json!({ "scopes": small, "routes": other }), "routes[0].scopes[0].rate_limits", "once"),
         (json!({ "scopes": small, "routes": [{ "path": "/", "cost": 3 }] }), "routes[0].cost", "a"),
         (one(json!({ "name": "a", "rateLimits": limits(2), "cost": 3 })), "scopes[0].cost", "fit"),
