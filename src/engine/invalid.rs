@@ -143,10 +143,11 @@ pub enum InvalidInput {
         /// The name of the scope.
         name: String,
     },
-    /// A request lists two scopes in another order than other callers of its connection.
+    /// A request lists two scopes in another order than other callers of its connection. Only an
+    /// owner of release 0.2.0 refuses that.
     #[error(
         "scope {narrow:?} is listed before {wide:?}, but other callers list it after that scope: \
-         all callers must list scopes in the same order, from narrow to wide"
+         list scopes in the same order until all nodes are newer than release 0.2.0"
     )]
     ScopeOrder {
         /// The scope that the request lists first.

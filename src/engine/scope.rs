@@ -182,7 +182,7 @@ impl Tenant {
 pub struct Scoping(Arc<(Box<[Scope]>, Option<Tenant>)>);
 
 impl Scoping {
-    /// Combines scopes, from narrow to wide, and a tenant. `None` if there is neither.
+    /// Combines scopes and a tenant. `None` if there is neither.
     ///
     /// # Errors
     /// [`InvalidInput`] if there are more than [`MAX_SCOPES`] scopes, or two have the same name.
@@ -199,7 +199,7 @@ impl Scoping {
             .then(|| Self(Arc::new((scopes.into(), tenant)))))
     }
 
-    /// The scopes, from narrow to wide.
+    /// The scopes, in the order of the caller. A refusal of the platform pauses the first.
     #[must_use]
     pub fn scopes(&self) -> &[Scope] {
         &self.0.0

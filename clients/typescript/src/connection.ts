@@ -119,9 +119,9 @@ export interface Tenant {
 /** The tenant and the scopes of a connection or a call. */
 export interface Scoping extends Tenant {
   /**
-   * Scopes that a call also counts against, from narrow to wide. It is charged to the connection
-   * and all of them, or to none. Those of a call come before those of its connection, and there may
-   * be 4 in all. All callers must list scopes in the same order.
+   * Scopes that a call also counts against, in any order. It is charged to the connection and all
+   * of them, or to none. Those of a call come before those of its connection, and there may be 4 in
+   * all. A refusal of the platform pauses the first one.
    */
   scopes?: readonly Scope[] | undefined;
 }

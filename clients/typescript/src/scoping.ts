@@ -1,8 +1,7 @@
 /**
  * Parses and combines the scopes and the tenant that a call, its connection and its job state.
  *
- * Promises: no scope is dropped. Those of the call are the narrowest, and those of the job the
- * widest.
+ * Promises: no scope is dropped. Those of the call come first, and those of the job last.
  */
 import { warnOfForeignScopes } from "./near_misses.js";
 import { parseLimits, type ParsedLimit } from "./rate_limits.js";
@@ -46,8 +45,8 @@ export function parseScoping(
 ): ParsedScoping | undefined {
   if (job === undefined && !hasScoping(connection) && !hasScoping(options)) return undefined;
   const own = [...parseScopes("scopes", options["scopes"]), ...scopesOf(connection)];
-  const wider = job?.scopes.get(connection["platform"]) ?? [];
-  const scopes = [...own, ...wider.filter((it) => !own.some(({ name }) => name === it.name))];
+  const ofJob = job?.scopes.get(connection["platform"]) ?? [];
+  const scopes = [...own, ...ofJob.filter((it) => !own.some(({ name }) => name === it.name))];
   checkCount("scopes", scopes.length);
   checkNames("scopes", scopes);
   const tenant = parseTenant("", options, parseTenant("", connection, job?.tenant));
@@ -82,8 +81,7 @@ function scopesOf({ scopes }: Fields): ParsedScope[] {
 
 function parseScopes(field: string, value: unknown): ParsedScope[] {
   if (value === undefined || value === null) return [];
-  if (!Array.isArray(value))
-    throw new TypeError(`${field} is ${show(value)}: it must be an array, from narrow to wide`);
+  if (!Array.isArray(value)) throw new TypeError(`${field} is ${show(value)}: it must be an array`);
   checkCount(field, value.length);
   const scopes = Array.from(value, (each: unknown, index) => scope(`${field}[${index}]`, each));
   checkNames(field, scopes);

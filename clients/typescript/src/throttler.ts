@@ -97,7 +97,7 @@ export abstract class Throttler implements AsyncDisposable {
   /**
    * Makes all processes wait with further calls, because the platform has refused one with 429 and
    * `Retry-After`. A longer pause stays. Waiting requests keep their order. If the connection has
-   * scopes, only the first and narrowest one is paused, unless `options` name something else.
+   * scopes, only the first one is paused, unless `options` name something else.
    *
    * @throws TypeError or RangeError if `seconds` is not 0 to 604800 (7 days).
    * @throws UnavailableError if no node answers.

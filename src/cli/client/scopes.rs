@@ -11,7 +11,7 @@ const NO_LIMITS: &str = "=none";
 /// The flags for scopes and fair turns.
 #[derive(Debug, Clone, clap::Args)]
 pub(crate) struct ScopingArgs {
-    /// Scope that the request also counts against, such as site/acme=100/1s; up to 4, narrow first
+    /// Scope that the request also counts against, such as site/acme=100/1s; up to 4, in any order
     ///
     /// Several limits are separated by commas, such as issue/X-1=20/2s,100/30s.
     /// Without limits, the request waits only for the scope's pauses and an operator's limits.

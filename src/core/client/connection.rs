@@ -32,7 +32,7 @@ pub struct Connection {
     scoping: Option<Scoping>,
     label: Option<Label>,
     /// The key of the first scope. It is stored because `AsRef` returns a reference.
-    narrowest: Option<ConnectionKey>,
+    first_scope: Option<ConnectionKey>,
 }
 
 impl Connection {
@@ -53,7 +53,7 @@ impl Connection {
             niceness: Niceness::URGENT,
             scoping: None,
             label: None,
-            narrowest: None,
+            first_scope: None,
         }
     }
 
@@ -84,8 +84,8 @@ impl Connection {
         self.label.as_ref()
     }
 
-    /// Adds a scope that is wider than those added before. A request is charged to the connection
-    /// and all its scopes, or to none of them. All callers must add scopes in the same order.
+    /// Adds a scope. A request is charged to the connection and all its scopes, or to none of them.
+    /// Callers may add scopes in any order. A refusal of the platform pauses the first one.
     ///
     /// An error that a scope causes is an [`AcquireError::InScope`](super::AcquireError::InScope).
     ///
@@ -141,7 +141,7 @@ impl Connection {
     #[doc(hidden)]
     pub fn with_scoping(self, scoping: Option<Scoping>) -> Self {
         let first = Scoping::scopes_of(scoping.as_ref()).first();
-        Self { narrowest: first.map(|scope| self.key.with_scope(scope.name())), scoping, ..self }
+        Self { first_scope: first.map(|scope| self.key.with_scope(scope.name())), scoping, ..self }
     }
 
     /// The key of any scope of this connection, with which a pause can name that scope.
@@ -152,7 +152,7 @@ impl Connection {
         Ok(self.key.with_scope(&ScopeName::new(name)?))
     }
 
-    /// The scopes, from narrow to wide.
+    /// The scopes, in the order in which they were added.
     #[must_use]
     pub fn scopes(&self) -> &[Scope] {
         Scoping::scopes_of(self.scoping())
@@ -197,9 +197,9 @@ impl Connection {
     }
 }
 
-/// What a pause concerns by default: the narrowest scope, or the connection if it has no scopes.
+/// What a pause concerns by default: the first scope, or the connection if it has no scopes.
 impl AsRef<ConnectionKey> for Connection {
     fn as_ref(&self) -> &ConnectionKey {
-        self.narrowest.as_ref().unwrap_or(&self.key)
+        self.first_scope.as_ref().unwrap_or(&self.key)
     }
 }

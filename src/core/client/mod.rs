@@ -172,7 +172,7 @@ impl Throttler {
     /// when a platform returns `Retry-After`. Waiting requests keep their order. A longer pause is
     /// never shortened.
     ///
-    /// If the connection has scopes, only the narrowest one is paused. Pass
+    /// If the connection has scopes, only the first one is paused. Pass
     /// [`Connection::scope_key`] for another scope, or [`Connection::key`] for all requests.
     ///
     /// # Errors

@@ -72,7 +72,7 @@ pub struct Problem {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CausingScopes {
     pub scope: String,
-    /// If the orders of callers differ: the scope that the others list before `scope`.
+    /// If an owner of release 0.2.0 refuses the order: the scope that others list before `scope`.
     pub other: Option<String>,
 }
 

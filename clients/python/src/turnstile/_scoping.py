@@ -1,6 +1,6 @@
 """Combines the scopes and the tenant that a call, its connection and its job state.
 
-Promises: no scope is dropped. Those of the call are the narrowest, and those of the job the widest.
+Promises: no scope is dropped. Those of the call come first, and those of the job last.
 """
 
 from __future__ import annotations
@@ -57,8 +57,8 @@ def combine(
     combined = (*check_scopes(scopes), *connection.scopes)
     if job is not None:
         names = {scope.name for scope in combined}
-        wider = job.scopes.get(connection.platform, ())
-        combined += tuple(scope for scope in wider if scope.name not in names)
+        of_job = job.scopes.get(connection.platform, ())
+        combined += tuple(scope for scope in of_job if scope.name not in names)
     for source in (connection, job):
         # A weight belongs to its key, so another tenant does not inherit it.
         if source is not None and source.fairness_key and key in (None, source.fairness_key):

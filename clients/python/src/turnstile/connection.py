@@ -367,8 +367,8 @@ class Connection:
     rate_limits: tuple[RateLimit, ...]
     """The limits."""
     scopes: tuple[Scope, ...]
-    """Up to 4 scopes, from narrow to wide. A call is charged to the connection and all of them, or
-    to none. All callers must list scopes in the same order.
+    """Up to 4 scopes, in any order. A call is charged to the connection and all of them, or to
+    none. A refusal of the platform pauses the first one.
     """
     fairness_key: str | None
     """Name of the tenant: 1 to 256 bytes of UTF-8 without NUL. Tenants of one niceness take turns.
@@ -494,7 +494,7 @@ def check_scopes(value: object, field: str = "scopes") -> tuple[Scope, ...]:
     if value is None:
         return ()
     if isinstance(value, (str, bytes)) or not isinstance(value, Sequence):
-        raise WrongType(field, f"is {value!r}: must be a sequence of scopes, from narrow to wide")
+        raise WrongType(field, f"is {value!r}: must be a sequence of scopes")
     if len(value) > _MAX_SCOPES:
         raise InvalidInput(field, f"has {len(value)} scopes: must have at most {_MAX_SCOPES}")
     scopes: dict[str, Scope] = {}

@@ -190,8 +190,8 @@ def throttle(
         slot, and ``"open"`` calls the function without a slot.
     :param client: client to use. Default: :func:`default_client`. An ``async`` function accepts
         both kinds of clients.
-    :param scopes: scopes that a call also counts against, from narrow to wide, or a function that
-        returns them for the arguments of a call.
+    :param scopes: scopes that a call also counts against, in any order, or a function that returns
+        them for the arguments of a call.
     :param fairness_key: name of the tenant, or such a function.
     :param fairness_weight: size of the tenant's turns, or such a function.
     :param release_on_error: deprecated: use ``give_back_on_error``.

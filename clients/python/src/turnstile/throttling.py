@@ -79,7 +79,7 @@ class BlockingThrottling(ABC):
         """Makes all processes wait with further calls, because the platform has refused one with
         429 and ``Retry-After``. A longer pause stays. Waiting requests keep their order.
 
-        If the connection has scopes, only the first and narrowest one is paused.
+        If the connection has scopes, only the first one is paused.
 
         :param seconds: 0 to 604,800 (7 days).
         :param scope: name of the scope to pause instead.
@@ -130,8 +130,8 @@ class BlockingThrottling(ABC):
         :param ticket: ticket of a deferred request for this connection, whose place this request
             takes. If it is damaged, for another connection or more than an hour overdue, the
             request fails with :class:`~turnstile.InvalidInput` for the field ``ticket``.
-        :param scopes: scopes of this request, from narrow to wide. Those of the connection follow
-            them, and there may be 4 in all.
+        :param scopes: scopes of this request, in any order. Those of the connection follow them,
+            and there may be 4 in all.
         :param fairness_key: name of the tenant. Default: the connection's.
         :param fairness_weight: size of the tenant's turns, 1 to 1,000,000.
         :param label: text that operators see beside the waiting request, at most 256 bytes.

@@ -282,7 +282,7 @@ export class Attempt {
   }
 }
 
-/** A refusal pauses the narrowest scope, unless the platform states that it concerns more. */
+/** A refusal pauses the first scope, unless the platform states that it concerns more. */
 function pausedFor(
   connection: AnyConnection,
   callers: Refusal["callers"] | undefined,

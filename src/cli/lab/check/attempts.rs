@@ -84,7 +84,7 @@ pub(super) struct Attempt {
     pub(super) limits: Vec<Limit>,
     /// That of each window or bucket.
     pub(super) headrooms: Vec<Headroom>,
-    /// From narrow to wide.
+    /// In the order in which the request lists them.
     pub(super) scopes: Vec<Scope>,
     pub(super) path: Path,
     pub(super) tenant: Option<String>,

@@ -124,7 +124,7 @@ pub(crate) struct Enqueue {
     /// Whether it has the ticket of an earlier attempt.
     #[serde(default, skip_serializing_if = "by_name::is_default")]
     pub(crate) ticket: bool,
-    /// The scopes that it also counts against, from narrow to wide.
+    /// The scopes that it also counts against.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) scopes: Vec<Scope>,
     /// Its tenant. Requests without one are a tenant together.

@@ -1,4 +1,4 @@
-//! The tenants of a load: each has a fairness key and a narrowest scope of its own.
+//! The tenants of a load: each has a fairness key and a first scope of its own.
 
 use crate::engine::invalid::InvalidInput;
 use crate::engine::scope::{Scope, ScopeName, Scoping, Tenant};

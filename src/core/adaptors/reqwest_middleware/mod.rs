@@ -25,8 +25,8 @@ type TokensOf = fn(&Request) -> (u32, u32);
 /// Makes each request of a client wait for a slot of its connection. The permit is held until the
 /// head of the response has arrived, and its hold until the body has ended or is dropped. If the
 /// platform refuses the request for a time, no process calls the connection for this time, and the
-/// caller gets the response as it is. If the connection has scopes, only the narrowest one is
-/// paused, unless the refusal concerns more.
+/// caller gets the response as it is. If the connection has scopes, only the first one is paused,
+/// unless the refusal concerns more.
 ///
 /// `connection_of` returns the connection of a request, or `None` to send it at once. Add this
 /// middleware after a middleware that retries, so that each retry waits for its own slot. A request
@@ -165,7 +165,7 @@ where
         let (Wait::Named(pause) | Wait::Penalty(pause)) = refusal.wait else { return };
         let key = match (refusal.callers, connection.scopes().last()) {
             (Callers::Request, _) => return,
-            (Callers::Account, Some(widest)) => connection.key().with_scope(widest.name()),
+            (Callers::Account, Some(last)) => connection.key().with_scope(last.name()),
             (Callers::App, _) => connection.key().clone(),
             (Callers::Account | Callers::Connection, _) => connection.as_ref().clone(),
         };

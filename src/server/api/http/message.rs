@@ -79,8 +79,8 @@ pub(super) struct AcquireBody {
     #[serde(default, deserialize_with = "optional_positive")]
     #[cfg_attr(feature = "openapi", schemars(range(min = 1), extend("default" = 1)))]
     cost: Option<u32>,
-    /// Scopes that the request also counts against, from narrow to wide. It is charged to the
-    /// connection and all of them, or to none. All callers must list scopes in the same order.
+    /// Scopes that the request also counts against, in any order. It is charged to the connection
+    /// and all of them, or to none.
     #[serde(default, deserialize_with = "optional")]
     #[cfg_attr(feature = "openapi", schemars(length(max = MAX_SCOPES)))]
     scopes: Option<Vec<JsonObject<ScopeBody>>>,

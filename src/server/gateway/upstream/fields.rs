@@ -175,7 +175,7 @@ impl Declared for v1::Upstream {
         ),
         UpstreamField::new(
             "scopes",
-            "Further limits within each connection, from narrow to wide",
+            "Further limits within each connection. A refusal pauses the first",
             |it| FieldMut::Scopes(&mut it.scopes),
         ),
         UpstreamField::new(
@@ -257,7 +257,7 @@ impl Declared for v1::UpstreamRoute {
         ),
         RouteField::new(
             "scopes",
-            "Scopes of the requests, from narrow to wide. Those of the upstream follow",
+            "Scopes of the requests, in any order. Those of the upstream follow",
             |it| FieldMut::Scopes(&mut it.scopes),
         ),
     ];
@@ -288,7 +288,7 @@ impl Declared for v1::UpstreamScope {
         ScopeField::new(
             "pause_on_refusal",
             "Whether a refusal of the platform pauses this scope. Otherwise it pauses the next \
-             wider one, or the connection",
+             one, or the connection",
             |it| FieldMut::YesOrNo(&mut it.pause_on_refusal),
         )
         .unset("as stated elsewhere for the name, or else true"),

@@ -2,7 +2,7 @@
 //!
 //! Promises: a tenant gets no more room while it has as much as is left, in requests or in bytes.
 //! So one tenant can fill half of the node, and a second one a quarter. Without a fairness key,
-//! the widest scope counts as the tenant. The table has at most one entry for each waiting request.
+//! the last scope counts as the tenant. The table has at most one entry for each waiting request.
 
 use std::collections::HashMap;
 use std::hash::BuildHasher as _;
@@ -73,8 +73,8 @@ impl Room {
     }
 
     fn take_share(&self, wanted: &Wanted, scoping: &Scoping) -> Result<(u64, usize), GatewayError> {
-        let widest = || Some(scoping.scopes().last()?.name().as_str());
-        let name = scoping.tenant().map(Tenant::key).or_else(widest);
+        let last = || Some(scoping.scopes().last()?.name().as_str());
+        let name = scoping.tenant().map(Tenant::key).or_else(last);
         let tenant = self.hasher.hash_one((wanted.connection.key(), name));
         let mut by_tenant = self.by_tenant.lock();
         let taken = by_tenant.entry(tenant).or_default();
