@@ -449,6 +449,11 @@ sim: toolchain ## Run the simulator: many seeds, or one again (SEEDS=10000 FIRST
 limits: toolchain ## Try limits, queues and the ledger against naive oracles (CASES=1000000 of each)
 	@PROPTEST_CASES="$(or $(CASES),1000000)" cargo test -q $(ENGINE_ONLY) --test engine limits::
 
+.PHONY: progress
+progress: toolchain ## Compare the engine with its specification, also after neutral changes (SEEDS=100000 FIRST=1)
+	@TURNSTILE_TEST_FIRST="$(FIRST)" TURNSTILE_TEST_SEEDS="$(or $(SEEDS),100000)" \
+		cargo test -q $(ENGINE_ONLY) --test engine limits::progress -- --nocapture --test-threads 1
+
 # libFuzzer counts in all crates which branches an input takes.
 FUZZ_FLAGS := --cfg fuzzing -Ccodegen-units=1 -Cpasses=sancov-module $(addprefix -Cllvm-args=-sanitizer-coverage-,level=4 inline-8bit-counters pc-table trace-compares)
 FUZZ_BUILD := $(abspath target/fuzz)

@@ -21,5 +21,7 @@ mod model;
 mod sim;
 mod support {
     pub(crate) mod owner;
+    pub(crate) mod permits;
+    pub(crate) mod seeds;
     pub(crate) mod size;
 }

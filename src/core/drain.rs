@@ -160,7 +160,7 @@ impl Drain {
                     clock::sleep(LEADER_CHECK_INTERVAL).await;
                 }
                 DepartureStep::Wait => {}
-                DepartureStep::Leave => return,
+                DepartureStep::Leave => return self.owners.settle().await,
             }
             if departure.is_leaving() {
                 self.peers.announce_leaving();

@@ -136,6 +136,7 @@ impl Node {
     async fn hand_over_and_stop(mut self) {
         let serves = set_stop_reason(&self.stopped, StopReason::ShutDown);
         if serves {
+            self.throttler.flush().await;
             self.admin.drain_before_end(HAND_OVER_TIMEOUT).await;
         }
         self.closing = None;

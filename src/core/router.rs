@@ -205,7 +205,7 @@ impl Router {
                     .take_ticket()
                     .ok_or_else(|| stopped_error("its admission ticket was released"))?;
                 let granted = granted_slot(reply).map_err(|error| error.of(request))?;
-                let mut slot = match granted {
+                let slot = match granted {
                     Ok(slot) => slot,
                     // Boxed, like all rare cases, to keep the future of a waiting request small.
                     Err(unanswered) => {
@@ -217,7 +217,6 @@ impl Router {
                 };
                 let now = self.clock.now();
                 if !slot.grant().is_expired(now) {
-                    request.terms.scoping.iter().for_each(|scoping| slot.set_scoping(scoping));
                     let waited = now.saturating_since(attempts.began_at());
                     return Ok(RoutedGrant { slot, ticket, waited });
                 }

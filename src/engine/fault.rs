@@ -54,11 +54,17 @@ pub enum Fault {
     RenewalRevives,
     /// The second end of a hold frees the place of another one.
     EndCountedTwice,
+    /// The holder of a ticket keeps no room when it is due.
+    HolderNeverExpected,
+    /// An owner does not notice that a hold has ended, and waits for the end of its lease.
+    FreedPlaceIgnored,
+    /// The places of unused slots stay taken if their connection has moved.
+    PlaceStrandedOnMove,
 }
 
 impl Fault {
     /// All faults.
-    pub const ALL: [Self; 23] = [
+    pub const ALL: [Self; 26] = [
         Self::GrantBeforeCommit,
         Self::IncarnationIgnored,
         Self::FailedOwnerRefunded,
@@ -82,6 +88,9 @@ impl Fault {
         Self::BlockedScopeHoldsUp,
         Self::RenewalRevives,
         Self::EndCountedTwice,
+        Self::HolderNeverExpected,
+        Self::FreedPlaceIgnored,
+        Self::PlaceStrandedOnMove,
     ];
 
     /// Whether this fault is planted.

@@ -6,8 +6,10 @@ use std::time::Duration;
 
 use crate::cost::Cost;
 use crate::fault::Fault;
-use crate::hold::HoldTerms;
+use crate::hold::{HoldId, HoldTerms};
+use crate::key::ConnectionKey;
 use crate::rate::Niceness;
+use crate::scope::Scoping;
 use crate::time::{LedgerTime, Timestamp};
 
 /// Identifies an acquire across retries: 128 bits chosen by its caller.
@@ -369,6 +371,17 @@ pub enum StartReport {
 }
 
 impl Grant {
+    /// The id of its hold, in each account of a request in which it has a place.
+    pub fn holds(
+        &self,
+        key: &ConnectionKey,
+        scoping: Option<&Scoping>,
+    ) -> impl Iterator<Item = (ConnectionKey, HoldId)> {
+        let id = HoldId { stamp: self.charge.stamp, grant: self.grant_number };
+        let keys = self.hold.map(|terms| terms.select(key.accounts(scoping)));
+        keys.into_iter().flatten().map(move |key| (key, id))
+    }
+
     /// Whether it is too late at `now`, by the owner's clock, to start the call.
     #[must_use]
     pub fn is_expired(&self, now: Timestamp) -> bool {

@@ -59,6 +59,17 @@ impl ReturnedPlaces {
             Some(_) | None => Self::None,
         }
     }
+
+    /// The holds whose ends free these places of the charge at `stamp`. Places that no request has
+    /// got take numbers that no owner ever draws.
+    pub fn ids(self, stamp: LedgerTime) -> impl Iterator<Item = HoldId> {
+        let (last, count) = match self {
+            Self::None => (0, 0),
+            Self::Unused(count) => (u64::MAX, count.into()),
+            Self::Of(grant) => (grant.get(), 1),
+        };
+        (0..count).map(move |back| HoldId { stamp, grant: GrantNumber::from_wire(last - back) })
+    }
 }
 
 /// What the holder of a grant must know about its hold. It is small, because every grant has room

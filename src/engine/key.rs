@@ -5,7 +5,7 @@ use std::fmt;
 use arcstr::ArcStr;
 
 use crate::invalid::InvalidInput;
-use crate::scope::ScopeName;
+use crate::scope::{ScopeName, Scoping};
 
 /// The maximum length of a platform or connection name, in bytes.
 pub const MAX_PART_BYTES: usize = 256;
@@ -69,6 +69,13 @@ impl ConnectionKey {
             Some(_) => Self { text: [self.platform(), self.connection()].join(SEPARATOR).into() },
             None => self.clone(),
         }
+    }
+
+    /// The key of the connection, and then those of a request's scopes.
+    #[doc(hidden)]
+    pub fn accounts(&self, scoping: Option<&Scoping>) -> impl Iterator<Item = Self> {
+        let scopes = Scoping::scopes_of(scoping).iter();
+        [self.clone()].into_iter().chain(scopes.map(|scope| self.with_scope(scope.name())))
     }
 
     /// The name of the scope, as requests have it.

@@ -63,6 +63,11 @@ impl<T> PagedSlab<T> {
         PAGE + self.further.get_or_insert_with(empty).insert(value)
     }
 
+    /// Frees one page, after which the slab is of no use. Returns whether only the first is left.
+    pub(crate) fn shed(&mut self) -> bool {
+        self.further.as_mut().is_none_or(|further| further.pages.pop().is_none())
+    }
+
     #[inline]
     pub(crate) fn remove(&mut self, index: usize) -> Option<T> {
         match index.checked_sub(PAGE) {

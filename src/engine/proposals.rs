@@ -27,6 +27,9 @@ pub const RETRY_AFTER: Duration = Duration::from_millis(20);
 /// megabyte.
 const MAX_PROPOSALS_PER_BATCH: usize = 2048;
 
+/// The most adjustments of a connection and its scopes that are applied by one entry for certain.
+pub const MAX_TOGETHER: usize = 256;
+
 /// A proposal that has no verdict yet.
 #[derive(Debug, Clone)]
 pub struct PendingProposal<I> {
@@ -66,17 +69,19 @@ impl<I> ProposalQueue<I> {
         self.0.is_empty()
     }
 
-    /// Takes the oldest proposals, up to a full batch.
+    /// Takes the oldest proposals, up to a full batch. The adjustments of a permit stay together.
     pub fn take_batch(&mut self) -> Vec<PendingProposal<I>> {
         let mut weight = 0;
         let last = self.0.iter().position(|pending| {
             weight += pending.proposal.action.weight();
             weight >= MAX_PROPOSALS_PER_BATCH
         });
-        match last {
-            Some(last) => self.0.drain(..=last).collect(),
-            None => std::mem::take(&mut self.0),
-        }
+        let Some(last) = last else { return std::mem::take(&mut self.0) };
+        let together = self.0.windows(2).skip(last).take(MAX_TOGETHER).take_while(
+            |pair| matches!(pair, [one, next] if one.proposal.is_applied_with(&next.proposal)),
+        );
+        let count = last + 1 + together.count();
+        self.0.drain(..count).collect()
     }
 
     /// Puts a batch back in front of the others.

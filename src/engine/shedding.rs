@@ -6,7 +6,7 @@ use crate::queue::MAX_PER_STEP;
 
 /// Removes some entries with `pop`, which returns whether there was one. Returns whether none is
 /// left.
-pub(super) fn shed(mut pop: impl FnMut() -> bool) -> bool {
+fn shed(mut pop: impl FnMut() -> bool) -> bool {
     (0..MAX_PER_STEP).any(|_| !pop())
 }
 

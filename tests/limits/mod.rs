@@ -12,6 +12,7 @@ mod fate;
 mod ledger;
 mod ledger_oracle;
 mod long_windows;
+mod progress;
 mod queue;
 mod scoped_oracle;
 mod scopes;
@@ -29,8 +30,7 @@ const WINDOW_CASES: u32 = 28_000;
 const LARGE_WINDOW_CASES: u32 = 2_000;
 const QUEUE_CASES: u32 = 36_400;
 const CONNECTION_CASES: u32 = 12_000;
-const LEDGER_CASES: u32 = 18_000;
-const SCOPE_CASES: u32 = 3_000;
+const LEDGER_CASES: u32 = 21_000;
 /// Of each of the two properties of turns.
 const TURN_CASES: u32 = 300;
 
@@ -42,7 +42,6 @@ fn the_case_counts_add_up_to_the_total() {
             + QUEUE_CASES
             + CONNECTION_CASES
             + LEDGER_CASES
-            + SCOPE_CASES
             + 2 * TURN_CASES,
         TOTAL_CASES
     );

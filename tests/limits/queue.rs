@@ -227,7 +227,7 @@ proptest! {
                     }
                 }
                 Step::Expire => {
-                    while let Some(gone) = queue.pop_expired(Timestamp::from_nanos(now)) {
+                    while let Some(gone) = queue.expired(Timestamp::from_nanos(now)).and_then(|it| queue.remove(it)) {
                         prop_assert!(
                             gone.patience.ends_at().is_some_and(|at| at.as_nanos() <= now)
                         );

@@ -14,10 +14,10 @@ use turnstile_engine::rate::Niceness;
 use turnstile_engine::session::PatienceLeft;
 use turnstile_engine::terms::Terms;
 use turnstile_engine::throttle::{Patience, Refusal};
-use turnstile_engine::ticket::Ticket;
 use turnstile_engine::time::Timestamp;
 
 use crate::sim::clock::{MILLISECOND, Moment, SECOND};
+use crate::sim::jobs::has_everything;
 use crate::sim::scopes::{BLOCKED_FOR, draw_scoping, is_blocked};
 use crate::sim::wall_clocks::has_quota;
 use crate::sim::world::{Event, World};
@@ -68,11 +68,15 @@ pub struct Call {
     pub patience: PatienceLeft,
     pub attempts: Attempts,
     pub location: CallLocation,
+    /// When it was to begin.
+    pub due: Moment,
     /// When it began and ended, by simulated time.
     pub began: Moment,
     pub ended: Moment,
     /// When its job was first deferred, if it has a ticket.
     pub deferred_at: Option<Moment>,
+    /// Whether another call continues its job.
+    pub has_run_again: bool,
     /// An owner on its node sees by this that the caller is still there.
     pub caller: Rc<()>,
     pub outcomes: Vec<CallOutcome>,
@@ -129,6 +133,7 @@ impl World {
             0 | 1 => PatienceLeft::Deadline(millis(&mut self.random, 200..5_000)),
             2 => PatienceLeft::MaxWait(millis(&mut self.random, 0..3_000)),
             3 | 4 => PatienceLeft::Never,
+            5..14 if has_everything(&described.key) => PatienceLeft::Defer(Duration::ZERO),
             5..12 if self.scenario.has_jobs => {
                 PatienceLeft::Defer(millis(&mut self.random, 0..1_500))
             }
@@ -158,9 +163,11 @@ impl World {
             attempts: Attempts::new(&request, Timestamp::ZERO),
             request,
             location: CallLocation::NotStarted,
+            due: 0,
             began: 0,
             ended: 0,
             deferred_at: None,
+            has_run_again: false,
             caller: Rc::default(),
             outcomes: Vec::new(),
             is_orphaned: false,
@@ -182,27 +189,8 @@ impl World {
         }
     }
 
-    /// Runs the job of a deferred call again, early or late. One job in ten never comes back.
-    pub fn schedule_return(&mut self, deferred: usize, ticket: Box<Ticket>, after: Duration) {
-        if self.random.random_ratio(1, 10) {
-            return;
-        }
-        let mut call = Call {
-            location: CallLocation::NotStarted,
-            ended: 0,
-            caller: Rc::default(),
-            outcomes: Vec::new(),
-            ..self.calls[deferred].clone()
-        };
-        call.deferred_at.get_or_insert(self.now);
-        call.request.id = RequestId::new(self.random.random());
-        (call.request.ticket, call.request.terms.retryable) = (Some(ticket), false);
-        let due = u64::try_from(after.as_nanos()).unwrap();
-        let at = (due + self.random.random_range(0..SECOND)).saturating_sub(SECOND / 2);
-        self.add_call(call, at);
-    }
-
-    fn add_call(&mut self, mut call: Call, at: Moment) -> usize {
+    pub fn add_call(&mut self, mut call: Call, at: Moment) -> usize {
+        call.due = self.now + at;
         call.request.attempt = Attempt::new(u64::try_from(self.calls.len()).unwrap() + 1);
         self.calls.push(call);
         self.schedule(at, Event::Call(self.calls.len() - 1));

@@ -40,6 +40,10 @@ pub struct Coverage {
     /// Calls that had their place by a ticket: of the same owner, and of a former one.
     pub by_own_ticket: u64,
     pub by_former_ticket: u64,
+    /// Runs of jobs that were lost to a crash or a timeout.
+    pub lost_runs: u64,
+    /// Places of unused slots that were ended apart from their slots.
+    pub ended_unused: u64,
     /// Calls that were charged to several scopes.
     pub in_several_scopes: u64,
     /// Slots that were returned to a scope.
@@ -83,6 +87,8 @@ impl Coverage {
             &mut self.bound_by_headroom,
             &mut self.by_own_ticket,
             &mut self.by_former_ticket,
+            &mut self.lost_runs,
+            &mut self.ended_unused,
             &mut self.in_several_scopes,
             &mut self.returned_to_scopes,
             &mut self.refused_by_scopes,

@@ -1,7 +1,6 @@
 //! Calls that take places of a limit on concurrent calls. A holder is a program outside the nodes.
 //! It renews its hold, ends it, or crashes. Its messages are lost, repeated and seconds late.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 use rand::RngExt as _;
@@ -13,10 +12,11 @@ use turnstile_engine::key::ConnectionKey;
 use turnstile_engine::ledger::{Action, Adjustment, AdjustmentOutcome, Proposal, Verdict};
 use turnstile_engine::proposals::PendingProposal;
 use turnstile_engine::rate::{Limits, RateLimit};
-use turnstile_engine::scope::{ScopeName, Scoping};
+use turnstile_engine::scope::ScopeName;
 use turnstile_engine::shard::ProposalResult;
 
 use crate::sim::clock::{MILLISECOND, Moment, SECOND, nanos};
+use crate::sim::jobs::has_everything;
 use crate::sim::scenario::Connection;
 use crate::sim::world::{Event, World};
 
@@ -64,8 +64,6 @@ pub struct Holder {
     lease: Moment,
     /// From when it counts its lease.
     since: Moment,
-    /// When each renewal was sent, with the accounts that have confirmed it.
-    confirmed: BTreeSet<(Moment, ConnectionKey)>,
     is_ended: bool,
 }
 
@@ -76,11 +74,12 @@ impl Holder {
     }
 }
 
-/// An adjustment on its way to an owner. Those of an operator have no holder.
+/// An adjustment on its way to an owner. Those of operators and nodes have no holder.
 #[derive(Debug, Clone)]
 pub struct Sent {
     pub holder: Option<usize>,
-    pub key: ConnectionKey,
+    /// A connection or its scopes. They are adjusted together.
+    pub keys: Vec<ConnectionKey>,
     pub adjustment: Adjustment,
     pub at: Moment,
 }
@@ -90,7 +89,9 @@ pub enum HoldEvent {
     /// A holder sends what is due.
     Wake(usize),
     Arrives(usize, Sent),
-    Answered(Sent, AdjustmentOutcome),
+    Answered(Sent, Vec<AdjustmentOutcome>),
+    /// A node sends the end of a hold whose slot was not used, until it is in the log.
+    EndUnused(ConnectionKey, HoldId),
 }
 
 #[derive(Debug, Default)]
@@ -104,18 +105,19 @@ impl World {
     pub fn begin_hold(&mut self, call: usize, grant: &Grant) {
         let Some(terms) = grant.hold else { return };
         let (request, local) = (&self.calls[call].request, self.local(self.calls[call].node));
-        let scopes = Scoping::scopes_of(request.terms.scoping.as_ref()).iter();
-        let keys = scopes.map(|scope| request.key.with_scope(scope.name()));
-        let longest = if self.random.random_ratio(1, 5) { 8 * SECOND } else { SECOND };
+        let lengths = match self.random.random_ratio(1, 5) {
+            _ if has_everything(&request.key) => 3 * SECOND / 2..3 * SECOND,
+            true => 10 * MILLISECOND..8 * SECOND,
+            false => 10 * MILLISECOND..SECOND,
+        };
         self.holders.all.push(Holder {
             id: HoldId { stamp: grant.charge.stamp, grant: grant.grant_number },
-            accounts: terms.select([request.key.clone()].into_iter().chain(keys)).collect(),
+            accounts: terms.select(request.key.accounts(request.terms.scoping.as_ref())).collect(),
             began: self.now,
-            leaves_at: self.now + self.random.random_range(10 * MILLISECOND..longest),
+            leaves_at: self.now + self.random.random_range(lengths),
             crashes: self.random.random_ratio(1, 8),
             lease: nanos(terms.lease()),
             since: self.now.saturating_sub(nanos(local.saturating_since(grant.proposed_at))),
-            confirmed: BTreeSet::new(),
             is_ended: false,
         });
         self.schedule(0, Event::Hold(HoldEvent::Wake(self.holders.all.len() - 1)));
@@ -125,8 +127,19 @@ impl World {
         match event {
             HoldEvent::Wake(holder) => self.wake_holder(holder),
             HoldEvent::Arrives(n, sent) => self.propose_adjustment(n, sent),
-            HoldEvent::Answered(sent, outcome) => self.on_answer(sent, outcome),
+            HoldEvent::Answered(sent, outcomes) => self.on_answer(&sent, &outcomes),
+            HoldEvent::EndUnused(key, id) if self.recorder.holds.is_over(&key, id) => {}
+            HoldEvent::EndUnused(key, id) => {
+                let (keys, adjustment) = (vec![key.clone()], Adjustment::EndHold(id));
+                self.send_adjustment(&Sent { holder: None, keys, adjustment, at: self.now });
+                self.schedule(RETRY_INTERVAL, Event::Hold(HoldEvent::EndUnused(key, id)));
+            }
         }
+    }
+
+    pub fn end_unused_hold(&mut self, key: ConnectionKey, id: HoldId) {
+        self.recorder.coverage.ended_unused += 1;
+        self.schedule(0, Event::Hold(HoldEvent::EndUnused(key, id)));
     }
 
     fn wake_holder(&mut self, number: usize) {
@@ -143,8 +156,9 @@ impl World {
         } else {
             (Some(Adjustment::EndHold(id)), now + RETRY_INTERVAL)
         };
-        for (adjustment, key) in adjustment.into_iter().cycle().zip(holder.accounts.clone()) {
-            self.send_adjustment(&Sent { holder: Some(number), key, adjustment, at: now });
+        if let Some(adjustment) = adjustment {
+            let keys = holder.accounts.clone();
+            self.send_adjustment(&Sent { holder: Some(number), keys, adjustment, at: now });
         }
         self.schedule(next - now, Event::Hold(HoldEvent::Wake(number)));
     }
@@ -154,7 +168,7 @@ impl World {
         let living: Vec<usize> = self.living().collect();
         let through = living[self.random.random_range(0..living.len())];
         let ring = self.nodes[through].serves().then(|| &self.nodes[through].ring);
-        let Some(owner) = ring.and_then(|ring| ring.owner(&sent.key)) else { return };
+        let Some(owner) = ring.and_then(|ring| ring.owner(&sent.keys[0])) else { return };
         let owner = self.index_of(owner.node);
         let mut delays = self.network.delivery_delays(&mut self.random, through, owner);
         if self.random.random_ratio(1, 6) {
@@ -166,51 +180,48 @@ impl World {
     }
 
     fn propose_adjustment(&mut self, n: usize, sent: Sent) {
-        if !self.nodes[n].is_up || self.shard_of(n, &sent.key).is_none() {
+        if !self.nodes[n].is_up || self.shard_of(n, &sent.keys[0]).is_none() {
             return;
         }
-        let (key, action) = (sent.key.clone(), Action::Adjust(sent.adjustment));
-        let (proposal, proposed_at) =
-            (Proposal { epoch: self.epoch(n), key, action }, self.local(n));
-        let inbox = (ADJUSTER, self.holders.proposed.len() as u64);
+        let (inbox, proposed_at) = ((ADJUSTER, self.holders.proposed.len() as u64), self.local(n));
+        for key in sent.keys.clone() {
+            let action = Action::Adjust(sent.adjustment);
+            let proposal = Proposal { epoch: self.epoch(n), key, action };
+            self.nodes[n].proposer.queue.push(PendingProposal { proposal, proposed_at, inbox });
+        }
         self.holders.proposed.push(sent);
-        self.nodes[n].proposer.queue.push(PendingProposal { proposal, proposed_at, inbox });
         self.perform_effects(n);
     }
 
-    /// Passes the ledger's answer to the owner and to the holder.
+    /// Passes the ledger's answers to the owner and to the holder.
     pub fn end_adjustment(&mut self, n: usize, number: u64, results: Vec<ProposalResult>) {
-        for ProposalResult { key, verdict, .. } in results {
-            let Verdict::Adjusted { stamp, adjusted } = verdict else { continue };
-            if let Some(shard) = self.shard_of(n, &key) {
-                self.with_shard(n, shard, |shard, local, view| {
-                    shard.adjusted(local, key, (stamp, adjusted), view);
-                });
-            }
-            let sent = self.holders.proposed[usize::try_from(number).unwrap()].clone();
-            let delay = self.network.delay(&mut self.random);
-            self.schedule(delay, Event::Hold(HoldEvent::Answered(sent, adjusted)));
+        let applied = results.into_iter().filter_map(|ProposalResult { key, verdict, .. }| {
+            let Verdict::Adjusted { stamp, adjusted } = verdict else { return None };
+            Some((key, stamp, adjusted))
+        });
+        let applied: Vec<_> = applied.collect();
+        let Some((key, ..)) = applied.first() else { return };
+        if let Some(shard) = self.shard_of(n, key) {
+            self.with_shard(n, shard, |shard, local, view| {
+                shard.adjusted_together(local, &applied, view)
+            });
         }
+        let sent = self.holders.proposed[usize::try_from(number).unwrap()].clone();
+        let (delay, outcomes) =
+            (self.network.delay(&mut self.random), applied.iter().map(|it| it.2));
+        self.schedule(delay, Event::Hold(HoldEvent::Answered(sent, outcomes.collect())));
     }
 
-    fn on_answer(&mut self, sent: Sent, outcome: AdjustmentOutcome) {
+    fn on_answer(&mut self, sent: &Sent, outcomes: &[AdjustmentOutcome]) {
         let Some(holder) = sent.holder.map(|number| &mut self.holders.all[number]) else { return };
-        let is_running = self.now < holder.stops_at();
-        match (sent.adjustment, outcome) {
-            (Adjustment::EndHold(_), _) => holder.is_ended = holder.accounts.len() == 1,
-            (_, AdjustmentOutcome::Renewed(_)) if is_running => {
-                holder.confirmed.insert((sent.at, sent.key));
-                let confirmed = holder.confirmed.iter().filter(|(at, _)| *at == sent.at).count();
-                if confirmed == holder.accounts.len() {
-                    holder.since = holder.since.max(sent.at);
-                    self.recorder.coverage.renewed_holds += 1;
-                }
-            }
-            (_, AdjustmentOutcome::Unknown) if is_running => {
-                let what = format!("{} was not held any more: {holder:?}", sent.key);
-                self.recorder.holds.violation.get_or_insert(what);
-            }
-            _ => {}
+        if let Adjustment::EndHold(_) = sent.adjustment {
+            holder.is_ended = true;
+        } else if self.now < holder.stops_at() && outcomes.contains(&AdjustmentOutcome::Unknown) {
+            let what = format!("{outcomes:?}: it was not held any more: {holder:?}");
+            self.recorder.holds.violation.get_or_insert(what);
+        } else if self.now < holder.stops_at() {
+            holder.since = holder.since.max(sent.at);
+            self.recorder.coverage.renewed_holds += 1;
         }
     }
 }

@@ -28,6 +28,7 @@ mod faults;
 mod healing;
 mod holders;
 mod invariants;
+mod jobs;
 mod log;
 mod membership_history;
 mod network;
@@ -58,37 +59,16 @@ use run::{Report, run, run_catching_panics};
 use shrink::{Size, shrink};
 use story::Story;
 
+use crate::support::seeds::{env_number, on_all_cores, silently};
+
 /// How many seeds a test run covers by default.
 const SEEDS: u64 = 300;
 
-fn env_number(name: &str) -> Option<u64> {
-    let value = std::env::var(name).ok().filter(|value| !value.is_empty())?;
-    Some(value.parse().unwrap_or_else(|_| panic!("{name} is {value:?}, expected a number")))
-}
-
 /// Runs `count` seeds on all cores and returns the reports in order.
 fn run_all(first: u64, count: u64, rule: QuorumRule) -> Vec<Report> {
-    let next = std::sync::atomic::AtomicU64::new(first);
-    let threads = std::thread::available_parallelism().map_or(1, usize::from);
-    let mut reports: Vec<Report> = std::thread::scope(|scope| {
-        let work = || {
-            let mut reports = Vec::new();
-            loop {
-                let seed = next.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
-                if seed >= first + count {
-                    return reports;
-                }
-                reports.push(run_catching_panics(seed, rule, Size::default(), false));
-            }
-        };
-        let threads: Vec<_> = (0..threads).map(|_| scope.spawn(work)).collect();
-        threads
-            .into_iter()
-            .flat_map(|thread| thread.join().expect("panics of runs are caught"))
-            .collect()
-    });
-    reports.sort_by_key(|report| report.seed);
-    reports
+    on_all_cores(first..first + count, |seed| {
+        run_catching_panics(seed, rule, Size::default(), false)
+    })
 }
 
 /// Prints a run that breaks a promise, and the command that repeats it.
@@ -154,14 +134,6 @@ fn no_seed_breaks_a_promise() {
 
 /// A fault must be found within this many seeds.
 const SEEDS_PER_FAULT: u64 = 3_000;
-
-/// Does not print panics, which are violations of seeds.
-fn silently<R>(run: impl FnOnce() -> R) -> R {
-    std::panic::set_hook(Box::new(|_| {}));
-    let result = run();
-    drop(std::panic::take_hook());
-    result
-}
 
 /// Runs seeds until one violates an invariant, and prints the result.
 fn find_fault(planted: &str, rule: QuorumRule) -> Option<Report> {

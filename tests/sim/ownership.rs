@@ -239,6 +239,7 @@ impl World {
                 self.grant(n, shard, &key, reply, request, (grant, scoping.as_ref()));
             }
             Effect::Refuse { reply, refusal } => self.refuse(n, reply, refusal),
+            Effect::EndHold { key, id } => self.end_unused_hold(key, id),
             Effect::TooManyKeys { .. } => panic!("no run has that many keys"),
             Effect::LimitsDiffer { .. } | Effect::Moved { .. } => {}
         }

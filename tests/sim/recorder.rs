@@ -10,7 +10,7 @@ use turnstile_engine::grant::{
 };
 use turnstile_engine::key::ConnectionKey;
 use turnstile_engine::ledger::{
-    Action, BatchNumber, Command, CommandOutcome, Demand, Proposal, SlotReturn, Verdict,
+    Action, Adjustment, BatchNumber, Command, CommandOutcome, Demand, Proposal, SlotReturn, Verdict,
 };
 use turnstile_engine::rate::RateLimit;
 use turnstile_engine::scope::Scoping;
@@ -20,7 +20,7 @@ use crate::sim::call::Call;
 use crate::sim::clock::Moment;
 use crate::sim::configuration::Configuration;
 use crate::sim::coverage::Coverage;
-use crate::sim::invariants::{HoldHistory, is_all_or_nothing};
+use crate::sim::invariants::{HoldHistory, PlaceHistory, is_all_or_nothing};
 use crate::sim::log::{Body, Entry};
 use crate::sim::membership_history::MembershipHistory;
 use crate::sim::scenario::{Connection, Scenario};
@@ -111,6 +111,9 @@ pub struct Recorder {
     /// The first verdict that charged a call to only some of its accounts.
     pub partial_charge: Option<String>,
     pub holds: HoldHistory,
+    pub places: PlaceHistory,
+    /// When a blocking caller waited beside free places, with the disruptions until then.
+    pub idle_places: Vec<(Moment, u64)>,
 }
 
 impl Recorder {
@@ -141,6 +144,8 @@ impl Recorder {
             granted_to_silent: None,
             partial_charge: None,
             holds: HoldHistory::default(),
+            places: PlaceHistory::default(),
+            idle_places: Vec::new(),
         }
     }
 
@@ -283,6 +288,9 @@ impl Recorder {
                 self.record_slots(owner, &proposal.key, returns, None)
             }
             (&Action::Adjust(adjustment), &Verdict::Adjusted { adjusted, .. }) => {
+                if let Adjustment::EndHold(id) = adjustment {
+                    self.places.ended(&proposal.key, id);
+                }
                 self.holds.record(&proposal.key, (adjustment, adjusted), &mut self.coverage);
             }
             (Action::Scoped(slots), Verdict::Scoped(verdict)) => {
@@ -298,9 +306,11 @@ impl Recorder {
                     &slots.returns,
                     charge(verdict.connection.cost),
                 );
+                self.places.charged(&proposal.key, verdict.stamp, verdict.connection.places);
                 for (scope, charged) in slots.scopes.iter().zip(&verdict.scopes) {
                     self.coverage.returned_to_scopes += u64::from(!scope.returns.is_empty());
                     let key = proposal.key.with_scope(&scope.name);
+                    self.places.charged(&key, verdict.stamp, charged.places);
                     self.record_slots(owner, &key, &scope.returns, charge(charged.cost));
                 }
             }
@@ -316,6 +326,7 @@ impl Recorder {
         returns: &[SlotReturn],
         charged: Option<(Charge, Cost)>,
     ) {
+        self.places.returned(key, returns);
         let Some(history) = self.history(key) else { return };
         for given_back in returns {
             let charged = history

@@ -215,6 +215,7 @@ impl World {
                     let end = &mut self.sessions.get_mut(&id).unwrap().at_router;
                     end.reopen(number, Some(limits), call);
                     self.send_to_owner(id, Some((number, ToOwner::TooLate)));
+                    self.end_unused_holds(call, &grant);
                 } else if let Some(latency) = self.try_start(call, &grant) {
                     self.recorder.coverage.routed_by_observers +=
                         u64::from(self.nodes[n].role() == Role::Observer);
@@ -223,6 +224,7 @@ impl World {
                     self.finish_call(call, CallOutcome::Started);
                 } else {
                     self.send_to_owner(id, Some((number, ToOwner::GiveBack)));
+                    self.end_unused_holds(call, &grant);
                     self.finish_call(call, CallOutcome::GivenBack);
                 }
             }
@@ -235,13 +237,18 @@ impl World {
         }
     }
 
+    /// The owner on another node may end before it reads that a slot is unused.
+    fn end_unused_holds(&mut self, call: usize, grant: &Grant) {
+        let request = &self.calls[call].request;
+        let holds: Vec<_> = grant.holds(&request.key, request.terms.scoping.as_ref()).collect();
+        holds.into_iter().for_each(|(key, id)| self.end_unused_hold(key, id));
+    }
+
     pub fn on_refused(&mut self, n: usize, call: usize, refusal: Refusal) {
         if refusal == Refusal::Moved {
             self.mark_unrouted(n, call);
         } else {
-            if let Refusal::Deferred { retry_after, ticket, .. } = &refusal {
-                self.schedule_return(call, ticket.clone(), *retry_after);
-            }
+            self.on_deferred(call, &refusal);
             self.finish_call(call, CallOutcome::Refused(refusal));
         }
     }

@@ -59,6 +59,9 @@ pub fn run(seed: u64, rule: QuorumRule, size: Size, story: Story) -> Report {
     world.schedule_churn();
     world.schedule_clients();
     world.schedule(2 * SECOND, Event::InjectFault);
+    if world.scenario.has_jobs {
+        world.schedule(SECOND, Event::RunJobs);
+    }
     if seed.is_multiple_of(3) {
         world.schedule(2 * SECOND, Event::OperatorAction);
     }
@@ -109,7 +112,7 @@ impl World {
     /// Whether all calls are answered and no node keeps any state.
     fn is_done(&self) -> bool {
         let all_up = self.living().all(|n| self.nodes[n].serves() && !self.nodes[n].is_stopped);
-        let all_ended = self.calls.iter().all(|call| !call.is_open());
+        let all_ended = self.calls.iter().all(|call| !call.is_open() && !call.is_unfinished_job());
         let has_no_state = |node: &Node| {
             let is_replica = node.role() != Role::Observer;
             node.loaded() == 0

@@ -13,6 +13,7 @@ use turnstile_engine::rate::{Limits, Niceness, RateLimit};
 use crate::sim::clock::{MILLISECOND, Moment, SECOND};
 use crate::sim::configuration::QuorumRule;
 use crate::sim::holders::with_places;
+use crate::sim::jobs::with_everything;
 use crate::sim::scopes::{add_scopes, with_blocked_scope};
 use crate::sim::shrink::Size;
 use crate::sim::wall_clocks::with_quota;
@@ -89,7 +90,7 @@ impl Scenario {
             connections: (0..random.random_range(2..=6))
                 .map(|index| connection(&mut random, index))
                 .collect(),
-            has_jobs: seed % 5 == 2,
+            has_jobs: matches!(seed % 10, 2 | 7 | 8),
             latency: if is_slow {
                 (5 * MILLISECOND, 60 * MILLISECOND)
             } else {
@@ -106,7 +107,7 @@ impl Scenario {
             fault_period: 20 * SECOND,
             fault_interval: random.random_range(SECOND / 2..=4 * SECOND),
         };
-        // Half of the seeds with jobs have scopes too. The first connection never has any.
+        // Some seeds with jobs have scopes too. The first connection never has any.
         let has_scopes = matches!(seed % 10, 2 | 4 | 9);
         if has_scopes {
             scenario.connections.iter_mut().skip(1).for_each(|it| add_scopes(&mut random, it));
@@ -118,6 +119,10 @@ impl Scenario {
         if matches!(seed % 10, 3 | 6 | 7) {
             scenario.connections.truncate(2);
             scenario.connections.extend([with_places(&mut random), with_quota(&mut random)]);
+        }
+        if seed % 10 == 8 {
+            scenario.connections.truncate(1);
+            scenario.connections.push(with_everything(&mut random));
         }
         let varied = StdRng::seed_from_u64(seed.rotate_left(32) ^ size.variant);
         (scenario, if size.variant == 0 { random } else { varied })

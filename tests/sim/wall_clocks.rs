@@ -118,14 +118,15 @@ impl World {
 
     /// An operator resets the quota once all calls have ended, so that a run need not last an hour.
     pub fn reset_quota(&mut self) {
-        let Some(quota) = self.scenario.connections.iter().find(|it| has_quota(it)) else { return };
+        let accounts = self.scenario.connections.iter().flat_map(|it| it.scopes.iter().chain([it]));
+        let Some(quota) = accounts.into_iter().find(|it| has_quota(it)) else { return };
         let (key, adjustment) = (quota.key.clone(), Adjustment::Reset(()));
         // The ledger of a former replica never learns of the reset.
         let tracks =
             |node: &Node| node.role() != Role::Observer && node.ledger.limiter(&key).is_some();
         let is_tracked = self.living().any(|n| tracks(&self.nodes[n]));
         if is_tracked && self.all_calls_begun() && self.calls.iter().all(|call| !call.is_open()) {
-            self.send_adjustment(&Sent { holder: None, key, adjustment, at: self.now });
+            self.send_adjustment(&Sent { holder: None, keys: vec![key], adjustment, at: self.now });
         }
     }
 }

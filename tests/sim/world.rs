@@ -74,6 +74,7 @@ pub enum Event {
     CancelCall(usize),
     /// A call has run out of time.
     EndCall(usize),
+    RunJobs,
     InjectFault,
     OperatorAction,
     Repair(Repair),
@@ -277,6 +278,7 @@ impl World {
             Event::Call(call) => self.begin_call(call),
             Event::CancelCall(call) => self.end_call(call, CallOutcome::Cancelled),
             Event::EndCall(call) => self.end_call(call, CallOutcome::TimedOut),
+            Event::RunJobs => self.run_jobs(),
             Event::InjectFault => self.inject_fault(),
             Event::OperatorAction => self.run_operator(),
             Event::Repair(repair) => self.repair(repair),
@@ -313,7 +315,8 @@ impl World {
             Event::Client(ClientEvent::Asked { to, .. } | ClientEvent::Left { to, .. }) => {
                 Some(*to)
             }
-            Event::InjectFault
+            Event::RunJobs
+            | Event::InjectFault
             | Event::OperatorAction
             | Event::Repair(_)
             | Event::Churn(_)

@@ -9,8 +9,10 @@ use std::time::Duration;
 
 use turnstile_engine::cost::Cost;
 use turnstile_engine::grant::{
-    Epoch, Grant, Incarnation, LogIndex, NodeId, RequestId, Sequence, ShardCount, ShardId,
+    Epoch, Grant, Incarnation, LogIndex, NodeId, OwnerGeneration, RequestId, Sequence, ShardCount,
+    ShardId,
 };
+use turnstile_engine::hold::HoldId;
 use turnstile_engine::key::ConnectionKey;
 use turnstile_engine::ledger::{
     Batch, BatchNumber, Command, CommandOutcome, Ledger, LedgerEntry, Level, Policies, Proposal,
@@ -112,6 +114,8 @@ pub(crate) struct Owner {
     pub(crate) commit_delay: Duration,
     /// The answers so far, each with the number of its caller.
     pub(crate) answers: Vec<(usize, Result<Grant, Refusal>)>,
+    /// The holds that the shard has left to the next owner.
+    pub(crate) ended_holds: Vec<(ConnectionKey, HoldId)>,
     /// Each proposal with the times at which it was made and will be committed.
     in_flight: VecDeque<(Proposal, Timestamp, Timestamp)>,
     entries: u64,
@@ -119,6 +123,11 @@ pub(crate) struct Owner {
 
 impl Owner {
     pub(crate) fn new() -> Self {
+        Self::of_generation(0)
+    }
+
+    /// Owners of different generations do not know the numbers in each other's tickets.
+    pub(crate) fn of_generation(generation: u64) -> Self {
         let (now, mut ledger) = (Timestamp::from_nanos(0), Ledger::new());
         let join =
             Command::Join { incarnation: NODE, shards: ShardCount::MIN, seen: Epoch::default() };
@@ -128,7 +137,7 @@ impl Owner {
             id: ShardId { node: NODE.node, index: 0 },
             throttle_config: ThrottleConfig { max_waiters: BOUND, strict_limits: false },
             max_keys: BOUND,
-            sequence: Sequence::default(),
+            sequence: Sequence::after(OwnerGeneration::new(generation), 0),
             ledger_clock: LedgerClock::starting(ledger.now(), now),
             respawned_at: None,
         };
@@ -141,6 +150,7 @@ impl Owner {
             now: now + Duration::from_secs(60),
             commit_delay: Duration::ZERO,
             answers: Vec::new(),
+            ended_holds: Vec::new(),
             in_flight: VecDeque::new(),
             entries: 1,
         }
@@ -175,6 +185,9 @@ impl Owner {
         let number = BatchNumber(NonZeroU64::new(self.entries).unwrap());
         let batch = Batch { owner: NODE, number, proposals: vec![proposal] };
         let outcome = self.apply(Command::Propose(batch));
+        if outcome == CommandOutcome::NotMember {
+            return Verdict::Moved { epoch: self.replica.ring.epoch() };
+        }
         let CommandOutcome::Verdicts(mut verdicts) = outcome else {
             panic!("a batch gets verdicts, not {outcome:?}")
         };
@@ -199,6 +212,7 @@ impl Owner {
                 Effect::Refuse { reply, refusal } => {
                     self.answers.push((reply.number, Err(refusal)));
                 }
+                Effect::EndHold { key, id } => self.ended_holds.push((key, id)),
                 Effect::TooManyKeys { .. } => panic!("more than {BOUND} keys"),
                 Effect::LimitsDiffer { .. } | Effect::Moved { .. } => {}
             }

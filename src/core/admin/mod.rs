@@ -288,8 +288,10 @@ impl Admin {
 
     /// Like [`Self::drain`], for a node that ends whatever the result. A failure is logged.
     pub(crate) async fn drain_before_end(&self, timeout: Duration) {
-        if let Some(drain) = &self.parts().drain {
-            drop(drain.run_before_end(timeout).await);
+        let parts = self.parts();
+        match &parts.drain {
+            Some(drain) if drain.run_before_end(timeout).await.is_ok() => {}
+            Some(_) | None => parts.owners.settle().await,
         }
     }
 

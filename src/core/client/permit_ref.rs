@@ -4,7 +4,6 @@
 use std::time::Duration;
 
 use futures_util::StreamExt as _;
-use futures_util::future::try_join_all;
 use futures_util::stream::FuturesUnordered;
 
 use super::hold::Renewal;
@@ -18,6 +17,7 @@ use crate::engine::scope::Scoping;
 use crate::owner::GrantedSlot;
 use crate::router::Router;
 use crate::telemetry;
+use crate::wire::adjustment::MAX_TOGETHER;
 use crate::wire::fields::BadField;
 use crate::wire::permit_token::{parse_permit_bytes, to_permit_bytes};
 
@@ -64,20 +64,23 @@ impl PermitRef {
 
     /// Frees the places of its hold. Returns whether it had one.
     pub async fn end_hold(&self, router: &Router) -> Result<bool, AcquireError> {
-        let outcomes = self.adjust_hold(router, Adjustment::EndHold).await?;
-        let has_ended = outcomes.iter().any(|it| matches!(it, AdjustmentOutcome::HoldEnded(_)));
-        if has_ended {
-            telemetry::HOLDS.counter_of("ended").increment(1);
-        }
-        Ok(has_ended)
+        let ends: Vec<_> = self.in_each_place(Adjustment::EndHold).collect();
+        Ok(count_ended(&router.adjust_together(&ends).await?))
     }
 
-    /// Renews the holds of these permits, and returns a result for each.
+    /// Renews the holds of these permits, and returns a result for each. Those of one connection
+    /// travel together.
     pub async fn renew_all(all: &[Self], router: &Router, within: Duration) -> Vec<Renewal> {
         let mut renewals = vec![Renewal::Unanswered; all.len()];
-        let pending = all.iter().zip(&mut renewals).map(|(permit, renewal)| async move {
-            *renewal = permit.renew(router).await;
-        });
+        let mut by_connection: Vec<_> = all.iter().zip(&mut renewals).collect();
+        by_connection.sort_by_key(|(permit, _)| &permit.key);
+        let groups =
+            by_connection.chunk_by_mut(|one, next| one.0.key == next.0.key).flat_map(|all| {
+                let places = all.iter().map(|(it, _)| it.in_each_place(Adjustment::Renew).count());
+                let most_places = places.fold(1, usize::max);
+                all.chunks_mut(MAX_TOGETHER / most_places)
+            });
+        let pending = groups.map(|group| Self::renew(group, router));
         let mut pending: FuturesUnordered<_> = pending.collect();
         let answered = async {
             while let Ok(Some(())) = clock::timeout(RENEWAL_SILENCE, pending.next()).await {}
@@ -95,69 +98,52 @@ impl PermitRef {
         renewals
     }
 
-    /// A hold lasts only as long as all of its places do.
-    async fn renew(&self, router: &Router) -> Renewal {
-        let Ok(outcomes) = self.adjust_hold(router, Adjustment::Renew).await else {
-            return Renewal::Unanswered;
-        };
-        let lease_of = |outcome| {
+    async fn renew(group: &mut [(&Self, &mut Renewal)], router: &Router) {
+        let all = group.iter().flat_map(|(permit, _)| permit.in_each_place(Adjustment::Renew));
+        let all: Vec<_> = all.collect();
+        let Ok(outcomes) = router.adjust_together(&all).await else { return };
+        let mut leases = outcomes.into_iter().map(|outcome| {
             if let AdjustmentOutcome::Renewed((_, lease)) = outcome { Some(lease) } else { None }
-        };
-        outcomes
-            .into_iter()
-            .map(lease_of)
-            .min()
-            .flatten()
-            .map_or(Renewal::NotHeld, Renewal::Renewed)
+        });
+        for (permit, renewal) in group {
+            // A hold lasts only as long as all of its places do.
+            let places = permit.in_each_place(Adjustment::Renew).count();
+            let lease = leases.by_ref().take(places).min().flatten();
+            **renewal = lease.map_or(Renewal::NotHeld, Renewal::Renewed);
+        }
     }
 
-    /// Adjusts its hold wherever it has a place.
-    async fn adjust_hold(
+    /// An adjustment of its hold, wherever it has a place.
+    fn in_each_place(
         &self,
-        router: &Router,
         adjustment: fn(HoldId) -> Adjustment,
-    ) -> Result<Vec<AdjustmentOutcome>, AcquireError> {
-        let Some(terms) = self.hold else { return Ok(Vec::new()) };
+    ) -> impl Iterator<Item = (ConnectionKey, Adjustment)> {
         let id = HoldId { stamp: self.slot.charge.stamp, grant: self.slot.permit.grant_number };
-        let mut keys = vec![self.key.clone()];
-        let scopes = Scoping::scopes_of(self.scoping.as_ref());
-        keys.extend(scopes.iter().map(|scope| self.key.with_scope(scope.name())));
-        let mut all = Vec::new();
-        for key in terms.select(keys) {
-            all.push(async move { router.adjust(&key, adjustment(id)).await });
-        }
-        Ok(try_join_all(all).await?)
+        let keys = self.hold.map(|terms| terms.select(self.key.accounts(self.scoping.as_ref())));
+        keys.into_iter().flatten().map(move |key| (key, adjustment(id)))
+    }
+
+    /// An adjustment of the connection and of each scope, by the cost that was charged there.
+    fn in_each_account(
+        &self,
+        adjustment: impl Fn(Cost) -> Adjustment,
+    ) -> Vec<(ConnectionKey, Adjustment)> {
+        let scopes = Scoping::scopes_of(self.scoping.as_ref()).iter();
+        let costs = [self.slot.cost].into_iter().chain(scopes.map(|it| it.cost_of(self.slot.cost)));
+        self.key.accounts(self.scoping.as_ref()).zip(costs.map(adjustment)).collect()
     }
 
     /// Returns the unused slot and its places. Returns `false` if the permit is no longer open.
     #[cfg(feature = "server")]
     pub async fn give_back(&self, router: &Router) -> Result<bool, AcquireError> {
-        let release = |cost| Adjustment::Release(Release { cost, ..self.slot });
-        let (outcomes, was_held) =
-            tokio::try_join!(self.adjust_all(router, release), self.end_hold(router))?;
-        Ok(was_held
+        let mut all =
+            self.in_each_account(|cost| Adjustment::Release(Release { cost, ..self.slot }));
+        all.extend(self.in_each_place(Adjustment::EndHold));
+        let outcomes = router.adjust_together(&all).await?;
+        Ok(count_ended(&outcomes)
             || outcomes.iter().any(|outcome| {
                 matches!(outcome, AdjustmentOutcome::Released { .. } | AdjustmentOutcome::Duplicate)
             }))
-    }
-
-    /// Adjusts the connection and each scope, by the cost that was charged there. Each of them
-    /// applies an adjustment once, so a retry completes what an interrupted attempt has begun.
-    async fn adjust_all(
-        &self,
-        router: &Router,
-        adjustment: impl Fn(Cost) -> Adjustment,
-    ) -> Result<Vec<AdjustmentOutcome>, AcquireError> {
-        let own = router.adjust(&self.key, adjustment(self.slot.cost));
-        let Some(scoping) = &self.scoping else { return Ok(vec![own.await?]) };
-        let of_scopes = scoping.scopes().iter().map(|scope| {
-            let key = self.key.with_scope(scope.name());
-            let adjustment = adjustment(scope.cost_of(self.slot.cost));
-            async move { router.adjust(&key, adjustment).await }
-        });
-        let (own, mut outcomes) = tokio::try_join!(own, try_join_all(of_scopes))?;
-        outcomes.push(own);
-        Ok(outcomes)
     }
 
     /// Replaces the estimated cost of the call by its actual cost.
@@ -166,10 +152,31 @@ impl PermitRef {
         router: &Router,
         actual: Cost,
     ) -> Result<Reconciled, ReconcileError> {
+        self.reconcile_with(router, actual, Vec::new()).await
+    }
+
+    /// As [`PermitRef::reconcile`], for a call that is complete. Its hold ends in any case.
+    #[cfg(feature = "server")]
+    pub async fn reconcile_and_end(
+        &self,
+        router: &Router,
+        actual: Cost,
+    ) -> Result<Reconciled, ReconcileError> {
+        self.reconcile_with(router, actual, self.in_each_place(Adjustment::EndHold).collect()).await
+    }
+
+    async fn reconcile_with(
+        &self,
+        router: &Router,
+        actual: Cost,
+        ends: Vec<(ConnectionKey, Adjustment)>,
+    ) -> Result<Reconciled, ReconcileError> {
         let Release { permit, charge, cost: estimate, .. } = self.slot;
         let reconcile =
             |estimate| Adjustment::Reconcile(Reconcile { permit, charge, estimate, actual });
-        let outcomes = self.adjust_all(router, reconcile).await?;
+        let all = [self.in_each_account(reconcile), ends].concat();
+        let outcomes = router.adjust_together(&all).await.map_err(AcquireError::from)?;
+        count_ended(&outcomes);
         let reconciled = outcomes.into_iter().filter_map(|outcome| match outcome {
             AdjustmentOutcome::Reconciled { refunded, overage, .. } => {
                 Some(Reconciled { refunded, overage })
@@ -193,4 +200,13 @@ impl PermitRef {
         };
         reconciled.reduce(merge).ok_or(ReconcileError::NotOpen)
     }
+}
+
+/// Counts the hold in the metrics if it has ended, and returns whether it has.
+fn count_ended(outcomes: &[AdjustmentOutcome]) -> bool {
+    let has_ended = outcomes.iter().any(|it| matches!(it, AdjustmentOutcome::HoldEnded(_)));
+    if has_ended {
+        telemetry::HOLDS.counter_of("ended").increment(1);
+    }
+    has_ended
 }

@@ -90,11 +90,21 @@ impl Proposer {
 
     /// Queues a proposal. Its verdict is sent to `inbox`. Never blocks.
     pub(crate) fn propose(&self, proposal: Proposal, proposed_at: Timestamp, inbox: &Inbox) {
-        self.shared.pending.lock().push(PendingProposal {
-            proposal,
-            proposed_at,
-            inbox: Arc::clone(inbox),
-        });
+        self.propose_together([proposal], proposed_at, inbox);
+    }
+
+    /// Queues proposals with no other one between them.
+    pub(crate) fn propose_together(
+        &self,
+        proposals: impl IntoIterator<Item = Proposal>,
+        proposed_at: Timestamp,
+        inbox: &Inbox,
+    ) {
+        let mut pending = self.shared.pending.lock();
+        for proposal in proposals {
+            pending.push(PendingProposal { proposal, proposed_at, inbox: Arc::clone(inbox) });
+        }
+        drop(pending);
         self.shared.arrived.notify_one();
     }
 }

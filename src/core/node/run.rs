@@ -167,7 +167,9 @@ impl Run {
         // Owners that start with the ring that added this node have nothing to take over.
         let epoch =
             wait_until_serving(id, peers.as_ref(), proposer.joined(), rings.clone()).await?;
-        let owners = Owners::start(id, config.clone(), clock, proposer.clone(), ledger.clone());
+        let unused = peers.as_ref().map(Peers::unused_holds).unwrap_or_default();
+        let owners =
+            Owners::start(id, config.clone(), clock, proposer.clone(), ledger.clone(), unused);
         let owners = owners
             .await
             .map_err(|error| StopReason::internal(format!("its owners did not start: {error}")))?;
@@ -199,14 +201,11 @@ impl Run {
         let drain = peers.clone().map(|peers| {
             Drain::new(peers, Arc::clone(&consensus), submitter.clone(), owners.clone())
         });
+        let level = submitter.cluster_level().clone();
+        let route = Route { owners: owners.clone(), ring: rings, sessions, proposer, level };
+        self.tasks.spawn(route.clone().end_unused_holds(clock));
         Ok(Serving {
-            route: Route {
-                owners: owners.clone(),
-                ring: rings,
-                sessions,
-                proposer,
-                level: submitter.cluster_level().clone(),
-            },
+            route,
             admin: admin::Parts { consensus, peers, owners, responder, submitter, drain },
         })
     }

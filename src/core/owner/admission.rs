@@ -7,6 +7,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::Adjustment;
 
 /// Issues a limited number of tickets.
@@ -39,8 +40,11 @@ impl Admission {
 
     /// As [`Admission::admit`]. The end and the renewal of a hold always get a ticket, because a
     /// backlog must not cost the calls in flight their places.
-    pub(crate) fn admit_adjustment(&self, adjustment: &Adjustment) -> Result<Admitted, usize> {
-        if !adjustment.is_of_hold() {
+    pub(crate) fn admit_adjustments(
+        &self,
+        all: &[(ConnectionKey, Adjustment)],
+    ) -> Result<Admitted, usize> {
+        if !all.iter().any(|(_, adjustment)| adjustment.is_of_hold()) {
             return self.admit();
         }
         self.in_flight.fetch_add(1, Ordering::AcqRel);

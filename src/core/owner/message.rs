@@ -35,8 +35,8 @@ pub(crate) enum Message {
     Verdicts(Vec<ProposalResult>),
     /// Explain the position and the estimated wait of a request.
     Explain(ConnectionKey, RequestId, ReplySender),
-    /// Apply an adjustment that the ledger has committed at the given time.
-    Adjusted(ConnectionKey, LedgerTime, AdjustmentOutcome),
+    /// Apply adjustments of one connection that the ledger has committed at the given times.
+    Adjusted(Vec<(ConnectionKey, LedgerTime, AdjustmentOutcome)>),
     /// Leave room for the leases of clients, as the ledger has done at the given time.
     Reserved(ConnectionKey, LedgerTime, Option<Reservation>),
     /// Read the new ring and hand over the connections that have moved.
@@ -57,6 +57,8 @@ pub(crate) enum Message {
     Wake,
     /// Count the connections and waiters.
     Report(oneshot::Sender<ShardReport>),
+    /// Say whether a proposal has no verdict yet.
+    IsProposing(oneshot::Sender<bool>),
     /// Scan a batch of connections for metrics.
     CollectStats(ScanRequest<ShardStats>),
     /// Scan a batch of connections for the busiest ones.

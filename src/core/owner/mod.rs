@@ -21,6 +21,7 @@ mod starts;
 mod stats;
 mod survey;
 mod top_connections;
+mod unused_holds;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -47,7 +48,8 @@ pub(crate) use self::offer::{
 use self::shard::{Shard, ShardArguments, ShardContext, ShardMetrics};
 #[cfg(feature = "server")]
 pub use self::survey::{Listing, Order, Position, Survey, Totals};
-use crate::clock::Clock;
+pub(crate) use self::unused_holds::UnusedHolds;
+use crate::clock::{self, Clock};
 use crate::config::NodeConfig;
 use crate::consensus::proposer::Proposer;
 use crate::consensus::state_machine::LedgerReader;
@@ -63,6 +65,9 @@ const MAX_CRASHES: usize = 100;
 
 /// How long a crash is counted.
 const CRASH_WINDOW: Duration = Duration::from_secs(10);
+
+/// How long a node that ends tries to free the places that no call has.
+const SETTLE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The shards by index. The list changes when a shard is restarted.
 type Shards = Vec<ActorRef<Message>>;
@@ -84,6 +89,7 @@ pub struct OwnersHandle {
     ledger: LedgerReader,
     max_keys: usize,
     allocations: Allocations,
+    unused_holds: UnusedHolds,
 }
 
 impl Owners {
@@ -97,6 +103,7 @@ impl Owners {
         clock: Clock,
         proposer: Proposer,
         ledger: LedgerReader,
+        unused_holds: UnusedHolds,
     ) -> Result<Self, SpawnErr> {
         let ids = (0..config.shards.get()).map(|index| ShardId { node, index }).collect();
         let (reader, max_keys) = (ledger.clone(), config.max_keys);
@@ -109,12 +116,14 @@ impl Owners {
             ledger,
             loaded: AtomicUsize::new(0),
             metrics: ShardMetrics::new(),
+            unused_holds: unused_holds.clone(),
         });
         let table = watch::Sender::new(Vec::new());
         let shards = table.subscribe();
         let (supervisor, supervisor_task) =
             Actor::spawn(None, Supervisor, (shared, ids, table)).await?;
-        let handle = OwnersHandle { node, shards, ledger: reader, max_keys, allocations };
+        let handle =
+            OwnersHandle { node, shards, ledger: reader, max_keys, allocations, unused_holds };
         let allocator = tokio::spawn(run_allocations(handle.clone(), allocating, clock));
         Ok(Self { handle, supervisor, supervisor_task, allocator })
     }
@@ -169,28 +178,42 @@ impl OwnersHandle {
         shards.get(usize::from(id.index)).cloned()
     }
 
-    /// Checks that the ledger has room to store a pause. A connection that is already tracked can
+    /// Checks that the ledger has room to store pauses. A connection that is already tracked can
     /// always be paused.
     ///
     /// # Errors
     /// Fails with `max_keys` when the ledger tracks as many connections.
-    pub(crate) fn admit_pause(
-        &self,
-        key: &ConnectionKey,
-        adjustment: &Adjustment,
-    ) -> Result<(), usize> {
+    pub(crate) fn admit_pauses(&self, all: &[(ConnectionKey, Adjustment)]) -> Result<(), usize> {
         // Looking at a limiter copies it, with all of its holds.
-        if !matches!(adjustment, Adjustment::Penalize(_) | Adjustment::Pause) {
-            return Ok(());
-        }
-        match self.ledger.limiter(key).0 {
+        let mut pauses =
+            all.iter().filter(|(_, it)| matches!(it, Adjustment::Penalize(_) | Adjustment::Pause));
+        pauses.try_for_each(|(key, _)| match self.ledger.limiter(key).0 {
             Err(tracked) if tracked >= self.max_keys => Err(self.max_keys),
             Ok(_) | Err(_) => Ok(()),
-        }
+        })
     }
 
     pub(crate) const fn allocations(&self) -> &Allocations {
         &self.allocations
+    }
+
+    pub(crate) const fn unused_holds(&self) -> &UnusedHolds {
+        &self.unused_holds
+    }
+
+    /// Waits briefly until the places that no call has taken are free in the ledger.
+    pub(crate) async fn settle(&self) {
+        let settled = async {
+            for shard in self.all() {
+                while is_proposing(&shard).await {
+                    clock::sleep(Duration::from_millis(2)).await;
+                }
+            }
+            self.unused_holds.all_ended().await;
+        };
+        if clock::timeout(SETTLE_TIMEOUT, settled).await.is_err() {
+            events::debug!("unused places may stay taken until their leases run out");
+        }
     }
 
     fn all(&self) -> Shards {
@@ -242,6 +265,11 @@ impl OwnersHandle {
         }
         total
     }
+}
+
+async fn is_proposing(shard: &ActorRef<Message>) -> bool {
+    let (reply, answer) = oneshot::channel();
+    shard.cast(Message::IsProposing(reply)).is_ok() && answer.await == Ok(true)
 }
 
 /// The actor that restarts crashed shards.

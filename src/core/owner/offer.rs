@@ -35,8 +35,9 @@ pub(crate) enum OwnerReply {
     TooManyKeys { max_keys: usize },
     /// The sending node has reached its limit of acquires in flight at this owner.
     TooManyInFlight { max_in_flight: usize },
-    /// The adjustment was committed, with this result.
-    Adjusted(Box<AdjustmentOutcome>),
+    /// The adjustments were committed, with these results.
+    #[expect(clippy::box_collection, reason = "a thin pointer keeps the reply small")]
+    Adjusted(Box<Vec<AdjustmentOutcome>>),
     /// The position and the estimated wait of a request. `None` if it does not wait here.
     Explained(Option<Box<Explained>>),
 }
@@ -125,6 +126,8 @@ pub(crate) trait RemoteOwner: Debug + Send + Sync {
     fn node(&self) -> NodeId;
     /// Returns the slot of an acquire, with which no call was started.
     fn give_back(&self, number: u64);
+    /// Ends the hold of an unused slot, because its owner may leave before it has done so.
+    fn end_hold(&self, slot: &GrantedSlot);
     /// Reports that the owner can forget an acquire. With what is known about its call.
     fn done(&self, number: u64, report: Option<CallReport>);
 }
@@ -164,11 +167,12 @@ impl Offer {
         key: ConnectionKey,
         request: RequestId,
         grant: Grant,
+        scoping: Option<Scoping>,
         owner: Arc<dyn RemoteOwner>,
         number: u64,
     ) -> Self {
         let origin = Some(Origin::Remote(owner, number));
-        Self(Some(Box::new(GrantedSlot { key, request, grant, scoping: None, origin })))
+        Self(Some(Box::new(GrantedSlot { key, request, grant, scoping, origin })))
     }
 
     /// Takes the slot, so that it no longer returns to its owner by itself. Never returns `None`,
@@ -214,11 +218,6 @@ impl GrantedSlot {
         self.scoping.as_ref()
     }
 
-    /// Sets the scopes of its request, which an owner on another node does not send back.
-    pub(crate) fn set_scoping(&mut self, scoping: &Scoping) {
-        self.scoping.get_or_insert_with(|| scoping.clone());
-    }
-
     /// The node of the owner, if it is another one. `None` after the slot's use was reported.
     #[cfg(feature = "server")]
     pub fn remote_owner(&self) -> Option<NodeId> {
@@ -246,7 +245,10 @@ impl GrantedSlot {
                     self.scoping.clone(),
                 )));
             }
-            Some(Origin::Remote(owner, number)) => owner.give_back(number),
+            Some(Origin::Remote(owner, number)) => {
+                owner.give_back(number);
+                owner.end_hold(self);
+            }
             None => {}
         }
     }

@@ -17,6 +17,7 @@ use super::log_limiter::LogLimiter;
 use super::message::{Message, ShardReport};
 use super::offer::{LocalOwner, Offer, OwnerReply, ReplySender};
 use super::starts::StartReports;
+use super::unused_holds::UnusedHolds;
 use crate::clock::Clock;
 use crate::config::NodeConfig;
 use crate::consensus::proposer::{Inbox, Proposer};
@@ -49,6 +50,7 @@ pub(super) struct ShardContext {
     /// The number of connections and scopes that all shards have in memory.
     pub loaded: AtomicUsize,
     pub metrics: ShardMetrics,
+    pub unused_holds: UnusedHolds,
 }
 
 #[derive(Debug)]
@@ -133,6 +135,8 @@ pub(super) struct ShardState {
     counted: usize,
     myself: ActorRef<Message>,
     inbox: Inbox,
+    /// The number of proposals without a verdict.
+    proposing: usize,
     starts: Arc<StartReports>,
     /// A reused buffer, empty between messages.
     started: Vec<StartedCall>,
@@ -195,6 +199,7 @@ impl Actor for Shard {
             counted: 0,
             myself,
             inbox,
+            proposing: 0,
             starts: Arc::default(),
             started: Vec::new(),
             watcher,
@@ -238,15 +243,16 @@ impl Actor for Shard {
             Message::GiveBack(key, request, grant, scoping) => {
                 engine.give_back(now, &key, request, (&grant, scoping.as_ref()), &**shared)
             }
-            Message::Verdicts(results) => engine.on_verdicts(now, results),
+            Message::Verdicts(results) => {
+                state.proposing = state.proposing.saturating_sub(results.len());
+                engine.on_verdicts(now, results);
+            }
             Message::Explain(key, request, reply) => {
                 let explained =
                     engine.explain_with_cause(now, &key, request, shared.ledger.cold_start());
                 reply.send(OwnerReply::Explained(explained.map(Box::new)))
             }
-            Message::Adjusted(key, stamp, adjusted) => {
-                engine.adjusted(now, key, (stamp, adjusted), &**shared)
-            }
+            Message::Adjusted(all) => engine.adjusted_together(now, &all, &**shared),
             Message::Reserved(key, stamp, reservation) => {
                 engine.reserved(now, key, (stamp, reservation), &**shared)
             }
@@ -273,6 +279,7 @@ impl Actor for Shard {
                 // The receiver is gone if the query was cancelled.
                 reply.send(report).ok();
             }
+            Message::IsProposing(reply) => reply.send(state.proposing > 0).unwrap_or_default(),
             Message::CollectStats(request) => request.run(engine, now),
             Message::CollectTop(request) => request.run(engine, now),
             Message::Survey(request) => request.run(engine, now),
@@ -296,6 +303,7 @@ impl ShardState {
             match effect {
                 Effect::Propose(mut proposal) => {
                     self.shared.fit_proposal_to_level(&mut proposal);
+                    self.proposing += 1;
                     self.shared.proposer.propose(proposal, now, &self.inbox)
                 }
                 Effect::Grant { key, reply, request, grant, scoping } => {
@@ -308,6 +316,7 @@ impl ShardState {
                     let offer = Offer::new(key, request, grant, scoping, owner);
                     reply.send(OwnerReply::Granted(offer));
                 }
+                Effect::EndHold { key, id } => self.shared.unused_holds.add([(key, id)]),
                 Effect::Refuse { reply, refusal } => {
                     reply.send(OwnerReply::Refused(Box::new(refusal)))
                 }

@@ -302,7 +302,11 @@ async fn session_loop(peers: &Peers, link: &Arc<Link>) {
         if let Some(peer) = peer.filter(|peer| {
             both_bound && peer.incarnation.node != peers.node() && is_wanted(peer.incarnation.node)
         }) {
-            let session = Arc::new(RouterSession::new(peer.incarnation.node, peers.shared.clock));
+            let session = Arc::new(RouterSession::new(
+                peer.incarnation.node,
+                peers.shared.clock,
+                peers.unused_holds(),
+            ));
             if let Err(status) = run_session(peers, link, &session).await {
                 events::debug!(node = %peer.incarnation.node, %status, "lost a session");
             }

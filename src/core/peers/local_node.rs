@@ -10,9 +10,9 @@ use crate::clock::Clock;
 use crate::consensus::proposer::Proposer;
 use crate::engine::grant::Epoch;
 use crate::engine::key::ConnectionKey;
+use crate::engine::ledger::Adjustment;
 use crate::engine::ring::Ring;
 use crate::owner::{self, AdminResponder, Admitted, Message, OwnerReply, OwnersHandle};
-use crate::wire::adjustment::RoutedAdjustment;
 
 /// The parts of this node that its sessions with routers use.
 #[derive(Debug, Clone)]
@@ -40,28 +40,20 @@ impl LocalNode {
         self.rings.borrow().epoch()
     }
 
-    /// Commits an adjustment of a connection that this node owns.
+    /// Commits adjustments of a connection that this node owns.
     pub(super) async fn adjust(
         &self,
-        routed: &RoutedAdjustment,
+        all: &[(ConnectionKey, Adjustment)],
         ticket: Arc<Admitted>,
     ) -> OwnerReply {
         let epoch = self.epoch();
-        let Some(shard) = self.shard_of(&routed.key) else { return OwnerReply::NotOwner(epoch) };
-        if let Err(max_keys) = self.owners.admit_pause(&routed.key, &routed.adjustment) {
+        let Some(shard) = all.first().and_then(|(key, _)| self.shard_of(key)) else {
+            return OwnerReply::NotOwner(epoch);
+        };
+        if let Err(max_keys) = self.owners.admit_pauses(all) {
             return OwnerReply::TooManyKeys { max_keys };
         }
-        match owner::adjust(
-            &self.proposer,
-            self.clock,
-            epoch,
-            &routed.key,
-            routed.adjustment,
-            &shard,
-            ticket,
-        )
-        .await
-        {
+        match owner::adjust(&self.proposer, self.clock, epoch, all, &shard, ticket).await {
             Some(Ok(adjusted)) => OwnerReply::Adjusted(Box::new(adjusted)),
             Some(Err(newer)) => OwnerReply::NotOwner(newer),
             None => OwnerReply::NotOwner(epoch),

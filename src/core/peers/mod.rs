@@ -95,6 +95,7 @@ use crate::engine::membership::{
     ping_interval,
 };
 use crate::engine::time::Timestamp;
+use crate::owner::UnusedHolds;
 use crate::security::TlsClient;
 use crate::wire::node_status::NodeStatus;
 use crate::wire::v1;
@@ -130,6 +131,7 @@ struct Shared {
     restarted_at: Option<Timestamp>,
     healing: HealingState,
     followers: Followers,
+    unused_holds: UnusedHolds,
     /// When this node last had contact with a majority of the voters.
     quorum_seen_at: Mutex<Option<Timestamp>>,
     /// Whether there was no such contact within [`QUORUM_TIMEOUT`].
@@ -195,6 +197,7 @@ impl Peers {
                 restarted_at,
                 healing: HealingState::new(),
                 followers: Followers::default(),
+                unused_holds: UnusedHolds::default(),
                 quorum_seen_at,
                 is_isolated: watch::Sender::new(false),
                 partition,
@@ -210,6 +213,11 @@ impl Peers {
 
     pub(crate) fn clock(&self) -> Clock {
         self.shared.clock
+    }
+
+    /// Where the sessions put the holds of slots that this node has not used.
+    pub(crate) fn unused_holds(&self) -> UnusedHolds {
+        self.shared.unused_holds.clone()
     }
 
     fn links(&self) -> LinkList {

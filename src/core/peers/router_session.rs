@@ -19,11 +19,12 @@ use crate::engine::grant::{CallReport, Epoch, NodeId, RequestId};
 use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::Adjustment;
 use crate::engine::rate::Niceness;
+use crate::engine::scope::Scoping;
 use crate::engine::session::{RoutedAcquire, RouterEnd};
 use crate::engine::terms::Terms;
 use crate::events;
-use crate::owner::{Admitted, Offer, OwnerReply, RemoteOwner};
-use crate::wire::adjustment::{RoutedAdjustment, to_adjustment};
+use crate::owner::{Admitted, GrantedSlot, Offer, OwnerReply, RemoteOwner, UnusedHolds};
+use crate::wire::adjustment::to_adjustments;
 use crate::wire::explanation::to_explain_request;
 use crate::wire::fields::to_call_report;
 use crate::wire::peer::{self, RoutedAnswer, RoutedRefusal};
@@ -38,6 +39,8 @@ struct OpenRequest {
     id: RequestId,
     niceness: Niceness,
     cost: Cost,
+    /// The owner does not send them back.
+    scoping: Option<Scoping>,
     /// Held by an adjustment, because its caller may go away before the reply arrives. The caller
     /// of an acquire holds its own ticket.
     #[expect(dead_code, reason = "it counts as in flight until it is dropped")]
@@ -48,7 +51,8 @@ impl OpenRequest {
     fn of(acquire: &RoutedAcquire) -> (Self, oneshot::Receiver<OwnerReply>) {
         let (reply, answer) = oneshot::channel();
         let RoutedAcquire { id, terms: Terms { niceness, cost, .. }, ref key, .. } = *acquire;
-        (Self { reply, key: key.clone(), id, niceness, cost, ticket: None }, answer)
+        let scoping = acquire.terms.scoping.clone();
+        (Self { reply, key: key.clone(), id, niceness, cost, scoping, ticket: None }, answer)
     }
 }
 
@@ -66,16 +70,18 @@ pub(crate) struct RouterSession {
     state: Mutex<SessionState>,
     outbox_filled: Notify,
     end_signal: Notify,
+    unused_holds: UnusedHolds,
 }
 
 impl RouterSession {
-    pub(super) fn new(node: NodeId, clock: Clock) -> Self {
+    pub(super) fn new(node: NodeId, clock: Clock, unused_holds: UnusedHolds) -> Self {
         Self {
             node,
             clock,
             state: Mutex::default(),
             outbox_filled: Notify::new(),
             end_signal: Notify::new(),
+            unused_holds,
         }
     }
 
@@ -93,15 +99,15 @@ impl RouterSession {
         (number, answer)
     }
 
-    /// Sends an adjustment to the owner of `key`.
+    /// Sends adjustments to the owner of `key`.
     pub(crate) fn adjust(
         &self,
         key: &ConnectionKey,
         epoch: Epoch,
-        adjustment: Adjustment,
+        all: &[(ConnectionKey, Adjustment)],
         ticket: Arc<Admitted>,
     ) -> oneshot::Receiver<OwnerReply> {
-        let message = to_adjustment(&RoutedAdjustment { key: key.clone(), epoch, adjustment });
+        let message = to_adjustments(epoch, all);
         self.send_control(key, RouterPayload::Adjust(message), Some(ticket))
     }
 
@@ -122,7 +128,8 @@ impl RouterSession {
     ) -> oneshot::Receiver<OwnerReply> {
         let (reply, answer) = oneshot::channel();
         let (id, niceness, cost) = (RequestId::new(0), Niceness::URGENT, Cost::ZERO);
-        let request = OpenRequest { reply, key: key.clone(), id, niceness, cost, ticket };
+        let request =
+            OpenRequest { reply, key: key.clone(), id, niceness, cost, scoping: None, ticket };
         let mut state = self.state.lock();
         let number = state.requests.open(None, request);
         self.push(&mut state, number, message);
@@ -191,11 +198,11 @@ impl RouterSession {
             // Cancelled meanwhile. The owner takes the slot back when it reads the cancellation.
             return;
         };
-        let OpenRequest { reply, key, id, niceness, cost, .. } = request;
+        let OpenRequest { reply, key, id, niceness, cost, scoping, .. } = request;
         let outcome = match peer::parse_owner_message(message, niceness, cost) {
             Ok(RoutedAnswer::Granted(grant)) => {
                 let owner: Arc<dyn RemoteOwner> = Arc::<Self>::clone(self);
-                OwnerReply::Granted(Offer::remote(key, id, grant, owner, number))
+                OwnerReply::Granted(Offer::remote(key, id, grant, scoping, owner, number))
             }
             Ok(RoutedAnswer::Refused(RoutedRefusal::Refusal(refusal))) => {
                 OwnerReply::Refused(Box::new(refusal))
@@ -243,6 +250,10 @@ impl RemoteOwner for RouterSession {
     #[cfg(feature = "server")]
     fn node(&self) -> NodeId {
         self.node
+    }
+
+    fn end_hold(&self, slot: &GrantedSlot) {
+        self.unused_holds.add(slot.grant().holds(slot.key(), slot.scoping()));
     }
 
     fn give_back(&self, number: u64) {

@@ -1,14 +1,21 @@
 //! Sends adjustments (pauses, costs, holds) to the connection's owner. An adjustment is
 //! repeated until the ledger has answered, and it is applied only once.
 
+use std::slice;
 use std::sync::Arc;
 
+use futures_util::StreamExt as _;
+use futures_util::future::try_join_all;
+use futures_util::stream::FuturesUnordered;
+
 use super::pending_acquire::Owner;
-use super::{RouteError, Router};
+use super::{Route, RouteError, Router};
+use crate::clock::Clock;
 use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::{Adjustment, AdjustmentOutcome, Level};
-use crate::owner::{self, Admitted, OwnerReply};
+use crate::owner::{self, Admission, Admitted, OwnerReply};
 use crate::stop_reason::StopReason;
+use crate::wire::adjustment::MAX_TOGETHER;
 
 impl Router {
     /// Commits an adjustment and returns its outcome.
@@ -20,80 +27,145 @@ impl Router {
         key: &ConnectionKey,
         adjustment: Adjustment,
     ) -> Result<AdjustmentOutcome, RouteError> {
-        let ticket = self.admission.admit_adjustment(&adjustment);
-        let ticket = Arc::new(
-            ticket.map_err(|max_in_flight| RouteError::TooManyInFlight { max_in_flight })?,
-        );
+        let mut outcomes = self.adjust_together(&[(key.clone(), adjustment)]).await?;
+        Ok(outcomes.pop().unwrap_or(AdjustmentOutcome::Unknown))
+    }
+
+    /// Commits adjustments of one connection and its scopes in one entry of the log, and returns an
+    /// outcome for each. There may be [`MAX_TOGETHER`] of them.
+    pub(crate) async fn adjust_together(
+        &self,
+        all: &[(ConnectionKey, Adjustment)],
+    ) -> Result<Vec<AdjustmentOutcome>, RouteError> {
         let mut stopped = self.stopped.clone();
-        let adjusted = tokio::select! {
-            answer = self.attempt_adjust(key, adjustment, &ticket) => answer,
-            _ = stopped.wait_for(Option::is_some) => {
-                Err(RouteError::Stopped { reason: StopReason::ShutDown })
-            }
-        };
-        match adjusted {
-            Ok(adjusted) => Ok(adjusted),
-            Err(error) => Err(self.with_stop_reason(error).await),
+        tokio::select! {
+            answer = self.attempt_adjust(all) => return answer,
+            _ = stopped.wait_for(Option::is_some) => {}
         }
+        // A node that shuts down takes no more requests, but it still frees places.
+        let ends = all.iter().filter_map(|(key, adjustment)| {
+            if let Adjustment::EndHold(id) = adjustment { Some((key.clone(), *id)) } else { None }
+        });
+        self.owners().unused_holds().add(ends);
+        Err(self.with_stop_reason(RouteError::Stopped { reason: StopReason::ShutDown }).await)
     }
 
     async fn attempt_adjust(
         &self,
-        key: &ConnectionKey,
-        adjustment: Adjustment,
-        ticket: &Arc<Admitted>,
-    ) -> Result<AdjustmentOutcome, RouteError> {
-        let of_scope = key.scope().map(|_| Level::of_scopes());
-        let needed = adjustment.is_of_hold().then(Level::of_limit_kinds).or(of_scope);
-        if let Some(needed) = needed.filter(|needed| !self.has_level(*needed)) {
+        all: &[(ConnectionKey, Adjustment)],
+    ) -> Result<Vec<AdjustmentOutcome>, RouteError> {
+        let Some((key, _)) = all.first() else { return Ok(Vec::new()) };
+        let ticket = admit(&self.admission, all)?;
+        let needs = all.iter().filter_map(|(key, adjustment)| {
+            let of_scope = key.scope().map(|_| Level::of_scopes());
+            adjustment.is_of_hold().then(Level::of_limit_kinds).or(of_scope)
+        });
+        if let Some(needed) = needs.max().filter(|needed| !self.has_level(*needed)) {
             Box::pin(self.require_level(key, needed)).await?;
         }
         let mut route = self.route();
         loop {
-            let owner = self.await_owner(&mut route, key).await;
-            let epoch = route.epoch();
-            match owner {
+            match route.adjust(self.clock, all, &ticket).await {
+                Ok(outcomes) => return Ok(outcomes),
+                Err(Some(error)) => return Err(error),
+                Err(None) => self.replace_ended(&mut route).await,
+            }
+        }
+    }
+}
+
+fn admit(
+    admission: &Admission,
+    all: &[(ConnectionKey, Adjustment)],
+) -> Result<Arc<Admitted>, RouteError> {
+    let ticket = admission.admit_adjustments(all).map(Arc::new);
+    ticket.map_err(|max_in_flight| RouteError::TooManyInFlight { max_in_flight })
+}
+
+impl Route {
+    /// Ends the node's unused holds at their present owners. Runs until it is dropped.
+    pub(crate) async fn end_unused_holds(self, clock: Clock) {
+        let (unused, admission) = (self.owners.unused_holds(), Admission::new(0));
+        let end = async |ends: Vec<_>| {
+            if let Ok(ticket) = admit(&admission, &ends) {
+                // If this fails, the cluster is gone.
+                drop(self.adjust(clock, &ends, &ticket).await);
+            }
+            unused.ended(ends.len());
+        };
+        let mut ending = FuturesUnordered::new();
+        loop {
+            let holds = tokio::select! {
+                holds = unused.take() => holds,
+                Some(()) = ending.next() => continue,
+            };
+            let connections =
+                holds.chunk_by(|one, next| one.0.without_scope() == next.0.without_scope());
+            for holds in connections.flat_map(|holds| holds.chunks(MAX_TOGETHER)) {
+                let ends = holds.iter().map(|(key, id)| (key.clone(), Adjustment::EndHold(*id)));
+                ending.push(end(ends.collect()));
+            }
+        }
+    }
+
+    /// Fails with `None` if the route has ended.
+    async fn adjust(
+        &self,
+        clock: Clock,
+        all: &[(ConnectionKey, Adjustment)],
+        ticket: &Arc<Admitted>,
+    ) -> Result<Vec<AdjustmentOutcome>, Option<RouteError>> {
+        let mut outcomes = self.ask_owner(clock, all, ticket).await?;
+        // An owner of a former release applies only the first adjustment of a message.
+        let rest = all.iter().skip(outcomes.len());
+        let rest = rest.map(|one| self.ask_owner(clock, slice::from_ref(one), ticket));
+        outcomes.extend(try_join_all(rest).await?.into_iter().flatten());
+        Ok(outcomes)
+    }
+
+    async fn ask_owner(
+        &self,
+        clock: Clock,
+        all: &[(ConnectionKey, Adjustment)],
+        ticket: &Arc<Admitted>,
+    ) -> Result<Vec<AdjustmentOutcome>, Option<RouteError>> {
+        let Some((key, _)) = all.first() else { return Ok(Vec::new()) };
+        loop {
+            let owner = self.await_owner(key).await.ok_or(None)?;
+            let (epoch, ticket) = (self.epoch(), Arc::clone(ticket));
+            let error = match owner {
                 Owner::Local(_, shard) => {
-                    let ticket = Arc::clone(ticket);
-                    let admitted = route.owners.admit_pause(key, &adjustment);
+                    let admitted = self.owners.admit_pauses(all);
                     admitted.map_err(|max_keys| RouteError::TooManyKeys { max_keys })?;
-                    let answer = owner::adjust(
-                        &route.proposer,
-                        self.clock,
-                        epoch,
-                        key,
-                        adjustment,
-                        &shard,
-                        ticket,
-                    );
+                    let answer = owner::adjust(&self.proposer, clock, epoch, all, &shard, ticket);
                     let answer = tokio::select! {
                         answer = answer => answer,
                         // A proposal of a run that has ended stays in its queue.
-                        () = route.owners.clone().ended() => None,
+                        () = self.owners.clone().ended() => None,
                     };
-                    match answer {
-                        Some(Ok(adjusted)) => return Ok(adjusted),
-                        Some(Err(epoch)) => route.await_ring(epoch).await,
-                        None => self.replace_ended(&mut route).await,
+                    match answer.ok_or(None)? {
+                        Ok(outcomes) => return Ok(outcomes),
+                        Err(epoch) => self.await_ring(epoch).await,
                     }
+                    continue;
                 }
-                Owner::Remote(session) => {
-                    match session.adjust(key, epoch, adjustment, Arc::clone(ticket)).await {
-                        Ok(OwnerReply::Adjusted(adjusted)) => return Ok(*adjusted),
-                        Ok(OwnerReply::Refused(refusal)) => {
-                            return Err(RouteError::Refused(*refusal));
-                        }
-                        Ok(OwnerReply::TooManyKeys { max_keys }) => {
-                            return Err(RouteError::TooManyKeys { max_keys });
-                        }
-                        Ok(OwnerReply::TooManyInFlight { max_in_flight }) => {
-                            return Err(RouteError::TooManyInFlight { max_in_flight });
-                        }
-                        Ok(OwnerReply::NotOwner(epoch)) => route.await_ring(epoch).await,
-                        Ok(_) | Err(_) => {}
+                Owner::Remote(session) => match session.adjust(key, epoch, all, ticket).await {
+                    Ok(OwnerReply::Adjusted(outcomes)) => return Ok(*outcomes),
+                    Ok(OwnerReply::Refused(refusal)) => RouteError::Refused(*refusal),
+                    Ok(OwnerReply::TooManyKeys { max_keys }) => {
+                        RouteError::TooManyKeys { max_keys }
                     }
-                }
-            }
+                    Ok(OwnerReply::TooManyInFlight { max_in_flight }) => {
+                        RouteError::TooManyInFlight { max_in_flight }
+                    }
+                    Ok(OwnerReply::NotOwner(epoch)) => {
+                        self.await_ring(epoch).await;
+                        continue;
+                    }
+                    Ok(_) | Err(_) => continue,
+                },
+            };
+            return Err(Some(error));
         }
     }
 }

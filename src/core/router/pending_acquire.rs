@@ -12,7 +12,7 @@ use crate::engine::attempts;
 use crate::engine::grant::{Epoch, ShardId};
 use crate::engine::session::RoutedAcquire;
 use crate::engine::throttle::{Acquire, Refusal};
-use crate::owner::{Admitted, GrantedSlot, Message, OwnerReply, ReplySender};
+use crate::owner::{Admitted, GrantedSlot, Message, OwnerReply, RemoteOwner as _, ReplySender};
 use crate::peers::RouterSession;
 
 /// The owner of a connection according to the ring.
@@ -133,6 +133,7 @@ impl Router {
             }
             Target::Again(slot, OwnerRef::Remote(session, number)) => {
                 let answer = session.too_late(number, &routed());
+                session.end_hold(&slot);
                 slot.forget();
                 (OwnerRef::Remote(session, number), answer)
             }

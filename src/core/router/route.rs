@@ -15,7 +15,7 @@ use crate::owner::OwnersHandle;
 use crate::peers::PeerSessions;
 
 /// The way to the owners of one cluster.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(crate) struct Route {
     pub owners: OwnersHandle,
     pub ring: watch::Receiver<Arc<Ring>>,
@@ -41,7 +41,7 @@ impl Route {
 
     /// Waits until the ring has an owner and this node has a session with it. `None` if the route
     /// has ended.
-    async fn await_owner(&self, key: &ConnectionKey) -> Option<Owner> {
+    pub(super) async fn await_owner(&self, key: &ConnectionKey) -> Option<Owner> {
         let mut ring = self.ring.clone();
         loop {
             ring.has_changed().ok()?;

@@ -68,8 +68,16 @@ async fn start(mut config: NodeConfig) -> Parts {
         clock,
     );
     let (ring, max_in_flight) = (ledger.ring(), config.max_in_flight);
-    let owners =
-        Owners::start(consensus.node(), config, clock, proposer.clone(), ledger).await.unwrap();
+    let owners = Owners::start(
+        consensus.node(),
+        config,
+        clock,
+        proposer.clone(),
+        ledger,
+        crate::owner::UnusedHolds::default(),
+    )
+    .await
+    .unwrap();
     let stopped = watch::Sender::new(None);
     let sessions = crate::peers::PeerSessions::none();
     let route = Route {

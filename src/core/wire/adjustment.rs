@@ -5,7 +5,7 @@
 
 use super::charge::{parse_charge, parse_cost, parse_hold_id, to_cost, to_hold_id};
 use super::fields::{
-    BadField, epoch, parse_duration, parse_request_id, parse_required_duration, parse_scoped_key,
+    BadField, parse_duration, parse_request_id, parse_required_duration, parse_scoped_key,
     request_id_bytes, to_duration, to_key,
 };
 use super::permit_token::{parse_permit_token, to_permit_token};
@@ -15,26 +15,35 @@ use super::v1::routed_adjustment::Adjustment as Routed;
 use crate::engine::grant::{Epoch, GrantNumber, OwnerGeneration};
 use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::{Adjustment, AdjustmentOutcome, PermitId, Reconcile};
+use crate::engine::scope::MAX_SCOPES;
 use crate::engine::time::LedgerTime;
 
-/// An adjustment on its way from a router to the owner on another node.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct RoutedAdjustment {
-    pub key: ConnectionKey,
-    /// Epoch of the ring by which the router found the owner.
-    pub epoch: Epoch,
-    pub adjustment: Adjustment,
+/// The most adjustments in one message. A frame of answers then stays below two megabytes.
+pub(crate) const MAX_TOGETHER: usize = 48;
+
+// A permit is given back and ended in each of its accounts.
+const _: () = assert!(MAX_TOGETHER >= 2 * (1 + MAX_SCOPES));
+
+/// The message for adjustments of one connection and its scopes. `epoch` is that of the ring by
+/// which the router found their owner.
+pub(crate) fn to_adjustments(
+    epoch: Epoch,
+    all: &[(ConnectionKey, Adjustment)],
+) -> v1::RoutedAdjustment {
+    let mut all = all.iter().map(|(key, adjustment)| to_adjustment(key, adjustment));
+    let first = all.next().unwrap_or_default();
+    v1::RoutedAdjustment { epoch: epoch.0.0, together: all.collect(), ..first }
 }
 
-pub(crate) fn to_adjustment(routed: &RoutedAdjustment) -> v1::RoutedAdjustment {
-    let adjustment = match &routed.adjustment {
+fn to_adjustment(key: &ConnectionKey, adjustment: &Adjustment) -> v1::RoutedAdjustment {
+    let adjustment = match adjustment {
         Adjustment::Penalize(pause) => Routed::Penalize(to_duration(*pause)),
         Adjustment::Pause => Routed::Pause(v1::RoutedEnd {}),
         Adjustment::Resume => Routed::Resume(v1::RoutedEnd {}),
         Adjustment::Reset(()) => Routed::Reset(v1::RoutedEnd {}),
         Adjustment::EndHold(id) => Routed::EndHold(to_hold_id(*id)),
         Adjustment::Renew(id) => Routed::Renew(to_hold_id(*id)),
-        Adjustment::Release(slot) => Routed::Release(to_permit_token(&routed.key, slot)),
+        Adjustment::Release(slot) => Routed::Release(to_permit_token(key, slot)),
         Adjustment::Reconcile(reconcile) => Routed::Reconcile(v1::RoutedReconcile {
             owner_generation: reconcile.permit.owner_generation.get(),
             grant_number: reconcile.permit.grant_number.get(),
@@ -45,19 +54,32 @@ pub(crate) fn to_adjustment(routed: &RoutedAdjustment) -> v1::RoutedAdjustment {
         }),
     };
     v1::RoutedAdjustment {
-        key: Some(to_key(&routed.key)),
-        epoch: routed.epoch.0.0,
+        key: Some(to_key(key)),
         adjustment: Some(adjustment),
+        ..v1::RoutedAdjustment::default()
     }
 }
 
-/// Parses an adjustment.
+/// Parses the adjustments of a message. There is at least one.
 ///
 /// # Errors
 /// Names the first invalid field.
-pub(crate) fn parse_adjustment(
+pub(crate) fn parse_adjustments(
+    mut message: v1::RoutedAdjustment,
+) -> Result<Vec<(ConnectionKey, Adjustment)>, BadField> {
+    let together = std::mem::take(&mut message.together);
+    let all = [message].into_iter().chain(together).map(parse_adjustment);
+    let all: Vec<_> = all.collect::<Result<_, _>>()?;
+    if all.is_sorted_by(|one, next| one.0.without_scope() == next.0.without_scope()) {
+        Ok(all)
+    } else {
+        Err(BadField::new("together", "names another connection: all must be of one"))
+    }
+}
+
+fn parse_adjustment(
     message: v1::RoutedAdjustment,
-) -> Result<RoutedAdjustment, BadField> {
+) -> Result<(ConnectionKey, Adjustment), BadField> {
     let adjustment = match message.adjustment.ok_or_else(|| BadField::missing("adjustment"))? {
         Routed::Penalize(pause) => Adjustment::Penalize(parse_duration("penalize", pause)?),
         Routed::Pause(_) => Adjustment::Pause,
@@ -76,14 +98,16 @@ pub(crate) fn parse_adjustment(
             actual: parse_cost("actual", reconcile.actual)?,
         }),
     };
-    Ok(RoutedAdjustment {
-        key: parse_scoped_key("key", message.key)?,
-        epoch: epoch(message.epoch),
-        adjustment,
-    })
+    Ok((parse_scoped_key("key", message.key)?, adjustment))
 }
 
-pub(crate) fn to_adjusted(adjusted: &AdjustmentOutcome) -> v1::RoutedAdjusted {
+pub(crate) fn to_adjusted(all: &[AdjustmentOutcome]) -> v1::RoutedAdjusted {
+    let mut all = all.iter().map(to_outcome);
+    let outcome = all.next().and_then(|first| first.outcome);
+    v1::RoutedAdjusted { outcome, together: all.collect() }
+}
+
+fn to_outcome(adjusted: &AdjustmentOutcome) -> v1::RoutedAdjusted {
     let outcome = match adjusted {
         AdjustmentOutcome::Paused { until } => Outcome::PausedUntilNanos(until.as_nanos()),
         AdjustmentOutcome::Reconciled { charge, refunded, overage } => {
@@ -112,14 +136,21 @@ pub(crate) fn to_adjusted(adjusted: &AdjustmentOutcome) -> v1::RoutedAdjusted {
         AdjustmentOutcome::Duplicate => Outcome::Known(v1::RoutedEnd {}),
         AdjustmentOutcome::Unknown => Outcome::Unknown(v1::RoutedEnd {}),
     };
-    v1::RoutedAdjusted { outcome: Some(outcome) }
+    v1::RoutedAdjusted { outcome: Some(outcome), together: Vec::new() }
 }
 
-/// Parses the outcome of an adjustment.
+/// Parses the outcomes of adjustments. There is at least one.
 ///
 /// # Errors
 /// Names the first invalid field.
-pub(super) fn parse_adjusted(message: v1::RoutedAdjusted) -> Result<AdjustmentOutcome, BadField> {
+pub(super) fn parse_adjusted(
+    mut message: v1::RoutedAdjusted,
+) -> Result<Vec<AdjustmentOutcome>, BadField> {
+    let together = std::mem::take(&mut message.together);
+    [message].into_iter().chain(together).map(parse_outcome).collect()
+}
+
+fn parse_outcome(message: v1::RoutedAdjusted) -> Result<AdjustmentOutcome, BadField> {
     Ok(match message.outcome.ok_or_else(|| BadField::missing("outcome"))? {
         Outcome::PausedUntilNanos(until) => {
             AdjustmentOutcome::Paused { until: LedgerTime::from_nanos(until) }
@@ -154,6 +185,7 @@ mod tests {
     use crate::engine::cost::Cost;
     use crate::engine::grant::{Charge, RequestId};
     use crate::engine::ledger::Release;
+    use crate::wire::fields::epoch;
 
     #[test]
     fn adjustments_and_their_outcomes_survive_a_round_trip() {
@@ -173,23 +205,21 @@ mod tests {
         let request = RequestId::new(11);
         let release = Adjustment::Release(Release { permit, request, charge, cost: estimate });
         let penalty = Adjustment::Penalize(Duration::from_secs(1));
-        for adjustment in [
+        let key = ConnectionKey::new("a", "b").expect("a key");
+        let mut all = [
             penalty,
             Adjustment::Pause,
             Adjustment::Resume,
             Adjustment::Reset(()),
             Adjustment::Reconcile(reconcile),
             release,
-        ] {
-            let routed = RoutedAdjustment {
-                key: ConnectionKey::new("a", "b").expect("a key"),
-                epoch: epoch(6),
-                adjustment,
-            };
-            assert_eq!(parse_adjustment(to_adjustment(&routed)), Ok(routed));
-        }
+        ]
+        .map(|adjustment| (key.clone(), adjustment));
+        assert_eq!(parse_adjustments(to_adjustments(epoch(6), &all)), Ok(all.to_vec()));
+        all[1].0 = ConnectionKey::new("a", "c").expect("a key");
+        parse_adjustments(to_adjustments(epoch(6), &all)).expect_err("another connection");
         let released = AdjustmentOutcome::Released { request, charge, refunded: estimate };
-        for outcome in [
+        let outcomes = [
             paused,
             AdjustmentOutcome::Resumed,
             AdjustmentOutcome::Reset(()),
@@ -197,14 +227,13 @@ mod tests {
             released,
             AdjustmentOutcome::Duplicate,
             AdjustmentOutcome::Unknown,
-        ] {
-            assert_eq!(parse_adjusted(to_adjusted(&outcome)), Ok(outcome));
-        }
+        ];
+        assert_eq!(parse_adjusted(to_adjusted(&outcomes)), Ok(outcomes.to_vec()));
     }
 
     #[test]
     fn a_missing_field_is_named() {
-        let empty = v1::RoutedAdjustment { key: None, epoch: 1, adjustment: None };
+        let empty = v1::RoutedAdjustment::default();
         assert_eq!(
             parse_adjustment(empty).map_err(|error| error.to_string()),
             Err("adjustment: is not set: it is required".to_owned())
@@ -213,7 +242,8 @@ mod tests {
             delivery: Some(to_duration(Duration::ZERO)),
             ..v1::RoutedReconcile::default()
         });
-        let without = v1::RoutedAdjustment { key: None, epoch: 1, adjustment: Some(reconcile) };
+        let without =
+            v1::RoutedAdjustment { adjustment: Some(reconcile), ..v1::RoutedAdjustment::default() };
         assert_eq!(
             parse_adjustment(without).map_err(|error| error.to_string()),
             Err("estimate: is not set: it is required".to_owned())

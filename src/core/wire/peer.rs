@@ -5,7 +5,7 @@
 
 use std::num::NonZeroU16;
 
-use super::adjustment::{RoutedAdjustment, parse_adjusted, parse_adjustment};
+use super::adjustment::{parse_adjusted, parse_adjustments};
 use super::blocker::{parse_blocker, to_blocker};
 use super::charge::{parse_cost, parse_hold_terms, to_cost, to_hold_terms};
 use super::explanation::{parse_explain_request, parse_explanation};
@@ -27,7 +27,7 @@ use crate::engine::grant::{
 };
 use crate::engine::key::ConnectionKey;
 use crate::engine::label::Label;
-use crate::engine::ledger::AdjustmentOutcome;
+use crate::engine::ledger::{Adjustment, AdjustmentOutcome};
 use crate::engine::rate::{Issuer, Niceness};
 use crate::engine::scope::{ScopeName, Scoping};
 use crate::engine::session::{PatienceLeft, RoutedAcquire, ToOwner};
@@ -38,7 +38,8 @@ use crate::engine::time::{LedgerTime, Timestamp};
 /// A request of a router that needs no slot.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum RoutedControl {
-    Adjust(RoutedAdjustment),
+    /// Adjust a connection and its scopes together.
+    Adjust(Vec<(ConnectionKey, Adjustment)>),
     /// Explain the position of this request in the queue.
     Explain(ConnectionKey, RequestId),
 }
@@ -63,8 +64,8 @@ pub(crate) enum RoutedAnswer {
     Granted(Grant),
     /// The acquire was refused.
     Refused(RoutedRefusal),
-    /// The outcome of an adjustment.
-    Adjusted(AdjustmentOutcome),
+    /// The outcomes of adjustments.
+    Adjusted(Vec<AdjustmentOutcome>),
     /// The position of a request in the queue; `None` if it does not wait there.
     Explained(Option<Explained>),
 }
@@ -115,7 +116,7 @@ pub(crate) fn parse_router_message(
     Ok(match message {
         RouterMessage::Acquire(acquire) => ToOwner::Acquire(parse_acquire(acquire)?),
         RouterMessage::Adjust(adjust) => {
-            ToOwner::Control(RoutedControl::Adjust(parse_adjustment(adjust)?))
+            ToOwner::Control(RoutedControl::Adjust(parse_adjustments(adjust)?))
         }
         RouterMessage::Explain(query) => {
             let (key, request) = parse_explain_request(query)?;

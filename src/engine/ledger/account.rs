@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use super::cold_start::ColdStart;
 use super::command::{Adjustment, ChargeStart, Demand, Reconcile, Release, SlotReturn};
+use super::level::Level;
 use super::outcome::{AdjustmentOutcome, Verdict};
 use super::permits::{End, Permits};
 use super::policies::Policies;
@@ -65,6 +66,14 @@ pub(super) struct Account {
 }
 
 impl Account {
+    /// Takes the rules of the ledger's level. Call it before every change.
+    #[inline]
+    pub(super) fn follow_level(&mut self, level: Level) {
+        if level >= Level::of_progress() {
+            self.limiter.use_newest_rules();
+        }
+    }
+
     /// Charges as much of the demand as all limits have room for, unless the connection is held
     /// back. A policy replaces the limits of the demand.
     pub(super) fn charge(
@@ -110,10 +119,10 @@ impl Account {
             Some(policy) => self.limiter.replace_limits(policy, stamp),
             None => self.limiter.declare_provisionally(limits, stamp)?,
         }
-        if let Some(hold) = hold {
-            self.limiter.pause(hold.until(self.limiter.limits()));
-        }
         calendar.inspect(|calendar| self.limiter.follow(calendar));
+        if let Some(hold) = hold {
+            self.limiter.pause(hold.until(&self.limiter));
+        }
         if self.limiter.lacks_period(stamp) {
             return Err(stamp + RETRY_AFTER_EVENT);
         }
@@ -186,7 +195,7 @@ impl Account {
             self.limiter.replace_limits(policy, stamp);
         }
         if let Some(hold) = hold {
-            self.limiter.pause(hold.until(self.limiter.limits()));
+            self.limiter.pause(hold.until(&self.limiter));
         }
         let leases = self.leases.get_or_insert_default();
         let shares = leases.change(stamp, &mut self.limiter, round, policy.is_some());

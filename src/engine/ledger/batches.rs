@@ -46,6 +46,7 @@ impl Ledger {
             self.note_adjustment(&proposal.key, adjustment);
         }
         let account = self.accounts.get_or_default(&proposal.key);
+        account.follow_level(self.level);
         self.heap_bytes -= account.heap_bytes();
         let verdict = match &proposal.action {
             Action::Slots { returns, starts, demand } => {

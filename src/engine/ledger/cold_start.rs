@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use crate::rate::RateLimit;
+use crate::limiter::Limiter;
 use crate::time::LedgerTime;
 
 /// The longest hold. It covers a window of 7 days with its margins.
@@ -27,13 +27,10 @@ impl ColdStart {
         Self { since, at_most: at_most.min(MAX_HOLD) }
     }
 
-    /// When a connection with these limits may be charged again.
+    /// When a connection with this limiter may be charged again.
     #[must_use]
-    pub fn until(self, limits: impl Iterator<Item = RateLimit>) -> LedgerTime {
-        let counts_for =
-            |limit: RateLimit| limit.charge_ahead_time() + limit.delivery_bound() + limit.span();
-        let longest = limits.map(counts_for).max().unwrap_or_default();
-        self.since + longest.min(self.at_most)
+    pub fn until(self, limiter: &Limiter) -> LedgerTime {
+        limiter.outlasts_loss_at(self.since).min(self.ends_at())
     }
 
     /// When the hold has begun.

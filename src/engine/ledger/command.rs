@@ -214,6 +214,15 @@ pub struct Proposal {
     pub action: Action,
 }
 
+impl Proposal {
+    /// Whether both may adjust one permit, so that no charge must come between them.
+    #[must_use]
+    pub fn is_applied_with(&self, next: &Self) -> bool {
+        matches!((&self.action, &next.action), (Action::Adjust(_), Action::Adjust(_)))
+            && self.key.without_scope() == next.key.without_scope()
+    }
+}
+
 /// The change of a [`Proposal`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]

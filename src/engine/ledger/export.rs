@@ -151,7 +151,7 @@ impl LedgerSnapshot {
     fn pauses(&self, key: &ConnectionKey, account: &Account) -> impl Iterator<Item = StateEntry> {
         let (now, declared) = (self.head.now, self.head.declared.pause(key));
         // The hold of a new cluster is a pause of the limiter, too. The next cluster has its own.
-        let held_until = self.head.hold.map(|hold| hold.until(account.limiter.limits()));
+        let held_until = self.head.hold.map(|hold| hold.until(&account.limiter));
         let others = declared
             .map_or(account.limiter.paused_until(now), |pause| Some(pause.others_until))
             .filter(|until| Some(*until) != held_until);

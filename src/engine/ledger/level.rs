@@ -123,6 +123,14 @@ impl Level {
         Self::of(Format::new(13))
     }
 
+    /// The level from which limiters follow their [newest rules].
+    ///
+    /// [newest rules]: crate::limiter::Limiter::use_newest_rules
+    #[must_use]
+    pub fn of_progress() -> Self {
+        Self::of(Format::new(14))
+    }
+
     /// The first level at which all nodes understand these limits.
     #[must_use]
     #[inline]

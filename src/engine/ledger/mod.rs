@@ -201,6 +201,7 @@ impl Ledger {
         change: impl FnOnce(&mut Limiter) -> T,
     ) -> T {
         let account = self.accounts.get_or_default(key);
+        account.follow_level(self.level);
         self.heap_bytes -= account.heap_bytes();
         self.policies.calendar().inspect(|calendar| account.limiter.follow(calendar));
         let result = change(&mut account.limiter);

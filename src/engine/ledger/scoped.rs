@@ -200,6 +200,7 @@ impl Ledger {
     ) -> T {
         let rules = Rules::of(key, &self.policies, self.hold);
         let account = self.accounts.get_or_default(key);
+        account.follow_level(self.level);
         self.heap_bytes -= account.heap_bytes();
         let result = change(account, rules);
         account.list(key, self.now, &mut self.expiries);

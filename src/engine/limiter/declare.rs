@@ -37,6 +37,7 @@ impl Limiter {
         limits: &Limits,
         now: LedgerTime,
     ) -> Result<(), LedgerTime> {
+        self.end_operators_limits();
         if let Some(issuer) = limits.issuer() {
             self.retire(issuer, limits, now);
         }
@@ -96,6 +97,19 @@ impl Limiter {
         }
     }
 
+    /// Ends the limits of an operator, who has deleted them. They keep their charges for the limits
+    /// that follow.
+    #[inline]
+    pub fn end_operators_limits(&mut self) {
+        if self.entries.iter().any(|entry| entry.is_operators) {
+            let all = std::mem::take(&mut self.entries).into_iter();
+            let (ended, kept): (Vec<_>, Vec<_>) = all.partition(|entry| entry.is_operators);
+            self.entries = kept.into();
+            let replaced = std::mem::take(&mut self.replaced).into_iter().chain(ended);
+            self.replaced = replaced.take(MAX_LIMITS).collect();
+        }
+    }
+
     /// Forgets all charges and holds. Pauses and the leases of allocations stay.
     pub fn reset(&mut self) {
         (self.entries, self.replaced, self.holds) = Default::default();
@@ -113,6 +127,7 @@ impl Limiter {
         for entry in self.all_mut() {
             (entry.declared_at, entry.is_provisional) = (now, false);
         }
+        self.entries.iter_mut().for_each(|entry| entry.is_operators = self.has_newest_rules);
     }
 
     /// Keeps the replaced limits, and those in `former`, that `limits` do not contain, until they
@@ -128,11 +143,52 @@ impl Limiter {
     /// The entry of a limit that is declared at `now`, and may have been replaced before.
     pub(super) fn entry_of(&self, limit: &RateLimit, now: LedgerTime) -> LimitEntry {
         let known = self.all().find(|entry| entry.limit == *limit);
-        let (reserved, state) = known.map_or_else(
-            || (0, self.initial_state(limit, now)),
-            |entry| (entry.reserved, entry.state.clone()),
+        let (reserved, state, counts_since) = known.map_or_else(
+            || (0, self.initial_state(limit, now), self.inherited_since(limit, now)),
+            |entry| (entry.reserved, entry.state.clone(), entry.counts_since),
         );
-        LimitEntry { limit: *limit, declared_at: now, is_provisional: false, reserved, state }
+        let (limit, is_provisional, is_operators) = (*limit, false, false);
+        let declared_at = now;
+        LimitEntry {
+            limit,
+            declared_at,
+            is_provisional,
+            reserved,
+            state,
+            counts_since,
+            is_operators,
+        }
+    }
+
+    /// The limits whose charges a new one takes over.
+    fn predecessors(&self, limit: &RateLimit) -> impl Iterator<Item = &LimitEntry> {
+        let limit = *limit;
+        let same_dimension = move || {
+            let counts = |it: &&LimitEntry| !self.has_newest_rules || !it.limit.is_concurrent();
+            self.all().filter(move |it| it.limit.dimension() == limit.dimension()).filter(counts)
+        };
+        // Such a quota does not know how many of its units are recent, so all of them would count.
+        let is_longer_quota = move |it: &LimitEntry| {
+            it.limit.calendar().is_some() && it.limit.window() > limit.window()
+        };
+        let has_better = self.has_newest_rules && !same_dimension().all(is_longer_quota);
+        // Nor does a bucket, but a window that is as long knows them all.
+        let is_rolling = |it: &RateLimit| it.calendar().is_none() && !it.algorithm().is_bucket();
+        let knows_all = |it: &LimitEntry| is_rolling(&it.limit) && it.limit.span() >= limit.span();
+        let is_known =
+            self.has_newest_rules && is_rolling(&limit) && same_dimension().any(knows_all);
+        same_dimension().filter(move |it| {
+            !(has_better && is_longer_quota(it) || is_known && it.limit.algorithm().is_bucket())
+        })
+    }
+
+    /// The stamp of the first charge that a new limit may take over.
+    fn inherited_since(&self, limit: &RateLimit, now: LedgerTime) -> LedgerTime {
+        if !self.has_newest_rules {
+            return LedgerTime::ZERO;
+        }
+        let since = |it: &LimitEntry| it.counts_since.max(now.saturating_sub(it.limit.span()));
+        self.predecessors(limit).map(since).min().unwrap_or(LedgerTime::END)
     }
 
     /// The state of a new limit. It inherits the charges of the existing limits on the same
@@ -157,11 +213,8 @@ impl Limiter {
             }
         }
         for are_buckets in [false, true] {
-            let same_dimension =
-                self.all().filter(|entry| entry.limit.dimension() == limit.dimension());
-            for existing in
-                same_dimension.filter(|entry| entry.limit.algorithm().is_bucket() == are_buckets)
-            {
+            let is_next = |entry: &&LimitEntry| entry.limit.algorithm().is_bucket() == are_buckets;
+            for existing in self.predecessors(limit).filter(is_next) {
                 state.inherit(limit, &existing.state, now);
             }
         }

@@ -125,6 +125,26 @@ impl Limiter {
         if available_at > now { Availability::NotBefore(available_at) } else { Availability::Ready }
     }
 
+    /// Whether one limit has room for `amount` at `now`, or else when, whatever the pause. The
+    /// amount of a limit on concurrent calls is their number. A limit that does not apply has room.
+    #[must_use]
+    pub fn check_in(
+        &self,
+        limit: &RateLimit,
+        now: LedgerTime,
+        amount: u64,
+        niceness: Niceness,
+    ) -> Availability<LedgerTime> {
+        let Some(entry) = self.entries.iter().find(|entry| entry.limit == *limit) else {
+            return Availability::Ready;
+        };
+        if limit.is_concurrent() {
+            return self.check_places(now, amount.try_into().unwrap_or(usize::MAX), niceness);
+        }
+        let cost = Cost::ZERO.with(limit.dimension(), amount);
+        entry.check(now, entry.needed_by(cost, niceness), self.leased_until())
+    }
+
     /// A lower bound for the time from `start` on at which this request can be charged, whatever the
     /// pause. `None` if it never can.
     ///

@@ -155,9 +155,12 @@ impl Holds {
 
     /// How long a hold usually lasts. Before the first end, the age of the oldest one.
     pub(super) fn usual(&self, now: LedgerTime) -> Duration {
-        let renewed = self.renewed.keys().next().map(|id| id.stamp);
-        let oldest = renewed.into_iter().chain(self.charged.keys().next().copied()).min();
-        self.usual.unwrap_or_else(|| now.saturating_since(oldest.unwrap_or(now)))
+        self.usual.unwrap_or_else(|| {
+            let renewed =
+                self.renewed.iter().find(|(_, lease)| lease.until > now).map(|it| it.0.stamp);
+            let charged = self.charged.iter().find(|(_, it)| it.lease.until > now).map(|it| *it.0);
+            now.saturating_since(renewed.into_iter().chain(charged).fold(now, LedgerTime::min))
+        })
     }
 
     /// The approximate memory use in bytes.

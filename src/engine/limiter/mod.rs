@@ -35,6 +35,7 @@ pub use self::availability::Availability;
 pub use self::bucket::Bucket;
 use self::holds::Holds;
 pub use self::limit_state::LimitState;
+pub use self::places::SHORTEST_WAIT_FOR_PLACE;
 pub use self::quota::Quota;
 pub(crate) use self::reservation::delay_of;
 pub use self::reservation::{MILLION, Reservation, Share};
@@ -67,6 +68,13 @@ struct LimitEntry {
     /// The units that are reserved for leases. The state has a limit of the others.
     reserved: u32,
     state: LimitState<LedgerTimeLine>,
+    /// The stamp of the first charge that the state may count. An earlier charge is not refunded,
+    /// because that would free the room of another one.
+    #[cfg_attr(feature = "serde", serde(default, with = "Since::<14>"))]
+    counts_since: LedgerTime,
+    /// Whether an operator has set the limit. It ends when the operator deletes it.
+    #[cfg_attr(feature = "serde", serde(default, with = "Since::<14>"))]
+    is_operators: bool,
 }
 
 impl LimitEntry {
@@ -103,9 +111,23 @@ pub struct Limiter {
     /// `None` until a call takes a place.
     #[cfg_attr(feature = "serde", serde(with = "Since::<13>"))]
     holds: Option<Box<Holds>>,
+    /// See [`Limiter::use_newest_rules`].
+    #[cfg_attr(feature = "serde", serde(default, with = "Since::<14>"))]
+    has_newest_rules: bool,
 }
 
 impl Limiter {
+    /// Applies the rules that former releases lack, from now on:
+    ///
+    /// - A limit refunds only charges that it has counted, so none from before a reset.
+    /// - The limits of an operator end when they are deleted.
+    /// - A new limit does not take the count of a longer quota if another limit has recent charges.
+    /// - A cold start holds a quota back only until its next period.
+    #[inline]
+    pub const fn use_newest_rules(&mut self) {
+        self.has_newest_rules = true;
+    }
+
     fn all(&self) -> impl Iterator<Item = &LimitEntry> {
         self.entries.iter().chain(&self.replaced)
     }
@@ -177,12 +199,14 @@ impl Limiter {
         for entry in self.all_mut() {
             let amount = entry.charged_amount(cost);
             entry.state.charge(charge.stamp, charge.counted_from(), amount);
+            entry.counts_since = entry.counts_since.min(charge.stamp);
         }
     }
 
     /// Refunds up to `cost` of a charge at `now`. Returns the refunded part.
     pub fn refund(&mut self, now: LedgerTime, charge: Charge, cost: Cost) -> Cost {
-        self.all_mut().fold(Cost::ZERO, |total, entry| {
+        let counting = self.all_mut().filter(|entry| entry.counts_since <= charge.stamp);
+        counting.fold(Cost::ZERO, |total, entry| {
             let amount = entry.charged_amount(cost);
             let refunded = entry.state.refund(now, charge.stamp, charge.counted_from(), amount);
             let dimension = entry.limit.dimension();

@@ -2,11 +2,14 @@
 
 use std::time::Duration;
 
-use super::{LimitState, Limiter};
-use crate::calendar::Calendar;
-use crate::cost::Cost;
+use super::{LimitEntry, LimitState, Limiter};
+use crate::calendar::{Bounds, Calendar};
 use crate::rate::RateLimit;
 use crate::time::LedgerTime;
+
+/// A call this close to the opening of a period may count in it: by its delivery, by the margin of
+/// the clocks, or because a new leader opens a period that is overdue.
+const OVERLAP: Duration = Duration::from_secs(10);
 
 impl Limiter {
     /// Gives each quota the bounds of its period. Call it after limits were declared.
@@ -35,26 +38,48 @@ impl Limiter {
         self.entries.iter().any(|entry| lacks(&entry.state))
     }
 
-    /// The time in which `limit` makes room for `cost`, at an even pace. A quota spreads what is
-    /// left of it, and `charged` units that it counts already, over the time that is left.
+    /// When no charge counts any more that was made by `lost_at`, and that this limiter lacks.
+    #[must_use]
+    pub fn outlasts_loss_at(&self, lost_at: LedgerTime) -> LedgerTime {
+        let until = |entry: &LimitEntry| {
+            let limit = entry.limit;
+            let longest =
+                lost_at + (limit.charge_ahead_time() + limit.delivery_bound() + limit.span());
+            let (LimitState::Quota(quota), true) = (&entry.state, self.has_newest_rules) else {
+                return longest;
+            };
+            // Without bounds, it can't be charged.
+            let Some(Bounds { opened_at, next_at, .. }) = quota.bounds() else { return lost_at };
+            let began_at = opened_at.max(next_at.saturating_sub(limit.span()));
+            if began_at > lost_at + limit.guard() + OVERLAP {
+                lost_at
+            } else {
+                longest.min(next_at)
+            }
+        };
+        self.entries.iter().map(until).max().unwrap_or(lost_at)
+    }
+
+    /// The time in which `limit` makes room for `amount`, at an even pace. A quota spreads what is
+    /// left of it over the time that is left. `recount` corrects these units by charges that are
+    /// made early or late.
     #[must_use]
     pub fn time_for(
         &self,
         limit: &RateLimit,
         now: LedgerTime,
-        cost: Cost,
-        charged: Cost,
+        amount: u64,
+        recount: impl FnOnce(u64) -> u64,
     ) -> Duration {
-        if limit.is_concurrent() {
-            return self.time_per_end(limit, now);
-        }
-        let (amount, count) = (limit.amount_of(cost), limit.request_count().get().into());
+        let count = limit.request_count().get().into();
         let state = self.entries.iter().find(|it| it.limit == *limit).map(|it| &it.state);
         let Some(LimitState::Quota(quota)) = state else {
             return part_of(limit.window(), amount, count);
         };
-        let time_left = quota.next_at(now).map_or(limit.window(), |at| at.saturating_since(now));
-        let left = quota.available(now) + limit.amount_of(charged);
+        let Some(time_left) = quota.next_at(now).map(|at| at.saturating_since(now)) else {
+            return part_of(limit.window(), amount, count);
+        };
+        let left = recount(quota.available(now));
         let left = left.saturating_sub(limit.headroom().reserve.into()).max(1);
         part_of(time_left, amount.min(left), left).saturating_add(part_of(
             limit.window(),

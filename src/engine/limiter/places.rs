@@ -12,7 +12,7 @@ use crate::rate::{Niceness, RateLimit};
 use crate::time::LedgerTime;
 
 /// The shortest wait that is predicted for a place, so that callers who try again do not spin.
-const SHORTEST_WAIT: Duration = Duration::from_millis(100);
+pub const SHORTEST_WAIT_FOR_PLACE: Duration = Duration::from_millis(100);
 
 impl Limiter {
     /// The lease of a new hold: the longest that a limit states. `None` if no limit counts holds.
@@ -90,14 +90,15 @@ impl Limiter {
         let (count, limit) = self.places_for(niceness)?;
         let ahead = u64::try_from(ahead).unwrap_or(u64::MAX);
         let ends = self.held(now).saturating_add(ahead).checked_sub(count)?.saturating_add(1);
-        let wait =
-            self.time_per_end(&limit, now).saturating_mul(ends.try_into().unwrap_or(u32::MAX));
-        Some((now + wait.max(SHORTEST_WAIT), limit))
+        let time_per_end = self.usual_hold(now) / limit.request_count().get();
+        let wait = time_per_end.saturating_mul(ends.try_into().unwrap_or(u32::MAX));
+        Some((now + wait.max(SHORTEST_WAIT_FOR_PLACE), limit))
     }
 
-    /// The usual time from one end of a call to the next, while all places are in use.
-    pub(super) fn time_per_end(&self, limit: &RateLimit, now: LedgerTime) -> Duration {
-        self.holds.as_ref().map_or(Duration::ZERO, |it| it.usual(now)) / limit.request_count().get()
+    /// How long a call usually holds its place.
+    #[must_use]
+    pub fn usual_hold(&self, now: LedgerTime) -> Duration {
+        self.holds.as_ref().map_or(Duration::ZERO, |holds| holds.usual(now))
     }
 
     /// Takes the places of the charge at `stamp`. The caller has checked [`Limiter::free_places`].

@@ -44,6 +44,10 @@ impl<L: TimeLine> Quota<L> {
         (self.bounds, self.since) = (Some(bounds), self.since.max(bounds.opened_at));
     }
 
+    pub(super) const fn bounds(&self) -> Option<Bounds<L>> {
+        self.bounds
+    }
+
     /// When the next period opens. `None` if the bounds are not known, or have passed.
     pub(super) fn next_at(&self, now: Moment<L>) -> Option<Moment<L>> {
         self.bounds.map(|bounds| bounds.next_at).filter(|at| *at > now)

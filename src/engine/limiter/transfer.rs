@@ -144,6 +144,8 @@ impl LimitCharges {
         let (limit, mut state) = (self.limit, LimitState::new(&self.limit));
         state.add_counted(&limit, &self.counted, now);
         LimitEntry {
+            counts_since: LedgerTime::ZERO,
+            is_operators: false,
             limit,
             declared_at: self.latest(now),
             is_provisional: false,

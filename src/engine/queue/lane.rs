@@ -17,7 +17,7 @@ struct LaneEntry {
 
 /// Entries sorted by place. The first entry is never a tombstone.
 #[derive(Debug)]
-pub(super) struct Lane {
+pub(crate) struct Lane {
     entries: VecDeque<LaneEntry>,
     len: usize,
     load: Cost,
@@ -25,34 +25,34 @@ pub(super) struct Lane {
 
 impl Lane {
     /// The number of waiters.
-    pub(super) const fn len(&self) -> usize {
+    pub(crate) const fn len(&self) -> usize {
         self.len
     }
 
     /// The total cost of the waiters.
-    pub(super) const fn load(&self) -> Cost {
+    pub(crate) const fn load(&self) -> Cost {
         self.load
     }
 
     /// The waiter that arrived first.
-    pub(super) fn first(&self) -> Option<SlabIndex> {
+    pub(crate) fn first(&self) -> Option<SlabIndex> {
         self.entries.front().and_then(|entry| entry.waiter)
     }
 
     /// All waiters in order of arrival.
-    pub(super) fn iter(&self) -> impl DoubleEndedIterator<Item = SlabIndex> + '_ {
+    pub(crate) fn iter(&self) -> impl DoubleEndedIterator<Item = SlabIndex> + '_ {
         self.entries.iter().filter_map(|entry| entry.waiter)
     }
 
     /// All waiters before this place, in order. `None` if that is all of them.
-    pub(super) fn before(&self, place: Place) -> Option<impl Iterator<Item = SlabIndex> + '_> {
+    pub(crate) fn before(&self, place: Place) -> Option<impl Iterator<Item = SlabIndex> + '_> {
         self.entries.back().filter(|last| last.place >= place)?;
         let before = self.entries.iter().take_while(move |entry| entry.place < place);
         Some(before.filter_map(|entry| entry.waiter))
     }
 
     /// Inserts a waiter at its place, behind others that have the same.
-    pub(super) fn insert(&mut self, place: Place, waiter: SlabIndex, cost: Cost) {
+    pub(crate) fn insert(&mut self, place: Place, waiter: SlabIndex, cost: Cost) {
         self.len += 1;
         self.load = self.load + cost;
         let entry = LaneEntry { place, waiter: Some(waiter) };
@@ -71,21 +71,21 @@ impl Lane {
     }
 
     /// Whether a waiter that has this place is in this lane.
-    pub(super) fn contains(&self, place: Place, index: SlabIndex) -> bool {
+    pub(crate) fn contains(&self, place: Place, index: SlabIndex) -> bool {
         let first = self.entries.partition_point(|entry| entry.place < place);
         let mut same = self.entries.range(first..).take_while(|entry| entry.place == place);
         same.any(|entry| entry.waiter == Some(index))
     }
 
     /// Removes the first waiter, which has this cost.
-    pub(super) fn pop_first(&mut self, cost: Cost) {
+    pub(crate) fn pop_first(&mut self, cost: Cost) {
         if self.entries.pop_front().is_some() {
             self.after_removal(cost);
         }
     }
 
     /// Removes a waiter that has this place and cost. Returns whether it was in this lane.
-    pub(super) fn remove(&mut self, place: Place, index: SlabIndex, cost: Cost) -> bool {
+    pub(crate) fn remove(&mut self, place: Place, index: SlabIndex, cost: Cost) -> bool {
         let first = self.entries.partition_point(|entry| entry.place < place);
         let mut same = self.entries.range_mut(first..).take_while(|entry| entry.place == place);
         let waiter = same.find_map(|entry| entry.waiter.take_if(|other| *other == index));
@@ -109,7 +109,7 @@ impl Lane {
 
     /// The number of entries, including tombstones.
     #[cfg(test)]
-    pub(super) fn entry_count(&self) -> usize {
+    pub(crate) fn entry_count(&self) -> usize {
         self.entries.len()
     }
 }

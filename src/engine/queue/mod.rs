@@ -24,7 +24,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use self::changes::Changes;
-use self::lane::Lane;
+pub(crate) use self::lane::Lane;
 pub use self::place::Place;
 pub use self::renumbering::Renumbering;
 use self::requests::Requests;
@@ -338,10 +338,10 @@ impl<T> Queue<T> {
         self.expiries.first().map(|&(at, _)| at)
     }
 
-    /// Removes and returns one waiter whose time has ended.
-    pub fn pop_expired(&mut self, now: Timestamp) -> Option<Waiter<T>> {
-        let &(at, request) = self.expiries.first()?;
-        if at > now { None } else { self.remove(request) }
+    /// A waiter whose time has ended.
+    #[must_use]
+    pub fn expired(&self, now: Timestamp) -> Option<RequestId> {
+        self.expiries.first().filter(|(at, _)| *at <= now).map(|(_, request)| *request)
     }
 
     /// Removes every waiter for which `leaves` returns `true`, suspended or not. Returns them in

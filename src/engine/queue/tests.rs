@@ -235,7 +235,13 @@ fn suspended_waiters_can_be_removed_expired_and_drained() {
     };
     queue.insert(expiring);
     queue.suspend_while(|first| first.reply == 8);
-    assert_eq!(queue.pop_expired(Timestamp::from_nanos(7)).map(|waiter| waiter.reply), Some(8));
+    assert_eq!(
+        queue
+            .expired(Timestamp::from_nanos(7))
+            .and_then(|it| queue.remove(it))
+            .map(|waiter| waiter.reply),
+        Some(8)
+    );
     let all: Vec<u128> = queue.drain_where(|_| true).iter().map(|waiter| waiter.reply).collect();
     assert_eq!(all, [4, 5, 6]);
     assert!(queue.is_empty() && !queue.has_suspended());

@@ -17,7 +17,7 @@ use crate::ledger::Policies;
 use crate::throttle::{Effect, Now, RecentGrants, Throttle};
 use crate::time::{LedgerTime, Timestamp};
 
-/// The most deferred requests that a shard knows, over all connections: about 40 MB. Further ones
+/// The most deferred requests that a shard knows, over all connections: about 70 MB. Further ones
 /// get their tickets, but estimates do not count them.
 const MAX_DEFERRED: usize = 250_000;
 
@@ -102,7 +102,7 @@ impl<T> LoadedConnection<T> {
         }
         self.policies_at = policies.changed_at();
         self.throttle.set_calendar(policies.calendar());
-        self.throttle.follow_scope_policies(key, policies);
+        self.throttle.follow_scope_policies(now, key, policies);
         let policy = policies.effective_limits(key).map(|(_, limits)| limits);
         if self.throttle.policy() != policy {
             self.throttle.set_policy(now, policy.cloned(), effects);
@@ -182,6 +182,7 @@ impl<T> Connections<T> {
     #[inline]
     pub(super) fn change<R>(
         &mut self,
+        now: Now,
         key: &ConnectionKey,
         change: impl FnOnce(&mut LoadedConnection<T>) -> R,
     ) -> Option<R> {
@@ -193,8 +194,8 @@ impl<T> Connections<T> {
         let throttle = &mut connection.throttle;
         self.waiters += throttle.queue().len();
         self.scopes += throttle.scope_count();
-        throttle
-            .forget_deferred((self.deferred + throttle.deferred()).saturating_sub(MAX_DEFERRED));
+        let excess = (self.deferred + throttle.deferred()).saturating_sub(MAX_DEFERRED);
+        throttle.forget_deferred(now, excess);
         self.deferred += throttle.deferred();
         Some(result)
     }
@@ -331,7 +332,7 @@ mod tests {
             ticket: None,
             reply: is_present,
         };
-        connections.change(&key, |connection| {
+        connections.change(NOW, &key, |connection| {
             let throttle = connection.throttle_mut();
             throttle.acquire(NOW, acquire(false), config, &mut sequence, &mut effects);
             throttle.poll(NOW, Duration::ZERO, &mut sequence, &mut effects, |reply, _| *reply);

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::grant::{Charge, Epoch, Grant, GrantNumber, RequestId};
+use crate::hold::HoldId;
 use crate::key::ConnectionKey;
 use crate::ledger::{Policies, Proposal, Verdict};
 use crate::limiter::Limiter;
@@ -73,6 +74,14 @@ pub enum Effect<T> {
         reply: T,
         /// The maximum.
         max_keys: usize,
+    },
+    /// End this hold at the owner of its connection. Its slot was not used, and this shard can't
+    /// return it.
+    EndHold {
+        /// The connection or the scope in which it has a place.
+        key: ConnectionKey,
+        /// The hold.
+        id: HoldId,
     },
     /// Report that callers declare different limits for this connection.
     LimitsDiffer {

@@ -1,5 +1,7 @@
 //! Questions about a shard. They change nothing.
 
+use std::ops::Range;
+
 use super::{
     ConnectionReport, MAX_AT_ONCE, QueuePage, QueueReport, ReplyChannel, Shard, Utilization, report,
 };
@@ -8,7 +10,8 @@ use crate::key::ConnectionKey;
 use crate::ledger::ColdStart;
 use crate::queue::Queue;
 use crate::throttle::Explained;
-use crate::time::Timestamp;
+use crate::ticket::Ticket;
+use crate::time::{LedgerTime, Timestamp};
 
 impl<T: ReplyChannel> Shard<T> {
     /// Explains what a waiting request waits for; `None` if it does not wait here.
@@ -37,6 +40,12 @@ impl<T: ReplyChannel> Shard<T> {
         let ahead = throttle.queue().cost_ahead_of(waiter);
         let cause = throttle.cause(now, (index, waiter), ahead, cold_start);
         Some(Explained { cause: Some(cause), ..self.explain(local, key, request)? })
+    }
+
+    /// When the holder of a ticket keeps its room; `None` if it is not known here.
+    #[must_use]
+    pub fn expected(&self, key: &ConnectionKey, ticket: &Ticket) -> Option<Range<LedgerTime>> {
+        self.connections.get(key)?.throttle().expected(ticket)
     }
 
     /// A page of a connection's queue; `None` if the connection is not in memory.

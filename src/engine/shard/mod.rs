@@ -207,10 +207,12 @@ impl<T: ReplyChannel> Shard<T> {
         // A spare slot was charged before its request arrived.
         let since = grant.proposed_at.max(grant.arrived_at);
         self.slowest.observe(local, local.saturating_since(since));
-        if grant.owner_generation == self.sequence.owner_generation()
+        let scoping = acquire.terms.scoping.as_ref();
+        let is_own = grant.owner_generation == self.sequence.owner_generation()
             && self.load_if_owned(now, key, view)
-            && self.load_scopes(now, key, acquire.terms.scoping.as_ref(), view)
-        {
+            && self.load_scopes(now, key, scoping, view);
+        self.end_hold_unless(is_own, key, (grant, scoping));
+        if is_own {
             self.update(now, key, |throttle, sequence, throttle_effects| {
                 throttle.requeue(now, grant, acquire, sequence, throttle_effects)
             });
@@ -234,9 +236,23 @@ impl<T: ReplyChannel> Shard<T> {
     ) {
         let now = self.ledger_clock.now(local);
         // The connection may have left memory since the grant.
-        self.load_if_owned(now, key, view);
-        self.load_scopes(now, key, scoping, view);
+        let is_loaded =
+            self.load_if_owned(now, key, view) && self.load_scopes(now, key, scoping, view);
+        let is_own = is_loaded && grant.owner_generation == self.sequence.owner_generation();
+        self.end_hold_unless(is_own, key, (grant, scoping));
         self.update(now, key, |throttle, _, _| throttle.give_back(now, request, grant, scoping));
+    }
+
+    /// Ends the hold of an unused slot, unless the slot is this shard's own, which returns it.
+    fn end_hold_unless(
+        &mut self,
+        is_own: bool,
+        key: &ConnectionKey,
+        (grant, scoping): (&Grant, Option<&Scoping>),
+    ) {
+        if !is_own {
+            grant.holds(key, scoping).for_each(|(key, id)| self.outbox.end_hold(key, id));
+        }
     }
 
     /// Records that calls have started. It is faster if calls of one connection are adjacent.
@@ -244,7 +260,7 @@ impl<T: ReplyChannel> Shard<T> {
         let now = self.ledger_clock.now(local);
         for calls in calls.chunk_by(|one, next| one.key == next.key) {
             let Some(key) = calls.first().map(|call| &call.key) else { continue };
-            let may_propose = self.connections.change(key, |connection| {
+            let may_propose = self.connections.change(now, key, |connection| {
                 let throttle = connection.throttle_mut();
                 let (guard, mut has_changed) = (throttle.limiter().guard(), false);
                 for &StartedCall { charge, grant_number, age, duration, .. } in calls {
@@ -271,12 +287,27 @@ impl<T: ReplyChannel> Shard<T> {
         (stamp, adjusted): (LedgerTime, AdjustmentOutcome),
         view: &impl NodeView,
     ) {
-        if let AdjustmentOutcome::Released { request, charge, .. } = adjusted
-            && let Some(grants) = self.connections.recent_grants(&key)
-        {
-            grants.mark_returned(request, charge);
+        self.adjusted_together(local, &[(key, stamp, adjusted)], view);
+    }
+
+    /// Applies adjustments of one connection and its scopes, and only then looks for room. So no
+    /// request gets the place of a permit in one account while the permit still has another.
+    pub fn adjusted_together(
+        &mut self,
+        local: Timestamp,
+        all: &[(ConnectionKey, LedgerTime, AdjustmentOutcome)],
+        view: &impl NodeView,
+    ) {
+        for (key, _, adjusted) in all {
+            if let &AdjustmentOutcome::Released { request, charge, .. } = adjusted
+                && let Some(grants) = self.connections.recent_grants(&key.without_scope())
+            {
+                grants.mark_returned(request, charge);
+            }
         }
-        self.apply_change(local, key, LimiterChange::Adjusted(stamp, adjusted), view);
+        let changes =
+            all.iter().map(|(key, stamp, it)| (key, LimiterChange::Adjusted(*stamp, *it)));
+        self.apply_changes(local, changes, view);
     }
 
     /// Leaves room for leases, as the ledger has done at a stamp.
@@ -287,7 +318,8 @@ impl<T: ReplyChannel> Shard<T> {
         (stamp, reservation): (LedgerTime, Option<Reservation>),
         view: &impl NodeView,
     ) {
-        self.apply_change(local, key, LimiterChange::Reserved(stamp, reservation), view);
+        let change = LimiterChange::Reserved(stamp, reservation);
+        self.apply_changes(local, [(&key, change)].into_iter(), view);
     }
 
     /// Switches to the newest policies. Connections with waiting requests follow in a sweep, the
@@ -413,7 +445,7 @@ impl<T: ReplyChannel> Shard<T> {
             let load = |it: &mut LoadedConnection<T>| {
                 self.loader.load_scopes(now, key, scoping, it.throttle_mut(), view)
             };
-            self.connections.change(key, load) == Some(true)
+            self.connections.change(now, key, load) == Some(true)
         })
     }
 
@@ -424,32 +456,34 @@ impl<T: ReplyChannel> Shard<T> {
             || (self.owns(now, key, view) && self.load(now, key, view))
     }
 
-    /// The change counts once, whether or not this node has applied its entry yet.
-    fn apply_change(
+    /// Changes one connection and its scopes. Each change counts once, whether or not this node has
+    /// applied its entry yet.
+    fn apply_changes<'a>(
         &mut self,
         local: Timestamp,
-        key: ConnectionKey,
-        change: LimiterChange,
+        changes: impl Iterator<Item = (&'a ConnectionKey, LimiterChange)>,
         view: &impl NodeView,
     ) {
         let applied = view.newest_stamp().0;
         self.loader.forget_applied(applied);
-        let (connection, scope) = (key.without_scope(), key.scope_name());
-        let copied_at = self.connections.get(&connection).and_then(|loaded| match &scope {
-            Some(scope) => loaded.throttle().scope_copied_at(scope),
-            None => Some(loaded.copied_at()),
-        });
-        match copied_at {
-            Some(copied_at) if change.is_after(copied_at) => {
-                let now = self.ledger_clock.now(local);
-                self.update(now, &connection, |throttle, _, _| {
-                    change.apply_to(throttle, scope.as_ref())
-                });
+        let mut missing = Vec::new();
+        for (key, change) in changes {
+            let loaded = self.connections.get(&key.without_scope());
+            let copied_at = loaded.and_then(|loaded| match key.scope_name() {
+                Some(scope) => loaded.throttle().scope_copied_at(&scope),
+                None => Some(loaded.copied_at()),
+            });
+            match copied_at {
+                Some(copied_at) if change.is_after(copied_at) => missing.push((key, change)),
+                // The limiter was copied from a ledger that includes the change.
+                Some(_) => {}
+                None => self.loader.keep(key.clone(), change, applied),
             }
-            // The limiter was copied from a ledger that includes the change.
-            Some(_) => {}
-            None => self.loader.keep(key, change, applied),
         }
+        let Some(connection) = missing.first().map(|(key, _)| key.without_scope()) else { return };
+        self.update(self.ledger_clock.now(local), &connection, |throttle, _, _| {
+            missing.iter().for_each(|(key, it)| it.apply_to(throttle, key.scope_name().as_ref()));
+        });
     }
 
     /// Hands over the next connections that have moved, and repeats proposals that the old ring
@@ -513,7 +547,7 @@ impl<T: ReplyChannel> Shard<T> {
     ) -> bool {
         // The ledger refuses proposals by an outdated ring. The new ring will arrive soon.
         let (epoch, is_current) = (self.ownership.epoch(), self.ownership.is_current());
-        let is_leaving = self.connections.change(key, |connection| {
+        let is_leaving = self.connections.change(now, key, |connection| {
             if connection.follow_ring(key, &self.ownership) {
                 self.moves.found_one();
             }
@@ -537,6 +571,12 @@ impl<T: ReplyChannel> Shard<T> {
             None => return false,
             Some(true) => {
                 self.report_moved();
+                let leaving = self.connections.get(key).map(LoadedConnection::throttle);
+                let leaving = leaving.filter(|throttle| !throttle.has_proposal_in_flight());
+                for (scope, id) in leaving.into_iter().flat_map(Throttle::unreturned_holds) {
+                    self.outbox
+                        .end_hold(scope.map_or_else(|| key.clone(), |it| key.with_scope(it)), id);
+                }
                 if let Some(rest) = self.connections.hand_over(key, self.outbox.of_throttle()) {
                     self.departures.add(key, rest);
                 }

@@ -1,6 +1,8 @@
 //! The effects of a shard, until its caller takes them.
 
 use super::Effect;
+use crate::fault::Fault;
+use crate::hold::HoldId;
 use crate::key::ConnectionKey;
 use crate::throttle::{self, Refusal};
 
@@ -20,6 +22,12 @@ impl<T> Outbox<T> {
     #[inline]
     pub(super) fn push(&mut self, effect: Effect<T>) {
         self.effects.push(effect);
+    }
+
+    pub(super) fn end_hold(&mut self, key: ConnectionKey, id: HoldId) {
+        if !Fault::PlaceStrandedOnMove.is_planted() {
+            self.push(Effect::EndHold { key, id });
+        }
     }
 
     /// Where a throttle puts its effects. Call [`Outbox::forward`] before the next one does.

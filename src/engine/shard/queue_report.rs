@@ -67,7 +67,7 @@ impl QueueReport {
             Availability::NotBefore(at) => at,
             Availability::Never => LedgerTime::END,
         };
-        let cold_until = cold_start.map(|it| it.until(limiter.limits()));
+        let cold_until = cold_start.map(|it| it.until(limiter));
         let at = room_at.max(cold_until.max(limiter.paused_until(now)).unwrap_or(now));
         Self {
             next_slot: (at < LedgerTime::END).then(|| at.saturating_since(now)),

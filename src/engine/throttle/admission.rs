@@ -6,9 +6,11 @@
 use std::num::NonZeroU64;
 use std::time::Duration;
 
+use super::deferral::redeem;
+use super::forecast::Wish;
+use super::lanes::Lanes;
 use super::line::Line;
 use super::recent_grants::{PriorGrant, RecentGrants, SlotState};
-use super::scoped::{Scoped, Wish};
 use super::supply::Supply;
 use super::{Acquire, Effect, Now, Patience, Refusal, ThrottleConfig};
 use crate::fault::Fault;
@@ -29,7 +31,7 @@ pub(super) struct Admission<'a, T> {
 }
 
 impl<T> Admission<'_, T> {
-    /// Queues a request, defers it, or refuses it.
+    /// Queues a request, or refuses it.
     #[inline]
     pub(super) fn acquire(&mut self, acquire: Acquire<T>, config: ThrottleConfig) {
         let now = self.now;
@@ -62,7 +64,7 @@ impl<T> Admission<'_, T> {
         if let Some(scoping) =
             acquire.terms.scoping.as_ref().filter(|_| acquire.patience != Patience::Never)
         {
-            self.line.use_scopes(self.supply).declare(now, scoping);
+            self.line.use_lanes(self.supply).declare(now, scoping);
         }
         let waited = acquire.waited;
         if !waited.is_zero() && old_position.is_none() {
@@ -71,29 +73,20 @@ impl<T> Admission<'_, T> {
         let requeued_at = self.sequence.next_arrival();
         let (arrival, arrived_at) =
             old_position.unwrap_or((requeued_at, now.local.saturating_sub(waited)));
-        let was_due = acquire.ticket.as_ref().map(|ticket| ticket.due);
         let mut waiter = acquire.into_waiter(arrived_at, arrival, requeued_at, self.sequence);
         if !waited.is_zero() && old_position.is_none() {
             self.return_after_pause(&mut waiter, waited);
         }
-        if matches!(waiter.patience, Patience::Defer(_)) {
-            self.line.count_calls_for_places(self.supply);
-        }
-        let max_waiters = config.max_waiters;
-        if let Err((reply, refusal)) =
-            self.line.queue_or_defer(now, waiter, was_due, max_waiters, self.supply, self.sequence)
-        {
-            self.refuse(reply, refusal);
-        }
+        self.line.admit(now, waiter, self.supply);
     }
 
     /// Gives a call that the platform has refused, and that has paused its scope, its place by its
     /// age. A failover grace would do the same, but hold up the other scopes.
     fn return_after_pause(&self, waiter: &mut Waiter<T>, waited: Duration) {
-        if let Some((scoped, scoping)) = self.line.scoped().zip(waiter.terms.scoping.as_ref())
+        if let Some((lanes, scoping)) = self.line.lanes().zip(waiter.terms.scoping.as_ref())
             && waiter.since.is_none()
             && self.line.grace_ends_at().is_none()
-            && scoped.was_paused(self.now, scoping)
+            && lanes.was_paused(self.now, scoping)
         {
             let since = NonZeroU64::new(self.now.ledger.saturating_sub(waited).as_nanos());
             (waiter.arrival, waiter.since) = (ArrivalNumber::NONE, since.or(Some(NonZeroU64::MIN)));
@@ -109,15 +102,12 @@ impl<T> Admission<'_, T> {
         if let Err(refusal) = self.recent_grants.reclaim(&acquire) {
             return self.refuse(acquire.reply, refusal);
         }
-        if let Some(scoping) = &acquire.terms.scoping
-            && let Err(refusal) = self.line.use_scopes(self.supply).state_order(self.now, scoping)
-        {
-            return self.refuse(acquire.reply, refusal);
+        if acquire.terms.scoping.is_some() {
+            self.line.use_lanes(self.supply);
         }
         if acquire.patience == Patience::Never {
-            let forecast = self.line.forecast(self.now, self.supply);
-            let refusal =
-                forecast.not_now(forecast.outlook(Wish::of_acquire(&acquire, Place::LAST)));
+            let wish = Wish::new(&acquire.terms, Place::LAST);
+            let refusal = self.line.forecast(self.now, self.supply).not_now(wish);
             return self.refuse(acquire.reply, refusal);
         }
         let requeued_at = self.sequence.next_arrival();
@@ -156,18 +146,17 @@ impl<T> Admission<'_, T> {
     fn admit(&mut self, acquire: &Acquire<T>, config: ThrottleConfig) -> Result<(), Refusal> {
         let now = self.now;
         if acquire.terms.scoping.is_some() {
-            self.line.use_scopes(self.supply).admit(now, acquire, config)?;
+            self.line.use_lanes(self.supply).admit(now, acquire, config)?;
         }
         // The bound counts for each tenant, so that one of them can't lock out the others.
-        let of_tenant = |scoped: &Scoped| scoped.waiters_like(acquire.terms.scoping.as_ref());
+        let of_tenant = |lanes: &Lanes| lanes.waiters_like(acquire.terms.scoping.as_ref());
         if self.line.queue().len() >= config.max_waiters
-            && self.line.scoped().is_none_or(|scoped| of_tenant(scoped) >= config.max_waiters)
+            && self.line.lanes().is_none_or(|lanes| of_tenant(lanes) >= config.max_waiters)
         {
             return Err(Refusal::QueueFull { max_waiters: config.max_waiters });
         }
-        self.line.deferrals_mut().forget_late(now, self.supply.limiter());
         let place = match &acquire.ticket {
-            Some(ticket) => self.line.deferrals_mut().redeem(now, ticket, self.sequence)?,
+            Some(ticket) => redeem(now, ticket, self.sequence)?,
             None => Place::LAST,
         };
         // Limits set by an operator replace those that callers state.
@@ -227,11 +216,16 @@ impl<T> Admission<'_, T> {
         acquire: &Acquire<T>,
     ) -> Result<(), Refusal> {
         let forecast = self.line.forecast(self.now, self.supply);
-        let outlook = forecast.outlook(Wish::of_acquire(acquire, place));
-        if forecast.earliest_by(&outlook) <= latest.unwrap_or(forecast.opens_at) {
+        let wish = Wish::new(&acquire.terms, place);
+        // Lanes answer a try in this step, unless they wait for a verdict or for other waiters.
+        let is_tried = latest.is_none()
+            && forecast.lanes.is_some()
+            && forecast.opens_at == self.now.local
+            && !self.supply.has_proposal_in_flight();
+        if is_tried || forecast.may_be_served_by(wish, latest.unwrap_or(forecast.opens_at)) {
             return Ok(());
         }
-        Err(forecast.not_now(outlook))
+        Err(forecast.not_now(wish))
     }
 
     #[inline]

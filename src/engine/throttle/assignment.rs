@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use super::in_flight::{ChargedSlots, InFlight};
+use super::lanes::{Lanes, Step};
 use super::line::Line;
 use super::supply::Supply;
 use super::{Effect, Now, RecentGrants};
@@ -13,7 +14,7 @@ use crate::ledger::Demand;
 use crate::queue::Waiter;
 use crate::rate::Niceness;
 use crate::terms::Terms;
-use crate::time::Timestamp;
+use crate::time::{LedgerTime, Timestamp};
 
 /// Hands out slots at one moment, with the parts of their connection that it borrows.
 pub(super) struct Assignment<'a, T> {
@@ -36,8 +37,7 @@ impl<T> Assignment<'_, T> {
         let (charge, first_effect) = (slots.charge, self.effects.len());
         if slots.are_fresh(self.now) {
             while let Some(waiter) = self.next_recipient(&slots, is_present) {
-                slots.cost = slots.cost - waiter.terms.cost;
-                let granted = self.grant(&slots, waiter);
+                let granted = self.grant(&mut slots, waiter, LedgerTime::ZERO);
                 self.effects.push(granted);
             }
         }
@@ -47,22 +47,25 @@ impl<T> Assignment<'_, T> {
         self.supply.keep_or_return(self.now, slots);
     }
 
-    /// As [`Assignment::assign`], at a connection with scopes or tenants. Its slots are no spares.
-    pub(super) fn assign_scoped(
+    /// As [`Assignment::assign`], at a connection with lanes. Its slots are no spares.
+    pub(super) fn assign_in_lanes(
         &mut self,
         mut slots: ChargedSlots,
         is_present: &impl Fn(&T, Duration) -> bool,
     ) {
-        let (now, charge, first_effect) = (self.now, slots.charge, self.effects.len());
-        let Some((scoped, queue, _)) = self.line.scoped_parts() else { return };
-        let margins = scoped.margins(now);
+        let (now, charge) = (self.now, slots.charge);
+        let Some((lanes, queue)) = self.line.lanes_and_queue() else { return };
+        let (margins, mirror) = (lanes.margins(now, charge), self.supply.mirror_mut());
+        let mut step = Step { now, slowest: Duration::ZERO, queue, mirror, effects: self.effects };
         let recipients = if slots.are_fresh(now) {
-            scoped.recipients(now, queue, (&mut slots, self.supply.mirror()), is_present)
+            lanes.recipients(&mut step, &slots, is_present)
         } else {
             Vec::new()
         };
+        let first_effect = self.effects.len();
         for waiter in recipients {
-            let mut granted = self.grant(&slots, waiter);
+            let mut granted = self.grant(&mut slots, waiter, margins.counts_until);
+            slots.places.iter_mut().for_each(|places| places.count -= 1);
             if let Effect::Grant { grant, scoping, .. } = &mut granted {
                 grant.hold = margins.hold_of(slots.places, scoping.as_ref());
             }
@@ -72,7 +75,8 @@ impl<T> Assignment<'_, T> {
         let mirror = self.supply.mirror_mut();
         let own = (!mirror.is_lightly_used(now.ledger)).then(|| mirror.limiter().report_within());
         let report_within = own.into_iter().chain(margins.report_within).min();
-        let others_wait = self.line.deferrals().is_in_use() || !self.line.queue().is_empty();
+        let others_wait =
+            self.line.lanes().is_some_and(Lanes::has_deferred) || !self.line.queue().is_empty();
         let (mut first, mut count) = (None, 0);
         for effect in self.effects.iter_mut().skip(first_effect) {
             let Effect::Grant { grant, .. } = effect else { continue };
@@ -82,11 +86,11 @@ impl<T> Assignment<'_, T> {
                 (grant.start_report, grant.report_within) = (start_report(others_wait), within);
             }
         }
-        if let Some((first, scoped)) =
-            first.filter(|_| report_within.is_some()).zip(self.line.scoped_mut())
+        if let Some((first, lanes)) =
+            first.filter(|_| report_within.is_some()).zip(self.line.lanes_mut())
         {
             self.supply.await_starts(charge, first, count);
-            scoped.await_starts(charge, margins);
+            lanes.await_starts(charge, margins);
         }
     }
 
@@ -130,22 +134,26 @@ impl<T> Assignment<'_, T> {
         })
     }
 
-    fn grant(&mut self, slots: &ChargedSlots, waiter: Waiter<T>) -> Effect<T> {
-        let (now, &ChargedSlots { proposed_at, charge, .. }) = (self.now, slots);
+    /// Takes the cost of a waiter from the slots. Its id is remembered at least until `until`.
+    fn grant(
+        &mut self,
+        slots: &mut ChargedSlots,
+        waiter: Waiter<T>,
+        until: LedgerTime,
+    ) -> Effect<T> {
+        let (now, ChargedSlots { proposed_at, charge, .. }) = (self.now, &*slots);
+        let (proposed_at, charge) = (*proposed_at, *charge);
         let grant_number = self.sequence.next_grant();
         self.supply.count_grant(now, waiter.terms.cost, &waiter.terms.limits);
-        let limiter = self.supply.limiter();
         if slots.class > Niceness::URGENT {
-            self.line.pace_mut().count(
-                limiter,
-                now.ledger,
-                (waiter.terms.cost, waiter.terms.cost),
-                waiter.terms.niceness,
-            );
+            let (costs, niceness) = ((waiter.terms.cost, slots.cost), waiter.terms.niceness);
+            self.supply.mirror_mut().count_pace(now.ledger, charge, costs, niceness);
         }
+        slots.cost = slots.cost - waiter.terms.cost;
+        let limiter = self.supply.limiter();
         if waiter.terms.retryable {
             // The limiter may expire within less than a window if a bucket has drained.
-            let expires_at = limiter.expires_at().max(limiter.counts_until(charge));
+            let expires_at = limiter.expires_at().max(limiter.counts_until(charge)).max(until);
             self.recent_grants.insert(&waiter, charge, grant_number, expires_at);
         }
         let Waiter {
@@ -190,8 +198,8 @@ impl<T> Assignment<'_, T> {
         self.supply.await_starts(charge, *first, granted.len());
         let (queue, mirror) = (self.line.queue(), self.supply.mirror_mut());
         let next = queue.first().map(|first| first.terms.niceness).unwrap_or_default();
-        let others_wait = self.line.deferrals().is_in_use()
-            || (!queue.is_empty() && !queue.load().fits_in(mirror.available_for(now.ledger, next)));
+        let others_wait =
+            !queue.is_empty() && !queue.load().fits_in(mirror.available_for(now.ledger, next));
         let report_within = mirror.limiter().report_within();
         let start_report = start_report(others_wait);
         for effect in granted {

@@ -3,9 +3,9 @@
 use std::fmt;
 use std::time::Duration;
 
-use super::forecast::Forecast;
+use super::forecast::{Forecast, Stage, Wish};
+use super::lanes::CONNECTION;
 use super::mirror::Mirror;
-use super::pace::Pace;
 use crate::cost::Cost;
 use crate::headroom::Headroom;
 use crate::ledger::ColdStart;
@@ -75,9 +75,9 @@ impl Cause {
         Self { kind, scope: None, limit: None, left: None }
     }
 
-    /// What holds a request at a connection or a scope with this mirror and pace.
-    pub(super) fn at(
-        (mirror, pace): (&Mirror, &Pace),
+    /// What holds a request at a connection or a scope with this mirror.
+    fn at(
+        mirror: &Mirror,
         (now, cold_start): (LedgerTime, Option<ColdStart>),
         niceness: Niceness,
         cost: Cost,
@@ -88,7 +88,7 @@ impl Cause {
             ..Self::of(kind)
         };
         // The ledger enforces a cold-start hold as a pause, which a mirror may have copied.
-        let cold_until = cold_start.map(|it| it.until(limiter.limits())).filter(|end| *end > now);
+        let cold_until = cold_start.map(|it| it.until(limiter)).filter(|end| *end > now);
         if let Some(end) = limiter.paused_until(now).filter(|end| Some(*end) > cold_until) {
             return until(CauseKind::Pause, end);
         }
@@ -97,10 +97,7 @@ impl Cause {
         }
         let by = |kind, limit| Self { limit: Some(limit), ..Self::of(kind) };
         let full = |niceness| limiter.blocking_limit_for(now, cost, niceness);
-        let pacing = || {
-            let turn = pace.turn(limiter, now, &|_| Cost::ZERO, niceness);
-            turn.filter(|(at, _)| *at > now).map(|(_, limit)| by(CauseKind::Pace, limit))
-        };
+        let pacing = || mirror.pacing_limit(now, niceness).map(|limit| by(CauseKind::Pace, limit));
         (full(Niceness::URGENT).map(|limit| by(CauseKind::Limit, limit)))
             .or_else(|| full(niceness).map(|limit| by(CauseKind::Reserve, limit)))
             .or_else(pacing)
@@ -108,23 +105,28 @@ impl Cause {
     }
 }
 
-impl<T> Forecast<'_, T> {
+impl<'a, T> Forecast<'a, T> {
     /// Why the waiter at this index waits. `ahead` is the cost of the waiters before it.
     pub(super) fn cause(
         &self,
-        (index, waiter): (SlabIndex, &Waiter<T>),
+        (index, waiter): (SlabIndex, &'a Waiter<T>),
         ahead: Cost,
         cold_start: Option<ColdStart>,
     ) -> Cause {
-        let at = (self.now.ledger, cold_start);
-        let with_cost = |cost| Cause::at((self.mirror, self.pace), at, waiter.terms.niceness, cost);
-        let cause = match self.scoped {
-            Some(scoped) => scoped.cause(self, (index, waiter), cold_start),
-            // Room that the waiters before it will take is no room for this one.
-            None => Some(with_cost(waiter.terms.cost))
-                .filter(|cause| cause.kind != CauseKind::Queue)
-                .unwrap_or_else(|| with_cost(waiter.terms.cost + ahead)),
-        };
+        let (at, wish) = ((self.now.ledger, cold_start), Wish::new(&waiter.terms, waiter.place()));
+        let blocking = self.lanes.and_then(|it| it.blocking_scope(wish)).unwrap_or(CONNECTION);
+        let causes = self.stages(wish).map(|Stage { account, name, mirror, cost, .. }| {
+            let cause = Cause::at(mirror, at, wish.niceness, cost);
+            let scope = name.filter(|_| cause.kind != CauseKind::ColdStart).cloned();
+            let (is_pause, is_queue) =
+                (cause.kind == CauseKind::Pause, cause.kind == CauseKind::Queue);
+            ((!is_pause, is_queue, account != blocking), Cause { scope, ..cause })
+        });
+        let cause = causes.min_by_key(|(rank, _)| *rank).map(|(_, cause)| cause);
+        // Room that the waiters before it will take is no room for this one, unless scopes block them.
+        let has_scopes = self.lanes.is_some_and(|lanes| lanes.len() > 0);
+        let cause = (cause.filter(|cause| cause.kind != CauseKind::Queue || has_scopes))
+            .unwrap_or_else(|| Cause::at(self.mirror, at, wish.niceness, wish.cost + ahead));
         let grace = self.opens_at.saturating_since(self.now.local);
         if matches!(cause.kind, CauseKind::Pause | CauseKind::ColdStart) {
             cause

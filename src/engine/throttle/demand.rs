@@ -3,12 +3,14 @@
 use std::time::Duration;
 
 use super::line::Line;
+use super::load::{Load, Loads};
 use super::mirror::Mirror;
 use super::supply::Supply;
 use super::{Effect, Now};
 use crate::cost::Cost;
 use crate::ledger::Demand;
 use crate::rate::Niceness;
+use crate::terms::Terms;
 use crate::time::Timestamp;
 
 /// The most waiters that one proposal demands slots for.
@@ -27,11 +29,9 @@ pub(super) fn next_demand<T>(
 ) -> (Option<Demand>, Option<Timestamp>) {
     let mirror = supply.mirror_mut();
     line.refuse_oversized_head(mirror.limiter(), effects);
-    if let Some(first) = line.queue().first() {
-        mirror.keep_refusal_for(first.terms.niceness);
-    }
+    let niceness = line.queue().first().map(|first| first.terms.niceness).unwrap_or_default();
     // Absent waiters further behind are found when the slots are assigned.
-    if !mirror.is_refusing(now.ledger)
+    if mirror.not_before_for(niceness) <= now.ledger
         && Cost::ONE.fits_in(mirror.available_for(now.ledger, Niceness::URGENT))
     {
         line.suspend_absent(mirror.delivery_bound(slowest), is_present);
@@ -58,53 +58,50 @@ fn batch_waiters<T>(
     mirror: &mut Mirror,
 ) -> Option<(Demand, usize)> {
     let first = line.queue().first()?;
-    if mirror.is_refusing(now.ledger) {
+    if mirror.not_before_for(first.terms.niceness) > now.ledger {
         return None;
     }
-    let (mut limits, least) =
-        (mirror.effective_limits(&first.terms.limits).clone(), first.terms.cost);
-    let niceness = first.terms.niceness;
+    // Never those of an operator: if they are deleted meanwhile, the ledger would keep them as stated.
+    let (mut limits, least) = (first.terms.limits.clone(), first.terms.cost);
+    let mut niceness = first.terms.niceness;
     if let Err(until) = mirror.declare_provisionally(&limits, now.ledger) {
         mirror.expect_refusal(until);
         return None;
     }
-    let class = mirror.limiter().class_of(niceness);
+    let mut class = mirror.limiter().class_of(niceness);
     let mut room = mirror.available_for(now.ledger, class);
     let (mut most, mut served) = (Cost::ZERO, 0);
-    let (mut due, mut held) = (line.deferrals().due(now).into_iter().peekable(), Cost::ZERO);
+    // The same as `most`, once a waiter is not urgent.
+    let mut ahead = Loads::default();
     for waiter in line.queue().iter().take(MAX_WAITERS_PER_PROPOSAL) {
-        while let Some((_, cost)) =
-            due.next_if(|(of, _)| *of < (waiter.terms.niceness, waiter.place()))
-        {
-            held = held + cost;
-        }
-        if mirror.policy().is_none() && !limits.contains_all(&waiter.terms.limits) {
+        let Terms { cost, niceness: own, limits: ref stated, .. } = waiter.terms;
+        let mut union = None;
+        if mirror.policy().is_none() && !limits.contains_all(stated) {
             // Callers state different limits. All of these limits apply to the whole demand.
-            let Ok(union) = limits.union(&waiter.terms.limits) else {
-                break;
-            };
-            if mirror.declare_provisionally(&union, now.ledger).is_err() {
+            let Ok(all) = limits.union(stated) else { break };
+            if mirror.declare_provisionally(&all, now.ledger).is_err() {
                 break;
             }
-            room = mirror.available_for(now.ledger, class);
-            if !(most + waiter.terms.cost).fits_in(room)
-                || mirror.limiter().class_of(waiter.terms.niceness) != class
-            {
-                break;
-            }
-            limits = union;
+            union = Some(all);
         }
-        let (sum, limiter) = (most + waiter.terms.cost, mirror.limiter());
-        // The ledger checks one class for the whole demand.
-        let is_of_class =
-            waiter.terms.niceness == niceness || limiter.class_of(waiter.terms.niceness) == class;
-        if !(sum + held).fits_in(room)
-            || !is_of_class
-            || line.pace().holds_back(limiter, now.ledger, class, most)
-        {
+        // The ledger checks the whole demand against the reserves that the least urgent must leave.
+        let mut own_class = class;
+        if own != niceness || union.is_some() {
+            own_class = mirror.limiter().class_of(own);
+            room = mirror.available_for(now.ledger, own_class);
+        }
+        if !(most + cost).fits_in(room) {
             break;
         }
-        (most, served) = (sum, served + 1);
+        if own_class > Niceness::URGENT {
+            ahead.add(class, Load { count: served, cost: most } - ahead.total());
+            let turn = mirror.pace().turn(mirror.limiter(), now.ledger, &ahead, own);
+            if turn.map(|(turn, _)| turn).max(Some(mirror.not_before_for(own))) > Some(now.ledger) {
+                break;
+            }
+        }
+        union.into_iter().for_each(|all| limits = all);
+        (most, served, class, niceness) = (most + cost, served + 1, own_class, own);
     }
     if served == 0 {
         return None;

@@ -182,7 +182,8 @@ pub enum Refusal {
         /// The scope that this concerns. `None` for the connection.
         scope: Option<ScopeName>,
     },
-    /// The request lists two scopes in another order than other callers.
+    /// The request lists two scopes in another order than other callers. Only an owner of release
+    /// 0.2.0 refuses this.
     ScopeOrder {
         /// The scope that the request lists first.
         narrow: ScopeName,

@@ -1,23 +1,27 @@
-//! When a request can get its slot at the earliest, and what blocks it until then.
+//! When a request can expect its slot, and what blocks it until then.
+//!
+//! Promises: an estimate is computed from the present state, in the same way with lanes and
+//! without. Must not: keep a request from a slot. Only a wait that is certain ends it early.
 
 use std::time::Duration;
 
-use super::deferral::Deferrals;
-use super::holders::Rank;
+use super::deferral::Span;
+use super::lanes::{AccountId, CONNECTION, Counting, Due, Lanes};
+use super::load::{Load, Loads};
 use super::mirror::Mirror;
-use super::pace::Pace;
-use super::scoped::{Due, Outlook, Scoped, Wish};
 use super::spares::Spares;
-use super::{Blocker, Explained, Explanation, LimitOrigin, Now, Patience, Refusal};
+use super::{Blocker, Explained, Explanation, LimitOrigin, Now, Refusal};
 use crate::cost::Cost;
 use crate::grant::RequestId;
 use crate::limiter::{Availability, Limiter, RETRY_IF_IMPOSSIBLE};
 use crate::queue::{Place, Queue, Waiter};
-use crate::rate::{Niceness, RateLimit};
+use crate::rate::{Limits, Niceness, RateLimit};
+use crate::scope::{ScopeName, Scoping};
+use crate::terms::Terms;
 use crate::time::{LedgerTime, Timestamp};
 
 /// When to retry while a connection is paused without an end. It may be resumed at any time.
-pub(super) const RETRY_WHILE_PAUSED: Duration = Duration::from_secs(5);
+const RETRY_WHILE_PAUSED: Duration = Duration::from_secs(5);
 
 /// All that decides how long a request waits, at one moment. It changes nothing.
 pub(super) struct Forecast<'a, T> {
@@ -25,141 +29,134 @@ pub(super) struct Forecast<'a, T> {
     /// When the failover grace ends, or now if there is none.
     pub opens_at: Timestamp,
     pub queue: &'a Queue<T>,
-    pub deferrals: &'a Deferrals,
-    pub pace: &'a Pace,
     pub mirror: &'a Mirror,
     pub spares: &'a Spares,
-    pub scoped: Option<&'a Scoped>,
+    pub lanes: Option<&'a Lanes>,
 }
 
-impl<T> Forecast<'_, T> {
-    /// The earliest time at which a request of this rank and cost may get a slot.
-    fn earliest(&self, rank: Rank, cost: Cost) -> Timestamp {
-        let start = self.paused_until().unwrap_or(self.now.ledger);
-        let ready = self.lower_bound(start, rank, cost, false).unwrap_or(self.now.ledger);
-        self.now.local_time_of(ready).max(self.opens_at)
+/// What a request wants, whether or not it waits already.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Wish<'a> {
+    pub niceness: Niceness,
+    pub place: Place,
+    pub cost: Cost,
+    pub limits: &'a Limits,
+    pub scoping: Option<&'a Scoping>,
+}
+
+impl<'a> Wish<'a> {
+    pub(super) const fn new(terms: &'a Terms, place: Place) -> Self {
+        let Terms { niceness, cost, ref limits, ref scoping, .. } = *terms;
+        Self { niceness, place, cost, limits, scoping: scoping.as_ref() }
+    }
+}
+
+/// A request in one of its accounts.
+#[derive(Clone, Copy)]
+pub(super) struct Stage<'a> {
+    pub account: AccountId,
+    pub name: Option<&'a ScopeName>,
+    pub mirror: &'a Mirror,
+    pub cost: Cost,
+    limits: &'a Limits,
+}
+
+/// When a request may get its slot in the account that takes longest.
+struct Outlook<'a> {
+    stage: Stage<'a>,
+    /// The latest of all accounts, without places. [`LedgerTime::END`] during a pause without an
+    /// end, and `None` if it never fits.
+    at: Option<LedgerTime>,
+    /// When it may expect its last place, and how long calls keep that one.
+    place: Option<(LedgerTime, Span)>,
+    /// The account of `stage`, but of equal ones the same in any order of the scopes.
+    slowest: AccountId,
+}
+
+impl Outlook<'_> {
+    fn expected(&self) -> Option<LedgerTime> {
+        self.at.map(|at| at.max(self.place.map_or(at, |(place_at, _)| place_at)))
+    }
+}
+
+impl<'a, T> Forecast<'a, T> {
+    /// The scopes of a request, and then the connection.
+    pub(super) fn stages(&self, wish: Wish<'a>) -> impl Iterator<Item = Stage<'a>> + use<'a, T> {
+        let (lanes, Wish { limits, cost, .. }) = (self.lanes, wish);
+        let scopes = Scoping::scopes_of(wish.scoping).iter().filter_map(move |scope| {
+            let ((account, mirror), name) = (lanes?.find(scope.name())?, Some(scope.name()));
+            Some(Stage { account, name, mirror, cost: scope.cost_of(cost), limits: scope.limits() })
+        });
+        scopes.chain([Stage { account: CONNECTION, name: None, mirror: self.mirror, cost, limits }])
     }
 
-    /// When a request is expected to get its slot, if all holders before it come back.
-    pub(super) fn due_of(&self, waiter: &Waiter<T>) -> Due {
-        if let Some(scoped) = self.scoped {
-            return scoped.due(
-                self,
-                Wish::of_waiter(waiter, waiter.place()),
-                waiter.since.is_none(),
-            );
-        }
-        // A pause without an end may end at any time. The holders then return one after another.
-        let start = match self.paused_until() {
-            Some(LedgerTime::END) => self.now.ledger + RETRY_WHILE_PAUSED,
-            until => until.unwrap_or(self.now.ledger),
+    /// Whether the limits may have room for a request by `latest`. A call may end at any time, so
+    /// places are no reason to refuse it.
+    pub(super) fn may_be_served_by(&self, wish: Wish<'a>, latest: Timestamp) -> bool {
+        let at = self.outlook(wish, Counting::Certain, false).at;
+        self.local_time_of(at).max(self.opens_at) <= latest
+    }
+
+    /// Whether the requests that wait now leave a slot for this one by `latest`.
+    pub(super) fn is_expected_by(&self, wish: Wish<'a>, latest: Timestamp) -> bool {
+        self.local_time_of(self.outlook(wish, Counting::Present, false).expected()) <= latest
+    }
+
+    /// The refusal of a request that is not in the queue.
+    pub(super) fn not_now(&self, wish: Wish<'a>) -> Refusal {
+        let outlook = self.outlook(wish, Counting::Present, false);
+        let certain = self.lanes.and_then(|_| self.outlook(wish, Counting::Certain, false).at);
+        let retry_after = match outlook.expected().max(certain) {
+            Some(LedgerTime::END) => RETRY_WHILE_PAUSED,
+            at => self.local_time_of(at).max(self.opens_at).saturating_since(self.now.local),
         };
-        let rank = (waiter.terms.niceness, waiter.place());
-        Due::at(self.lower_bound(start, rank, waiter.terms.cost, true).unwrap_or(start))
+        let (blocked_by, scope) = outlook.stage.blocker(self.now.ledger, wish.niceness);
+        Refusal::NotNow { retry_after, blocked_by, scope }
     }
 
-    /// Whether there is a slot now that none of the holders before this request is about to need.
-    pub(super) fn may_skip_holders(&self, waiter: &Waiter<T>) -> bool {
-        let rank = (waiter.terms.niceness, waiter.place());
-        self.scoped.is_none()
-            && self.deferrals.let_pass(self.now, rank, self.mirror.limiter())
-            && self.earliest(rank, waiter.terms.cost) <= self.now.local
+    /// When a waiter is to come back if it is deferred now, and what blocks it.
+    pub(super) fn due(&self, waiter: &'a Waiter<T>) -> (Due, (Blocker, Option<ScopeName>)) {
+        let (now, wish) = (self.now.ledger, Wish::new(&waiter.terms, waiter.place()));
+        let outlook = self.outlook(wish, Counting::All, true);
+        let at = outlook.expected().unwrap_or(now + RETRY_IF_IMPOSSIBLE);
+        let limits = self.stages(wish).flat_map(|stage| stage.mirror.limiter().limits());
+        let shortest = limits.filter(|it| !it.is_concurrent()).map(|it| it.window()).min();
+        let of_place = outlook.place.filter(|(place_at, _)| *place_at == at).map(|it| it.1);
+        let span = of_place.unwrap_or(Span(shortest.unwrap_or_default()));
+        let due = Due { at, expected: span.around(at), account: outlook.slowest };
+        (due, outlook.stage.blocker(now, wish.niceness))
     }
 
-    /// When the first waiter may get its slot.
+    /// When the first waiter of a connection without lanes may get its slot.
     pub(super) fn ready_at(&self, first: &Waiter<T>) -> LedgerTime {
-        let (now, limiter) = (self.now, self.mirror.limiter());
-        let room_at = |cost| match limiter.check_for(now.ledger, cost, first.terms.niceness) {
-            Availability::Ready => now.ledger,
+        let (now, limiter, Terms { cost, niceness, .. }) =
+            (self.now.ledger, self.mirror.limiter(), &first.terms);
+        let ready = match limiter.check_for(now, *cost, *niceness) {
+            Availability::Ready => now,
             Availability::NotBefore(at) => at,
             // Another limit may apply by then.
-            Availability::Never => now.ledger + RETRY_IF_IMPOSSIBLE,
+            Availability::Never => now + RETRY_IF_IMPOSSIBLE,
         };
-        let mut ready = room_at(first.terms.cost + self.deferrals.held_before(now, first));
-        if let Some((first_end, _)) = self.deferrals.holds_end(limiter) {
-            ready = ready.min(first_end.max(room_at(first.terms.cost)));
-        }
-        if let Availability::NotBefore(at) =
-            limiter.check_places(now.ledger, 1, first.terms.niceness)
-        {
-            ready = ready.max(at);
-        }
-        let turn = self.pace.turn(limiter, now.ledger, &|_| Cost::ZERO, first.terms.niceness);
-        let turn = turn.map(|(turn, _)| turn).unwrap_or_default();
-        ready.max(turn).max(self.mirror.not_before_for(first.terms.niceness))
-    }
-
-    /// As [`Forecast::ready_at`], where no room is kept for the holders of tickets.
-    pub(super) fn ready_without_holders(&self, first: &Waiter<T>) -> LedgerTime {
-        Forecast { deferrals: &Deferrals::default(), ..*self }.ready_at(first)
-    }
-
-    /// The earliest slot of a request that is not in the queue, and what blocks it until then.
-    pub(super) fn outlook(&self, wish: Wish<'_>) -> Outlook {
-        if let Some(scoped) = self.scoped {
-            return scoped.outlook(self, wish);
-        }
-        let start = self.paused_until().unwrap_or(self.now.ledger);
-        let at = match start {
-            LedgerTime::END => Some(start),
-            _ => self.lower_bound(start, (wish.niceness, wish.place), wish.cost, false),
-        };
-        let place = self.mirror.limiter().expected_place(self.now.ledger, 0, wish.niceness);
-        Outlook {
-            at,
-            place_at: place.map(|(at, _)| at).unwrap_or_default(),
-            blocked_by: blocker_in(self.mirror, self.pace, self.now.ledger, wish),
-            scope: None,
-        }
-    }
-
-    /// The local time of an outlook's slot.
-    pub(super) fn earliest_by(&self, outlook: &Outlook) -> Timestamp {
-        self.now.local_time_of(outlook.at.unwrap_or(self.now.ledger)).max(self.opens_at)
-    }
-
-    /// The refusal of a request with this outlook.
-    pub(super) fn not_now(&self, outlook: Outlook) -> Refusal {
-        let retry_after = match outlook.at {
-            Some(LedgerTime::END) => RETRY_WHILE_PAUSED,
-            Some(_) | None => (self.earliest_by(&outlook).saturating_since(self.now.local))
-                .max(outlook.place_at.saturating_since(self.now.ledger)),
-        };
-        Refusal::NotNow { retry_after, blocked_by: outlook.blocked_by, scope: outlook.scope }
-    }
-
-    /// The refusal of a waiter that has left the queue, as if it arrived again.
-    pub(super) fn not_now_for(&self, waiter: &Waiter<T>) -> Refusal {
-        self.not_now(self.outlook(Wish::of_waiter(waiter, Place::LAST)))
+        let turn = self.mirror.pace().turn(limiter, now, &Loads::default(), *niceness);
+        ready.max(turn.map_or(now, |(turn, _)| turn)).max(self.mirror.not_before_for(*niceness))
     }
 
     /// The position and the estimated wait of a request, or `None` if it does not wait here.
     pub(super) fn explain(&self, request: RequestId) -> Option<Explained> {
-        let (now, index) = (self.now, self.queue.find(request)?);
-        let waiter = self.queue.waiter(index)?;
-        let rank = (waiter.terms.niceness, waiter.place());
-        let (Outlook { at: earliest, blocked_by, scope, .. }, ahead) = match self.scoped {
-            Some(scoped) => scoped.explain(self, index)?,
-            None => {
-                let start = self.paused_until().unwrap_or(now.ledger);
-                let can_be_deferred = matches!(waiter.patience, Patience::Defer(_));
-                let at = self.lower_bound(start, rank, waiter.terms.cost, can_be_deferred);
-                let wish = Wish::of_waiter(waiter, rank.1);
-                let blocked_by = blocker_in(self.mirror, self.pace, now.ledger, wish);
-                let ahead =
-                    self.queue.ahead_of(waiter).map(|(niceness, count, _)| (niceness, count));
-                (Outlook { at, place_at: now.ledger, blocked_by, scope: None }, ahead.collect())
-            }
-        };
+        let (now, waiter) = (self.now, self.queue.get(request)?);
+        let wish = Wish::new(&waiter.terms, waiter.place());
+        let outlook = self.outlook(wish, Counting::Present, false);
+        let [present, all] =
+            [Counting::Present, Counting::All].map(|it| self.ahead(outlook.stage, wish, it));
+        let expected = outlook.expected().filter(|at| *at < LedgerTime::END);
         let explanation = Explanation {
-            position: 1 + ahead.iter().map(|(_, count)| count).sum::<usize>(),
-            ahead,
-            estimated_wait: earliest
-                .filter(|at| *at < LedgerTime::END)
-                .map(|at| now.local_time_of(at).saturating_since(now.local)),
+            position: 1 + present.total().count,
+            ahead: present.iter().map(|(niceness, load)| (niceness, load.count)).collect(),
+            estimated_wait: expected.map(|at| at.saturating_since(now.ledger)),
             waited: now.local.saturating_since(waiter.arrived_at),
         };
-        let deferred_ahead = self.deferrals.before(rank).map(|(_, count, _)| count).sum();
+        let deferred_ahead = (all.total() - present.total()).count;
+        let (blocked_by, scope) = outlook.stage.blocker(now.ledger, wish.niceness);
         Some(Explained {
             explanation,
             deferred_ahead,
@@ -169,57 +166,123 @@ impl<T> Forecast<'_, T> {
         })
     }
 
-    /// A lower bound for the slot of a request, if nothing is granted before `start`. `None` if it
-    /// never fits. With `counts_holders`, the deferred requests before it are served first.
-    fn lower_bound(
-        &self,
-        start: LedgerTime,
-        rank @ (niceness, place): Rank,
-        cost: Cost,
-        counts_holders: bool,
-    ) -> Option<LedgerTime> {
-        let (now, limiter) = (self.now.ledger, self.mirror.limiter());
-        let deferrals = counts_holders.then_some(self.deferrals);
-        let sum = |sum, (_, _, cost): (Niceness, usize, Cost)| sum + cost;
-        let ahead_up_to = |up_to: Niceness| {
-            let is_counted = |(of, ..): &(Niceness, usize, Cost)| *of <= up_to;
-            let waiting = self.queue.before(niceness, place).take_while(is_counted);
-            let away = deferrals.iter().flat_map(|deferrals| deferrals.before(rank));
-            waiting.chain(away.take_while(is_counted)).fold(Cost::ZERO, sum)
+    /// `is_for_ticket` gives the time at which a holder should come back.
+    fn outlook(&self, wish: Wish<'a>, counting: Counting, is_for_ticket: bool) -> Outlook<'a> {
+        let now = self.now.ledger;
+        let pause_of = |Stage { mirror, .. }: &Stage<'_>| {
+            // The ledger may have answered with a pause that the mirror does not know yet.
+            let refused =
+                Some(mirror.not_before_for(wish.niceness)).filter(|at| *at == LedgerTime::END);
+            refused.or(mirror.limiter().paused_until(now))
         };
-        let all = ahead_up_to(niceness);
-        let ahead = |up_to| if up_to >= niceness { all } else { ahead_up_to(up_to) };
-        let start = start.max(self.mirror.not_before_for(niceness));
-        let ready_in = |limiter: &Limiter| limiter.earliest_for(start, &ahead, cost, niceness);
+        let start = match self.stages(wish).filter_map(|stage| pause_of(&stage)).max() {
+            // A pause without an end may end at any time. The holders then return one after another.
+            Some(LedgerTime::END) if is_for_ticket => now + RETRY_WHILE_PAUSED,
+            until => until.unwrap_or(now),
+        };
+        let blocking = self.lanes.and_then(|lanes| lanes.blocking_scope(wish));
+        let (mut all, mut longest) = (None::<Outlook<'a>>, (None, None));
+        for stage in self.stages(wish) {
+            let (ahead, limiter) = (self.ahead(stage, wish, counting), stage.mirror.limiter());
+            let at = self.room_at(stage, start, &ahead, wish.niceness);
+            let place =
+                expected_place(limiter, now, ahead.total().count, wish.niceness, is_for_ticket);
+            let own = Outlook { stage, at, place, slowest: stage.account };
+            let time = own.expected().unwrap_or(LedgerTime::END);
+            // Of equal ones, the first scope if all have to wait, and otherwise the connection.
+            let is_last = time == now && stage.account == CONNECTION;
+            let rank = Some((pause_of(&stage), time, blocking == Some(stage.account), is_last));
+            let by_name = (rank, stage.name);
+            all = Some(match all {
+                None => own,
+                Some(all) => Outlook {
+                    stage: if rank > longest.0 { stage } else { all.stage },
+                    slowest: if by_name > longest { stage.account } else { all.slowest },
+                    at: all.at.zip(at).map(|(one, other)| one.max(other)),
+                    place: all.place.into_iter().chain(place).max_by_key(|(at, _)| *at),
+                },
+            });
+            longest = longest.max(by_name);
+        }
+        #[expect(clippy::expect_used, reason = "the connection is a stage of every request")]
+        all.expect("a stage")
+    }
+
+    fn ahead(&self, stage: Stage<'_>, wish: Wish<'_>, counting: Counting) -> Loads {
+        let of_queue = || {
+            let before = self.queue.before(wish.niceness, wish.place);
+            before.map(|(niceness, count, cost)| (niceness, Load { count, cost })).collect()
+        };
+        self.lanes.map_or_else(of_queue, |it| it.ahead((stage.account, stage.cost), wish, counting))
+    }
+
+    /// A lower bound for the time at which one account has room behind `ahead`, if nothing is
+    /// granted before `start`. `None` if the request never fits.
+    fn room_at(
+        &self,
+        Stage { account, mirror, cost, .. }: Stage<'_>,
+        start: LedgerTime,
+        ahead: &Loads,
+        niceness: Niceness,
+    ) -> Option<LedgerTime> {
+        if start == LedgerTime::END {
+            return Some(start);
+        }
+        let (now, limiter) = (self.now.ledger, mirror.limiter());
+        let refused = Some(mirror.not_before_for(niceness)).filter(|at| *at < LedgerTime::END);
+        let (start, up_to) = (start.max(refused.unwrap_or(now)), |it| ahead.up_to(it).cost);
+        let ready_in = |limiter: &Limiter| limiter.earliest_for(start, &up_to, cost, niceness);
         let mut ready = ready_in(limiter)?;
-        if ready > now && !self.spares.is_empty() {
+        if ready > now && account == CONNECTION && !self.spares.is_empty() {
             // The mirror counts spare slots as used, but they are granted or returned first.
             ready = ready_in(&self.spares.refunded_in(limiter, now))?;
         }
-        let turn = self.pace.turn(limiter, start, &ahead, niceness);
+        let turn = mirror.pace().turn(limiter, start, ahead, niceness);
         Some(turn.map_or(ready, |(turn, _)| turn.max(ready)))
     }
 
-    fn paused_until(&self) -> Option<LedgerTime> {
-        self.mirror.limiter().paused_until(self.now.ledger)
+    fn local_time_of(&self, at: Option<LedgerTime>) -> Timestamp {
+        self.now.local_time_of(at.unwrap_or(self.now.ledger))
     }
 }
 
-/// What blocks a request at a connection or a scope with this mirror and pace.
-pub(super) fn blocker_in(mirror: &Mirror, pace: &Pace, now: LedgerTime, wish: Wish<'_>) -> Blocker {
-    let (limiter, Wish { niceness, cost, limits, .. }) = (mirror.limiter(), wish);
-    if limiter.paused_until(now).is_some() {
-        return Blocker::Pause;
+/// When a call behind `ahead` others may expect its place, and how long calls keep one. `None` if
+/// there is a place for it.
+fn expected_place(
+    limiter: &Limiter,
+    now: LedgerTime,
+    ahead: usize,
+    niceness: Niceness,
+    is_for_ticket: bool,
+) -> Option<(LedgerTime, Span)> {
+    let (at, _) = limiter.expected_place(now, ahead, niceness)?;
+    let span = Span(limiter.usual_hold(now));
+    // A call may end at any time. The holder that gets its place must keep its room until it is
+    // back, or blocking callers would take every place while it is away.
+    let is_next = || {
+        ahead.checked_sub(1).is_none_or(|it| limiter.expected_place(now, it, niceness).is_none())
+    };
+    Some((if is_for_ticket && is_next() { at.min(now + span.lead()) } else { at }, span))
+}
+
+impl Stage<'_> {
+    /// What blocks a request here, and the name of the scope.
+    fn blocker(&self, now: LedgerTime, niceness: Niceness) -> (Blocker, Option<ScopeName>) {
+        let (limiter, name) = (self.mirror.limiter(), self.name.cloned());
+        if limiter.paused_until(now).is_some() {
+            return (Blocker::Pause, name);
+        }
+        let origin = |limit: &RateLimit| match self.mirror.policy() {
+            Some(_) => LimitOrigin::Operator,
+            None if self.limits.contains(limit) => LimitOrigin::Request,
+            None => LimitOrigin::OtherCaller,
+        };
+        let pacing = || self.mirror.pacing_limit(now, niceness);
+        let binding = limiter.blocking_limit_for(now, self.cost, niceness).or_else(pacing);
+        (
+            binding
+                .map_or(Blocker::Queue, |limit| Blocker::Limit { limit, origin: origin(&limit) }),
+            name,
+        )
     }
-    let origin = |limit: &RateLimit| match mirror.policy() {
-        Some(_) => LimitOrigin::Operator,
-        None if limits.contains(limit) => LimitOrigin::Request,
-        None => LimitOrigin::OtherCaller,
-    };
-    let pacing = || {
-        let turn = pace.turn(limiter, now, &|_| Cost::ZERO, niceness);
-        turn.filter(|(at, _)| *at > now).map(|(_, limit)| limit)
-    };
-    let binding = limiter.blocking_limit_for(now, cost, niceness).or_else(pacing);
-    binding.map_or(Blocker::Queue, |limit| Blocker::Limit { limit, origin: origin(&limit) })
 }

@@ -60,6 +60,7 @@ pub(super) struct InFlight {
 #[derive(Debug)]
 struct Demanded {
     limits: Limits,
+    most: Cost,
     delivery: Duration,
     class: Niceness,
     /// Until when requests that arrive later may get them, if there are spares among them.
@@ -77,6 +78,7 @@ impl InFlight {
     ) -> Self {
         let demanded = demand.map(|demand| Demanded {
             limits: demand.limits.clone(),
+            most: demand.most,
             delivery: demand.delivery,
             class: demand.class,
             spare_until,
@@ -84,9 +86,13 @@ impl InFlight {
         Self { proposed_at, returns: returns.to_vec(), starts: starts.to_vec(), demanded }
     }
 
-    /// The class of its demand.
-    pub(super) fn class(&self) -> Niceness {
-        self.demanded.as_ref().map(|demanded| demanded.class).unwrap_or_default()
+    /// Tells the mirror that the ledger has no room for all of its demand before `at`.
+    pub(super) fn refused(&self, mirror: &mut Mirror, stamp: LedgerTime, at: LedgerTime) {
+        if let Some(Demanded { limits, most, class, .. }) = &self.demanded
+            && !mirror.explains_refusal(stamp, (limits, *class), *most)
+        {
+            mirror.refused(stamp, at, *class);
+        }
     }
 
     /// Keeps none of its slots as spares: those that no waiter takes are returned.
@@ -99,7 +105,7 @@ impl InFlight {
     /// The slots that the ledger has charged at `stamp`. `None` if none were demanded.
     #[inline]
     pub(super) fn into_slots(self, stamp: LedgerTime, cost: Cost) -> Option<ChargedSlots> {
-        let Demanded { limits, delivery, class, spare_until } = self.demanded?;
+        let Demanded { limits, delivery, class, spare_until, .. } = self.demanded?;
         let (proposed_at, charge) = (self.proposed_at, Charge { stamp, delivery });
         Some(ChargedSlots { proposed_at, charge, cost, limits, class, spare_until, places: None })
     }

@@ -6,19 +6,18 @@
 
 use std::time::Duration;
 
-use super::deferral::{Deferrals, TOLERANCE_FOR_HOLDERS, shortest_window};
-use super::forecast::Forecast;
-use super::pace::Pace;
-use super::scoped::{Due, Outlook, Scoped, Wish};
+use super::deferral::TOLERANCE_FOR_HOLDERS;
+use super::forecast::{Forecast, Wish};
+use super::lanes::Lanes;
 use super::supply::Supply;
 use super::{Acquire, Effect, FailoverGrace, Now, Patience, Refusal};
-use crate::grant::{ArrivalNumber, GrantNumber, RequestId, Sequence};
+use crate::grant::{GrantNumber, RequestId, Sequence};
 use crate::ledger::SlotReturn;
 use crate::limiter::Limiter;
 use crate::queue::{MAX_PER_STEP, Place, Queue, Renumbering, Waiter};
 use crate::rate::RateLimit;
 use crate::scope::Scoping;
-use crate::time::{LedgerTime, Timestamp};
+use crate::time::Timestamp;
 
 /// A caller may be silent for the delivery bound divided by this. The rest of the bound is for the
 /// delivery of the slot.
@@ -28,52 +27,50 @@ const SILENCES_PER_DELIVERY: u32 = 2;
 #[derive(Debug)]
 pub(super) struct Line<T> {
     queue: Queue<T>,
-    deferrals: Deferrals,
-    pace: Pace,
     /// While it lasts, waiters of the previous owner come back in any order, and nothing is
     /// granted.
     grace: Option<FailoverGrace>,
     /// The last part of a grace at a long queue.
     renumbering: Option<Box<Renumbering>>,
-    /// The order instead of the queue's own, while requests have scopes or tenants.
-    scoped: Option<Box<Scoped>>,
+    /// The order instead of the queue's own, while requests have scopes, tenants or tickets, or take
+    /// places. The queue alone decides alike without these, and is several times faster.
+    lanes: Option<Box<Lanes>>,
 }
 
 impl<T> Line<T> {
     pub(super) fn new() -> Self {
-        let (deferrals, pace) = Default::default();
-        Self { queue: Queue::new(), deferrals, pace, grace: None, renumbering: None, scoped: None }
+        Self { queue: Queue::new(), grace: None, renumbering: None, lanes: None }
     }
 
     #[inline]
-    pub(super) fn scoped(&self) -> Option<&Scoped> {
-        self.scoped.as_deref()
+    pub(super) fn lanes(&self) -> Option<&Lanes> {
+        self.lanes.as_deref()
     }
 
     #[inline]
-    pub(super) fn scoped_mut(&mut self) -> Option<&mut Scoped> {
-        self.scoped.as_deref_mut()
+    pub(super) fn lanes_mut(&mut self) -> Option<&mut Lanes> {
+        self.lanes.as_deref_mut()
     }
 
-    pub(super) fn scoped_parts(&mut self) -> Option<(&mut Scoped, &mut Queue<T>, &Pace)> {
-        Some((self.scoped.as_deref_mut()?, &mut self.queue, &self.pace))
+    pub(super) fn lanes_and_queue(&mut self) -> Option<(&mut Lanes, &mut Queue<T>)> {
+        Some((self.lanes.as_deref_mut()?, &mut self.queue))
     }
 
-    /// Orders the waiters by scopes and tenants from now on. That order has no use for spares.
-    pub(super) fn use_scopes(&mut self, supply: &mut Supply) -> &mut Scoped {
-        self.scoped.get_or_insert_with(|| {
+    /// Orders the waiters by lanes from now on. That order has no use for spares.
+    pub(super) fn use_lanes(&mut self, supply: &mut Supply) -> &mut Lanes {
+        self.lanes.get_or_insert_with(|| {
             supply.return_spares();
             self.queue.record_changes();
             Box::default()
         })
     }
 
-    /// Uses the order of scopes if a limit counts concurrent calls, because it alone counts calls
-    /// beside their cost.
+    /// Uses lanes if a limit counts concurrent calls, because they alone count calls beside their
+    /// cost.
     #[inline]
     pub(super) fn count_calls_for_places(&mut self, supply: &mut Supply) {
         if supply.limiter().has_places() {
-            self.use_scopes(supply);
+            self.use_lanes(supply);
         }
     }
 
@@ -85,16 +82,16 @@ impl<T> Line<T> {
         (slot, number): (SlotReturn, GrantNumber),
         scoping: Option<&Scoping>,
     ) {
-        let start = supply.give_back(slot, number);
-        if let Some(scoped) = &mut self.scoped {
-            scoped.give_back(now, scoping, (slot, number));
-            start.iter().for_each(|start| scoped.started(start));
+        let start = supply.give_back(now, slot, number);
+        if let Some(lanes) = &mut self.lanes {
+            lanes.give_back(now, scoping, (slot, number));
+            start.iter().for_each(|start| lanes.started(start));
         }
     }
 
-    /// Returns to the order of the queue if scopes and tenants are no longer used.
-    pub(super) fn drop_unused_scopes(&mut self, now: Now) {
-        if self.queue.is_empty() && self.scoped.take_if(|scoped| scoped.is_unused(now)).is_some() {
+    /// Returns to the order of the queue if the lanes are no longer used.
+    pub(super) fn drop_unused_lanes(&mut self, now: Now) {
+        if self.queue.is_empty() && self.lanes.take_if(|lanes| lanes.is_unused(now)).is_some() {
             self.queue.ignore_changes();
         }
     }
@@ -104,32 +101,11 @@ impl<T> Line<T> {
         &self.queue
     }
 
-    #[inline]
-    pub(super) const fn deferrals(&self) -> &Deferrals {
-        &self.deferrals
-    }
-
-    #[inline]
-    pub(super) const fn deferrals_mut(&mut self) -> &mut Deferrals {
-        &mut self.deferrals
-    }
-
-    #[inline]
-    pub(super) const fn pace(&self) -> &Pace {
-        &self.pace
-    }
-
-    #[inline]
-    pub(super) const fn pace_mut(&mut self) -> &mut Pace {
-        &mut self.pace
-    }
-
     /// Estimates of when requests of this line get slots of `supply`.
     pub(super) fn forecast<'a>(&'a self, now: Now, supply: &'a Supply) -> Forecast<'a, T> {
-        let Self { queue, deferrals, pace, .. } = self;
         let opens_at = self.grace_ends_at().map_or(now.local, |end| end.max(now.local));
         let (mirror, spares) = (supply.mirror(), supply.spares());
-        Forecast { now, opens_at, queue, deferrals, pace, mirror, spares, scoped: self.scoped() }
+        Forecast { now, opens_at, queue: &self.queue, mirror, spares, lanes: self.lanes() }
     }
 
     /// Starts a failover grace, unless one is running.
@@ -179,65 +155,39 @@ impl<T> Line<T> {
         self.queue.insert(waiter);
     }
 
-    /// Queues an admitted request, or defers it if it would wait longer than it may. `was_due` is
-    /// the time of its ticket.
+    /// Queues an admitted request. If it is expected to wait longer than it may, it is deferred unless
+    /// there is a slot for it now.
     #[inline]
-    pub(super) fn queue_or_defer(
-        &mut self,
-        now: Now,
-        mut waiter: Waiter<T>,
-        was_due: Option<LedgerTime>,
-        max_waiters: usize,
-        supply: &Supply,
-        sequence: &Sequence,
-    ) -> Result<(), (T, Refusal)> {
-        let Patience::Defer(at) = waiter.patience else {
-            self.queue.insert(waiter);
-            return Ok(());
-        };
-        // Only the former owner knew the holders before one who is back long before its time.
-        let told = was_due.filter(|due| {
-            waiter.arrival == ArrivalNumber::NONE
-                && *due > now.ledger + shortest_window(supply.limiter())
-        });
-        let forecast = self.forecast(now, supply);
-        let (at, mut due) = (at.max(now.local), forecast.due_of(&waiter));
-        due.at = due.at.max(told.unwrap_or_default());
-        let tolerance = was_due.map_or(Duration::ZERO, |_| TOLERANCE_FOR_HOLDERS);
-        if now.local_time_of(due.at) <= at + tolerance
-            || (told.is_none() && forecast.may_skip_holders(&waiter))
-        {
-            waiter.patience = Patience::Defer(at);
-            self.queue.insert(waiter);
-            return Ok(());
+    pub(super) fn admit(&mut self, now: Now, mut waiter: Waiter<T>, supply: &mut Supply) {
+        if let Patience::Defer(at) = &mut waiter.patience {
+            *at = now.local.max(*at);
+            let tolerance = waiter.since.map_or(Duration::ZERO, |_| TOLERANCE_FOR_HOLDERS);
+            let latest = *at + tolerance;
+            let wish = Wish::new(&waiter.terms, waiter.place());
+            if !self.forecast(now, supply).is_expected_by(wish, latest) {
+                self.use_lanes(supply).hurry(waiter.request);
+            }
         }
-        // The holders are not counted by tenant, and those of one must not lock out the others.
-        let refusal =
-            if self.scoped.is_none() && self.queue.len() + self.deferrals.len() >= max_waiters {
-                Refusal::QueueFull { max_waiters }
-            } else {
-                self.defer(now, &waiter, due, supply, sequence)
-            };
-        Err((waiter.reply, refusal))
+        self.queue.insert(waiter);
     }
 
-    /// Issues the ticket of a request that is not in the queue.
+    /// Removes a waiter, and issues its ticket.
     fn defer(
         &mut self,
         now: Now,
-        waiter: &Waiter<T>,
-        due: Due,
-        supply: &Supply,
+        request: RequestId,
+        supply: &mut Supply,
         sequence: &Sequence,
-    ) -> Refusal {
-        let ticket = Box::new(self.deferrals.issue(now, waiter, due.at, sequence));
+    ) -> Option<Effect<T>> {
+        self.follow_queue(now);
+        let (due, (blocked_by, scope)) = self.forecast(now, supply).due(self.queue.get(request)?);
         let retry_after = due.at.saturating_since(now.ledger);
-        let Outlook { blocked_by, scope, .. } =
-            self.forecast(now, supply).outlook(Wish::of_waiter(waiter, Place::LAST));
-        if let Some(scoped) = &mut self.scoped {
-            scoped.deferred(due);
-        }
-        Refusal::Deferred { retry_after, blocked_by, ticket, scope }
+        let waiter = self.queue.remove(request)?;
+        let ticket = Box::new(self.use_lanes(supply).defer(now, &waiter, due, sequence));
+        Some(Effect::Refuse {
+            reply: waiter.reply,
+            refusal: Refusal::Deferred { retry_after, blocked_by, ticket, scope },
+        })
     }
 
     /// Gives the position of a waiter to its retry, and returns the former reply.
@@ -271,25 +221,22 @@ impl<T> Line<T> {
     pub(super) fn expire(
         &mut self,
         now: Now,
-        supply: &Supply,
+        supply: &mut Supply,
         sequence: &Sequence,
         effects: &mut Vec<Effect<T>>,
     ) -> bool {
-        self.deferrals.forget_late(now, supply.limiter());
         for _ in 0..MAX_PER_STEP {
-            let Some(waiter) = self.queue.pop_expired(now.local) else { return true };
-            self.follow_queue(now);
-            let forecast = self.forecast(now, supply);
-            let refusal = match waiter.patience {
-                Patience::MaxWait(_) => forecast.not_now_for(&waiter),
-                Patience::Defer(_) => {
-                    self.defer(now, &waiter, forecast.due_of(&waiter), supply, sequence)
+            let Some(request) = self.queue.expired(now.local) else { return true };
+            match self.queue.get(request).map(|waiter| waiter.patience) {
+                Some(Patience::Defer(_)) => {
+                    effects.extend(self.defer(now, request, supply, sequence))
                 }
-                Patience::Deadline(_) | Patience::Endless | Patience::Never => {
-                    Refusal::Deadline { waited: now.local.saturating_since(waiter.arrived_at) }
-                }
-            };
-            effects.push(Effect::Refuse { reply: waiter.reply, refusal });
+                Some(Patience::MaxWait(_)) => self.refuse_now(now, vec![request], supply, effects),
+                _ => effects.extend(self.queue.remove(request).map(|waiter| {
+                    let waited = now.local.saturating_since(waiter.arrived_at);
+                    Effect::Refuse { reply: waiter.reply, refusal: Refusal::Deadline { waited } }
+                })),
+            }
         }
         self.queue.next_expiry().is_none_or(|at| at > now.local)
     }
@@ -311,30 +258,41 @@ impl<T> Line<T> {
         self.refuse_now(now, tries.map(|waiter| waiter.request).collect(), supply, effects);
     }
 
-    /// Refuses these requests, which do not wait.
-    pub(super) fn refuse_now(
+    /// Refuses or defers these requests, which do not wait.
+    pub(super) fn turn_away(
         &mut self,
         now: Now,
-        tries: Vec<RequestId>,
+        mut requests: Vec<RequestId>,
+        (supply, sequence): (&mut Supply, &Sequence),
+        effects: &mut Vec<Effect<T>>,
+    ) {
+        let is_try = |request: &mut RequestId| self.queue.get(*request).is_some_and(Waiter::is_try);
+        let tries = requests.extract_if(.., is_try).collect();
+        self.refuse_now(now, tries, supply, effects);
+        effects.extend(requests.into_iter().filter_map(|it| self.defer(now, it, supply, sequence)));
+        self.follow_queue(now);
+    }
+
+    /// Refuses these requests as if they arrived again.
+    fn refuse_now(
+        &mut self,
+        now: Now,
+        requests: Vec<RequestId>,
         supply: &Supply,
         effects: &mut Vec<Effect<T>>,
     ) {
         // All leave first, so that the estimate for one does not count the others.
-        let leaving: Vec<_> = tries.into_iter().filter_map(|id| self.queue.remove(id)).collect();
-        (0..leaving.len()).for_each(|_| self.follow_queue(now));
-        let forecast = self.forecast(now, supply);
+        let leaving: Vec<_> = requests.into_iter().filter_map(|id| self.queue.remove(id)).collect();
         for waiter in leaving {
-            let refusal = forecast.not_now_for(&waiter);
+            self.follow_queue(now);
+            let refusal = self.forecast(now, supply).not_now(Wish::new(&waiter.terms, Place::LAST));
             effects.push(Effect::Refuse { reply: waiter.reply, refusal });
         }
     }
 
-    /// Lets the order of scopes follow one change, so that no estimate counts a waiter that has left.
     fn follow_queue(&mut self, now: Now) {
-        if let Some(scoped) = &mut self.scoped
-            && let Some(index) = self.queue.pop_change()
-        {
-            scoped.follow(now, index, &self.queue);
+        if let Some(lanes) = &mut self.lanes {
+            lanes.follow_queue(now, &mut self.queue);
         }
     }
 
@@ -373,8 +331,8 @@ impl<T> Line<T> {
         exceeded: impl Fn(&Waiter<T>) -> Option<RateLimit>,
         effects: &mut Vec<Effect<T>>,
     ) {
-        // The order of scopes refuses each of them when it is first.
-        if self.scoped.is_some() && self.queue.len() > MAX_PER_STEP {
+        // Lanes refuse each of them when it is first.
+        if self.lanes.is_some() && self.queue.len() > MAX_PER_STEP {
             return;
         }
         for waiter in self.queue.drain_where(|waiter| exceeded(waiter).is_some()) {
@@ -396,8 +354,8 @@ impl<T> Line<T> {
             return false;
         }
         effects.extend(std::mem::take(&mut self.queue).into_waiters().map(moved));
-        self.scoped.take_if(|scoped| scoped.shed());
-        self.scoped.is_none()
+        self.lanes.take_if(|lanes| lanes.shed());
+        self.lanes.is_none()
     }
 
     /// Suspends silent requests at the front of the queue, before slots with this delivery bound
@@ -424,12 +382,6 @@ impl<T> Line<T> {
         is_present: impl Fn(&T, Duration) -> bool,
     ) {
         self.queue.recall(sequence, |waiter| !is_absent(waiter, delivery, &is_present));
-    }
-
-    /// From when on nothing is lost if the pace and the holders are forgotten.
-    pub(super) fn dispensable_at(&self, limiter: &Limiter) -> LedgerTime {
-        let holds_end = self.deferrals.holds_end(limiter).map(|(_, last)| last);
-        self.pace.ends_at().max(holds_end.unwrap_or_default())
     }
 
     pub(super) fn shrink(&mut self) {

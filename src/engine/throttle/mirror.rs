@@ -1,5 +1,5 @@
 //! What the owner knows of a connection's account in the ledger: a copy of its limiter, the limits
-//! of an operator, and the ledger's last refusal.
+//! of an operator, the pace, and the ledger's last refusal.
 //!
 //! Promises: the limits of an operator replace those that callers state. A change that may give the
 //! ledger room ends its last refusal, so that no waiter waits for an outdated answer. Must not:
@@ -8,8 +8,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use super::load::Loads;
+use super::pace::Pace;
 use crate::calendar::Calendar;
 use crate::cost::Cost;
+use crate::fault::Fault;
 use crate::grant::Charge;
 use crate::hold::Places;
 use crate::ledger::{AdjustmentOutcome, ChargeStart, SlotReturn};
@@ -25,6 +28,7 @@ const SLOWNESS_FACTOR: u32 = 4;
 #[derive(Debug)]
 pub(super) struct Mirror {
     limiter: Limiter,
+    pace: Pace,
     /// Limits set by an operator.
     policy: Option<Limits>,
     /// The ledger's calendar, if it has one.
@@ -40,9 +44,12 @@ pub(super) struct Mirror {
 }
 
 impl Mirror {
-    pub(super) const fn new(limiter: Limiter) -> Self {
+    pub(super) fn new(mut limiter: Limiter) -> Self {
+        // A ledger that has former rules refuses what these would allow.
+        limiter.use_newest_rules();
         Self {
             limiter,
+            pace: Pace::default(),
             policy: None,
             calendar: None,
             not_before: LedgerTime::ZERO,
@@ -55,6 +62,32 @@ impl Mirror {
     #[inline]
     pub(super) const fn limiter(&self) -> &Limiter {
         &self.limiter
+    }
+
+    pub(super) const fn pace(&self) -> &Pace {
+        &self.pace
+    }
+
+    /// The limit whose pace holds back the next request of this niceness, if any does.
+    pub(super) fn pacing_limit(&self, now: LedgerTime, niceness: Niceness) -> Option<RateLimit> {
+        let turn = self.pace.turn(&self.limiter, now, &Loads::default(), niceness);
+        turn.filter(|(at, _)| *at > now).map(|(_, limit)| limit)
+    }
+
+    /// See [`Pace::count`].
+    pub(super) fn count_pace(
+        &mut self,
+        now: LedgerTime,
+        charge: Charge,
+        costs: (Cost, Cost),
+        niceness: Niceness,
+    ) {
+        self.pace.count(&self.limiter, (now, charge.stamp), costs, niceness);
+    }
+
+    /// Gives the pace a granted slot back. Slots that no request has got never count in it.
+    pub(super) fn refund_pace(&mut self, now: LedgerTime, slot: SlotReturn) {
+        self.pace.correct(now, slot.charge.stamp, slot.cost, Cost::ZERO);
     }
 
     #[inline]
@@ -95,6 +128,9 @@ impl Mirror {
 
     /// Sets the operator's limits. The limiter learns them when limits are declared next.
     pub(super) fn adopt_policy(&mut self, policy: Option<Limits>) {
+        if policy.is_none() {
+            self.limiter.end_operators_limits();
+        }
         self.policy = policy;
     }
 
@@ -121,7 +157,7 @@ impl Mirror {
         if let Some(policy) = &policy {
             self.limiter.replace_limits(policy, now);
         }
-        self.policy = policy;
+        self.adopt_policy(policy);
         self.follow_calendar();
         self.forget_refusal();
     }
@@ -177,6 +213,17 @@ impl Mirror {
         Ok(())
     }
 
+    /// Gets ready to check the room of a request with these limits. If too many limits would apply,
+    /// there is none until the first of them may lapse.
+    #[inline]
+    pub(super) fn prepare(&mut self, limits: &Limits, now: LedgerTime) {
+        if let Err(until) = self.declare_provisionally(limits, now) {
+            self.expect_refusal(until);
+        }
+        // This drops the charges that no longer count, which each check would have to skip.
+        self.available_for(now, Niceness::URGENT);
+    }
+
     /// Counts a charge that the ledger has made under these limits.
     #[inline]
     pub(super) fn charged(&mut self, limits: &Limits, charge: Charge, cost: Cost) {
@@ -223,20 +270,24 @@ impl Mirror {
             }
             AdjustmentOutcome::Reset(()) => {
                 self.limiter.reset();
+                self.pace = Pace::default();
                 self.resumed_at = self.resumed_at.max(stamp);
                 self.has_room_since(stamp);
             }
             AdjustmentOutcome::Released { charge, refunded, .. } => {
                 self.limiter.refund(stamp, charge, refunded);
+                self.pace.correct(stamp, charge.stamp, refunded, Cost::ZERO);
                 self.has_room_since(stamp);
             }
             AdjustmentOutcome::Reconciled { charge, refunded, overage } => {
                 self.limiter.refund(stamp, charge, refunded);
                 self.limiter.charge_overage(stamp, overage);
+                self.pace.correct(stamp, charge.stamp, refunded, overage);
                 if refunded != Cost::ZERO {
                     self.has_room_since(stamp);
                 }
             }
+            AdjustmentOutcome::HoldEnded(_) if Fault::FreedPlaceIgnored.is_planted() => {}
             AdjustmentOutcome::HoldEnded(id) => {
                 self.limiter.end_hold(stamp, id);
                 self.has_room_since(stamp);
@@ -267,9 +318,21 @@ impl Mirror {
         }
     }
 
+    /// Whether this mirror, too, lacks room for a demand that the ledger has refused at `stamp`: it
+    /// has learned of a change meanwhile. The refusal must then not hold up cheaper requests.
+    pub(super) fn explains_refusal(
+        &mut self,
+        stamp: LedgerTime,
+        (limits, class): (&Limits, Niceness),
+        cost: Cost,
+    ) -> bool {
+        self.declare_provisionally(limits, stamp).is_ok()
+            && !cost.fits_in(self.available_for(stamp, class))
+    }
+
     /// The ledger would refuse a demand before `at`, because too many limits apply until then.
     pub(super) const fn expect_refusal(&mut self, at: LedgerTime) {
-        self.not_before = at;
+        (self.not_before, self.refused_class) = (at, Niceness::URGENT);
     }
 
     /// Whether the last refusal still holds.
@@ -283,12 +346,6 @@ impl Mirror {
     #[inline]
     pub(super) fn not_before_for(&self, niceness: Niceness) -> LedgerTime {
         if niceness < self.refused_class { LedgerTime::ZERO } else { self.not_before }
-    }
-
-    /// Forgets the last refusal unless it applies to this niceness, which is served next.
-    #[inline]
-    pub(super) fn keep_refusal_for(&mut self, niceness: Niceness) {
-        self.not_before = self.not_before_for(niceness);
     }
 
     /// Forgets the last refusal, because what it was based on has changed.
@@ -321,12 +378,9 @@ mod tests {
 
     #[test]
     fn a_refusal_does_not_apply_to_more_urgent_requests() {
-        let mut mirror = refusing_bulk();
-        mirror.keep_refusal_for(BULK);
+        let mirror = refusing_bulk();
         assert_eq!(mirror.not_before_for(BULK), at(60));
         assert_eq!(mirror.not_before_for(Niceness::URGENT), LedgerTime::ZERO);
-        mirror.keep_refusal_for(Niceness::URGENT);
-        assert!(!mirror.is_refusing(at(2)));
     }
 
     #[test]

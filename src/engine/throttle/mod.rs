@@ -17,8 +17,8 @@
 //! The state has three owners: `line` has the waiting requests, `supply` the dealings with the
 //! ledger, and `recent_grants` what a retry must find. The steps that need several of them borrow
 //! them: `admission` checks new requests, `demand` asks for slots, `assignment` hands them out, and
-//! `forecast` estimates waits. While requests have scopes or tenants, or a limit counts concurrent
-//! calls, `scoped` decides whose turn it is, and `scopes` has these steps.
+//! `forecast` estimates waits. While requests have scopes, tenants or tickets, or a limit counts
+//! concurrent calls, `lanes` decides whose turn it is, and `scopes` has these steps.
 
 mod admission;
 mod assignment;
@@ -30,19 +30,20 @@ mod effect;
 mod estimate;
 mod explain;
 mod forecast;
-mod holders;
 mod in_flight;
+mod lanes;
 mod line;
+mod load;
 mod mirror;
 mod pace;
 mod recent_grants;
 mod returns;
-mod scoped;
 mod scopes;
 mod spares;
 mod starts;
 mod supply;
 
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -56,17 +57,20 @@ pub use self::recent_grants::{MAX_RECENT_GRANTS, RecentGrants};
 use self::admission::Admission;
 use self::assignment::Assignment;
 use self::demand::next_demand;
+use self::lanes::Lanes;
 use self::line::Line;
 use self::supply::Supply;
 use crate::calendar::Calendar;
 use crate::cost::Cost;
 use crate::fault::Fault;
 use crate::grant::{CallReport, Charge, Grant, GrantNumber, RequestId, Sequence};
+use crate::hold::HoldId;
 use crate::ledger::{Action, AdjustmentOutcome, ColdStart, SlotReturn, Verdict};
 use crate::limiter::{Limiter, Reservation};
-use crate::queue::{Queue, SlabIndex, Waiter};
+use crate::queue::{Place, Queue, SlabIndex, Waiter};
 use crate::rate::Limits;
-use crate::scope::Scoping;
+use crate::scope::{ScopeName, Scoping};
+use crate::ticket::Ticket;
 use crate::time::{LedgerTime, Timestamp};
 
 /// A connection leaves memory when nothing was acquired for this long, unless something of it is
@@ -161,15 +165,15 @@ impl<T> Throttle<T> {
         effects: &mut Vec<Effect<T>>,
         is_present: impl Fn(&T, Duration) -> bool,
     ) -> Option<Action> {
-        if !self.line.expire(now, &self.supply, sequence, effects) {
+        if !self.line.expire(now, &mut self.supply, sequence, effects) {
             return None;
         }
         self.recent_grants.prune(now.ledger);
         if !self.queue().is_empty() {
             self.line.count_calls_for_places(&mut self.supply);
         }
-        if self.line.scoped().is_some() {
-            return self.poll_scoped(now, slowest, sequence, effects, &is_present);
+        if self.line.lanes().is_some() {
+            return self.poll_lanes(now, slowest, sequence, effects, &is_present);
         }
         if !self.line.open(now.local, sequence) {
             return None;
@@ -203,8 +207,8 @@ impl<T> Throttle<T> {
         effects: &mut Vec<Effect<T>>,
         is_present: impl Fn(&T, Duration) -> bool,
     ) {
-        if self.line.scoped().is_some() {
-            self.verdict_scoped(now, verdict, sequence, effects, &is_present);
+        if self.line.lanes().is_some() {
+            self.verdict_in_lanes(now, verdict, sequence, effects, &is_present);
         } else if let Some(slots) = self.supply.verdict(verdict)
             && !Fault::GrantBeforeCommit.is_planted()
         {
@@ -266,8 +270,8 @@ impl<T> Throttle<T> {
     /// As [`Throttle::started`], for a report that may have the duration of the call.
     pub fn reported(&mut self, charge: Charge, number: GrantNumber, report: CallReport) -> bool {
         let start = self.supply.slot_ended(charge, number, Some(report));
-        if let Some((start, scoped)) = start.as_ref().zip(self.line.scoped_mut()) {
-            scoped.started(start);
+        if let Some((start, lanes)) = start.as_ref().zip(self.line.lanes_mut()) {
+            lanes.started(start);
         }
         start.is_some()
     }
@@ -342,8 +346,8 @@ impl<T> Throttle<T> {
     /// needed, because a verdict is on its way or the connection is idle.
     #[must_use]
     pub fn next_wake(&self, now: Now) -> Option<Timestamp> {
-        if self.line.scoped().is_some() {
-            return self.next_scoped_wake(now);
+        if self.line.lanes().is_some() {
+            return self.next_wake_of_lanes(now);
         }
         let (slots, spares) = if self.has_proposal_in_flight() {
             (None, None)
@@ -367,7 +371,7 @@ impl<T> Throttle<T> {
     #[must_use]
     pub fn is_idle(&self, now: Now) -> bool {
         self.queue().is_empty()
-            && self.line.scoped().is_none()
+            && self.line.lanes().is_none()
             && self.supply.is_settled()
             && self.line.grace_ends_at().is_none()
             && self.dispensable_at(now) <= now.local
@@ -400,12 +404,29 @@ impl<T> Throttle<T> {
     /// The number of deferred requests that are known here.
     #[must_use]
     pub fn deferred(&self) -> usize {
-        self.line.deferrals().len()
+        self.line.lanes().map_or(0, Lanes::deferred)
     }
 
     /// Forgets up to `count` deferred requests, those that are due last. Their tickets stay valid.
-    pub fn forget_deferred(&mut self, count: usize) {
-        self.line.deferrals_mut().forget_last(count);
+    pub fn forget_deferred(&mut self, now: Now, count: usize) {
+        if let Some(lanes) = self.line.lanes_mut() {
+            lanes.forget_last(now, count);
+        }
+    }
+
+    /// When the holder of a ticket keeps its room. `None` if it is not known here.
+    #[must_use]
+    pub fn expected(&self, ticket: &Ticket) -> Option<Range<LedgerTime>> {
+        self.line.lanes()?.expected(Place::of(ticket.arrival, ticket.since))
+    }
+
+    /// The places of unused slots that the ledger still counts, each with its scope. If the
+    /// connection moves, its new owner must end these holds.
+    pub fn unreturned_holds(&self) -> impl Iterator<Item = (Option<&ScopeName>, HoldId)> {
+        let of_scopes = self.line.lanes().into_iter().flat_map(Lanes::returns);
+        let all = self.supply.returns().map(|slot| (None, slot));
+        let all = all.chain(of_scopes.map(|(name, slot)| (Some(name), slot)));
+        all.flat_map(|(name, slot)| slot.places.ids(slot.charge.stamp).map(move |id| (name, id)))
     }
 
     /// The recent grants, which outlive the connection in memory.
@@ -432,7 +453,7 @@ impl<T> Throttle<T> {
             empty_at
         };
         let freed_at = self.supply.mirror().freed_at().map(|at| now.local_time_of(at + UNUSED_FOR));
-        let only_here = self.line.dispensable_at(self.limiter());
+        let only_here = self.supply.mirror().pace().ends_at();
         let only_here = (only_here > now.ledger).then(|| now.local_time_of(only_here));
         unused_at.max(freed_at.max(only_here).unwrap_or_default())
     }

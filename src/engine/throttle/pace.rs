@@ -1,9 +1,12 @@
 //! Spreads the requests that are not urgent evenly over the window, for limits with a pace.
 //!
-//! Only the owner keeps the pace. It protects no limit, so a new owner may begin afresh.
+//! Promises: the pace counts what is granted, and gets back what is refunded. Only the owner keeps
+//! it. It protects no limit, so a new owner may begin afresh.
 
+use std::collections::VecDeque;
 use std::time::Duration;
 
+use super::load::Loads;
 use crate::cost::Cost;
 use crate::limiter::Limiter;
 use crate::rate::{Niceness, RateLimit};
@@ -13,74 +16,105 @@ use crate::time::LedgerTime;
 const SLACKS_PER_WINDOW: u32 = 100;
 const LONGEST_SLACK: Duration = Duration::from_millis(100);
 
-/// For each limit with a pace, when the next request that is not urgent has its turn.
+/// The most charges of one limit whose refunds reach the pace.
+const MAX_REFUNDABLE: usize = 1024;
+
+/// The pace of each limit that has one.
 #[derive(Debug, Default)]
-pub(super) struct Pace(Box<[(RateLimit, LedgerTime)]>);
+pub(super) struct Pace(Box<[Paced]>);
+
+#[derive(Debug)]
+struct Paced {
+    limit: RateLimit,
+    /// When the next request that is not urgent has its turn.
+    next: LedgerTime,
+    /// The stamps of the latest charges, each with the amount and the time that it has taken.
+    recent: VecDeque<(LedgerTime, u64, Duration)>,
+}
 
 impl Pace {
-    /// When a request of this niceness has its turn, and by which limit. `None` if no pace applies
-    /// to it.
-    ///
-    /// `ahead` returns the cost of the requests up to a niceness that are served before it.
+    /// When a request has its turn in one limit, behind `paced` units that keep its pace and
+    /// `urgent` ones that do not.
+    pub(super) fn turn_in(
+        &self,
+        (limiter, limit): (&Limiter, &RateLimit),
+        now: LedgerTime,
+        (paced, urgent): (u64, u64),
+    ) -> LedgerTime {
+        let known = self.0.iter().find(|it| it.limit == *limit);
+        let next = known.map_or(now, |known| known.next.max(now));
+        let slack = (limit.window() / SLACKS_PER_WINDOW).min(LONGEST_SLACK);
+        let time = limiter.time_for(limit, next, paced, |left| left.saturating_sub(urgent));
+        (next + time).saturating_sub(slack)
+    }
+
+    /// When a request behind `ahead` has its turn, and by which limit. `None` if no pace applies to
+    /// its niceness.
     pub(super) fn turn(
         &self,
         limiter: &Limiter,
         now: LedgerTime,
-        ahead: &impl Fn(Niceness) -> Cost,
+        ahead: &Loads,
         niceness: Niceness,
     ) -> Option<(LedgerTime, RateLimit)> {
         let turn_in = |limit: RateLimit| {
-            let paced = ahead(niceness) - ahead(limit.headroom().up_to_niceness);
-            let slack = (limit.window() / SLACKS_PER_WINDOW).min(LONGEST_SLACK);
-            let next = self.next_of(&limit).max(now);
-            let turn = next + limiter.time_for(&limit, next, paced, Cost::ZERO);
-            (turn.saturating_sub(slack), limit)
+            let urgent = limit.amount_of(ahead.up_to(limit.headroom().up_to_niceness).cost);
+            let paced = limit.amount_of(ahead.total().cost) - urgent;
+            (self.turn_in((limiter, &limit), now, (paced, urgent)), limit)
         };
         paced_limits(limiter, niceness).map(turn_in).max()
     }
 
-    /// Whether a request of this class must wait for its turn, behind `ahead` of the same class.
-    #[inline]
-    pub(super) fn holds_back(
-        &self,
-        limiter: &Limiter,
-        now: LedgerTime,
-        class: Niceness,
-        ahead: Cost,
-    ) -> bool {
-        let ahead = |up_to| if up_to >= class { ahead } else { Cost::ZERO };
-        class > Niceness::URGENT
-            && self.turn(limiter, now, &ahead, class).is_some_and(|(turn, _)| turn > now)
-    }
-
-    /// Counts a request that gets its slot at `now`. `charged` is what the limiter counts of it.
+    /// Counts a request that gets a slot of the charge at `stamp`. `charged` is what the limiter
+    /// counts of this request and of those behind it.
     pub(super) fn count(
         &mut self,
         limiter: &Limiter,
-        now: LedgerTime,
+        (now, stamp): (LedgerTime, LedgerTime),
         (cost, charged): (Cost, Cost),
         niceness: Niceness,
     ) {
         for limit in paced_limits(limiter, niceness) {
-            let turn = self.next_of(&limit).max(now);
-            let next = turn + limiter.time_for(&limit, turn, cost, charged);
-            match self.0.iter_mut().find(|(known, _)| *known == limit) {
-                Some((_, turn)) => *turn = next,
-                None => {
-                    let others = self.0.iter().copied().filter(|(_, turn)| *turn > now);
-                    self.0 = others.chain([(limit, next)]).collect();
-                }
+            if self.0.iter().all(|it| it.limit != limit) {
+                let is_kept = |it: &Paced| it.next > now || limiter.is_declared(&it.limit);
+                let others = std::mem::take(&mut self.0).into_iter().filter(is_kept);
+                self.0 =
+                    others.chain([Paced { limit, next: now, recent: VecDeque::new() }]).collect();
             }
+            let Some(paced) = self.0.iter_mut().find(|it| it.limit == limit) else { continue };
+            let (turn, amount) = (paced.next.max(now), limit.amount_of(cost));
+            let time = limiter.time_for(&limit, turn, amount, |it| it + limit.amount_of(charged));
+            paced.next = turn + time;
+            match paced.recent.back_mut().filter(|last| last.0 == stamp) {
+                Some(last) => *last = (stamp, last.1 + amount, last.2 + time),
+                None => paced.recent.push_back((stamp, amount, time)),
+            }
+            if paced.recent.len() > MAX_REFUNDABLE {
+                paced.recent.pop_front();
+            }
+        }
+    }
+
+    /// Corrects the charge at `stamp` by what its calls have not used, and by what they have used
+    /// beyond it. The charges of urgent requests have no part in the pace.
+    pub(super) fn correct(&mut self, now: LedgerTime, stamp: LedgerTime, unused: Cost, more: Cost) {
+        for Paced { limit, next, recent } in &mut self.0 {
+            let found = recent.binary_search_by_key(&stamp, |charge| charge.0).ok();
+            let Some((_, amount, time)) = found.and_then(|at| recent.get_mut(at)) else { continue };
+            let time_of = |part: u64| {
+                let nanos = time.as_nanos() * u128::from(part) / u128::from((*amount).max(1));
+                Duration::from_nanos(nanos.try_into().unwrap_or(u64::MAX))
+            };
+            let unused = limit.amount_of(unused).min(*amount);
+            let (freed, taken) = (time_of(unused), time_of(limit.amount_of(more)));
+            *next = (*next).max(now).saturating_sub(freed) + taken;
+            (*amount, *time) = (*amount - unused, time.saturating_sub(freed));
         }
     }
 
     /// From when on nothing is lost if the pace is forgotten.
     pub(super) fn ends_at(&self) -> LedgerTime {
-        self.0.iter().map(|(_, turn)| *turn).max().unwrap_or_default()
-    }
-
-    fn next_of(&self, limit: &RateLimit) -> LedgerTime {
-        self.0.iter().find(|(known, _)| known == limit).map_or(LedgerTime::ZERO, |(_, turn)| *turn)
+        self.0.iter().map(|paced| paced.next).max().unwrap_or_default()
     }
 }
 

@@ -23,6 +23,10 @@ impl Returns {
         self.new.is_empty() && self.rejected.is_empty()
     }
 
+    pub(super) fn iter(&self) -> impl Iterator<Item = &SlotReturn> {
+        self.new.iter().chain(&self.rejected)
+    }
+
     /// Adds a slot. Slots of the same charge are combined.
     pub(super) fn add(&mut self, given_back: SlotReturn) {
         match self.new.iter_mut().find(|other| other.merges_with(&given_back)) {

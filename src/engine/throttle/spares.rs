@@ -148,7 +148,7 @@ impl Spares {
         match demand {
             Some(demand) => (demand.delivery, demand.most) = (delivery, demand.most + missing),
             None => {
-                let limits = mirror.policy().or(self.recent_use.limits.as_ref())?.clone();
+                let limits = self.recent_use.limits.clone()?;
                 *demand = Some(Demand {
                     limits,
                     delivery,

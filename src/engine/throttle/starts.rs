@@ -105,6 +105,10 @@ impl Starts {
         std::mem::take(&mut self.unreported)
     }
 
+    pub(super) const fn has_unreported(&self) -> bool {
+        !self.unreported.is_empty()
+    }
+
     /// Keeps the starts of a proposal that the ledger has rejected for the next one.
     pub(super) fn report_again(&mut self, rejected: Vec<ChargeStart>) {
         self.unreported.extend(rejected);

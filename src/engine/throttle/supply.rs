@@ -63,6 +63,11 @@ impl Supply {
         &self.spares
     }
 
+    /// The slots that are still to be returned to the ledger.
+    pub(super) fn returns(&self) -> impl Iterator<Item = &SlotReturn> {
+        self.returns.iter()
+    }
+
     #[inline]
     pub(super) const fn starts(&self) -> &Starts {
         &self.starts
@@ -119,6 +124,13 @@ impl Supply {
         Action::Slots { returns, starts, demand }
     }
 
+    /// The ledger may have room once it knows of the latest starts and returns.
+    fn refused(&mut self, in_flight: &InFlight, stamp: LedgerTime, at: LedgerTime) {
+        if !self.starts.has_unreported() && self.returns.is_empty() {
+            in_flight.refused(&mut self.mirror, stamp, at);
+        }
+    }
+
     /// Applies the ledger's answer to the proposal in flight, and returns the slots that it has
     /// charged. Pass what is left of them to [`Supply::keep_or_return`].
     #[inline]
@@ -130,12 +142,12 @@ impl Supply {
                 self.mirror.charged(&slots.limits, slots.charge, cost);
                 return Some(slots);
             }
-            Verdict::NotBefore { stamp, at } => self.mirror.refused(stamp, at, in_flight.class()),
+            Verdict::NotBefore { stamp, at } => self.refused(&in_flight, stamp, at),
             Verdict::Scoped(ref scoped) => {
                 let (stamp, Charged { cost, not_before, places }) =
                     (scoped.stamp, scoped.connection);
                 if let Some(at) = not_before {
-                    self.mirror.refused(stamp, at, in_flight.class());
+                    self.refused(&in_flight, stamp, at);
                 }
                 let slots = in_flight.into_slots(stamp, cost).filter(|_| cost != Cost::ZERO)?;
                 self.mirror.charged(&slots.limits, slots.charge, cost);
@@ -202,11 +214,13 @@ impl Supply {
     /// Takes back a granted slot that was not used. Returns what [`Supply::slot_ended`] does.
     pub(super) fn give_back(
         &mut self,
+        now: Now,
         slot: SlotReturn,
         number: GrantNumber,
     ) -> Option<ChargeStart> {
         let places = self.limiter().place_of(HoldId { stamp: slot.charge.stamp, grant: number });
         self.returns.add(SlotReturn { places, ..slot });
+        self.mirror.refund_pace(now.ledger, slot);
         self.slot_ended(slot.charge, number, None)
     }
 

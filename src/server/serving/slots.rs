@@ -85,10 +85,7 @@ impl Slots {
         permit: &PermitRef,
         actual: Cost,
     ) -> Result<Reconciled, ReconcileError> {
-        let (reconciled, ended) =
-            tokio::join!(self.reconcile(permit, actual), self.end_hold(permit));
-        ended?;
-        reconciled
+        permit.reconcile_and_end(&self.0.router, actual).await
     }
 
     /// Frees the places of a permit. Returns `false` if it has no hold.

@@ -12,13 +12,14 @@ const PLANTED_ENV: &str = "TURNSTILE_TEST_PLANTED";
 ///
 /// The other bugs need a message or a failure at an exact moment, or break only what cannot be
 /// checked from outside, such as the order across a failover.
-const DETECTED_BY: [(Fault, Nemesis); 6] = [
+const DETECTED_BY: [(Fault, Nemesis); 7] = [
     (Fault::GrantBeforeCommit, Nemesis::CutAll),
     (Fault::FailedOwnerRefunded, Nemesis::KillOwner),
     (Fault::FixedWindow, Nemesis::Nothing),
     (Fault::Lifo, Nemesis::Nothing),
     (Fault::NoDeduplication, Nemesis::LateRetries),
     (Fault::MarginIgnored, Nemesis::Nothing),
+    (Fault::FreedPlaceIgnored, Nemesis::Nothing),
 ];
 
 /// Number of runs in which a bug must be found. It shows only if calls come at the wrong moment.

@@ -26,7 +26,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use self::coverage::Coverage;
 use self::fleet::Fleet;
 use self::judge::Violation;
-use crate::sim::env_number;
+use crate::support::seeds::env_number;
 
 /// How many seeds a test run covers by default.
 const SEEDS: u64 = 200;

@@ -2,6 +2,7 @@
 
 mod answer;
 mod bounded;
+mod drained_places;
 mod fencing;
 mod isolation;
 mod limit_at_ledger;
@@ -13,6 +14,7 @@ mod place;
 mod places;
 mod presence;
 mod priority;
+mod progress;
 mod quota;
 mod replicas;
 mod reserve;
@@ -22,6 +24,7 @@ mod waste;
 mod whole_charge;
 
 use crate::sim::world::World;
+pub use drained_places::PlaceHistory;
 pub use places::HoldHistory;
 pub use quota::units_by_hour;
 pub use whole_charge::is_all_or_nothing;
@@ -30,7 +33,7 @@ pub use whole_charge::is_all_or_nothing;
 type Invariant = fn(&World) -> Option<String>;
 
 /// Each invariant with its name.
-pub const ALL: [(&str, Invariant); 20] = [
+pub const ALL: [(&str, Invariant); 22] = [
     ("I1 at the ledger", limit_at_ledger::check),
     ("I1 at the worker", limit_at_worker::check),
     ("I1 of shares", shares::check),
@@ -45,6 +48,8 @@ pub const ALL: [(&str, Invariant); 20] = [
     ("I4", answer::check),
     ("I5", once::check),
     ("I6", waste::check),
+    ("I6 of places", drained_places::check),
+    ("I9", progress::check),
     ("I6 of spares", spares::check),
     ("presence", presence::check),
     ("fencing", fencing::check),

@@ -20,6 +20,10 @@ pub struct HoldHistory {
 }
 
 impl HoldHistory {
+    pub fn is_over(&self, key: &ConnectionKey, id: HoldId) -> bool {
+        self.over.contains(&(key.clone(), id))
+    }
+
     pub fn record(
         &mut self,
         key: &ConnectionKey,

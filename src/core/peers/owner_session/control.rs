@@ -5,14 +5,15 @@ use std::sync::Arc;
 use super::{OwnerPayload, OwnerSession};
 use crate::engine::grant::RequestId;
 use crate::engine::key::ConnectionKey;
+use crate::engine::ledger::Adjustment;
 use crate::owner::{Message, OwnerReply};
-use crate::wire::adjustment::{RoutedAdjustment, to_adjusted};
+use crate::wire::adjustment::to_adjusted;
 use crate::wire::explanation::to_explanation;
 use crate::wire::peer::RoutedRefusal;
 
 impl OwnerSession<'_> {
-    pub(super) fn adjust(&mut self, number: u64, routed: RoutedAdjustment) {
-        let ticket = match self.admission.admit_adjustment(&routed.adjustment) {
+    pub(super) fn adjust(&mut self, number: u64, all: Vec<(ConnectionKey, Adjustment)>) {
+        let ticket = match self.admission.admit_adjustments(&all) {
             Ok(ticket) => Arc::new(ticket),
             Err(max_in_flight) => {
                 return self.refuse(number, &RoutedRefusal::TooManyInFlight(max_in_flight));
@@ -22,7 +23,7 @@ impl OwnerSession<'_> {
         let (reply, _) = self.reply(number);
         self.requests.control(number);
         // The adjustment is committed even if its caller is gone.
-        tokio::spawn(async move { reply.send(local.adjust(&routed, ticket).await) });
+        tokio::spawn(async move { reply.send(local.adjust(&all, ticket).await) });
     }
 
     pub(super) fn explain(&mut self, number: u64, key: &ConnectionKey, request: RequestId) {

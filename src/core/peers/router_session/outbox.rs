@@ -5,8 +5,9 @@ use std::collections::VecDeque;
 
 use crate::owner::Admitted;
 use crate::wire::v1;
+use crate::wire::v1::router_message::Message;
 
-/// The most messages in one frame.
+/// The most messages in one frame. Adjustments that travel together count one by one.
 const MAX_MESSAGES_PER_FRAME: usize = 1024;
 
 /// If the stream stalls, at most three messages wait for each acquire that the node may have in
@@ -24,16 +25,21 @@ struct Frame {
     messages: Vec<v1::RouterMessage>,
     /// They count as in flight until the stream takes the messages.
     tickets: Vec<Admitted>,
+    weight: usize,
 }
 
 impl Outbox {
     #[inline]
     pub(super) fn push(&mut self, message: v1::RouterMessage, ticket: Option<Admitted>) {
-        if self.frames.back().is_none_or(|last| last.messages.len() == MAX_MESSAGES_PER_FRAME) {
+        if self.frames.back().is_none_or(|last| last.weight >= MAX_MESSAGES_PER_FRAME) {
             let messages = Vec::with_capacity(self.last_length);
-            self.frames.push_back(Frame { messages, tickets: Vec::new() });
+            self.frames.push_back(Frame { messages, tickets: Vec::new(), weight: 0 });
         }
         if let Some(last) = self.frames.back_mut() {
+            last.weight += 1;
+            if let Some(Message::Adjust(adjust)) = &message.message {
+                last.weight += adjust.together.len();
+            }
             last.messages.push(message);
             last.tickets.extend(ticket);
         }

@@ -11,7 +11,7 @@ use crate::owner::Admission;
 use crate::wire::adjustment::to_adjusted;
 
 fn session() -> RouterSession {
-    RouterSession::new(NodeId::new(1), Clock::start())
+    RouterSession::new(NodeId::new(1), Clock::start(), UnusedHolds::default())
 }
 
 fn acquire() -> RoutedAcquire {
@@ -53,12 +53,12 @@ async fn a_pause_without_a_caller_counts_until_it_is_answered() {
     let (session, admission) = (Arc::new(session()), Admission::new(1));
     let ticket = Arc::new(admission.admit().unwrap());
     let pause = Adjustment::Penalize(Duration::from_secs(1));
-    drop(session.adjust(&acquire().key, Epoch::default(), pause, ticket));
+    drop(session.adjust(&acquire().key, Epoch::default(), &[(acquire().key, pause)], ticket));
     assert_eq!(session.next_messages().await.len(), 1);
     assert_eq!(admission.admit().unwrap_err(), 1);
     session.handle_reply(
         1,
-        v1::owner_message::Message::Adjusted(to_adjusted(&AdjustmentOutcome::Duplicate)),
+        v1::owner_message::Message::Adjusted(to_adjusted(&[AdjustmentOutcome::Duplicate])),
     );
     drop(admission.admit().unwrap());
 }

@@ -157,8 +157,8 @@ pub struct Acquire {
     /// try.
     #[prost(string, tag = "14")]
     pub ticket: ::prost::alloc::string::String,
-    /// Scopes that the request also counts against, at most 4, from narrow to wide. It is charged to
-    /// the connection and all of them, or to none. All callers must list scopes in the same order.
+    /// Scopes that the request also counts against, at most 4, in any order. It is charged to the
+    /// connection and all of them, or to none.
     #[prost(message, repeated, tag = "15")]
     pub scopes: ::prost::alloc::vec::Vec<Scope>,
     /// Name of the tenant, at most 256 bytes. Tenants of one niceness take turns. Requests without it
@@ -2415,8 +2415,8 @@ pub struct Upstream {
     /// FAILED_PRECONDITION until all nodes run a release that knows routes.
     #[prost(message, repeated, tag = "21")]
     pub routes: ::prost::alloc::vec::Vec<UpstreamRoute>,
-    /// Scopes that each request also counts against, from narrow to wide. With those of a route, at
-    /// most 4. FAILED_PRECONDITION until all nodes run a release that knows scopes.
+    /// Scopes that each request also counts against. With those of a route, at most 4.
+    /// FAILED_PRECONDITION until all nodes run a release that knows scopes.
     #[prost(message, repeated, tag = "22")]
     pub scopes: ::prost::alloc::vec::Vec<UpstreamScope>,
     /// Parts of a request that name its tenant, as in `UpstreamScope.by`. Tenants take turns, and the
@@ -2493,7 +2493,7 @@ pub struct UpstreamRoute {
     /// Default: 1,000.
     #[prost(uint32, optional, tag = "11")]
     pub max_queues: ::core::option::Option<u32>,
-    /// Scopes that the requests count against before those of the upstream, from narrow to wide.
+    /// Scopes that the requests count against beside those of the upstream.
     #[prost(message, repeated, tag = "12")]
     pub scopes: ::prost::alloc::vec::Vec<UpstreamScope>,
 }
@@ -6823,7 +6823,7 @@ pub struct RoutedAcquire {
     /// Ticket by which the request has its place. Empty if it has none.
     #[prost(string, tag = "15")]
     pub ticket: ::prost::alloc::string::String,
-    /// Scopes that the request also counts against, from narrow to wide.
+    /// Scopes that the request also counts against.
     #[prost(message, repeated, tag = "16")]
     pub scopes: ::prost::alloc::vec::Vec<Scope>,
     /// As `issuer`, for the limits of the scopes.
@@ -6868,6 +6868,10 @@ pub struct RoutedAdjustment {
     /// Epoch of the ring by which the router found the owner.
     #[prost(fixed64, tag = "2")]
     pub epoch: u64,
+    /// Further changes of the connection or its scopes, for the same entry of the log. Only their
+    /// `key` and `adjustment` count. An owner before 0.3.0 ignores them.
+    #[prost(message, repeated, tag = "11")]
+    pub together: ::prost::alloc::vec::Vec<RoutedAdjustment>,
     /// The change.
     #[prost(oneof = "routed_adjustment::Adjustment", tags = "3, 4, 5, 6, 7, 8, 9, 10")]
     pub adjustment: ::core::option::Option<routed_adjustment::Adjustment>,
@@ -7115,8 +7119,11 @@ pub struct RoutedAhead {
     pub count: u64,
 }
 /// The result of an adjustment.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct RoutedAdjusted {
+    /// The results of `RoutedAdjustment.together`, in its order.
+    #[prost(message, repeated, tag = "10")]
+    pub together: ::prost::alloc::vec::Vec<RoutedAdjusted>,
     /// The result.
     #[prost(oneof = "routed_adjusted::Outcome", tags = "1, 2, 3, 4, 5, 6, 7, 8, 9")]
     pub outcome: ::core::option::Option<routed_adjusted::Outcome>,

@@ -100,14 +100,17 @@ fn tries_for_more_scopes_than_one_proposal_has_are_all_granted() {
 
 #[test]
 fn an_urgent_request_whose_scope_was_not_charged_keeps_its_room_and_holds_up_no_other() {
-    let mut owner = Owner::new();
-    (1..=4).for_each(|id| owner.acquire(request(id, &id.to_string())));
-    owner.commit();
-    owner.acquire(request(5, "urgent").with(|it| it.niceness = Niceness::URGENT));
-    owner.commit();
-    assert_eq!(owner.granted, [1, 2, 3], "one of three slots is kept");
-    owner.commit_all();
-    assert_eq!(owner.granted, [1, 2, 3, 5, 4]);
+    for (count, granted) in [(4, &[1, 2, 3, 5][..]), (5, &[1, 2, 3, 4, 5])] {
+        let mut owner = Owner::new();
+        let limits = RateLimit::new(count, Duration::from_secs(1)).unwrap().into();
+        let request =
+            |id: u128| request(id, &id.to_string()).with(|it| it.limits.clone_from(&limits));
+        (1..=4).for_each(|id| owner.acquire(request(id)));
+        owner.commit();
+        owner.acquire(request(5).with(|it| it.niceness = Niceness::URGENT));
+        owner.commit_all();
+        assert_eq!(owner.granted, granted);
+    }
 }
 
 #[test]
@@ -145,7 +148,7 @@ fn the_deferred_requests_of_a_scope_are_spread_and_delay_no_other_scope() {
         assert_eq!(scope.as_ref().map(ScopeName::as_str), Some("full"));
         retry_after.as_millis() / 250
     };
-    assert_eq!(owner.refused.iter().map(wait).collect::<Vec<_>>(), [4, 6, 8], "in quarter seconds");
+    assert_eq!(owner.refused.iter().map(wait).collect::<Vec<_>>(), [4, 4, 8], "in quarter seconds");
 }
 
 #[test]

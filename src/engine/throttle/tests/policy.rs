@@ -47,15 +47,16 @@ fn a_new_policy_applies_at_once_and_keeps_positions_and_charges() {
 }
 
 #[test]
-fn a_deleted_policy_still_applies_for_one_window() {
+fn a_deleted_policy_ends_at_once_and_its_charges_still_count() {
     let mut owner = Owner::new();
     owner.expect(&[
         (0, set_policy(&[(1, 10)]), &[]),
         (0, acquire(wait(1)), &[demands(1)]),
         (0, charged(1), &[Release(1)]),
         (1, In::SetPolicy(None), &[]),
-        (2, acquire(wait(2)), &[]),
-        (9_999, In::Wake, &[]),
+        (2, acquire(wait(2)), &[demands(1)]),
+        (2, charged(1), &[Release(2)]),
+        (3, acquire(wait(3)), &[]),
         (10_000, In::Wake, &[demands(1)]),
     ]);
 }

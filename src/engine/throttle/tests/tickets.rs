@@ -101,13 +101,11 @@ fn another_owner_orders_holders_by_their_first_arrival() {
 }
 
 #[test]
-fn another_owner_keeps_the_time_of_a_holder_that_is_back_too_early() {
+fn another_owner_serves_a_holder_that_is_back_early_if_it_has_room() {
     let (_, [.., third]) = with_three_holders();
     let mut next = Owner::new();
     next.sequence = Sequence::after(OwnerGeneration::new(9), 100);
-    let again = next.defers(5_000, holding(third, 3, 5_000), 20_000);
-    next.defers(9_000, holding(again, 3, 9_000), 20_000);
-    next.expect(&[(19_000, holding(again, 3, 19_000), &[demands(1)])]);
+    next.expect(&[(5_000, holding(third, 3, 5_000), &[demands(1)])]);
 }
 
 #[test]
@@ -124,6 +122,7 @@ fn a_later_ticket_has_a_later_time_although_a_new_leader_has_set_ledger_time_bac
     let (set_back, mut effects) = (Now { local: local(5_001), ledger: ledger(2_000) }, Vec::new());
     let Owner { throttle, config, sequence, .. } = &mut owner;
     throttle.acquire(set_back, deferrable(2, 5_001), *config, sequence, &mut effects);
+    throttle.poll(set_back, Duration::ZERO, sequence, &mut effects, |_, _| true);
     let [Effect::Refuse { refusal: Refusal::Deferred { ticket, .. }, .. }] = &effects[..] else {
         panic!("{effects:?}")
     };
@@ -161,24 +160,20 @@ fn a_free_slot_is_used_while_all_holders_are_far_from_due() {
 }
 
 #[test]
-fn a_full_table_refuses_new_deferrals_but_no_holder_and_no_request_that_waits() {
-    let (mut owner, [.., third]) = with_three_holders();
+fn holders_do_not_count_against_the_bound_of_the_queue() {
+    let (mut owner, _) = with_three_holders();
     owner.config.max_waiters = 3;
-    owner.expect(&[(
-        10,
-        acquire(deferrable(4, 10)),
-        &[Refuse(4, Refusal::QueueFull { max_waiters: 3 })],
-    )]);
-    owner.defers(20, holding(third, 3, 20), 20_000);
+    owner.defers(10, acquire(deferrable(4, 10)), 20_000);
     owner.expect(&[(30, acquire(wait(5)), &[])]);
 }
 
 #[test]
 fn a_ticket_is_refused_an_hour_after_it_was_due_and_its_entry_is_gone_long_before() {
     let (mut owner, [first, second, _]) = with_three_holders();
-    assert!(!owner.throttle.is_idle(now(20_499)));
-    owner.step(20_500, In::Wake);
-    assert!(owner.throttle.is_idle(now(20_500)) && owner.throttle.deferred() == 0);
+    owner.step(80_499, In::Wake);
+    assert!(!owner.throttle.is_idle(now(80_499)));
+    owner.step(80_500, In::Wake);
+    assert!(owner.throttle.is_idle(now(80_500)) && owner.throttle.deferred() == 0);
     owner.expect(&[
         (3_610_000, holding(first, 1, 3_610_000), &[demands(1)]),
         (3_610_001, holding(second, 2, 3_610_001), &[Refuse(2, Refusal::TicketOverdue)]),

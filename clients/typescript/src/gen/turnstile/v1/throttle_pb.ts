@@ -354,8 +354,8 @@ export type Acquire = Message<"turnstile.v1.Acquire"> & {
   ticket: string;
 
   /**
-   * Scopes that the request also counts against, at most 4, from narrow to wide. It is charged to
-   * the connection and all of them, or to none. All callers must list scopes in the same order.
+   * Scopes that the request also counts against, at most 4, in any order. It is charged to the
+   * connection and all of them, or to none.
    *
    * @generated from field: repeated turnstile.v1.Scope scopes = 15;
    */

@@ -3,29 +3,30 @@
 use std::time::Duration;
 
 use super::super::{Acquire, Now, Refusal, ThrottleConfig};
-use super::Scoped;
-use super::tenants::key_of;
+use super::Lanes;
 use crate::rate::RateLimit;
-use crate::scope::{Scope, ScopeName, Scoping};
+use crate::scope::{Scope, Scoping};
 use crate::time::LedgerTime;
 
 /// For how long after its pause the calls that a scope's platform has refused may come back.
 const RETURN_DELAY: Duration = Duration::from_secs(1);
 
-impl Scoped {
+impl Lanes {
     /// The number of waiters of a request's tenant.
     pub(in crate::throttle) fn waiters_like(&self, scoping: Option<&Scoping>) -> usize {
-        self.tenants.find(key_of(scoping)).1
+        let tenants = self.members.tenants();
+        tenants.find(scoping).map_or(0, |id| tenants.waiters(id))
     }
 
     /// Whether one of these scopes is paused, or was a moment ago.
     pub(in crate::throttle) fn was_paused(&self, now: Now, scoping: &Scoping) -> bool {
-        let mut limiters = scoping.scopes().iter().filter_map(|scope| self.scope(scope.name()));
-        limiters.any(|(it, _)| it.paused_until(now.ledger.saturating_sub(RETURN_DELAY)).is_some())
+        let mut scopes = scoping.scopes().iter().filter_map(|scope| self.find(scope.name()));
+        let since = now.ledger.saturating_sub(RETURN_DELAY);
+        scopes.any(|(_, mirror)| mirror.limiter().paused_until(since).is_some())
     }
 
     /// Checks the scopes of a request, which must be in memory. Their limits apply to no other
-    /// request before [`Scoped::declare`].
+    /// request before [`Lanes::declare`].
     pub(in crate::throttle) fn admit<T>(
         &mut self,
         now: Now,
@@ -33,51 +34,20 @@ impl Scoped {
         config: ThrottleConfig,
     ) -> Result<(), Refusal> {
         let Some(scoping) = &acquire.terms.scoping else { return Ok(()) };
-        for scope in scoping.scopes() {
-            self.admit_to(now.ledger, scope, acquire, config)?;
-        }
-        self.state_order(now, scoping)
+        self.used_at = now.ledger;
+        scoping.scopes().iter().try_for_each(|it| self.admit_to(now.ledger, it, acquire, config))
     }
 
     /// Applies the limits that an admitted request states for its scopes, for all callers.
     pub(in crate::throttle) fn declare(&mut self, now: Now, scoping: &Scoping) {
         for scope in scoping.scopes() {
-            if let Some(gate) = self.gates.find(scope.name()).and_then(|id| self.gates.get_mut(id))
+            if let Some(account) =
+                self.accounts.find(scope.name()).and_then(|id| self.accounts.get_mut(id))
             {
                 // This can't fail: `admit` has made room for these limits.
-                gate.mirror.declare_limits(scope.limits(), now.ledger).ok();
+                account.mirror.declare_limits(scope.limits(), now.ledger).ok();
             }
         }
-    }
-
-    /// Records the order of a request's scopes, unless it contradicts that of other requests.
-    pub(in crate::throttle) fn state_order(
-        &mut self,
-        now: Now,
-        scoping: &Scoping,
-    ) -> Result<(), Refusal> {
-        self.used_at = now.ledger;
-        let names = scoping.scopes().iter().map(Scope::name);
-        let scopes: Vec<_> = names.filter_map(|it| Some((self.gates.find(it)?, it))).collect();
-        // All pairs, before any link is recorded: a refused request must leave no trace.
-        for (position, &(wide, wide_name)) in scopes.iter().enumerate() {
-            let mut narrower = scopes.iter().take(position);
-            if let Some((_, name)) =
-                narrower.find(|(narrow, _)| !self.order.allows((*narrow, wide)))
-            {
-                let [narrow, wide] = [*name, wide_name].map(ScopeName::clone);
-                return Err(Refusal::ScopeOrder { narrow, wide });
-            }
-        }
-        let ids = || scopes.iter().map(|(id, _)| *id);
-        ids().for_each(|id| self.gates.count_user(now.ledger, id, 0));
-        for link in ids().zip(ids().skip(1)) {
-            if self.order.state(now.ledger, link) {
-                self.gates.count_user(now.ledger, link.0, 1);
-                self.gates.count_user(now.ledger, link.1, 1);
-            }
-        }
-        Ok(())
     }
 
     fn admit_to<T>(
@@ -87,9 +57,10 @@ impl Scoped {
         acquire: &Acquire<T>,
         config: ThrottleConfig,
     ) -> Result<(), Refusal> {
-        let Some(id) = self.gates.find(scope.name()) else { return Ok(()) };
+        let Some(id) = self.accounts.find(scope.name()) else { return Ok(()) };
         self.follow_policy(now, id);
-        let Some(mirror) = self.gates.get_mut(id).map(|gate| &mut gate.mirror) else {
+        self.accounts.count_user(now, id, 0);
+        let Some(mirror) = self.accounts.get_mut(id).map(|it| &mut it.mirror) else {
             return Ok(());
         };
         let (cost, niceness) = (scope.cost_of(acquire.terms.cost), acquire.terms.niceness);

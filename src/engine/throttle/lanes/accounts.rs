@@ -1,0 +1,171 @@
+//! The scopes of one connection that are in memory.
+//!
+//! Promises: a scope stays while anything refers to it, and leaves by itself afterwards.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+use super::super::UNUSED_FOR;
+use super::super::mirror::Mirror;
+use super::gates::GateId;
+use super::obstacle::Tab;
+use crate::ledger::{ChargeStart, SlotReturn};
+use crate::pages::PagedSlab;
+use crate::scope::ScopeName;
+use crate::shedding::{shed_map, shed_set};
+use crate::time::LedgerTime;
+
+/// Identifies a scope in memory, or is [`CONNECTION`].
+pub(in crate::throttle) type AccountId = usize;
+
+pub(in crate::throttle) const CONNECTION: AccountId = AccountId::MAX;
+
+/// One scope in memory.
+#[derive(Debug)]
+pub(super) struct Account {
+    pub name: ScopeName,
+    pub mirror: Mirror,
+    /// The stamp of the newest entry that was applied when its limiter was copied.
+    pub copied_at: LedgerTime,
+    /// What the next proposal tells the ledger. The mirror knows it already.
+    pub returns: Vec<SlotReturn>,
+    pub starts: Vec<ChargeStart>,
+    /// Its gates that a head has joined.
+    pub gates: Vec<GateId>,
+    pub tab: Tab,
+    /// Its position in the proposal in flight, if that demands slots of it.
+    pub proposed_at: Option<usize>,
+    /// The number of lanes and proposals that refer to it.
+    users: usize,
+    used_at: LedgerTime,
+    /// Whether it is in [`Accounts::checks`].
+    has_check: bool,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Accounts {
+    /// Boxed, so that the slab grows in small steps.
+    all: PagedSlab<Box<Account>>,
+    by_name: BTreeMap<ScopeName, AccountId>,
+    /// When to check whether a scope is still in use. One that has users then is checked again only
+    /// after the last has left, so that waiting costs no work.
+    checks: BTreeSet<(LedgerTime, AccountId)>,
+    /// The scopes with returns or starts. Those that a proposal has taken along may remain.
+    reporting: VecDeque<AccountId>,
+}
+
+impl Account {
+    pub(super) const fn has_reports(&self) -> bool {
+        !self.returns.is_empty() || !self.starts.is_empty()
+    }
+}
+
+impl Accounts {
+    /// See [`Lanes::shed`](super::Lanes::shed).
+    pub(super) fn shed(&mut self) -> bool {
+        shed_map(&mut self.by_name) && shed_set(&mut self.checks) && self.all.shed()
+    }
+
+    pub(super) fn len(&self) -> usize {
+        self.all.len()
+    }
+
+    /// The ids are below this.
+    pub(super) fn capacity(&self) -> usize {
+        self.all.capacity()
+    }
+
+    pub(super) fn find(&self, name: &ScopeName) -> Option<AccountId> {
+        self.by_name.get(name).copied()
+    }
+
+    pub(super) fn get(&self, id: AccountId) -> Option<&Account> {
+        self.all.get(id).map(Box::as_ref)
+    }
+
+    pub(super) fn get_mut(&mut self, id: AccountId) -> Option<&mut Account> {
+        self.all.get_mut(id).map(Box::as_mut)
+    }
+
+    /// Adds a scope that is not in memory.
+    pub(super) fn insert(
+        &mut self,
+        now: LedgerTime,
+        name: &ScopeName,
+        mirror: Mirror,
+        copied_at: LedgerTime,
+    ) {
+        let (returns, starts, gates, tab, proposed_at, users) = Default::default();
+        let account = Account {
+            name: name.clone(),
+            mirror,
+            copied_at,
+            returns,
+            starts,
+            gates,
+            tab,
+            proposed_at,
+            users,
+            used_at: now,
+            has_check: true,
+        };
+        let id = self.all.insert(Box::new(account));
+        self.by_name.insert(name.clone(), id);
+        self.checks.insert((now + UNUSED_FOR, id));
+    }
+
+    /// Counts something that begins or ceases to refer to a scope.
+    pub(super) fn count_user(&mut self, now: LedgerTime, id: AccountId, change: isize) {
+        if let Some(account) = self.all.get_mut(id) {
+            (account.users, account.used_at) = (account.users.saturating_add_signed(change), now);
+            if account.users == 0 && !std::mem::replace(&mut account.has_check, true) {
+                self.checks.insert((now + UNUSED_FOR, id));
+            }
+        }
+    }
+
+    pub(super) fn next_check(&self) -> Option<LedgerTime> {
+        self.checks.first().map(|(at, _)| *at)
+    }
+
+    /// Checks a scope that is due, and removes it if the ledger's record of it is enough. Returns
+    /// whether one was due.
+    pub(super) fn check_next(&mut self, now: LedgerTime) -> bool {
+        let is_due = self.next_check().is_some_and(|at| at <= now);
+        let Some((_, id)) = is_due.then(|| self.checks.pop_first()).flatten() else { return false };
+        let Some(account) = self.all.get_mut(id) else { return true };
+        let changed_at = account.used_at.max(account.mirror.freed_at().unwrap_or_default());
+        let until = if account.has_reports() { now } else { changed_at } + UNUSED_FOR;
+        let until = until.max(account.mirror.pace().ends_at());
+        if account.users > 0 {
+            account.has_check = false;
+        } else if until > now {
+            self.checks.insert((until, id));
+        } else if let Some(account) = self.all.remove(id) {
+            self.by_name.remove(&account.name);
+        }
+        true
+    }
+
+    /// A scope to which a return or a start is added.
+    pub(super) fn for_report(&mut self, id: AccountId) -> Option<&mut Account> {
+        let account = self.all.get_mut(id)?;
+        if !account.has_reports() {
+            self.reporting.push_back(id);
+        }
+        Some(account)
+    }
+
+    pub(super) fn has_reports(&self) -> bool {
+        !self.reporting.is_empty()
+    }
+
+    /// The scopes that may have something to tell the ledger.
+    pub(super) fn reporting(&self) -> impl Iterator<Item = &Account> {
+        self.reporting.iter().filter_map(|id| self.get(*id))
+    }
+
+    /// Removes the first of [`Accounts::reporting`].
+    pub(super) fn pop_reporting(&mut self) -> Option<AccountId> {
+        self.reporting.pop_front()
+    }
+}

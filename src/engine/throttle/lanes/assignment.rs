@@ -1,0 +1,272 @@
+//! Which requests get the slots that the ledger has charged to a connection and its scopes.
+//!
+//! They go to the planned calls. If a request has left meanwhile, or one of a better rank has come,
+//! the calls are chosen again. A request whose scopes were not charged is passed over then, but its
+//! room is kept. If it held up the others instead, a steady flow of urgent requests would starve
+//! them in spite of room.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use super::super::Now;
+use super::super::in_flight::ChargedSlots;
+use super::super::line::is_absent;
+use super::super::load::Load;
+use super::members::{EntryId, State};
+use super::obstacle::Tab;
+use super::proposal::Proposed;
+use super::{Lanes, MAX_AT_ONCE, Step};
+use crate::cost::Cost;
+use crate::grant::Charge;
+use crate::hold::{HoldTerms, Places, ReturnedPlaces};
+use crate::ledger::{ScopedVerdict, SlotReturn, Verdict};
+use crate::queue::Waiter;
+use crate::scope::{ScopeName, Scoping};
+use crate::time::LedgerTime;
+
+/// The most charges whose scopes are remembered until their calls have started.
+const MAX_AWAITED: usize = 1024;
+
+/// What the scopes of a charge add to its grants.
+#[derive(Debug, Default)]
+pub(in crate::throttle) struct Margins {
+    /// The longest guard.
+    pub guard: Duration,
+    /// Set if any of them is short of room: the least time for which a report may wait.
+    pub report_within: Option<Duration>,
+    /// Until when the charge counts in any of them.
+    pub counts_until: LedgerTime,
+    scopes: Vec<ScopeName>,
+    /// The lease in each scope that has charged places.
+    leases: BTreeMap<ScopeName, Duration>,
+}
+
+impl Margins {
+    /// The hold of a grant with these scopes. `own` are the places of the connection.
+    pub(in crate::throttle) fn hold_of(
+        &self,
+        own: Option<Places>,
+        scoping: Option<&Scoping>,
+    ) -> Option<HoldTerms> {
+        let scopes = Scoping::scopes_of(scoping).iter();
+        let of_scopes = scopes.map(|scope| self.leases.get(scope.name()).copied());
+        HoldTerms::of([own.map(|places| places.lease)].into_iter().chain(of_scopes))
+    }
+}
+
+/// The calls that can have these slots.
+fn pool(cost: Cost, places: Option<Places>) -> Load {
+    let count = places.and_then(|places| places.count.try_into().ok());
+    Load { count: count.unwrap_or(usize::MAX), cost }
+}
+
+impl Lanes {
+    /// Applies the ledger's answer to the scopes of the proposal in flight. Call
+    /// [`Lanes::close_proposal`] when its slots are assigned.
+    pub(in crate::throttle) fn verdict(&mut self, verdict: &Verdict, delivery: Duration) {
+        let Verdict::Scoped(verdict) = verdict else {
+            for Proposed { id, returns, starts, .. } in &mut self.proposed {
+                let has_reports = !returns.is_empty() || !starts.is_empty();
+                if let Some(account) = has_reports.then(|| self.accounts.for_report(*id)).flatten()
+                {
+                    account.returns.append(returns);
+                    account.starts.append(starts);
+                }
+            }
+            return;
+        };
+        let ScopedVerdict { stamp, ref scopes, .. } = **verdict;
+        for (proposed, charged) in self.proposed.iter_mut().zip(scopes) {
+            let Some((account, (limits, class))) =
+                self.accounts.get_mut(proposed.id).zip(proposed.demand.as_ref())
+            else {
+                continue;
+            };
+            (proposed.slots, proposed.places) = (charged.cost, charged.places);
+            charged.places.inspect(|places| account.mirror.took_places(stamp, *places));
+            if charged.cost != Cost::ZERO {
+                account.mirror.charged(limits, Charge { stamp, delivery }, charged.cost);
+            }
+            let rest = account.tab.planned.total().cost - charged.cost;
+            if let Some(at) = charged.not_before
+                && !account.has_reports()
+                && !account.mirror.explains_refusal(stamp, (limits, *class), rest)
+            {
+                account.mirror.refused(stamp, at, *class);
+            }
+        }
+    }
+
+    /// The margins of the scopes that the last verdict has charged.
+    pub(in crate::throttle) fn margins(&mut self, now: Now, charge: Charge) -> Margins {
+        let (mut margins, mut within, mut is_short) = (Margins::default(), Duration::MAX, false);
+        for proposed in self.proposed.iter().filter(|proposed| proposed.slots != Cost::ZERO) {
+            let Some(account) = self.accounts.get_mut(proposed.id) else { continue };
+            let (name, mirror) = (&account.name, &mut account.mirror);
+            margins.leases.extend(proposed.places.map(|it| (name.clone(), it.lease)));
+            margins.counts_until = margins.counts_until.max(mirror.limiter().counts_until(charge));
+            if mirror.limiter().limits().any(|limit| limit.is_window()) {
+                is_short |= !mirror.is_lightly_used(now.ledger);
+                margins.guard = margins.guard.max(mirror.limiter().guard());
+                within = within.min(mirror.limiter().report_within());
+                margins.scopes.push(name.clone());
+            }
+        }
+        Margins { report_within: is_short.then_some(within), ..margins }
+    }
+
+    /// Remembers the scopes of a charge until all of its calls have started.
+    pub(in crate::throttle) fn await_starts(&mut self, charge: Charge, margins: Margins) {
+        if !margins.scopes.is_empty() {
+            self.awaited.drain(..self.awaited.len().saturating_sub(MAX_AWAITED - 1));
+            self.awaited.push_back((charge, margins.scopes.into()));
+        }
+    }
+
+    /// Removes the waiters that get the slots, in order, and takes their part of the scopes' slots.
+    pub(in crate::throttle) fn recipients<T>(
+        &mut self,
+        step: &mut Step<'_, T>,
+        slots: &ChargedSlots,
+        is_present: &impl Fn(&T, Duration) -> bool,
+    ) -> Vec<Waiter<T>> {
+        let mut left = pool(slots.cost, slots.places);
+        let mut free: Vec<_> = self.proposed.iter().map(|it| pool(it.slots, it.places)).collect();
+        // A proposal from before the first lane has no planned calls.
+        let chooses_again =
+            self.plan.is_outdated || self.plan.calls.is_empty() || step.queue.has_changes();
+        if chooses_again {
+            self.end_plan();
+            self.tab.credit = left;
+            for (proposed, credit) in self.proposed.iter().zip(&free) {
+                self.accounts
+                    .get_mut(proposed.id)
+                    .into_iter()
+                    .for_each(|it| it.tab.credit = *credit);
+            }
+        }
+        let (mut budget, mut granted, mut position) = (8 * MAX_AT_ONCE, Vec::new(), 0);
+        while left.cost != Cost::ZERO && left.count > 0 {
+            let next = if chooses_again {
+                self.next_call(&mut budget, step, is_present)
+            } else {
+                self.plan.calls.get(position).copied()
+            };
+            position += 1;
+            let Some(id) = next else { break };
+            let Some(index) = self.members.get(id).and_then(|it| it.0.state.index()) else { break };
+            let Some(waiter) = step.queue.waiter(index) else { break };
+            if is_absent(waiter, slots.charge.delivery, is_present) {
+                step.queue.suspend(index);
+                continue;
+            }
+            let cost = waiter.terms.cost;
+            if !self.take_from_scopes(id, &mut free) {
+                continue;
+            }
+            if !cost.fits_in(left.cost) || !slots.may_go_to(waiter, step.mirror) {
+                break;
+            }
+            left = left - Load::of(cost);
+            granted.push((id, index));
+        }
+        let mut ids: Vec<_> = granted.iter().map(|(id, _)| *id).collect();
+        ids.sort_unstable();
+        self.plan.calls.retain(|call| ids.binary_search(call).is_err());
+        self.end_plan();
+        let remove = |(id, index)| {
+            self.charge_scopes(step.now, slots.charge, id);
+            self.members.remove((step.now.ledger, &mut self.accounts), id);
+            step.queue.remove_at(index)
+        };
+        granted.into_iter().filter_map(remove).collect()
+    }
+
+    /// Takes the cost of a call from the free slots of its scopes, if all of them have enough that
+    /// were charged under its limits and class. A scope that has not gives none to later calls.
+    fn take_from_scopes(&self, id: EntryId, free: &mut [Load]) -> bool {
+        let Some((entry, lane)) = self.members.get(id) else { return false };
+        let scopes = || {
+            let stops = lane.stops.iter().enumerate();
+            stops.filter_map(|(stop, it)| Some((stop, self.accounts.get(it.account)?)))
+        };
+        for (stop, account) in scopes() {
+            let Some(at) = account.proposed_at else { return false };
+            let demand = self.proposed.get(at).and_then(|it| it.demand.as_ref());
+            let Some((slots, (limits, class))) = free.get_mut(at).zip(demand) else { return false };
+            let has_limits = entry.scope(stop).is_some_and(|it| limits.contains_all(it.limits()));
+            if !entry.cost_at(stop).fits_in(slots.cost)
+                || slots.count == 0
+                || account.mirror.limiter().class_of(lane.niceness) > *class
+                || account.mirror.policy().is_none() && !has_limits
+            {
+                *slots = Load::default();
+                return false;
+            }
+        }
+        for (stop, account) in scopes() {
+            if let Some(slots) = account.proposed_at.and_then(|at| free.get_mut(at)) {
+                *slots = *slots - Load::of(entry.cost_at(stop));
+            }
+        }
+        true
+    }
+
+    /// Counts a grant in its scopes.
+    fn charge_scopes(&mut self, now: Now, charge: Charge, id: EntryId) {
+        let Some((entry, lane)) = self.members.get(id) else { return };
+        for (stop, it) in lane.stops.iter().enumerate() {
+            if let Some(account) = self.accounts.get_mut(it.account)
+                && let Some(proposed) = account.proposed_at.and_then(|at| self.proposed.get_mut(at))
+            {
+                let cost = entry.cost_at(stop);
+                account.mirror.count_pace(
+                    now.ledger,
+                    charge,
+                    (cost, proposed.slots),
+                    lane.niceness,
+                );
+                proposed.slots = proposed.slots - cost;
+                proposed.places.iter_mut().for_each(|places| places.count -= 1);
+            }
+        }
+    }
+
+    /// Gives the calls that are left their places and turns back, and clears the tabs.
+    fn end_plan(&mut self) {
+        let plan = std::mem::take(&mut self.plan);
+        for id in plan.calls.into_iter().rev() {
+            let Some((entry, lane, turns)) = self.members.get_mut(id) else { continue };
+            entry.state = entry.state.index().map_or(entry.state, State::Waiting);
+            for (stop, it) in lane.stops.iter().enumerate() {
+                turns.unserve(it.share, entry.step_at(stop));
+                let gates = self.accounts.get(it.account).into_iter().flat_map(|it| &it.gates);
+                gates.for_each(|gate| self.gates.rerank(*gate, it.share));
+            }
+            self.front.rerank(lane.share_at(lane.last_stop()));
+            self.line_up(id);
+        }
+        self.tab = Tab::default();
+        for id in plan.scopes {
+            self.accounts.get_mut(id).into_iter().for_each(|account| account.tab = Tab::default());
+            self.stir(id);
+        }
+    }
+
+    /// Returns the slots of the scopes that no request has got.
+    pub(in crate::throttle) fn close_proposal(&mut self, now: Now, charge: Option<Charge>) {
+        self.end_plan();
+        for Proposed { id, slots: cost, places, .. } in std::mem::take(&mut self.proposed) {
+            let places = ReturnedPlaces::unused(places);
+            let is_left = cost != Cost::ZERO || places != ReturnedPlaces::None;
+            if let Some(charge) = charge.filter(|_| is_left) {
+                self.refund(now, id, SlotReturn { charge, cost, places });
+            }
+            if let Some(account) = self.accounts.get_mut(id) {
+                (account.proposed_at, account.tab.credit) = (None, Load::default());
+            }
+            self.accounts.count_user(now.ledger, id, -1);
+            self.stir(id);
+        }
+    }
+}

@@ -1,0 +1,281 @@
+//! Whose turn it is at a connection whose requests have scopes, tenants or tickets, or take places.
+//!
+//! ```text
+//! queue ──► lane ──► its head ──► gates that it has joined ──► front ──► proposal ──► grant
+//!                                      ▲                         │
+//!                                      └── a scope has no room ──┘
+//! ```
+//!
+//! Requests with the same niceness, tenant and scopes form a lane, and only its head competes. In
+//! each account, heads rank by niceness, by the turns of their tenants, and by arrival. The first
+//! head at the front is granted if all of its accounts have room. If a limit of a scope is in its
+//! way, it joins the gate of that limit, and the next head is first.
+//!
+//! A gate keeps room for as many heads as fit, by rank. A head passes its gates from the longest
+//! window to the shortest, and a pause comes before all. So it never keeps room while it waits for
+//! longer than that room takes to return, and no heads wait for each other in a circle.
+//!
+//! The holder of a ticket stays in its lane while it is away. Around the time when it is due, it
+//! competes like a head, but only keeps its room.
+//!
+//! Promises: a request that fits is granted unless one of a better rank needs that room. The result
+//! does not depend on the order in which gates are updated, and `tests/limits/progress` specifies
+//! it. One step does a bounded amount of work, and demands no slot while heads are left to move.
+//!
+//! The state: `members` has the requests and lanes, `turns` the ranks, `accounts` the scopes,
+//! `gates` and `front` the heads, and `holders` the times of tickets. The steps: `admission` checks
+//! new requests, `passage` moves heads, `proposal` demands slots, `assignment` hands them out, and
+//! `ahead` counts for estimates.
+
+mod accounts;
+mod admission;
+mod ahead;
+mod assignment;
+mod front;
+mod gates;
+mod holders;
+mod members;
+mod obstacle;
+mod passage;
+mod proposal;
+mod tenants;
+mod turns;
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+pub(super) use self::accounts::{AccountId, CONNECTION};
+pub(super) use self::ahead::Counting;
+pub(super) use self::holders::Due;
+
+use self::accounts::{Account, Accounts};
+use self::front::Front;
+use self::gates::Gates;
+use self::holders::Holders;
+use self::members::Members;
+use self::obstacle::Tab;
+use self::proposal::{Plan, Proposed};
+use super::mirror::Mirror;
+use super::{Effect, Now, UNUSED_FOR};
+use crate::grant::{Charge, GrantNumber, RequestId};
+use crate::hold::HoldId;
+use crate::key::ConnectionKey;
+use crate::ledger::{ChargeStart, Policies, SlotReturn};
+use crate::limiter::Limiter;
+use crate::queue::Queue;
+use crate::rate::Niceness;
+use crate::scope::{ScopeName, Scoping};
+use crate::time::LedgerTime;
+
+/// The most moves of one step, and the most scopes that it checks.
+const MAX_AT_ONCE: usize = 1024;
+
+/// The lanes and the scopes of one connection.
+#[derive(Debug, Default)]
+pub(super) struct Lanes {
+    accounts: Accounts,
+    members: Members,
+    gates: Gates,
+    front: Front,
+    holders: Holders,
+    /// What the next proposal, or the one in flight, takes of the connection itself.
+    tab: Tab,
+    plan: Plan,
+    /// The scopes of the proposal in flight, in its order.
+    proposed: Vec<Proposed>,
+    /// The requests that leave unless the next proposal is for them. Some may have left already.
+    hasty: Vec<RequestId>,
+    /// The scopes of the charges whose starts are awaited, in the order of their stamps.
+    awaited: VecDeque<(Charge, Box<[ScopeName]>)>,
+    /// Changed policies, and the scope from which on they are still to be applied.
+    sweep: Option<(ConnectionKey, Policies, AccountId)>,
+    /// When the connection may have room for the first head.
+    room_at: Option<LedgerTime>,
+    /// Whether the last step has left heads to move.
+    is_behind: bool,
+    /// When a request last had scopes or a tenant.
+    used_at: LedgerTime,
+}
+
+/// What one step needs of the connection itself.
+pub(super) struct Step<'a, T> {
+    pub now: Now,
+    pub slowest: Duration,
+    pub queue: &'a mut Queue<T>,
+    pub mirror: &'a mut Mirror,
+    pub effects: &'a mut Vec<Effect<T>>,
+}
+
+impl Lanes {
+    /// The number of scopes in memory.
+    pub(super) fn len(&self) -> usize {
+        self.accounts.len()
+    }
+
+    /// A scope that is in memory, with its mirror.
+    pub(super) fn find(&self, name: &ScopeName) -> Option<(AccountId, &Mirror)> {
+        let id = self.accounts.find(name)?;
+        Some((id, &self.accounts.get(id)?.mirror))
+    }
+
+    /// The stamp at which a scope was copied from the ledger. `None` if it is not in memory.
+    pub(super) fn copied_at(&self, name: &ScopeName) -> Option<LedgerTime> {
+        self.accounts.get(self.accounts.find(name)?).map(|account| account.copied_at)
+    }
+
+    /// Adds a scope that is not in memory.
+    pub(super) fn load(&mut self, now: Now, name: &ScopeName, mirror: Mirror, at: LedgerTime) {
+        self.accounts.insert(now.ledger, name, mirror, at);
+    }
+
+    /// Changes the mirror of a scope, if it is in memory.
+    pub(super) fn change(&mut self, name: &ScopeName, change: impl FnOnce(&mut Mirror)) {
+        if let Some(id) = self.accounts.find(name)
+            && let Some(account) = self.accounts.get_mut(id)
+        {
+            change(&mut account.mirror);
+            self.stir(id);
+        }
+    }
+
+    /// Updates the gates of a scope with the next step, because its room may have changed.
+    fn stir(&mut self, id: AccountId) {
+        let gates = self.accounts.get(id).into_iter().flat_map(|account| &account.gates);
+        gates.for_each(|gate| self.gates.stir(*gate));
+    }
+
+    /// Begins to apply changed policies to the scopes of the connection `key`.
+    pub(super) fn follow_policies(&mut self, key: &ConnectionKey, policies: &Policies) {
+        self.sweep = Some((key.clone(), policies.clone(), 0));
+    }
+
+    /// Takes back what a request was charged in its scopes.
+    pub(super) fn give_back(
+        &mut self,
+        now: Now,
+        scoping: Option<&Scoping>,
+        (SlotReturn { charge, cost, .. }, grant): (SlotReturn, GrantNumber),
+    ) {
+        for scope in Scoping::scopes_of(scoping) {
+            if let Some(id) = self.accounts.find(scope.name())
+                && let Some(Account { mirror, .. }) = self.accounts.get_mut(id)
+            {
+                let places = mirror.limiter().place_of(HoldId { stamp: charge.stamp, grant });
+                let slot = SlotReturn { charge, cost: scope.cost_of(cost), places };
+                mirror.refund_pace(now.ledger, slot);
+                self.refund(now, id, slot);
+            }
+        }
+    }
+
+    fn refund(&mut self, now: Now, id: AccountId, slot: SlotReturn) {
+        let Some(account) = self.accounts.for_report(id) else { return };
+        account.mirror.refund(now.ledger, slot);
+        match account.returns.last_mut().filter(|last| last.merges_with(&slot)) {
+            Some(last) => last.cost = last.cost + slot.cost,
+            None => account.returns.push(slot),
+        }
+        self.stir(id);
+    }
+
+    /// The slots of scopes that are still to be returned to the ledger.
+    pub(super) fn returns(&self) -> impl Iterator<Item = (&ScopeName, &SlotReturn)> {
+        self.accounts.reporting().flat_map(|it| it.returns.iter().map(|slot| (&it.name, slot)))
+    }
+
+    /// Counts a charge from the last start of its calls, in all of its scopes.
+    pub(super) fn started(&mut self, start: &ChargeStart) {
+        let position = self.awaited.binary_search_by_key(&start.charge.stamp, |(of, _)| of.stamp);
+        let Some((_, names)) = position.ok().and_then(|at| self.awaited.remove(at)) else { return };
+        for name in names {
+            if let Some(id) = self.accounts.find(&name)
+                && let Some(account) = self.accounts.for_report(id)
+            {
+                account.mirror.record_start(start);
+                account.starts.push(*start);
+                self.stir(id);
+            }
+        }
+    }
+
+    /// The limiter of a scope and the waiters that it blocks at each niceness, if it is in memory.
+    pub(super) fn scope(&self, name: &ScopeName) -> Option<(&Limiter, Vec<(Niceness, usize)>)> {
+        let (id, mirror) = self.find(name)?;
+        let levels = self.members.turns().levels(id).map(|(of, level)| (of, level.blocked));
+        Some((mirror.limiter(), levels.filter(|(_, count)| *count > 0).collect()))
+    }
+
+    /// The scopes that block requests, with their number, most first.
+    pub(super) fn blocking(&self) -> impl Iterator<Item = (&ScopeName, &Limiter, usize)> {
+        self.members.turns().most_blocking().filter_map(|(id, waiting)| {
+            self.accounts.get(id).map(|it| (&it.name, it.mirror.limiter(), waiting))
+        })
+    }
+
+    /// The number of fairness keys with waiting requests.
+    pub(super) const fn tenants(&self) -> usize {
+        self.members.tenants().named()
+    }
+
+    /// Applies changed policies to the next scopes.
+    pub(super) fn sweep_policies(&mut self, now: Now) {
+        let Some(&(_, _, first)) = self.sweep.as_ref() else { return };
+        let end = self.accounts.capacity().min(first + MAX_AT_ONCE);
+        (first..end).for_each(|id| self.follow_policy(now.ledger, id));
+        let rest = self.sweep.take().filter(|_| end < self.accounts.capacity());
+        self.sweep = rest.map(|(key, policies, _)| (key, policies, end));
+    }
+
+    /// Applies the policies of a running sweep to one scope.
+    fn follow_policy(&mut self, now: LedgerTime, id: AccountId) {
+        let Some((key, policies, _)) = &self.sweep else { return };
+        let Some(Account { name, mirror, .. }) = self.accounts.get_mut(id) else { return };
+        let policy = policies.effective_limits(&key.with_scope(name)).map(|(_, limits)| limits);
+        let (has_other_calendar, has_other_policy) =
+            (mirror.set_calendar(policies.calendar()), mirror.policy() != policy);
+        if has_other_policy {
+            mirror.set_policy(now, policy.cloned());
+            self.holders.are_outdated = true;
+        }
+        if has_other_calendar || has_other_policy {
+            self.stir(id);
+        }
+    }
+
+    /// Does a step of forgetting the scopes that are no longer in use.
+    pub(super) fn tidy(&mut self, now: Now) {
+        // Waiters that are not followed yet do not count as users of their scopes.
+        for _ in 0..MAX_AT_ONCE {
+            if self.is_behind || !self.accounts.check_next(now.ledger) {
+                break;
+            }
+        }
+    }
+
+    /// When there is work without an event. Scopes report only while no proposal is in flight.
+    pub(super) fn next_wake(&self, now: Now, may_propose: bool) -> Option<LedgerTime> {
+        let has_reports = may_propose && self.accounts.has_reports();
+        if self.is_behind || self.gates.are_stirred() || self.sweep.is_some() || has_reports {
+            return Some(now.ledger);
+        }
+        let unused_at = Some(self.used_at + UNUSED_FOR).filter(|at| *at > now.ledger);
+        let room_at = self.room_at.filter(|_| may_propose);
+        let timers =
+            [self.gates.next_wake(), self.holders.next_change(), self.accounts.next_check()];
+        timers.into_iter().chain([room_at, unused_at]).flatten().min()
+    }
+
+    /// Frees a part of the memory, after which this is of no use. Returns whether little is left.
+    pub(super) fn shed(&mut self) -> bool {
+        self.members.shed()
+            && self.gates.shed()
+            && self.front.shed()
+            && self.holders.shed()
+            && self.accounts.shed()
+    }
+
+    /// Whether nothing is lost if this is dropped while no request waits.
+    pub(super) fn is_unused(&self, now: Now) -> bool {
+        self.accounts.len() == 0 && self.deferred() == 0 && self.used_at + UNUSED_FOR <= now.ledger
+    }
+}

@@ -1,0 +1,101 @@
+//! What may hold a request back in one account, and whether it does.
+
+use std::cmp::Reverse;
+use std::time::Duration;
+
+use super::super::load::{Load, Loads};
+use super::super::mirror::Mirror;
+use crate::cost::Cost;
+use crate::limiter::{Availability, Limiter};
+use crate::rate::{Limits, Niceness, RateLimit};
+use crate::time::LedgerTime;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Obstacle {
+    /// A pause, or the ledger's answer that there is no room.
+    Closure,
+    Limit(RateLimit),
+    /// The pace of this limit.
+    Pace(RateLimit),
+}
+
+/// What the calls of a proposal take of one account. Its mirror does not count them yet.
+#[derive(Debug, Default)]
+pub(super) struct Tab {
+    pub planned: Loads,
+    /// The limits and the class under which the calls are charged. `None` without calls.
+    pub demand: Option<(Limits, Niceness)>,
+    /// The position of a scope in the proposal.
+    pub position: usize,
+    /// What the mirror counts already, while the calls of a verdict are chosen again.
+    pub credit: Load,
+}
+
+impl Obstacle {
+    /// The obstacles of an account, apart from its closure.
+    pub(super) fn all_of(limiter: &Limiter) -> impl Iterator<Item = Self> {
+        let paces = limiter.limits().filter(|limit| limit.headroom().pace).map(Self::Pace);
+        limiter.limits().map(Self::Limit).chain(paces)
+    }
+
+    /// Sorts obstacles by the time that their room takes to return, longest first.
+    pub(super) fn order(self) -> (Reverse<Duration>, Self) {
+        let time = match self {
+            Self::Closure => Duration::MAX,
+            Self::Limit(limit) => limit.window(),
+            Self::Pace(limit) => limit.window() / limit.request_count().get(),
+        };
+        (Reverse(time), self)
+    }
+
+    /// The room that these requests take.
+    #[inline]
+    pub(super) fn amount(&self, niceness: Niceness, load: Load) -> u64 {
+        match self {
+            Self::Limit(limit) if limit.is_concurrent() => load.count as u64,
+            Self::Limit(limit) => limit.amount_of(load.cost),
+            Self::Pace(limit) if limit.headroom().binds(niceness) => limit.amount_of(load.cost),
+            Self::Pace(_) | Self::Closure => 0,
+        }
+    }
+
+    #[inline]
+    pub(super) fn amount_of_all(&self, loads: &Loads) -> u64 {
+        loads.iter().map(|(niceness, load)| self.amount(niceness, load)).sum()
+    }
+
+    /// Whether it lets a request with the amount `own` pass, behind the planned calls and the
+    /// amount `kept`. If not, returns when it may.
+    pub(super) fn check(
+        &self,
+        (mirror, tab): (&Mirror, &Tab),
+        now: LedgerTime,
+        (kept, own): (u64, u64),
+        niceness: Niceness,
+    ) -> Availability<LedgerTime> {
+        let (limiter, planned) = (mirror.limiter(), self.amount_of_all(&tab.planned));
+        let at = match self {
+            // The ledger has charged the slots before it has closed the account.
+            Self::Closure if tab.credit.cost != Cost::ZERO => now,
+            Self::Closure => {
+                limiter.paused_until(now).unwrap_or(now).max(mirror.not_before_for(niceness))
+            }
+            Self::Limit(_) if kept + own == 0 => now,
+            Self::Limit(limit) => {
+                let credit = self.amount(niceness, tab.credit);
+                return match (planned + kept + own).saturating_sub(credit) {
+                    0 => Availability::Ready,
+                    needed => limiter.check_in(limit, now, needed, niceness),
+                };
+            }
+            Self::Pace(it)
+                if it.headroom().binds(niceness) && limiter.limits().any(|of| of == *it) =>
+            {
+                let urgent = it.amount_of(tab.planned.total().cost) - planned;
+                mirror.pace().turn_in((limiter, it), now, (planned + kept, urgent))
+            }
+            Self::Pace(_) => now,
+        };
+        if at > now { Availability::NotBefore(at) } else { Availability::Ready }
+    }
+}

@@ -1,0 +1,111 @@
+//! Progress: if a waiting request fits all of its limits, and no request that ranks before it needs
+//! that room, it is granted.
+//!
+//! `specification` and `account` state the rules for all features together. `script` draws
+//! scenarios, `engine` plays them against a real shard and ledger, and `comparison` demands the same
+//! grants of both. `features` counts what has met. `combinations` has cases with known answers.
+
+mod account;
+mod combinations;
+mod comparison;
+mod engine;
+mod features;
+mod script;
+mod specification;
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::time::Duration;
+
+use turnstile_engine::rate::RateLimit;
+
+use self::comparison::Comparison;
+use self::engine::{Answer, Engine, Neutral};
+use self::features::{Features, rarest_pair};
+use self::script::{CONNECTION, Script};
+use crate::support::seeds::{env_number, on_all_cores, silently};
+use crate::support::size::short_or_long;
+
+/// Estimates may differ by this much, because stamps and starts are rounded.
+const TOLERANCE: Duration = Duration::from_micros(200);
+
+/// Runs a check on the scenario of each seed. Shrinks and prints the first one that fails.
+fn check_all<T: Send>(check: impl Fn(&Script) -> T + Sync) -> Vec<T> {
+    let count = env_number("TURNSTILE_TEST_SEEDS").unwrap_or(short_or_long(600, 100_000));
+    let first = env_number("TURNSTILE_TEST_FIRST").unwrap_or(1);
+    let attempt = |script: &Script| catch_unwind(AssertUnwindSafe(|| check(script))).ok();
+    let results =
+        silently(|| on_all_cores(first..first + count, |seed| attempt(&Script::of(seed))));
+    let failed: Vec<_> =
+        (first..).zip(&results).filter(|it| it.1.is_none()).map(|it| it.0).collect();
+    if let Some(&seed) = failed.first() {
+        let mut script = Script::of(seed);
+        for index in (0..script.steps.len()).rev().cycle().take(3 * script.steps.len()) {
+            let mut smaller = script.clone();
+            smaller.steps.extract_if(index.min(script.steps.len()).., |_| true).next();
+            if silently(|| attempt(&smaller).is_none()) {
+                script = smaller;
+            }
+        }
+        println!(
+            "{} of {count} seeds fail: {:?}\n{script}",
+            failed.len(),
+            &failed[..failed.len().min(20)]
+        );
+        check(&script);
+    }
+    results.into_iter().map(Option::unwrap).collect()
+}
+
+/// Takes out what is not immediate even if commits are: see `comparison`.
+fn exact(script: &Script) -> Script {
+    script.without_buckets(if script.has_places() { CONNECTION } else { 0 })
+}
+
+#[test]
+fn the_engine_grants_what_the_specification_grants() {
+    let scenarios: Vec<Features> = check_all(|script| Comparison::play(&exact(script), 0).features);
+    let (count, pair) = rarest_pair(&scenarios);
+    println!("{} scenarios agree. The rarest pair, {pair:?}, is in {count}", scenarios.len());
+    assert!(count >= scenarios.len() / 50, "only {count} scenarios have {pair:?}");
+}
+
+#[test]
+fn slow_commits_only_delay_grants() {
+    check_all(|script| drop(Comparison::play(script, 1 + u32::from(script.steps.len() % 2 == 0))));
+}
+
+#[test]
+fn neutral_changes_change_no_grant_no_order_and_no_estimate() {
+    use Neutral::{
+        LimitsInAScope, MillionPlaces, OneFairnessKey, ScopeWithoutLimits, ScopesInReverse,
+    };
+
+    check_all(|script| {
+        check_neutral(&exact(script), &[OneFairnessKey, ScopeWithoutLimits, ScopesInReverse]);
+        let has_buckets = script.limits[CONNECTION].iter().any(|it| it.algorithm().is_bucket());
+        if !has_buckets {
+            check_neutral(&script.without_buckets(CONNECTION), &[MillionPlaces]);
+        }
+        if !has_buckets || !script.limits[CONNECTION].iter().any(RateLimit::is_concurrent) {
+            // Beside other scopes, it matters which of them a request waits for first.
+            check_neutral(&script.without_scopes(), &[LimitsInAScope]);
+        }
+    });
+}
+
+fn check_neutral(script: &Script, changes: &[Neutral]) {
+    let history = Comparison::play(script, 0).history;
+    let is_same = |(one, other): (&Answer, &Answer)| {
+        (one.0, one.1) == (other.0, other.1) && one.2.abs_diff(other.2) <= TOLERANCE
+    };
+    for &change in changes {
+        let mut engine = Engine::new(&script.limits, Some(change));
+        for (event, expected) in &history {
+            let answers = engine.perform(event);
+            assert!(
+                answers.len() == expected.len() && answers.iter().zip(expected).all(is_same),
+                "{change:?} answers {event:?} with {answers:?}, not with {expected:?}"
+            );
+        }
+    }
+}

@@ -1,0 +1,214 @@
+//! What a connection or a scope has room for: a list of its charges, which each question scans.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use turnstile_engine::cost::{Cost, Dimension};
+use turnstile_engine::limiter::LimitState;
+use turnstile_engine::rate::{Niceness, RateLimit};
+use turnstile_engine::time::{LedgerTime, LedgerTimeLine};
+
+use super::script::period_of;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Rule {
+    Limit(RateLimit),
+    /// The pace of this limit.
+    Pace(RateLimit),
+}
+
+impl Rule {
+    /// The time in which its room returns.
+    pub(super) fn returns_in(self) -> Duration {
+        match self {
+            Self::Limit(limit) => limit.window(),
+            Self::Pace(limit) => limit.window() / limit.request_count().get(),
+        }
+    }
+}
+
+#[derive(Debug, Clone)]
+struct Charge {
+    /// The number of its request. An overage has none.
+    request: Option<usize>,
+    at: LedgerTime,
+    cost: Cost,
+    /// The time that it has taken of each pace.
+    paced: Vec<(RateLimit, Duration)>,
+}
+
+#[derive(Debug, Clone, Default)]
+pub(super) struct Account {
+    /// Those of the callers, or of an operator.
+    pub(super) limits: Vec<RateLimit>,
+    pub(super) paused_until: LedgerTime,
+    charges: Vec<Charge>,
+    /// The end of the lease of each request that has a place.
+    holds: BTreeMap<usize, LedgerTime>,
+    /// The arithmetic of buckets is the engine's own. It has other oracles.
+    buckets: BTreeMap<RateLimit, LimitState<LedgerTimeLine>>,
+    /// The next turn in each pace.
+    paces: BTreeMap<RateLimit, LedgerTime>,
+}
+
+fn amount(limit: RateLimit, cost: Cost) -> u64 {
+    if limit.is_concurrent() { 1 } else { cost.along(limit.dimension()) }
+}
+
+fn part_of(time: Duration, part: u64, whole: u64) -> Duration {
+    time * u32::try_from(part).unwrap() / u32::try_from(whole.max(1)).unwrap()
+}
+
+impl Charge {
+    /// Whether a window or a quota counts it.
+    fn counts_in(&self, limit: RateLimit, now: LedgerTime) -> bool {
+        match limit.calendar() {
+            Some(_) => period_of(self.at) == period_of(now),
+            None => now < self.at + limit.window(),
+        }
+    }
+}
+
+impl Account {
+    pub(super) fn new(limits: Vec<RateLimit>) -> Self {
+        let buckets = limits.iter().filter(|limit| limit.algorithm().is_bucket());
+        let buckets = buckets.map(|limit| (*limit, LimitState::new(limit))).collect();
+        Self { limits, buckets, ..Self::default() }
+    }
+
+    pub(super) fn rules(&self) -> impl Iterator<Item = Rule> {
+        let paces = self.limits.iter().copied().filter(|limit| limit.headroom().pace);
+        self.limits.iter().copied().map(Rule::Limit).chain(paces.map(Rule::Pace))
+    }
+
+    pub(super) fn is_paused(&self, now: LedgerTime) -> bool {
+        now < self.paused_until
+    }
+
+    /// What is left of a limit, with its reserve.
+    pub(super) fn free(&self, limit: RateLimit, now: LedgerTime) -> u64 {
+        let used = if let Some(bucket) = self.buckets.get(&limit) {
+            return bucket.clone().available(now);
+        } else if limit.is_concurrent() {
+            self.holds.values().filter(|until| now < **until).count() as u64
+        } else {
+            let counting = self.charges.iter().filter(|charge| charge.counts_in(limit, now));
+            counting.map(|charge| amount(limit, charge.cost)).sum()
+        };
+        u64::from(limit.request_count().get()).saturating_sub(used)
+    }
+
+    /// Whether the last of these requests has room behind the others. A limit that no longer applies
+    /// has room for all.
+    pub(super) fn has_room(&self, rule: Rule, all: &[(Niceness, Cost)], now: LedgerTime) -> bool {
+        let (Rule::Limit(limit) | Rule::Pace(limit)) = rule;
+        let (&(niceness, _), before) = all.split_last().unwrap();
+        let headroom = limit.headroom();
+        match rule {
+            _ if !self.limits.contains(&limit) => true,
+            Rule::Limit(_) => {
+                let needed: u64 = all.iter().map(|(_, cost)| amount(limit, *cost)).sum();
+                needed <= self.free(limit, now).saturating_sub(headroom.kept_from(niceness))
+            }
+            Rule::Pace(_) => {
+                let paced = before.iter().filter(|(niceness, _)| headroom.binds(*niceness));
+                let ahead = paced.map(|(_, cost)| amount(limit, *cost)).sum();
+                !headroom.binds(niceness) || self.is_turn(limit, ahead, now)
+            }
+        }
+    }
+
+    /// Whether the pace lets a request go behind this amount. It may be a little early.
+    pub(super) fn is_turn(&self, limit: RateLimit, ahead: u64, now: LedgerTime) -> bool {
+        let slack = (limit.window() / 100).min(Duration::from_millis(100));
+        self.turn_after(limit, ahead, now) <= now + slack
+    }
+
+    /// A window is spread over its length. What is left of a quota is spread over the time that is
+    /// left, and the rest over the next periods.
+    fn turn_after(&self, limit: RateLimit, amount: u64, now: LedgerTime) -> LedgerTime {
+        let next = self.paces.get(&limit).map_or(now, |next| now.max(*next));
+        let (count, period_end) = (limit.request_count().get().into(), period_of(now).end);
+        if limit.calendar().is_none() || next >= period_end {
+            return next + part_of(limit.window(), amount, count);
+        }
+        let left = self.free(limit, now).saturating_sub(limit.headroom().reserve.into()).max(1);
+        next + part_of(period_end.saturating_since(next), amount.min(left), left)
+            + part_of(limit.window(), amount.saturating_sub(left), count)
+    }
+
+    pub(super) fn charge(
+        &mut self,
+        (request, niceness): (usize, Niceness),
+        cost: Cost,
+        now: LedgerTime,
+    ) {
+        let mut paced = Vec::new();
+        for limit in self.limits.clone() {
+            if limit.headroom().pace && limit.headroom().binds(niceness) {
+                let [turn, next] =
+                    [0, amount(limit, cost)].map(|it| self.turn_after(limit, it, now));
+                paced.push((limit, next.saturating_since(turn)));
+                self.paces.insert(limit, next);
+            }
+            self.holds.extend(limit.lease().map(|lease| (request, now + lease)));
+        }
+        for (limit, bucket) in &mut self.buckets {
+            bucket.charge(now, now, amount(*limit, cost).try_into().unwrap());
+        }
+        self.charges.push(Charge { request: Some(request), at: now, cost, paced });
+    }
+
+    /// Counts the `actual` cost of a request instead of the charged one, in the limits and in the
+    /// paces. A charge from before a reset is not among the charges.
+    pub(super) fn correct(
+        &mut self,
+        request: usize,
+        actual: impl Fn(Cost) -> Cost,
+        now: LedgerTime,
+    ) {
+        let Some(charge) = self.charges.iter_mut().find(|it| it.request == Some(request)) else {
+            return;
+        };
+        let (unused, more) = (charge.cost - actual(charge.cost), actual(charge.cost) - charge.cost);
+        let mut refunded: BTreeMap<Dimension, u64> = BTreeMap::new();
+        for &limit in self.limits.iter().filter(|limit| !limit.is_concurrent()) {
+            let [unused, more] = [unused, more].map(|it| u32::try_from(amount(limit, it)).unwrap());
+            let freed = match self.buckets.get_mut(&limit) {
+                Some(bucket) => {
+                    (
+                        bucket.refund(now, charge.at, charge.at, unused),
+                        bucket.charge_overage(now, more),
+                    )
+                        .0
+                }
+                None => unused * u32::from(charge.counts_in(limit, now)),
+            };
+            let most = refunded.entry(limit.dimension()).or_default();
+            *most = u64::from(freed).max(*most);
+        }
+        for &(limit, time) in &charge.paced {
+            let time_of = |part| part_of(time, part, amount(limit, charge.cost));
+            let (freed, taken) =
+                (time_of(refunded[&limit.dimension()]), time_of(amount(limit, more)));
+            self.paces.insert(limit, self.paces[&limit].max(now).saturating_sub(freed) + taken);
+        }
+        charge.cost = charge.cost - unused;
+        self.charges.push(Charge { request: None, at: now, cost: more, paced: Vec::new() });
+    }
+
+    pub(super) fn end_hold(&mut self, request: usize) {
+        self.holds.remove(&request);
+    }
+
+    pub(super) fn renew(&mut self, request: usize, now: LedgerTime) {
+        if let Some(until) = self.holds.get_mut(&request).filter(|until| now < **until) {
+            *until = now + self.limits.iter().find_map(RateLimit::lease).unwrap();
+        }
+    }
+
+    /// Forgets everything but the pause.
+    pub(super) fn reset(&mut self) {
+        *self = Self { paused_until: self.paused_until, ..Self::new(self.limits.clone()) };
+    }
+}

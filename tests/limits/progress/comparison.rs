@@ -1,0 +1,357 @@
+//! Drives the engine and the specification with the same events, and compares their grants.
+//!
+//! The specification makes no estimates. It takes from the engine which jobs are deferred and when
+//! they are expected, and checks that no request was turned away that had room.
+//!
+//! **The allowed difference.** The engine commits its charges, and the specification does not. If a
+//! commit takes time, a request may get its slot later, and so after one of a worse rank. Even then,
+//! no limit is exceeded, each lane keeps its order, and no request waits for nothing once the
+//! commits are done. The same holds for the report that a call has started: until then, the bucket
+//! of a scope does not refill for a call with a place. Such scenarios run with slow commits only.
+//!
+//! The scenarios leave out two refunds. A refund names its charge and not its request, so that of an
+//! urgent request reaches the pace if one charge was for paced requests too. And a bucket keeps a
+//! unit that may have begun to leak before the next charge counts: if their stamps differ by a
+//! nanosecond, or if the start of that call is not reported yet.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use turnstile_engine::cost::Cost;
+use turnstile_engine::ledger::{Adjustment, Command};
+use turnstile_engine::rate::{Niceness, RateLimit};
+use turnstile_engine::time::{LedgerTime, Timestamp};
+
+use super::account::{Account, Rule};
+use super::engine::{Answer, Engine, Event, Kind};
+use super::features::Features;
+use super::script::{Ask, CONNECTION, SHORTEST_WINDOW, Script, Step, TICK, Wait, ticks, with_room};
+use super::specification::{Request, Scheduler};
+
+/// The times of the engine are later by up to this much, because each stamp and each start is.
+const PRECISION: Duration = Duration::from_micros(40);
+
+pub(super) struct Comparison<'a> {
+    script: &'a Script,
+    engine: Engine,
+    rules: Scheduler,
+    /// The time of the specification.
+    now: Timestamp,
+    asks: Vec<Ask>,
+    /// When the wait of each waiting request ends, if it does.
+    waiting: BTreeMap<usize, Option<Timestamp>>,
+    /// When each deferred job is due.
+    deferred: BTreeMap<usize, Timestamp>,
+    /// The requests that may still end their permits, with the times of their grants.
+    permits: Vec<(usize, Timestamp)>,
+    /// The permits whose refunds are left out.
+    mixed: BTreeSet<usize>,
+    pub(super) history: Vec<(Event, Vec<Answer>)>,
+    pub(super) features: Features,
+}
+
+impl<'a> Comparison<'a> {
+    /// Plays a script, and then lets all work finish. Commits take so many ticks.
+    pub(super) fn play(script: &'a Script, commit_ticks: u32) -> Self {
+        let mut engine = Engine::new(&script.limits, None);
+        engine.owner.commit_delay = TICK * commit_ticks;
+        let rules = Scheduler::new(script.limits.iter().cloned().map(Account::new).collect());
+        let (asks, waiting, deferred, permits, mixed, history, features) = Default::default();
+        let now = engine.owner.now;
+        let mut run = Self {
+            script,
+            engine,
+            rules,
+            now,
+            asks,
+            waiting,
+            deferred,
+            permits,
+            mixed,
+            history,
+            features,
+        };
+        run.sleep(1);
+        script.steps.iter().for_each(|step| run.take(step));
+        run.finish();
+        run
+    }
+
+    fn take(&mut self, step: &Step) {
+        let now = self.ledger_now();
+        let pick =
+            |all: Vec<usize>, pick: usize| all.iter().rev().nth(pick % all.len().max(1)).copied();
+        let permit = |it| pick(self.permits.iter().map(|(number, _)| *number).collect(), it);
+        let event = match *step {
+            Step::Sleep(count) => return self.sleep(count),
+            Step::Ask(ref ask) => {
+                self.asks.push(ask.clone());
+                Some(Event::Ask(self.asks.len() - 1, ask.clone()))
+            }
+            Step::Cancel(it) => pick(self.waiting.keys().copied().collect(), it).map(Event::Cancel),
+            Step::ComeBack(it) => pick(self.deferred.keys().copied().collect(), it)
+                .map(|number| Event::Ask(number, self.asks[number].clone())),
+            Step::GiveBack(it) => {
+                permit(it).filter(|number| !self.mixed.contains(number)).map(|number| {
+                    let is_fresh = self.permits.contains(&(number, self.now));
+                    if is_fresh && it % 2 == 0 {
+                        Event::Unused(number)
+                    } else {
+                        Event::GiveBack(number)
+                    }
+                })
+            }
+            // Whether a later one still counts depends on the delivery bound.
+            Step::Reconcile(it, tokens) => permit(it)
+                .filter(|number| !self.mixed.contains(number) && self.asks[*number].tokens > 0)
+                .filter(|it| now < self.engine.grants[it].charge.stamp + ticks(SHORTEST_WINDOW - 1))
+                .map(|number| Event::Reconcile(number, tokens)),
+            Step::EndHold(it) => permit(it).map(Event::EndHold),
+            Step::Renew(it) => permit(it).map(Event::Renew),
+            Step::Pause(account, time) => Some(Event::Adjust(
+                account,
+                time.map_or(Adjustment::Pause, |it| Adjustment::Penalize(ticks(it))),
+            )),
+            Step::Resume(account) => Some(Event::Adjust(account, Adjustment::Resume)),
+            Step::Reset(account) => Some(Event::Adjust(account, Adjustment::Reset(()))),
+            Step::Limit(account, room) => {
+                let stated = &self.script.limits[account];
+                let limits =
+                    room.map(|room| stated.iter().map(|it| with_room(*it, room)).collect());
+                (!stated.is_empty()).then_some(Event::Limit(account, limits))
+            }
+        };
+        event.into_iter().for_each(|event| self.perform(event));
+    }
+
+    /// Lets time pass, and the punctual jobs come back.
+    fn sleep(&mut self, count: u32) {
+        self.now = self.now + TICK * count;
+        while self.state_at(self.ledger_now().saturating_sub(PRECISION))
+            != self.state_at(self.ledger_now() + PRECISION)
+        {
+            self.now = self.now + 3 * PRECISION;
+        }
+        self.perform(Event::Time(self.now));
+        for (number, due) in self.deferred.clone() {
+            let is_punctual =
+                matches!(self.asks[number].wait, Wait::Defer { is_punctual: true, .. });
+            if is_punctual && due < self.now + ticks(3) {
+                self.perform(Event::Ask(number, self.asks[number].clone()));
+            }
+        }
+    }
+
+    /// All that changes with time alone.
+    fn state_at(&self, at: LedgerTime) -> Vec<u64> {
+        let mut state = vec![super::script::period_of(at).start.as_nanos()];
+        for account in &self.rules.accounts {
+            for rule in account.rules() {
+                state.push(match rule {
+                    Rule::Limit(limit) => account.free(limit, at),
+                    Rule::Pace(limit) => {
+                        (0..9).filter(|it| account.is_turn(limit, *it, at)).count() as u64
+                    }
+                });
+            }
+        }
+        let expected = self.rules.requests.values().filter_map(|request| request.away.as_ref());
+        state.extend(expected.map(|times| u64::from(times.contains(&at))));
+        state
+    }
+
+    /// Ends all pauses and calls. Every request and every punctual job must get its answer, and then
+    /// nothing may be left in memory.
+    fn finish(&mut self) {
+        (0..=CONNECTION).for_each(|it| self.perform(Event::Adjust(it, Adjustment::Resume)));
+        let is_open = |run: &Self| {
+            let is_punctual =
+                |it: &usize| matches!(run.asks[*it].wait, Wait::Defer { is_punctual: true, .. });
+            !run.waiting.is_empty() || run.deferred.keys().any(is_punctual)
+        };
+        for round in 0.. {
+            assert!(round < 2_000, "work does not finish: {:?}, {:?}", self.waiting, self.deferred);
+            while let Some(&(number, _)) = self.permits.first() {
+                self.perform(Event::EndHold(number));
+            }
+            if !is_open(self) {
+                break;
+            }
+            // A quota's estimate may be hours ahead, because its periods are that long elsewhere.
+            if let Some(number) = self.deferred.keys().next().copied().filter(|_| round % 8 == 7) {
+                self.perform(Event::Ask(number, self.asks[number].clone()));
+            }
+            self.sleep(if round < 400 { 7 } else { 7_000 });
+        }
+        let owner = &mut self.engine.owner;
+        let end = owner.now + Duration::from_hours(100);
+        assert!((0..10_000).any(|_| !owner.step(end)), "the owner never rests");
+        owner.apply(Command::Tick);
+        let ledger = &owner.replica.ledger;
+        assert_eq!((owner.shard.keys(), ledger.tracked(), ledger.limit_violations()), (0, 0, 0));
+    }
+
+    fn perform(&mut self, event: Event) {
+        let answers = self.engine.perform(&event);
+        self.features.note(&event, &answers, (&self.asks, &self.rules.accounts));
+        self.history.push((event.clone(), answers.clone()));
+        let (now, is_exact) = (self.ledger_now(), self.engine.owner.commit_delay.is_zero());
+        let of_kind = |is_meant: fn(Kind) -> bool| answers.iter().filter(move |it| is_meant(it.1));
+        let granted: Vec<_> = of_kind(|kind| kind == Kind::Granted).map(|it| it.0).collect();
+        let (late, turned_away): (Vec<&Answer>, _) =
+            of_kind(|it| matches!(it, Kind::Deferred | Kind::Refused)).partition(|it| {
+                self.waiting.get(&it.0).copied().flatten().is_some_and(|at| at <= self.now)
+            });
+        let before = self.rules.clone();
+        self.tell_rules(&event);
+        late.into_iter().for_each(|answer| self.let_leave(answer));
+        if let Event::Ask(number, Ask { wait: Wait::AtMost(time), .. }) = event
+            && let [refusal] = turned_away[..]
+            && is_exact
+        {
+            self.check_wait_is_longer(number, time);
+            self.let_leave(refusal);
+            self.rules = before;
+        } else if is_exact {
+            let mut expected = self.rules.grant_all(now);
+            for answer in turned_away {
+                assert!(!expected.contains(&answer.0), "{answer:?} had room");
+                self.let_leave(answer);
+            }
+            expected.extend(self.rules.grant_all(now));
+            assert_eq!(granted, expected, "the grants of the engine, and of the specification");
+        } else {
+            turned_away.into_iter().for_each(|answer| self.let_leave(answer));
+            granted.iter().for_each(|number| self.follow_late_grant(*number));
+        }
+        let has_buckets = self.script.limits.iter().flatten().any(|it| it.algorithm().is_bucket());
+        // A bucket does not take back all of a slot that returns late.
+        if is_exact || self.engine.owner.is_settled() && !has_buckets {
+            let idle = self.rules.waiting_for_nothing(now);
+            assert!(idle.is_none(), "{idle:?} waits for nothing");
+        }
+        let least_urgent = granted.iter().map(|number| self.asks[*number].niceness).max();
+        let has_pace = self.script.limits.iter().flatten().any(|limit| limit.headroom().pace);
+        for number in granted {
+            let earlier = self.permits.iter().filter(|(_, at)| has_buckets && *at == self.now);
+            self.mixed.extend(earlier.map(|(number, _)| number));
+            self.mixed.extend((has_buckets && self.script.has_places()).then_some(number));
+            self.waiting.remove(&number);
+            self.permits.push((number, self.now));
+            self.mixed.extend(
+                (has_pace && Some(self.asks[number].niceness) < least_urgent).then_some(number),
+            );
+        }
+        let overdue = self.waiting.iter().find(|(_, end)| end.is_some_and(|at| at <= self.now));
+        assert!(overdue.is_none(), "{overdue:?} still waits");
+    }
+
+    fn tell_rules(&mut self, event: &Event) {
+        let (now, accounts) = (self.ledger_now(), &mut self.rules.accounts);
+        match *event {
+            Event::Time(_) => {}
+            Event::Ask(number, ref ask) => {
+                self.deferred.remove(&number);
+                self.waiting.insert(number, ask.wait.patience(self.now).ends_at());
+                self.rules.arrive(request(number, ask));
+            }
+            Event::Cancel(number) => {
+                self.waiting.remove(&number);
+                self.rules.remove(number);
+            }
+            Event::Unused(number) | Event::GiveBack(number) => accounts.iter_mut().for_each(|it| {
+                it.correct(number, |_| Cost::ZERO, now);
+                it.end_hold(number);
+            }),
+            Event::Reconcile(number, tokens) => {
+                let actual = |cost: Cost| cost.with_tokens(tokens.into());
+                accounts.iter_mut().for_each(|account| account.correct(number, actual, now));
+                // It can't be given back or reconciled any more.
+                self.mixed.insert(number);
+            }
+            Event::EndHold(number) => accounts.iter_mut().for_each(|it| it.end_hold(number)),
+            Event::Renew(number) => accounts.iter_mut().for_each(|it| it.renew(number, now)),
+            Event::Adjust(account, Adjustment::Reset(())) => accounts[account].reset(),
+            Event::Adjust(account, adjustment) => {
+                let until = &mut accounts[account].paused_until;
+                *until = match adjustment {
+                    Adjustment::Penalize(time) => (now + time).max(*until),
+                    Adjustment::Pause => LedgerTime::END,
+                    _ => LedgerTime::ZERO,
+                };
+            }
+            Event::Limit(account, ref limits) => {
+                accounts[account].limits =
+                    limits.clone().unwrap_or(self.script.limits[account].clone());
+            }
+        }
+        if let Event::Unused(number) | Event::GiveBack(number) | Event::EndHold(number) = *event {
+            self.permits.retain(|(other, _)| *other != number);
+        }
+    }
+
+    fn let_leave(&mut self, &(number, kind, wait): &Answer) {
+        self.waiting.remove(&number).unwrap();
+        if kind == Kind::Deferred {
+            self.deferred.insert(number, self.now + wait);
+            let expected = self.engine.expected(number);
+            let now = self.ledger_now();
+            let [start, end] = [expected.start, expected.end]
+                .map(|at| if at < now + PRECISION { now } else { at });
+            self.rules.defer(number, start..end);
+        } else {
+            assert_ne!(self.asks[number].wait, Wait::Endless, "{number} is refused");
+            self.rules.remove(number);
+        }
+    }
+
+    /// Checks that a request which was refused for its wait would not have been granted in time.
+    fn check_wait_is_longer(&self, number: usize, time: u32) {
+        // The pace of a quota looks into periods of their usual length.
+        let is_paced_quota = |it: &RateLimit| it.calendar().is_some() && it.headroom().pace;
+        if !self.script.limits.iter().flatten().any(is_paced_quota) {
+            let mut rules = self.rules.clone();
+            let mut grants =
+                (0..time).flat_map(|it| rules.grant_all(self.ledger_now() + TICK * it));
+            assert!(grants.all(|granted| granted != number), "{number} would have been in time");
+        }
+    }
+
+    /// Checks a grant whose commit has taken time, and tells the specification of it.
+    fn follow_late_grant(&mut self, number: usize) {
+        let (now, granted) = (self.ledger_now(), &self.rules.requests[&number]);
+        let is_before = |it: &&Request| it.away.is_none() && it.number < number;
+        let passed =
+            self.rules.requests.values().filter(is_before).find(|it| it.shares_lane_with(granted));
+        assert!(passed.is_none(), "{number} has passed {passed:?}");
+        for (&index, &cost) in &granted.costs {
+            let account = &self.rules.accounts[index];
+            let fits = |it: &RateLimit| {
+                account.has_room(Rule::Limit(*it), &[(granted.niceness, cost)], now + PRECISION)
+            };
+            assert!(
+                !account.is_paused(now) && account.limits.iter().all(fits),
+                "{number} exceeds {index}"
+            );
+        }
+        self.rules.charge(number, now);
+    }
+
+    fn ledger_now(&self) -> LedgerTime {
+        LedgerTime::from_nanos(self.now.as_nanos())
+    }
+}
+
+fn request(number: usize, ask: &Ask) -> Request {
+    let cost = |units: u32| Cost::of(units.into()).with_tokens(ask.tokens.into());
+    let accounts = ask.scopes.iter().copied().chain([(CONNECTION, None)]);
+    Request {
+        number,
+        niceness: Niceness::new(ask.niceness),
+        tenant: ask.tenant,
+        weight: ask.tenant.unwrap_or(1),
+        costs: accounts.map(|(account, own)| (account, cost(own.unwrap_or(ask.units)))).collect(),
+        away: None,
+        joined: BTreeSet::new(),
+    }
+}

@@ -1,0 +1,60 @@
+//! A drain wastes no place: while no node fails, each place that is charged is used by a call, or is
+//! freed without waiting for its lease.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use turnstile_engine::grant::GrantNumber;
+use turnstile_engine::hold::{HoldId, Places, ReturnedPlaces};
+use turnstile_engine::key::ConnectionKey;
+use turnstile_engine::ledger::SlotReturn;
+use turnstile_engine::time::LedgerTime;
+
+use crate::sim::scenario::Severity;
+use crate::sim::world::World;
+
+/// For each account and charge in the log: the places that are left apart from those of grants, and
+/// the grants whose places were freed.
+#[derive(Debug, Default)]
+pub struct PlaceHistory(BTreeMap<(ConnectionKey, LedgerTime), (u32, BTreeSet<GrantNumber>)>);
+
+impl PlaceHistory {
+    pub fn charged(&mut self, key: &ConnectionKey, stamp: LedgerTime, places: Option<Places>) {
+        self.0.extend(places.map(|places| ((key.clone(), stamp), (places.count, BTreeSet::new()))));
+    }
+
+    pub fn returned(&mut self, key: &ConnectionKey, returns: &[SlotReturn]) {
+        for &SlotReturn { charge, places, .. } in returns {
+            match (places, self.0.get_mut(&(key.clone(), charge.stamp))) {
+                (ReturnedPlaces::Unused(count), Some((left, _))) => {
+                    *left = left.saturating_sub(count)
+                }
+                (ReturnedPlaces::Of(grant), Some((_, freed))) => _ = freed.insert(grant),
+                _ => {}
+            }
+        }
+    }
+
+    pub fn ended(&mut self, key: &ConnectionKey, id: HoldId) {
+        self.0.entry((key.clone(), id.stamp)).and_modify(|(_, freed)| _ = freed.insert(id.grant));
+    }
+}
+
+pub fn check(world: &World) -> Option<String> {
+    let recorder = &world.recorder;
+    recorder.places.0.iter().filter(|_| world.scenario.severity == Severity::Lossy).find_map(
+        |((key, stamp), (left, freed))| {
+            let history = recorder.accounts().find(|history| history.connection.key == *key)?;
+            // A process that has ended can't give its slot back.
+            let exited =
+                history.grants.iter().filter(|it| recorder.ended_by_exit.contains(&it.request));
+            let grants = history.starts.iter().map(|it| it.grant).chain(exited.map(|it| it.grant));
+            let used = grants.filter(|it| it.charge.stamp == *stamp).map(|it| it.grant_number);
+            let settled: BTreeSet<_> = used.chain(freed.iter().copied()).collect();
+            let granted: Vec<_> =
+                history.grants.iter().filter(|it| it.grant.charge.stamp == *stamp).collect();
+            (settled.len() < *left as usize).then(|| {
+                format!("{key}: a place of the charge at {stamp:?} is wasted: {granted:?}")
+            })
+        },
+    )
+}

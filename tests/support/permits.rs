@@ -1,0 +1,109 @@
+//! What callers and operators do to a real owner, besides acquires.
+
+use std::time::Duration;
+
+use turnstile_engine::cost::Cost;
+use turnstile_engine::grant::Grant;
+use turnstile_engine::hold::HoldId;
+use turnstile_engine::key::ConnectionKey;
+use turnstile_engine::ledger::{
+    Action, Adjustment, Command, PermitId, Proposal, Reconcile, Release, Verdict,
+};
+use turnstile_engine::scope::Scoping;
+use turnstile_engine::shard::StartedCall;
+use turnstile_engine::throttle::Acquire;
+use turnstile_engine::time::LedgerTime;
+
+use super::owner::{Caller, Owner};
+
+fn permit_of(grant: &Grant) -> PermitId {
+    PermitId { owner_generation: grant.owner_generation, grant_number: grant.grant_number }
+}
+
+impl Owner {
+    pub(crate) const fn ledger_now(&self) -> LedgerTime {
+        LedgerTime::from_nanos(self.now.as_nanos())
+    }
+
+    /// Commits a command of an operator.
+    pub(crate) fn operate(&mut self, command: Command) {
+        self.apply(command);
+        self.shard.policies_changed(self.now, &self.replica);
+        self.perform_effects();
+    }
+
+    /// Commits adjustments of the connection and its scopes.
+    pub(crate) fn adjust(&mut self, all: Vec<(ConnectionKey, Adjustment)>) {
+        let epoch = self.replica.ledger.ring().epoch();
+        let commit = |(key, adjustment): (ConnectionKey, Adjustment)| {
+            let proposal = Proposal { epoch, key: key.clone(), action: Action::Adjust(adjustment) };
+            let Verdict::Adjusted { stamp, adjusted } = self.commit(proposal) else {
+                panic!("{adjustment:?} was not applied");
+            };
+            (key, stamp, adjusted)
+        };
+        let outcomes: Vec<_> = all.into_iter().map(commit).collect();
+        self.shard.adjusted_together(self.now, &outcomes, &self.replica);
+        self.perform_effects();
+    }
+
+    /// Reports that the call of a grant has started at once.
+    pub(crate) fn start(&mut self, &Grant { charge, grant_number, .. }: &Grant) {
+        let (key, age, duration) = (self.key.clone(), Duration::ZERO, None);
+        self.shard.started(self.now, &[StartedCall { key, charge, grant_number, age, duration }]);
+        self.perform_effects();
+    }
+
+    /// Returns a slot through the shard that has granted it.
+    pub(crate) fn return_unused(&mut self, acquire: &Acquire<Caller>, grant: &Grant) {
+        let slot = (grant, acquire.terms.scoping.as_ref());
+        self.shard.give_back(self.now, &self.key, acquire.request, slot, &self.replica);
+        self.perform_effects();
+    }
+
+    /// Returns a slot and its places by their permit.
+    pub(crate) fn give_back(&mut self, acquire: &Acquire<Caller>, grant: &Grant) {
+        let (permit, request, charge) = (permit_of(grant), acquire.request, grant.charge);
+        let release = |cost| Adjustment::Release(Release { permit, request, charge, cost });
+        let mut all = self.in_all_accounts(acquire, release);
+        all.extend(self.in_places(acquire, grant, Adjustment::EndHold));
+        self.adjust(all);
+    }
+
+    pub(crate) fn reconcile(&mut self, acquire: &Acquire<Caller>, grant: &Grant, tokens: u64) {
+        let (permit, charge, actual) =
+            (permit_of(grant), grant.charge, Cost::ONE.with_tokens(tokens));
+        let reconcile =
+            |estimate| Adjustment::Reconcile(Reconcile { permit, charge, estimate, actual });
+        self.adjust(self.in_all_accounts(acquire, reconcile));
+    }
+
+    pub(crate) fn adjust_hold(
+        &mut self,
+        acquire: &Acquire<Caller>,
+        grant: &Grant,
+        how: fn(HoldId) -> Adjustment,
+    ) {
+        self.adjust(self.in_places(acquire, grant, how));
+    }
+
+    fn in_all_accounts(
+        &self,
+        Acquire { terms, .. }: &Acquire<Caller>,
+        adjustment: impl Fn(Cost) -> Adjustment,
+    ) -> Vec<(ConnectionKey, Adjustment)> {
+        let scopes = Scoping::scopes_of(terms.scoping.as_ref()).iter();
+        let costs = [terms.cost].into_iter().chain(scopes.map(|scope| scope.cost_of(terms.cost)));
+        self.key.accounts(terms.scoping.as_ref()).zip(costs.map(adjustment)).collect()
+    }
+
+    fn in_places(
+        &self,
+        acquire: &Acquire<Caller>,
+        grant: &Grant,
+        adjustment: fn(HoldId) -> Adjustment,
+    ) -> Vec<(ConnectionKey, Adjustment)> {
+        let holds = grant.holds(&self.key, acquire.terms.scoping.as_ref());
+        holds.map(|(key, id)| (key, adjustment(id))).collect()
+    }
+}
