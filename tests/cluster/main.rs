@@ -36,6 +36,7 @@ mod membership;
 mod name_server;
 mod nodes;
 mod observers;
+mod places;
 mod policies;
 mod process;
 mod recovery;

@@ -87,8 +87,7 @@ def test_an_export_is_imported_whole(release, name, processes):
 
 
 @pytest.mark.parametrize("archive", ["single-snapshot.tar.gz", "quotas.tar.gz"])
-def test_the_newest_release_opens_a_directory_that_todays_node_has_written(archive, tmp_path):
-    """Both have one level. With a higher one, the release must refuse the directory instead."""
+def test_a_directory_of_the_newest_release_stays_whole_at_todays_level(archive, tmp_path):
     stored = Stored(FORMER, archive, tmp_path)
     with Processes() as processes:
         [node] = stored.start(processes)
@@ -96,7 +95,8 @@ def test_the_newest_release_opens_a_directory_that_todays_node_has_written(archi
         assert node.request("DELETE", "/v1/upstreams/long")[0] in {200, 204}
         node.stop()
     with Processes() as processes:
-        nodes = stored.start(processes, FORMER.program)
+        assert "start a newer release" in refusal(stored, processes, FORMER.program)
+        nodes = stored.start(processes)
         stored.verify(nodes)
         stored.verify(nodes, "changes")
 

@@ -1,0 +1,56 @@
+"""The permits and tickets of the newest release work at every stage of a rolling upgrade."""
+
+from __future__ import annotations
+
+from harness import wait_until
+
+from fleet import Fleet, may_starve
+from releases import FORMER, TODAY
+
+pytestmark = may_starve
+
+PLACE = {"maxConcurrent": 1, "leaseSeconds": 3600}
+
+# Enough that each node owns some.
+CONNECTIONS = 9
+
+
+def ask(node, number, **more):
+    request = {"platform": "jobs", "connection": str(number), "rateLimit": PLACE, **more}
+    request |= {"scopes": [{"name": "user", "rateLimit": PLACE}], "deferAfterSeconds": 0}
+    return node.request("POST", "/v1/acquire", request)[1]
+
+
+def come_back(node, number, ticket):
+    return wait_until(lambda: ask(node, number, ticket=ticket).get("permit"), what="the job")
+
+
+def test_holds_are_renewed_and_ended_and_jobs_return_at_nodes_of_both_releases(processes, tmp_path):
+    fleet = Fleet(processes, tmp_path, 3)
+    fleet.start(FORMER.program, 0, 1, 2)
+    fleet.await_newest_level()
+    # A group for each stage, so that all permits and tickets are those of the release.
+    groups = [range(it * CONNECTIONS, (it + 1) * CONNECTIONS) for it in range(3)]
+    former = fleet.any_node()
+    permits = {number: ask(former, number)["permit"] for group in groups for number in group}
+    tickets = {number: ask(former, number)["ticket"] for number in permits}
+
+    for place, group in enumerate(groups):
+        fleet.stop(place)
+        fleet.start(TODAY, place)
+        if place == 2:
+            fleet.await_newest_level()
+        today, other = fleet.nodes[place], fleet.nodes[(place + 1) % 3]
+
+        def are_renewed(node=today):
+            answer = node.request("POST", "/v1/renew", {"permits": list(permits.values())})[1]
+            return {it["outcome"] for it in answer["renewals"]} == {"renewed"}
+
+        wait_until(are_renewed, what="the renewals")
+        for number in group:
+            assert "permit" not in ask(today, number, ticket=tickets[number])
+            end = "/v1/done" if number % 2 else "/v1/give-back"
+            assert today.request("POST", end, {"permit": permits.pop(number)})[0] == 204
+            # Only if both of its places are free, and the permit works at either release.
+            permit = come_back(today, number, tickets[number])
+            assert other.request("POST", "/v1/done", {"permit": permit})[0] == 204
