@@ -80,7 +80,7 @@ impl World {
     pub fn on_deferred(&mut self, call: usize, refusal: &Refusal) {
         let Refusal::Deferred { retry_after, ticket, .. } = refusal else { return };
         let is_first = self.calls[call].deferred_at.is_none();
-        if !self.calls[call].has_run_again && !(is_first && self.random.random_ratio(1, 10)) {
+        if !(self.calls[call].has_run_again || is_first && self.random.random_ratio(1, 10)) {
             let at = nanos(*retry_after) + self.random.random_range(0..SECOND);
             self.run_again(call, Some(ticket.clone()), at.saturating_sub(SECOND / 2));
         }

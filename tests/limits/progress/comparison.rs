@@ -225,8 +225,10 @@ impl<'a> Comparison<'a> {
             granted.iter().for_each(|number| self.follow_late_grant(*number));
         }
         let has_buckets = self.script.limits.iter().flatten().any(|it| it.algorithm().is_bucket());
-        // A bucket does not take back all of a slot that returns late.
-        if is_exact || self.engine.owner.is_settled() && !has_buckets {
+        // A bucket does not take back all of a slot that returns late. The pace of a quota depends on
+        // what is left of it, which such a slot changes.
+        let is_comparable = !has_buckets && !self.has_paced_quota();
+        if is_exact || self.engine.owner.is_settled() && is_comparable {
             let idle = self.rules.waiting_for_nothing(now);
             assert!(idle.is_none(), "{idle:?} waits for nothing");
         }
@@ -308,8 +310,7 @@ impl<'a> Comparison<'a> {
     /// Checks that a request which was refused for its wait would not have been granted in time.
     fn check_wait_is_longer(&self, number: usize, time: u32) {
         // The pace of a quota looks into periods of their usual length.
-        let is_paced_quota = |it: &RateLimit| it.calendar().is_some() && it.headroom().pace;
-        if !self.script.limits.iter().flatten().any(is_paced_quota) {
+        if !self.has_paced_quota() {
             let mut rules = self.rules.clone();
             let mut grants =
                 (0..time).flat_map(|it| rules.grant_all(self.ledger_now() + TICK * it));
@@ -335,6 +336,10 @@ impl<'a> Comparison<'a> {
             );
         }
         self.rules.charge(number, now);
+    }
+
+    fn has_paced_quota(&self) -> bool {
+        self.script.limits.iter().flatten().any(|it| it.calendar().is_some() && it.headroom().pace)
     }
 
     fn ledger_now(&self) -> LedgerTime {
