@@ -5,8 +5,11 @@ use turnstile::api::v1;
 use turnstile::api::v1::session_request::Message;
 use turnstile::api::v1::session_response::Message as Reply;
 
-use super::support::{Client, HOUR, Session, with_id};
-use crate::support::{Server, acquire, acquire_request, soon, try_over_grpc};
+use super::support::{Client, HOUR, Session, to_proto, with_id};
+use crate::support::{
+    Server, acquire, acquire_request, connect, soon, start_cluster, temporary_directory,
+    try_over_grpc,
+};
 
 /// An acquire with this attempt number. The connection allows one request an hour.
 fn attempt(attempt: u64) -> v1::Acquire {
@@ -44,4 +47,28 @@ async fn a_lost_grant_is_sent_again_to_the_same_attempt_only() {
     soon(client.acquire(acquire_request(attempt(7)))).await.unwrap();
     assert!(!has_room(&client).await);
     server.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_late_grant_frees_its_place_although_its_owner_has_drained() {
+    let home = temporary_directory();
+    let mut nodes = start_cluster(home.path(), 3, &[]).await;
+    let mut session = Session::open(&mut Client::new(connect(nodes[0].address()).await)).await;
+    let place = v1::RateLimit {
+        max_concurrent: Some(1),
+        lease: Some(to_proto(HOUR)),
+        ..v1::RateLimit::default()
+    };
+    for has_drained in [false, true] {
+        if has_drained {
+            nodes[2].signal("TERM");
+            tokio::task::block_in_place(|| nodes[2].wait());
+        }
+        for number in 0..24 {
+            let mut acquire = with_id(number + 1, acquire(&number.to_string(), 1, HOUR));
+            (acquire.attempt, acquire.limits) = (7, vec![place.clone()]);
+            session.send(Message::Acquire(acquire)).await;
+            assert!(matches!(session.receive().await.1, Reply::Granted(_)));
+        }
+    }
 }

@@ -195,3 +195,18 @@ async fn the_death_of_an_owner_neither_frees_nor_doubles_a_place() {
     post(one, "/v1/acquire", &acquire).await.granted();
     assert_eq!(post(other, "/v1/try", &acquire).await.status, 429);
 }
+
+#[tokio::test]
+async fn a_quota_that_only_an_operator_has_set_grants() {
+    let server = Server::start().await;
+    let acquire = with_fields(hourly("c", 9), &json!({ "scopes": [{ "name": "s" }] }));
+    for (path, per) in [("/v1/limits/test/c", "day"), ("/v1/limits/test/c?scope=s", "month")] {
+        let limits =
+            json!({ "rateLimits": [{ "requestCount": 9, "per": per, "timeZone": "UTC" }] });
+        let set =
+            send_request(server.address, "PUT", path, &[JSON], limits.to_string().as_bytes()).await;
+        assert_eq!(set.status / 100, 2, "{set:?}");
+        soon(server.post("/v1/acquire", &acquire)).await.granted();
+    }
+    server.stop().await;
+}

@@ -97,8 +97,9 @@ impl World {
         commands: &[Command],
     ) -> Option<Command> {
         let mut used = BTreeSet::new();
-        commands.iter().for_each(|command| command.add_cycles(&mut used));
-        let calendar = self.nodes[n].ledger.policies().calendar().cloned();
+        let policies = self.nodes[n].ledger.policies();
+        commands.iter().for_each(|command| command.add_cycles(policies, &mut used));
+        let calendar = policies.calendar().cloned();
         if used.is_empty() && calendar.is_none() {
             return None;
         }

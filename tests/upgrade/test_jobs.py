@@ -54,3 +54,19 @@ def test_holds_are_renewed_and_ended_and_jobs_return_at_nodes_of_both_releases(p
             # Only if both of its places are free, and the permit works at either release.
             permit = come_back(today, number, tickets[number])
             assert other.request("POST", "/v1/done", {"permit": permit})[0] == 204
+
+
+def test_a_quota_of_an_operator_grants_under_a_leader_of_the_release(processes, tmp_path):
+    fleet = Fleet(processes, tmp_path, 3)
+    fleet.start(FORMER.program, 0, 1)
+    fleet.await_newest_level()
+    fleet.start(TODAY, 2)
+    today = fleet.nodes[2]
+    paths = (f"/v1/connections/jobs/{number}" for number in range(999))
+    path = next(
+        it for it in paths if today.request("GET", it)[1]["owner"] == today.cluster()["node"]
+    )
+    number = path.rsplit("/", 1)[1]
+    quota = {"rateLimits": [{"requestCount": 9, "per": "day", "timeZone": "UTC"}]}
+    assert today.request("PUT", f"/v1/limits/jobs/{number}", quota)[0] in {200, 201}
+    wait_until(lambda: ask(today, number).get("permit"), what="a grant")

@@ -46,8 +46,9 @@ impl CalendarWriter {
             self.timekeeper = Timekeeper::default();
         }
         let mut used = BTreeSet::new();
-        commands.iter().for_each(|command| command.add_cycles(&mut used));
-        let calendar = self.policies.borrow().calendar().cloned();
+        let policies = Arc::clone(&self.policies.borrow());
+        commands.iter().for_each(|command| command.add_cycles(&policies, &mut used));
+        let calendar = policies.calendar().cloned();
         let voters = || voters(raft, self.transport.upgrade().as_deref());
         let change = self.timekeeper.change(stamp, calendar.as_deref(), used, voters, end_of)?;
         events::debug!(?change, "the bounds of calendar periods change");

@@ -25,7 +25,7 @@ use crate::consensus::state_machine::LedgerReader;
 use crate::engine;
 use crate::engine::grant::{OwnerGeneration, Sequence, ShardId};
 use crate::engine::key::ConnectionKey;
-use crate::engine::ledger::{Action, Demand, Level, Policies, Proposal};
+use crate::engine::ledger::{Action, Demand, Level, Policies, Proposal, ScopeSlots};
 use crate::engine::limiter::Limiter;
 use crate::engine::rate::{Limits, Niceness};
 use crate::engine::ring::Ring;
@@ -85,9 +85,29 @@ impl ShardContext {
         }
     }
 
-    /// Nor could it decode headroom, or when a call has returned. Until the level is raised, only
+    /// A leader of a former release opens the periods of only those quotas that a demand names.
+    fn state_operators_limits(&self, Proposal { key, action, .. }: &mut Proposal) {
+        let (demand, scopes) = match action {
+            Action::Slots { demand, .. } => (demand, &mut [][..]),
+            Action::Scoped(slots) => (&mut slots.demand, slots.scopes.as_mut_slice()),
+            Action::Adjust(_) | Action::Lease(_) => return,
+        };
+        let policies = self.policies();
+        let replace = |key: &ConnectionKey, limits: &mut Limits| {
+            policies.effective_limits(key).inspect(|(_, set)| limits.clone_from(set));
+        };
+        demand.iter_mut().for_each(|demand| replace(key, &mut demand.limits));
+        for ScopeSlots { name, demand, .. } in scopes {
+            demand.iter_mut().for_each(|(limits, _)| replace(&key.with_scope(name), limits));
+        }
+    }
+
+    /// A former release could not decode headroom, or when a call has returned. Until the level is raised, only
     /// the owner keeps to them.
     fn fit_proposal_to_level(&self, proposal: &mut Proposal) {
+        if self.ledger.level() < Level::of_progress() {
+            self.state_operators_limits(proposal);
+        }
         let Action::Slots { starts, demand, .. } = &mut proposal.action else { return };
         let has_headroom = |it: &Demand| it.class > Niceness::URGENT || it.limits.have_headroom();
         let is_new = starts.iter().any(|start| start.returned.is_some())

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::num::NonZeroU64;
 use std::time::Duration;
 
+use super::Policies;
 use super::export::StateEntry;
 use super::files::FileReport;
 use super::import::Import;
@@ -162,8 +163,8 @@ pub enum Command {
 }
 
 impl Command {
-    /// Adds the cycles of the calendar quotas that it charges.
-    pub fn add_cycles(&self, cycles: &mut BTreeSet<Cycle>) {
+    /// Adds the cycles of the calendar quotas that it charges under these policies.
+    pub fn add_cycles(&self, policies: &Policies, cycles: &mut BTreeSet<Cycle>) {
         let mut add = |limit: &RateLimit| cycles.extend(limit.calendar());
         if let Self::Import(import) = self {
             for entry in &import.entries {
@@ -173,14 +174,26 @@ impl Command {
             }
         }
         let Self::Propose(batch) = self else { return };
-        for Proposal { action, .. } in &batch.proposals {
+        for Proposal { key, action, .. } in &batch.proposals {
             let (demand, scopes) = match action {
                 Action::Slots { demand, .. } => (demand, &[][..]),
                 Action::Scoped(slots) => (&slots.demand, slots.scopes.as_slice()),
                 Action::Adjust(_) | Action::Lease(_) => continue,
             };
-            demand.iter().flat_map(|demand| &demand.limits).for_each(&mut add);
-            scopes.iter().flat_map(|it| &it.demand).flat_map(|it| &it.0).for_each(&mut add);
+            let mut add_all = |key: &ConnectionKey, stated: &Limits| {
+                policies
+                    .effective_limits(key)
+                    .map_or(stated, |(_, set)| set)
+                    .iter()
+                    .for_each(&mut add);
+            };
+            demand.iter().for_each(|demand| add_all(key, &demand.limits));
+            for scope in scopes {
+                scope
+                    .demand
+                    .iter()
+                    .for_each(|(limits, _)| add_all(&key.with_scope(&scope.name), limits));
+            }
         }
     }
 }

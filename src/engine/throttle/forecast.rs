@@ -99,7 +99,11 @@ impl<'a, T> Forecast<'a, T> {
 
     /// Whether the requests that wait now leave a slot for this one by `latest`.
     pub(super) fn is_expected_by(&self, wish: Wish<'a>, latest: Timestamp) -> bool {
-        self.local_time_of(self.outlook(wish, Counting::Present, false).expected()) <= latest
+        let Outlook { at, place, .. } = self.outlook(wish, Counting::Present, false);
+        // The next one for a place is told to return early. If it may wait until then, it does.
+        let place = place.and_then(|_| self.outlook(wish, Counting::Present, true).place);
+        self.local_time_of(at.map(|at| at.max(place.map_or(at, |(place_at, _)| place_at))))
+            <= latest
     }
 
     /// The refusal of a request that is not in the queue.
@@ -181,7 +185,7 @@ impl<'a, T> Forecast<'a, T> {
             until => until.unwrap_or(now),
         };
         let blocking = self.lanes.and_then(|lanes| lanes.blocking_scope(wish));
-        let (mut all, mut longest) = (None::<Outlook<'a>>, (None, None));
+        let (mut all, mut longest) = (None::<Outlook<'a>>, (None, false, None));
         for stage in self.stages(wish) {
             let (ahead, limiter) = (self.ahead(stage, wish, counting), stage.mirror.limiter());
             let at = self.room_at(stage, start, &ahead, wish.niceness);
@@ -191,8 +195,9 @@ impl<'a, T> Forecast<'a, T> {
             let time = own.expected().unwrap_or(LedgerTime::END);
             // Of equal ones, the first scope if all have to wait, and otherwise the connection.
             let is_last = time == now && stage.account == CONNECTION;
-            let rank = Some((pause_of(&stage), time, blocking == Some(stage.account), is_last));
-            let by_name = (rank, stage.name);
+            let keeps_room = time == now && blocking == Some(stage.account);
+            let rank = Some((pause_of(&stage), time, keeps_room, is_last));
+            let by_name = (rank, blocking == Some(stage.account), stage.name);
             all = Some(match all {
                 None => own,
                 Some(all) => Outlook {

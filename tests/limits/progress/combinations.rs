@@ -231,6 +231,16 @@ fn an_urgent_job_gets_the_next_place_although_it_is_away_and_others_block() {
 }
 
 #[test]
+fn the_next_job_for_a_place_waits_as_long_as_it_may_before_it_runs_again() {
+    let (mut callers, call) = (Callers::new(), stating(&[places(1)]));
+    callers.ask(&call);
+    callers.wait(3 * SECOND);
+    callers.job(&call);
+    callers.wait(3 * SECOND);
+    assert_eq!(callers.runs, 2);
+}
+
+#[test]
 fn a_job_has_the_turn_of_its_tenant_although_it_is_away() {
     let (mut callers, call) = (Callers::new(), stating(&[exact_limit(1, SECOND)]));
     (0..200).for_each(|it| _ = callers.ask(&scoped(&call, &[], &(it % 20).to_string())));

@@ -253,7 +253,8 @@ impl Session {
             && let Some(OpenRequest::Held { permit, .. }) = self.requests.remove(&id)
         {
             // The grant expired on its way to the client. The owner reclaims the slot when it gets
-            // the same call again.
+            // the same call again. A new owner could not, and the place would stay taken.
+            self.slots.end_hold_later(&permit);
             permit.discard();
         }
         // Cancelled operations count until they have left the queue.
