@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from concurrent import futures
 from contextlib import contextmanager
 
@@ -90,7 +91,7 @@ def test_nodes_are_rolled_back_with_their_directories_until_the_level_is_raised(
     wait_until((directory / "format").exists, what="the snapshot of the raised level")
     fleet.stop(0)
     before = files_in(directory)
-    assert "start a newer release" in fleet.spawn(0, release.program).refused()
+    assert re.search("start (a newer|that) release", fleet.spawn(0, release.program).refused())
     assert files_in(directory) == before
 
 

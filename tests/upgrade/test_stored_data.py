@@ -95,7 +95,7 @@ def test_a_directory_of_the_newest_release_stays_whole_at_todays_level(archive, 
         assert node.request("DELETE", "/v1/upstreams/long")[0] in {200, 204}
         node.stop()
     with Processes() as processes:
-        assert "start a newer release" in refusal(stored, processes, FORMER.program)
+        assert "start that release" in refusal(stored, processes, FORMER.program)
         nodes = stored.start(processes)
         stored.verify(nodes)
         stored.verify(nodes, "changes")
