@@ -89,7 +89,7 @@ const CASES: [Case; 10] = [
     Case {
         name: "one of 100,000 scopes",
         repeat: |times| take_turns(100_000, times),
-        most: 116_000,
+        most: 81_800,
     },
 ];
 
