@@ -172,32 +172,49 @@ proptest! {
     fn cheap_requests_do_not_starve_one_that_needs_all_room_in_crossing_scopes(
         cheap in prop::collection::vec((subsequence(vec![0, 1, 2], 0..=3), 0..3_usize), 1..6),
         niceness in 0..2_u32,
-        // Without a delay, stamps run ahead of the clock. The ledger may then refuse the costly
-        // request in every window, and a refusal frees the room that it keeps in other scopes.
-        commit_delay in 1..5_u64,
+        commit_delay in 0..5_u64,
     ) {
-        let scopes =
-            |names: &[usize]| names.iter().map(|it| scope(&it.to_string(), TIGHT)).collect();
-        let cheap: Vec<_> =
-            cheap.iter().map(|(names, tenant)| scoping(scopes(names), *tenant, 1)).collect();
-        let mut load = Load::new(3 * TIGHT);
-        load.owner.commit_delay = ms(commit_delay);
-        for (kind, scoping) in cheap.iter().enumerate() {
-            (0..TIGHT).for_each(|_| load.send(kind, 1, niceness, scoping));
-        }
-        let (costly, began) = (cheap.len(), load.owner.now);
-        load.send(costly, TIGHT.into(), 0, &scoping(scopes(&[0, 1, 2]), 0, 1));
-        // In each of its four queues, it waits for those before it and for an empty window.
-        let longest = WINDOW * 4 * (u32::try_from(cheap.len()).unwrap() + 2);
-        loop {
-            let grants = load.next_grants();
-            if grants.iter().any(|(kind, _)| *kind == costly) {
-                break;
-            }
-            prop_assert!(load.owner.now <= began + longest, "the costly request starves");
-            grants.into_iter().for_each(|(kind, _)| load.send(kind, 1, niceness, &cheap[kind]));
-        }
+        prop_assert!(costly_request_is_granted(&cheap, niceness, ms(commit_delay)));
     }
+}
+
+/// Without a delay, stamps run nanoseconds ahead of the clock, and the ledger refuses the costly
+/// request in every window.
+#[test]
+fn a_brief_refusal_in_one_scope_does_not_free_the_room_that_a_request_keeps_in_others() {
+    for tenants in 0..9 {
+        let cheap = [(vec![2], tenants / 3), (vec![0], tenants % 3)];
+        assert!(costly_request_is_granted(&cheap, 0, Duration::ZERO), "{cheap:?}");
+    }
+}
+
+/// Whether a request that needs all room of three scopes gets it beside endless cheap ones. Each
+/// kind of those has its scopes and its tenant.
+fn costly_request_is_granted(
+    cheap: &[(Vec<usize>, usize)],
+    niceness: u32,
+    commit_delay: Duration,
+) -> bool {
+    let scopes = |names: &[usize]| names.iter().map(|it| scope(&it.to_string(), TIGHT)).collect();
+    let cheap: Vec<_> =
+        cheap.iter().map(|(names, tenant)| scoping(scopes(names), *tenant, 1)).collect();
+    let mut load = Load::new(3 * TIGHT);
+    load.owner.commit_delay = commit_delay;
+    for (kind, scoping) in cheap.iter().enumerate() {
+        (0..TIGHT).for_each(|_| load.send(kind, 1, niceness, scoping));
+    }
+    let (costly, began) = (cheap.len(), load.owner.now);
+    load.send(costly, TIGHT.into(), 0, &scoping(scopes(&[0, 1, 2]), 0, 1));
+    // In each of its four queues, it waits for those before it and for an empty window.
+    let longest = WINDOW * 4 * (u32::try_from(cheap.len()).unwrap() + 2);
+    while load.owner.now <= began + longest {
+        let grants = load.next_grants();
+        if grants.iter().any(|(kind, _)| *kind == costly) {
+            return true;
+        }
+        grants.into_iter().for_each(|(kind, _)| load.send(kind, 1, niceness, &cheap[kind]));
+    }
+    false
 }
 
 /// Tenant 0 has a backlog of 100,000, and each of the others a few requests at a time.

@@ -27,6 +27,11 @@ use crate::time::LedgerTime;
 /// The most charges whose scopes are remembered until their calls have started.
 const MAX_AWAITED: usize = 1024;
 
+/// The whole connection waits for the end of a refusal that is no longer than this. It means that
+/// the mirror's clock is ahead, which can recur in every window. If it closed the scope, a request
+/// would lose the room that it keeps in its other scopes each time.
+const BRIEF_REFUSAL: Duration = Duration::from_millis(1);
+
 /// What the scopes of a charge add to its grants.
 #[derive(Debug, Default)]
 pub(in crate::throttle) struct Margins {
@@ -88,8 +93,10 @@ impl Lanes {
                 account.mirror.charged(limits, Charge { stamp, delivery }, charged.cost);
             }
             let rest = account.tab.planned.total().cost - charged.cost;
-            if let Some(at) = charged.not_before
-                && !account.has_reports()
+            let Some(at) = charged.not_before else { continue };
+            if at <= stamp + BRIEF_REFUSAL {
+                self.refused_until = self.refused_until.max(at);
+            } else if !account.has_reports()
                 && !account.mirror.explains_refusal(stamp, (limits, *class), rest)
             {
                 account.mirror.refused(stamp, at, *class);

@@ -91,6 +91,8 @@ pub(super) struct Lanes {
     sweep: Option<(ConnectionKey, Policies, AccountId)>,
     /// When the connection may have room for the first head.
     room_at: Option<LedgerTime>,
+    /// The end of a brief refusal by the ledger. No calls are planned before it.
+    refused_until: LedgerTime,
     /// Whether the last step has left heads to move.
     is_behind: bool,
     /// When a request last had scopes or a tenant.

@@ -90,7 +90,12 @@ impl Lanes {
     ) -> Option<Demand> {
         // Moves at gates count too, and each call may cause several.
         let mut budget = 8 * MAX_AT_ONCE;
-        self.plan.is_cut = false;
+        self.plan.is_cut = step.now.ledger < self.refused_until;
+        if self.plan.is_cut {
+            self.settle(step);
+            self.room_at = Some(self.refused_until);
+            return None;
+        }
         while self.next_call(&mut budget, step, is_present).is_some() {}
         let (first, lane) = self.members.get(*self.plan.calls.first()?)?;
         let (least, most) = (first.cost_at(lane.last_stop()), self.tab.planned.total().cost);
