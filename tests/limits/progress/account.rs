@@ -60,7 +60,7 @@ fn part_of(time: Duration, part: u64, whole: u64) -> Duration {
 }
 
 impl Charge {
-    /// Whether a window or a quota counts it.
+    /// Whether it is in the window or the period of a limit.
     fn counts_in(&self, limit: RateLimit, now: LedgerTime) -> bool {
         match limit.calendar() {
             Some(_) => period_of(self.at) == period_of(now),
@@ -160,7 +160,7 @@ impl Account {
     }
 
     /// Counts the `actual` cost of a request instead of the charged one, in the limits and in the
-    /// paces. A charge from before a reset is not among the charges.
+    /// paces, while the charge counts in any limit. One from before a reset is not among the charges.
     pub(super) fn correct(
         &mut self,
         request: usize,
@@ -170,6 +170,9 @@ impl Account {
         let Some(charge) = self.charges.iter_mut().find(|it| it.request == Some(request)) else {
             return;
         };
+        if self.limits.iter().all(|limit| !charge.counts_in(*limit, now)) {
+            return;
+        }
         let (unused, more) = (charge.cost - actual(charge.cost), actual(charge.cost) - charge.cost);
         let mut refunded: BTreeMap<Dimension, u64> = BTreeMap::new();
         for &limit in self.limits.iter().filter(|limit| !limit.is_concurrent()) {
