@@ -14,6 +14,7 @@ use tokio::sync::watch;
 use crate::clock;
 use crate::consensus::Consensus;
 use crate::consensus::committer::CommitError;
+use crate::consensus::proposer::Proposer;
 use crate::consensus::submitter::Submitter;
 use crate::engine::grant::Incarnation;
 use crate::engine::ledger::Command;
@@ -63,6 +64,7 @@ pub(crate) struct Drain {
     peers: Peers,
     consensus: Arc<Consensus>,
     submitter: Submitter,
+    proposer: Proposer,
     owners: OwnersHandle,
     is_drained: watch::Sender<bool>,
 }
@@ -72,9 +74,11 @@ impl Drain {
         peers: Peers,
         consensus: Arc<Consensus>,
         submitter: Submitter,
+        proposer: Proposer,
         owners: OwnersHandle,
     ) -> Self {
-        Self { peers, consensus, submitter, owners, is_drained: watch::Sender::new(false) }
+        let is_drained = watch::Sender::new(false);
+        Self { peers, consensus, submitter, proposer, owners, is_drained }
     }
 
     /// Drains the node. Returns at once if it was drained before.
@@ -149,8 +153,7 @@ impl Drain {
             let node = self.departing().await;
             match departure.next(self.peers.clock().now(), node) {
                 DepartureStep::MarkDown(incarnation) => {
-                    let marked = self.submitter.submit(&Command::MarkDown { incarnation }).await;
-                    if matches!(marked, Err(CommitError::Stopped { .. })) {
+                    if !self.mark_down(incarnation).await {
                         return;
                     }
                 }
@@ -167,6 +170,20 @@ impl Drain {
             }
             clock::sleep(POLL_INTERVAL).await;
         }
+    }
+
+    /// Takes this run out of the ring. Returns `false` if consensus has stopped.
+    async fn mark_down(&self, incarnation: Incarnation) -> bool {
+        let _between_batches = self.proposer.between_batches().await;
+        // An attempt without an answer may still be committed, so no batch may follow it.
+        while self.own_incarnation() == Some(incarnation) {
+            match self.submitter.submit(&Command::MarkDown { incarnation }).await {
+                Ok(_) => break,
+                Err(CommitError::Stopped { .. }) => return false,
+                Err(_) => clock::sleep(POLL_INTERVAL).await,
+            }
+        }
+        true
     }
 
     async fn departing(&self) -> Departing {

@@ -124,7 +124,8 @@ impl World {
     pub fn submit_pending(&mut self, n: usize) {
         let node = &mut self.nodes[n];
         let may_own = node.may_own;
-        let is_due = !node.shards.is_empty() && !node.proposer.queue.is_empty();
+        let is_held = node.drain.as_ref().is_some_and(|drain| drain.holds_batches);
+        let is_due = !is_held && !node.shards.is_empty() && !node.proposer.queue.is_empty();
         let has_new_batch = node.proposer.begin_batch(is_due);
         let Some(leader) = node.log.leader else { return node.rejoin_if_removed() };
         let is_waiting = |&(_, node, since): &(u64, usize, Moment)| {

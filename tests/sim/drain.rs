@@ -21,6 +21,8 @@ pub struct Drain {
     pub departure: Departure,
     /// The incarnation that the node asked the leader to mark down, and when.
     asked: Option<(Incarnation, Moment)>,
+    /// Whether its proposer begins no batch.
+    pub holds_batches: bool,
     is_drained: bool,
 }
 
@@ -35,7 +37,8 @@ impl World {
         let Some(drain) = &mut node.drain else {
             if now >= node.next_drain {
                 let (until, departure) = (now + DRAIN_TIMEOUT, Departure::default());
-                node.drain = Some(Drain { until, departure, asked: None, is_drained: false });
+                let (asked, holds_batches, is_drained) = Default::default();
+                node.drain = Some(Drain { until, departure, asked, holds_batches, is_drained });
             }
             return;
         };
@@ -46,7 +49,10 @@ impl World {
             (node.drain, node.next_drain) = (None, now + DRAIN_RETRY_DELAY);
             return;
         }
-        match drain.departure.next(local, departing) {
+        let step = drain.departure.next(local, departing);
+        drain.holds_batches = matches!(step, DepartureStep::MarkDown(_));
+        match step {
+            DepartureStep::MarkDown(_) if node.proposer.batches.is_in_flight() => {}
             DepartureStep::MarkDown(incarnation) => {
                 let is_pending =
                     |&(asked, at): &(_, Moment)| asked == incarnation && now - at < ANSWER_TIMEOUT;

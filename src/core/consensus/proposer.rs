@@ -45,6 +45,8 @@ pub(crate) struct Proposer {
 struct Shared {
     pending: Mutex<ProposalQueue<Inbox>>,
     arrived: Notify,
+    /// Locked while a batch waits for its answer.
+    submitting: tokio::sync::Mutex<()>,
     /// The epoch in which this node last became a member of the ring.
     joined: watch::Sender<Option<Epoch>>,
 }
@@ -69,6 +71,7 @@ impl Proposer {
         let shared = Arc::new(Shared {
             pending: Mutex::default(),
             arrived: Notify::new(),
+            submitting: tokio::sync::Mutex::default(),
             joined: watch::Sender::new(None),
         });
         let work = ProposerTask {
@@ -86,6 +89,12 @@ impl Proposer {
     /// time.
     pub(crate) fn joined(&self) -> watch::Receiver<Option<Epoch>> {
         self.shared.joined.subscribe()
+    }
+
+    /// Waits for the answer to the batch in flight. No other is submitted until the result is
+    /// dropped. Cancel-safe.
+    pub(crate) async fn between_batches(&self) -> tokio::sync::MutexGuard<'_, ()> {
+        self.shared.submitting.lock().await
     }
 
     /// Queues a proposal. Its verdict is sent to `inbox`. Never blocks.
@@ -210,6 +219,7 @@ impl ProposerTask {
         // This node may have no log any more and never learn of a new leader. Then its batch can no
         // longer be answered.
         let Some(command) = self.batches.batch() else { return Ok(None) };
+        let _submitting = self.shared.submitting.lock().await;
         self.submit(&command, || self.batches.is_removed_by(&rings.borrow())).await
     }
 

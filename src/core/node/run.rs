@@ -199,7 +199,8 @@ impl Run {
         self.tasks.spawn(consensus.upkeep(submitter.clone()));
         events::info!(node = %id, epoch = epoch.0.0, "serving");
         let drain = peers.clone().map(|peers| {
-            Drain::new(peers, Arc::clone(&consensus), submitter.clone(), owners.clone())
+            let consensus = Arc::clone(&consensus);
+            Drain::new(peers, consensus, submitter.clone(), proposer.clone(), owners.clone())
         });
         let level = submitter.cluster_level().clone();
         let route = Route { owners: owners.clone(), ring: rings, sessions, proposer, level };

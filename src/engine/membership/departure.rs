@@ -33,7 +33,9 @@ pub struct Departing {
 /// What the node does next.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DepartureStep {
-    /// Ask the leader to mark this incarnation down, until the log says that it is.
+    /// Ask the leader to mark this incarnation down, until the log says that it is. Do so between
+    /// two batches: the ledger forgets the last verdicts of a run that has ended, so a lost answer
+    /// would leave slots and places charged that no request gets.
     MarkDown(Incarnation),
     /// Hand leadership over to this voter.
     TransferLeadership(NodeId),
