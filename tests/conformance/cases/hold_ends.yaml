@@ -33,6 +33,18 @@
     - {node: granted third, lease: 3600}
     - result: granted third
 
+- name: the hold of a grant that is too old is ended
+  needs: [holds]
+  steps:
+    - program: acquire w a
+    - client: acquire w a
+    - {node: granted a, lease: 3600, age: 61, delivery: 60}
+    - client: may give_back a
+    - client: acquire a
+    - client: end_hold a
+    - {node: granted a, lease: 3600}
+    - result: granted a
+
 - name: a hold ends when its call returns, fails or is cancelled
   needs: [start-reports, holds]
   fakes: all

@@ -35,6 +35,11 @@ export class Holds implements HoldListener {
     return hold;
   }
 
+  /** Ends the hold of a grant that starts no call. */
+  endUnused(token: Uint8Array, lease: Lease): void {
+    this.free(new LeasedHold(this, token, lease));
+  }
+
   /** Renews the hold of another client's permit, and keeps renewing it. */
   async takeOver(token: Uint8Array, calls: NodeCalls): Promise<LeasedHold> {
     try {

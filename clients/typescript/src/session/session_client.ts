@@ -387,6 +387,8 @@ export class SessionClient implements LinkListener {
     }
     if (isExpired(grant, process.hrtime.bigint())) {
       this.#requeue(pending, grant.deliveryBound);
+      // After a failover, the request reaches an owner that does not know this grant.
+      if (grant.lease) this.#context.holds.endUnused(grant.token, grant.lease);
       return undefined;
     }
     this.#onAnswer(pending);

@@ -170,7 +170,7 @@ impl Keeper {
         self.0.ending.send_modify(|count| *count += 1);
         let (ending, owned) = (Ending(self.clone()), backend.clone());
         backend.runtime().spawn(async move {
-            if let Err(error) = end(&owned, &permit, lease).await {
+            if let Err(error) = end(lease, || owned.end_hold(&permit)).await {
                 events::debug!(%error, "could not end a hold; its lease ends it");
             }
             drop((ending, guard));
@@ -183,14 +183,13 @@ impl Keeper {
 }
 
 /// Ends a hold. It is tried for as long as the hold can last.
-pub(super) async fn end(
-    backend: &Backend,
-    permit: &[u8],
+pub(in crate::client) async fn end<F: Future<Output = Result<bool, AcquireError>>>(
     lease: Duration,
+    attempt: impl Fn() -> F,
 ) -> Result<bool, AcquireError> {
     let ending = async {
         loop {
-            match backend.end_hold(permit).await {
+            match attempt().await {
                 answer @ (Ok(_)
                 | Err(
                     AcquireError::Invalid(_)

@@ -12,8 +12,8 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 
-pub(super) use self::keeper::Keeper;
 use self::keeper::Kept;
+pub(super) use self::keeper::{Keeper, end};
 use super::{AcquireError, InvalidInput, Throttler};
 use crate::clock;
 use crate::engine::time::Timestamp;
@@ -83,7 +83,7 @@ impl Hold {
     pub async fn end(self) -> Result<bool, AcquireError> {
         let (backend, permit) = (&self.throttler.backend, self.kept.permit());
         // If this future is dropped, the hold is ended in the background.
-        let ended = keeper::end(backend, permit, self.lease()).await;
+        let ended = end(self.lease(), || backend.end_hold(permit)).await;
         self.release();
         ended
     }

@@ -257,6 +257,14 @@ impl<'a> PendingAcquire<'a> {
             let request = AcquireRequest { id, attempt, ..self.request.clone() };
             self.answer = self.remote.enqueue(self.number, request, granted.queued_at, 1);
             self.is_answered = false;
+            // After a failover, the request reaches an owner that does not know this grant.
+            if let Some(lease) = granted.grant.lease {
+                let (calls, token) = (self.remote.calls.clone(), granted.token);
+                let end = async move {
+                    drop(super::hold::end(lease, || calls.end_hold(token.clone())).await);
+                };
+                drop(self.remote.commands.send(Command::Run(Box::pin(end))));
+            }
         }
     }
 }
