@@ -2,6 +2,7 @@
 //!
 //! Promises: a scope stays while anything refers to it, and leaves by itself afterwards.
 
+use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::super::UNUSED_FOR;
@@ -10,7 +11,7 @@ use super::gates::GateId;
 use super::obstacle::Tab;
 use crate::ledger::{ChargeStart, SlotReturn};
 use crate::pages::PagedSlab;
-use crate::scope::ScopeName;
+use crate::scope::{MAX_SCOPES, ScopeName};
 use crate::shedding::{shed_map, shed_set};
 use crate::time::LedgerTime;
 
@@ -46,6 +47,8 @@ pub(super) struct Accounts {
     /// Boxed, so that the slab grows in small steps.
     all: PagedSlab<Box<Account>>,
     by_name: BTreeMap<ScopeName, AccountId>,
+    /// The ids that were found last, newest first. Each step of an admission asks for the same.
+    recent: Cell<[AccountId; MAX_SCOPES]>,
     /// When to check whether a scope is still in use. One that has users then is checked again only
     /// after the last has left, so that waiting costs no work.
     checks: BTreeSet<(LedgerTime, AccountId)>,
@@ -75,7 +78,16 @@ impl Accounts {
     }
 
     pub(super) fn find(&self, name: &ScopeName) -> Option<AccountId> {
-        self.by_name.get(name).copied()
+        let mut recent = self.recent.get();
+        recent.into_iter().find(|id| self.get(*id).is_some_and(|it| it.name == *name)).or_else(
+            || {
+                let id = *self.by_name.get(name)?;
+                recent.rotate_right(1);
+                recent[0] = id;
+                self.recent.set(recent);
+                Some(id)
+            },
+        )
     }
 
     pub(super) fn get(&self, id: AccountId) -> Option<&Account> {
