@@ -98,6 +98,7 @@ impl World {
         });
         self.nodes[n].detector = detector;
         for (incarnation, _) in silent.into_iter().filter(|_| self.leads(n)).collect::<Vec<_>>() {
+            self.recorder.taken_for_dead.insert(incarnation);
             self.on_submit(n, n, 0, Command::MarkDown { incarnation });
         }
     }

@@ -33,7 +33,7 @@ const LOST_AFTER: Moment = 5 * SECOND;
 
 /// They are less urgent than all other calls, and more than there are places.
 const BLOCKERS: usize = 3;
-const BLOCKING: Niceness = Niceness::new(9);
+pub const BLOCKING: Niceness = Niceness::new(9);
 
 /// A connection with places, a window with a reserve and a pace, and scopes with places, a bucket
 /// and a quota. Its calls are longer than its jobs wait.

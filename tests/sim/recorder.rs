@@ -112,6 +112,8 @@ pub struct Recorder {
     pub partial_charge: Option<String>,
     pub holds: HoldHistory,
     pub places: PlaceHistory,
+    /// The runs that a leader has marked down because they were silent.
+    pub taken_for_dead: BTreeSet<Incarnation>,
     /// When a blocking caller waited beside free places, with the disruptions until then.
     pub idle_places: Vec<(Moment, u64)>,
 }
@@ -145,6 +147,7 @@ impl Recorder {
             partial_charge: None,
             holds: HoldHistory::default(),
             places: PlaceHistory::default(),
+            taken_for_dead: BTreeSet::new(),
             idle_places: Vec::new(),
         }
     }

@@ -1,5 +1,5 @@
 //! A drain wastes no place: while no node fails, each place that is charged is used by a call, or is
-//! freed without waiting for its lease.
+//! freed without waiting for its lease. A node that the leader takes for dead has failed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -44,6 +44,10 @@ pub fn check(world: &World) -> Option<String> {
     recorder.places.0.iter().filter(|_| world.scenario.severity == Severity::Lossy).find_map(
         |((key, stamp), (left, freed))| {
             let history = recorder.accounts().find(|history| history.connection.key == *key)?;
+            let charged = history.charges.iter().find(|it| it.charge.stamp == *stamp);
+            if charged.is_some_and(|it| recorder.taken_for_dead.contains(&it.owner)) {
+                return None;
+            }
             // A process that has ended can't give its slot back.
             let exited =
                 history.grants.iter().filter(|it| recorder.ended_by_exit.contains(&it.request));
