@@ -118,8 +118,9 @@ export class Turnstile extends Throttler {
    * `TURNSTILE_TLS_CERT`. The log is in memory, unless `data` is set, and the port for peers is
    * 7978.
    *
-   * Await `close` before the process ends: the node then hands over its connections. Until then,
-   * the plain functions use this node, unless `TURNSTILE_NODES` is set.
+   * When the client is closed or the process ends, the node hands over its connections. The process
+   * waits for that, also if SIGTERM ends it. Until then, the plain functions use this node, unless
+   * `TURNSTILE_NODES` is set.
    *
    * Resolves when the node has joined its cluster. If that takes more than a few seconds, the
    * logger gets a warning with the node's reason.
@@ -136,6 +137,7 @@ export class Turnstile extends Throttler {
       flags: Object.entries(flags).map(([name, value]) => `--${kebabCase(name)}=${String(value)}`),
       env: process.env,
       logs: true,
+      handsOver: true,
       log: new ClientLog(logger),
     };
     const listen = String(flags["listen"] ?? variable("TURNSTILE_LISTEN")).trim();

@@ -9,6 +9,9 @@ import socket
 from collections.abc import Mapping
 from typing import IO
 
+from ._default_sigterm import replace_default
+from ._late_death import die_after
+from ._locks import after_fork
 from ._log import ClientLog
 from ._readiness import CHECK_SECONDS, why_not_ready
 from ._spelling import variable
@@ -17,6 +20,10 @@ from .credentials import Credentials
 from .errors import Unavailable
 
 _PORT_ATTEMPTS = 3
+
+_running: set[EmbeddedNode] = set()
+"""The nodes that SIGTERM must wait for. In a container, they would be killed with this process."""
+after_fork(_running.clear)
 
 
 class EmbeddedNode(OwnNode):
@@ -52,7 +59,19 @@ class EmbeddedNode(OwnNode):
                 if not (is_taken and attempts_left):
                     raise
             else:
+                _running.add(self)
+                replace_default(_die_after_nodes)
                 return
+
+    def stop(self) -> None:
+        """Ends the node. After the last one, SIGTERM has its default action again."""
+        super().stop()
+        _running.discard(self)
+        if not _running:
+            replace_default(None)
+        # Another thread may have just started a node.
+        if _running:
+            replace_default(_die_after_nodes)
 
     def _read_ready_line(self, output: IO[str]) -> str:
         with selectors.DefaultSelector() as selector:
@@ -66,6 +85,10 @@ class EmbeddedNode(OwnNode):
                 if reason is not None:
                     self._log.warn("not ready", f"waiting for the embedded node to start: {reason}")
         return output.readline()
+
+
+def _die_after_nodes() -> None:
+    die_after([node.pid for node in list(_running)])
 
 
 def _free_port(host: str, preferred: int) -> int:

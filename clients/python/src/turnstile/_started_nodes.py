@@ -12,13 +12,16 @@ import json
 import logging
 import os
 import shutil
+import signal
 import subprocess
 import sysconfig
 import threading
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 from typing import IO
 
+from ._late_death import STOP_TIMEOUT_SECONDS
 from ._locks import new_lock
 from .errors import Unavailable
 
@@ -26,8 +29,6 @@ LOCAL = "local"
 """Stands for the node that all programs of this user share."""
 
 _OWN = "own:"
-_STOP_TIMEOUT_SECONDS = 20
-"""How long a node may take to hand over its connections, and to end."""
 
 _log = logging.getLogger("turnstile")
 _own_nodes: dict[str, OwnNode] = {}
@@ -144,6 +145,11 @@ class OwnNode:
         """Stands for the node in the addresses of a client."""
 
     @property
+    def is_inherited(self) -> bool:
+        """Whether this process is a forked child of the one that owns the node."""
+        return os.getpid() != self._owner
+
+    @property
     def pid(self) -> int:
         """The process id, or 0 while it does not run."""
         return self._process.pid if self._process is not None else 0
@@ -153,7 +159,7 @@ class OwnNode:
 
         Raises :class:`~turnstile.Unavailable` if it does not start.
         """
-        if os.getpid() != self._owner:
+        if self.is_inherited:
             # A forked child uses the node of its parent.
             return self._address
         with self._lock():
@@ -190,20 +196,21 @@ class OwnNode:
 
     def stop(self) -> None:
         """Ends the node, which first hands over its connections. Does nothing in a forked child."""
-        if os.getpid() != self._owner:
+        if self.is_inherited:
             return
         with self._lock():
             self._is_stopped = True
-            _own_nodes.pop(self.name, None)
             self._close_pipes()
-            if self._process is None:
-                return
+        # Without the lock, because a signal handler may stop the node again during the wait.
+        if self._process is not None:
             self._process.terminate()
             try:
-                self._process.wait(_STOP_TIMEOUT_SECONDS)
+                self._process.wait(STOP_TIMEOUT_SECONDS)
             except subprocess.TimeoutExpired:
                 self._process.kill()
                 self._process.wait()
+        # If an exception has ended the wait, it is repeated when the process exits.
+        _own_nodes.pop(self.name, None)
 
     def _close_pipes(self) -> None:
         if self._process is not None:
@@ -228,5 +235,21 @@ def settings_as_flags(settings: Mapping[str, object]) -> list[str]:
 @atexit.register
 def _stop_all() -> None:
     # This runs after the sessions have ended, because `_process` imports this module first.
-    for node in list(_own_nodes.values()):
-        node.stop()
+    nodes = [node for node in list(_own_nodes.values()) if not node.is_inherited]
+    if nodes:
+        with _sigterm_ignored():
+            for node in nodes:
+                node.stop()
+
+
+@contextmanager
+def _sigterm_ignored() -> Iterator[None]:
+    """For a process that exits anyway. A signal would end its wait, or change its exit code."""
+    former = signal.getsignal(signal.SIGTERM)
+    with ExitStack() as stack:
+        # A handler in C could not be restored, and only the main thread can set one.
+        if former is not None:
+            with suppress(ValueError):
+                signal.signal(signal.SIGTERM, signal.SIG_IGN)
+                stack.callback(signal.signal, signal.SIGTERM, former)
+        yield

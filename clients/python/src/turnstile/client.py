@@ -104,6 +104,7 @@ class Turnstile(BlockingThrottling):
         those of ``turnstile node``, such as ``expect=3``. Others come from the environment, such as
         ``TURNSTILE_TLS_CERT``. The log is in memory, unless ``data`` is set, and the port for peers
         is 7978. When the client is closed or the process ends, the node hands over its connections.
+        The process waits for that, also if SIGTERM ends it.
 
         Until then, :func:`~turnstile.throttle` and :func:`~turnstile.default_client` use this node,
         also in forked processes, unless ``TURNSTILE_NODES`` is set.

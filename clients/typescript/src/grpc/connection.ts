@@ -49,6 +49,8 @@ export interface StreamListener {
   ended(error: GrpcError | NodeFault | undefined): void;
 }
 
+const connections = new Set<GrpcConnection>();
+
 /** One HTTP/2 connection. The constructor starts to connect. */
 export class GrpcConnection {
   /** `host:port`. */
@@ -79,7 +81,17 @@ export class GrpcConnection {
     this.#session.on("error", (error: Error) => {
       this.#failure ??= failureOf(error);
     });
+    this.#session.on("close", () => connections.delete(this));
+    connections.add(this);
     this.#session.unref();
+  }
+
+  /** Closes all connections without the event loop, for a process that is about to end. */
+  static dropAll(): void {
+    for (const connection of connections) {
+      connection.#session.destroy();
+      connection.#socket?.destroy();
+    }
   }
 
   /** Whether streams can be opened. */

@@ -5,6 +5,7 @@ import { createInterface } from "node:readline";
 
 import { detached } from "../context.js";
 import type { ClientLog } from "../log.js";
+import { STOP_TIMEOUT_MS, stopBeforeEnd } from "./process_end.js";
 
 /** A running node, which stops when this process ends. */
 export interface NodeProcess {
@@ -25,12 +26,11 @@ export interface NodeProcessOptions {
   readonly logs: boolean;
   /** Gets the reason if the node waits for its cluster. */
   readonly log?: ClientLog;
+  /** Whether this process waits at its end until the node has handed over. Default: no. */
+  readonly handsOver?: boolean;
   /** Maximum time for the start. Default: any. */
   readonly timeoutSeconds?: number | undefined;
 }
-
-/** Time between SIGTERM and SIGKILL. */
-const STOP_TIMEOUT_MS = 20_000;
 
 /** Starts a node, and waits until it serves. Rejects with its last messages if it does not. */
 export async function startNodeProcess(options: NodeProcessOptions): Promise<NodeProcess> {
@@ -48,6 +48,9 @@ async function start(options: NodeProcessOptions): Promise<NodeProcess> {
   });
   try {
     const address = await readyAddress(child, binary, timeoutSeconds);
+    if (options.handsOver === true && child.exitCode === null && child.signalCode === null) {
+      stopBeforeEnd(child);
+    }
     // The node must not keep this process alive.
     child.unref();
     child.stdout?.resume();

@@ -1,0 +1,82 @@
+"""A worker ends after its embedded node, and otherwise as it would without one."""
+
+from __future__ import annotations
+
+import os
+import signal
+import subprocess
+import sys
+from contextlib import suppress
+from pathlib import Path
+
+import pytest
+from harness import BINARY, PATIENCE, environment, wait_until
+
+WORKER = [sys.executable, "-m", "tests.ending_worker"]
+OPTIONS = {
+    "cwd": Path(__file__).parents[1],
+    "env": environment() | {"TURNSTILE_BIN": BINARY},
+    "stdout": subprocess.PIPE,
+    "text": True,
+}
+KILLED = -signal.SIGTERM
+
+
+def is_told_to_stop(frozen: int) -> bool:
+    mask = Path(f"/proc/{frozen}/status").read_text().split("ShdPnd:")[1].split()[0]
+    return bool(int(mask, 16) >> (signal.SIGTERM - 1) & 1)
+
+
+@pytest.mark.parametrize(
+    ("case", "status", "output"),
+    [
+        ("no_handler", KILLED, []),
+        ("busy_thread", KILLED, []),
+        ("no_interpreter", KILLED, []),
+        ("started_in_thread", KILLED, []),
+        ("handler_before", 3, ["called", "atexit"]),
+        ("chaining_handler", 0, ["called", "atexit"]),
+        ("ignored", 0, ["called", "atexit"]),
+        ("raised_again", KILLED, ["called"]),
+        ("asyncio_handler", KILLED, ["called"]),
+        ("closing_handler", 3, ["atexit"]),
+        ("exception", 1, ["atexit"]),
+        ("forks", KILLED, ["child has default: True", "atexit", "called"]),
+    ],
+)
+def test_a_worker_outlasts_its_node_despite_a_second_sigterm(
+    case: str, status: int, output: list[str]
+) -> None:
+    with subprocess.Popen([*WORKER, case], **OPTIONS) as worker:
+        assert worker.stdout is not None
+        lines, node = [], None
+        try:
+            while not (line := worker.stdout.readline()).startswith("node "):
+                assert line, "the worker has ended early"
+                lines.append(line.strip())
+            node = int(line.split()[1])
+            wait_until(lambda: worker.poll() is not None or is_told_to_stop(node))
+            worker.terminate()
+            os.kill(node, signal.SIGCONT)
+            assert worker.wait(PATIENCE) == status
+            assert not Path(f"/proc/{node}").exists(), "the node has outlived the worker"
+            node = None
+            assert lines + worker.stdout.read().splitlines() == output
+        finally:
+            worker.kill()
+            if node is not None:
+                with suppress(ProcessLookupError):
+                    os.kill(node, signal.SIGKILL)
+
+
+def test_a_worker_with_process_id_1_still_ignores_sigterm() -> None:
+    container = ["unshare", "--map-root-user", "--pid", "--kill-child"]
+    if subprocess.run([*container, "true"], check=False).returncode != 0:
+        pytest.skip("this user cannot create a namespace of processes")
+    command = [*container, *WORKER, "first_process"]
+    ended = subprocess.run(command, timeout=PATIENCE, check=True, **OPTIONS)
+    assert ended.stdout.split() == ["called", "atexit"]
+
+
+def test_nothing_stays_installed_after_close() -> None:
+    subprocess.run([*WORKER, "closed"], timeout=PATIENCE, check=True, **OPTIONS)
