@@ -6,7 +6,8 @@
 # and its port for peers. Each node's directory has its process id, standard output, log and data.
 # Only processes with these ids are signalled, and only if they run this program.
 #
-# CLUSTER_PROGRAM and CLUSTER_DIRECTORY replace target/debug/turnstile and .run.
+# CLUSTER_PROGRAM and CLUSTER_DIRECTORY replace target/debug/turnstile and .run. CLUSTER_PORTS
+# lists the ports to choose from, in place of those from 7878 and 7978 on.
 
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -82,17 +83,30 @@ within() {
 
 is_free() { ! (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
 
-# Prints free ports, the first from FIRST on.
-ports() { # COUNT FIRST
-    local port=$2 found=0
-    while [ "$found" -lt "$1" ]; do
-        [ "$port" -le 65535 ] || fail "there are no $1 free ports from $2 on"
-        if is_free "$port"; then
+# Prints a free port from FIRST on. A listed node keeps its ports while it does not listen.
+new_port() { # FIRST [TAKEN]
+    local port taken
+    taken=" ${2:-} $(cut -d ' ' -f 2,3 "$run/nodes" | paste -sd ' ' -) "
+    for port in ${CLUSTER_PORTS:-$(seq "$1" 65535)}; do
+        if [[ $taken != *" $port "* ]] && is_free "$port"; then
             echo "$port"
-            found=$((found + 1))
+            return
         fi
-        port=$((port + 1))
     done
+    fail "no port is free among ${CLUSTER_PORTS:-those from $1 on}"
+}
+
+# Lists a new node, and prints its number. A drained node keeps its number, because its directory
+# still has its identity and its log.
+enlist() {
+    local number=1 port peer_port
+    while [ -e "$run/$number" ]; do
+        number=$((number + 1))
+    done
+    port=$(new_port "$first_port") && peer_port=$(new_port "$first_peer_port" "$port") || return 1
+    mkdir "$run/$number"
+    echo "$number $port $peer_port" >>"$run/nodes"
+    echo "$number"
 }
 
 launch() { # NODE
@@ -148,8 +162,10 @@ start() { # COUNT
     fi
     rm -rf "$run"
     mkdir -p "$run"
-    paste -d ' ' <(seq "$count") <(ports "$count" "$first_port") \
-        <(ports "$count" "$first_peer_port") >"$run/nodes"
+    touch "$run/nodes"
+    for _ in $(seq "$count"); do
+        enlist >/dev/null
+    done
     # A cluster that did not form leaves only its logs.
     trap 'stop >&2' EXIT
     for number in $(numbers); do
@@ -178,9 +194,8 @@ restart() { # NODE
 
 add() {
     local number
-    number=$(($(numbers | tail -n 1) + 1))
-    [ "$number" -le 99 ] || fail "there are 99 nodes: no more"
-    echo "$number $(ports 1 "$first_port") $(ports 1 "$first_peer_port")" >>"$run/nodes"
+    [ "$(numbers | wc -l)" -lt 99 ] || fail "there are 99 nodes: no more"
+    number=$(enlist)
     launch "$number"
     if within "$forms_within" is_member "$number"; then
         describe "$number"
