@@ -128,6 +128,7 @@ pub fn plan(
     let planner = Planner { own, replicas, seen };
     planner
         .replace_voter()
+        .or_else(|| planner.shrink_voters())
         .or_else(|| planner.add_voters())
         .or_else(|| planner.remove_learner())
         .or_else(|| planner.add_learner())
@@ -188,11 +189,8 @@ impl Planner<'_> {
 
     /// Replaces a voter that is gone or leaving by a learner.
     ///
-    /// If no other node can take its place, a leaving voter is removed and the quorum shrinks. Then
-    /// all others may be needed, so each must have confirmed the last change. A silent voter stays,
-    /// because it may come back. A leader never removes itself: it transfers leadership before it
-    /// leaves. If it is the only voter, a learner becomes the second voter first, because otherwise
-    /// no node could be elected.
+    /// A leader never removes itself: it transfers leadership before it leaves. If it is the only
+    /// voter, a learner becomes the second voter first, because otherwise no node could be elected.
     fn replace_voter(&self) -> Option<MembershipChange> {
         let is_alone = self.replicas.voters.len() == 1;
         let others = || {
@@ -200,28 +198,31 @@ impl Planner<'_> {
         };
         let gone = others().find(|voter| self.is_silent(*voter, REPLACED_AFTER));
         let leaving = others().find(|voter| self.is_leaving(*voter));
-        for voter in gone.into_iter().chain(leaving) {
-            let mut rest = self.replicas.voters.clone();
-            if voter != self.own {
-                rest.remove(&voter);
-            }
-            if let Some(learner) = self.ready_learners().next() {
-                rest.insert(learner);
-            } else if voter == self.own
-                || !self.is_leaving(voter)
-                || self.has_candidate()
-                || !rest
-                    .iter()
-                    .all(|node| self.is_eligible(*node) && self.has_newest_replicas(*node))
-            {
-                continue;
-            }
+        let learner = self.ready_learners().next()?;
+        gone.into_iter().chain(leaving).find_map(|voter| {
+            let stays = |node: &NodeId| *node != voter || voter == self.own;
+            let rest: BTreeSet<_> =
+                self.replicas.voters.iter().copied().filter(stays).chain([learner]).collect();
             let there = rest.iter().filter(|node| self.is_present(**node)).count();
-            if there > rest.len() / 2 {
-                return Some(MembershipChange::SetVoters(rest));
-            }
-        }
-        None
+            (there > rest.len() / 2).then_some(MembershipChange::SetVoters(rest))
+        })
+    }
+
+    /// Shrinks the quorum to the voters that stay, if some leave and no node can take their places.
+    ///
+    /// They are removed together, because each would leave the others without a majority. All that
+    /// stay may be needed then, so each must have confirmed the last change. A silent voter is
+    /// removed only with a leaving one, because it may come back.
+    fn shrink_voters(&self) -> Option<MembershipChange> {
+        let voters = || self.replicas.voters.iter().copied();
+        let rest: BTreeSet<_> = voters().filter(|voter| self.is_staying(*voter)).collect();
+        let there = voters().filter(|voter| self.is_present(*voter)).count();
+        let is_due = voters().any(|voter| self.is_leaving(voter))
+            && !self.has_candidate()
+            && there > self.replicas.voters.len() / 2
+            && rest.contains(&self.own)
+            && rest.iter().all(|node| self.is_present(*node) && self.has_newest_replicas(*node));
+        is_due.then_some(MembershipChange::SetVoters(rest))
     }
 
     /// Adds all missing voters at once. Two voters would be worse than one: neither may fail.

@@ -92,9 +92,19 @@ fn a_leaving_voter_is_replaced_or_removed() {
 }
 
 #[test]
+fn voters_that_leave_together_are_removed_together() {
+    let all = [(1, 0), (2, 0), (3, 0), (4, 0)];
+    assert_eq!(planned(&[1, 2, 3], &[], &all[..3], &[2, 3]), set(&[1]));
+    assert_eq!(planned(&[1, 2, 3], &[4], &all, &[2, 3, 4]), set(&[1]));
+    assert_eq!(planned(&[1, 2, 3], &[4], &all, &[1, 2, 3]), set(&[1, 3, 4]));
+    assert_eq!(planned(&[1, 2, 3], &[], &all[..3], &[1, 2, 3]), None, "nobody stays");
+    assert_eq!(planned(&[1, 2, 3], &[], &[(2, 0), (3, 5)], &[2]), set(&[1]), "one is dead");
+}
+
+#[test]
 fn a_change_never_leaves_the_voters_without_a_present_majority() {
     assert_eq!(planned(&[1, 2, 3], &[], &[(2, 0), (3, 3)], &[2]), None);
-    assert_eq!(planned(&[1, 2, 3], &[], &[(2, 0), (3, 0)], &[2, 3]), None);
+    assert_eq!(planned(&[1, 2, 3], &[], &[(2, 2), (3, 2)], &[2, 3]), None);
     assert_eq!(
         planned(&[1, 2, 3, 4, 5], &[6], &[(2, 9), (3, 9), (4, 9), (5, 9), (6, 0)], &[]),
         None
