@@ -419,6 +419,12 @@ fleet: toolchain ## Kill the majority of a fleet 20 times in three ways, and rep
 	@TURNSTILE_TEST_RUNS="$(RUNS)" cargo test -q $(CARGO_FLAGS) --test cluster -- --ignored --nocapture --test-threads 1 \
 		every_fleet_heals no_fleet_stays_down
 
+.PHONY: days
+days: toolchain ## Live through deploys and scalings: simulated days, then real fleets with default settings (DAYS=1000 FIRST=1 RUNS=5)
+	@TURNSTILE_TEST_FIRST="$(FIRST)" TURNSTILE_TEST_DAYS="$(or $(DAYS),1000)" \
+		cargo test -q $(ENGINE_ONLY) --test engine sim::healing::days -- --nocapture
+	@TURNSTILE_TEST_RUNS="$(RUNS)" cargo test -q $(CARGO_FLAGS) --test cluster no_ordinary_day -- --ignored --nocapture
+
 .PHONY: platforms
 platforms: $(if $(TURNSTILE_BIN),,binary) clients/python/.venv/installed ## Run the statements of docs/platforms.md against emulators of 16 platforms, and kill nodes (needs libfaketime)
 	@export TURNSTILE_TEST_LONG=1 && $(PLATFORM_TESTS) -q --ignore test_holders.py

@@ -9,6 +9,7 @@ use thiserror::Error;
 
 use crate::discovery::{Discovery, PeerSource};
 use crate::engine::grant::NodeId;
+use crate::engine::healing::DEFAULT_DELAY;
 use crate::security::PeerTls;
 
 /// The default of [`NodeConfig::cold_start_hold`] with peers. Most platforms have windows of a
@@ -50,6 +51,10 @@ pub struct ClusterConfig {
     /// of `peers` then decide which nodes exist, so all entries must be names. `None`, the default,
     /// heals if they are, and [`NodeConfig::expected_node`] is not set.
     pub heal: Option<bool>,
+    /// How long a cluster that heals goes on granting while most listed addresses do not answer. A
+    /// new cluster waits that much longer, unless it has proof that the former one has ended. Give
+    /// all nodes the same. Default: two minutes.
+    pub heal_delay: Duration,
 }
 
 /// Why a node cannot heal, although [`ClusterConfig::heal`] is set.
@@ -90,6 +95,7 @@ impl ClusterConfig {
             expect,
             tls: None,
             heal: None,
+            heal_delay: DEFAULT_DELAY,
         }
     }
 
@@ -115,6 +121,12 @@ impl ClusterConfig {
     #[must_use]
     pub fn with_heal(self, heal: bool) -> Self {
         Self { heal: Some(heal), ..self }
+    }
+
+    /// Sets [`ClusterConfig::heal_delay`].
+    #[must_use]
+    pub fn with_heal_delay(self, heal_delay: Duration) -> Self {
+        Self { heal_delay, ..self }
     }
 
     /// The address that this node sends to its peers.

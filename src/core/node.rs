@@ -76,7 +76,12 @@ impl Node {
         let (id, stopped) = (admin.consensus.node(), watch::Sender::new(None));
         let upstreams = Arc::clone(&admin.consensus.ledger().upstreams().borrow());
         let upstreams = watch::Sender::new(upstreams);
-        let router = Arc::new(Router::new(route, stopped.subscribe(), clock, max_in_flight));
+        let router = Arc::new(Router::new(
+            route,
+            (stopped.subscribe(), runs.interregnum()),
+            clock,
+            max_in_flight,
+        ));
         let admin = Admin::new(
             admin,
             recovery,

@@ -44,6 +44,7 @@ use crate::engine::throttle::{Patience, Refusal};
 use crate::engine::time::Timestamp;
 use crate::events;
 use crate::owner::{Admission, Admitted, GrantedSlot, OwnersHandle};
+use crate::peers::Interregnum;
 use crate::stop_reason::StopReason;
 
 /// How long a failed call waits for the node to publish why it has stopped.
@@ -59,6 +60,7 @@ pub struct Router {
     stopped: StopReceiver,
     /// One wait for all requests. A wait of its own would take each of them 120 bytes.
     until_stopped: Shared<BoxFuture<'static, ()>>,
+    interregnum: Interregnum,
     clock: Clock,
     admission: Admission,
     runtime: Handle,
@@ -78,7 +80,7 @@ pub struct RoutedGrant {
 impl Router {
     pub(crate) fn new(
         route: Route,
-        stopped: StopReceiver,
+        (stopped, interregnum): (StopReceiver, Interregnum),
         clock: Clock,
         max_in_flight: usize,
     ) -> Self {
@@ -91,6 +93,7 @@ impl Router {
             stopped,
             // A task without cooperative budget would wake all others that share the wait.
             until_stopped: coop::unconstrained(until_stopped).boxed().shared(),
+            interregnum,
             clock,
             admission,
             runtime,
@@ -106,6 +109,11 @@ impl Router {
     /// The clock that patience and grants are measured with.
     pub const fn clock(&self) -> Clock {
         self.clock
+    }
+
+    /// Whether the node's cluster has ended, and its heir does not grant yet.
+    pub(crate) fn is_between_clusters(&self) -> bool {
+        self.interregnum.lasts(self.clock.now())
     }
 
     /// The owners of this node.

@@ -31,14 +31,14 @@ mod variant;
 use stateright::{Checker, Model};
 
 use self::model::Change::{
-    Crash, Cut, Inherit, Kill, Mend, Pause, Restart, Resume, Start, StartAsNew, StartDns, StopDns,
-    Unlist,
+    Crash, Cut, Inherit, Kill, Mend, Pause, Reject, Restart, Resume, Start, StartAsNew, StartDns,
+    StopDns, Unlist,
 };
 use self::model::{Event, HealingModel};
 use self::trace::Trace;
 use self::variant::{
-    EMPTY_GRANTS, HEIR_GRANTS, LAPSES, NO_RETURN, ONE_MANDATE, RESUMES, TWO_HEIRS, VOTER_RETURNS,
-    Variant,
+    EMPTY_GRANTS, HEIR_GRANTS, HEIR_YIELDS, LAPSES, NO_RETURN, ONE_MANDATE, RESUMES, TWO_HEIRS,
+    VOTER_RETURNS, Variant,
 };
 use super::shortest;
 
@@ -66,7 +66,7 @@ fn voters_that_are_cut_off_never_grant_beside_their_heir() {
         "two voters are cut off, and return",
         1,
         events,
-        &[HEIR_GRANTS, VOTER_RETURNS, RESUMES],
+        &[HEIR_GRANTS, VOTER_RETURNS, HEIR_YIELDS],
     );
 }
 
@@ -141,13 +141,19 @@ const REPLACED: Event = &[Cut("AB"), Start("DE"), Unlist("AB")];
 const PAUSED: Event = &[Pause("AB"), Start("DE"), Unlist("AB")];
 
 #[test]
-fn a_firewall_that_refuses_connections_lets_two_clusters_grant() {
-    assert_rule_is_needed(Variant::SilenceIsRefusal, 0, &[&[Cut("AB"), Start("DE")]]);
+fn a_firewall_that_refuses_connections_lets_two_clusters_grant_only_without_a_delay() {
+    assert_rule_is_needed(Variant::NoDelay, 0, &[&[Reject("AB"), Start("DE")], &[Mend]]);
+}
+
+#[test]
+fn an_heir_that_does_not_wait_out_the_delay_grants_beside_its_predecessor() {
+    let events: &[Event] = &[&[Cut("AB")], &[Start("DE"), Unlist("AB"), StopDns("AB")]];
+    assert_rule_is_needed(Variant::HeirSkipsDelay, 0, events);
 }
 
 #[test]
 fn answers_older_than_their_time_to_live_let_two_clusters_grant() {
-    assert_rule_is_needed(Variant::TtlIgnored, 16, &[REPLACED]);
+    assert_rule_is_needed(Variant::TtlIgnored, 24, &[REPLACED]);
 }
 
 #[test]

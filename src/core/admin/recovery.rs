@@ -30,6 +30,12 @@ impl Recovery {
         self.run.borrow().as_ref().and_then(|(peers, _)| peers.outage())
     }
 
+    /// What a new cluster waits for before its hold begins, if this node knows.
+    #[cfg(feature = "server")]
+    pub(super) fn probation(&self) -> Option<String> {
+        self.run.borrow().as_ref().and_then(|(peers, _)| peers.probation())
+    }
+
     /// Describes the node as the origin of a new cluster.
     ///
     /// # Errors

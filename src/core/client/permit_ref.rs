@@ -99,6 +99,14 @@ impl PermitRef {
     }
 
     async fn renew(group: &mut [(&Self, &mut Renewal)], router: &Router) {
+        if router.is_between_clusters() {
+            // A hold is renewed after a third of its lease, so the heir finds more than this left.
+            let part = |hold: HoldTerms| Renewal::Renewed(hold.lease() / 3);
+            for (permit, renewal) in group {
+                **renewal = permit.hold.map_or(Renewal::NotHeld, part);
+            }
+            return;
+        }
         let all = group.iter().flat_map(|(permit, _)| permit.in_each_place(Adjustment::Renew));
         let all: Vec<_> = all.collect();
         let Ok(outcomes) = router.adjust_together(&all).await else { return };

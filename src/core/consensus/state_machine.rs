@@ -8,6 +8,7 @@ mod reader;
 use std::any::Any;
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures_util::FutureExt as _;
 use openraft::storage::RaftStateMachine;
@@ -38,6 +39,8 @@ struct AppliedState {
     membership: StoredMembership<u64, EmptyNode>,
     /// Local time at which the newest stamp was applied.
     applied_at: Timestamp,
+    /// For how much longer ledger time stands still, because the cluster is on probation.
+    standstill: Duration,
 }
 
 #[derive(Debug)]
@@ -72,6 +75,7 @@ impl StateMachine {
             last: meta.last_log_id,
             membership: meta.last_membership.clone(),
             applied_at: clock.now(),
+            standstill: Duration::ZERO,
         };
         let snapshots = Arc::new(Snapshots::new(store, meta));
         Ok(Self {
@@ -279,7 +283,8 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         });
         let ledger = installed.await?;
         let (last, membership) = (meta.last_log_id, meta.last_membership.clone());
-        let newest = AppliedState { ledger, last, membership, applied_at: self.clock.now() };
+        let (applied_at, standstill) = (self.clock.now(), Duration::ZERO);
+        let newest = AppliedState { ledger, last, membership, applied_at, standstill };
         let former = std::mem::replace(&mut *self.applied.lock(), newest);
         self.publish_changes();
         // Dropping a large ledger takes time, so it happens on another thread.

@@ -7,13 +7,48 @@ use std::time::Duration;
 use openraft::RaftLogReader as _;
 use openraft::storage::RaftStateMachine as _;
 
-use super::cluster_identity::ClusterIdentity;
 use super::recovery::{self, RecoverableNode, RecoveryError};
 use super::state_machine::StateMachine;
-use super::storage::{DataDir, LogStore, SnapshotStore};
+use super::storage::{DataDir, SnapshotStore};
 use super::{Consensus, ConsensusError, OpenedNode, open, raft_error};
 use crate::config::Storage;
 use crate::engine::grant::ClusterId;
+
+/// The ledger at the end of a node's log. It outlives the run and its storage.
+#[derive(Debug)]
+pub(crate) struct Estate {
+    machine: StateMachine,
+    term: u64,
+}
+
+impl Estate {
+    /// Makes the storage of a new node that of a new cluster with this ledger, and that node as its
+    /// only voter. Connections are held back for at most `hold`.
+    ///
+    /// # Errors
+    /// When the data directory cannot be written.
+    pub(crate) async fn bequeath(
+        self,
+        mut heir: OpenedNode,
+        hold: Duration,
+    ) -> Result<OpenedNode, ConsensusError> {
+        // Bound first: after a crash, the node is then one of a cluster without a majority.
+        let identity = Arc::clone(&heir.identity);
+        let bound = tokio::task::spawn_blocking(move || identity.bind(ClusterId(rand::random())));
+        let inherited = async {
+            bound.await.map_err(recovery::failed)?.map_err(recovery::failed)?;
+            let (meta, ledger) = self.machine.reader().snapshot();
+            let OpenedNode { node, log, state_machine, .. } = &mut heir;
+            state_machine
+                .install_snapshot(&meta, Box::new(ledger))
+                .await
+                .map_err(recovery::failed)?;
+            recovery::begin_new_cluster(log, state_machine, *node, self.term, hold).await
+        };
+        inherited.await.map_err(|error| raft_error(&error))?;
+        Ok(heir)
+    }
+}
 
 impl Consensus {
     /// Opens the storage as that of a new cluster with this node's ledger, and this node as its only
@@ -27,7 +62,8 @@ impl Consensus {
         hold: Duration,
     ) -> Result<OpenedNode, ConsensusError> {
         let Storage::Disk(path) = storage else {
-            return self.inherit_in_memory(hold).await.map_err(|error| raft_error(&error));
+            let estate = self.estate().await.map_err(|error| raft_error(&error))?;
+            return estate.bequeath(open(storage, Some(self.node), self.clock).await?, hold).await;
         };
         let inherited = async {
             let node = RecoverableNode::open_heir(path.clone(), self.node, self.clock).await?;
@@ -55,17 +91,18 @@ impl Consensus {
         open(storage, None, self.clock).await
     }
 
-    async fn inherit_in_memory(&self, hold: Duration) -> Result<OpenedNode, RecoveryError> {
+    /// Applies the whole log to a copy of the ledger. With a data directory, call it before
+    /// [`Self::shutdown`].
+    ///
+    /// # Errors
+    /// When the log cannot be read.
+    pub(crate) async fn estate(&self) -> Result<Estate, RecoveryError> {
         let (meta, ledger) = self.ledger.snapshot();
         let mut machine = StateMachine::load(SnapshotStore::in_memory(), self.clock)?;
         machine.install_snapshot(&meta, Box::new(ledger)).await.map_err(recovery::failed)?;
         let next = meta.last_log_id.map_or(0, |last| last.index.saturating_add(1));
         let entries = self.log.clone().try_get_log_entries(next..).await;
         machine.apply(entries.map_err(recovery::failed)?).await.map_err(recovery::failed)?;
-        let (mut log, term) = (LogStore::in_memory(), self.raft_status().term);
-        recovery::begin_new_cluster(&mut log, &mut machine, self.node, term, hold).await?;
-        let identity = ClusterIdentity::in_memory(self.node);
-        identity.bind(ClusterId(rand::random())).map_err(recovery::failed)?;
-        Ok(OpenedNode::in_memory(self.node, Arc::new(identity), log, machine))
+        Ok(Estate { machine, term: self.raft_status().term })
     }
 }

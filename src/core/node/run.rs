@@ -110,7 +110,10 @@ impl Run {
         if let (Some(peers), Some(cluster), Some(listener)) = (peers, cluster, listener) {
             let (expect, keeps_id) = (cluster.expect, config.expected_node.is_some());
             let holds = !config.effective_cold_start_hold().is_zero();
-            let healing = HealingConfig { heals, holds, expect, keeps_id, inheritance };
+            let delay = if heals { cluster.heal_delay } else { Duration::ZERO };
+            let is_in_memory = config.storage == Storage::Memory;
+            let healing =
+                HealingConfig { heals, delay, holds, expect, keeps_id, is_in_memory, inheritance };
             let healing = peers::heal(peers.clone(), Arc::clone(&consensus), healing);
             run.end_with(async move { RunEnd::Restart(healing.await) });
             run.tasks.spawn(peers::serve(PeerServer::new(peers, served), listener, tls_server));

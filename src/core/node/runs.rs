@@ -22,7 +22,7 @@ use crate::consensus::timeline::{ClusterEvent, Timeline};
 use crate::engine::grant::LogIndex;
 use crate::engine::ledger::RegisteredUpstreams;
 use crate::events;
-use crate::peers::{Inheritance, PeerListener, Restart};
+use crate::peers::{Inheritance, Interregnum, Lineage, NextRole, PeerListener, Restart};
 use crate::router::Router;
 use crate::stop_reason::StopReason;
 use crate::telemetry;
@@ -49,6 +49,7 @@ pub(super) struct Runs {
     recovery: Recovery,
     timeline: Timeline,
     run: Run,
+    lineage: Lineage,
 }
 
 impl Runs {
@@ -68,11 +69,16 @@ impl Runs {
         };
         let (inheritance, timeline) =
             (Inheritance::default(), Timeline::starting(opened.node(), clock));
+        let lineage = inheritance.lineage.clone();
         let run =
             Run::start(&config, opened, listener.as_ref(), inheritance, timeline.clone(), clock)
                 .await?;
         recovery.attach(run.peers(), run.consensus());
-        Ok(Self { config, clock, listener, recovery, timeline, run })
+        Ok(Self { config, clock, listener, recovery, timeline, run, lineage })
+    }
+
+    pub(super) fn interregnum(&self) -> Interregnum {
+        self.lineage.interregnum.clone()
     }
 
     /// Returns when a run serves, which may be a later one.
@@ -143,17 +149,31 @@ impl Runs {
     }
 
     async fn restart(&mut self, restart: Restart) -> Result<(), StartError> {
-        self.run.stop().await;
-        let (former, storage) = (self.run.consensus(), &self.config.storage);
-        let (opened, inheritance) = match restart {
-            Restart::AsNewNode => {
-                (former.reopen_as_new_node(storage).await?, Inheritance::default())
+        let Restart { role, mut inheritance } = restart;
+        let (former, storage) = (Arc::clone(self.run.consensus()), &self.config.storage);
+        let mut kept = self.lineage.estate.lock().take();
+        if role == NextRole::Follower {
+            let estate = match kept.take() {
+                Some(kept) => Ok(kept),
+                None => former.estate().await,
+            };
+            match estate {
+                Ok(estate) => *self.lineage.estate.lock() = Some(estate),
+                Err(error) => events::warn!(%error, "could not keep the log of the former cluster"),
             }
-            Restart::AsHeir(inheritance) => {
-                let hold = hold_of(&inheritance, &self.config);
-                (former.reopen_as_heir(storage, hold).await?, inheritance)
+        }
+        self.run.stop().await;
+        let hold = hold_of(&inheritance, &self.config);
+        let opened = match (role, kept) {
+            (NextRole::NewNode | NextRole::Follower, _) => {
+                former.reopen_as_new_node(storage).await?
+            }
+            (NextRole::Heir, None) => former.reopen_as_heir(storage, hold).await?,
+            (NextRole::Heir, Some(kept)) => {
+                kept.bequeath(former.reopen_as_new_node(storage).await?, hold).await?
             }
         };
+        inheritance.lineage = self.lineage.clone();
         telemetry::CLUSTER_CHANGES.counter().increment(1);
         self.timeline.add(ClusterEvent::Healed);
         let (listener, timeline) = (self.listener.as_ref(), self.timeline.clone());

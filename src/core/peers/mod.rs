@@ -67,7 +67,9 @@ pub use self::fuzz::decode_from_peer;
 use self::healing::HealingState;
 #[cfg(feature = "server")]
 pub use self::healing::{ForceError, Survivor};
-pub(crate) use self::healing::{HealingConfig, Inheritance, Restart, heal};
+pub(crate) use self::healing::{
+    HealingConfig, Inheritance, Interregnum, Lineage, NextRole, Restart, heal,
+};
 use self::link::{Link, PeerObservation};
 use self::links::{LinkList, Links};
 pub use self::listener::BindError;

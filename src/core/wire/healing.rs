@@ -1,13 +1,16 @@
 //! A node's part in healing, in the answer to a ping.
 
+use std::time::Duration;
+
 use super::node_status::NodeStatus;
 use super::v1;
 use crate::engine::grant::ClusterId;
 use crate::engine::healing::{HealingStatus, LogPosition, MandateState};
 
 pub(crate) fn to_healing(status: HealingStatus) -> v1::Healing {
-    let HealingStatus { heals, mandate, gathers, is_lost, log, replaces } = status;
-    let mandate = match mandate {
+    let HealingStatus { heals, gathers, is_lost, log, replaces, .. } = status;
+    let millis = |span: Duration| u64::try_from(span.as_millis()).unwrap_or(u64::MAX);
+    let mandate = match status.mandate {
         MandateState::Awaited => v1::Mandate::Unspecified,
         MandateState::Held => v1::Mandate::Held,
         MandateState::Lapsed => v1::Mandate::Lapsed,
@@ -19,6 +22,13 @@ pub(crate) fn to_healing(status: HealingStatus) -> v1::Healing {
         is_lost,
         log: log.map(|LogPosition { term, index }| v1::LogPosition { term, index }),
         replaces: replaces.map(|cluster| cluster.0.to_be_bytes().to_vec()),
+        mandate_left_millis: millis(status.mandate_left),
+        delay_millis: millis(status.delay),
+        is_on_probation: status.is_on_probation,
+        doubts_former: status.doubts_former,
+        knows_all: status.knows_all,
+        keeps_log: status.keeps_log,
+        is_in_memory: status.is_in_memory,
     }
 }
 
@@ -45,6 +55,13 @@ pub(crate) fn parse_healing(message: Option<v1::Healing>, status: &NodeStatus) -
         is_lost,
         log: log.map(|v1::LogPosition { term, index }| LogPosition { term, index }),
         replaces: replaces.map(ClusterId),
+        mandate_left: Duration::from_millis(message.mandate_left_millis),
+        delay: Duration::from_millis(message.delay_millis),
+        is_on_probation: message.is_on_probation,
+        doubts_former: message.doubts_former,
+        knows_all: message.knows_all,
+        keeps_log: message.keeps_log,
+        is_in_memory: message.is_in_memory,
     }
 }
 
@@ -62,6 +79,13 @@ mod tests {
                 is_lost: true,
                 log: Some(LogPosition { term: 3, index: 9 }),
                 replaces: Some(ClusterId(u128::MAX - 1)),
+                mandate_left: Duration::from_millis(1_234),
+                delay: Duration::from_secs(120),
+                is_on_probation: true,
+                doubts_former: true,
+                knows_all: true,
+                keeps_log: true,
+                is_in_memory: true,
             };
             assert_eq!(parse_healing(Some(to_healing(status)), &NodeStatus::default()), status);
         }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::{MAX_TTL, MandateState, RECENT, RECORDS_LAST};
+use super::{MARGIN, MAX_TTL, MandateState, RECENT, RECORDS_LAST, STALL};
 use crate::grant::{ClusterId, Incarnation, NodeId};
 use crate::time::Timestamp;
 
@@ -30,6 +30,21 @@ pub struct HealingStatus {
     pub heals: bool,
     /// The node's mandate, by [`Mandate::state_at`](super::Mandate::state_at).
     pub mandate: MandateState,
+    /// For how long that mandate lasts if nothing renews it.
+    pub mandate_left: Duration,
+    /// For how long its mandate may outlast doubt, and how much longer it waits for one without
+    /// proof. With zero, a refused connection is proof that no node runs at an address.
+    pub delay: Duration,
+    /// Whether its cluster began empty, and grants nothing yet.
+    pub is_on_probation: bool,
+    /// Whether the node has belonged to another cluster, which may still grant.
+    pub doubts_former: bool,
+    /// Whether no node of its cluster, or of a former one, has gone out of its sight.
+    pub knows_all: bool,
+    /// Whether the node keeps the log of its former cluster, because it lacks that of the successor.
+    pub keeps_log: bool,
+    /// Whether its log ends with its process.
+    pub is_in_memory: bool,
     /// Whether the node leads a cluster that is about to get its mandate, and others should join.
     pub gathers: bool,
     /// Whether the node has given its cluster up, and would join a new one.
@@ -77,7 +92,8 @@ pub struct Answer {
 pub struct Contact {
     /// The last answer, from a node of any cluster.
     pub answer: Option<Answer>,
-    /// When the last ping was sent whose connection was refused. No node was running there.
+    /// When the last ping was sent whose connection was refused: no node was running there, or a
+    /// firewall rejects this one.
     pub refused_at: Option<Timestamp>,
 }
 
@@ -127,6 +143,13 @@ impl<'a, A: Ord> Census<'a, A> {
     /// How far a lookup may be behind.
     pub(super) fn ttl(&self) -> Duration {
         self.records.map_or(Duration::ZERO, |records| records.ttl.min(MAX_TTL))
+    }
+
+    /// How long a new cluster waits from when it has most of the listed nodes, if the others never
+    /// answer. Its records may be one time to live behind, and those of the other side as well.
+    #[must_use]
+    pub fn longest_wait(&self) -> Duration {
+        self.ttl() * 2 + RECORDS_LAST + MARGIN + self.own.healing.delay
     }
 
     /// Whether `count` addresses are more than half of the listed ones.
@@ -187,9 +210,30 @@ impl<'a, A: Ord> Census<'a, A> {
 
     /// Whether an address refuses connections now.
     pub(super) fn refuses(&self, address: &A) -> bool {
-        let refused_at = self.refused_at(address);
-        refused_at.is_some_and(|at| self.is_recent(at))
-            && refused_at > self.answer(address).map(|answer| answer.asked_at)
+        self.refused_at(address).is_some_and(|at| self.is_recent(at)) && self.has_refused(address)
+    }
+
+    /// Whether an address has refused a connection since its last answer. Once it is not listed,
+    /// that is proof that its node has ended.
+    pub(super) fn has_refused(&self, address: &A) -> bool {
+        self.refused_at(address) > self.answer(address).map(|answer| answer.asked_at)
+    }
+
+    /// Whether a node may run unseen at an address, even if it is not listed.
+    pub(super) fn is_silent(&self, address: &A) -> bool {
+        self.report(address).is_none() && !self.has_left(address) && !self.has_refused(address)
+    }
+
+    /// The last report at an address, if it is that of a member which at most [stalls](STALL).
+    pub(super) fn recent_member(&self, address: &A) -> Option<Report> {
+        let answer = self.answer(address).filter(|answer| self.now < answer.asked_at + STALL)?;
+        (self.is_member(&answer.report) && !self.has_refused(address)).then_some(answer.report)
+    }
+
+    /// The same census, for a node with this delay.
+    pub(super) const fn with_delay(&self, delay: Duration) -> Self {
+        let own = Report { healing: HealingStatus { delay, ..self.own.healing }, ..self.own };
+        Self { own, ..*self }
     }
 
     /// Whether the last node at an address has announced its end, and no other is expected there.
@@ -212,7 +256,8 @@ impl<'a, A: Ord> Census<'a, A> {
         if self.has_left(address) {
             return Some(self.now);
         }
-        match (self.answer(address), self.refused_at(address)) {
+        let refused_at = self.refused_at(address).filter(|_| self.own.healing.delay.is_zero());
+        match (self.answer(address), refused_at) {
             (Some(answer), refused_at) if self.is_foreign(&answer.report) => {
                 refused_at.filter(|at| *at > answer.asked_at)
             }

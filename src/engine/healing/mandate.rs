@@ -8,7 +8,8 @@
 //! ```
 //!
 //! Every replica keeps a mandate of its own, so that a new leader has one. Only the leader acquires
-//! it. The others take it over from a node of their cluster that holds it.
+//! it. The others take it over from a node of their cluster that holds it. `renewal` has the rules
+//! that renew it, `delay` for how long it outlasts them, and `wait` what comes before it.
 //!
 //! An empty cluster gets its mandate without a wait, so that its nodes can start. It is then on
 //! *probation*: its ledger time stands still, and so its hold does not end, until it has waited
@@ -17,9 +18,11 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use super::delay::{self, Delay};
 use super::lapse::Lapse;
-use super::wait::{Wait, for_unlisted_nodes};
-use super::{CONTACT_LASTS, Census, GATHERING_FOR, MARGIN, RECORDS_LAST, Report};
+use super::renewal::Renewal;
+use super::wait::{Unlisted, Wait};
+use super::{CONTACT_LASTS, Census, GATHERING_FOR, HealingStatus, Report};
 use crate::fault::Fault;
 use crate::time::Timestamp;
 
@@ -52,13 +55,17 @@ pub struct Duty {
     /// Whether its ledger has a hold that may have to outlast an unknown cluster: ledger time has
     /// not advanced since the ledger was empty.
     pub is_untried: bool,
+    /// Whether its ledger has a level at which all nodes wait out the delay.
+    pub may_delay: bool,
 }
 
-/// What a node knew about its former cluster when it became the heir.
+/// What a node knew about its former cluster when it left it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub enum Predecessor<A> {
-    /// Some of its nodes may be running unseen. This is assumed if nothing is known.
+    /// It has had none, or has followed a successor. An heir must then assume the worst.
     #[default]
+    Unknown,
+    /// Some of its nodes may be running unseen.
     MayRun,
     /// Each of its nodes has ended, or has left it.
     AccountedFor,
@@ -66,6 +73,12 @@ pub enum Predecessor<A> {
     Remains(BTreeSet<A>),
     /// An operator has declared its missing nodes dead. They were at these addresses.
     DeclaredDead(BTreeSet<A>),
+}
+
+impl<A: Ord> Predecessor<A> {
+    pub(super) fn declares_dead(&self, address: &A) -> bool {
+        matches!(self, Self::DeclaredDead(dead) if dead.contains(address))
+    }
 }
 
 /// The mandate of one node. `A` is an address.
@@ -79,17 +92,18 @@ pub struct Mandate<A> {
     lapse: Option<Lapse<A>>,
     /// Whether the records have ever listed this node.
     was_listed: bool,
+    delay: Delay,
+    /// Every replica waits by itself, so that a new leader does not begin again.
+    wait: Wait<A>,
     /// `None` unless the node leads and awaits its mandate.
-    claim: Option<Claim<A>>,
-    /// `None` when the probation has ended.
-    probation: Option<Wait<A>>,
+    claim: Option<Claim>,
+    is_on_probation: bool,
 }
 
-/// A leader's progress towards a mandate.
+/// A leader's attempt to acquire a mandate.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-struct Claim<A> {
+struct Claim {
     began_at: Timestamp,
-    wait: Wait<A>,
     /// Whether other nodes should join.
     gathers: bool,
 }
@@ -97,15 +111,17 @@ struct Claim<A> {
 impl<A: Ord + Clone> Mandate<A> {
     /// The mandate of a node that starts.
     #[must_use]
-    pub const fn new(predecessor: Predecessor<A>) -> Self {
+    pub fn new(predecessor: Predecessor<A>) -> Self {
         Self {
             predecessor,
             state: MandateState::Awaited,
             until: None,
             lapse: None,
             was_listed: false,
+            delay: Delay::default(),
+            wait: Wait::new(),
             claim: None,
-            probation: Some(Wait::new()),
+            is_on_probation: true,
         }
     }
 
@@ -126,6 +142,19 @@ impl<A: Ord + Clone> Mandate<A> {
         }
     }
 
+    /// Adds to a node's status what its mandate is at this moment.
+    #[must_use]
+    pub fn status_at(&self, now: Timestamp, status: HealingStatus) -> HealingStatus {
+        HealingStatus {
+            mandate: self.state_at(now),
+            mandate_left: self.until().unwrap_or(now).saturating_since(now),
+            is_on_probation: status.heals && self.is_on_probation,
+            doubts_former: self.is_on_probation
+                && matches!(self.predecessor, Predecessor::MayRun | Predecessor::Remains(_)),
+            ..status
+        }
+    }
+
     /// The moment from which the node must not stamp a log entry. `None` if it holds no mandate.
     #[must_use]
     pub fn until(&self) -> Option<Timestamp> {
@@ -135,7 +164,7 @@ impl<A: Ord + Clone> Mandate<A> {
     /// Whether ledger time must stand still while this node leads.
     #[must_use]
     pub const fn is_on_probation(&self) -> bool {
-        self.probation.is_some()
+        self.is_on_probation
     }
 
     /// Whether the node leads a cluster that is about to get its mandate.
@@ -146,20 +175,52 @@ impl<A: Ord + Clone> Mandate<A> {
 
     /// Renews, ends or acquires the mandate. Call it several times within [`CONTACT_LASTS`].
     pub fn update(&mut self, census: &Census<'_, A>, duty: Duty) {
-        self.update_state(census, duty);
-        self.advance_probation(census, duty);
-    }
-
-    fn update_state(&mut self, census: &Census<'_, A>, duty: Duty) {
         self.was_listed = self.was_listed || census.lists_own();
         self.observe_predecessor(census);
+        let agreed = delay::agreed(census, duty);
+        let delay = self.delay.usable(census, agreed);
         if !duty.is_replica {
             (self.state, self.until, self.claim) = (MandateState::Awaited, None, None);
-            self.lapse = None;
+            (self.lapse, self.wait) = (None, Wait::new());
             return;
         }
-        let renewal = self.renewal(census, duty).filter(|until| census.now < *until);
-        if self.until().is_some_and(|until| census.now < until) {
+        if self.is_on_probation || self.state_at(census.now) != MandateState::Held {
+            // The name of a single node may never have records.
+            let is_alone = census.records.is_none() && duty.is_only_voter;
+            self.wait.observe(census, is_alone || census.has_fresh_records());
+        } else {
+            self.wait = Wait::new();
+        }
+        let renewal = self.renewal(&census.with_delay(agreed), duty, delay);
+        self.update_state(census, duty, (renewal, delay));
+        let has_waited = self.state == MandateState::Held
+            && self.probation_ends_at(census).is_some_and(|at| at <= census.now);
+        self.is_on_probation &= duty.is_untried && !has_waited && !self.is_forced();
+    }
+
+    /// When the cluster may begin to grant, if its nodes and the records stay as they are. `None`
+    /// if they must change first, or if it does not wait.
+    #[must_use]
+    pub fn waits_until(&self, census: &Census<'_, A>, duty: Duty) -> Option<Timestamp> {
+        let claim = match self.state {
+            MandateState::Awaited => Some(self.claim_ends_at(census, duty)?),
+            MandateState::Held => None,
+            MandateState::Lapsed => return None,
+        };
+        if self.is_on_probation { claim.max(Some(self.probation_ends_at(census)?)) } else { claim }
+    }
+
+    fn update_state(
+        &mut self,
+        census: &Census<'_, A>,
+        duty: Duty,
+        (renewal, delay): (Option<Timestamp>, Duration),
+    ) {
+        let now = census.now;
+        if !Fault::OldGenerationGrants.is_planted() {
+            self.until = self.until.map(|until| until.min(now + CONTACT_LASTS + delay));
+        }
+        if self.until().is_some_and(|until| now < until) {
             self.until = self.until.max(renewal);
             return;
         }
@@ -170,10 +231,17 @@ impl<A: Ord + Clone> Mandate<A> {
             && self.state == MandateState::Awaited
             && members().all(|report| report.healing.mandate != MandateState::Lapsed)
             && !census.listed_reports().any(|other| self.yields_to(&other, census, duty));
-        if !may_claim {
-            self.claim = None;
+        let began_at = self.claim.take().map_or(now, |claim| claim.began_at);
+        if may_claim {
+            let is_unopposed = self.is_unopposed(census, duty);
+            // Otherwise the nodes whose answers end a lapse would found a new cluster.
+            let is_resuming = self.until.is_some() && renewal.is_some() && !delay.is_zero();
+            let gathers = self.wait.has_majority()
+                || (duty.is_new && (is_unopposed || now < began_at + GATHERING_FOR))
+                || (is_resuming && !census.listed_reports().any(|it| census.is_foreign(&it)));
+            self.claim = Some(Claim { began_at, gathers });
         }
-        let is_acquired = may_claim && self.advance_claim(census, duty);
+        let is_acquired = may_claim && self.claim_ends_at(census, duty).is_some_and(|at| at <= now);
         if renewal.is_some() && (is_handed_on || is_acquired) {
             (self.state, self.until, self.claim) = (MandateState::Held, renewal, None);
             self.lapse = None;
@@ -181,9 +249,14 @@ impl<A: Ord + Clone> Mandate<A> {
     }
 
     fn observe_predecessor(&mut self, census: &Census<'_, A>) {
+        let lives = |other: Report| census.is_foreign(&other) && other.serves;
         match &mut self.predecessor {
             Predecessor::DeclaredDead(dead) => {
                 dead.retain(|address| census.report(address).is_none());
+            }
+            // Its connections were refused by a firewall.
+            Predecessor::Remains(_) | Predecessor::AccountedFor if census.others().any(lives) => {
+                self.predecessor = Predecessor::MayRun;
             }
             Predecessor::Remains(rest) => {
                 rest.retain(|address| census.is_in_doubt(address));
@@ -191,7 +264,7 @@ impl<A: Ord + Clone> Mandate<A> {
                     self.predecessor = Predecessor::AccountedFor;
                 }
             }
-            Predecessor::MayRun | Predecessor::AccountedFor => {}
+            Predecessor::Unknown | Predecessor::MayRun | Predecessor::AccountedFor => {}
         }
     }
 
@@ -199,7 +272,7 @@ impl<A: Ord + Clone> Mandate<A> {
     /// Without a claim, the nodes of both clusters give up, and the longest ledger is inherited.
     fn yields_to(&self, other: &Report, census: &Census<'_, A>, duty: Duty) -> bool {
         let has_more = if duty.is_new {
-            other.healing.log_index() > census.own.healing.log_index()
+            grants(other) || other.healing.log_index() > census.own.healing.log_index()
         } else {
             // It may have granted, and this cluster would continue without a hold.
             other.healing.mandate != MandateState::Awaited
@@ -207,59 +280,31 @@ impl<A: Ord + Clone> Mandate<A> {
         has_more && other.healing.heals && census.is_foreign(other) && !self.is_forced()
     }
 
-    /// Until when the census rules out that another cluster acquires a mandate.
-    fn renewal(&self, census: &Census<'_, A>, duty: Duty) -> Option<Timestamp> {
+    /// Until when no other cluster can acquire a mandate. `None` if one might by now.
+    fn renewal(&self, census: &Census<'_, A>, duty: Duty, delay: Duration) -> Option<Timestamp> {
         if Fault::OldGenerationGrants.is_planted() && self.until.is_some() {
             return Some(Timestamp::END);
         }
-        match census.records {
-            Some(_) => self.by_majority(census).max(self.by_all(census)),
-            // A first node may be listed only when it is ready.
-            None => self.by_all(census).filter(|_| duty.is_only_voter),
+        // The former cluster has outlasted the partition, and has the ledger.
+        let has_survived = |other: Report| grants(&other) && self.yields_to(&other, census, duty);
+        if self.is_on_probation && duty.is_untried && census.listed_reports().any(has_survived) {
+            return None;
         }
-    }
-
-    /// Another cluster needs more than half of the listed nodes, so half of them rule it out.
-    fn by_majority(&self, census: &Census<'_, A>) -> Option<Timestamp> {
-        let records = census.records.filter(|_| census.lists_own() || !self.was_listed)?;
-        let mut cleared: Vec<Timestamp> =
-            census.listed().filter_map(|address| self.cleared_at(census, address)).collect();
-        cleared.sort_unstable_by(|earlier, later| later.cmp(earlier));
-        // If the assumptions were broken and two clusters grant, a tie must not keep both.
-        let has_rival =
-            census.listed_reports().any(|report| census.is_foreign(&report) && report.serves);
-        let listed = records.addresses.len();
-        let needed = if has_rival { listed / 2 + 1 } else { listed.div_ceil(2) };
-        let oldest = *cleared.get(needed.checked_sub(1)?)?;
-        Some((oldest + CONTACT_LASTS).min(records.asked_at + RECORDS_LAST))
-    }
-
-    /// Without current records, any number of new nodes may exist, and one missing node is enough
-    /// to be their heir. So no node may be missing.
-    fn by_all(&self, census: &Census<'_, A>) -> Option<Timestamp> {
-        let listed_at = census.records.map(|records| records.asked_at);
-        // The records may have been too old to list it. It may answer as the heir by now.
-        let may_be_new = |address: &&A| {
-            let answer = census.answer(address);
-            answer.is_some_and(|answer| Some(answer.asked_at + census.ttl() + MARGIN) > listed_at)
+        let rules = Renewal { census, predecessor: &self.predecessor };
+        let until = match census.records {
+            Some(_) if census.lists_own() || !self.was_listed => {
+                rules.by_majority().max(rules.by_all())
+            }
+            Some(_) => rules.by_all(),
+            // A first node may be listed only when it is ready.
+            None => rules.by_all().filter(|_| duty.is_only_voter),
         };
-        let mut all = census.listed().chain(census.contacts.keys().filter(may_be_new));
-        let oldest = all.try_fold(census.now, |oldest, address| {
-            Some(oldest.min(self.cleared_at(census, address)?))
-        });
-        Some(oldest? + CONTACT_LASTS)
-    }
-
-    fn cleared_at(&self, census: &Census<'_, A>, address: &A) -> Option<Timestamp> {
-        if self.is_declared_dead(address) { Some(census.now) } else { census.cleared_at(address) }
+        let own = until.filter(|until| census.now < *until).map(|until| until + delay);
+        own.max(self.delay.lent_until())
     }
 
     const fn is_forced(&self) -> bool {
         matches!(self.predecessor, Predecessor::DeclaredDead(_))
-    }
-
-    fn is_declared_dead(&self, address: &A) -> bool {
-        matches!(&self.predecessor, Predecessor::DeclaredDead(dead) if dead.contains(address))
     }
 
     fn state_without_mandate(&mut self, census: &Census<'_, A>) -> MandateState {
@@ -271,45 +316,50 @@ impl<A: Ord + Clone> Mandate<A> {
         if lapse.is_harmless(census) { MandateState::Awaited } else { MandateState::Lapsed }
     }
 
-    /// Returns whether the mandate of any other cluster has ended by now.
-    fn advance_claim(&mut self, census: &Census<'_, A>, duty: Duty) -> bool {
-        let now = census.now;
-        let is_fresh = census.has_fresh_records();
+    /// Whether no listed address stands against a mandate.
+    fn is_unopposed(&self, census: &Census<'_, A>, duty: Duty) -> bool {
+        if duty.is_heir && !self.is_forced() {
+            return census.has_fresh_records() && census.in_doubt().next().is_none();
+        }
         // Records that list no node of this cluster may be too old to list another one.
         let is_known =
             duty.is_only_voter || census.listed_reports().any(|report| census.is_member(&report));
-        let is_unopposed = (self.is_forced() || if duty.is_heir { is_fresh } else { is_known })
-            && census.in_doubt().all(|address| self.is_declared_dead(address));
-        let claim =
-            self.claim.get_or_insert(Claim { began_at: now, wait: Wait::new(), gathers: false });
-        claim.wait.observe(census, is_unopposed);
-        claim.gathers = claim.wait.has_majority()
-            || (duty.is_new && (is_unopposed || now < claim.began_at + GATHERING_FOR));
-
-        let unopposed_for = match self.predecessor {
-            _ if !duty.is_heir => Duration::ZERO,
-            Predecessor::DeclaredDead(_) => Duration::ZERO,
-            Predecessor::AccountedFor => CONTACT_LASTS + MARGIN,
-            Predecessor::MayRun | Predecessor::Remains(_) => for_unlisted_nodes(census),
+        // Pods that are starting must not hold up a cluster that has probation ahead of it, or that
+        // most nodes would continue.
+        let cleared = census.listed().count() - census.in_doubt().count();
+        let trusts_refusals = duty.is_new || census.is_majority(cleared);
+        let is_vacant = |address: &A| {
+            self.predecessor.declares_dead(address) || (trusts_refusals && census.refuses(address))
         };
-        claim.wait.is_over(census, unopposed_for)
+        (self.is_forced() || is_known) && census.in_doubt().all(is_vacant)
     }
 
-    /// Every replica waits by itself, so that a new leader does not begin again.
-    fn advance_probation(&mut self, census: &Census<'_, A>, duty: Duty) {
-        let (is_forced, is_held) = (self.is_forced(), self.state == MandateState::Held);
-        let Some(wait) = &mut self.probation else { return };
-        if !duty.is_replica {
-            *wait = Wait::new();
-            return;
-        }
-        // The name of a single node may never have records.
-        let is_alone = census.records.is_none() && duty.is_only_voter;
-        let is_known = is_alone || census.has_fresh_records();
-        wait.observe(census, is_known && census.in_doubt().next().is_none());
-        let has_waited = is_held && wait.is_over(census, for_unlisted_nodes(census));
-        if has_waited || is_forced || !duty.is_untried {
-            self.probation = None;
-        }
+    /// When the mandate of any other cluster has ended, or will have.
+    fn claim_ends_at(&self, census: &Census<'_, A>, duty: Duty) -> Option<Timestamp> {
+        let unopposed = match self.predecessor {
+            _ if !duty.is_heir || self.is_forced() => {
+                self.is_unopposed(census, duty).then_some(census.now)
+            }
+            _ if !census.has_fresh_records() => None,
+            Predecessor::AccountedFor => self.wait.end_unopposed(census, Unlisted::Ended),
+            _ => self.wait.end_unopposed(census, Unlisted::MayRun),
+        };
+        // Probation waits out the delay, unless the operator has ruled out a former cluster.
+        let is_empty = duty.is_new && !duty.is_heir;
+        let delay = if is_empty { Duration::ZERO } else { census.own.healing.delay };
+        unopposed.into_iter().chain(self.wait.end_in_majority(&census.with_delay(delay))).min()
     }
+
+    fn probation_ends_at(&self, census: &Census<'_, A>) -> Option<Timestamp> {
+        let mut members = census.contacts.keys().filter_map(|address| census.last_member(address));
+        let doubts = census.own.healing.doubts_former || members.any(|it| it.healing.doubts_former);
+        let unlisted = if doubts { Unlisted::MayRun } else { Unlisted::Unknown };
+        let unopposed = self.wait.end_unopposed(census, unlisted);
+        unopposed.into_iter().chain(self.wait.end_in_majority(census)).min()
+    }
+}
+
+/// Whether a node shows that its cluster has begun to grant.
+const fn grants(report: &Report) -> bool {
+    report.serves && !report.healing.is_on_probation
 }

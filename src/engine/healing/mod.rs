@@ -9,10 +9,11 @@
 //!
 //! A node belongs to one cluster at a time, and refuses the messages of all others. A cluster gets
 //! its [`Mandate`] when more than half of the listed nodes have belonged to it for a while, and
-//! loses it when more than half of them may belong to another. That alone keeps two clusters from
-//! granting. [`Succession`] only has to make progress: the node with the longest ledger founds a new
-//! cluster with it, as the *heir*, and the others join as new nodes. If two nodes take themselves
-//! for the heir, at most one collects a majority, so they need no round of agreement.
+//! loses it when more than half of them may have belonged to another for the *delay*. That alone
+//! keeps two clusters from granting. [`Succession`] only has to make progress: the node with the
+//! longest ledger founds a new cluster with it, as the *heir*, and the others join as new nodes. If
+//! two nodes take themselves for the heir, at most one collects a majority, so they need no round of
+//! agreement.
 //!
 //! `docs/internals/healing.md` has the assumptions and the argument.
 //!
@@ -20,9 +21,11 @@
 //! not: look up names, ping, or change a node's storage.
 
 mod census;
+mod delay;
 mod hand_over;
 mod lapse;
 mod mandate;
+mod renewal;
 mod succession;
 #[cfg(test)]
 mod tests;
@@ -47,6 +50,14 @@ pub const RECORDS_LAST: Duration = Duration::from_secs(8);
 /// How much longer a new cluster waits than the mandate of a former one lasts. Both sides act on
 /// answers that are up to [`RECENT`] old.
 pub const MARGIN: Duration = RECENT.saturating_mul(2);
+
+/// The default of [`HealingStatus::delay`]. It outlasts stale records, the start of most pods, and a
+/// restart of the name servers.
+pub const DEFAULT_DELAY: Duration = Duration::from_secs(120);
+
+/// A node of a new cluster that is silent for less than this does not interrupt its wait. It can't
+/// have given the cluster up, and have waited for a mandate in another.
+pub const STALL: Duration = LOST_AFTER.saturating_add(CONTACT_LASTS);
 
 /// The longest time to live of a record that is respected.
 pub const MAX_TTL: Duration = Duration::from_secs(60);

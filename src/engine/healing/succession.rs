@@ -1,8 +1,8 @@
 //! When a node gives its cluster up, and what it does then.
 //!
-//! Promises: a node drops its log only for a cluster that grants, for an heir whose ledger is at
+//! Promises: a node leaves its log only for a cluster that grants, for an heir whose ledger is at
 //! least as long, for one that an operator has chosen, or after a [`HandOver`] that has broken off.
-//! Must not: be relied on for safety. That is the job of the mandate.
+//! In the first two cases, it keeps the log until the successor's is safe. Must not: be relied on for safety. That is the job of the mandate.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,10 +11,11 @@ use std::time::Duration;
 
 use super::hand_over::HandOver;
 use super::{
-    Census, LEFT_LASTS, LOST_AFTER, LogPosition, Predecessor, RECENT, RESTARTING_FOR, Report,
-    STARTING_FOR,
+    Census, HealingStatus, LEFT_LASTS, LOST_AFTER, LogPosition, Predecessor, RECENT,
+    RESTARTING_FOR, Report, STARTING_FOR,
 };
 use crate::grant::NodeId;
+use crate::membership::VOTERS;
 use crate::time::Timestamp;
 
 /// How long the conditions for a new cluster must hold, so that it includes the nodes that give up
@@ -28,6 +29,16 @@ pub enum Origin {
     New,
     /// It found its cluster in its storage.
     Restarted,
+    /// It has left a cluster for its successor, and keeps the log.
+    Following {
+        /// Whether all nodes of the former cluster were accounted for.
+        knows_all: bool,
+    },
+    /// It has founded the cluster as an heir.
+    Heir {
+        /// The same.
+        knows_all: bool,
+    },
 }
 
 /// What a node does next.
@@ -39,7 +50,12 @@ pub enum Step<A> {
     Wait(Obstacle),
     /// Drop the log and the id, and start as a new node.
     StartAsNewNode,
-    /// Found a new cluster with this node's ledger.
+    /// The same, because no node has a ledger.
+    StartEmpty(Predecessor<A>),
+    /// Start as a new node, but keep the log, or the one that is kept already. The successor may
+    /// fail before it has copied its own.
+    Follow,
+    /// Found a new cluster with this node's ledger, which is the kept one if there is one.
     Inherit(Predecessor<A>),
 }
 
@@ -75,6 +91,8 @@ pub struct Succession {
     expect: NonZeroUsize,
     /// Whether the node has not seen its cluster work since it found it in its storage.
     is_restarted: bool,
+    /// Whether the node has left a former cluster for this one, or founded it as the heir.
+    is_successor: bool,
     /// Whether the node has served callers.
     has_served: bool,
     /// When its cluster last worked, or when the node started.
@@ -91,24 +109,31 @@ pub struct Succession {
     /// Otherwise the cluster may have taken in nodes that this one has never heard of.
     knows_all: bool,
     is_lost: bool,
+    /// While the node keeps the log of its former cluster: when it last saw a successor.
+    successor_seen_at: Option<Timestamp>,
     /// `None` for a node that has found its cluster in its storage.
     hand_over: Option<HandOver>,
 }
 
 impl Succession {
-    /// For a node that starts at `now`. A new cluster needs at least `expect` nodes.
+    /// For a node that starts at `now`. An empty cluster needs at least `expect` nodes.
     #[must_use]
     pub fn new(now: Timestamp, origin: Origin, expect: NonZeroUsize) -> Self {
         Self {
             expect,
-            is_restarted: origin == Origin::Restarted,
+            is_restarted: matches!(origin, Origin::Restarted | Origin::Heir { .. }),
+            is_successor: matches!(origin, Origin::Following { .. } | Origin::Heir { .. }),
             has_served: false,
             worked_at: now,
             log_seen_at: now,
             leaving_at: None,
             possible_since: None,
             stepped_at: now,
-            knows_all: false,
+            knows_all: matches!(
+                origin,
+                Origin::Following { knows_all: true } | Origin::Heir { knows_all: true }
+            ),
+            successor_seen_at: matches!(origin, Origin::Following { .. }).then_some(now),
             is_lost: false,
             hand_over: (origin == Origin::New).then(HandOver::default),
         }
@@ -120,10 +145,49 @@ impl Succession {
         self.has_served = true;
     }
 
-    /// Whether the node has given its cluster up, as of the last step.
+    /// Adds to a node's status what its last step has found.
     #[must_use]
-    pub const fn is_lost(&self) -> bool {
-        self.is_lost
+    pub const fn status(&self, status: HealingStatus) -> HealingStatus {
+        let (is_lost, keeps_log, knows_all) = (self.is_lost, self.keeps_log(), self.knows_all);
+        HealingStatus { is_lost, keeps_log, knows_all, ..status }
+    }
+
+    /// The origin of the node's next run, after a step that ends this one. That run knows only the
+    /// listed addresses.
+    #[must_use]
+    pub fn origin_after<A: Ord + Clone>(&self, step: &Step<A>, census: &Census<'_, A>) -> Origin {
+        let knows_all = matches!(self.predecessor(census), Predecessor::Remains(rest)
+            if rest.iter().all(|address| census.is_listed(address)));
+        match step {
+            Step::Follow => Origin::Following { knows_all },
+            Step::Inherit(_) => Origin::Heir { knows_all },
+            Step::Stay | Step::Wait(_) | Step::StartAsNewNode | Step::StartEmpty(_) => Origin::New,
+        }
+    }
+
+    /// Whether the node must keep the log of its former cluster, as of the last step.
+    #[must_use]
+    pub const fn keeps_log(&self) -> bool {
+        self.successor_seen_at.is_some()
+    }
+
+    /// Whether no cluster grants, and the next one will be an heir. Its ledger time continues where
+    /// the log ends, so no lease is running out. `lacks_quorum` is whether half of the voters or more
+    /// do not answer.
+    ///
+    /// Unlike a mandate, this trusts a refused connection. Proof would come after most leases.
+    #[must_use]
+    pub fn is_between_clusters<A: Ord>(&self, census: &Census<'_, A>, lacks_quorum: bool) -> bool {
+        let may_return = |address: &A| {
+            let has_disk = census.last_member(address).is_some_and(|it| !it.healing.is_in_memory);
+            has_disk && census.has_refused(address)
+        };
+        let has_ended = (self.is_successor && !self.has_served) || (self.is_lost && lacks_quorum);
+        has_ended
+            && census.own.healing.heals
+            && self.knows_all
+            && !census.others().chain([census.own]).any(|report| report.serves)
+            && !census.listed().any(may_return)
     }
 
     /// The next step. Call it several times a second.
@@ -135,6 +199,14 @@ impl Succession {
         let has_left = self.leaving_at.is_some_and(|at| now < at + LEFT_LASTS + RECENT);
         self.is_lost = own.cluster.is_some() && !has_left && down_for >= self.patience(LOST_AFTER);
         let possible_since = self.possible_since.take();
+        if let Some(seen_at) = self.successor_seen_at.filter(|_| !own.is_leaving) {
+            if now >= seen_at + LOST_AFTER {
+                return Step::Inherit(self.predecessor(census));
+            }
+            // The cluster that it has joined may have given way to the one that it sees.
+            let has_given_way = down_for >= LOST_AFTER && has_successor(census);
+            return if has_given_way { Step::Follow } else { Step::Stay };
+        }
         if own.cluster.is_none() || own.is_leaving {
             return Step::Stay;
         }
@@ -144,8 +216,12 @@ impl Succession {
         if down_for < LOST_AFTER {
             return Step::Stay;
         }
-        if !has_left && (has_successor(census) || self.has_hand_over_broken_off(census)) {
+        let has_ledger = own.healing.log.is_some_and(|log| log != LogPosition::EMPTY);
+        if !has_left && (is_replaced_by_force(census) || self.has_hand_over_broken_off(census)) {
             return Step::StartAsNewNode;
+        }
+        if !has_left && has_successor(census) {
+            return if has_ledger { Step::Follow } else { Step::StartAsNewNode };
         }
         if let Some(obstacle) = self.obstacle(census, down_for) {
             return Step::Wait(obstacle);
@@ -155,7 +231,13 @@ impl Succession {
         }
         match heir(census) {
             // Nodes without a cluster found one as usual.
-            None => Step::StartAsNewNode,
+            None if ready_nodes(census) >= self.expect.get() => {
+                Step::StartEmpty(self.predecessor(census))
+            }
+            None => {
+                let (ready, listed) = (ready_nodes(census), census.listed().count());
+                Step::Wait(Obstacle::TooFew { ready, needed: self.expect.get(), listed })
+            }
             Some(heir) if heir == own.incarnation.node => Step::Inherit(self.predecessor(census)),
             Some(_) => Step::Wait(Obstacle::InProgress),
         }
@@ -173,13 +255,24 @@ impl Succession {
         if own.is_leaving {
             self.leaving_at = Some(now);
         }
-        let is_missing =
-            |address: &A| census.is_in_doubt(address) && census.last_member(address).is_some();
+        let is_missing = |address: &A| {
+            let was_bound = census.answer(address).is_some_and(|it| it.report.cluster.is_some());
+            was_bound && census.is_silent(address)
+        };
         let was_paused = now >= self.stepped_at + RECENT;
-        self.knows_all = (self.knows_all || members().any(|report| report.serves))
+        // If an heir fails before it grants, the next one needs its proof.
+        let vouches = |it: Report| it.serves || (it.healing.gathers && it.healing.knows_all);
+        self.knows_all = (self.knows_all || members().any(vouches))
             && !was_paused
             && !census.contacts.keys().any(is_missing);
         self.stepped_at = now;
+        if self.keeps_log() && (was_paused || census.others().any(|it| is_working(&it))) {
+            self.successor_seen_at = Some(now);
+        }
+        let has_log = |it: &Report| it.healing.log.is_some_and(|log| log != LogPosition::EMPTY);
+        if has_log(&own) || members().filter(|it| it.serves && has_log(it)).count() >= VOTERS {
+            self.successor_seen_at = None;
+        }
         // Healing continues such a cluster, and keeps its ledger.
         if let Some(hand_over) = self.hand_over.as_mut().filter(|_| !own.healing.heals) {
             if was_paused {
@@ -228,31 +321,39 @@ impl Succession {
         if !self.is_lost || (down_for < RESTARTING_FOR && census.listed().any(is_restarting)) {
             return Some(Obstacle::Restarting);
         }
-        if census.listed_reports().any(|report| is_working(&report)) {
+        if census.listed_reports().any(|report| is_working(&report) || report.healing.keeps_log) {
             return Some(Obstacle::InProgress);
         }
-        let is_ready = |report: &Report| {
-            report.healing.heals && (report.healing.is_lost || report.cluster.is_none())
-        };
-        let ready: BTreeSet<NodeId> =
-            census.listed_reports().filter(is_ready).map(|node| node.incarnation.node).collect();
-        let (ready, listed) = (ready.len(), census.listed().count());
-        let needed = self.expect.get().max(listed / 2 + 1);
+        let (ready, listed) = (ready_nodes(census), census.listed().count());
+        let needed = listed / 2 + 1;
         (ready < needed).then_some(Obstacle::TooFew { ready, needed, listed })
     }
 
+    /// An address that has refused a connection needs no mention: the heir waits while it is listed.
     fn predecessor<A: Ord + Clone>(&self, census: &Census<'_, A>) -> Predecessor<A> {
-        let known = || census.contacts.keys().chain(census.listed());
-        let is_silent =
-            |address: &A| census.report(address).is_none() && census.is_in_doubt(address);
-        if !self.knows_all || known().any(is_silent) {
+        if !self.knows_all {
             return Predecessor::MayRun;
         }
-        let is_bound = |address: &&A| {
-            !census.is_own(address) && census.report(address).is_some_and(|it| it.cluster.is_some())
+        let remains = |address: &&A| {
+            let is_bound = census.report(address).is_some_and(|it| it.cluster.is_some());
+            !census.is_own(address) && (is_bound || census.is_silent(address))
         };
-        Predecessor::Remains(known().filter(is_bound).cloned().collect())
+        Predecessor::Remains(known(census).filter(remains).cloned().collect())
     }
+}
+
+/// All addresses that the node knows.
+fn known<'a, A: Ord>(census: &Census<'a, A>) -> impl Iterator<Item = &'a A> {
+    census.contacts.keys().chain(census.listed())
+}
+
+/// How many listed nodes would join a new cluster.
+fn ready_nodes<A: Ord>(census: &Census<'_, A>) -> usize {
+    let is_ready = |report: &Report| {
+        report.healing.heals && (report.healing.is_lost || report.cluster.is_none())
+    };
+    let ready = census.listed_reports().filter(is_ready).map(|node| node.incarnation.node);
+    ready.collect::<BTreeSet<NodeId>>().len()
 }
 
 /// Whether a node shows that its cluster grants, or is about to.
@@ -260,16 +361,19 @@ const fn is_working(report: &Report) -> bool {
     report.serves || report.healing.gathers
 }
 
-/// Whether another cluster has taken the place of this node's.
+fn is_replaced_by_force<A: Ord>(census: &Census<'_, A>) -> bool {
+    census.others().any(|other| is_working(&other) && other.healing.replaces == census.own.cluster)
+}
+
+/// Whether another cluster has taken the place of this node's by healing.
 fn has_successor<A: Ord>(census: &Census<'_, A>) -> bool {
     let own = census.own;
-    let is_forced = |other: Report| is_working(&other) && other.healing.replaces == own.cluster;
     let is_healed = |other: Report| {
         let has_longer_ledger =
             other.healing.gathers && other.healing.log_index() >= own.healing.log_index();
         census.is_foreign(&other) && other.healing.heals && (other.serves || has_longer_ledger)
     };
-    census.others().any(is_forced) || (own.healing.heals && census.listed_reports().any(is_healed))
+    own.healing.heals && census.listed_reports().any(is_healed)
 }
 
 /// The listed node with the longest ledger. `None` if there is no ledger.

@@ -1,7 +1,8 @@
 //! Tables of what a node knows, and what it decides.
 //!
 //! A history is a list of phases. A phase lasts some seconds, and has one letter for each address.
-//! A capital letter is an address that is not listed. After `!`, lookups fail.
+//! A capital letter is an address that is not listed. After `!`, lookups fail. The delay is zero,
+//! except in `delay`.
 //!
 //! | own cluster                    | other cluster                    | no cluster            |
 //! |--------------------------------|----------------------------------|-----------------------|
@@ -12,13 +13,16 @@
 //! | `l` lost, with a shorter log   | `t` lost, shorter, a later term  |                       |
 //! | `b` lost, with a longer log    | `d` forced, with a shorter log   |                       |
 //! | `e` is about to end            |                                  |                       |
-//! | `n` has healing off            |                                  |                       |
+//! | `n` has healing off            | `p` serves on probation          |                       |
+//! | `z` has no delay               |                                  |                       |
+
+mod delay;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::{NonZeroU64, NonZeroUsize};
 
 use super::MandateState::{Awaited, Held, Lapsed};
-use super::Predecessor::{AccountedFor, DeclaredDead, MayRun, Remains};
+use super::Predecessor::{AccountedFor, DeclaredDead, MayRun, Remains, Unknown};
 use super::*;
 use crate::grant::{ClusterId, Incarnation, NodeId};
 use crate::time::Timestamp;
@@ -33,12 +37,13 @@ const FOLLOWER: Duty = Duty {
     is_new: false,
     is_heir: false,
     is_untried: false,
+    may_delay: true,
 };
 const LEADER: Duty = Duty { leads: true, ..FOLLOWER };
 const FOUNDER: Duty = Duty { is_new: true, ..LEADER };
 const HEIR: Duty = Duty { is_heir: true, is_only_voter: true, ..FOUNDER };
 
-fn report(address: usize, letter: char) -> Report {
+fn report(address: usize, letter: char, delay: Duration) -> Report {
     let log = match letter {
         'u' => None,
         'f' => Some(LogPosition::EMPTY),
@@ -47,8 +52,8 @@ fn report(address: usize, letter: char) -> Report {
         'l' | 'k' | 'v' | 'd' => Some(LogPosition { term: 2, index: 50 }),
         _ => Some(LogPosition { term: 2, index: 100 }),
     };
-    let serves = "hv".contains(letter);
-    let cluster = if "fgkvtd".contains(letter) { ClusterId(2) } else { OWN };
+    let serves = "hvp".contains(letter);
+    let cluster = if "fgkvtdp".contains(letter) { ClusterId(2) } else { OWN };
     Report {
         incarnation: Incarnation { node: NodeId::new(address as u64), run: NonZeroU64::MIN },
         cluster: (letter != 'u').then_some(cluster),
@@ -67,12 +72,25 @@ fn report(address: usize, letter: char) -> Report {
             is_lost: "lbt".contains(letter),
             log,
             replaces: (letter == 'd').then_some(OWN),
+            delay: if letter == 'z' { Duration::ZERO } else { delay },
+            mandate_left: if serves { delay } else { Duration::ZERO },
+            is_on_probation: letter == 'p',
+            ..HealingStatus::default()
         },
     }
 }
 
 /// Calls `decide` twice a second. Returns each change of its result, with the second.
 fn changes<T: PartialEq>(
+    ttl: u64,
+    history: History<'_>,
+    decide: impl FnMut(Census<'_, usize>) -> T,
+) -> Vec<(u64, T)> {
+    changes_with(Duration::ZERO, ttl, history, decide)
+}
+
+fn changes_with<T: PartialEq>(
+    delay: Duration,
     ttl: u64,
     history: History<'_>,
     mut decide: impl FnMut(Census<'_, usize>) -> T,
@@ -93,10 +111,13 @@ fn changes<T: PartialEq>(
             match letter.to_ascii_lowercase() {
                 's' => {}
                 'r' => contact.refused_at = Some(now),
-                it => contact.answer = Some(Answer { asked_at: now, report: report(address, it) }),
+                it => {
+                    contact.answer =
+                        Some(Answer { asked_at: now, report: report(address, it, delay) })
+                }
             }
         }
-        let own = report(0, 'o');
+        let own = report(0, 'o', delay);
         let result = decide(Census { now, own, records: records.as_ref(), contacts: &contacts });
         if changes.last().is_none_or(|(_, last)| *last != result) {
             changes.push((step / 2, result));
@@ -129,7 +150,7 @@ fn succession(origin: Origin) -> Succession {
 }
 
 fn next(succession: &mut Succession, mut census: Census<'_, usize>) -> Step<usize> {
-    census.own.healing.is_lost = succession.is_lost();
+    census.own.healing = succession.status(census.own.healing);
     succession.next(&census)
 }
 
@@ -175,7 +196,7 @@ fn a_new_mandate_begins_when_any_other_has_ended() {
         // Records without any node of the cluster are too old.
         (FOUNDER, MayRun, &[(4, "OMrr"), (1, "omRR")], Some(4)),
         // The majority must last, and the records must be current.
-        (FOUNDER, MayRun, &[(10, "oms"), (5, "oss"), (40, "oms")], Some(36)),
+        (FOUNDER, MayRun, &[(10, "oms"), (8, "oss"), (40, "oms")], Some(39)),
         (FOUNDER, MayRun, &[(10, "oms"), (40, "!oms")], None),
         (LEADER, MayRun, &[(40, "!omm")], None),
         (only_voter, MayRun, &[(1, "!o")], Some(0)),
@@ -237,32 +258,53 @@ fn a_node_gives_its_cluster_up_only_for_a_better_one() {
     let unguarded = Step::Wait(Obstacle::Unguarded(NodeId::new(1)));
     let cases: &[(History<'_>, (u64, Step<usize>))] = &[
         (&[(30, "ohm")], (0, Step::Stay)),
-        (&[(5, "ohm"), (30, "oSSuu")], (10, Step::Inherit(MayRun))),
+        (&[(5, "ohm"), (30, "oSSuu")], (9, Step::Inherit(MayRun))),
         (&[(5, "ohm"), (30, "ossuu")], (10, Step::Inherit(MayRun))),
-        (&[(5, "ohm"), (30, "oRRuu")], (9, Step::Inherit(Remains(addresses([]))))),
-        (&[(5, "ohmm"), (30, "oRRlu")], (9, Step::Inherit(Remains(addresses([3]))))),
+        (&[(5, "ohm"), (30, "oRRuu")], (8, Step::Inherit(Remains(addresses([]))))),
+        (&[(5, "ohmm"), (30, "oRRlu")], (8, Step::Inherit(Remains(addresses([3]))))),
         // They may be restarting.
         (&[(5, "ohm"), (30, "orruu")], (13, Step::Inherit(Remains(addresses([]))))),
         // Before they ended, they may have handed over to nodes that this one does not know.
         (&[(5, "ohm"), (5, "oss"), (30, "oRRuu")], (11, Step::Inherit(MayRun))),
-        (&[(5, "ohm"), (30, "oSSbu")], (9, Step::Wait(Obstacle::InProgress))),
-        (&[(5, "ohm"), (30, "oSStu")], (10, Step::Inherit(MayRun))),
-        (&[(5, "ohm"), (30, "oSSu")], (9, too_few(2, 3, 2))),
+        (&[(5, "ohm"), (30, "oSSbu")], (8, Step::Wait(Obstacle::InProgress))),
+        (&[(5, "ohm"), (30, "oSStu")], (9, Step::Inherit(MayRun))),
+        // Only an empty cluster needs `expect` nodes.
+        (&[(5, "ohm"), (30, "oSS")], (10, Step::Inherit(MayRun))),
+        (&[(5, "oh"), (30, "ou")], (9, Step::Inherit(Remains(addresses([]))))),
         (&[(5, "ohmmm"), (30, "ossssuu")], (9, too_few(3, 4, 7))),
         (&[(5, "ohm"), (30, "OSSuuu")], (8, Step::Wait(Obstacle::NotListed))),
         (&[(5, "ohm"), (30, "!oss")], (12, Step::Wait(Obstacle::NoRecords))),
         (&[(5, "onh"), (30, "oSSuu")], (8, unguarded.clone())),
         (&[(5, "onh"), (30, "onSuu")], (8, unguarded.clone())),
         (&[(5, "onh"), (30, "orSuu")], (8, unguarded)),
-        (&[(5, "onh"), (30, "oRSuu")], (10, Step::Inherit(MayRun))),
-        (&[(5, "ohm"), (30, "oSSg")], (8, Step::StartAsNewNode)),
-        (&[(5, "ohm"), (30, "oSSv")], (8, Step::StartAsNewNode)),
+        (&[(5, "onh"), (30, "oRSuu")], (9, Step::Inherit(MayRun))),
+        (&[(5, "ohm"), (30, "oSSg")], (8, Step::Follow)),
+        (&[(5, "ohm"), (30, "oSSv")], (8, Step::Follow)),
         (&[(5, "ohm"), (30, "oSSd")], (8, Step::StartAsNewNode)),
         (&[(5, "ohm"), (30, "oSSk")], (8, Step::Wait(Obstacle::InProgress))),
     ];
     let wrong = cases.iter().map(|(history, step)| (history, step, last_step(history)));
     let wrong: Vec<_> = wrong.filter(|(_, expected, actual)| *expected != actual).collect();
     assert!(wrong.is_empty(), "{wrong:?}");
+}
+
+#[test]
+fn leases_stand_still_only_while_the_former_voters_cannot_grant() {
+    for (history, since) in [
+        (&[(5, "ohm"), (30, "oRR")], Some(8)),
+        // They may be cut off.
+        (&[(5, "ohm"), (30, "oSS")], None),
+        // They may restart with their disks.
+        (&[(5, "ohm"), (30, "orr")], None),
+        (&[(5, "ohm"), (30, "oRRv")], None),
+    ] {
+        let mut succession = succession(Origin::New);
+        let changes = changes(0, history, |census| {
+            next(&mut succession, census);
+            succession.is_between_clusters(&census, true)
+        });
+        assert_eq!(changes.get(1).map(|(second, _)| *second), since, "{history:?}");
+    }
 }
 
 #[test]
@@ -276,7 +318,11 @@ fn a_restarted_node_waits_longer_and_assumes_the_worst() {
 fn a_node_without_a_ledger_starts_anew() {
     let empty = Some(LogPosition::EMPTY);
     // its log, whether it has served callers -> when it starts as a new node
-    for (log, has_served, second) in [(None, false, 3), (None, true, 6), (empty, false, 6)] {
+    for (log, has_served, step) in [
+        (None, false, (3, Step::StartAsNewNode)),
+        (None, true, (5, Step::StartEmpty(MayRun))),
+        (empty, false, (5, Step::StartEmpty(MayRun))),
+    ] {
         let mut succession = succession(Origin::New);
         if has_served {
             succession.on_serving();
@@ -285,7 +331,7 @@ fn a_node_without_a_ledger_starts_anew() {
             census.own.healing.log = log;
             next(&mut succession, census)
         });
-        assert_eq!(steps.pop(), Some((second, Step::StartAsNewNode)), "{log:?}, {has_served}");
+        assert_eq!(steps.pop(), Some(step), "{log:?}, {has_served}");
     }
 }
 
@@ -342,7 +388,7 @@ fn an_empty_cluster_is_on_probation_until_it_has_waited_like_an_heir() {
         (Duty::default(), 5, &[(30, "ohm")], None),
     ];
     for (duty, ttl, history, expected) in cases {
-        let mut mandate = Mandate::new(MayRun);
+        let mut mandate = Mandate::new(Unknown);
         let changes = changes(ttl, history, |census| {
             mandate.update(&census, duty);
             mandate.is_on_probation()

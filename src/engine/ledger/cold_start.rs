@@ -33,6 +33,12 @@ impl ColdStart {
         limiter.outlasts_loss_at(self.since).min(self.ends_at())
     }
 
+    /// The hold as callers see it while ledger time stands still for this much longer.
+    #[must_use]
+    pub fn after(self, standstill: Duration) -> Self {
+        Self { since: self.since + standstill, ..self }
+    }
+
     /// When the hold has begun.
     pub(super) const fn since(self) -> LedgerTime {
         self.since

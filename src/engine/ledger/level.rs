@@ -117,6 +117,12 @@ impl Level {
         Self::of(Format::new(13))
     }
 
+    /// The level from which every heir waits out the delay of healing.
+    #[must_use]
+    pub fn of_heal_delay() -> Self {
+        Self::of(Format::new(14))
+    }
+
     /// The level from which owners list their waiters, and answer the surveys of the page.
     #[must_use]
     pub fn of_surveys() -> Self {

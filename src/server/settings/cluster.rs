@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::num::NonZeroUsize;
 
-use super::table::{EXPECT, HEAL, NAMESERVER, PEER_ADVERTISE, PEER_LISTEN, PEERS};
+use super::table::{EXPECT, HEAL, HEAL_DELAY, NAMESERVER, PEER_ADVERTISE, PEER_LISTEN, PEERS};
 use super::{Reader, SettingsProblem};
 use crate::config::ClusterConfig;
 use crate::discovery::{PeerSource, host_and_port};
@@ -30,6 +30,7 @@ impl Reader {
         let peers = self.read(PEERS).and_then(|entries| self.parse_peers(entries));
         let (nameserver, expect, heal) =
             (self.read(NAMESERVER), self.read(EXPECT), self.read(HEAL));
+        let heal_delay = self.read(HEAL_DELAY);
         if !self.is_set(PEERS.key) {
             let needs_peers = [PEER_LISTEN.key, PEER_ADVERTISE.key, NAMESERVER.key, EXPECT.key];
             for key in needs_peers.into_iter().chain((heal == Some(true)).then_some(HEAL.key)) {
@@ -65,7 +66,7 @@ impl Reader {
         };
         let mut cluster = ClusterConfig::new(listen, peers, expect);
         (cluster.advertise, cluster.nameserver, cluster.heal) = (advertise, nameserver, heal);
-        Some(Some(cluster))
+        Some(Some(cluster.with_heal_delay(heal_delay?)))
     }
 
     /// Parses the entries of the list, each of which must occur once.

@@ -21,6 +21,7 @@ use super::{LibraryConfig, LogFilter, LogFormat, Reader, rule};
 use crate::api::{AllowedOrigins, FaultInjection};
 use crate::config::{DEFAULT_COLD_START_HOLD, NodeConfig};
 use crate::engine::grant::NodeId;
+use crate::engine::healing::DEFAULT_DELAY;
 use crate::gateway::{GatewayConfig, ProxyUrl};
 
 /// The heading of the flags that only tests and other programs need.
@@ -156,6 +157,16 @@ settings! {
             help: "Replace a cluster that has lost its majority, by the DNS records of --peers",
             default_text: "true if all peers are names",
             example: "false",
+        }
+        /// Stale records, slow pods and an outage of DNS stop nothing if they pass within this time.
+        /// A new cluster waits as much longer, unless it has proof that the former one has ended.
+        /// Give all nodes the same. With `"0s"`, a refused connection counts as such proof.
+        HEAL_DELAY: Duration = SPAN {
+            name: "heal_delay",
+            help: "Time for which a cluster that heals goes on while most listed addresses do not \
+                   answer",
+            default: || span(DEFAULT_DELAY),
+            example: r#""2m""#,
         }
         /// Each connection is held back for its longest window, but no longer than this. Set it to
         /// `"0s"` if no cluster came before this one.

@@ -4,11 +4,14 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::num::NonZeroUsize;
 use std::time::{Duration, Instant};
 
+use serde_json::json;
 use tokio::task::JoinHandle;
 use turnstile::admin::Role;
-use turnstile::{CannotHeal, ClusterConfig, Node, NodeConfig, StartError};
+use turnstile::{
+    CannotHeal, ClusterConfig, Connection, Node, NodeConfig, RateLimit, StartError, Throttler,
+};
 
-use super::pods::{Fleet, HEALED_WITHIN, NAME, WORKERS, request};
+use super::pods::{DELAY, Fleet, HEALED_WITHIN, NAME, WORKERS, request};
 use super::{in_groups, runs};
 use crate::name_server::{NameServer, Record};
 use crate::nodes::connection;
@@ -91,6 +94,67 @@ async fn a_fleet_of_workers_in_rust_heals_with_its_state() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_survivor_continues_with_its_own_log_if_the_heir_dies_before_copying_it() {
+    let trial = async |storage: &[&str]| {
+        let mut fleet = Fleet::of_four(&[storage, &["--cold-start-hold=0s"]].concat()).await;
+        let (killed, survivors) = fleet.two_voters_and_rest(&[0, 1, 2, 3]).await;
+        let api = fleet.api(survivors[0]).clone();
+        eventually("the only slot", async || api.take("daily", 1, 86_400).await).await;
+        for pod in &survivors {
+            let has_charge = async || fleet.api(*pod).status().await["tracked"] == 1;
+            eventually("the charge is applied", has_charge).await;
+        }
+        fleet.kill(&killed);
+        fleet.set_listed(&killed, false);
+        let began = Instant::now();
+        let follower = loop {
+            let has_left = |pod: &&usize| fleet.log(**pod).contains("starts again as a new node");
+            if let Some(follower) = survivors.iter().find(has_left) {
+                break *follower;
+            }
+            assert!(began.elapsed() < TIME_LIMIT, "no survivor follows the heir");
+            tokio::task::yield_now().await;
+        };
+        let heir = [survivors[usize::from(survivors[0] == follower)]];
+        fleet.kill(&heir);
+        fleet.set_listed(&heir, false);
+        let running = [fleet.start(2), vec![follower]].concat();
+        fleet.until_complete(&running).await;
+        eventually("a grant", async || fleet.api(follower).take("other", 9, 1).await).await;
+        assert!(!fleet.api(follower).take("daily", 1, 86_400).await, "the window is still full");
+    };
+    trial(&[]).await;
+    trial(&["--memory"]).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_hold_outlasts_a_healing_that_takes_longer_than_its_lease() {
+    let mut fleet = Fleet::of_four(&["--memory", "--cold-start-hold=0s"]).await;
+    let (killed, survivors) = fleet.two_voters_and_rest(&[0, 1, 2, 3]).await;
+    let address = fleet.api(survivors[0]).address.to_string();
+    let throttler = soon(Throttler::connect([address]).into_future()).await.unwrap();
+    let one_place = RateLimit::concurrent(1).unwrap().with_lease(Duration::from_secs(12)).unwrap();
+    let exports = Connection::new("test", "exports", one_place).unwrap();
+    let call = async || {
+        fleet.kill(&killed);
+        fleet.set_listed(&killed, false);
+        let running = [fleet.start(2), survivors].concat();
+        fleet.until_complete(&running).await;
+        // By then, only a renewal in the new cluster keeps the place.
+        let ends_at = Instant::now() + one_place.lease().unwrap();
+        eventually("a lease passes", async || {
+            let other = json!({ "platform": "test", "connection": "exports",
+                "rateLimit": { "maxConcurrent": 1, "leaseSeconds": 12 } });
+            let answer = fleet.api(running[0]).call("/v1/try", Some(other), TIME_LIMIT).await;
+            assert_ne!(answer.map(|(status, _)| status), Some(200), "the place is given twice");
+            Instant::now() > ends_at
+        })
+        .await;
+    };
+    assert_eq!(throttler.throttle(&exports, call).await, Ok(()));
+}
+
+#[tokio::test(flavor = "multi_thread")]
 #[ignore = "takes minutes: `make fleet`"]
 async fn every_fleet_heals_in_time() {
     for (storage, stay_listed) in [(&[][..], false), (&["--memory"], false), (&[], true)] {
@@ -104,7 +168,7 @@ async fn every_fleet_heals_in_time() {
             outages.len(),
             runs(20)
         );
-        assert!(longest <= HEALED_WITHIN + HOLD);
+        assert!(longest <= HEALED_WITHIN + HOLD + DELAY * u32::from(stay_listed));
     }
 }
 

@@ -1,5 +1,6 @@
 //! Pods without volumes that die in pairs, are replaced all together, and roll.
 
+mod days;
 pub(crate) mod faults;
 mod healing;
 mod operator;

@@ -14,7 +14,10 @@ use crate::support::{
 
 pub(crate) const NAME: &str = "pods.example";
 
-/// The longest time from the loss of a majority until a new cluster serves.
+/// The `heal_delay` of a fleet that states none. The default would make each run take minutes.
+pub(crate) const DELAY: Duration = Duration::from_secs(4);
+
+/// The longest time from the loss of a majority until a new cluster serves, without the delay.
 pub(crate) const HEALED_WITHIN: Duration = Duration::from_secs(20);
 
 /// How long a node may take to answer. One that is paused never does.
@@ -117,6 +120,10 @@ pub(crate) struct Pod {
 pub(crate) struct Fleet {
     pub(crate) pods: Vec<Pod>,
     flags: Vec<String>,
+    /// The time to live of the records that new pods get, in seconds.
+    pub(crate) ttl: u16,
+    /// The pods that a stale cache lists, instead of those that are listed.
+    pub(crate) frozen_records: Option<Vec<usize>>,
     pub(crate) peer_port: u16,
     public_port: u16,
     http: reqwest::Client,
@@ -128,9 +135,13 @@ impl Fleet {
     /// `--memory`.
     pub(crate) fn new(flags: &[&str]) -> Self {
         let ports = free_addresses(2);
+        let has_delay = flags.iter().any(|flag| flag.starts_with("--heal-delay"));
+        let delay = (!has_delay).then(|| format!("--heal-delay={}s", DELAY.as_secs()));
         Self {
             pods: Vec::new(),
-            flags: flags.iter().map(ToString::to_string).collect(),
+            flags: flags.iter().map(ToString::to_string).chain(delay).collect(),
+            ttl: 1,
+            frozen_records: None,
             peer_port: ports[0].port(),
             public_port: ports[1].port(),
             http: reqwest::Client::builder().no_proxy().build().unwrap(),
@@ -152,7 +163,7 @@ impl Fleet {
         let ip = Ipv4Addr::new(127, 0, 3, u8::try_from(index + 1).unwrap());
         self.pods.push(Pod {
             api: Api { address: (ip, self.public_port).into(), http: self.http.clone() },
-            names: NameServer::with_ttl(1),
+            names: NameServer::with_ttl(self.ttl),
             is_stale: false,
             data: self.home.path().join(format!("pod-{index}")),
             is_listed: false,
@@ -192,8 +203,9 @@ impl Fleet {
 
     pub(crate) fn set_listed(&mut self, pods: &[usize], is_listed: bool) {
         pods.iter().for_each(|index| self.pods[*index].is_listed = is_listed);
-        let listed = self.pods.iter().filter(|pod| pod.is_listed);
-        let listed: Vec<IpAddr> = listed.map(|pod| pod.api.address.ip()).collect();
+        let current = (0..self.pods.len()).filter(|index| self.pods[*index].is_listed).collect();
+        let listed: Vec<usize> = self.frozen_records.clone().unwrap_or(current);
+        let listed: Vec<IpAddr> = listed.iter().map(|pod| self.api(*pod).address.ip()).collect();
         for pod in self.pods.iter().filter(|pod| !pod.is_stale) {
             pod.names.set_records(NAME, listed.iter().copied().map(Record::Address));
         }
@@ -232,15 +244,20 @@ impl Fleet {
         self.pods[pod].process.as_ref().map(ServerProcess::log).unwrap_or_default()
     }
 
-    /// Splits pods into two voters and the rest. The first of the two is the leader.
-    pub(crate) async fn two_voters_and_rest(&self, pods: &[usize]) -> (Vec<usize>, Vec<usize>) {
+    /// Sorts pods: the leader, the other voters, and the rest.
+    pub(crate) async fn by_role(&self, pods: &[usize]) -> Vec<usize> {
         let mut ranked = Vec::new();
         for pod in pods {
             let status = self.api(*pod).status().await;
             ranked.push((status["isLeader"] != true, status["role"] != "voter", *pod));
         }
         ranked.sort_unstable();
-        let mut voters: Vec<usize> = ranked.into_iter().map(|(.., pod)| pod).collect();
+        ranked.into_iter().map(|(.., pod)| pod).collect()
+    }
+
+    /// Splits pods into two voters and the rest. The first of the two is the leader.
+    pub(crate) async fn two_voters_and_rest(&self, pods: &[usize]) -> (Vec<usize>, Vec<usize>) {
+        let mut voters = self.by_role(pods).await;
         let rest = voters.split_off(2);
         (voters, rest)
     }

@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use stateright::{Model, Property};
 use turnstile_engine::healing::{
-    MARGIN, MandateState, Origin, Predecessor, RECORDS_LAST, Report, STARTING_FOR, Step,
+    HealingStatus, MARGIN, MandateState, Origin, Predecessor, RECORDS_LAST, Report, STARTING_FOR,
+    Step,
 };
 use turnstile_engine::time::Timestamp;
 
@@ -16,6 +17,9 @@ use super::variant::{Variant, properties};
 pub const PODS: usize = 5;
 pub const FIRST_CLUSTER: Cluster =
     Cluster { number: 1, voters: Pods(0b111), log: 10, is_inherited: false, began_untried: false };
+
+/// The delay of healing. Longer ones only add states.
+const DELAY: Duration = Duration::from_secs(8);
 
 /// The exploration ends before the next cluster.
 const MAX_CLUSTERS: u8 = 5;
@@ -53,6 +57,8 @@ pub enum Change {
     Start(&'static str),
     Unlist(&'static str),
     Cut(&'static str),
+    /// A cut by a firewall that refuses connections.
+    Reject(&'static str),
     Mend,
     StopDns(&'static str),
     StartDns,
@@ -93,6 +99,8 @@ pub struct Pod {
     pub ids: u8,
     pub runs: u8,
     pub run: Option<Run>,
+    /// The cluster whose log it keeps while it follows a successor.
+    pub kept: Option<Cluster>,
     /// Whether its address refuses connections while no process runs.
     pub refuses: bool,
 }
@@ -102,6 +110,7 @@ pub struct Fleet {
     pub second: u64,
     /// Beyond this age, no decision depends on how old something is.
     longest_wait: Duration,
+    pub delay: Duration,
     pub pods: [Pod; PODS],
     /// The records of the last seconds. The first are one time to live old.
     records: VecDeque<Pods>,
@@ -109,6 +118,7 @@ pub struct Fleet {
     gets_stale_records: Pods,
     gets_no_records: Pods,
     cut_off: Pods,
+    pub rejects: bool,
     paused: Pods,
     /// One bit for each event.
     happened: u8,
@@ -148,7 +158,7 @@ impl Hash for Fleet {
         let oldest = self.now().saturating_sub(self.longest_wait);
         self.pods.hash(&mut ByAge { hasher, now: self.now(), oldest });
         (&self.records, self.listed, self.gets_stale_records, self.gets_no_records).hash(hasher);
-        (self.cut_off, self.paused, self.happened, self.clusters).hash(hasher);
+        (self.cut_off, self.rejects, self.paused, self.happened, self.clusters).hash(hasher);
         (&self.granted, &self.served, self.has_returned, self.has_stopped).hash(hasher);
     }
 }
@@ -217,18 +227,36 @@ impl Fleet {
     }
 
     fn start(&mut self, node: usize, predecessor: Predecessor<usize>) {
-        let (now, pod) = (self.now(), &mut self.pods[node]);
-        let origin = if pod.cluster.is_some() { Origin::Restarted } else { Origin::New };
-        (pod.run, pod.runs) = (Some(Run::new(now, origin, predecessor)), pod.runs + 1);
+        let origin =
+            if self.pods[node].cluster.is_some() { Origin::Restarted } else { Origin::New };
+        self.start_from(origin, node, predecessor);
     }
 
-    fn perform(&mut self, node: usize, step: Step<usize>) {
-        let began_untried = self.pods[node].cluster.is_some_and(|it| self.is_untried(it));
+    fn start_from(&mut self, origin: Origin, node: usize, predecessor: Predecessor<usize>) {
+        let (now, pod) = (self.now(), &mut self.pods[node]);
+        (pod.run, pod.runs, pod.kept) =
+            (Some(Run::new(now, origin, predecessor)), pod.runs + 1, None);
+    }
+
+    fn perform(&mut self, node: usize, (step, origin): (Step<usize>, Origin)) {
+        let keeps_log = self.run(node).keeps_log();
+        let former = self.pods[node].kept.filter(|_| keeps_log).or(self.pods[node].cluster);
+        let began_untried = former.is_some_and(|it| self.is_untried(it));
         let pod = &mut self.pods[node];
-        match (step, pod.cluster) {
+        pod.kept = pod.kept.filter(|_| keeps_log);
+        match (step, former) {
+            (Step::Follow, Some(_)) => {
+                (pod.cluster, pod.ids) = (None, pod.ids + 1);
+                self.start_from(origin, node, Predecessor::Unknown);
+                self.pods[node].kept = former;
+            }
+            (Step::StartEmpty(predecessor), Some(_)) => {
+                (pod.cluster, pod.ids) = (None, pod.ids + 1);
+                self.start(node, predecessor);
+            }
             (Step::StartAsNewNode, Some(_)) => {
                 (pod.cluster, pod.ids) = (None, pod.ids + 1);
-                self.start(node, Predecessor::MayRun);
+                self.start(node, Predecessor::Unknown);
             }
             (Step::Inherit(predecessor), Some(former)) => {
                 self.clusters += 1;
@@ -240,7 +268,7 @@ impl Fleet {
                     is_inherited: true,
                     began_untried,
                 });
-                self.start(node, predecessor);
+                self.start_from(origin, node, predecessor);
             }
             _ => {}
         }
@@ -260,7 +288,10 @@ impl Fleet {
             return;
         }
         let voters: Pods = (0..PODS).filter(is_as_seen).collect();
-        let are_unbound = seen.iter().flatten().all(|report| report.cluster.is_none());
+        let are_unbound = seen
+            .iter()
+            .flatten()
+            .all(|report| report.cluster.is_none() && !report.healing.keeps_log);
         if are_unbound && voters.iter().count() >= EXPECT.get() {
             self.clusters += 1;
             let cluster = Cluster {
@@ -282,6 +313,9 @@ impl Fleet {
         for node in self.awake() {
             let (own, duty) = (self.report(node), self.duty(node, model.variant));
             let seen = self.run_mut(node).receive(model, now);
+            let is_hasty = model.variant == Variant::HeirSkipsDelay && duty.is_heir;
+            let delay = if is_hasty { Duration::ZERO } else { own.healing.delay };
+            let own = Report { healing: HealingStatus { delay, ..own.healing }, ..own };
             let step = self.run_mut(node).decide(now, own, duty);
             self.perform(node, step);
             if own.cluster.is_none() {
@@ -290,17 +324,18 @@ impl Fleet {
         }
         let mut reports = [None; PODS];
         self.awake().for_each(|node| reports[node] = Some(self.report(node)));
-        self.awake().for_each(|node| self.ask(model, node, &reports));
+        self.awake().for_each(|node| self.ask(node, &reports));
     }
 
     fn apply(&mut self, change: Change) {
         match change {
             Change::Start(pods) => {
                 self.listed.0 |= Pods::named(pods).0;
-                Pods::named(pods).iter().for_each(|node| self.start(node, Predecessor::MayRun));
+                Pods::named(pods).iter().for_each(|node| self.start(node, Predecessor::Unknown));
             }
             Change::Unlist(pods) => self.listed.0 &= !Pods::named(pods).0,
             Change::Cut(pods) => self.cut_off = Pods::named(pods),
+            Change::Reject(pods) => (self.cut_off, self.rejects) = (Pods::named(pods), true),
             Change::Mend => self.cut_off = Pods::default(),
             Change::StopDns(pods) => self.gets_no_records = Pods::named(pods),
             Change::StartDns => self.gets_no_records = Pods::default(),
@@ -313,14 +348,15 @@ impl Fleet {
                 }
             }
             Change::Restart(pods) => {
-                Pods::named(pods).iter().for_each(|node| self.start(node, Predecessor::MayRun));
+                Pods::named(pods).iter().for_each(|node| self.start(node, Predecessor::Unknown));
             }
             Change::Inherit(pods) => {
-                let step = Step::Inherit(Predecessor::MayRun);
+                let step = (Step::Inherit(Predecessor::MayRun), Origin::Heir { knows_all: false });
                 Pods::named(pods).iter().for_each(|node| self.perform(node, step.clone()));
             }
             Change::StartAsNew(pods) => {
-                Pods::named(pods).iter().for_each(|node| self.perform(node, Step::StartAsNewNode));
+                let step = (Step::StartAsNewNode, Origin::New);
+                Pods::named(pods).iter().for_each(|node| self.perform(node, step.clone()));
             }
         }
     }
@@ -355,18 +391,22 @@ impl HealingModel {
     fn steady_fleet(&self, gets_stale_records: Pods) -> Fleet {
         let mut changes = self.events.iter().copied().flatten();
         let restarts = changes.any(|change| matches!(change, Change::Restart(_)));
-        let for_mandate = Duration::from_secs(2 * u64::from(self.ttl)) + RECORDS_LAST + MARGIN;
+        let delay = if self.variant == Variant::NoDelay { Duration::ZERO } else { DELAY };
+        let for_mandate =
+            Duration::from_secs(2 * u64::from(self.ttl)) + RECORDS_LAST + MARGIN + delay;
         let longest_wait = if restarts { STARTING_FOR.max(for_mandate) } else { for_mandate };
         let listed = FIRST_CLUSTER.voters;
         let mut fleet = Fleet {
             second: 0,
             longest_wait,
+            delay,
             pods: Default::default(),
             records: vec![listed; usize::from(self.ttl) + 1].into(),
             listed,
             gets_stale_records,
             gets_no_records: Pods::default(),
             cut_off: Pods::default(),
+            rejects: false,
             paused: Pods::default(),
             happened: 0,
             clusters: 1,
@@ -377,7 +417,7 @@ impl HealingModel {
         };
         for node in listed.iter() {
             fleet.pods[node].cluster = Some(FIRST_CLUSTER);
-            fleet.start(node, Predecessor::MayRun);
+            fleet.start(node, Predecessor::Unknown);
         }
         (0..10).for_each(|_| fleet.tick(self));
         assert_eq!(fleet.granting(), Some(FIRST_CLUSTER));

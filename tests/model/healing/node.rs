@@ -74,10 +74,16 @@ impl Run {
         reports
     }
 
-    pub fn decide(&mut self, now: Timestamp, own: Report, duty: Duty) -> Step<usize> {
+    pub const fn keeps_log(&self) -> bool {
+        self.succession.keeps_log()
+    }
+
+    pub fn decide(&mut self, now: Timestamp, own: Report, duty: Duty) -> (Step<usize>, Origin) {
         let census = Census { now, own, records: self.records.as_ref(), contacts: &self.contacts };
         self.mandate.update(&census, duty);
-        self.succession.next(&census)
+        let step = self.succession.next(&census);
+        let origin = self.succession.origin_after(&step, &census);
+        (step, origin)
     }
 }
 
@@ -93,14 +99,16 @@ impl Fleet {
             cluster: pod.cluster.map(|cluster| ClusterId(cluster.number.into())),
             serves: self.leader(node).is_some_and(|it| self.holds_mandate(it, Variant::Correct)),
             is_leaving: false,
-            healing: HealingStatus {
-                heals: true,
-                mandate: run.mandate.state_at(self.now()),
-                gathers: run.mandate.gathers(),
-                is_lost: run.succession.is_lost(),
-                log: pod.cluster.map(|it| LogPosition { term: 1, index: it.log.into() }),
-                replaces: None,
-            },
+            healing: run.mandate.status_at(
+                self.now(),
+                HealingStatus {
+                    heals: true,
+                    delay: self.delay,
+                    gathers: run.mandate.gathers(),
+                    log: pod.cluster.map(|it| LogPosition { term: 1, index: it.log.into() }),
+                    ..run.succession.status(HealingStatus::default())
+                },
+            ),
         }
     }
 
@@ -114,13 +122,14 @@ impl Fleet {
             is_only_voter: cluster.voters.iter().eq([node])
                 && members.all(|other| self.answers(node, other)),
             is_new,
+            may_delay: true,
             is_heir: is_new && cluster.is_inherited && variant != Variant::HeirDoesNotWait,
             is_untried: self.is_untried(cluster) && variant != Variant::NoProbation,
         }
     }
 
     /// Looks the records up, and pings the listed addresses and all that the node has met.
-    pub fn ask(&mut self, model: &HealingModel, node: usize, reports: &[Option<Report>; PODS]) {
+    pub fn ask(&mut self, node: usize, reports: &[Option<Report>; PODS]) {
         let listed = self.look_up(node);
         let run = self.run(node);
         let is_known = |other: &usize| {
@@ -131,7 +140,7 @@ impl Fleet {
         let known: Pods = (0..PODS).filter(is_known).collect();
         let refuses = |other: &usize| match self.reaches(node, *other) {
             true => self.pods[*other].run.is_none() && self.pods[*other].refuses,
-            false => model.variant == Variant::SilenceIsRefusal,
+            false => self.rejects,
         };
         let pending = Pending {
             asked_at: self.now(),

@@ -38,6 +38,7 @@ fn describe_change(change: Change) -> String {
         Change::Start(pods) => format!("{pods} are listed, and start"),
         Change::Unlist(pods) => format!("{pods} leave the records"),
         Change::Cut(pods) => format!("{pods} are cut off"),
+        Change::Reject(pods) => format!("a firewall refuses the connections of {pods}"),
         Change::Mend => "the partition ends".to_owned(),
         Change::StopDns(pods) => format!("the lookups of {pods} fail or are empty"),
         Change::StartDns => "the lookups succeed again".to_owned(),

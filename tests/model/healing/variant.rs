@@ -16,14 +16,17 @@ pub const EMPTY_GRANTS: &str = "a cluster that began empty grants";
 pub const LAPSES: &str = "the mandate of a leader has lapsed";
 pub const RESUMES: &str = "the first cluster grants again after it has stopped";
 pub const VOTER_RETURNS: &str = "A has joined another cluster as a new node";
+pub const HEIR_YIELDS: &str = "C has inherited, and then joined the first cluster again";
 pub const TWO_HEIRS: &str = "two heirs gather nodes";
 
 /// The protocol, complete or with one rule or assumption left out.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Variant {
     Correct,
-    /// A partition refuses connections, and does not drop them.
-    SilenceIsRefusal,
+    /// All nodes have a delay of zero, and so take a refused connection for proof.
+    NoDelay,
+    /// An heir waits only as long as a mandate lasts without the delay.
+    HeirSkipsDelay,
     /// The answers of the name server are older than their time to live.
     TtlIgnored,
     /// A failed or empty lookup counts as a confirmation of the last records.
@@ -62,6 +65,9 @@ pub fn properties() -> Vec<Property<HealingModel>> {
         Property::sometimes(VOTER_RETURNS, |_, fleet: &Fleet| {
             let cluster = fleet.pods[0].cluster;
             cluster.is_some_and(|it| it != FIRST_CLUSTER && !it.voters.has(0))
+        }),
+        Property::sometimes(HEIR_YIELDS, |_, fleet: &Fleet| {
+            fleet.pods[2].ids > 0 && fleet.pods[2].cluster == Some(FIRST_CLUSTER)
         }),
         Property::sometimes(TWO_HEIRS, |_, fleet: &Fleet| {
             fleet.awake().filter(|node| fleet.run(*node).mandate.gathers()).count() > 1

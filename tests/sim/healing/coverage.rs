@@ -14,6 +14,8 @@ pub enum Event {
     CalmRun,
     /// A node became the heir.
     Inherited,
+    /// It had kept its log for a successor that failed.
+    InheritedKeptLog,
     /// The cluster of an heir granted.
     Healed,
     /// The same while nodes of its predecessor were running.

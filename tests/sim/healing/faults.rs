@@ -68,6 +68,8 @@ impl Fleet {
         let grave = [Fault::KillMachine, Fault::Eviction, Fault::Partition];
         let grave = *grave.choose(&mut self.random).unwrap();
         let fault = if self.random.random_ratio(1, 4) { grave } else { any };
+        // An address that is not listed and refuses connections is assumed to have no node.
+        let fault = if self.rejects && fault == Fault::Eviction { Fault::Partition } else { fault };
         self.coverage.count(Event::Fault(fault));
         let voters = self.voters();
         let voters_on =
@@ -75,7 +77,7 @@ impl Fleet {
         let worst = (0..self.machines).max_by_key(voters_on).unwrap();
         let any = self.random.random_range(0..self.machines);
         let machine = if self.random.random_ratio(2, 3) { worst } else { any };
-        let longest = [8 * SECOND, 90 * SECOND + 4 * self.names.ttl];
+        let longest = [8 * SECOND, 90 * SECOND + 4 * self.names.ttl + self.delay];
         let longest = longest[usize::from(self.random.random_ratio(2, 3))];
         let until = self.now + self.random.random_range(SECOND..=longest);
         let pods = match fault {
@@ -213,7 +215,7 @@ impl Fleet {
         for address in self.pods_where(|pod| pod.starts_at.is_some_and(|at| at <= now)).iter() {
             let is_bound = self.pods[address].storage.cluster.is_some();
             let origin = if is_bound { Origin::Restarted } else { Origin::New };
-            self.start_node(address, origin, Predecessor::MayRun);
+            self.start_node(address, origin, Predecessor::Unknown);
         }
     }
 
@@ -233,7 +235,9 @@ impl Fleet {
             is_wanted: true,
             listed_until: Moment::MAX,
             refuses: true,
-            heals: true,
+            heals: self.heals,
+            delay: self.delay,
+            rejected_until: 0,
             storage: self.new_storage(),
             node: None,
             starts_at: Some(self.now + self.random.random_range(0..=2 * SECOND)),
@@ -253,7 +257,7 @@ impl Fleet {
         self.tell(format!("pod {address} is deleted"));
     }
 
-    fn terminate(&mut self, address: usize, grace: Moment) {
+    pub fn terminate(&mut self, address: usize, grace: Moment) {
         self.tell(format!("pod {address} is told to leave"));
         let pod = &mut self.pods[address];
         pod.is_wanted = false;
@@ -305,7 +309,7 @@ impl Fleet {
         machines.into_iter().for_each(|machine| self.names.down_until[machine] = until);
     }
 
-    fn wanted(&self, condition: impl Fn(&Pod) -> bool) -> Addresses {
+    pub fn wanted(&self, condition: impl Fn(&Pod) -> bool) -> Addresses {
         self.pods_where(|pod| pod.is_wanted && condition(pod))
     }
 
@@ -313,7 +317,7 @@ impl Fleet {
         self.wanted(|pod| self.is_voter(&pod.storage))
     }
 
-    fn some(&mut self, among: Addresses, count: usize) -> Addresses {
+    pub fn some(&mut self, among: Addresses, count: usize) -> Addresses {
         let mut all: Vec<usize> = among.iter().collect();
         all.shuffle(&mut self.random);
         all.into_iter().take(count).collect()

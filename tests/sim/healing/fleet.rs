@@ -5,6 +5,7 @@ use std::num::NonZeroUsize;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use turnstile_engine::grant::NodeId;
+use turnstile_engine::healing::DEFAULT_DELAY;
 
 use super::coverage::{Coverage, Event};
 use super::faults::Change;
@@ -12,7 +13,7 @@ use super::judge::{Judge, Violation};
 use super::names::NameServer;
 use super::node::{Node, Storage};
 use super::raft::Cluster;
-use crate::sim::clock::{MILLISECOND, Moment, SECOND};
+use crate::sim::clock::{MILLISECOND, Moment, SECOND, nanos};
 
 /// The step of simulated time. It is longer than that of a real node, which is the harder case.
 pub const TICK: Moment = 250 * MILLISECOND;
@@ -58,6 +59,10 @@ pub struct Pod {
     /// Whether the address refuses connections while no process runs. Otherwise it is silent.
     pub refuses: bool,
     pub heals: bool,
+    /// Its delay of healing. Zero stands for a former release, too.
+    pub delay: Moment,
+    /// Until when a network policy rejects its connections and those to it.
+    pub rejected_until: Moment,
     pub storage: Storage,
     pub node: Option<Box<Node>>,
     /// When its process starts, if it has none.
@@ -73,6 +78,13 @@ pub struct Fleet {
     pub machines: usize,
     /// Whether the addresses of deleted pods refuse connections, as ports of one machine do.
     pub deleted_refuse: bool,
+    /// Whether a mesh accepts the connections to pods without a process, so that none is refused.
+    pub is_meshed: bool,
+    /// Whether a firewall rejects the connections between machines that are cut off.
+    pub rejects: bool,
+    /// The settings of new pods.
+    pub heals: bool,
+    pub delay: Moment,
     /// Whether the answer to a ping arrives only after the next step of its node.
     pub is_slow: bool,
     /// Whether the run has only changes that must stop nothing.
@@ -94,16 +106,34 @@ impl Fleet {
         let mut random = StdRng::seed_from_u64(seed);
         let size = [3, 3, 3, 3, 4, 4, 4, 4, 5, 5, 6, 7, 9, 12][random.random_range(0..14)];
         let ttl = [0, 1, 1, 5, 5, 5, 10, 30][random.random_range(0..8)] * SECOND;
-        Self::with(random, size, ttl)
+        let delay = [0, 8, 8, 20, 20, nanos(DEFAULT_DELAY) / SECOND][random.random_range(0..6)];
+        let mut fleet = Self::with(random, size, ttl, delay * SECOND);
+        fleet.is_meshed = fleet.random.random_ratio(1, 8) && delay > 0;
+        fleet.is_calm &= !fleet.is_meshed || delay * SECOND > 2 * ttl + 12 * SECOND;
+        match fleet.random.random_range(0..12) {
+            0 => fleet.pods.iter_mut().for_each(|pod| pod.heals = fleet.random.random()),
+            1 if !fleet.is_calm => {
+                fleet.pods.iter_mut().for_each(|pod| pod.delay *= fleet.random.random_range(0..2));
+            }
+            kind => fleet.rejects = kind < 5 && delay > 0,
+        }
+        fleet.is_meshed &= fleet.pods.iter().all(|pod| pod.heals);
+        let (meshed, rejects) = (fleet.is_meshed, fleet.rejects);
+        fleet.tell(format!("delay {delay} s, a mesh: {meshed}, cuts reject: {rejects}"));
+        fleet
     }
 
-    pub fn with(mut random: StdRng, size: usize, ttl: Moment) -> Self {
+    pub fn with(mut random: StdRng, size: usize, ttl: Moment, delay: Moment) -> Self {
         let mut fleet = Self {
             now: 0,
             expect: NonZeroUsize::new(random.random_range(2..=3)).unwrap(),
             size,
             machines: [2, 2, 3, 3, 4, MACHINES][random.random_range(0..6)],
             deleted_refuse: random.random_ratio(1, 3),
+            is_meshed: false,
+            rejects: false,
+            heals: true,
+            delay,
             is_slow: random.random(),
             is_calm: random.random_ratio(1, 6),
             pods: Vec::new(),
@@ -117,10 +147,8 @@ impl Fleet {
             random,
         };
         fleet.tell(format!("{size} pods, expect {}, TTL {} s", fleet.expect, ttl / SECOND));
-        let is_mixed = fleet.random.random_ratio(1, 12);
         for _ in 0..size {
-            let address = fleet.create_pod(None);
-            fleet.pods[address].heals = !is_mixed || fleet.random.random();
+            fleet.create_pod(None);
         }
         fleet
     }
@@ -139,12 +167,12 @@ impl Fleet {
         }
         for _ in 0..self.random.random_range(1..=5) {
             self.inject_fault();
-            let longest = [2 * SECOND, 8 * SECOND, 20 * SECOND + 2 * self.names.ttl];
+            let longest = [2 * SECOND, 8 * SECOND, 20 * SECOND + 2 * self.names.ttl + self.delay];
             let longest = longest[self.random.random_range(0..3)];
             let pause = self.random.random_range(0..=longest);
             self.pass(pause)?;
         }
-        let rest = self.random.random_range(0..=50 * SECOND + 3 * self.names.ttl);
+        let rest = self.random.random_range(0..=50 * SECOND + 3 * self.names.ttl + self.delay);
         self.pass(rest)?;
         self.end_faults();
         let took = self.settle()?;
@@ -156,7 +184,7 @@ impl Fleet {
     /// Waits until all nodes are in one cluster that grants. Returns how long that took.
     pub fn settle(&mut self) -> Result<Moment, Violation> {
         // An address is forgotten after 60 s. Then a new cluster may have to wait for its mandate.
-        let (began, bound) = (self.now, 90 * SECOND + 3 * self.names.ttl);
+        let (began, bound) = (self.now, 90 * SECOND + 3 * self.names.ttl + self.delay);
         while !self.is_settled() {
             if self.now > began + bound {
                 return Err(("the fleet grants again", self.describe_nodes()));
@@ -189,6 +217,7 @@ impl Fleet {
         clusters.sort_unstable();
         clusters.dedup();
         let was_granting = self.judge.granting.take();
+        self.judge.has_quorum = false;
         for cluster in clusters {
             self.step_cluster(cluster)?;
         }
@@ -218,7 +247,13 @@ impl Fleet {
     }
 
     pub fn reaches(&self, from: usize, to: usize) -> bool {
-        self.cut_until(from, to) <= self.now
+        self.cut_until(from, to) <= self.now && !self.is_rejected(from, to)
+    }
+
+    pub fn is_rejected(&self, from: usize, to: usize) -> bool {
+        let by_policy = self.pods[from].rejected_until.max(self.pods[to].rejected_until);
+        let by_firewall = if self.rejects { self.cut_until(from, to) } else { 0 };
+        from != to && self.now < by_policy.max(by_firewall)
     }
 
     pub fn new_storage(&mut self) -> Storage {

@@ -17,7 +17,9 @@ pub struct Judge {
     /// The cluster that grants in this tick.
     pub granting: Option<usize>,
     /// The cluster that has granted last, and when.
-    last_granted: Option<(usize, Moment)>,
+    pub last_granted: Option<(usize, Moment)>,
+    /// Whether that cluster has a leader in this tick.
+    pub has_quorum: bool,
     has_granted: BTreeSet<usize>,
     /// The clusters that have had a mandate, if only on probation.
     pub has_served: BTreeSet<usize>,
@@ -48,6 +50,7 @@ impl Fleet {
         let is_witness = |address: &usize| {
             let (pod, other) = (&self.pods[*address], self.node(*address));
             let disturbed_at = (self.cut_until(founder, *address))
+                .max(pod.rejected_until.max(self.pods[founder].rejected_until))
                 .max(self.names.down_until[self.pods[founder].machine])
                 .max(other.paused_until)
                 .max(other.started_at);
@@ -74,7 +77,8 @@ impl Fleet {
 
     /// How many of the operator's limits the log of a pod has.
     fn policies(&self, pod: &Pod) -> usize {
-        let log = pod.storage.cluster.map(|id| &self.clusters[id].log[..pod.storage.log]);
+        let storage = pod.node.as_ref().and_then(|node| node.kept).unwrap_or(pod.storage);
+        let log = storage.cluster.map(|id| &self.clusters[id].log[..storage.log]);
         log.and_then(<[_]>::last).map_or(0, |entry| entry.policies)
     }
 

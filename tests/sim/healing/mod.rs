@@ -8,9 +8,11 @@
 //! ```
 //!
 //! `docs/internals/healing.md` has the promises and their exceptions. `judge` recognises an
-//! exception by what has really happened, and counts it.
+//! exception by what has really happened, and counts it. `days` has no disasters, and demands that
+//! grants flow.
 
 mod coverage;
+mod days;
 mod faults;
 mod fleet;
 mod judge;

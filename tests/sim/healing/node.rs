@@ -37,6 +37,8 @@ pub struct Node {
     pub mandate: Mandate<usize>,
     succession: Succession,
     pub step: Step<usize>,
+    /// The storage of its former run, until it has the log of the successor.
+    pub kept: Option<Storage>,
     pub contacts: BTreeMap<usize, Contact>,
     /// When each address was last listed or answered.
     known_at: [Moment; ADDRESSES],
@@ -130,6 +132,7 @@ impl Fleet {
             mandate: Mandate::new(former),
             succession: Succession::new(local, origin, self.expect),
             step: Step::Stay,
+            kept: None,
             contacts: BTreeMap::new(),
             known_at: [0; ADDRESSES],
             in_flight: Vec::new(),
@@ -156,25 +159,22 @@ impl Fleet {
     pub fn report(&self, address: usize) -> Report {
         let (pod, node) = (&self.pods[address], self.node(address));
         let serves = self.now < node.serves_until;
-        let mandate = match (pod.heals, serves) {
-            (true, _) => node.mandate.state_at(node.clock.at(self.now)),
-            (false, true) => MandateState::Held,
-            (false, false) => MandateState::Awaited,
-        };
         let Storage { cluster, log, .. } = pod.storage;
+        let status = HealingStatus {
+            heals: pod.heals,
+            mandate: if serves { MandateState::Held } else { MandateState::Awaited },
+            delay: std::time::Duration::from_nanos(if pod.heals { pod.delay } else { 0 }),
+            gathers: node.mandate.gathers(),
+            log: cluster.and_then(|cluster| self.clusters[cluster].position(log)),
+            ..HealingStatus::default()
+        };
+        let (local, status) = (node.clock.at(self.now), node.succession.status(status));
         Report {
             incarnation: node.incarnation,
             cluster: cluster.map(|cluster| ClusterId(cluster as u128)),
             serves,
             is_leaving: node.leaving_since.is_some(),
-            healing: HealingStatus {
-                heals: pod.heals,
-                mandate,
-                gathers: node.mandate.gathers(),
-                is_lost: node.succession.is_lost(),
-                log: cluster.and_then(|cluster| self.clusters[cluster].position(log)),
-                replaces: None,
-            },
+            healing: if pod.heals { node.mandate.status_at(local, status) } else { status },
         }
     }
 
@@ -197,20 +197,38 @@ impl Fleet {
         if works {
             node.succession.on_serving();
         }
-        match self.decide(address) {
-            Step::StartAsNewNode => {
-                self.check_dropped_log(address)?;
+        let (step, origin) = self.decide(address);
+        match step {
+            Step::StartAsNewNode => self.drop_log(address, Predecessor::Unknown)?,
+            Step::StartEmpty(predecessor) => self.drop_log(address, predecessor)?,
+            Step::Follow => {
+                if self.node(address).kept.is_none() {
+                    self.check_dropped_log(address)?;
+                }
+                let kept = self.node(address).kept.unwrap_or(storage);
                 self.pods[address].storage = self.new_storage();
-                self.start_node(address, Origin::New, Predecessor::MayRun);
+                self.start_node(address, origin, Predecessor::Unknown);
+                self.node_mut(address).kept = Some(kept);
             }
             Step::Inherit(predecessor) => {
+                if let Some(kept) = self.node(address).kept {
+                    self.coverage.count(Event::InheritedKeptLog);
+                    self.pods[address].storage = Storage { id: storage.id, ..kept };
+                }
                 self.inherit(address);
-                self.start_node(address, Origin::Restarted, predecessor);
+                self.start_node(address, origin, predecessor);
             }
             _ if self.node(address).is_terminated => self.leave(address),
             _ if storage.cluster.is_none() => self.find_cluster(address),
             _ => {}
         }
+        Ok(())
+    }
+
+    fn drop_log(&mut self, address: usize, former: Predecessor<usize>) -> Result<(), Violation> {
+        self.check_dropped_log(address)?;
+        self.pods[address].storage = self.new_storage();
+        self.start_node(address, Origin::New, former);
         Ok(())
     }
 
@@ -235,12 +253,14 @@ impl Fleet {
         let (mut members, mut hints) = (Addresses::default(), Addresses::default());
         for to in known.iter() {
             let pod = &self.pods[to];
-            if !self.reaches(from, to) || (only_replicas && !pod.storage.is_replica) {
+            if only_replicas && !pod.storage.is_replica {
                 continue;
             }
             let report = match &pod.node {
+                _ if self.is_rejected(from, to) && !self.is_meshed => None,
+                _ if !self.reaches(from, to) => continue,
                 Some(node) if node.paused_until <= now => Some(self.report(to)),
-                None if pod.refuses => None,
+                None if pod.refuses && !self.is_meshed => None,
                 _ => continue,
             };
             if report.is_some() {
@@ -260,7 +280,8 @@ impl Fleet {
         }
     }
 
-    fn decide(&mut self, address: usize) -> Step<usize> {
+    /// The next step, and the origin of the run after it.
+    fn decide(&mut self, address: usize) -> (Step<usize>, Origin) {
         let (now, own, duty) = (self.now, self.report(address), self.duty(address));
         let node = self.node_mut(address);
         let (local, records) = (node.clock.at(now), node.records.as_ref());
@@ -273,7 +294,11 @@ impl Fleet {
             node.mandate.update(&census, duty);
         }
         let (state, step) = (node.mandate.state(), node.succession.next(&census));
+        let is_last = !matches!(step, Step::Stay | Step::Wait(_));
+        let origin =
+            if is_last { node.succession.origin_after(&step, &census) } else { Origin::New };
         let former_step = std::mem::replace(&mut node.step, step.clone());
+        node.kept = node.kept.filter(|_| node.succession.keeps_log());
         let had_mandate = node.first_mandate_at.is_some();
         if state == MandateState::Held || !own.healing.heals {
             node.first_mandate_at.get_or_insert(now);
@@ -295,16 +320,18 @@ impl Fleet {
                 self.coverage.count(Event::Unguarded);
             }
         }
-        step
+        (step, origin)
     }
 
     /// A node that is told to leave hands leadership over, and ends once it is an observer.
     fn leave(&mut self, address: usize) {
         let (now, is_replica) = (self.now, self.pods[address].storage.is_replica);
+        // A former replica may end before the others have heard of it.
+        let was_replica = self.pods[address].storage.log > 0;
         let since = self.node_mut(address).leaving_since.get_or_insert(now);
         if is_replica {
             *since = now;
-        } else if now >= *since + 6 * TICK {
+        } else if now >= *since + 6 * TICK || (was_replica && self.random.random()) {
             self.delete_pod(address);
         }
     }
@@ -324,11 +351,13 @@ impl Fleet {
         let local = node.clock.at(now);
         let may_inherit = |contact: &Contact| {
             contact.answer.is_some_and(|Answer { asked_at, report }| {
-                let has_log = report.healing.is_lost && report.healing.log.is_some();
+                let HealingStatus { is_lost, log, keeps_log, .. } = report.healing;
+                let has_log = (is_lost && log.is_some()) || keeps_log;
                 has_log && local < asked_at + std::time::Duration::from_nanos(FORGOTTEN_AFTER)
             })
         };
         if node.reports(now).any(|(_, other)| other.cluster.is_some())
+            || node.kept.is_some()
             || node.contacts.values().any(may_inherit)
         {
             return;

@@ -35,7 +35,7 @@ pub struct Cluster {
     pub log: Vec<Entry>,
     pub ledger: Ledger,
     pub birth: Birth,
-    replicas: Replicas,
+    pub replicas: Replicas,
     term: u64,
     leader: Option<(usize, Incarnation)>,
     elects_at: Moment,
@@ -132,6 +132,7 @@ impl Fleet {
                 && learners.iter().all(answers),
             is_new: is_current && cluster.is_new(),
             is_heir: is_current && cluster.ledger.is_just_inherited(),
+            may_delay: true,
             // The first cluster has no hold.
             is_untried: index > 0 && LeaderClock::has_not_begun(node.applied.0),
         }
@@ -142,6 +143,7 @@ impl Fleet {
         let Some(leader) = self.elect(id, members) else { return Ok(()) };
         let reached: Addresses = members.iter().filter(|to| self.reaches(leader, *to)).collect();
         let may_grant = self.may_grant(leader);
+        self.judge.has_quorum |= self.judge.last_granted.is_some_and(|(last, _)| last == id);
         if may_grant {
             self.grant(id, leader)?;
         }

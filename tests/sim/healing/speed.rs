@@ -1,11 +1,12 @@
-//! How long a fleet of four pods takes to heal when two of its voters die.
+//! How long a fleet takes to heal, and that it keeps its ledger meanwhile.
 
 use rand::SeedableRng as _;
 use rand::rngs::StdRng;
+use turnstile_engine::healing::DEFAULT_DELAY;
 
 use super::faults::Fault;
 use super::fleet::Fleet;
-use crate::sim::clock::{Moment, SECOND};
+use crate::sim::clock::{Moment, SECOND, nanos};
 
 /// What the survivors see of the dead pods.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -15,35 +16,79 @@ enum Dead {
     SilentAndListed,
 }
 
-/// The time from the kill to the first entry of the heir. New pods start within 5 s.
-fn healing_time(seed: u64, ttl: Moment, dead: Dead) -> Moment {
-    let mut fleet = Fleet::with(StdRng::seed_from_u64(seed), 4, ttl);
-    fleet.pods.iter_mut().for_each(|pod| pod.heals = true);
-    fleet.deleted_refuse = dead == Dead::Refuse;
+/// A fleet with the default delay that has granted for a while.
+fn steady(seed: u64, size: usize, ttl: Moment) -> Fleet {
+    let mut fleet = Fleet::with(StdRng::seed_from_u64(seed), size, ttl, nanos(DEFAULT_DELAY));
     fleet.settle().unwrap();
     fleet.pass(ttl + 4 * SECOND).unwrap();
-    let killed_at = fleet.now;
+    fleet
+}
+
+fn kill_two_voters(fleet: &mut Fleet, dead: Dead) {
+    fleet.deleted_refuse = dead == Dead::Refuse;
     let fault = if dead == Dead::SilentAndListed { Fault::KillMachine } else { Fault::KillVoters };
     for voter in fleet.voters().iter().take(2) {
         fleet.strike(fault, voter, Moment::MAX, true);
     }
-    fleet.tick().unwrap();
-    fleet.settle().unwrap();
-    assert_eq!(fleet.clusters.len(), 2, "seed {seed} needs more than one heir");
-    assert!(fleet.clusters[1].ledger.policies().iter().count() > 0);
-    fleet.now - killed_at
 }
 
+/// The time until the first entry of an heir, which must have the operator's limits.
+fn healing_time(fleet: &mut Fleet) -> Moment {
+    let began = fleet.now;
+    fleet.tick().unwrap();
+    fleet.settle().unwrap();
+    let cluster = &fleet.clusters[fleet.judge.granting.unwrap()];
+    assert!(cluster.ledger.policies().iter().count() > 0, "{}", fleet.story.join("\n"));
+    fleet.now - began
+}
+
+/// New pods start within 5 s.
 #[test]
 fn two_dead_voters_of_three_are_replaced_in_time() {
+    let delay = DEFAULT_DELAY.as_secs();
     // What the survivors see -> so many seconds, and so many times to live
-    for (dead, seconds, ttls) in
-        [(Dead::Refuse, 18, 1), (Dead::Silent, 20, 2), (Dead::SilentAndListed, 20, 3)]
-    {
+    for (dead, seconds, ttls) in [
+        (Dead::Refuse, 18, 1),
+        (Dead::Silent, 20 + delay, 2),
+        (Dead::SilentAndListed, 20 + delay, 3),
+    ] {
         for ttl in [0, 1, 5, 30].map(|seconds| seconds * SECOND) {
-            let slowest = (1..=10).map(|seed| healing_time(seed, ttl, dead)).max().unwrap();
+            let times = (1..=10).map(|seed| {
+                let mut fleet = steady(seed, 4, ttl);
+                kill_two_voters(&mut fleet, dead);
+                let time = healing_time(&mut fleet);
+                assert_eq!(fleet.clusters.len(), 2, "seed {seed} needs more than one heir");
+                time
+            });
+            let slowest = times.max().unwrap();
             println!("{dead:?}, TTL {} s: {:.2} s", ttl / SECOND, slowest as f64 / SECOND as f64);
             assert!(slowest <= seconds * SECOND + ttls * ttl);
         }
+    }
+}
+
+#[test]
+fn two_pods_heal_within_30_seconds_after_one_has_restarted_without_its_data() {
+    for seed in 1..=20 {
+        let mut fleet = steady(seed, 4, 30 * SECOND);
+        (0..2).for_each(|address| fleet.terminate(address, 10 * SECOND));
+        fleet.pass(90 * SECOND).unwrap();
+        let voter = fleet.voters().iter().next().unwrap();
+        fleet.strike(Fault::RestartWithoutData, voter, fleet.now + 10 * SECOND, true);
+        assert!(healing_time(&mut fleet) <= 30 * SECOND, "{}", fleet.story.join("\n"));
+    }
+}
+
+#[test]
+fn a_survivor_continues_with_its_own_log_if_the_heir_dies_before_copying_it() {
+    for seed in 1..=20 {
+        let mut fleet = steady(seed, 4, SECOND);
+        kill_two_voters(&mut fleet, Dead::Refuse);
+        while fleet.awake().iter().all(|address| fleet.node(address).kept.is_none()) {
+            fleet.tick().unwrap();
+        }
+        let heir = fleet.members(1).iter().find(|it| fleet.pods[*it].storage.log > 0).unwrap();
+        fleet.strike(Fault::KillPods, heir, Moment::MAX, true);
+        assert!(healing_time(&mut fleet) <= 30 * SECOND, "{}", fleet.story.join("\n"));
     }
 }

@@ -113,9 +113,15 @@ impl LedgerReader {
         self.applied.lock().ledger.tracked()
     }
 
-    /// The cold-start hold, until it has ended for all connections.
+    /// The cold-start hold with the wait before it, until it has ended for all connections.
     pub(crate) fn cold_start(&self) -> Option<ColdStart> {
-        self.applied.lock().ledger.cold_start()
+        let applied = self.applied.lock();
+        applied.ledger.cold_start().map(|hold| hold.after(applied.standstill))
+    }
+
+    /// Records for how much longer ledger time stands still.
+    pub(crate) fn set_standstill(&self, left: Duration) {
+        self.applied.lock().standstill = left;
     }
 
     /// How long after one tick the leader commits the next.

@@ -85,14 +85,18 @@ impl Peers {
     /// Whether a node may be about to return as an heir. A new cluster would lack its ledger.
     pub(in crate::peers) fn expects_heir(&self) -> bool {
         let now = self.clock().now();
-        self.links().iter().any(|link| {
-            let Contact { answer: Some(Answer { asked_at, report }), refused_at } = link.contact()
-            else {
-                return false;
-            };
-            let was_candidate =
-                report.healing.heals && report.healing.is_lost && report.healing.log.is_some();
-            was_candidate && refused_at < Some(asked_at) && now < asked_at + HEIR_TIMEOUT
-        })
+        self.healing_status().keeps_log
+            || self.links().iter().any(|link| {
+                let Contact { answer: Some(Answer { asked_at, report }), refused_at } =
+                    link.contact()
+                else {
+                    return false;
+                };
+                let was_candidate =
+                    report.healing.heals && report.healing.is_lost && report.healing.log.is_some();
+                (was_candidate || report.healing.keeps_log)
+                    && refused_at < Some(asked_at)
+                    && now < asked_at + HEIR_TIMEOUT
+            })
     }
 }

@@ -81,6 +81,7 @@ impl Peers {
         *self.shared.healing.forced.lock() = Some(Inheritance {
             predecessor: Predecessor::DeclaredDead(dead),
             replaces: Some(self.shared.identity.cluster()),
+            ..Inheritance::default()
         });
     }
 }

@@ -1,14 +1,17 @@
 //! Keeps this node's mandate up to date, and decides when the node leaves its cluster.
 //!
 //! [`crate::engine::healing`] makes the decisions. `census` gives it the records and the answers to
-//! pings, `outage` explains to operators what it waits for, and `force` lets them decide instead.
+//! pings, `outage` and `waits` explain to operators what it waits for, and `force` lets them decide
+//! instead.
 //!
 //! Must not: change the node's storage. It returns a [`Restart`], which `node` performs.
 
 mod census;
 #[cfg(feature = "server")]
 mod force;
+mod interregnum;
 mod outage;
+mod waits;
 
 use std::num::NonZeroUsize;
 use std::sync::Arc;
@@ -18,16 +21,18 @@ use parking_lot::Mutex;
 
 #[cfg(feature = "server")]
 pub use self::force::{ForceError, Survivor};
+pub(crate) use self::interregnum::Interregnum;
 use self::outage::OutageLog;
+use self::waits::{DoubtLog, describe_probation};
 use super::{Peers, QUORUM_TIMEOUT};
 use crate::clock;
-use crate::consensus::Consensus;
+use crate::consensus::{Consensus, Estate};
 use crate::engine::grant::ClusterId;
 use crate::engine::healing::{
     Census, Duty, HealingStatus, LogPosition, Mandate, Origin, Predecessor, Records, Step,
     Succession,
 };
-use crate::engine::ledger::LeaderClock;
+use crate::engine::ledger::{LeaderClock, Level};
 use crate::engine::membership::Role;
 use crate::engine::time::Timestamp;
 use crate::events;
@@ -41,28 +46,50 @@ const INTERVAL: Duration = Duration::from_millis(100);
 pub(crate) struct HealingConfig {
     /// Whether it heals, and grants only with a mandate.
     pub heals: bool,
+    /// See [`HealingStatus::delay`].
+    pub delay: Duration,
     /// Whether a new cluster holds back. Otherwise the operator has ruled out a former one.
     pub holds: bool,
     /// The fewest nodes of a new cluster.
     pub expect: NonZeroUsize,
     /// Whether its data directory must keep its node id.
     pub keeps_id: bool,
+    pub is_in_memory: bool,
     pub inheritance: Inheritance,
 }
 
-/// What an heir remembers of the cluster that it continues.
+/// What all runs of a node share.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Lineage {
+    /// The ledger of the former run, until this one has the log of the successor.
+    pub estate: Arc<Mutex<Option<Estate>>>,
+    pub interregnum: Interregnum,
+}
+
+/// What a node remembers of its former cluster.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Inheritance {
     pub predecessor: Predecessor<String>,
     /// The former cluster, if an operator has replaced it.
     pub replaces: Option<ClusterId>,
+    /// `None` if the storage tells it.
+    pub origin: Option<Origin>,
+    pub lineage: Lineage,
 }
 
 /// How a node continues when it has left its cluster.
 #[derive(Debug, Clone)]
-pub(crate) enum Restart {
-    AsNewNode,
-    AsHeir(Inheritance),
+pub(crate) struct Restart {
+    pub role: NextRole,
+    pub inheritance: Inheritance,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum NextRole {
+    NewNode,
+    /// A new node that keeps its ledger until it has the log of the successor.
+    Follower,
+    Heir,
 }
 
 /// The state of healing that other tasks of the node read and write.
@@ -79,21 +106,31 @@ pub(super) struct HealingState {
     /// What an operator has ordered.
     forced: Mutex<Option<Inheritance>>,
     serves_since: Mutex<Option<Timestamp>>,
+    /// Why the hold of a new cluster has not begun. `None` if it has.
+    probation: Mutex<Option<String>>,
 }
 
 impl HealingState {
     pub(super) fn new() -> Self {
         let mandate = Mutex::new(Mandate::new(Predecessor::default()));
-        let (status, records, lookup_error, outage, forced, serves_since) = Default::default();
-        Self { mandate, status, records, lookup_error, outage, forced, serves_since }
+        let (status, records, lookup_error, outage, forced, serves_since, probation) =
+            Default::default();
+        Self { mandate, status, records, lookup_error, outage, forced, serves_since, probation }
     }
 }
 
 impl Peers {
     /// This node's part in healing, as it reports it to others.
     pub(super) fn healing_status(&self) -> HealingStatus {
-        let mandate = self.shared.healing.mandate.lock().state_at(self.clock().now());
-        HealingStatus { mandate, ..*self.shared.healing.status.lock() }
+        let status = *self.shared.healing.status.lock();
+        self.shared.healing.mandate.lock().status_at(self.clock().now(), status)
+    }
+
+    /// What a new cluster waits for before its hold begins, for people. `None` if it does not wait,
+    /// or if this node is an observer.
+    #[cfg(feature = "server")]
+    pub(crate) fn probation(&self) -> Option<String> {
+        self.shared.healing.probation.lock().clone()
     }
 
     /// Why this node's cluster grants nothing, and what to do about it. `None` while it works.
@@ -118,19 +155,32 @@ pub(crate) fn heal(
     consensus: Arc<Consensus>,
     config: HealingConfig,
 ) -> impl Future<Output = Restart> + Send + 'static {
-    let (now, Inheritance { predecessor, replaces }) =
+    let (now, Inheritance { predecessor, replaces, origin, lineage }) =
         (peers.clock().now(), config.inheritance.clone());
+    let stored = if peers.shared.identity.is_bound() { Origin::Restarted } else { Origin::New };
+    let has_its_log =
+        |it: &Origin| !matches!(it, Origin::Following { .. }) || lineage.estate.lock().is_some();
+    let succession =
+        Succession::new(now, origin.filter(has_its_log).unwrap_or(stored), config.expect);
     // Both before the first ping is answered, and before the first entry is stamped.
-    let (heals, log) = (config.heals, reported_log(&consensus));
-    *peers.shared.healing.status.lock() =
-        HealingStatus { heals, log, replaces, ..HealingStatus::default() };
+    let (heals, delay, log) = (config.heals, config.delay, reported_log(&consensus));
+    let is_in_memory = config.is_in_memory;
+    let status =
+        HealingStatus { heals, delay, is_in_memory, log, replaces, ..HealingStatus::default() };
+    *peers.shared.healing.status.lock() = succession.status(status);
     if heals {
         consensus.mandate().require();
     }
-    let origin = if peers.shared.identity.is_bound() { Origin::Restarted } else { Origin::New };
-    let succession = Succession::new(now, origin, config.expect);
     *peers.shared.healing.mandate.lock() = Mandate::new(predecessor);
-    Healer { peers, consensus, config, succession, outages: OutageLog::new(now) }.run()
+    Healer {
+        peers,
+        consensus,
+        config,
+        succession,
+        outages: OutageLog::new(now),
+        doubts: DoubtLog::default(),
+    }
+    .run()
 }
 
 /// The end of the log, as nodes compare it. After a restart, the ledger is empty only because the
@@ -147,6 +197,7 @@ struct Healer {
     config: HealingConfig,
     succession: Succession,
     outages: OutageLog,
+    doubts: DoubtLog,
 }
 
 impl Healer {
@@ -168,61 +219,88 @@ impl Healer {
     }
 
     fn step(&mut self, census: &Census<'_, String>) -> Option<Restart> {
-        let state = &self.peers.shared.healing;
-        if let Some(inheritance) = state.forced.lock().take() {
+        if let Some(inheritance) = self.peers.shared.healing.forced.lock().take() {
             events::warn!("an operator has forced a new cluster with this node's ledger");
-            return Some(Restart::AsHeir(inheritance));
+            return Some(Restart { role: NextRole::Heir, inheritance });
         }
-        if self.config.heals {
-            let duty = self.duty();
-            let mut mandate = state.mandate.lock();
-            let was_on_probation = mandate.is_on_probation() && mandate.until().is_some();
-            mandate.update(census, duty);
-            self.consensus.mandate().follow(census.now, &mandate);
-            let is_on_probation = mandate.is_on_probation() && mandate.until().is_some();
-            if duty.leads && is_on_probation && !was_on_probation {
-                events::info!(
-                    "the hold of this new cluster begins when no former one can be granting, which \
-                     takes the records' time to live plus 11 s; `cold_start_hold = \"0s\"` skips both"
-                );
-            }
-        }
+        let waits_until = self.config.heals.then(|| self.update_mandate(census)).flatten();
+        let state = &self.peers.shared.healing;
         if self.config.keeps_id || state.serves_since.lock().is_some() {
             self.succession.on_serving();
         }
         let step = self.succession.next(census);
-        let gathers = state.mandate.lock().gathers();
-        let status = HealingStatus {
-            gathers,
-            is_lost: self.succession.is_lost(),
-            log: reported_log(&self.consensus),
-            ..census.own.healing
-        };
+        let lineage = &self.config.inheritance.lineage;
+        if !self.succession.keeps_log() {
+            lineage.estate.lock().take();
+        }
+        let lacks_quorum = self.peers.missing_majority(&self.consensus).is_some();
+        lineage
+            .interregnum
+            .record(census.now, self.succession.is_between_clusters(census, lacks_quorum));
+        let (gathers, log) = (state.mandate.lock().gathers(), reported_log(&self.consensus));
+        let status = self.succession.status(HealingStatus { gathers, log, ..census.own.healing });
         if std::mem::replace(&mut *state.status.lock(), status).is_lost != status.is_lost {
             // It now needs to know all other nodes, or no longer does.
             self.peers.shared.changed.send_replace(());
         }
-        let outage = self.peers.describe_outage(census, &step, &self.config, &self.consensus);
+        let outage =
+            self.peers.describe_outage(census, (&step, waits_until), &self.config, &self.consensus);
         // A node that leaves reports no outage, although that has not ended.
         if !census.own.is_leaving {
             self.outages.log(census.now, outage.as_deref());
         }
         *state.outage.lock() = outage;
-        match step {
-            Step::Stay | Step::Wait(_) => None,
-            Step::StartAsNewNode if self.config.keeps_id => None,
-            Step::StartAsNewNode => {
-                events::warn!("this node's cluster has ended: it starts again as a new node");
-                Some(Restart::AsNewNode)
-            }
-            Step::Inherit(predecessor) => {
-                events::warn!(
-                    "the cluster has lost its majority: this node has the longest ledger, and \
-                     continues with it as a new cluster"
-                );
-                Some(Restart::AsHeir(Inheritance { predecessor, replaces: None }))
-            }
+        self.restart_after(&step, census)
+    }
+
+    /// Returns when the cluster may begin to grant, if it waits for a known time.
+    fn update_mandate(&mut self, census: &Census<'_, String>) -> Option<Timestamp> {
+        let (state, duty) = (&self.peers.shared.healing, self.duty());
+        let mut mandate = state.mandate.lock();
+        mandate.update(census, duty);
+        self.consensus.mandate().follow(census.now, &mandate);
+        let waits_until = mandate.waits_until(census, duty);
+        let is_on_probation = mandate.is_on_probation() && mandate.until().is_some();
+        let probation = is_on_probation.then(|| describe_probation(census));
+        let left = waits_until.map(|until| until.saturating_since(census.now));
+        let left = is_on_probation.then(|| left.unwrap_or_else(|| census.longest_wait()));
+        self.consensus.ledger().set_standstill(left.unwrap_or_default());
+        let former = std::mem::replace(&mut *state.probation.lock(), probation);
+        if duty.leads && is_on_probation && former.is_none() {
+            events::info!(
+                "the hold of this new cluster begins when no former one can be granting, which \
+                 takes the records' time to live plus 11 s; `cold_start_hold = \"0s\"` skips both"
+            );
         }
+        self.doubts.log(census, mandate.until().filter(|_| duty.leads));
+        waits_until
+    }
+
+    fn restart_after(&self, step: &Step<String>, census: &Census<'_, String>) -> Option<Restart> {
+        let (role, predecessor) = match step {
+            Step::Stay | Step::Wait(_) => return None,
+            Step::StartAsNewNode if self.config.keeps_id => return None,
+            Step::StartAsNewNode => (NextRole::NewNode, Predecessor::Unknown),
+            Step::StartEmpty(predecessor) => (NextRole::NewNode, predecessor.clone()),
+            Step::Follow => (NextRole::Follower, Predecessor::Unknown),
+            Step::Inherit(predecessor) => (NextRole::Heir, predecessor.clone()),
+        };
+        if role != NextRole::Heir {
+            events::warn!("this node's cluster has ended: it starts again as a new node");
+        } else if self.succession.keeps_log() {
+            events::warn!(
+                "the new cluster has failed before it copied its log: this node continues with its \
+                 former ledger as another one"
+            );
+        } else {
+            events::warn!(
+                "the cluster has lost its majority: this node has the longest ledger, and \
+                 continues with it as a new cluster"
+            );
+        }
+        let origin = Some(self.succession.origin_after(step, census));
+        let inheritance = Inheritance { predecessor, origin, ..Inheritance::default() };
+        Some(Restart { role, inheritance })
     }
 
     fn duty(&self) -> Duty {
@@ -234,6 +312,7 @@ impl Healer {
             is_only_voter: replicas.voters.iter().eq([&own])
                 && replicas.learners.iter().all(|learner| peers.is_present(*learner)),
             is_new: ledger.is_new(),
+            may_delay: ledger.level() >= Level::of_heal_delay(),
             is_heir: ledger.is_just_inherited(),
             is_untried: self.config.holds && LeaderClock::has_not_begun(ledger.newest_stamp().0),
         }

@@ -26,7 +26,7 @@ impl Peers {
     pub(super) fn describe_outage(
         &self,
         census: &Census<'_, String>,
-        step: &Step<String>,
+        (step, waits_until): (&Step<String>, Option<Timestamp>),
         config: &HealingConfig,
         consensus: &Consensus,
     ) -> Option<String> {
@@ -48,7 +48,10 @@ impl Peers {
         let has_served = self.shared.healing.serves_since.lock().is_some();
         let remedy = match step {
             Step::Stay if is_new && !has_served => {
-                return Some(awaited_mandate(census));
+                return Some(awaited_mandate(census, waits_until));
+            }
+            Step::Stay if consensus.leads() && waits_until.is_some() => {
+                format!("it continues{}, or sooner if they answer", in_seconds(census, waits_until))
             }
             // A client quotes this at once, and then only after a minute.
             Step::Stay if !config.heals => self.remedy(Obstacle::HealingOff),
@@ -60,7 +63,9 @@ impl Peers {
                  node without `expected_node`"
                     .to_owned()
             }
-            Step::StartAsNewNode | Step::Inherit(_) => self.remedy(Obstacle::InProgress),
+            Step::StartAsNewNode | Step::StartEmpty(_) | Step::Follow | Step::Inherit(_) => {
+                self.remedy(Obstacle::InProgress)
+            }
             Step::Wait(obstacle) => self.remedy(*obstacle),
         };
         Some(format!("{cause}; {remedy}"))
@@ -84,12 +89,18 @@ impl Peers {
         )
     }
 
-    fn cause(&self, census: &Census<'_, String>, consensus: &Consensus) -> String {
+    /// The voters that do not answer and the number of all, if the others are no majority.
+    pub(super) fn missing_majority(&self, consensus: &Consensus) -> Option<(Vec<NodeId>, usize)> {
         let by_log = || consensus.known_replicas().map(|(known, _)| known.replicas);
         let voters = self.replicas().or_else(by_log).unwrap_or_default().voters;
-        let missing: Vec<_> = voters.iter().filter(|voter| !self.is_present(**voter)).collect();
-        if !missing.is_empty() && missing.len() * 2 >= voters.len() {
-            let (count, all, names) = (missing.len(), voters.len(), named(missing));
+        let missing: Vec<_> = voters.iter().copied().filter(|it| !self.is_present(*it)).collect();
+        (!missing.is_empty() && missing.len() * 2 >= voters.len())
+            .then_some((missing, voters.len()))
+    }
+
+    fn cause(&self, census: &Census<'_, String>, consensus: &Consensus) -> String {
+        if let Some((missing, all)) = self.missing_majority(consensus) {
+            let (count, names) = (missing.len(), named(missing));
             return format!(
                 "the cluster has lost its majority: {count} of its {all} voters do not answer \
                  ({names})"
@@ -146,20 +157,27 @@ pub(super) fn replaced_by((node, cluster): (NodeId, ClusterId)) -> String {
 }
 
 /// Explains the wait of a cluster that was just founded or inherited.
-fn awaited_mandate(census: &Census<'_, String>) -> String {
-    let in_doubt: Vec<_> = census.in_doubt().collect();
+fn awaited_mandate(census: &Census<'_, String>, until: Option<Timestamp>) -> String {
+    let (in_doubt, when) = (census.in_doubt().collect::<Vec<_>>(), in_seconds(census, until));
+    let begins = if when.is_empty() { when } else { format!("; its hold begins{when}") };
     if in_doubt.is_empty() || !census.own.healing.heals {
-        return "a new cluster is starting, and needs no action".to_owned();
+        return format!("a new cluster is starting, and needs no action{begins}");
     }
     format!(
         "a new cluster waits until no other can be granting at the listed addresses that do not \
-         answer ({}); it needs more than half of the listed nodes, and starts sooner if the dead \
+         answer ({}){begins}; it needs more than half of the listed nodes, and starts sooner if the dead \
          ones are removed from the records, or, {FORCE}",
         named(in_doubt)
     )
 }
 
-fn named(all: Vec<impl Display>) -> String {
+/// Empty if the time is not known.
+fn in_seconds(census: &Census<'_, String>, at: Option<Timestamp>) -> String {
+    let left = at.map(|at| at.saturating_since(census.now).as_secs() + 1);
+    left.map(|left| format!(" in at most {left} s")).unwrap_or_default()
+}
+
+pub(super) fn named(all: Vec<impl Display>) -> String {
     let more = (all.len() > MAX_NAMED).then(|| "…".to_owned());
     let names: Vec<_> = all.iter().take(MAX_NAMED).map(ToString::to_string).chain(more).collect();
     names.join(", ")

@@ -6549,6 +6549,27 @@ pub struct Healing {
     /// Id of the cluster that an operator has replaced by the node's; 16 bytes.
     #[prost(bytes = "vec", optional, tag = "6")]
     pub replaces: ::core::option::Option<::prost::alloc::vec::Vec<u8>>,
+    /// For how long the node's mandate lasts if nothing renews it.
+    #[prost(uint64, tag = "7")]
+    pub mandate_left_millis: u64,
+    /// The node's `heal_delay`. Zero if it does not heal, or its release has no such setting.
+    #[prost(uint64, tag = "8")]
+    pub delay_millis: u64,
+    /// True if the node's cluster began empty, and grants nothing yet.
+    #[prost(bool, tag = "9")]
+    pub is_on_probation: bool,
+    /// True if the node has belonged to another cluster, which may still grant.
+    #[prost(bool, tag = "10")]
+    pub doubts_former: bool,
+    /// True if no node of its cluster, or of a former one, has gone out of the node's sight.
+    #[prost(bool, tag = "11")]
+    pub knows_all: bool,
+    /// True if the node keeps the log of its former cluster, because it lacks that of the successor.
+    #[prost(bool, tag = "12")]
+    pub keeps_log: bool,
+    /// True if the node's log ends with its process.
+    #[prost(bool, tag = "13")]
+    pub is_in_memory: bool,
 }
 /// The position of a log entry.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]

@@ -48,10 +48,11 @@ pub(super) fn of(
     }
     let answered = surveys.iter().filter_map(|(_, survey)| survey.as_ref());
     if let Some(left @ 1..) = answered.map(|survey| survey.cold_start_left.as_secs()).max() {
+        let wait = admin.probation().map(|wait| format!(" {wait}")).unwrap_or_default();
         add(
             "coldStart",
             format!(
-                "The cluster is new. It holds each connection back for one window, and for at most {left} s more."
+                "The cluster is new. It holds each connection back for one window, and for at most {left} s more.{wait}"
             ),
             "Wait. If no cluster has used these limits before, start the nodes with cold_start_hold = 0.",
         );
