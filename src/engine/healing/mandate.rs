@@ -336,13 +336,12 @@ impl<A: Ord + Clone> Mandate<A> {
 
     /// When the mandate of any other cluster has ended, or will have.
     fn claim_ends_at(&self, census: &Census<'_, A>, duty: Duty) -> Option<Timestamp> {
-        let unopposed = match self.predecessor {
-            _ if !duty.is_heir || self.is_forced() => {
-                self.is_unopposed(census, duty).then_some(census.now)
-            }
-            _ if !census.has_fresh_records() => None,
-            Predecessor::AccountedFor => self.wait.end_unopposed(census, Unlisted::Ended),
-            _ => self.wait.end_unopposed(census, Unlisted::MayRun),
+        let unopposed = if duty.is_heir && !self.is_forced() {
+            let has_proof = self.predecessor == Predecessor::AccountedFor;
+            let unlisted = if has_proof { Unlisted::Ended } else { Unlisted::MayRun };
+            self.wait.end_unopposed(census, unlisted).filter(|_| census.has_fresh_records())
+        } else {
+            self.is_unopposed(census, duty).then_some(census.now)
         };
         // Probation waits out the delay, unless the operator has ruled out a former cluster.
         let is_empty = duty.is_new && !duty.is_heir;
