@@ -53,9 +53,10 @@ impl Delay {
     }
 }
 
-/// The delay that every known node would wait out as an heir. Former releases report none.
+/// The delay that every node which may run would wait out as an heir. Former releases report none.
 pub(super) fn agreed<A: Ord>(census: &Census<'_, A>, duty: Duty) -> Duration {
-    let answers = census.contacts.values().filter_map(|contact| contact.answer);
+    let may_run = |address: &&A| !census.has_left(address) && !census.has_refused(address);
+    let answers = census.contacts.keys().filter(may_run).filter_map(|it| census.answer(it));
     let own = if duty.may_delay { census.own.healing.delay } else { Duration::ZERO };
     answers.map(|answer| answer.report.healing.delay).fold(own, Duration::min)
 }

@@ -32,7 +32,8 @@ impl Reader {
             (self.read(NAMESERVER), self.read(EXPECT), self.read(HEAL));
         let heal_delay = self.read(HEAL_DELAY);
         if !self.is_set(PEERS.key) {
-            let needs_peers = [PEER_LISTEN.key, PEER_ADVERTISE.key, NAMESERVER.key, EXPECT.key];
+            let needs_peers =
+                [PEER_LISTEN.key, PEER_ADVERTISE.key, NAMESERVER.key, EXPECT.key, HEAL_DELAY.key];
             for key in needs_peers.into_iter().chain((heal == Some(true)).then_some(HEAL.key)) {
                 if self.is_set(key) {
                     self.report_missing(SettingsProblem::NoPeers { setting: self.source(key) });

@@ -269,7 +269,8 @@ impl Healer {
         if duty.leads && is_on_probation && former.is_none() {
             events::info!(
                 "the hold of this new cluster begins when no former one can be granting, which \
-                 takes the records' time to live plus 11 s; `cold_start_hold = \"0s\"` skips both"
+                 takes the records' time to live plus 11 s, and longer while a listed address does \
+                 not answer; `cold_start_hold = \"0s\"` skips both"
             );
         }
         self.doubts.log(census, mandate.until().filter(|_| duty.leads));

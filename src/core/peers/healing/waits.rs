@@ -2,7 +2,7 @@
 //! and to one that grants in spite of it.
 
 use super::outage::named;
-use crate::engine::healing::{CONTACT_LASTS, Census};
+use crate::engine::healing::{Census, RECORDS_LAST};
 use crate::engine::time::Timestamp;
 use crate::events;
 
@@ -30,8 +30,8 @@ impl DoubtLog {
     pub(super) fn log(&mut self, census: &Census<'_, String>, until: Option<Timestamp>) {
         let left = until.map(|until| until.saturating_since(census.now));
         let is_doubted = census.in_doubt().next().is_some();
-        // Without the delay, a mandate never has more left than one renewal gives.
-        let range = CONTACT_LASTS..census.own.healing.delay / 2;
+        // Without the delay, a mandate always has less left than this.
+        let range = RECORDS_LAST..census.own.healing.delay / 2;
         let left = left.filter(|left| is_doubted && range.contains(left));
         if let Some(left) = left.filter(|_| !self.is_logged) {
             events::warn!(

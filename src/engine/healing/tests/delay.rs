@@ -32,7 +32,8 @@ fn a_mandate_outlasts_doubt_by_the_delay_unless_a_new_cluster_may_not_wait_for_i
         ("it is no longer listed", LEADER, &[(10, "omm"), (30, "Omsss")], Some(14)),
         ("most grant elsewhere", LEADER, &[(10, "omm"), (30, "omvvv")], Some(14)),
         ("a node has no delay", LEADER, &[(10, "omz"), (30, "omsss")], Some(13)),
-        ("refusals are proof then", LEADER, &[(10, "omz"), (90, "omrrr")], None),
+        ("that node has ended", LEADER, &[(5, "omz"), (5, "omr"), (50, "omSsss")], None),
+        ("refusals are proof then", LEADER, &[(10, "omz"), (90, "omzrrrr")], None),
         ("the level is not raised", former_level, &[(10, "omm"), (30, "omsss")], Some(13)),
     ];
     for (case, duty, history, ends_at) in cases {
