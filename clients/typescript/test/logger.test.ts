@@ -52,11 +52,14 @@ test("a failover, a lost cluster and its return are reported", async (t) => {
   t.after(() => Promise.all([turnstile.close(), shares.stop()]));
   const body = JSON.stringify({ rate: 100 });
   const headers = { "Content-Type": "application/json" };
-  await fetch(`http://${first.address}/v1/resources/resource/api`, {
-    method: "PUT",
-    headers,
-    body,
-  });
+  // A client that fails over early would wait for ever at a node without the resource.
+  for (const { address } of [first, second]) {
+    const url = `http://${address}/v1/resources/resource/api`;
+    await until(
+      "the resource",
+      async () => (await fetch(url, { method: "PUT", headers, body })).ok,
+    );
+  }
   await shares.resource("api").acquire();
   await turnstile.throttle(connection(1, 1), () => undefined);
   // A client may find a node while it starts.
