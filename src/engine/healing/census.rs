@@ -41,7 +41,8 @@ pub struct HealingStatus {
     pub doubts_former: bool,
     /// Whether no node of its cluster, or of a former one, has gone out of its sight.
     pub knows_all: bool,
-    /// Whether the node keeps the log of its former cluster, because it lacks that of the successor.
+    /// Whether the node keeps the log of its former cluster, because it lacks that of the
+    /// successor.
     pub keeps_log: bool,
     /// Whether its log ends with its process.
     pub is_in_memory: bool,

@@ -1,7 +1,8 @@
 //! How long a mandate outlasts doubt.
 //!
-//! Most doubt has an ordinary cause: stale records, pods that are starting, or an outage of DNS. So a
-//! cluster goes on for the delay, and a new cluster that can't rule this out waits that much longer.
+//! Most doubt has an ordinary cause: stale records, pods that are starting, or an outage of DNS. So
+//! a cluster goes on for the delay, and a new cluster that can't rule this out waits that much
+//! longer.
 //!
 //! Promises: a node uses no delay in the cases in which another cluster may skip that wait.
 

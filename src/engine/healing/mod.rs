@@ -12,8 +12,8 @@
 //! loses it when more than half of them may have belonged to another for the *delay*. That alone
 //! keeps two clusters from granting. [`Succession`] only has to make progress: the node with the
 //! longest ledger founds a new cluster with it, as the *heir*, and the others join as new nodes. If
-//! two nodes take themselves for the heir, at most one collects a majority, so they need no round of
-//! agreement.
+//! two nodes take themselves for the heir, at most one collects a majority, so they need no round
+//! of agreement.
 //!
 //! `docs/internals/healing.md` has the assumptions and the argument.
 //!
@@ -51,8 +51,8 @@ pub const RECORDS_LAST: Duration = Duration::from_secs(8);
 /// answers that are up to [`RECENT`] old.
 pub const MARGIN: Duration = RECENT.saturating_mul(2);
 
-/// The default of [`HealingStatus::delay`]. It outlasts stale records, the start of most pods, and a
-/// restart of the name servers.
+/// The default of [`HealingStatus::delay`]. It outlasts stale records, the start of most pods, and
+/// a restart of the name servers.
 pub const DEFAULT_DELAY: Duration = Duration::from_secs(120);
 
 /// A node of a new cluster that is silent for less than this does not interrupt its wait. It can't

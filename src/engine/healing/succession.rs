@@ -2,7 +2,8 @@
 //!
 //! Promises: a node leaves its log only for a cluster that grants, for an heir whose ledger is at
 //! least as long, for one that an operator has chosen, or after a [`HandOver`] that has broken off.
-//! In the first two cases, it keeps the log until the successor's is safe. Must not: be relied on for safety. That is the job of the mandate.
+//! In the first two cases, it keeps the log until the successor's is safe. Must not: be relied on
+//! for safety. That is the job of the mandate.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -172,8 +173,8 @@ impl Succession {
     }
 
     /// Whether no cluster grants, and the next one will be an heir. Its ledger time continues where
-    /// the log ends, so no lease is running out. `lacks_quorum` is whether half of the voters or more
-    /// do not answer.
+    /// the log ends, so no lease is running out. `lacks_quorum` is whether half of the voters or
+    /// more do not answer.
     ///
     /// Unlike a mandate, this trusts a refused connection. Proof would come after most leases.
     #[must_use]
@@ -329,7 +330,8 @@ impl Succession {
         (ready < needed).then_some(Obstacle::TooFew { ready, needed, listed })
     }
 
-    /// An address that has refused a connection needs no mention: the heir waits while it is listed.
+    /// An address that has refused a connection needs no mention: the heir waits while it is
+    /// listed.
     fn predecessor<A: Ord + Clone>(&self, census: &Census<'_, A>) -> Predecessor<A> {
         if !self.knows_all {
             return Predecessor::MayRun;

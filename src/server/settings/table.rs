@@ -158,9 +158,9 @@ settings! {
             default_text: "true if all peers are names",
             example: "false",
         }
-        /// Stale records, slow pods and an outage of DNS stop nothing if they pass within this time.
-        /// A new cluster waits as much longer, unless it has proof that the former one has ended.
-        /// Give all nodes the same. With `"0s"`, a refused connection counts as such proof.
+        /// Stale records, slow pods and an outage of DNS stop nothing if they pass within this
+        /// time. A new cluster waits as much longer, unless it has proof that the former one has
+        /// ended. Give all nodes the same. With `"0s"`, a refused connection counts as such proof.
         HEAL_DELAY: Duration = SPAN {
             name: "heal_delay",
             help: "Time for which a cluster that heals goes on while most listed addresses do not \

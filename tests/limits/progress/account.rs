@@ -160,7 +160,8 @@ impl Account {
     }
 
     /// Counts the `actual` cost of a request instead of the charged one, in the limits and in the
-    /// paces, while the charge counts in any limit. One from before a reset is not among the charges.
+    /// paces, while the charge counts in any limit. One from before a reset is not among the
+    /// charges.
     pub(super) fn correct(
         &mut self,
         request: usize,

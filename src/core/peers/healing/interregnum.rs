@@ -1,5 +1,5 @@
-//! The time between two clusters, in which no lease runs out. Healing takes longer than most leases,
-//! so a node then renews holds by itself.
+//! The time between two clusters, in which no lease runs out. Healing takes longer than most
+//! leases, so a node then renews holds by itself.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -165,8 +165,8 @@ fn awaited_mandate(census: &Census<'_, String>, until: Option<Timestamp>) -> Str
     }
     format!(
         "a new cluster waits until no other can be granting at the listed addresses that do not \
-         answer ({}){begins}; it needs more than half of the listed nodes, and starts sooner if the dead \
-         ones are removed from the records, or, {FORCE}",
+         answer ({}){begins}; it needs more than half of the listed nodes, and starts sooner if \
+         the dead ones are removed from the records, or, {FORCE}",
         named(in_doubt)
     )
 }

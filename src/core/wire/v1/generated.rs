@@ -6564,7 +6564,7 @@ pub struct Healing {
     /// True if no node of its cluster, or of a former one, has gone out of the node's sight.
     #[prost(bool, tag = "11")]
     pub knows_all: bool,
-    /// True if the node keeps the log of its former cluster, because it lacks that of the successor.
+    /// True if the node keeps the log of its former cluster, because it lacks the successor's.
     #[prost(bool, tag = "12")]
     pub keeps_log: bool,
     /// True if the node's log ends with its process.

@@ -52,7 +52,8 @@ pub(super) fn of(
         add(
             "coldStart",
             format!(
-                "The cluster is new. It holds each connection back for one window, and for at most {left} s more.{wait}"
+                "The cluster is new. It holds each connection back for one window, and for at most \
+                 {left} s more.{wait}"
             ),
             "Wait. If no cluster has used these limits before, start the nodes with cold_start_hold = 0.",
         );
