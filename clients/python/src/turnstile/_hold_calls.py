@@ -17,9 +17,10 @@ from functools import partial
 from google.protobuf.message import DecodeError
 
 from ._answer import fail
+from ._check import NANOS
 from ._grpc import PROTOCOL_ERROR
 from ._lease import LOST_AFTER, NOT_HELD, hold_lost
-from ._messages import UNIMPLEMENTED, is_not_found, to_seconds, upgrade_needed
+from ._messages import UNIMPLEMENTED, Grant, is_not_found, to_seconds, upgrade_needed
 from ._pending import NO_ANSWER, UnaryCall
 from .errors import InvalidInput, Refused, TurnstileError, Unavailable
 from .v1 import throttle_pb2 as v1
@@ -86,6 +87,14 @@ class HoldCalls:
         self.added_ends += 1
         gives_up_at = max(lease_ends_at, time.monotonic() + attempt)
         self._ready.append(_Errand(permit, attempt, gives_up_at, number=self.added_ends))
+
+    def end_unused(self, grant: Grant) -> None:
+        """Ends the hold of a grant that starts no call, if it has one. After a failover, its
+        request reaches an owner that does not know the grant.
+        """
+        if grant.lease_nanos:
+            ends_at = (grant.granted_at + grant.lease_nanos) / NANOS
+            self.end(grant.permit, grant.lease_nanos / NANOS, ends_at)
 
     def take_over(self, permit: bytes, taken: Future[Renewed]) -> None:
         """Renews a hold once. ``taken`` gets the lease or the error."""

@@ -29,7 +29,6 @@ from random import randrange
 
 from ._answer import Answer, fail
 from ._causes import CauseLookups
-from ._check import NANOS
 from ._faults import to_failure
 from ._grpc import NodeFailed
 from ._hold_calls import FLUSH_SECONDS, Renewed
@@ -84,6 +83,7 @@ class Session:
         self._causes = CauseLookups(self._protocol.call)
         self._nested = NestedLookups(self._protocol.call)
         self._protocol.on_refusal = self._nested.on_refusal
+        self._protocol.on_stale_grant = self._holds.calls.end_unused
         self._interrupts = InterruptWatch()
         self._timer_at = math.inf
         self._stalls = StallWatch(self.nodes, credentials, log)
@@ -146,11 +146,6 @@ class Session:
         """Requests a slot again, at its former position, because the grant came too late."""
         pending.answer = Answer()
         self._post(partial(self._protocol.reacquire, pending, slot), pending.answer.fail)
-        grant = slot.grant
-        if grant.lease_nanos:
-            # After a failover, the request reaches an owner that does not know this grant.
-            lease, since = grant.lease_nanos / NANOS, grant.granted_at / NANOS
-            self._post(partial(self._holds.calls.end, grant.permit, lease, since + lease))
 
     def explain(self, span: WaitSpan) -> None:
         """Gets the cause of a wait in the background, if it lasts."""

@@ -51,6 +51,8 @@ class SessionProtocol:
     def __init__(self, nodes: int) -> None:
         self.on_refusal: Callable[[PendingAcquire, v1.Blocker], None] = lambda *_: None
         """Called before a request learns that it gets no slot. It may set another error."""
+        self.on_stale_grant: Callable[[Grant], None] = lambda _: None
+        """Called when a request is sent again because its grant is too old."""
         self._nodes = nodes
         """The number of nodes."""
         self._pending: dict[str, PendingAcquire] = {}
@@ -176,6 +178,7 @@ class SessionProtocol:
         node take back the former grant.
         """
         self._held_ids.discard(slot.request_id)
+        self.on_stale_grant(slot.grant)
         if pending.request_id in self._pending:
             pending.fail(Superseded(_SUPERSEDED))
             return
@@ -507,6 +510,7 @@ class SessionProtocol:
             pending.delivery_nanos = grant.delivery_nanos
             self._add(pending)
             self._send_acquire(pending, with_age=True)
+            self.on_stale_grant(grant)
             return
         if not pending.answer.succeed(HeldSlot(self._session_number, pending.request_id, grant)):
             self._send_give_back(pending.request_id)
