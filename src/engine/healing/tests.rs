@@ -291,7 +291,7 @@ fn a_node_gives_its_cluster_up_only_for_a_better_one() {
 #[test]
 fn leases_stand_still_only_while_the_former_voters_cannot_grant() {
     for (history, since) in [
-        (&[(5, "ohm"), (30, "oRR")], Some(8)),
+        (&[(5, "ohm"), (30, "oRR")], Some(7)),
         // They may be cut off.
         (&[(5, "ohm"), (30, "oSS")], None),
         // They may restart with their disks.
