@@ -14,7 +14,10 @@ use crate::time::Timestamp;
 /// What a node must remember to know whether it may use the delay.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub(super) struct Delay {
-    started_at: Option<Timestamp>,
+    /// When its first lookup began.
+    first_asked_at: Option<Timestamp>,
+    /// Since when records that are newer than the node have not listed it.
+    unlisted_since: Option<Timestamp>,
     /// When the node last reported that it is leaving.
     leaving_at: Option<Timestamp>,
     /// Until when the mandates of other members have been seen to last.
@@ -25,16 +28,13 @@ impl Delay {
     /// By how much a renewal is extended now. `agreed` is the result of [`agreed`].
     pub(super) fn usable<A: Ord>(&mut self, census: &Census<'_, A>, agreed: Duration) -> Duration {
         let (now, own) = (census.now, census.own);
-        let started_at = *self.started_at.get_or_insert(now);
         if own.is_leaving {
             self.leaving_at = Some(now);
         }
         // An heir takes the announcement for proof.
         let has_left = self.leaving_at.is_some_and(|at| now < at + LEFT_LASTS + RECENT);
-        // An empty cluster waits only until unlisted nodes know that they are. Records that may be
-        // older than this node say nothing about it.
-        let is_unlisted = !census.lists_own()
-            && census.records.is_some_and(|it| it.asked_at >= started_at + census.ttl() + RECENT);
+        // An empty cluster waits only until unlisted nodes know that they are.
+        let is_unlisted = self.observe_listing(census);
         let is_rival = |other: Report| {
             let may_stay = !other.healing.is_on_probation || own.healing.is_on_probation;
             census.is_foreign(&other) && other.serves && may_stay
@@ -45,6 +45,17 @@ impl Delay {
         let lent_until = lent_until.map(|until| until.min(now + delay + CONTACT_LASTS));
         self.lent_until = lent_until.filter(|until| !delay.is_zero() && now < *until);
         delay
+    }
+
+    /// Returns whether the node knows that the records do not list it.
+    fn observe_listing<A: Ord>(&mut self, census: &Census<'_, A>) -> bool {
+        let Some(records) = census.records else { return false };
+        // The first answer may be older than the node, and a cache repeats it until it expires.
+        let first = *self.first_asked_at.get_or_insert(records.asked_at);
+        let is_missing = records.asked_at >= first + census.ttl() + RECENT && !census.lists_own();
+        self.unlisted_since = is_missing.then(|| self.unlisted_since.unwrap_or(census.now));
+        // A node recognises its address only by the answer to a ping.
+        self.unlisted_since.is_some_and(|since| census.now >= since + RECENT)
     }
 
     /// Until when the node may rely on the mandates of other members. One that becomes a replica

@@ -29,7 +29,8 @@ fn a_mandate_outlasts_doubt_by_the_delay_unless_a_new_cluster_may_not_wait_for_i
         ("most keep refusing", LEADER, &[(10, "omm"), (90, "omrrr")], Some(73)),
         ("DNS stays away", LEADER, &[(10, "omm"), (90, "!oms")], Some(77)),
         ("most are on probation", LEADER, &[(10, "om"), (50, "omppp"), (90, "omuuu")], None),
-        ("it is no longer listed", LEADER, &[(10, "omm"), (30, "Omsss")], Some(14)),
+        ("it is no longer listed", LEADER, &[(10, "omm"), (30, "Omsss")], Some(15)),
+        ("one answer lacks it", LEADER, &[(10, "omm"), (1, "Omsss"), (40, "oMsss")], None),
         ("most grant elsewhere", LEADER, &[(10, "omm"), (30, "omvvv")], Some(14)),
         ("a node has no delay", LEADER, &[(10, "omz"), (30, "omsss")], Some(13)),
         ("that node has ended", LEADER, &[(5, "omz"), (5, "omr"), (50, "omSsss")], None),
@@ -75,6 +76,12 @@ fn only_a_cluster_that_cannot_rule_out_its_predecessor_waits_out_the_delay() {
         let first = states.iter().find(|(_, state)| *state == (Held, false)).map(|it| it.0);
         assert_eq!(first, *grants_at, "{duty:?}, {predecessor:?}, {history:?}");
     }
+}
+
+#[test]
+fn a_cached_answer_after_an_outage_of_dns_says_nothing_about_a_new_node() {
+    let history: History<'_> = &[(20, "!OH"), (6, "Os"), (30, "!Os")];
+    assert_eq!(states(FOLLOWER, Unknown, history), [(0, (Held, false))]);
 }
 
 #[test]
