@@ -84,12 +84,12 @@ const CASES: [Case; 10] = [
     Case { name: "charge by a policy", repeat: |times| charge(&PATTERNS, times), most: 9_350 },
     Case { name: "encode a charge", repeat: encode, most: 6_600 },
     Case { name: "decode a charge", repeat: decode, most: 9_150 },
-    Case { name: "one of 100 scopes", repeat: |times| take_turns(100, times), most: 63_600 },
-    Case { name: "one of 1,000 scopes", repeat: |times| take_turns(1_000, times), most: 74_500 },
+    Case { name: "one of 100 scopes", repeat: |times| take_turns(100, times), most: 59_400 },
+    Case { name: "one of 1,000 scopes", repeat: |times| take_turns(1_000, times), most: 68_200 },
     Case {
         name: "one of 100,000 scopes",
         repeat: |times| take_turns(100_000, times),
-        most: 81_800,
+        most: 71_300,
     },
 ];
 
