@@ -7,7 +7,7 @@ SHELL := /bin/bash
 export PATH := $(HOME)/.cargo/bin:$(PATH)
 
 # One feature set for all tests, so that nothing is built twice.
-CARGO_FLAGS := --locked --workspace --features cli,local-async,tower,reqwest-middleware,openapi
+CARGO_FLAGS := --locked --workspace --features cli,kubernetes,local-async,tower,reqwest-middleware,openapi
 DEMO_FLAGS ?=
 
 MAIN_TARGETS := cluster status logs kill restart stop demo test test-clients quick verify fix generate dist help-all

@@ -60,11 +60,13 @@ pub enum Fault {
     FreedPlaceIgnored,
     /// The places of unused slots stay taken if their connection has moved.
     PlaceStrandedOnMove,
+    /// A new cluster writes itself into the Lease without compare-and-swap.
+    LeaseTakenBlindly,
 }
 
 impl Fault {
     /// All faults.
-    pub const ALL: [Self; 26] = [
+    pub const ALL: [Self; 27] = [
         Self::GrantBeforeCommit,
         Self::IncarnationIgnored,
         Self::FailedOwnerRefunded,
@@ -91,6 +93,7 @@ impl Fault {
         Self::HolderNeverExpected,
         Self::FreedPlaceIgnored,
         Self::PlaceStrandedOnMove,
+        Self::LeaseTakenBlindly,
     ];
 
     /// Whether this fault is planted.

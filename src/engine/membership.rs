@@ -5,7 +5,8 @@
 //! and store no log.
 //!
 //! `leader` is what the leader does about it, `rights` what a node may do itself, `newcomer` when a
-//! new one is ready, `departure` how one leaves, and `following` how an observer chooses a replica.
+//! new one is ready, `departure` how one leaves, `following` how an observer chooses a replica, and
+//! `spread` where the voters should be.
 //!
 //! Promises: one change at a time; after each change a majority of the voters is present; the same
 //! observations give the same change. Must not: apply changes, or observe nodes itself.
@@ -15,6 +16,7 @@ mod following;
 mod leader;
 mod newcomer;
 mod rights;
+mod spread;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -27,6 +29,7 @@ pub use self::rights::{
     Leader, NodeRights, PING_INTERVAL_OBSERVER, PING_INTERVAL_REPLICA, PING_INTERVAL_SEARCHING,
     ping_interval,
 };
+pub use self::spread::Site;
 
 use crate::grant::NodeId;
 
@@ -85,6 +88,8 @@ pub struct NodeObservation {
     pub is_caught_up: bool,
     /// Whether it has stored the entry with the current replicas. Only meaningful for a replica.
     pub has_newest_replicas: bool,
+    /// Where it runs.
+    pub site: Site,
 }
 
 /// One change of the replicas.
@@ -96,6 +101,8 @@ pub enum MembershipChange {
     RemoveLearner(NodeId),
     /// Replaces the set of voters. New voters were learners; removed voters become observers.
     SetVoters(BTreeSet<NodeId>),
+    /// The same, but the removed voter stays a learner, and keeps its connections.
+    MoveVote(BTreeSet<NodeId>),
 }
 
 impl Replicas {
@@ -132,6 +139,7 @@ pub fn plan(
         .or_else(|| planner.add_voters())
         .or_else(|| planner.remove_learner())
         .or_else(|| planner.add_learner())
+        .or_else(|| planner.spread_voters())
 }
 
 struct Planner<'a> {
@@ -198,11 +206,11 @@ impl Planner<'_> {
         };
         let gone = others().find(|voter| self.is_silent(*voter, REPLACED_AFTER));
         let leaving = others().find(|voter| self.is_leaving(*voter));
-        let learner = self.ready_learners().next()?;
         gone.into_iter().chain(leaving).find_map(|voter| {
             let stays = |node: &NodeId| *node != voter || voter == self.own;
-            let rest: BTreeSet<_> =
-                self.replicas.voters.iter().copied().filter(stays).chain([learner]).collect();
+            let mut rest: BTreeSet<_> =
+                self.replicas.voters.iter().copied().filter(stays).collect();
+            rest.insert(self.farthest(self.ready_learners(), &rest)?);
             let there = rest.iter().filter(|node| self.is_present(**node)).count();
             (there > rest.len() / 2).then_some(MembershipChange::SetVoters(rest))
         })
@@ -227,12 +235,13 @@ impl Planner<'_> {
 
     /// Adds all missing voters at once. Two voters would be worse than one: neither may fail.
     fn add_voters(&self) -> Option<MembershipChange> {
-        let missing =
-            VOTERS.checked_sub(self.replicas.voters.len()).filter(|missing| *missing > 0)?;
-        let ready: BTreeSet<NodeId> = self.ready_learners().take(missing).collect();
-        (ready.len() == missing).then(|| {
-            MembershipChange::SetVoters(self.replicas.voters.union(&ready).copied().collect())
-        })
+        let mut voters = self.replicas.voters.clone();
+        while voters.len() < VOTERS {
+            let ready = self.ready_learners().filter(|learner| !voters.contains(learner));
+            let next = self.farthest(ready, &voters)?;
+            voters.insert(next);
+        }
+        (voters != self.replicas.voters).then_some(MembershipChange::SetVoters(voters))
     }
 
     /// Removes a learner that leaves, is gone for good, or exceeds [`REPLICAS`] because another
@@ -243,20 +252,24 @@ impl Planner<'_> {
         let useless = learners()
             .find(|learner| self.is_leaving(*learner) || self.is_silent(*learner, FORGOTTEN_AFTER));
         let too_many = || {
-            learners()
-                .rev()
-                .find(|learner| self.is_staying(*learner))
+            let staying_learners = learners().rev().filter(|learner| self.is_staying(*learner));
+            // One may have been added for its site.
+            staying_learners
+                .min_by_key(|learner| self.better_voters_with(*learner).is_some())
                 .filter(|_| staying > REPLICAS)
         };
         useless.or_else(too_many).map(MembershipChange::RemoveLearner)
     }
 
     fn add_learner(&self) -> Option<MembershipChange> {
-        let staying = self.replicas.all().filter(|node| self.is_staying(*node)).count();
-        let mut observers =
+        let staying: BTreeSet<_> = self.replicas.all().filter(|it| self.is_staying(*it)).collect();
+        if staying.len() >= REPLICAS {
+            return None;
+        }
+        let observers =
             self.seen.keys().copied().filter(|node| self.replicas.role(*node) == Role::Observer);
-        let fit = observers.find(|node| *node != self.own && self.is_eligible(*node));
-        fit.filter(|_| staying < REPLICAS).map(MembershipChange::AddLearner)
+        let fit = observers.filter(|node| *node != self.own && self.is_eligible(*node));
+        self.farthest(fit, &staying).map(MembershipChange::AddLearner)
     }
 }
 

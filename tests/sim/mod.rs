@@ -156,7 +156,9 @@ fn every_planted_fault_is_found() {
     let plant = |fault: Fault| {
         fault.plant();
         match fault {
-            Fault::OldGenerationGrants => healing::finds_fault(&format!("{fault:?}")),
+            Fault::OldGenerationGrants | Fault::LeaseTakenBlindly => {
+                healing::finds_fault(&format!("{fault:?}"))
+            }
             _ => find_fault(&format!("{fault:?}"), QuorumRule::Joint).is_some(),
         }
     };

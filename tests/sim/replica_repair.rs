@@ -67,6 +67,7 @@ impl World {
             MembershipChange::RemoveLearner(node) => {
                 configuration.without_learner(self.index_of(node))
             }
+            MembershipChange::MoveVote(_) => unreachable!("no site is known"),
             MembershipChange::SetVoters(voters) => configuration.completed().unwrap_or_else(|| {
                 configuration.joint_with(voters.into_iter().map(|id| self.index_of(id)).collect())
             }),
@@ -81,6 +82,7 @@ impl World {
             is_leaving: node.status.is_leaving,
             is_caught_up: true,
             has_newest_replicas: true,
+            site: Default::default(),
         };
         let others = node.observed.iter().map(|(&other, observation)| {
             let seen = NodeObservation {
@@ -88,6 +90,7 @@ impl World {
                 is_leaving: observation.status.is_leaving,
                 is_caught_up: is_caught_up(node.log.lag_of(other)),
                 has_newest_replicas: node.log.has_newest_configuration(other),
+                site: Default::default(),
             };
             (self.nodes[other].id, seen)
         });

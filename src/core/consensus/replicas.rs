@@ -123,10 +123,10 @@ impl Consensus {
                         )
                         .await
                 }
-                MembershipChange::SetVoters(voters) => {
-                    self.raft
-                        .change_membership(ChangeMembers::ReplaceAllVoters(ids(voters)), false)
-                        .await
+                MembershipChange::SetVoters(voters) | MembershipChange::MoveVote(voters) => {
+                    let keeps_learner = matches!(change, MembershipChange::MoveVote(_));
+                    let replaced = ChangeMembers::ReplaceAllVoters(ids(voters));
+                    self.raft.change_membership(replaced, keeps_learner).await
                 }
             }
         };

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::{MARGIN, MAX_TTL, MandateState, RECENT, RECORDS_LAST, STALL};
+use super::{MARGIN, MAX_TTL, MandateState, RECENT, RECORDS_LAST, Roster, STALL};
 use crate::grant::{ClusterId, Incarnation, NodeId};
 use crate::time::Timestamp;
 
@@ -107,6 +107,8 @@ pub struct Records<A> {
     pub asked_at: Timestamp,
     /// The longest time to live that any lookup has returned. A cache may be this far behind.
     pub ttl: Duration,
+    /// `None` unless the records come from Kubernetes.
+    pub roster: Option<Roster<A>>,
 }
 
 /// What one node knows at one moment. `A` is an address.
@@ -174,7 +176,8 @@ impl<'a, A: Ord> Census<'a, A> {
     /// The report of the node that is at an address now.
     pub(super) fn report(&self, address: &A) -> Option<Report> {
         let answer = self.answer(address).filter(|answer| self.is_recent(answer.asked_at))?;
-        (self.refused_at(address) < Some(answer.asked_at)).then_some(answer.report)
+        let is_there = self.refused_at(address) < Some(answer.asked_at) && !self.has_ended(address);
+        is_there.then_some(answer.report)
     }
 
     /// The last report at an address, however old, if it came from a node of this cluster.
@@ -214,10 +217,11 @@ impl<'a, A: Ord> Census<'a, A> {
         self.refused_at(address).is_some_and(|at| self.is_recent(at)) && self.has_refused(address)
     }
 
-    /// Whether an address has refused a connection since its last answer. Once it is not listed,
-    /// that is proof that its node has ended.
+    /// Whether an address has refused a connection since its last answer, or its pod has ended.
+    /// Once it is not listed, that is proof that its node has ended.
     pub(super) fn has_refused(&self, address: &A) -> bool {
         self.refused_at(address) > self.answer(address).map(|answer| answer.asked_at)
+            || self.has_ended(address)
     }
 
     /// Whether a node may run unseen at an address, even if it is not listed.
@@ -254,7 +258,7 @@ impl<'a, A: Ord> Census<'a, A> {
 
     /// The last moment at which no node of another cluster was at an address.
     pub(super) fn cleared_at(&self, address: &A) -> Option<Timestamp> {
-        if self.has_left(address) {
+        if self.has_left(address) || self.has_ended(address) {
             return Some(self.now);
         }
         let refused_at = self.refused_at(address).filter(|_| self.own.healing.delay.is_zero());

@@ -13,16 +13,16 @@
 //!
 //! An empty cluster gets its mandate without a wait, so that its nodes can start. It is then on
 //! *probation*: its ledger time stands still, and so its hold does not end, until it has waited
-//! like an heir.
+//! like an heir. In Kubernetes, either wait ends with taking the Lease: see `tenure`.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::delay::{self, Delay};
 use super::lapse::Lapse;
 use super::renewal::Renewal;
+use super::tenure::{self, Taking, Tenure, Title};
 use super::wait::{Unlisted, Wait};
-use super::{CONTACT_LASTS, Census, GATHERING_FOR, HealingStatus, Report};
+use super::{CONTACT_LASTS, Census, GATHERING_FOR, HealingStatus, Predecessor, Report};
 use crate::fault::Fault;
 use crate::time::Timestamp;
 
@@ -57,28 +57,8 @@ pub struct Duty {
     pub is_untried: bool,
     /// Whether its ledger has a level at which all nodes wait out the delay.
     pub may_delay: bool,
-}
-
-/// What a node knew about its former cluster when it left it.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
-pub enum Predecessor<A> {
-    /// It has had none, or has followed a successor. An heir must then assume the worst.
-    #[default]
-    Unknown,
-    /// Some of its nodes may be running unseen.
-    MayRun,
-    /// Each of its nodes has ended, or has left it.
-    AccountedFor,
-    /// The same, apart from the nodes at these addresses. They may go on until they have left it.
-    Remains(BTreeSet<A>),
-    /// An operator has declared its missing nodes dead. They were at these addresses.
-    DeclaredDead(BTreeSet<A>),
-}
-
-impl<A: Ord> Predecessor<A> {
-    pub(super) fn declares_dead(&self, address: &A) -> bool {
-        matches!(self, Self::DeclaredDead(dead) if dead.contains(address))
-    }
+    /// Whether its peers come from Kubernetes, so that its cluster must take the Lease.
+    pub needs_lease: bool,
 }
 
 /// The mandate of one node. `A` is an address.
@@ -98,6 +78,7 @@ pub struct Mandate<A> {
     /// `None` unless the node leads and awaits its mandate.
     claim: Option<Claim>,
     is_on_probation: bool,
+    tenure: Tenure,
 }
 
 /// A leader's attempt to acquire a mandate.
@@ -122,6 +103,7 @@ impl<A: Ord + Clone> Mandate<A> {
             wait: Wait::new(),
             claim: None,
             is_on_probation: true,
+            tenure: Tenure::default(),
         }
     }
 
@@ -149,8 +131,7 @@ impl<A: Ord + Clone> Mandate<A> {
             mandate: self.state_at(now),
             mandate_left: self.until().unwrap_or(now).saturating_since(now),
             is_on_probation: status.heals && self.is_on_probation,
-            doubts_former: self.is_on_probation
-                && matches!(self.predecessor, Predecessor::MayRun | Predecessor::Remains(_)),
+            doubts_former: self.is_on_probation && self.predecessor.may_grant(),
             ..status
         }
     }
@@ -173,10 +154,20 @@ impl<A: Ord + Clone> Mandate<A> {
         self.claim.as_ref().is_some_and(|claim| claim.gathers)
     }
 
+    /// Whether the node must write its cluster into the Lease, as of the last update.
+    #[must_use]
+    pub const fn takes_lease(&self) -> Option<Taking> {
+        self.tenure.taking()
+    }
+
     /// Renews, ends or acquires the mandate. Call it several times within [`CONTACT_LASTS`].
     pub fn update(&mut self, census: &Census<'_, A>, duty: Duty) {
         self.was_listed = self.was_listed || census.lists_own();
-        self.observe_predecessor(census);
+        self.predecessor.observe(census);
+        if self.tenure.observe(census) {
+            // That cluster may have begun without a wait.
+            self.wait = Wait::new();
+        }
         let agreed = delay::agreed(census, duty);
         let delay = self.delay.usable(census, agreed);
         if !duty.is_replica {
@@ -193,9 +184,24 @@ impl<A: Ord + Clone> Mandate<A> {
         }
         let renewal = self.renewal(&census.with_delay(agreed), duty, delay);
         self.update_state(census, duty, (renewal, delay));
-        let has_waited = self.state == MandateState::Held
-            && self.probation_ends_at(census).is_some_and(|at| at <= census.now);
-        self.is_on_probation &= duty.is_untried && !has_waited && !self.is_forced();
+        let is_held = self.state == MandateState::Held;
+        let has_waited =
+            is_held && self.probation_ends_at(census).is_some_and(|at| at <= census.now);
+        let is_proven =
+            if duty.needs_lease { is_held && tenure::is_named(census) } else { has_waited };
+        self.is_on_probation &= duty.is_untried && !is_proven && !self.is_forced();
+        let title = if !is_held {
+            None
+        } else if self.is_forced() && duty.is_new {
+            Some(Title::Waited)
+        } else if !self.is_on_probation {
+            Some(Title::Grants)
+        } else if duty.leads && tenure::is_alone(census, &self.predecessor) {
+            Some(Title::Alone)
+        } else {
+            (duty.leads && has_waited).then_some(Title::Waited)
+        };
+        title.into_iter().for_each(|title| self.tenure.claim(census, title));
     }
 
     /// When the cluster may begin to grant, if its nodes and the records stay as they are. `None`
@@ -217,6 +223,10 @@ impl<A: Ord + Clone> Mandate<A> {
         (renewal, delay): (Option<Timestamp>, Duration),
     ) {
         let now = census.now;
+        if self.tenure.is_ousted() {
+            (self.state, self.claim) = (MandateState::Lapsed, None);
+            return;
+        }
         if !Fault::OldGenerationGrants.is_planted() {
             self.until = self.until.map(|until| until.min(now + CONTACT_LASTS + delay));
         }
@@ -224,7 +234,7 @@ impl<A: Ord + Clone> Mandate<A> {
             self.until = self.until.max(renewal);
             return;
         }
-        self.state = self.state_without_mandate(census);
+        self.state = self.state_without_mandate(census, duty);
         let members = || census.others().filter(|report| census.is_member(report));
         let is_handed_on = members().any(|report| report.healing.mandate == MandateState::Held);
         let may_claim = duty.leads
@@ -241,31 +251,33 @@ impl<A: Ord + Clone> Mandate<A> {
                 || (is_resuming && !census.listed_reports().any(|it| census.is_foreign(&it)));
             self.claim = Some(Claim { began_at, gathers });
         }
-        let is_acquired = may_claim && self.claim_ends_at(census, duty).is_some_and(|at| at <= now);
+        let is_acquired = may_claim && renewal.is_some() && self.acquires(census, duty);
         if renewal.is_some() && (is_handed_on || is_acquired) {
             (self.state, self.until, self.claim) = (MandateState::Held, renewal, None);
             self.lapse = None;
         }
     }
 
-    fn observe_predecessor(&mut self, census: &Census<'_, A>) {
-        let lives = |other: Report| census.is_foreign(&other) && other.serves;
-        match &mut self.predecessor {
-            Predecessor::DeclaredDead(dead) => {
-                dead.retain(|address| census.report(address).is_none());
-            }
-            // Its connections were refused by a firewall.
-            Predecessor::Remains(_) | Predecessor::AccountedFor if census.others().any(lives) => {
-                self.predecessor = Predecessor::MayRun;
-            }
-            Predecessor::Remains(rest) => {
-                rest.retain(|address| census.is_in_doubt(address));
-                if rest.is_empty() {
-                    self.predecessor = Predecessor::AccountedFor;
-                }
-            }
-            Predecessor::Unknown | Predecessor::MayRun | Predecessor::AccountedFor => {}
+    /// Whether the leader gets its mandate now. If only the Lease is missing, it asks for that.
+    fn acquires(&mut self, census: &Census<'_, A>, duty: Duty) -> bool {
+        let has_waited = self.claim_ends_at(census, duty).is_some_and(|at| at <= census.now);
+        // An operator's choice must not depend on the API.
+        if !duty.needs_lease || self.is_forced() {
+            return has_waited;
         }
+        if tenure::is_named(census) {
+            // A new cluster has taken it at the end of its wait.
+            return has_waited || duty.is_new;
+        }
+        if self.is_on_probation && duty.is_untried {
+            return has_waited;
+        }
+        if has_waited {
+            let is_empty = duty.is_new && !duty.is_heir;
+            let is_alone = is_empty && tenure::is_alone(census, &self.predecessor);
+            self.tenure.claim(census, if is_alone { Title::Alone } else { Title::Waited });
+        }
+        false
     }
 
     /// Whether a node of another cluster may have charges or settings that this cluster would lose.
@@ -307,7 +319,11 @@ impl<A: Ord + Clone> Mandate<A> {
         matches!(self.predecessor, Predecessor::DeclaredDead(_))
     }
 
-    fn state_without_mandate(&mut self, census: &Census<'_, A>) -> MandateState {
+    fn state_without_mandate(&mut self, census: &Census<'_, A>, duty: Duty) -> MandateState {
+        // Unlike a lapse, the Lease outlives a restart.
+        if duty.leads && !duty.is_new && !duty.is_untried && tenure::names_another(census) {
+            return MandateState::Lapsed;
+        }
         if self.until.is_none() {
             return MandateState::Awaited;
         }
@@ -319,7 +335,8 @@ impl<A: Ord + Clone> Mandate<A> {
     /// Whether no listed address stands against a mandate.
     fn is_unopposed(&self, census: &Census<'_, A>, duty: Duty) -> bool {
         if duty.is_heir && !self.is_forced() {
-            return census.has_fresh_records() && census.in_doubt().next().is_none();
+            let is_clear = census.has_fresh_records() && census.in_doubt().next().is_none();
+            return is_clear || self.predecessor.is_over(census);
         }
         // Records that list no node of this cluster may be too old to list another one.
         let is_known =
@@ -336,8 +353,10 @@ impl<A: Ord + Clone> Mandate<A> {
 
     /// When the mandate of any other cluster has ended, or will have.
     fn claim_ends_at(&self, census: &Census<'_, A>, duty: Duty) -> Option<Timestamp> {
-        let unopposed = if duty.is_heir && !self.is_forced() {
-            let has_proof = self.predecessor == Predecessor::AccountedFor;
+        let unopposed = if duty.is_heir && self.predecessor.is_over(census) {
+            Some(census.now)
+        } else if duty.is_heir && !self.is_forced() {
+            let has_proof = self.predecessor.is_accounted_for();
             let unlisted = if has_proof { Unlisted::Ended } else { Unlisted::MayRun };
             self.wait.end_unopposed(census, unlisted).filter(|_| census.has_fresh_records())
         } else {

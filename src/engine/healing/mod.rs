@@ -1,6 +1,7 @@
 //! Healing: a cluster that has lost its majority is continued by a new one, and never beside it.
 //!
 //! If peers are given by name, the DNS records say which nodes exist. They are the authority.
+//! Kubernetes supplies the same records, and a [`Roster`] that shortens the waits.
 //!
 //! ```text
 //!   records, pings ──► Census ──┬─► Mandate      may this node's cluster grant?
@@ -25,8 +26,11 @@ mod delay;
 mod hand_over;
 mod lapse;
 mod mandate;
+mod predecessor;
 mod renewal;
+mod roster;
 mod succession;
+mod tenure;
 #[cfg(test)]
 mod tests;
 mod wait;
@@ -34,8 +38,11 @@ mod wait;
 use std::time::Duration;
 
 pub use self::census::{Answer, Census, Contact, HealingStatus, LogPosition, Records, Report};
-pub use self::mandate::{Duty, Mandate, MandateState, Predecessor};
+pub use self::mandate::{Duty, Mandate, MandateState};
+pub use self::predecessor::Predecessor;
+pub use self::roster::{Lease, Roster};
 pub use self::succession::{Obstacle, Origin, Step, Succession};
+pub use self::tenure::Taking;
 
 /// How long an answer describes the node that gave it. A node is pinged at least twice a second.
 pub const RECENT: Duration = Duration::from_millis(1500);

@@ -109,6 +109,9 @@ pub struct Succession {
     /// Whether the node has reached all nodes of its cluster ever since that last granted.
     /// Otherwise the cluster may have taken in nodes that this one has never heard of.
     knows_all: bool,
+    /// Whether Kubernetes has listed every silent pod ever since the cluster last granted. All its
+    /// nodes are then listed, or have ended.
+    has_watched: bool,
     is_lost: bool,
     /// While the node keeps the log of its former cluster: when it last saw a successor.
     successor_seen_at: Option<Timestamp>,
@@ -134,6 +137,7 @@ impl Succession {
                 origin,
                 Origin::Following { knows_all: true } | Origin::Heir { knows_all: true }
             ),
+            has_watched: false,
             successor_seen_at: matches!(origin, Origin::Following { .. }).then_some(now),
             is_lost: false,
             hand_over: (origin == Origin::New).then(HandOver::default),
@@ -157,8 +161,12 @@ impl Succession {
     /// listed addresses.
     #[must_use]
     pub fn origin_after<A: Ord + Clone>(&self, step: &Step<A>, census: &Census<'_, A>) -> Origin {
-        let knows_all = matches!(self.predecessor(census), Predecessor::Remains(rest)
-            if rest.iter().all(|address| census.is_listed(address)));
+        let knows_all = self.knows_all
+            && matches!(
+                self.predecessor(census),
+                Predecessor::Remains(rest) | Predecessor::Witnessed { rest, .. }
+                    if rest.iter().all(|address| census.is_listed(address))
+            );
         match step {
             Step::Follow => Origin::Following { knows_all },
             Step::Inherit(_) => Origin::Heir { knows_all },
@@ -266,6 +274,12 @@ impl Succession {
         self.knows_all = (self.knows_all || members().any(vouches))
             && !was_paused
             && !census.contacts.keys().any(is_missing);
+        let has_vanished = |address: &A| census.is_silent(address) && !census.is_listed(address);
+        self.has_watched = census.roster().is_some()
+            && (self.has_watched || members().any(|it| it.serves))
+            && census.has_fresh_records()
+            && !was_paused
+            && !census.contacts.keys().any(has_vanished);
         self.stepped_at = now;
         if self.keeps_log() && (was_paused || census.others().any(|it| is_working(&it))) {
             self.successor_seen_at = Some(now);
@@ -326,21 +340,39 @@ impl Succession {
             return Some(Obstacle::InProgress);
         }
         let (ready, listed) = (ready_nodes(census), census.listed().count());
-        let needed = listed / 2 + 1;
+        // Pods that are starting have no say, but a mandate needs half of all.
+        let starting = census.listed().filter(|address| census.is_starting(address)).count();
+        let needed = ((listed - starting) / 2 + 1).max(listed.div_ceil(2));
         (ready < needed).then_some(Obstacle::TooFew { ready, needed, listed })
     }
 
     /// An address that has refused a connection needs no mention: the heir waits while it is
     /// listed.
     fn predecessor<A: Ord + Clone>(&self, census: &Census<'_, A>) -> Predecessor<A> {
-        if !self.knows_all {
-            return Predecessor::MayRun;
-        }
         let remains = |address: &&A| {
             let is_bound = census.report(address).is_some_and(|it| it.cluster.is_some());
             !census.is_own(address) && (is_bound || census.is_silent(address))
         };
-        Predecessor::Remains(known(census).filter(remains).cloned().collect())
+        let rest = known(census).filter(remains).cloned().collect();
+        let has_only_announced = |address: &A| {
+            census.has_left(address)
+                && !census.has_refused(address)
+                && census.report(address).is_none()
+        };
+        let is_witnessed = census.roster().is_some()
+            && (self.knows_all || self.has_watched)
+            && !census.contacts.keys().any(has_only_announced);
+        match census.own.cluster {
+            Some(cluster) if is_witnessed => {
+                let was_bound = |address: &&A| {
+                    census.answer(address).is_some_and(|last| last.report.cluster.is_some())
+                };
+                let bound = census.contacts.keys().filter(was_bound).cloned().collect();
+                Predecessor::Witnessed { cluster, rest, bound }
+            }
+            _ if self.knows_all => Predecessor::Remains(rest),
+            _ => Predecessor::MayRun,
+        }
     }
 }
 

@@ -38,6 +38,7 @@ const FOLLOWER: Duty = Duty {
     is_heir: false,
     is_untried: false,
     may_delay: true,
+    needs_lease: false,
 };
 const LEADER: Duty = Duty { leads: true, ..FOLLOWER };
 const FOUNDER: Duty = Duty { is_new: true, ..LEADER };
@@ -104,7 +105,8 @@ fn changes_with<T: PartialEq>(
         if !phase.starts_with('!') {
             let addresses = letters.clone().filter(|(_, it)| it.is_lowercase()).map(|it| it.0);
             let ttl = Duration::from_secs(ttl);
-            records = Some(Records { addresses: addresses.collect(), asked_at: now, ttl });
+            records =
+                Some(Records { addresses: addresses.collect(), asked_at: now, ttl, roster: None });
         }
         for (address, letter) in letters.filter(|(_, letter)| *letter != '.') {
             let contact = contacts.entry(address).or_default();

@@ -179,6 +179,34 @@ impl StateEntry {
         )
     }
 
+    /// The entry as it would have been exported this much later. `None` if nothing is left of it.
+    #[must_use]
+    pub fn after(self, span: Duration) -> Option<Self> {
+        match self {
+            Self::Charges(key, limits) => {
+                let limits: Vec<_> = limits.into_iter().map(|it| it.after(span)).collect();
+                limits.iter().any(|it| !it.counted.is_empty()).then_some(Self::Charges(key, limits))
+            }
+            Self::Setting { setting: Setting::Pause(key, Some(left)), is_declared, has_key } => {
+                let left = left.checked_sub(span).filter(|left| !left.is_zero())?;
+                Some(Self::Setting {
+                    setting: Setting::Pause(key, Some(left)),
+                    is_declared,
+                    has_key,
+                })
+            }
+            Self::Setting { .. } => Some(self),
+        }
+    }
+
+    /// For how long the last of its charges counts. `None` for a setting.
+    #[must_use]
+    pub fn counts_for(&self) -> Option<Duration> {
+        let Self::Charges(_, limits) = self else { return None };
+        let all = limits.iter().flat_map(|limit| &limit.counted);
+        Some(all.map(|units| units.remaining).max().unwrap_or_default())
+    }
+
     /// Whether the entry is about scopes instead of connections.
     #[must_use]
     pub fn has_scope(&self) -> bool {

@@ -222,6 +222,15 @@ impl LimitCharges {
         (!self.counted.is_empty() && !has_lapsed).then_some(self)
     }
 
+    /// The charges as they would have been exported this much later.
+    #[must_use]
+    pub fn after(mut self, span: Duration) -> Self {
+        self.counted.iter_mut().for_each(|it| it.remaining = it.remaining.saturating_sub(span));
+        self.counted.retain(|units| !units.remaining.is_zero());
+        self.standing.iter_mut().for_each(|it| it.lapses_in = it.lapses_in.saturating_sub(span));
+        self
+    }
+
     fn has_lapsed(&self) -> bool {
         self.standing.is_some_and(|standing| standing.lapses_in.is_zero())
     }

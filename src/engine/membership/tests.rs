@@ -20,6 +20,7 @@ fn planned(
                 is_leaving: leaving.contains(&node),
                 is_caught_up: true,
                 has_newest_replicas: true,
+                site: Site::default(),
             },
         )
     });
@@ -136,6 +137,7 @@ fn a_learner_that_has_not_caught_up_does_not_become_a_voter() {
         is_leaving: false,
         is_caught_up,
         has_newest_replicas: true,
+        site: Site::default(),
     };
     let replicas = Replicas { voters: nodes(&[1, 2]), learners: nodes(&[3]) };
     let planned = |caught_up| {
@@ -157,6 +159,7 @@ fn the_quorum_shrinks_only_to_voters_that_have_confirmed_the_last_change() {
             is_leaving,
             is_caught_up: true,
             has_newest_replicas,
+            site: Site::default(),
         };
         let seen = BTreeMap::from([(NodeId::new(2), seen(true)), (NodeId::new(3), seen(false))]);
         plan(NodeId::new(1), &replicas, &seen)

@@ -56,7 +56,12 @@ impl Run {
         match (listed, &mut self.records) {
             (Some(listed), records) => {
                 let addresses = listed.iter().collect();
-                *records = Some(Records { addresses, asked_at, ttl: Duration::from_secs(ttl) });
+                *records = Some(Records {
+                    addresses,
+                    asked_at,
+                    ttl: Duration::from_secs(ttl),
+                    roster: None,
+                });
             }
             (None, Some(last)) if model.variant == Variant::FailedLookupRenews => {
                 last.asked_at = asked_at;
@@ -123,6 +128,7 @@ impl Fleet {
                 && members.all(|other| self.answers(node, other)),
             is_new,
             may_delay: true,
+            needs_lease: false,
             is_heir: is_new && cluster.is_inherited && variant != Variant::HeirDoesNotWait,
             is_untried: self.is_untried(cluster) && variant != Variant::NoProbation,
         }

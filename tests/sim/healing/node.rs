@@ -241,7 +241,8 @@ impl Fleet {
         let Some((listed, ttl)) = self.names.look_up(now, pod.machine) else { return };
         let ttl = node.records.as_ref().map_or(ttl, |former| former.ttl.max(ttl));
         let asked_at = node.clock.at(now);
-        node.records = Some(Records { addresses: listed.iter().collect(), asked_at, ttl });
+        node.records =
+            Some(Records { addresses: listed.iter().collect(), asked_at, ttl, roster: None });
         node.looks_up_at = now + LOOKUP_INTERVAL;
     }
 

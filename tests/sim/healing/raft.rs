@@ -133,6 +133,7 @@ impl Fleet {
             is_new: is_current && cluster.is_new(),
             is_heir: is_current && cluster.ledger.is_just_inherited(),
             may_delay: true,
+            needs_lease: false,
             // The first cluster has no hold.
             is_untried: index > 0 && LeaderClock::has_not_begun(node.applied.0),
         }
@@ -264,6 +265,7 @@ impl Fleet {
                 is_leaving,
                 is_caught_up,
                 has_newest_replicas: has_log,
+                site: Default::default(),
             };
             (report.incarnation.node, seen)
         };
@@ -276,6 +278,7 @@ impl Fleet {
         match change {
             MembershipChange::AddLearner(node) => drop(replicas.learners.insert(node)),
             MembershipChange::RemoveLearner(node) => drop(replicas.learners.remove(&node)),
+            MembershipChange::MoveVote(_) => unreachable!("no site is known"),
             MembershipChange::SetVoters(voters) => {
                 let present: Vec<usize> =
                     voters.iter().filter_map(|it| ids.get(it)).copied().collect();

@@ -1,0 +1,75 @@
+//! What the API of Kubernetes tells beyond the addresses of the pods.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::Census;
+use crate::grant::ClusterId;
+use crate::time::Timestamp;
+
+/// The state of the Lease, which names the cluster that may grant. It never expires, so an outage
+/// of the API ends no mandate.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub enum Lease {
+    /// It was never held, or someone has deleted it.
+    Unused,
+    /// This cluster has taken it last.
+    Held(ClusterId),
+    /// This cluster has ended in order, and grants nothing more.
+    Released(ClusterId),
+}
+
+impl Lease {
+    /// The cluster that holds it, or has held it last.
+    #[must_use]
+    pub const fn cluster(self) -> Option<ClusterId> {
+        match self {
+            Self::Unused => None,
+            Self::Held(cluster) | Self::Released(cluster) => Some(cluster),
+        }
+    }
+
+    /// Whether no cluster holds it.
+    #[must_use]
+    pub const fn is_vacant(self) -> bool {
+        !matches!(self, Self::Held(_))
+    }
+}
+
+/// The part of the records that DNS does not have. `A` is an address.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub struct Roster<A> {
+    /// The Lease.
+    pub lease: Lease,
+    /// The addresses of pods whose containers have ended for good, each with the time at which the
+    /// node has learnt that. A pod that was deleted by force is not among them: it may still run.
+    pub ended: BTreeMap<A, Timestamp>,
+    /// The listed addresses of pods that are not ready.
+    pub unready: BTreeSet<A>,
+}
+
+impl<'a, A: Ord> Census<'a, A> {
+    pub(super) fn roster(&self) -> Option<&'a Roster<A>> {
+        self.records?.roster.as_ref()
+    }
+
+    /// The Lease as of the last records.
+    #[must_use]
+    pub fn lease(&self) -> Option<Lease> {
+        self.roster().map(|roster| roster.lease)
+    }
+
+    /// Whether the pod at an address has ended, and no other has taken the address since.
+    pub(super) fn has_ended(&self, address: &A) -> bool {
+        self.roster().and_then(|roster| roster.ended.get(address)).is_some_and(|ended_at| {
+            let is_earlier = self.answer(address).is_none_or(|last| last.asked_at <= *ended_at);
+            is_earlier && !self.is_listed(address)
+        })
+    }
+
+    /// Whether the node of a pod is still to start. A refusal alone may come from a firewall.
+    pub(super) fn is_starting(&self, address: &A) -> bool {
+        self.roster().is_some_and(|roster| roster.unready.contains(address))
+            && self.refuses(address)
+            && self.answer(address).is_none_or(|last| last.report.cluster.is_none())
+    }
+}
