@@ -144,6 +144,10 @@ impl ClusterConfig {
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct NodeConfig {
+    /// The name by which the status, the logs and the page show this node, beside its id. `None`,
+    /// the default, uses the name of the host, which in a pod is that of the pod. Control
+    /// characters are escaped, and a name is cut after 253 characters.
+    pub name: Option<String>,
     /// Where the log is stored.
     pub storage: Storage,
     /// The node to which the data directory must belong. `None`, the default, accepts any. A node
@@ -192,6 +196,12 @@ impl NodeConfig {
     #[must_use]
     pub fn on_disk(directory: impl Into<PathBuf>) -> Self {
         Self::new(Storage::Disk(directory.into()))
+    }
+
+    /// Sets [`NodeConfig::name`].
+    #[must_use]
+    pub fn with_name(self, name: impl Into<String>) -> Self {
+        Self { name: Some(name.into()), ..self }
     }
 
     /// Sets [`NodeConfig::cluster`].
@@ -251,6 +261,7 @@ impl NodeConfig {
     fn new(storage: Storage) -> Self {
         let cores = std::thread::available_parallelism().map_or(1, |cores| cores.get().min(8));
         Self {
+            name: None,
             storage,
             expected_node: None,
             counts_downtime: false,

@@ -17,7 +17,7 @@ mod state;
 #[cfg(feature = "server")]
 mod upstreams;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -45,9 +45,9 @@ pub use crate::engine::shard::{ConnectionReport, PauseStatus, ScopeReport, Scope
 pub use crate::owner::ShardReport;
 use crate::owner::{AdminResponder, OwnersHandle};
 pub use crate::peers::PeerReport;
-use crate::peers::Peers;
 #[cfg(feature = "server")]
 use crate::peers::Relay;
+use crate::peers::{NodeNames, Peers};
 use crate::router::{Router, StopReceiver};
 use crate::stop_reason::StopReason;
 
@@ -97,6 +97,20 @@ pub struct Status {
     pub waiters: usize,
     /// The other nodes, by the addresses that this node tries.
     pub peers: Vec<PeerReport>,
+    /// The names of this node and of the others in this status: see [`NodeConfig::name`]. A node is
+    /// missing if it has never answered this one, or if its release has no names.
+    ///
+    /// [`NodeConfig::name`]: crate::NodeConfig::name
+    pub names: BTreeMap<NodeId, String>,
+}
+
+impl Status {
+    /// All nodes that this status mentions, some of them more than once.
+    fn nodes(&self) -> impl Iterator<Item = NodeId> {
+        let listed = self.voters.iter().chain(&self.learners).chain(&self.members).copied();
+        let peers = self.peers.iter().filter_map(|peer| peer.node);
+        listed.chain(peers).chain(self.leader).chain([self.node])
+    }
 }
 
 /// How long the cluster may take to answer a query or a command.
@@ -178,6 +192,7 @@ pub struct Admin {
 pub(crate) struct Parts {
     pub consensus: Arc<Consensus>,
     pub peers: Option<Peers>,
+    pub names: NodeNames,
     pub owners: OwnersHandle,
     pub responder: AdminResponder,
     pub submitter: Submitter,
@@ -214,6 +229,7 @@ impl Admin {
     pub(crate) fn switch_to(&self, parts: Parts) {
         #[cfg(feature = "server")]
         self.relay.switch_to(parts.peers.clone(), parts.consensus.ledger().ring());
+        parts.names.inherit(&self.parts().names);
         self.parts.send_replace(Arc::new(parts));
     }
 
@@ -240,7 +256,7 @@ impl Admin {
         };
         let replicas = parts.peers.as_ref().and_then(Peers::replicas).unwrap_or_else(by_log);
         let role = replicas.role(parts.consensus.node());
-        Status {
+        let mut status = Status {
             node: parts.consensus.node(),
             cluster: parts.consensus.identity().cluster().to_string(),
             term: raft.term,
@@ -264,7 +280,11 @@ impl Admin {
             active_keys: report.connections,
             waiters: report.waiters,
             peers: parts.peers.as_ref().map(Peers::report).unwrap_or_default(),
-        }
+            names: BTreeMap::new(),
+        };
+        status.names =
+            status.nodes().filter_map(|node| Some((node, parts.names.of(node)?))).collect();
+        status
     }
 
     /// Returns the owner of a connection according to the ring that this node has applied: the

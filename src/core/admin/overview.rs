@@ -42,6 +42,13 @@ impl Admin {
         replies.map(|(node, reply)| (node, survey(reply))).collect()
     }
 
+    /// The id of a node for a text, followed by its name if that is known. The node may have left.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn describe_node(&self, node: NodeId) -> String {
+        self.parts().names.describe(node)
+    }
+
     /// The number of requests that wait at all owners which answer. `None` while a former release
     /// may run.
     #[doc(hidden)]

@@ -10,8 +10,9 @@ use crate::events;
 use crate::telemetry;
 
 /// The state that was last logged.
-#[derive(Debug, Default)]
-struct LastLogged {
+#[derive(Debug)]
+struct LastLogged<N> {
+    name_of: N,
     term: u64,
     leader: Option<NodeId>,
     voters: BTreeSet<NodeId>,
@@ -21,16 +22,18 @@ struct LastLogged {
 
 impl Consensus {
     /// Logs elections and changes of the replicas and the ring, and counts elections. Runs until it
-    /// is dropped.
+    /// is dropped. `name_of` returns the name of a node, if that is known.
     pub(crate) fn log_cluster_events(
         &self,
         timeline: Timeline,
+        name_of: impl Fn(NodeId) -> Option<String> + Send + 'static,
     ) -> impl Future<Output = ()> + Send + 'static {
         // Server metrics change with elections and members only, not with every entry.
         let (mut raft, mut rings) = (self.raft.server_metrics(), self.ledger.ring());
         let elections = telemetry::ELECTIONS.counter();
         let first = raft.borrow().vote.leader_id().get_term();
-        let mut last = LastLogged { term: first, ..LastLogged::default() };
+        let (leader, voters, learners, members) = Default::default();
+        let mut last = LastLogged { name_of, term: first, leader, voters, learners, members };
         raft.mark_changed();
         rings.mark_changed();
         async move {
@@ -58,10 +61,11 @@ impl Consensus {
     }
 }
 
-impl LastLogged {
+impl<N: Fn(NodeId) -> Option<String>> LastLogged<N> {
     fn log_leader(&mut self, term: u64, leader: Option<NodeId>, timeline: &Timeline) {
         if let Some(leader) = leader.filter(|_| (term, leader) != (self.term, self.leader)) {
-            events::info!(term, %leader, "a leader was elected");
+            let name = (self.name_of)(leader);
+            events::info!(term, %leader, name, "a leader was elected");
             timeline.add(ClusterEvent::Elected(leader, term));
         } else if leader.is_none() && self.leader.is_some() && term > self.term {
             timeline.add(ClusterEvent::NoLeader);
@@ -74,6 +78,8 @@ impl LastLogged {
             events::info!(
                 voters = %list(&voters),
                 learners = %list(&learners),
+                voter_names = self.names(&voters),
+                learner_names = self.names(&learners),
                 // A deprecated name, for queries that were written against release 0.1.0.
                 spares = %list(&learners),
                 "the replicas of the log have changed"
@@ -92,6 +98,8 @@ impl LastLogged {
                 members = %list(&members),
                 %joined,
                 %left,
+                joined_names = self.names(members.difference(&self.members)),
+                left_names = self.names(self.members.difference(&members)),
                 // Deprecated names, for queries that were written against release 0.1.0.
                 came = %joined,
                 went = %left,
@@ -104,6 +112,13 @@ impl LastLogged {
             left.for_each(|node| timeline.add(ClusterEvent::Left(*node)));
             self.members = members;
         }
+    }
+
+    /// The names of `nodes`, with the id in place of an unknown one. `None` if there are no nodes.
+    fn names<'a>(&self, nodes: impl IntoIterator<Item = &'a NodeId>) -> Option<String> {
+        let name = |node: &NodeId| (self.name_of)(*node).unwrap_or_else(|| node.to_string());
+        let names: Vec<String> = nodes.into_iter().map(name).collect();
+        (!names.is_empty()).then(|| names.join(", "))
     }
 }
 

@@ -23,7 +23,7 @@ use crate::engine::ledger::Level;
 use crate::events;
 use crate::owner::{AdminResponder, Owners};
 use crate::peers::{
-    self, HealingConfig, Inheritance, LocalNode, NodeServices, PeerListener, PeerServer,
+    self, HealingConfig, Inheritance, LocalNode, NodeNames, NodeServices, PeerListener, PeerServer,
     PeerSessions, Peers, Restart,
 };
 use crate::router::Route;
@@ -55,6 +55,7 @@ pub(super) struct Run {
     consensus: Arc<Consensus>,
     submitter: Submitter,
     peers: Option<Peers>,
+    names: NodeNames,
     /// `None` when the run no longer answers its peers.
     services: Option<watch::Sender<NodeServices>>,
     /// `None` until the run serves.
@@ -87,6 +88,8 @@ impl Run {
             let (identity, address) = (Arc::clone(opened.identity()), cluster.advertised_address());
             Peers::new(member, identity, clock, address, tls_client)
         });
+        let names = peers.as_ref().map(Peers::names).unwrap_or_default();
+        names.set_own(member.node, config.name.as_deref());
         let transport: Arc<dyn Transport> = match &peers {
             Some(peers) => Arc::new(peers.clone()),
             None => Arc::new(NoTransport),
@@ -101,6 +104,7 @@ impl Run {
             consensus: Arc::clone(&consensus),
             submitter,
             peers: peers.clone(),
+            names: names.clone(),
             services: Some(services),
             owners: None,
             timeline: timeline.clone(),
@@ -119,7 +123,7 @@ impl Run {
             run.tasks.spawn(peers::serve(PeerServer::new(peers, served), listener, tls_server));
         }
         run.tasks.spawn(commits);
-        run.tasks.spawn(consensus.log_cluster_events(timeline));
+        run.tasks.spawn(consensus.log_cluster_events(timeline, move |node| names.of(node)));
         if config.storage != Storage::Memory {
             run.tasks.spawn(consensus.save_raised_levels());
         }
@@ -200,7 +204,8 @@ impl Run {
         }
         let submitter = self.submitter.clone();
         self.tasks.spawn(consensus.upkeep(submitter.clone()));
-        events::info!(node = %id, epoch = epoch.0.0, "serving");
+        let names = self.names.clone();
+        events::info!(node = %id, name = names.of(id), epoch = epoch.0.0, "serving");
         let drain = peers.clone().map(|peers| {
             let consensus = Arc::clone(&consensus);
             Drain::new(peers, consensus, submitter.clone(), proposer.clone(), owners.clone())
@@ -210,7 +215,7 @@ impl Run {
         self.tasks.spawn(route.clone().end_unused_holds(clock));
         Ok(Serving {
             route,
-            admin: admin::Parts { consensus, peers, owners, responder, submitter, drain },
+            admin: admin::Parts { consensus, peers, names, owners, responder, submitter, drain },
         })
     }
 

@@ -74,6 +74,7 @@ impl Peers {
             formats: Some(compatibility::own_formats()),
             healing: Some(healing::to_healing(self.healing_status())),
             wall_clock: Some(node_status::to_wall_clock(crate::clock::wall_reading())),
+            name: self.shared.names.of(self.node()),
         }
     }
 

@@ -32,7 +32,8 @@ pub(crate) async fn mark_silent_members_down(
         // A leader without a quorum may be cut off itself, so it marks no member down.
         let leads = consensus.leads();
         for (incarnation, silent) in silent.into_iter().filter(|_| leads) {
-            events::warn!(node = %incarnation.node, ?silent, "marking a silent member down");
+            let (node, name) = (incarnation.node, peers.shared.names.of(incarnation.node));
+            events::warn!(%node, name, ?silent, "marking a silent member down");
             let mark_down = async {
                 submitter.submit(&Command::MarkDown { incarnation }).await?;
                 // The next entry tells the followers at once that the mark-down is committed.

@@ -12,6 +12,7 @@
 //! mark_down: marks silent members down             replica_repair: replaces missing replicas
 //! compatibility: the formats of other releases     raise_level: ends an upgrade
 //! healing: the mandate, and when a node leaves a cluster that has lost its majority
+//! names: what people call the nodes
 //! ```
 //!
 //! Promises: every message names its sender, and is refused unless it comes from this cluster, is
@@ -33,6 +34,7 @@ mod links;
 mod listener;
 mod local_node;
 mod mark_down;
+mod names;
 mod owner_session;
 mod partition;
 mod peer_discovery;
@@ -76,6 +78,9 @@ pub use self::listener::BindError;
 pub(crate) use self::listener::{PeerListener, serve};
 pub(crate) use self::local_node::LocalNode;
 pub(crate) use self::mark_down::mark_silent_members_down;
+pub(crate) use self::names::NodeNames;
+#[cfg(feature = "server")]
+pub use self::names::node_name;
 use self::partition::Partition;
 use self::peer_discovery::Hints;
 pub(crate) use self::peer_discovery::discover_peers;
@@ -121,6 +126,7 @@ struct Shared {
     tls: Option<TlsClient>,
     links: Links,
     hints: Hints,
+    names: NodeNames,
     status: Mutex<NodeStatus>,
     /// Whether this node is shutting down, and must not own connections again.
     is_handing_over: watch::Sender<bool>,
@@ -192,6 +198,7 @@ impl Peers {
                 tls,
                 links,
                 hints,
+                names: NodeNames::default(),
                 status,
                 is_handing_over,
                 is_closed: AtomicBool::new(false),
@@ -215,6 +222,11 @@ impl Peers {
 
     pub(crate) fn clock(&self) -> Clock {
         self.shared.clock
+    }
+
+    /// The names of this node and of those that have answered it.
+    pub(crate) fn names(&self) -> NodeNames {
+        self.shared.names.clone()
     }
 
     /// Where the sessions put the holds of slots that this node has not used.

@@ -205,7 +205,7 @@ fn record_response(
     response: v1::GreetResponse,
     round_trip: Duration,
 ) -> Result<Incarnation, PingError> {
-    let v1::GreetResponse { sender, status, addresses, wall_clock, .. } = response;
+    let v1::GreetResponse { sender, status, addresses, wall_clock, name, .. } = response;
     let identity = peers.identify(sender.as_ref())?;
     let status = node_status::parse_node_status(status);
     peers.learn_from(&identity, &status);
@@ -219,6 +219,10 @@ fn record_response(
         round_trip,
         wall_clock: wall_clock.map(|clock| (at, node_status::parse_wall_clock(clock))),
     };
+    // The name comes first, so that no report has the node without it.
+    if let Some(name) = name.as_deref().filter(|_| link.duplicate().is_none()) {
+        peers.shared.names.record(incarnation.node, name);
+    }
     let former = peers.shared.links.record_observation(link, peer)?;
     peers.add_hints(addresses);
     if former.as_ref().is_none_or(|former| {
@@ -227,7 +231,8 @@ fn record_response(
         peers.shared.changed.send_replace(());
     }
     if former.is_none_or(|former| former.incarnation.node != incarnation.node) {
-        events::info!(address = %link.address(), node = %incarnation.node, "a peer is reachable");
+        let (node, name) = (incarnation.node, peers.shared.names.of(incarnation.node));
+        events::info!(address = %link.address(), %node, name, "a peer is reachable");
     }
     Ok(incarnation)
 }

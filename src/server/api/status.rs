@@ -1,5 +1,7 @@
 //! Converts the status of a node and its cluster to its message.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use crate::admin::Status;
 use crate::engine::grant::NodeId;
 use crate::engine::membership::Role;
@@ -8,8 +10,7 @@ use crate::wire::fields::to_duration;
 use crate::wire::v1;
 
 pub(super) fn to_status(status: Status) -> v1::GetStatusResponse {
-    let ids =
-        |nodes: std::collections::BTreeSet<NodeId>| nodes.iter().map(NodeId::to_string).collect();
+    let ids = |nodes: BTreeSet<NodeId>| nodes.iter().map(NodeId::to_string).collect();
     v1::GetStatusResponse {
         node: status.node.to_string(),
         cluster: status.cluster,
@@ -25,12 +26,13 @@ pub(super) fn to_status(status: Status) -> v1::GetStatusResponse {
         tracked: count(status.tracked),
         active_keys: count(status.active_keys),
         waiters: count(status.waiters),
-        peers: status.peers.into_iter().map(to_peer).collect(),
+        peers: status.peers.into_iter().map(|peer| to_peer(peer, &status.names)).collect(),
         role: to_role(status.role).into(),
         learners: ids(status.learners),
         level: status.level,
         newest_level: status.newest_level,
         release: status.release.to_owned(),
+        name: status.names.get(&status.node).cloned(),
     }
 }
 
@@ -42,13 +44,14 @@ const fn to_role(role: Role) -> v1::Role {
     }
 }
 
-fn to_peer(peer: PeerReport) -> v1::Peer {
+fn to_peer(peer: PeerReport, names: &BTreeMap<NodeId, String>) -> v1::Peer {
     v1::Peer {
         address: peer.address,
         node: peer.node.as_ref().map(NodeId::to_string),
         silent_for: peer.silent_for.map(to_duration),
         last_error: peer.last_error,
         round_trip: peer.round_trip.map(to_duration),
+        name: peer.node.and_then(|node| names.get(&node).cloned()),
     }
 }
 

@@ -14,6 +14,7 @@ use crate::api::{AllowedOrigins, FaultInjection};
 use crate::discovery::host_and_port;
 use crate::engine::grant::NodeId;
 use crate::gateway::{InvalidProxyUrl, ProxyUrl, normalize_host, parse_url};
+use crate::peers::node_name;
 use crate::spelling::{Shown, duration, list, path, size, socket_address, split_scheme, switch};
 
 /// What a value must be, as text and as a function.
@@ -133,6 +134,15 @@ pub(super) const NODE: ValueRule<NodeId> = ValueRule {
     syntax: Syntax::Text("NODE"),
     text: "a node id of 16 hexadecimal digits, in quotes if it is in a file",
     read: |value| NodeId::from_digits(value.as_str()?),
+};
+
+pub(super) const NODE_NAME: ValueRule<String> = ValueRule {
+    syntax: Syntax::Text("NAME"),
+    text: "a name of 1 to 253 printable characters, such as \"node-1\"",
+    read: |value| {
+        let text = value.as_str()?.trim();
+        node_name(text).filter(|name| name == text)
+    },
 };
 
 pub(super) const THREADS: ValueRule<NonZeroUsize> = ValueRule {

@@ -111,6 +111,14 @@ settings! {
         }
     }
     "Cluster" => {
+        /// In Kubernetes, the name of the host is that of the pod. Names are for people: they need
+        /// not be unique, and nodes recognise each other by their ids.
+        NAME: String = NODE_NAME => node.name {
+            name: "name",
+            help: "Name of this node in the status, the logs and the page",
+            default_text: "the name of the host",
+            example: r#""node-1""#,
+        }
         /// If other machines can reach this address, the node requires TLS or `insecure`.
         PEER_LISTEN: SocketAddr = PEER_ADDRESS {
             name: "peer_listen",

@@ -2029,6 +2029,9 @@ pub struct GetStatusResponse {
     /// Release version of this node, such as "1.2.3".
     #[prost(string, tag = "20")]
     pub release: ::prost::alloc::string::String,
+    /// Name of this node, by default that of its host or pod. Not set by former releases.
+    #[prost(string, optional, tag = "21")]
+    pub name: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// Another node, as last seen by the node that answers.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -2048,6 +2051,9 @@ pub struct Peer {
     /// Round-trip time of the last answer. Not set if there was none.
     #[prost(message, optional, tag = "5")]
     pub round_trip: ::core::option::Option<::prost_types::Duration>,
+    /// Name of that node. Not set if none has answered, or its release has no names.
+    #[prost(string, optional, tag = "6")]
+    pub name: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// Request of AdminService.GetOwner.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -6595,6 +6601,10 @@ pub struct GreetResponse {
     /// The sender's wall clock. Not set by release 0.1.0.
     #[prost(message, optional, tag = "6")]
     pub wall_clock: ::core::option::Option<WallClock>,
+    /// The sender's name, for people. The receiver escapes its control characters, and cuts it after
+    /// 253 characters. Not set by former releases.
+    #[prost(string, optional, tag = "7")]
+    pub name: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// What a node knows of the time of day, in nanoseconds since the Unix epoch.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
