@@ -1,7 +1,12 @@
 {{- $name := include "turnstile.name" .Release -}}
 {{- $cluster := dict "name" $name "release" .Release "values" .Values "servesAllPods" true
   "expect" (add1 (div .Values.replicas 2)) -}}
+{{- $account := include "turnstile.account" $cluster -}}
 {{ include "turnstile.resources" $cluster }}
+{{- if include "turnstile.usesKubernetes" .Values }}
+---
+{{ include "turnstile.rights" (list $cluster (list $account)) }}
+{{- end }}
 ---
 # The address for workers.
 apiVersion: v1
@@ -35,10 +40,15 @@ spec:
       annotations: {{- toYaml . | nindent 8 }}
       {{- end }}
     spec:
+      {{- if include "turnstile.usesKubernetes" .Values }}
+      serviceAccountName: {{ $account }}
+      {{- else }}
       # Nodes find each other by DNS, and need no rights in Kubernetes.
+      {{- end }}
       automountServiceAccountToken: false
       securityContext: {fsGroup: 65532}
       # Forwarded calls have 30 s to end, and the node needs 10 s to hand its connections over.
+      {{- /* The last node needs 5 s more to save the checkpoint. */}}
       terminationGracePeriodSeconds: 60
       affinity:
         {{- .Values.affinity | default (include "turnstile.affinity" $cluster | fromYaml)

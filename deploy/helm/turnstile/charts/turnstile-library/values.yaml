@@ -4,6 +4,12 @@
 # autoscaler, set it to more than half of the pods that may start together.
 expect: 0
 
+# How the nodes find each other: `dns`, or `kubernetes`, which is recommended and adds a Role.
+# With `kubernetes`, a first deploy grants without a wait, and quotas outlive the pods.
+discovery: dns
+# With `discovery: kubernetes`: whether the nodes save their state in a Secret.
+checkpoint: true
+
 image:
   repository: turnstile
   tag: 0.3.0
@@ -31,6 +37,7 @@ resources:
 # Memory for the bodies of requests that wait in the gateway. 0 means half of the memory limit.
 gatewayBufferBytes: 0
 
+# Only for `discovery: dns`.
 clusterDomain: cluster.local
 networkPolicy:
   enabled: true

@@ -18,7 +18,11 @@ env:
   {{- $variables := include "turnstile.variables" . | fromYaml }}
   {{- include "turnstile.checkOverrides" (dict "values" .values "variables" $variables) }}
   {{- range $name, $value := $variables }}
+  {{- if kindIs "map" $value }}
+  - {name: {{ $name }}, valueFrom: {{ toJson $value }}}
+  {{- else }}
   - {name: {{ $name }}, value: {{ quote $value }}}
+  {{- end }}
   {{- end }}
   {{- with .values.env }}
   {{- toYaml . | nindent 2 }}
@@ -49,17 +53,29 @@ volumeMounts:
   - {name: turnstile-tls, mountPath: /tls, readOnly: true}
   - {name: turnstile-access, mountPath: /access, readOnly: true}
   {{- end }}
+  {{- if include "turnstile.usesKubernetes" .values }}
+  - {name: turnstile-account, mountPath: /var/run/secrets/turnstile, readOnly: true}
+  {{- end }}
 {{- end }}
 
-{{- /* The settings that follow from the values. */}}
+{{- /* The settings that follow from the values. A map is a variable's `valueFrom`. */}}
 {{- define "turnstile.variables" -}}
 TURNSTILE_CONFIG: /etc/turnstile/turnstile.toml
 TURNSTILE_DATA: /data
 TURNSTILE_LISTEN: "0.0.0.0:7878"
 TURNSTILE_PEER_LISTEN: "0.0.0.0:7978"
+{{- if include "turnstile.usesKubernetes" .values }}
+TURNSTILE_PEERS: "kubernetes:{{ .name }}-peers"
+TURNSTILE_KUBERNETES_ACCOUNT: /var/run/secrets/turnstile
+{{- $secret := include "turnstile.checkpointSecret" . }}
+TURNSTILE_CHECKPOINT: {{ ternary "off" (print "secret:" $secret) (empty $secret) | quote }}
+{{- /* The host's name is another one if the pod has `hostname` or `hostNetwork`. */}}
+TURNSTILE_NAME: {fieldRef: {fieldPath: metadata.name}}
+{{- else }}
 {{- /* With the last dot, no search domain is tried first. */}}
 {{- $domain := printf "%s." (trimSuffix "." .values.clusterDomain) }}
 TURNSTILE_PEERS: "dns:{{ .name }}-peers.{{ .release.Namespace }}.svc.{{ $domain }}:7978"
+{{- end }}
 TURNSTILE_EXPECT: {{ quote .expect }}
 {{- with include "turnstile.gatewayBufferBytes" .values }}
 TURNSTILE_GATEWAY_BUFFER_BYTES: {{ quote . }}
@@ -85,6 +101,9 @@ TURNSTILE_INSECURE: "true"
   secret: {secretName: {{ quote .values.tlsSecret }}}
 - name: turnstile-access
   secret: {secretName: {{ quote .values.accessSecret }}}
+{{- end }}
+{{- if include "turnstile.usesKubernetes" .values }}
+{{ include "turnstile.accountVolume" . }}
 {{- end }}
 {{- end }}
 

@@ -29,6 +29,15 @@ The values are those under the key `turnstile`, so give the dependency that alia
   "values" $root.Values.turnstile -}}
 {{- $_ := set $cluster "expect" (include "turnstile.expect" (list $cluster.values $deployments)) -}}
 {{ include "turnstile.resources" $cluster }}
+{{- if include "turnstile.usesKubernetes" $cluster.values }}
+{{- $accounts := list }}
+{{- range $deployments }}
+{{- include "turnstile.addAccount" (list $cluster .spec.template.spec) }}
+{{- $accounts = append $accounts .spec.template.spec.serviceAccountName }}
+{{- end }}
+---
+{{ include "turnstile.rights" (list $cluster $accounts) }}
+{{- end }}
 {{- range $deployments }}
 {{- include "turnstile.addNode" (list $cluster .spec.template) }}
 {{- include "turnstile.addScheduling" (list $cluster .spec) }}
@@ -79,6 +88,16 @@ it waits for, so the probe practically never gives up. */ -}}
   (include "turnstile.volumes" $cluster | fromYamlArray)) -}}
 {{- $_ = merge $pod (dict "metadata"
   (dict "labels" (include "turnstile.selector" $cluster | fromJson))) -}}
+{{- end }}
+
+{{- /*
+Takes the cluster and a pod's spec. A pod without a service account gets the cluster's, because
+rights for the account `default` would go to all such pods of the namespace.
+*/}}
+{{- define "turnstile.addAccount" -}}
+{{- $pod := last . -}}
+{{- $_ := set $pod "serviceAccountName"
+  (coalesce $pod.serviceAccountName $pod.serviceAccount (include "turnstile.account" (first .))) -}}
 {{- end }}
 
 {{- /* Takes the cluster and a Deployment's spec, and adds what that does not decide itself. */}}
