@@ -1,6 +1,7 @@
 """The control plane of Kubernetes on loopback: etcd, API server, controllers and scheduler.
 
-No kubelet runs, so pods are created and scheduled, but not started.
+No kubelet runs, so pods are created and scheduled, but not started. The API server enforces roles,
+and `token` is that of an administrator.
 """
 
 from __future__ import annotations
@@ -27,9 +28,11 @@ class ControlPlane:
     def __init__(self, folder: Path) -> None:
         self._folder = folder
         self._processes: dict[str, subprocess.Popen[bytes]] = {}
-        self._token = secrets.token_hex()
-        self._server = ""
+        self.token = secrets.token_hex()
+        self.server = ""
         self.kubeconfig = folder / "kubeconfig"
+        self.certificate = folder / "apiserver.crt"
+        """The API server's certificate, followed by its issuer's. The key is beside it."""
 
     def start(self) -> None:
         """Starts the API server and its database."""
@@ -44,7 +47,7 @@ class ControlPlane:
             f"--listen-peer-urls=http://127.0.0.1:{peer_port}",
             "--unsafe-no-fsync",
         )
-        self._server = f"https://127.0.0.1:{api_port}"
+        self.server = f"https://127.0.0.1:{api_port}"
         self._write_credentials()
         self._start(
             "kube-apiserver",
@@ -57,6 +60,7 @@ class ControlPlane:
             "--cert-dir=.",
             "--token-auth-file=tokens",
             "--anonymous-auth=false",
+            "--authorization-mode=RBAC",
             "--service-account-issuer=test",
             "--service-account-key-file=key",
             "--service-account-signing-key-file=key",
@@ -103,12 +107,12 @@ class ControlPlane:
             )
 
     def _write_credentials(self) -> None:
-        (self._folder / "tokens").write_text(f"{self._token},test,test\n")
+        (self._folder / "tokens").write_text(f"{self.token},test,test,system:masters\n")
         run("openssl", "genrsa", "-out", self._folder / "key", "2048")
-        cluster = {"server": self._server, "certificate-authority": "apiserver.crt"}
+        cluster = {"server": self.server, "certificate-authority": "apiserver.crt"}
         kubeconfig = {
             "clusters": [{"name": "test", "cluster": cluster}],
-            "users": [{"name": "test", "user": {"token": self._token}}],
+            "users": [{"name": "test", "user": {"token": self.token}}],
             "contexts": [{"name": "test", "context": {"cluster": "test", "user": "test"}}],
             "current-context": "test",
         }
@@ -123,9 +127,9 @@ class ControlPlane:
     def _read(self, path: str) -> bytes:
         """Polling with kubectl would take the processor from what the test waits for."""
         self._check_processes()
-        context = ssl.create_default_context(cafile=self._folder / "apiserver.crt")
+        context = ssl.create_default_context(cafile=self.certificate)
         opener = build_opener(ProxyHandler({}), HTTPSHandler(context=context))
-        request = Request(self._server + path, headers={"Authorization": f"Bearer {self._token}"})
+        request = Request(self.server + path, headers={"Authorization": f"Bearer {self.token}"})
         with opener.open(request, timeout=PATIENCE_SECONDS) as response:
             return bytes(response.read())
 
