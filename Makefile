@@ -397,6 +397,12 @@ deploy-check: test-clients-binary clients/python/.venv/installed $(DEPLOY_CHECK)
 	cd tests/deploy && PATH="$(PYTHON_TOOLS):$(DEPLOY_CHECK)/usr/bin:$(DEPLOY_CHECK)/kubernetes/bin:$$PATH" \
 		$(PYTEST) -k "$(ONLY)"
 
+KUBERNETES_TESTS = cd tests/kubernetes && PATH="$(DEPLOY_CHECK)/kubernetes/bin:$$PATH" $(PYTEST) -k "$(ONLY)"
+
+.PHONY: test-kubernetes
+test-kubernetes: test-clients-binary clients/python/.venv/installed kubernetes-programs ## Run the short form of kubernetes (ONLY=checkpoint)
+	$(KUBERNETES_TESTS) -n 6
+
 $(DEPLOY_CHECK)/installed:
 	@mkdir -p $(DEPLOY_CHECK)
 	@cd $(DEPLOY_CHECK) && { apt-get download -qq prometheus || { apt-get update -qq && apt-get download -qq prometheus; }; } && dpkg -x prometheus_*.deb .
@@ -440,6 +446,18 @@ days: toolchain ## Live through deploys and scalings: simulated days, then real 
 	@TURNSTILE_TEST_FIRST="$(FIRST)" TURNSTILE_TEST_DAYS="$(or $(DAYS),1000)" \
 		cargo test -q $(ENGINE_ONLY) --test engine sim::healing::days -- --nocapture
 	@TURNSTILE_TEST_RUNS="$(RUNS)" cargo test -q $(CARGO_FLAGS) --test cluster no_ordinary_day -- --ignored --nocapture
+
+# pytest exits with 5 if ONLY selects no test, which is an error only if it does so both times.
+.PHONY: kubernetes
+kubernetes: $(if $(TURNSTILE_BIN),,kubernetes-binary) clients/python/.venv/installed kubernetes-programs ## Measure deploys, deleted pods and outages with a real API server, on an idle machine (RUNS=10 ONLY=test_targets)
+	@export TURNSTILE_TEST_LONG=1 TURNSTILE_TEST_RUNS="$(RUNS)"; alone=0 others=0; \
+		($(KUBERNETES_TESTS) -q -m alone) || alone=$$?; \
+		($(KUBERNETES_TESTS) -q -m "not alone" -n 5) || others=$$?; \
+		[[ $$alone$$others =~ ^(00|05|50)$$ ]]
+
+.PHONY: kubernetes-binary
+kubernetes-binary: toolchain
+	@cargo build --locked --features cli,kubernetes --bin turnstile
 
 .PHONY: platforms
 platforms: $(if $(TURNSTILE_BIN),,binary) clients/python/.venv/installed ## Run the statements of docs/platforms.md against emulators of 16 platforms, and kill nodes (needs libfaketime)

@@ -55,7 +55,10 @@ conformance: platforms
 deploy: conformance
 	$(TEST) make deploy-check
 
-example: deploy
+kubernetes: deploy
+	$(TEST) make test-kubernetes
+
+example: kubernetes
 	$(TEST) make --keep-going test-connectors-worker test-backlogs
 
 page: example

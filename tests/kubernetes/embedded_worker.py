@@ -1,0 +1,11 @@
+"""A worker with an embedded node. Its pod's variables are the settings, and it has no arguments."""
+
+import os
+import sys
+
+from turnstile import Connection, RateLimit, Turnstile
+
+with Turnstile.embedded(os.environ.pop("TURNSTILE_PEERS")) as client:
+    client.acquire(Connection("crm", "worker", rate_limit=RateLimit(100, window_seconds=60)))
+    print("the worker has a slot", flush=True)
+    sys.stdin.read()
