@@ -68,6 +68,18 @@ fn invalid_values_are_refused_with_source_value_and_rule() {
 }
 
 #[test]
+fn a_name_that_is_empty_long_or_not_printable_is_refused() {
+    let long = "n".repeat(254);
+    for name in ["", " ", long.as_str(), "a\nb", "a\u{1b}[2J", "a\u{202e}b"] {
+        let errors = config_errors("memory = true", &[], &["--name", name]);
+        let [error] = errors.as_slice() else { panic!("{errors:?}") };
+        assert!(error.starts_with("--name is ") && error.contains("1 to 253 printable"), "{error}");
+    }
+    let longest = run(turnstile(&["config", "check", "--memory", "--name"]).arg("é".repeat(253)));
+    assert_eq!(longest.code, Some(0), "{}", longest.stderr);
+}
+
+#[test]
 fn a_misspelt_log_level_is_refused() {
     for filter in ["inof", "info,debug", "openraft=", "=info", ""] {
         let errors = config_errors("memory = true", &[], &["--log", filter]);

@@ -1,6 +1,7 @@
 //! `turnstile status`, `owner` and `fault partition`, with a standalone node.
 
 use std::net::TcpListener;
+use std::process::Command;
 
 use serde_json::Value;
 
@@ -54,6 +55,27 @@ fn a_standalone_node_is_its_own_leader() {
     assert_eq!((output.code, &status["nodes"][0]["state"]), (Some(0), &"leader".into()));
     assert_eq!(status["clusters"][0]["leader"], node.id.as_str());
     assert_eq!(status["clusters"][0]["members"], serde_json::json!([node.id]));
+}
+
+#[test]
+fn a_node_has_the_name_of_its_host_by_default() {
+    let node = start_node(&[]);
+    let host = run(Command::new("uname").arg("-n")).stdout;
+    assert_eq!(node.json(&["status", "--json"])["nodes"][0]["name"], host.trim());
+}
+
+#[test]
+fn status_top_and_owner_show_the_name_of_a_node() {
+    let node = RunningNode::start(memory_node().env("TURNSTILE_NAME", "worker-é"));
+    let status = node.run(&["status"]);
+    assert_eq!(row(&status, "address").last().unwrap(), "name");
+    assert_eq!(row(&status, &node.address).last().unwrap(), "worker-é");
+    let status = node.json(&["status", "--json"]);
+    assert_eq!(status["nodes"][0]["name"], "worker-é");
+    assert_eq!(status["clusters"][0]["leaderName"], "worker-é");
+    let top = node.run(&["top"]).stdout;
+    assert!(top.contains("\nthe leader is worker-é\n"), "{top}");
+    assert_eq!(node.json(&["owner", "slack/acme", "--json"])["name"], "worker-é");
 }
 
 #[test]

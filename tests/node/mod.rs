@@ -10,6 +10,7 @@ mod explain;
 mod full_disk;
 mod margins;
 mod memory;
+mod names;
 mod requests;
 mod server;
 mod shutdown;

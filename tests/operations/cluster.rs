@@ -50,6 +50,7 @@ impl Cluster {
         let listen = self.addresses[index].to_string();
         let mut command = cluster_node(&data, &listen, &self.peers, index);
         command.args(["--log-format", "json", "--until-input-ends"]);
+        command.arg(format!("--name=node-{index}"));
         self.processes[index] = Some(ServerProcess::spawn(command.stdin(Stdio::piped())));
     }
 

@@ -149,6 +149,42 @@ async fn cluster_events_are_logged() {
     assert_eq!(get(first, "/livez").await.status, 200);
 }
 
+#[tokio::test]
+async fn the_log_has_the_names_of_the_node_and_its_peers() {
+    let mut cluster = Cluster::started(3).await;
+    let is_logged = |cluster: &Cluster, message: &str, field: &str, name: &str| {
+        let lines = log_lines(cluster, 0);
+        with_message(&lines, message).iter().any(|line| line.text(field).contains(name))
+    };
+    assert!(is_logged(&cluster, "serving", "name", "node-0"));
+    for name in ["node-1", "node-2"] {
+        assert!(is_logged(&cluster, "a peer is reachable", "name", name));
+    }
+    // Only the leader is sure to know its name at that moment.
+    let names_the_leader = |index: usize| {
+        let lines = log_lines(&cluster, index);
+        with_message(&lines, "a leader was").iter().any(|line| line.has(&["name"]))
+    };
+    assert!((0..3).any(names_the_leader));
+    assert!(is_logged(&cluster, "the replicas of the log", "voter_names", "node-0"));
+
+    cluster.kill(2);
+    wait_until_left(&cluster, 2).await;
+    assert!(is_logged(&cluster, "the owners of connections", "left_names", "node-2"));
+    let has_marked_it_down = |index: usize| {
+        let lines = log_lines(&cluster, index);
+        with_message(&lines, "marking a silent").iter().any(|line| line.text("name") == "node-2")
+    };
+    assert!(has_marked_it_down(0) || has_marked_it_down(1));
+
+    cluster.kill(1);
+    eventually("the outage names both voters", async || {
+        let problem = get(cluster.addresses[0], "/readyz").await.body;
+        problem.contains("(node-1)") && problem.contains("(node-2)")
+    })
+    .await;
+}
+
 /// Waits until node 0 has logged a ring without the node at `index`.
 async fn wait_until_left(cluster: &Cluster, index: usize) {
     let id = with_message(&log_lines(cluster, index), "serving")[0].text("node").to_owned();

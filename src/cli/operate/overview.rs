@@ -55,6 +55,7 @@ pub(super) struct Cluster {
     pub(super) id: String,
     /// The confirmed leader, or the leader that a node reports if that leader was not called.
     pub(super) leader: Option<String>,
+    pub(super) leader_name: Option<String>,
     /// The nodes that own connections.
     pub(super) members: BTreeSet<String>,
     /// The members that have answered this command, or recently a node that has.
@@ -111,6 +112,7 @@ impl Overview {
             let leader = if leads(view) { Some(view.node.clone()) } else { known.filter(is_up) };
             let cluster = Cluster {
                 id: id.to_owned(),
+                leader_name: leader.as_ref().and_then(|node| name_of(answers, node)),
                 leader,
                 members: ids(&view.members),
                 up: view.members.iter().filter(|member| is_up(member)).cloned().collect(),
@@ -170,6 +172,14 @@ fn commit_round_trip(leader: &GetStatusResponse) -> Option<Duration> {
     round_trips.sort_unstable();
     let needed = leader.voters.len() / 2;
     round_trips.get(needed.checked_sub(1)?).copied()
+}
+
+/// The name of `node`, if it or a node that knows it has replied.
+pub(super) fn name_of(answers: &[NodeResult<GetStatusResponse>], node: &str) -> Option<String> {
+    answers.iter().flatten().find_map(|status| {
+        let peer = status.peers.iter().find(|peer| peer.node.as_deref() == Some(node));
+        if status.node == node { status.name.clone() } else { peer?.name.clone() }
+    })
 }
 
 /// Whether `node` is the one that reports, or has answered it recently.
@@ -232,6 +242,17 @@ mod tests {
         });
         let cluster = &Overview::of(&[survivor]).clusters["c"];
         assert_eq!((&cluster.up, &cluster.leader), (&BTreeSet::from(["1".to_owned()]), &None));
+    }
+
+    #[test]
+    fn a_leader_that_was_not_called_is_named_by_its_follower() {
+        let leader = Peer { name: Some("two".to_owned()), ..peer_silent_for("2", 0) };
+        let follower = status("1", "2", &["1", "2"], 5).map(|status| GetStatusResponse {
+            name: Some("one".to_owned()),
+            peers: vec![leader],
+            ..status
+        });
+        assert_eq!(Overview::of(&[follower]).clusters["c"].leader_name.as_deref(), Some("two"));
     }
 
     fn states(answers: &[NodeResult<GetStatusResponse>]) -> (Vec<&'static str>, bool) {

@@ -2,6 +2,7 @@
 
 use serde_json::json;
 
+use super::overview::name_of;
 use crate::cli::admin::{
     self, CommandError, ConnectionArgs, NodeResult, Nodes, call_all, printable,
 };
@@ -58,6 +59,7 @@ pub(crate) async fn run(args: ConnectionArgs) -> Result<(), CommandError> {
     admin::write(&if json {
         admin::json_line(&deprecated::json::owner(json!({
             "node": node,
+            "name": name_of(&statuses, node),
             "shard": shard,
             "address": public,
             "peerAddress": peer_address,

@@ -20,7 +20,8 @@ use crate::wire::v1::{GetOutageRequest, GetStatusResponse};
 /// Commits that take at least this long are reported.
 const SLOW_COMMIT: Duration = Duration::from_millis(20);
 
-const HEAD: [&str; 10] = [
+/// Scripts read the columns by their positions, so new ones come last.
+const HEAD: [&str; 11] = [
     "node",
     "address",
     "state",
@@ -31,9 +32,10 @@ const HEAD: [&str; 10] = [
     "connections",
     "waiters",
     "release",
+    "name",
 ];
 
-/// The columns from this one on are numbers or versions.
+/// The columns from this one on are aligned to the right.
 const FIRST_NUMBER_COLUMN: usize = 3;
 
 /// Flags of `turnstile status`.
@@ -104,10 +106,11 @@ fn page(
                 status.active_keys.to_string(),
                 status.waiters.to_string(),
                 printable(&status.release),
+                printable(status.name.as_deref().unwrap_or("-")),
             ]),
         }
     });
-    let rows: Vec<Row<10>> = rows.collect();
+    let rows: Vec<Row<11>> = rows.collect();
     let clusters = overview.clusters.values().map(|cluster| {
         cluster_line(cluster) + &commit_latency(cluster) + &pending_upgrade(cluster, nodes)
     });

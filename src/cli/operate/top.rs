@@ -132,6 +132,9 @@ impl Sample<'_> {
                 (format!("cluster {}", printable(&cluster.id)), cluster_summary(cluster));
             let gap = if name.len() + 2 + summary.len() > width { "\n" } else { "  " };
             page.push_str(&format!("{}{gap}{summary}\n", palette.paint(Ink::Strong, &name)));
+            if let Some(leader) = &cluster.leader_name {
+                page.push_str(&format!("the leader is {}\n", printable(leader)));
+            }
         }
         page.push_str(&format!(
             "nodes: {replied} of {called} replied, waiting requests: {waiters}\n\n"

@@ -76,7 +76,7 @@ impl Peers {
             return format!(
                 "this node has no cluster, and that of node {} grants nothing; `turnstile status` \
                  for that node names the cause and the remedy",
-                outage.incarnation.node
+                self.shared.names.describe(outage.incarnation.node)
             );
         }
         let (seen, expect) = (self.reachable().count() + 1, config.expect);
@@ -100,7 +100,8 @@ impl Peers {
 
     fn cause(&self, census: &Census<'_, String>, consensus: &Consensus) -> String {
         if let Some((missing, all)) = self.missing_majority(consensus) {
-            let (count, names) = (missing.len(), named(missing));
+            let described = missing.iter().map(|node| self.shared.names.describe(*node));
+            let (count, names) = (missing.len(), named(described.collect::<Vec<_>>()));
             return format!(
                 "the cluster has lost its majority: {count} of its {all} voters do not answer \
                  ({names})"
@@ -134,8 +135,9 @@ impl Peers {
                  addresses of nodes that are not ready, too, or, {FORCE}"
             ),
             Obstacle::Unguarded(node) => format!(
-                "it cannot heal, because the missing node {node} has `heal` off or a former \
-                 release: start the missing nodes with their data, or, {FORCE}"
+                "it cannot heal, because the missing node {} has `heal` off or a former \
+                 release: start the missing nodes with their data, or, {FORCE}",
+                self.shared.names.describe(node)
             ),
             Obstacle::TooFew { ready, needed, listed } => format!(
                 "it heals when {needed} nodes are ready for it, and {ready} of the {listed} listed \

@@ -13,6 +13,8 @@ use crate::wire::v1;
 pub struct JsonStatus {
     /// Id of the node that answers: 16 hexadecimal digits.
     node: String,
+    /// Name of this node, by default that of its host or pod. `null` for a former release.
+    name: Option<String>,
     /// Id of the cluster: 32 hexadecimal digits.
     cluster: String,
     /// Role of this node. Only voters and learners have the log.
@@ -67,6 +69,8 @@ struct JsonPeer {
     address: String,
     /// Id of the node that last answered at this address. `null` if none has.
     node: Option<String>,
+    /// Name of that node. `null` if none has answered, or its release has no names.
+    name: Option<String>,
     /// Time since the last answer. `null` if there was none.
     silent_for_seconds: Option<f64>,
     /// Round-trip time of the last answer. `null` if there was none.
@@ -87,6 +91,7 @@ impl From<v1::GetStatusResponse> for JsonStatus {
                 v1::Role::Observer => "observer",
             },
             node: status.node,
+            name: status.name,
             cluster: status.cluster,
             release: status.release,
             term: status.term,
@@ -118,6 +123,7 @@ impl From<v1::Peer> for JsonPeer {
         Self {
             address: peer.address,
             node: peer.node,
+            name: peer.name,
             silent_for_seconds: peer.silent_for.map(in_seconds),
             round_trip_seconds: peer.round_trip.map(in_seconds),
             last_error: peer.last_error.clone(),
