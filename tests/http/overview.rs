@@ -9,8 +9,8 @@ use tokio::net::TcpStream;
 use super::support::{hourly, post, with_fields};
 use super::waiters::wait;
 use crate::support::{
-    Server, eventually, get, read_response, soon, start_cluster, start_request,
-    temporary_directory, turnstile, wait_until,
+    Server, ServerProcess, cluster_node, eventually, free_addresses, get, read_response, soon,
+    start_cluster, start_request, temporary_directory, turnstile, wait_until, wait_until_complete,
 };
 
 /// The names in all pages of a list.
@@ -34,6 +34,41 @@ async fn read_events(viewer: &mut TcpStream, count: usize) {
     while String::from_utf8_lossy(&bytes).matches("event: overview\ndata: {").count() < count {
         assert_ne!(soon(viewer.read_buf(&mut bytes)).await.unwrap(), 0, "{bytes:?}");
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_node_shows_the_names_of_all_nodes_and_keeps_that_of_a_dead_one() {
+    let (home, peers) = (temporary_directory(), free_addresses(3));
+    let mut nodes = ServerProcess::start_all((0..3).map(|index| {
+        let data = home.path().join(index.to_string());
+        let mut command = cluster_node(&data, "127.0.0.1:0", &peers, index);
+        command.arg(format!("--name=node-{index}"));
+        command
+    }));
+    wait_until_complete(&nodes.iter().map(ServerProcess::address).collect::<Vec<_>>()).await;
+    let at = nodes[0].address();
+    let ids: Vec<Value> = nodes.iter().map(|node| node.ready["node"].clone()).collect();
+    let has = |list: &Value, field: &str, index: usize| {
+        let mut all = list.as_array().unwrap().iter();
+        all.any(|it| it[field] == ids[index] && it["name"] == format!("node-{index}"))
+    };
+    eventually("the status and the overview have all names", async || {
+        let status = get(at, "/v1/cluster").await.json();
+        let shown = get(at, "/v1/overview").await.json();
+        status["name"] == "node-0"
+            && (1..3).all(|index| has(&status["peers"], "node", index))
+            && (0..3).all(|index| has(&shown["nodes"], "id", index))
+    })
+    .await;
+
+    nodes.truncate(2);
+    let dead = format!("Node {} (node-2) ", ids[2].as_str().unwrap());
+    eventually("a problem and an event name the dead node", async || {
+        let shown = get(at, "/v1/overview").await.json();
+        shown["problems"].to_string().contains(&format!("{dead}does not answer"))
+            && shown["events"].to_string().contains(&format!("{dead}stopped answering"))
+    })
+    .await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

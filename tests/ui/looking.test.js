@@ -32,6 +32,23 @@ test("names stay text, and long ones fit both widths", async (t, open) => {
   await button(page, "Resume").waitFor();
 });
 
+test("a node's name is text beside its id, and a long one fits", async (t, open) => {
+  const name = `<b>${"w".repeat(250)}`;
+  const node = await startNode(t, undefined, ["--name", name]);
+  await acquire(node, ACME);
+  const page = await open(`${node.url}/ui`);
+  await rows(page, "Nodes").filter({ hasText: node.id }).getByText(name, { exact: true }).waitFor();
+  await page.getByText(`Leader: ${name}`).waitFor();
+  await page.getByText(`Node ${node.id} (${name}) started`).waitFor();
+  await page.getByText(`Served by node ${node.id} (${name})`).waitFor();
+  assert.equal(await page.locator("main b, footer b").count(), 0);
+  await assertFits(page);
+
+  await page.goto(connectionUrl(node, ACME));
+  await page.getByText(`${name} keeps the queue`).waitFor();
+  await assertFits(page);
+});
+
 test("the node searches, sorts and pages the connections", async (t, open) => {
   const node = await startNode(t);
   const named = (index) => ({ ...ACME, connection: `team-${String(index).padStart(2, "0")}` });

@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use super::problems::JsonProblem;
 use super::view::to_cursor;
-use crate::admin::{NodeId, Status};
+use crate::admin::{Admin, NodeId, Status};
 use crate::consensus::timeline::ClusterEvent;
 use crate::owner::{ActivityReport, Survey, Totals, percentile};
 use crate::telemetry::BANDS;
@@ -70,6 +70,8 @@ pub(in crate::api::http) struct JsonOverview {
 pub(super) struct JsonNode {
     /// Id of the node.
     id: String,
+    /// Its name. `null` if it has never answered, or its release has no names.
+    name: Option<String>,
     /// Its address for peers. `null` for the node that answers.
     address: Option<String>,
     /// `voter`, `learner` or `observer`.
@@ -148,6 +150,7 @@ pub(super) struct JsonListed {
 impl JsonOverview {
     /// `listed` is the count of the listing: one more than a page has.
     pub(super) fn new(
+        admin: &Admin,
         status: &Status,
         surveys: Vec<(NodeId, Option<Survey>)>,
         listed: usize,
@@ -183,7 +186,7 @@ impl JsonOverview {
                 seconds: waited.as_secs_f64(),
             }),
             waits: waits(&activity),
-            events: story.into_iter().flatten().map(JsonEvent::from).collect(),
+            events: story.into_iter().flatten().map(|it| JsonEvent::new(admin, it)).collect(),
             connections: listed.checked_sub(1).map(|count| page(surveys, totals.matching, count)),
             connection: None,
             queue: None,
@@ -208,6 +211,7 @@ fn nodes(status: &Status, surveys: &[(NodeId, Option<Survey>)]) -> Vec<JsonNode>
         let role = roles.into_iter().find(|(nodes, _)| nodes.contains(id));
         JsonNode {
             id: id.to_string(),
+            name: status.names.get(id).cloned(),
             address: peer.map(|peer| peer.address.clone()),
             role: role.map_or("observer", |(_, role)| role),
             is_leader: status.leader == Some(*id),
@@ -256,26 +260,30 @@ fn page(surveys: Vec<(NodeId, Survey)>, matching: usize, count: usize) -> JsonLi
     }
 }
 
-impl From<&(Duration, ClusterEvent)> for JsonEvent {
-    fn from((age, event): &(Duration, ClusterEvent)) -> Self {
+impl JsonEvent {
+    fn new(admin: &Admin, (age, event): &(Duration, ClusterEvent)) -> Self {
         let (kind, text) = match event {
             ClusterEvent::Started(node) => {
+                let node = admin.describe_node(*node);
                 ("started", format!("Node {node} started. It has seen the events above."))
             }
             ClusterEvent::Elected(node, term) => {
+                let node = admin.describe_node(*node);
                 ("election", format!("Node {node} was elected as the leader, in term {term}."))
             }
             ClusterEvent::NoLeader => {
                 ("noLeader", "An election began. Nothing is granted until it ends.".to_owned())
             }
             ClusterEvent::Joined(node) => {
+                let node = admin.describe_node(*node);
                 ("joined", format!("Node {node} joined, and took over a part of the connections."))
             }
             ClusterEvent::Left(node) => (
                 "left",
                 format!(
-                    "Node {node} stopped answering or was drained. Its connections moved to the \
-                     other nodes, with their waiting requests."
+                    "Node {} stopped answering or was drained. Its connections moved to the other \
+                     nodes, with their waiting requests.",
+                    admin.describe_node(*node)
                 ),
             ),
             ClusterEvent::Healed => {

@@ -149,7 +149,7 @@ impl Viewer {
             problems,
             connection,
             queue,
-            ..JsonOverview::new(&status, surveys, listing.count)
+            ..JsonOverview::new(admin, &status, surveys, listing.count)
         }
     }
 

@@ -42,7 +42,7 @@ pub(super) fn of(
         let moved = if status.members.contains(node) { "" } else { " Its connections have moved." };
         add(
             "nodeDown",
-            format!("Node {node} does not answer.{moved}"),
+            format!("Node {} does not answer.{moved}", admin.describe_node(*node)),
             "Restart it, or start a new node. The cluster needs a majority of its voters.",
         );
     }
@@ -68,6 +68,7 @@ pub(super) fn of(
     } else if outage.is_none() {
         let missing = surveys.iter().filter(|(_, survey)| survey.is_none()).map(|(node, _)| *node);
         for node in missing.filter(|node| super::json::is_up(status, *node)) {
+            let node = admin.describe_node(node);
             let text =
                 format!("Node {node} has not answered in time, so its connections are missing.");
             add("incomplete", text, "If this lasts, check the load of that node.");

@@ -11,7 +11,9 @@ const COLUMNS = [
   {
     title: "Node",
     kind: "lead",
-    cell: ({ id, isUp }) => [
+    cell: ({ id, name, isUp }) => [
+      name !== null && html("span", { class: "name" }, name),
+      " ",
       html("code", {}, id),
       isUp ? badge("good", "Up") : badge("bad", "Down"),
     ],

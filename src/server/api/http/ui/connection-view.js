@@ -9,7 +9,7 @@ import { patch } from "./patch.js";
 import { queueTable, scopeTable } from "./queue.js";
 import { banner } from "./status.js";
 
-/** @import { Connection, Key, View } from "./types.js" */
+/** @import { ClusterNode, Connection, Key, View } from "./types.js" */
 
 /**
  * @param {Key} key
@@ -47,7 +47,7 @@ export function connectionView(key) {
     title: nameOf(key),
     element,
     open: (route) => ({ ...key, offset: route.get("offset") ?? "0" }),
-    update({ connection, queue, mayOperate }) {
+    update({ connection, queue, mayOperate, nodes }) {
       const isKnown = connection !== undefined && queue !== undefined;
       details.classList.toggle("outdated", !isKnown);
       patch(notice, !isKnown && silentOwner());
@@ -57,7 +57,7 @@ export function connectionView(key) {
       patch(state, pauseBadge(connection));
       patch(controls, ...(mayOperate ? controlsFor(connection) : []));
       nextSlot.update(queue.nextSlotSeconds, connection.isPaused ? "on resume" : "after a call");
-      patch(figures, ...tilesOf(connection));
+      patch(figures, ...tilesOf(connection, nodes));
       patch(origin, originOf(connection));
       limits.update(connection.limits, queue.charges);
       patch(scopes, scopeCard(connection, mayOperate));
@@ -74,8 +74,12 @@ function silentOwner() {
   );
 }
 
-/** @param {Connection} connection */
-function tilesOf({ waiters, waiting, longestWaitSeconds, owner, tenantCount, scopeCount }) {
+/**
+ * @param {Connection} connection
+ * @param {ClusterNode[]} nodes
+ */
+function tilesOf({ waiters, waiting, longestWaitSeconds, owner, tenantCount, scopeCount }, nodes) {
+  const name = nodes.find(({ id }) => id === owner)?.name;
   const first = waiting
     .slice(0, 2)
     .map(({ niceness, count }) => `${number(count)} at niceness ${niceness}`);
@@ -87,7 +91,7 @@ function tilesOf({ waiters, waiting, longestWaitSeconds, owner, tenantCount, sco
   return [
     tile("Waiting requests", number(waiters), waiters > 0 && split),
     tile("Longest wait", duration(longestWaitSeconds), parts.filter(Boolean).join(", ")),
-    tile("Owner", html("code", {}, owner), "The node that keeps the queue"),
+    tile("Owner", html("code", {}, owner), `${name ?? "The node that"} keeps the queue`),
   ];
 }
 

@@ -90,7 +90,7 @@ function tilesOf(overview) {
     tile(
       "Nodes up",
       `${up + otherNodes} of ${nodes.length + otherNodes}`,
-      leader ? `Leader: ${leader.id}` : "No leader",
+      leader ? `Leader: ${leader.name ?? leader.id}` : "No leader",
     ),
   ];
 }

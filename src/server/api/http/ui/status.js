@@ -53,10 +53,12 @@ export function showCluster(overview) {
   const kinds = problems.map(({ kind }) => kind).join();
   if (kinds !== announcedProblems) announce(problems.map(({ text }) => sentence(text)).join(" "));
   announcedProblems = kinds;
+  const name = overview?.nodes.find(({ id }) => id === overview.node)?.name;
   patch(
     byId("source"),
     overview?.cluster && `Cluster ${overview.cluster} · `,
     overview && `Served by node ${overview.node}`,
+    name && ` (${name})`,
     overview?.mayOperate === false && " · Read-only: changes need the token of an operator",
   );
 }

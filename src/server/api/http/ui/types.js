@@ -70,6 +70,7 @@
 /**
  * @typedef {object} ClusterNode
  * @property {string} id
+ * @property {string | null} name
  * @property {string | null} address
  * @property {string} role
  * @property {boolean} isLeader
