@@ -114,7 +114,7 @@ launch() { # NODE
     mkdir -p "$directory"
     # In its own session, so that Ctrl-C does not end it.
     setsid "$binary" node "--data=$directory/data" "--listen=$(address "$1")" \
-        "--peer-listen=$(peer_address "$1")" "--peers=$(peer_addresses)" \
+        "--peer-listen=$(peer_address "$1")" "--peers=$(peer_addresses)" "--name=node-$1" \
         --cold-start-hold=0s --enable-fault-injection \
         </dev/null >>"$directory/out" 2>>"$directory/log" &
     echo "$!" >"$directory/pid"

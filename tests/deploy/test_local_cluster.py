@@ -31,6 +31,7 @@ def test_a_new_node_leaves_a_killed_one_its_ports(make: Make) -> None:
     make("kill", "NODE=1")
     assert "node 4: " in make("add")
     assert "node 1 serves" in make("restart", "NODE=1")
+    assert "node-4\n" in make("status")
 
 
 def test_a_new_node_does_not_get_the_directory_of_a_drained_one(make: Make) -> None:

@@ -17,6 +17,7 @@ test("the page shows the busiest connection, why it waits, and a node's death", 
     const places = page.locator("#problems p, .events [data-kind=left]");
     return (await places.filter({ hasText: ids[0] }).count()) >= 2;
   });
+  await rows(page, "Nodes").getByText("node-3", { exact: true }).waitFor();
   await page.getByText("2 of 3", { exact: true }).waitFor();
   await assertFits(page);
 

@@ -251,6 +251,7 @@ async fn start_node(
     let mut arguments = vec![
         "node".to_owned(),
         "--until-input-ends".to_owned(),
+        format!("--name=node-{number}"),
         format!("--data={}", folder.join(format!("node-{number}")).display()),
         "--listen=127.0.0.1:0".to_owned(),
         format!("--peer-listen={peer}"),
