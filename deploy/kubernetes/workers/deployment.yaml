@@ -21,6 +21,7 @@ spec:
     spec:
       serviceAccountName: turnstile
       # The workers end first. Then the node hands its connections over, for which it takes 10 s.
+      # The last node needs 5 s more to save a checkpoint.
       terminationGracePeriodSeconds: 60
       # The pods of a dead machine are replaced 30 s after Kubernetes notices it, instead of 300 s.
       tolerations:

@@ -1,0 +1,19 @@
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: any
+spec:
+  template:
+    spec:
+      initContainers:
+        - name: turnstile
+          env:
+            - name: PEERS_SERVICE
+              valueFrom: {fieldRef: {fieldPath: "metadata.annotations['turnstile.dev/service']"}}
+            - {name: TURNSTILE_PEERS, value: "kubernetes:$(PEERS_SERVICE)"}
+            - {name: TURNSTILE_KUBERNETES_ACCOUNT, value: /var/run/secrets/turnstile}
+            # The host's name is another one if the pod has `hostname` or `hostNetwork`.
+            - name: TURNSTILE_NAME
+              valueFrom: {fieldRef: {fieldPath: metadata.name}}
+          volumeMounts:
+            - {name: turnstile-account, mountPath: /var/run/secrets/turnstile, readOnly: true}

@@ -1,0 +1,12 @@
+# The fields that follow a namePrefix, besides those that Kustomize knows.
+nameReference:
+  - kind: Service
+    version: v1
+    fieldSpecs:
+      - {kind: Role, path: rules/resourceNames}
+      - {kind: Deployment, path: spec/template/metadata/annotations/turnstile.dev\/service}
+      - {kind: StatefulSet, path: spec/template/metadata/annotations/turnstile.dev\/service}
+  - kind: Lease
+    group: coordination.k8s.io
+    fieldSpecs:
+      - {kind: Role, path: rules/resourceNames}
