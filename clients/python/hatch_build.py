@@ -51,7 +51,7 @@ class BinaryHook(BuildHookInterface[Any]):
             # An attribute, so that the folder lasts until the wheel is written.
             self._prefix = TemporaryDirectory()
             command = ["cargo", "install", "--path", str(repository), "--root", self._prefix.name]
-            command += ["--locked", "--features", "cli", "--profile", "dist"]
+            command += ["--locked", "--features", "cli,kubernetes", "--profile", "dist"]
             if subprocess.run(command, check=False).returncode == 0:
                 return f"{self._prefix.name}/bin/turnstile"
             problem = "cargo could not compile it"

@@ -19,7 +19,8 @@ binary='' problem=''
 if [ $# -eq 0 ]; then
     if ! command -v cargo >/dev/null; then
         problem="cargo is not on the PATH"
-    elif cargo install --path "$root" --root "$work" --locked --features cli --profile dist; then
+    elif cargo install --path "$root" --root "$work" --locked --features cli,kubernetes \
+        --profile dist; then
         binary="$work/bin/turnstile"
     else
         problem="cargo could not compile it"

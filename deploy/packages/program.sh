@@ -17,8 +17,9 @@ readonly host profdata work
 
 # With --target, RUSTFLAGS do not apply to build scripts.
 build() { # NAME RUSTFLAGS [LINK_FLAG ...]
-    RUSTFLAGS="${RUSTFLAGS:-} $2" cargo rustc --profile dist --locked --features cli,jemalloc \
-        --bin turnstile --target "$host" --target-dir "$work/$1" -- "${@:3}"
+    RUSTFLAGS="${RUSTFLAGS:-} $2" cargo rustc --profile dist --locked \
+        --features cli,kubernetes,jemalloc --bin turnstile --target "$host" \
+        --target-dir "$work/$1" -- "${@:3}"
     program=$work/$1/$host/dist/turnstile
 }
 

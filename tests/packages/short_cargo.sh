@@ -15,8 +15,10 @@ echo "$*" >>"$SHORT_CARGO_LOG"
 rm -f "$SHORT_CARGO_LOG.compiles"
 output=$(RUSTC_WRAPPER="$0" "$SHORT_CARGO_REAL" "$@" 2>&1) || true
 [ -e "$SHORT_CARGO_LOG.compiles" ] || { echo "$output" >&2 && exit 1; }
-# Without this feature, cargo compiles the library and then finds no program to install.
-[[ " $* " == *" --features cli "* ]] || { echo "the program needs --features cli" >&2 && exit 1; }
+# Without `cli`, cargo compiles the library and then finds no program to install. Without
+# `kubernetes`, the installed program refuses `kubernetes:` peers.
+features="--features cli,kubernetes"
+[[ " $* " == *" $features "* ]] || { echo "the program needs $features" >&2 && exit 1; }
 
 prefix=$CARGO_INSTALL_ROOT
 while [ $# -gt 0 ]; do

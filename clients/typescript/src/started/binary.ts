@@ -6,8 +6,9 @@ import packaged from "./packaged_binary.cjs";
 
 const HOW_TO_INSTALL =
   "To install it, get Rust from https://rustup.rs and run " +
-  "`cargo install --git GIT_URL turnstile --locked --features cli`, where GIT_URL is the address " +
-  "of Turnstile's repository. If you have the program already, set TURNSTILE_BIN to its path.";
+  "`cargo install --git GIT_URL turnstile --locked --features cli,kubernetes`, " +
+  "where GIT_URL is the address of Turnstile's repository. " +
+  "If you have the program already, set TURNSTILE_BIN to its path.";
 
 /**
  * Returns the path of the `turnstile` program: the one of the package for this platform, if it is
