@@ -182,6 +182,26 @@ def test_an_embedded_node_that_was_killed_starts_again(monkeypatch: pytest.Monke
         assert node.address() == address
 
 
+def test_an_embedded_node_gets_the_settings_and_variables_for_kubernetes(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    program = tmp_path / "turnstile"
+    program.write_text('#!/bin/sh\necho "$KUBERNETES_SERVICE_HOST $*" >"$0.got"\nexit 2\n')
+    program.chmod(0o755)
+    monkeypatch.setenv("TURNSTILE_BIN", str(program))
+    monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "127.0.0.9")
+    with pytest.raises(Unavailable, match="exited with code 2"):
+        Turnstile.embedded("kubernetes:x", checkpoint="off", name="a", kubernetes_account="token")
+    assert set(program.with_suffix(".got").read_text().split()) >= {
+        "127.0.0.9",
+        "--peers=kubernetes:x",
+        "--peer-listen=0.0.0.0:7978",
+        "--checkpoint=off",
+        "--name=a",
+        "--kubernetes-account=token",
+    }
+
+
 def test_wrong_settings_and_a_missing_program_are_errors_at_once(
     monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:

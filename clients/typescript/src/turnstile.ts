@@ -114,9 +114,9 @@ export class Turnstile extends Throttler {
 
   /**
    * Starts a node that belongs to this process, and creates its client. The node joins the cluster
-   * of `peers`, such as `"dns:workers:7978"`. Other settings come from the environment, such as
-   * `TURNSTILE_TLS_CERT`. The log is in memory, unless `data` is set, and the port for peers is
-   * 7978.
+   * of `peers`, such as `"dns:workers:7978"` or `"kubernetes:turnstile-peers"`. Other settings come
+   * from the environment, such as `TURNSTILE_TLS_CERT`. The log is in memory, unless `data` is set,
+   * and the port for peers is 7978.
    *
    * When the client is closed or the process ends, the node hands over its connections. The process
    * waits for that, also if SIGTERM ends it. Until then, the plain functions use this node, unless

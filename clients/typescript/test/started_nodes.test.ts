@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { readFile, writeFile } from "node:fs/promises";
 import { test, type TestContext } from "node:test";
 
 import { Turnstile } from "../src/index.js";
@@ -80,6 +81,18 @@ test("an embedded node joins its peers, and ends with its client", async (t) => 
   assert.equal(await first.throttle(one, () => "called"), "called");
   assert.equal(await second.tryThrottle(one, () => "called"), null);
   await Promise.all([first.close(), second.close()]);
+});
+
+test("an embedded node gets the settings and variables for Kubernetes", async (t) => {
+  const program = `${await folder(t)}/turnstile`;
+  const script = '#!/bin/sh\necho "$KUBERNETES_SERVICE_HOST $*" >"$0.got"\nexit 2\n';
+  await writeFile(program, script, { mode: 0o755 });
+  setVariables(t, { TURNSTILE_BIN: program, KUBERNETES_SERVICE_HOST: "127.0.0.9" });
+  const settings = { peers: "kubernetes:x", checkpoint: "off", name: "a", kubernetesAccount: "b" };
+  await assert.rejects(Turnstile.embedded(settings), /exit code 2/);
+  const got = await readFile(`${program}.got`, "utf8");
+  assert.match(got, /^127\.0\.0\.9 .* --peer-listen=0\.0\.0\.0:7978 /);
+  assert.match(got, / --peers=kubernetes:x --checkpoint=off --name=a --kubernetes-account=b /);
 });
 
 test("an embedded node has clear errors", async (t) => {

@@ -15,8 +15,10 @@ import time
 from collections.abc import Sequence
 from contextlib import suppress
 
-STOP_TIMEOUT_SECONDS = 20
-"""How long a node may take to hand over its connections, and to end."""
+STOP_TIMEOUT_SECONDS = 25
+"""How long a node may take to end. It needs at most 5 s to end its calls, 11 s to hand over, and,
+as the last node of its cluster, 5 s to save a checkpoint.
+"""
 
 _POLL_SECONDS = 0.01
 

@@ -100,11 +100,12 @@ class Turnstile(BlockingThrottling):
     ) -> Turnstile:
         """Starts a node that belongs to this process, and creates its client.
 
-        The node joins the cluster of ``peers``, such as ``"dns:workers:7978"``. ``settings`` are
-        those of ``turnstile node``, such as ``expect=3``. Others come from the environment, such as
-        ``TURNSTILE_TLS_CERT``. The log is in memory, unless ``data`` is set, and the port for peers
-        is 7978. When the client is closed or the process ends, the node hands over its connections.
-        The process waits for that, also if SIGTERM ends it.
+        The node joins the cluster of ``peers``, such as ``"dns:workers:7978"`` or
+        ``"kubernetes:turnstile-peers"``. ``settings`` are those of ``turnstile node``, such as
+        ``expect=3``. Others come from the environment, such as ``TURNSTILE_TLS_CERT``. The log is
+        in memory, unless ``data`` is set, and the port for peers is 7978. When the client is closed
+        or the process ends, the node hands over its connections. The process waits for that, also
+        if SIGTERM ends it.
 
         Until then, :func:`~turnstile.throttle` and :func:`~turnstile.default_client` use this node,
         also in forked processes, unless ``TURNSTILE_NODES`` is set.

@@ -10,8 +10,11 @@ import { readSync } from "node:fs";
 import { GrpcConnection } from "../grpc/connection.js";
 import { beforeDefaultSigterm } from "./default_sigterm.js";
 
-/** Time between SIGTERM and SIGKILL. */
-export const STOP_TIMEOUT_MS = 20_000;
+/**
+ * Time between SIGTERM and SIGKILL. A node needs at most 5 s to end its calls, 11 s to hand over,
+ * and, as the last node of its cluster, 5 s to save a checkpoint.
+ */
+export const STOP_TIMEOUT_MS = 25_000;
 
 const POLL_MS = 10;
 
