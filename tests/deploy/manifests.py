@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import functools
 import os
+import re
 import shutil
 from pathlib import Path
 from typing import Any
@@ -39,7 +40,9 @@ def own_deployment(name: str = "own", label: str | None = None) -> Resource:
     return deployment
 
 
-def kustomize(folder: Path, resources: list[Resource | str], *components: str) -> list[Resource]:
+def kustomize(
+    folder: Path, resources: list[Resource | str], *components: str, **fields: object
+) -> list[Resource]:
     """Renders a user's kustomization. A resource that is a string is a folder of ours."""
     folder.mkdir(exist_ok=True)
 
@@ -51,6 +54,7 @@ def kustomize(folder: Path, resources: list[Resource | str], *components: str) -
     kustomization = {
         "resources": ["own.yaml", *(relative(path) for path in resources if isinstance(path, str))],
         "components": [relative(f"components/{name}") for name in components],
+        **fields,
     }
     (folder / "kustomization.yaml").write_text(yaml.safe_dump(kustomization))
     return parse(run("kubectl", "kustomize", folder))
@@ -87,6 +91,10 @@ def named(resources: list[Resource], name: str) -> Resource:
     return found
 
 
+def of_kind(resources: list[Resource], kind: str) -> list[Resource]:
+    return [resource for resource in resources if resource["kind"] == kind]
+
+
 def workload(resources: list[Resource]) -> Resource:
     (found,) = (each for each in resources if each["kind"] in ("Deployment", "StatefulSet"))
     return found
@@ -105,6 +113,30 @@ def node(workload: Resource) -> Resource:
 
 def variables(container: Resource) -> dict[str, str]:
     return {each["name"]: each["value"] for each in container.get("env", []) if "value" in each}
+
+
+def node_environment(resources: list[Resource]) -> dict[str, str]:
+    """The variables that a kubelet gives the node of a pod named `pod-1`."""
+    annotations = workload(resources)["spec"]["template"]["metadata"].get("annotations", {})
+    fields = {f"metadata.annotations['{key}']": value for key, value in annotations.items()}
+    fields |= {"metadata.name": "pod-1", "metadata.namespace": "default"}
+    container = node(workload(resources))
+    given: dict[str, str] = {}
+    for source in container.get("envFrom", []):
+        given |= named(resources, source["configMapRef"]["name"])["data"]
+    for each in container.get("env", []):
+        if "valueFrom" in each:
+            given[each["name"]] = fields[each["valueFrom"]["fieldRef"]["fieldPath"]]
+        else:
+            # A variable can refer only to those before it.
+            given[each["name"]] = re.sub(r"\$\((\w+)\)", lambda m: given[m[1]], each["value"])
+    return given
+
+
+def bound_accounts(resources: list[Resource]) -> list[str]:
+    """The service accounts that get the nodes' rights."""
+    (binding,) = of_kind(resources, "RoleBinding")
+    return [subject["name"] for subject in binding["subjects"]]
 
 
 def contains(whole: object, part: object) -> bool:

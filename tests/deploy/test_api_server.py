@@ -1,12 +1,17 @@
-"""A real control plane accepts all overlays and charts, and puts their pods on all machines."""
+"""A real control plane accepts all overlays and charts, and puts their pods on all machines.
+
+It also gives nodes their rights and no others, and keeps their checkpoint through an upgrade.
+"""
 
 from __future__ import annotations
 
 import copy
+import json
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+import yaml
 from harness import wait_until
 
 from control_plane import ControlPlane
@@ -16,6 +21,9 @@ from manifests import (
     Resource,
     helm,
     kustomize,
+    node,
+    node_environment,
+    of_kind,
     overlay,
     own_chart,
     own_deployment,
@@ -25,6 +33,8 @@ from programs import PATIENCE_SECONDS, VERSION
 
 # By its own rules, the scheduler fills the large machine, which is empty and has the images.
 MACHINES = {"large": ("640", "2560Gi"), "small-1": ("40", "80Gi"), "small-2": ("40", "80Gi")}
+CHECKPOINT = {"checkpoint.jsonl.gz": "c2F2ZWQ="}
+LONGEST_RELEASE = "r" * 53
 
 
 @pytest.fixture(scope="module")
@@ -122,7 +132,7 @@ def test_helm_changes_the_settings_of_a_cluster_without_replacing_pods(
 def test_the_charts_are_valid_with_all_options(
     kubernetes: ControlPlane, example_chart: Path, tmp_path: Path
 ) -> None:
-    node = {
+    values = {
         "tlsSecret": "tls",
         "accessSecret": "access",
         "settings": "",
@@ -131,7 +141,7 @@ def test_the_charts_are_valid_with_all_options(
         "networkPolicy": {"clients": [{"podSelector": {"matchLabels": {"app": "prometheus"}}}]},
     }
     chart = own_chart(example_chart, tmp_path, own_deployment())
-    kubernetes.apply(helm(chart, turnstile=node), "own-chart")
+    kubernetes.apply(helm(chart, turnstile=values), "own-chart")
     pod = own_deployment()["spec"]["template"]["spec"]
     options = {key: pod[key] for key in ("affinity", "tolerations", "topologySpreadConstraints")}
     options |= {
@@ -141,5 +151,126 @@ def test_the_charts_are_valid_with_all_options(
         "priorityClassName": "high",
         "persistence": {"storageClass": "fast"},
     }
-    longest_release = "r" * 53
-    kubernetes.apply(helm(CHART, longest_release, **node, **options), "all-options")
+    kubernetes.apply(helm(CHART, LONGEST_RELEASE, **values, **options), "all-options")
+
+
+@pytest.fixture(params=["chart", "library", "sidecar", "in-process", "standalone"])
+def with_kubernetes(
+    request: pytest.FixtureRequest, tmp_path: Path, example_chart: Path
+) -> tuple[str, list[Resource]]:
+    """A namespace, and manifests for it that use the API of Kubernetes under names of their own."""
+    namespace = f"rights-{request.param}"
+    renamed = {"namePrefix": "my-", "namespace": namespace}
+    match request.param:
+        case "chart":
+            rendered = helm(CHART, LONGEST_RELEASE, insecure=True, discovery="kubernetes")
+        case "library":
+            rendered = helm(example_chart, turnstile={"discovery": "kubernetes"})
+        case "sidecar":
+            rendered = kustomize(tmp_path, ["overlays/connectors-worker-kubernetes"], **renamed)
+        case "in-process":
+            components = ("in-process", "kubernetes-in-process")
+            rendered = kustomize(tmp_path, ["base", "workers"], *components, **renamed)
+        case _:
+            rendered = kustomize(tmp_path, ["overlays/standalone"], "kubernetes", **renamed)
+    workload(rendered)["spec"]["replicas"] = 1
+    return namespace, rendered
+
+
+def test_only_the_node_has_a_token_and_it_has_only_the_rights_that_it_needs(
+    kubernetes: ControlPlane, with_kubernetes: tuple[str, list[Resource]]
+) -> None:
+    namespace, rendered = with_kubernetes
+    kubernetes.apply(rendered, namespace)
+    # The API server has added its own token to a pod, unless the manifests prevent that.
+    (created,) = wait_until(lambda: kubernetes.get("pods", namespace), PATIENCE_SECONDS, "a pod")
+    spec = created["spec"]
+    given = node_environment(rendered)
+    (volume,) = (each for each in spec["volumes"] if "projected" in each)
+    mounts = [
+        (container["name"], mount["mountPath"])
+        for container in (*spec["containers"], *spec.get("initContainers", []))
+        for mount in container.get("volumeMounts", [])
+        if mount["name"] == volume["name"]
+    ]
+    assert mounts == [(node(workload(rendered))["name"], given["TURNSTILE_KUBERNETES_ACCOUNT"])]
+    sources = [source for each in volume["projected"]["sources"] for source in each.values()]
+    files = [item["path"] for source in sources for item in source.get("items", [source])]
+    assert files == ["token", "ca.crt", "namespace"]
+
+    service = given["TURNSTILE_PEERS"].removeprefix("kubernetes:")
+    secret = f"{service}-checkpoint"
+    assert given.get("TURNSTILE_CHECKPOINT") in (None, f"secret:{secret}")
+    assert service in [each["metadata"]["name"] for each in of_kind(rendered, "Service")]
+    assert [each["metadata"]["name"] for each in of_kind(rendered, "Secret")] == [secret]
+    assert of_kind(rendered, "Lease") == []
+    assert rights(kubernetes, namespace, spec["serviceAccountName"]) == {
+        f"get services {service}",
+        "list pods",
+        "watch pods",
+        "list endpointslices.discovery.k8s.io",
+        f"get leases.coordination.k8s.io {service}-cluster",
+        f"create leases.coordination.k8s.io {service}-cluster",
+        f"update leases.coordination.k8s.io {service}-cluster",
+        f"get secrets {secret}",
+        f"update secrets {secret}",
+    }
+
+
+def rights(kubernetes: ControlPlane, namespace: str, account: str) -> set[str]:
+    """What the API server allows an account in its namespace, apart from asking about itself."""
+    review = {
+        "apiVersion": "authorization.k8s.io/v1",
+        "kind": "SelfSubjectRulesReview",
+        "spec": {"namespace": namespace},
+    }
+    path = "--raw=/apis/authorization.k8s.io/v1/selfsubjectrulesreviews"
+    user = f"--as=system:serviceaccount:{namespace}:{account}"
+    answer = json.loads(kubernetes.kubectl("create", path, user, "-f-", text=json.dumps(review)))
+    return {
+        f"{verb} {f'{resource}.{group}'.rstrip('.')} {name}".rstrip()
+        for rule in answer["status"]["resourceRules"]
+        for verb in rule["verbs"]
+        for group in rule["apiGroups"]
+        for resource in rule["resources"]
+        for name in rule.get("resourceNames", [""])
+        if not resource.startswith("selfsubject")
+    }
+
+
+def save_checkpoint(kubernetes: ControlPlane, namespace: str) -> None:
+    """Replaces the Secret with one that has data, as a node does."""
+    secret = {**checkpoint(kubernetes, namespace), "data": CHECKPOINT}
+    path = f"/api/v1/namespaces/{namespace}/secrets/{secret['metadata']['name']}"
+    kubernetes.kubectl("replace", f"--raw={path}", "-f-", text=json.dumps(secret))
+
+
+def checkpoint(kubernetes: ControlPlane, namespace: str) -> Resource:
+    (found,) = (each for each in kubernetes.get("secrets", namespace) if each["type"] == "Opaque")
+    return found
+
+
+@pytest.mark.parametrize("server_side", ["true", "false"])
+def test_helm_upgrade_keeps_the_checkpoint(kubernetes: ControlPlane, server_side: str) -> None:
+    """Helm 4 applies on the server by default, and Helm 3 on the client."""
+    namespace = f"upgrade-{server_side}"
+    release = ("turnstile", CHART, f"--namespace={namespace}", f"--server-side={server_side}")
+    release += ("--set=insecure=true,discovery=kubernetes,replicas=1",)
+    kubernetes.helm("install", *release, "--create-namespace")
+    save_checkpoint(kubernetes, namespace)
+    kubernetes.helm("upgrade", *release, "--set=image.tag=next")
+    assert checkpoint(kubernetes, namespace)["data"] == CHECKPOINT
+
+
+@pytest.mark.parametrize("server_side", ["true", "false"])
+def test_kubectl_apply_keeps_the_checkpoint(kubernetes: ControlPlane, server_side: str) -> None:
+    namespace = f"apply-{server_side}"
+    kubernetes.apply([], namespace)
+    (secret,) = copy.deepcopy(of_kind(overlay("connectors-worker-kubernetes"), "Secret"))
+    apply = ("apply", f"--namespace={namespace}", f"--server-side={server_side}", "-f-")
+    kubernetes.kubectl(*apply, text=yaml.safe_dump(secret))
+    save_checkpoint(kubernetes, namespace)
+    secret["metadata"]["labels"] = {"version": "next"}
+    kubernetes.kubectl(*apply, text=yaml.safe_dump(secret))
+    applied = checkpoint(kubernetes, namespace)
+    assert (applied["metadata"]["labels"], applied["data"]) == ({"version": "next"}, CHECKPOINT)

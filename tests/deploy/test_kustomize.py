@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 import pytest
+import yaml
+from harness import ROOT
 
 from manifests import (
     LABEL,
+    bound_accounts,
     contains,
     kustomize,
     named,
@@ -20,7 +24,13 @@ from manifests import (
 )
 from programs import run
 
-COMPONENTS = [("sidecar",), ("in-process",), ("sidecar", "secure", "settings")]
+COMPONENTS = [
+    ("sidecar",),
+    ("in-process",),
+    ("sidecar", "secure", "settings"),
+    ("sidecar", "kubernetes"),
+    ("in-process", "kubernetes-in-process"),
+]
 
 
 @pytest.mark.parametrize("components", COMPONENTS, ids="+".join)
@@ -51,6 +61,16 @@ def test_the_variables_of_a_node_are_added_to_those_of_the_worker(tmp_path: Path
     *kept, added = pod(workload(rendered))["containers"][0]["envFrom"]
     assert kept == pod(own)["containers"][0]["envFrom"]
     assert "TURNSTILE_PEERS" in named(rendered, added["configMapRef"]["name"])["data"]
+
+
+def test_the_patch_of_the_manual_gives_the_rights_to_an_own_account(tmp_path: Path) -> None:
+    manual = (ROOT / "docs/operations/kubernetes.md").read_text()
+    (patch,) = re.findall(r"```yaml\n(patches:.*?)```", manual, re.DOTALL)
+    own = own_deployment(label="true")
+    pod(own)["serviceAccountName"] = "my-workers"
+    rendered = kustomize(tmp_path, ["base", own], "sidecar", "kubernetes", **yaml.safe_load(patch))
+    assert bound_accounts(rendered) == [pod(workload(rendered))["serviceAccountName"]]
+    assert bound_accounts(rendered) == ["my-workers"]
 
 
 @pytest.mark.parametrize(

@@ -16,15 +16,16 @@ from manifests import (
     kustomize,
     named,
     node,
+    node_environment,
     overlay,
     pod,
-    variables,
     workload,
 )
 from programs import VERSION, run
 
 SETTINGS = "max_keys = 4711\n"
 OTHERS = ["own with settings", "standalone with settings", "chart", "chart with TLS", "example"]
+OTHERS += ["in-process with Kubernetes", "chart with Kubernetes"]
 
 
 @pytest.fixture(scope="module", params=[*OVERLAYS, *OTHERS])
@@ -47,6 +48,12 @@ def rendered(
             return helm(CHART, insecure=True, replicas=4)
         case "chart with TLS":
             return helm(CHART, tlsSecret="tls", accessSecret="access", settings=SETTINGS)
+        case "in-process with Kubernetes":
+            return kustomize(
+                folder, ["overlays/connectors-worker-embedded"], "kubernetes-in-process"
+            )
+        case "chart with Kubernetes":
+            return helm(CHART, insecure=True, discovery="kubernetes")
         case "example":
             return helm(request.getfixturevalue("example_chart"))
         case name:
@@ -57,11 +64,7 @@ def rendered(
 def settings(rendered: list[Resource], tmp_path_factory: pytest.TempPathFactory) -> dict[str, str]:
     """The settings as the node reads them from its container's variables and files."""
     container = node(workload(rendered))
-    given: dict[str, str] = {}
-    for source in container.get("envFrom", []):
-        given |= named(rendered, source["configMapRef"]["name"])["data"]
-    given |= variables(container)
-    given = {name: value.replace("$(POD_NAMESPACE)", "default") for name, value in given.items()}
+    given = node_environment(rendered)
     if "TURNSTILE_CONFIG" in given:
         path = Path(given["TURNSTILE_CONFIG"])
         (mount,) = (m for m in container["volumeMounts"] if Path(m["mountPath"]) == path.parent)
@@ -120,6 +123,17 @@ def test_a_rollout_waits_for_each_new_node(
         probe = node(nodes)["readinessProbe"]["httpGet"]
         assert probe["path"] == "/readyz"
         assert (probe.get("scheme") == "HTTPS") == (settings["tls_cert"] != "-")
+
+
+def test_a_node_that_uses_kubernetes_has_the_name_of_its_pod_and_a_token(
+    rendered: list[Resource], settings: dict[str, str]
+) -> None:
+    has_rights = any(each["kind"] == "Role" for each in rendered)
+    assert settings["peers"].startswith("kubernetes:") == has_rights
+    if has_rights:
+        assert settings["name"] == "pod-1"
+        mounts = node(workload(rendered))["volumeMounts"]
+        assert settings["kubernetes_account"] in [mount["mountPath"] for mount in mounts]
 
 
 def test_the_version_is_that_of_the_release() -> None:
