@@ -162,8 +162,8 @@ pub mod local {
 #[cfg(feature = "node")]
 pub mod node {
     pub use turnstile_core::node::{
-        BindError, CodecError, Level, LogDamage, Node, StartError, StopReason, StorageError,
-        UnknownLevel, UpgradeNeeded,
+        BindError, CodecError, KubernetesError, Level, LogDamage, Node, StartError, StopReason,
+        StorageError, UnknownLevel, UpgradeNeeded,
     };
 }
 

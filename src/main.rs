@@ -13,7 +13,7 @@ use turnstile_core::{
     Connection, Niceness, Permit, RateLimit, Scope, Throttler, admin, client, clock, config,
     consensus, discovery, engine, node, security, spelling, telemetry, wire,
 };
-use turnstile_server::{api, gateway, serving, settings};
+use turnstile_server::{api, export, gateway, serving, settings};
 
 /// jemalloc returns freed memory to the system. The default allocator and mimalloc keep it after
 /// 100,000 connections were in use.

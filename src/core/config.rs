@@ -10,6 +10,7 @@ use thiserror::Error;
 use crate::discovery::{Discovery, PeerSource};
 use crate::engine::grant::NodeId;
 use crate::engine::healing::DEFAULT_DELAY;
+use crate::kubernetes::DEFAULT_ACCOUNT;
 use crate::security::PeerTls;
 
 /// The default of [`NodeConfig::cold_start_hold`] with peers. Most platforms have windows of a
@@ -39,6 +40,9 @@ pub struct ClusterConfig {
     /// Where to find the other nodes. This node's own address may be included, so that all nodes
     /// can have the same list.
     pub peers: Vec<PeerSource>,
+    /// The Service of Kubernetes that selects the pods of all nodes. It takes the place of `peers`,
+    /// and needs the feature `kubernetes`.
+    pub kubernetes: Option<String>,
     /// The name server that resolves names in `peers`. `None` uses the system's.
     pub nameserver: Option<SocketAddr>,
     /// How many nodes without a log must see each other before they found a cluster. It must be
@@ -49,7 +53,7 @@ pub struct ClusterConfig {
     pub tls: Option<PeerTls>,
     /// Whether a cluster that has lost its majority is replaced without an operator. The DNS records
     /// of `peers` then decide which nodes exist, so all entries must be names. `None`, the default,
-    /// heals if they are, and [`NodeConfig::expected_node`] is not set.
+    /// heals if they are or come from Kubernetes, and [`NodeConfig::expected_node`] is not set.
     pub heal: Option<bool>,
     /// How long a cluster that heals goes on granting while most listed addresses do not answer. A
     /// new cluster waits that much longer, unless it has proof that the former one has ended. Give
@@ -91,12 +95,23 @@ impl ClusterConfig {
             listen,
             advertise: None,
             peers: peers.into_iter().collect(),
+            kubernetes: None,
             nameserver: None,
             expect,
             tls: None,
             heal: None,
             heal_delay: DEFAULT_DELAY,
         }
+    }
+
+    /// Like [`Self::new`], for a node that finds the others among the pods of this Service.
+    #[must_use]
+    pub fn in_kubernetes(
+        listen: SocketAddr,
+        service: impl Into<String>,
+        expect: NonZeroUsize,
+    ) -> Self {
+        Self { kubernetes: Some(service.into()), ..Self::new(listen, [], expect) }
     }
 
     /// Sets [`ClusterConfig::tls`].
@@ -180,6 +195,9 @@ pub struct NodeConfig {
     /// waits for its longest window. A limit with a window longer than this is only guaranteed from
     /// one window after the start. `None`, the default, is 60 s with peers and zero without.
     pub cold_start_hold: Option<Duration>,
+    /// The directory with the `token`, `ca.crt` and `namespace` of the pod's service account. The
+    /// default is where Kubernetes mounts them.
+    pub kubernetes_account: PathBuf,
     /// Whether to refuse an acquire if its limits differ from those in force. By default, the
     /// strictest of the configured limits applies.
     pub strict_limits: bool,
@@ -241,14 +259,15 @@ impl NodeConfig {
     #[doc(hidden)]
     pub fn heals(&self) -> Result<bool, CannotHeal> {
         let Some(cluster) = &self.cluster else { return Ok(false) };
-        let address = cluster.peers.iter().find_map(PeerSource::address);
+        let has_pods = cluster.kubernetes.is_some();
+        let address = cluster.peers.iter().find_map(PeerSource::address).filter(|_| !has_pods);
         let obstacle = address
             .map(|address| CannotHeal::PlainAddress { address: address.to_owned() })
             .or_else(|| self.expected_node.map(|_| CannotHeal::ExpectedNode));
         match (cluster.heal, obstacle) {
             (Some(true), Some(obstacle)) => Err(obstacle),
             (Some(false), _) | (None, Some(_)) => Ok(false),
-            (Some(true) | None, None) => Ok(!cluster.peers.is_empty()),
+            (Some(true) | None, None) => Ok(has_pods || !cluster.peers.is_empty()),
         }
     }
 
@@ -272,6 +291,7 @@ impl NodeConfig {
             max_in_flight: 250_000,
             cluster: None,
             cold_start_hold: None,
+            kubernetes_account: DEFAULT_ACCOUNT.into(),
             strict_limits: false,
         }
     }

@@ -12,6 +12,9 @@ pub use turnstile_engine as engine;
 pub mod adaptors;
 #[cfg(feature = "node")]
 pub mod admin;
+#[cfg(feature = "node")]
+#[doc(hidden)]
+pub mod checkpoint;
 #[cfg(any(feature = "client", feature = "node"))]
 pub mod client;
 #[cfg(any(feature = "client", feature = "tls"))]
@@ -31,6 +34,9 @@ pub mod discovery;
 pub mod drain;
 #[doc(hidden)]
 pub mod events;
+#[cfg(feature = "node")]
+#[doc(hidden)]
+pub mod kubernetes;
 #[cfg(feature = "node")]
 #[doc(hidden)]
 pub mod listener;

@@ -1,5 +1,6 @@
 //! A node: consensus, owners and a router in one process.
 
+mod continuity;
 mod joining;
 mod run;
 mod runs;
@@ -15,6 +16,7 @@ use self::run::Serving;
 use self::runs::{Handles, Runs};
 pub use self::start_error::StartError;
 use crate::admin::{Admin, Recovery};
+use crate::checkpoint::Checkpoints;
 use crate::client::Throttler;
 use crate::clock::Clock;
 use crate::config::{NodeConfig, Storage};
@@ -23,6 +25,7 @@ use crate::engine::grant::NodeId;
 pub use crate::engine::ledger::{Level, UnknownLevel, UpgradeNeeded};
 use crate::engine::membership::HAND_OVER_TIMEOUT;
 use crate::events;
+pub use crate::kubernetes::KubernetesError;
 pub use crate::peers::BindError;
 use crate::router::Router;
 pub use crate::stop_reason::StopReason;
@@ -50,7 +53,7 @@ impl Node {
     /// # Errors
     /// When the storage, the address for peers or consensus fails. Nothing keeps running then.
     pub fn start(config: NodeConfig) -> impl Future<Output = Result<Self, StartError>> + Send {
-        Self::start_with(config, Recovery::default())
+        Self::start_with(config, Recovery::default(), None)
     }
 
     /// Like [`Self::start`]. `recovery` refers to the node before the start has ended.
@@ -58,12 +61,17 @@ impl Node {
     pub fn start_with(
         config: NodeConfig,
         recovery: Recovery,
+        checkpoints: Option<Checkpoints>,
     ) -> BoxFuture<'static, Result<Self, StartError>> {
         // As `dyn`, the future is compiled here, and not again in each crate that starts a node.
-        Box::pin(Self::open_and_join(config, recovery))
+        Box::pin(Self::open_and_join(config, recovery, checkpoints))
     }
 
-    async fn open_and_join(config: NodeConfig, recovery: Recovery) -> Result<Self, StartError> {
+    async fn open_and_join(
+        config: NodeConfig,
+        recovery: Recovery,
+        checkpoints: Option<Checkpoints>,
+    ) -> Result<Self, StartError> {
         if let (Storage::Memory, Some(expected)) = (&config.storage, config.expected_node) {
             return Err(StartError::ExpectedNodeInMemory { expected });
         }
@@ -71,7 +79,7 @@ impl Node {
         telemetry::register();
         let (clock, max_in_flight) = (Clock::start(), config.max_in_flight);
         // If the start fails or is cancelled, dropping the runs aborts all tasks.
-        let mut runs = Runs::open(config, recovery.clone(), clock).await?;
+        let mut runs = Runs::open(config, recovery.clone(), checkpoints, clock).await?;
         let Serving { route, admin } = runs.until_serving().await?;
         let (id, stopped) = (admin.consensus.node(), watch::Sender::new(None));
         let upstreams = Arc::clone(&admin.consensus.ledger().upstreams().borrow());

@@ -8,6 +8,8 @@
 pub mod api;
 pub mod assembly;
 #[doc(hidden)]
+pub mod export;
+#[doc(hidden)]
 pub mod gateway;
 #[cfg(test)]
 #[path = "../../tests/support/generated.rs"]
@@ -18,6 +20,7 @@ pub mod serving;
 pub mod settings;
 
 use turnstile_core::{
-    admin, client, clock, config, consensus, discovery, drain, engine, events, listener, node,
-    owner, peers, refusal, router, security, spelling, stop_reason, telemetry, wire,
+    admin, checkpoint, client, clock, config, consensus, discovery, drain, engine, events,
+    kubernetes, listener, node, owner, peers, refusal, router, security, spelling, stop_reason,
+    telemetry, wire,
 };

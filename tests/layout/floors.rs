@@ -8,12 +8,12 @@ use std::path::{Path, PathBuf};
 /// The top modules of each floor, lowest first.
 const FLOORS: [&str; 8] = [
     "engine",
-    "clock config consensus discovery events listener refusal security spelling stop_reason \
-     telemetry wire",
+    "checkpoint clock config consensus discovery events kubernetes listener refusal security \
+     spelling stop_reason telemetry wire",
     "admin drain owner peers router",
     "adaptors client deprecated local",
     "node",
-    "api gateway serving",
+    "api export gateway serving",
     "settings",
     "assembly",
 ];

@@ -2,10 +2,9 @@
 
 use std::time::Duration;
 
-use super::line::{End, Header, Line, VERSION};
 use super::{StateError, fetch_page};
 use crate::cli::admin::{self, CommandError, NodesArgs, json_line, printable};
-use crate::engine::format::RELEASE;
+use crate::export::line::{End, Header, Line};
 use crate::settings::wall_clock;
 use crate::spelling::duration as span;
 use crate::wire::fields::to_duration;
@@ -44,13 +43,8 @@ pub(crate) async fn export(args: ExportArgs) -> Result<(), StateError> {
     };
     let mut page = fetch_page(&nodes, request(String::new())).await?;
     let cluster = page.cluster.clone();
-    admin::write(&json_line(&Line::TurnstileExport(Header {
-        version: VERSION,
-        release: RELEASE.to_owned(),
-        id: format!("{:032x}", rand::random::<u128>()),
-        cluster: cluster.clone(),
-        exported_at: wall_clock::format(wall_clock::now()),
-    }))?)?;
+    let header = Header::new(cluster.clone(), wall_clock::format(wall_clock::now()));
+    admin::write(&json_line(&Line::TurnstileExport(header))?)?;
     let mut entries = 0;
     loop {
         if page.cluster != cluster {

@@ -8,14 +8,14 @@ use std::path::{Path, PathBuf};
 use serde_json::json;
 use tonic::Code;
 
-use super::input::{MAX_FILE_BYTES, too_large};
-use super::reader::{self, Export, Parts, PlacedSetting, ReadError, has_scope};
 use super::{StateError, explain_former_release, fetch_page};
 use crate::cli::admin::{
     self, CommandError, Nodes, NodesArgs, call_first_available, json_line, require_scopes,
 };
 use crate::client::NodeChannel;
 use crate::engine::ledger::{MAX_POLICIES, MAX_RESOURCES, MAX_UPSTREAMS};
+use crate::export::input::{MAX_FILE_BYTES, too_large};
+use crate::export::reader::{self, Export, Parts, PlacedSetting, ReadError, has_scope};
 use crate::wire::v1;
 use crate::wire::v1::state_entry::Entry;
 use crate::wire::v1::state_service_client::StateServiceClient;

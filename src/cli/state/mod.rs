@@ -10,9 +10,6 @@
 
 mod export;
 mod import;
-mod input;
-mod line;
-mod reader;
 
 use std::io;
 use std::path::PathBuf;

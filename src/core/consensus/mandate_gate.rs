@@ -1,6 +1,6 @@
 //! Until when this node may stamp log entries: see [`crate::engine::healing`].
 
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use crate::engine::healing::Mandate;
 use crate::engine::time::Timestamp;
@@ -11,12 +11,15 @@ pub(crate) struct MandateGate {
     until: AtomicU64,
     /// When this run first had a mandate and was not on probation. Zero if none is needed.
     runs_from: AtomicU64,
+    /// Whether a final checkpoint has shown that the former cluster has ended.
+    has_ruled_out_former: AtomicBool,
 }
 
 impl Default for MandateGate {
     /// A node that does not heal needs no mandate.
     fn default() -> Self {
-        Self { until: Timestamp::END.as_nanos().into(), runs_from: 0.into() }
+        let until = Timestamp::END.as_nanos().into();
+        Self { until, runs_from: 0.into(), has_ruled_out_former: false.into() }
     }
 }
 
@@ -33,6 +36,15 @@ impl MandateGate {
             self.runs_from.fetch_min(now.as_nanos(), Ordering::AcqRel);
         }
         self.until.store(until.unwrap_or(Timestamp::ZERO).as_nanos(), Ordering::Release);
+    }
+
+    /// Ends the probation of a new cluster.
+    pub(crate) fn rule_out_former(&self) {
+        self.has_ruled_out_former.store(true, Ordering::Release);
+    }
+
+    pub(crate) fn has_ruled_out_former(&self) -> bool {
+        self.has_ruled_out_former.load(Ordering::Acquire)
     }
 
     pub(crate) fn is_open(&self, now: Timestamp) -> bool {

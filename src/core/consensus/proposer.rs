@@ -170,7 +170,13 @@ impl ProposerTask {
             // The node is shutting down.
             std::future::pending::<()>().await;
         }
-        let is_first_ring = self.ledger.ring().borrow().epoch() == Epoch::default();
+        if let Some(mut is_opened) = self.ownership.is_opened.clone()
+            && is_opened.wait_for(|is_opened| *is_opened).await.is_err()
+        {
+            std::future::pending::<()>().await;
+        }
+        let is_first_ring = self.ledger.ring().borrow().epoch() == Epoch::default()
+            && self.ownership.is_opened.is_none();
         if is_first_ring {
             events::info!(
                 "the cluster is new and starts empty: it has no charges, and no limits, pauses, \
@@ -260,6 +266,8 @@ pub(crate) struct Ownership {
     pub may_own: watch::Receiver<bool>,
     /// How long at most each connection is held back when a new cluster gets its first members.
     pub cold_start_hold: Duration,
+    /// Whether the ledger is ready for its first member, if another task decides on the hold.
+    pub is_opened: Option<watch::Receiver<bool>>,
 }
 
 /// Metrics of batches and their proposals.

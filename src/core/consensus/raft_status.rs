@@ -85,6 +85,11 @@ impl Consensus {
         self.mandate.is_open(self.clock.now())
     }
 
+    /// Whether this node has a mandate, and is not on probation.
+    pub(crate) fn may_grant(&self) -> bool {
+        self.has_mandate() && self.mandate.runs_from() <= self.clock.now()
+    }
+
     /// Whether this node is the leader and a quorum has recently acknowledged it.
     pub(crate) fn leads(&self) -> bool {
         let RaftStatus { is_leader, since_quorum_ack, .. } = self.raft_status();

@@ -203,7 +203,11 @@ async fn a_removed_member_without_a_leader_redirects_its_proposals() {
     let running = start(&parent.path().join("data")).await;
     let ledger = running.consensus.ledger().clone();
     let may_own = watch::Sender::new(true);
-    let ownership = Ownership { may_own: may_own.subscribe(), cold_start_hold: Duration::ZERO };
+    let ownership = Ownership {
+        may_own: may_own.subscribe(),
+        cold_start_hold: Duration::ZERO,
+        is_opened: None,
+    };
     let member = running.incarnation.next();
     let (proposer, work) = Proposer::new(
         member,

@@ -12,6 +12,7 @@ use crate::consensus::Consensus;
 use crate::consensus::submitter::Submitter;
 use crate::engine::grant::{Epoch, NodeId};
 use crate::engine::ring::Ring;
+use crate::kubernetes::Kubernetes;
 use crate::peers::{self, Peers};
 use crate::stop_reason::StopReason;
 
@@ -22,7 +23,7 @@ const PEERS_CHECK_INTERVAL: Duration = Duration::from_millis(50);
 /// membership.
 pub(super) async fn join_cluster(
     peers: &Peers,
-    cluster: &ClusterConfig,
+    (cluster, kubernetes): (&ClusterConfig, Option<Kubernetes>),
     consensus: &Arc<Consensus>,
     submitter: &Submitter,
     may_own: watch::Sender<bool>,
@@ -30,7 +31,12 @@ pub(super) async fn join_cluster(
 ) -> Result<(), StopReason> {
     tasks.spawn({
         let (peers, discovery) = (peers.clone(), cluster.discovery());
-        async move { peers::discover_peers(&peers, &discovery).await }
+        async move {
+            match kubernetes {
+                Some(kubernetes) => peers::discover_pods(&peers, &kubernetes).await,
+                None => peers::discover_peers(&peers, &discovery).await,
+            }
+        }
     });
     tasks.spawn({
         let (peers, consensus) = (peers.clone(), Arc::clone(consensus));

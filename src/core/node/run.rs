@@ -8,6 +8,7 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 
 use super::StartError;
+use super::continuity::{self, Continuity, Ending};
 use super::joining::{join_cluster, wait_until_serving};
 use crate::admin;
 use crate::clock::Clock;
@@ -56,6 +57,7 @@ pub(super) struct Run {
     submitter: Submitter,
     peers: Option<Peers>,
     names: NodeNames,
+    continuity: Continuity,
     /// `None` when the run no longer answers its peers.
     services: Option<watch::Sender<NodeServices>>,
     /// `None` until the run serves.
@@ -75,7 +77,7 @@ impl Run {
         config: &NodeConfig,
         opened: OpenedNode,
         listener: Option<&PeerListener>,
-        inheritance: Inheritance,
+        (inheritance, continuity): (Inheritance, Continuity),
         timeline: Timeline,
         clock: Clock,
     ) -> Result<Self, StartError> {
@@ -105,6 +107,7 @@ impl Run {
             submitter,
             peers: peers.clone(),
             names: names.clone(),
+            continuity,
             services: Some(services),
             owners: None,
             timeline: timeline.clone(),
@@ -116,8 +119,17 @@ impl Run {
             let holds = !config.effective_cold_start_hold().is_zero();
             let delay = if heals { cluster.heal_delay } else { Duration::ZERO };
             let is_in_memory = config.storage == Storage::Memory;
-            let healing =
-                HealingConfig { heals, delay, holds, expect, keeps_id, is_in_memory, inheritance };
+            let kubernetes = run.continuity.kubernetes().cloned();
+            let healing = HealingConfig {
+                heals,
+                delay,
+                holds,
+                expect,
+                keeps_id,
+                is_in_memory,
+                inheritance,
+                kubernetes,
+            };
             let healing = peers::heal(peers.clone(), Arc::clone(&consensus), healing);
             run.end_with(async move { RunEnd::Restart(healing.await) });
             run.tasks.spawn(peers::serve(PeerServer::new(peers, served), listener, tls_server));
@@ -164,8 +176,10 @@ impl Run {
         // A node without peers may own connections at once.
         let may_own = watch::Sender::new(self.peers.is_none());
         let cold_start_hold = config.effective_cold_start_hold();
-        let ownership = Ownership { may_own: may_own.subscribe(), cold_start_hold };
+        let allowed = may_own.subscribe();
         self.join(config, may_own).await?;
+        let is_opened = self.continuity.is_active().then(|| self.open_and_keep_ledger());
+        let ownership = Ownership { may_own: allowed, cold_start_hold, is_opened };
         let (ledger, submitter) = (consensus.ledger().clone(), self.submitter.clone());
         let (proposer, proposals) =
             Proposer::new(self.member, config.shards, submitter, ledger.clone(), ownership, clock);
@@ -219,6 +233,23 @@ impl Run {
         })
     }
 
+    /// Starts the task for the checkpoint. Returns whether nodes may join the ring.
+    fn open_and_keep_ledger(&mut self) -> watch::Receiver<bool> {
+        let (continuity, consensus) = (self.continuity.clone(), Arc::clone(&self.consensus));
+        let (submitter, (opened, is_opened)) = (self.submitter.clone(), watch::channel(false));
+        self.tasks.spawn(async move {
+            continuity.open_ledger(&consensus, &submitter).await;
+            opened.send_replace(true);
+            continuity.keep(&consensus).await;
+        });
+        is_opened
+    }
+
+    /// How the cluster ends, if this run stops now as its last leader.
+    pub(super) fn ending(&self) -> Option<Ending> {
+        continuity::ending(&self.consensus, self.peers.as_ref())
+    }
+
     /// Returns when the node is in a cluster, which may be its own.
     async fn join(
         &mut self,
@@ -227,7 +258,8 @@ impl Run {
     ) -> Result<(), StopReason> {
         let Self { consensus, submitter, tasks, .. } = self;
         if let (Some(peers), Some(cluster)) = (self.peers.clone(), &config.cluster) {
-            join_cluster(&peers, cluster, consensus, submitter, may_own, tasks).await?;
+            let sources = (cluster, self.continuity.kubernetes().cloned());
+            join_cluster(&peers, sources, consensus, submitter, may_own, tasks).await?;
             self.end_with(
                 async move { RunEnd::Stop(StopReason::UnknownLevel(peers.outdated().await)) },
             );

@@ -11,10 +11,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::{oneshot, watch};
+use tokio::task::JoinSet;
 
+use super::continuity::Continuity;
 use super::run::{Run, RunEnd, Serving, hold_of};
 use super::{StartError, set_stop_reason};
 use crate::admin::{Admin, Recovery};
+use crate::checkpoint::Checkpoints;
 use crate::clock::{self, Clock};
 use crate::config::NodeConfig;
 use crate::consensus;
@@ -50,6 +53,9 @@ pub(super) struct Runs {
     timeline: Timeline,
     run: Run,
     lineage: Lineage,
+    continuity: Continuity,
+    /// Those that outlive a run. Dropping the set aborts them.
+    tasks: JoinSet<()>,
 }
 
 impl Runs {
@@ -60,8 +66,11 @@ impl Runs {
     pub(super) async fn open(
         config: NodeConfig,
         recovery: Recovery,
+        checkpoints: Option<Checkpoints>,
         clock: Clock,
     ) -> Result<Self, StartError> {
+        let mut tasks = JoinSet::new();
+        let continuity = Continuity::open(&config, checkpoints, clock, &mut tasks).await?;
         let opened = consensus::open(&config.storage, config.expected_node, clock).await?;
         let listener = match &config.cluster {
             Some(cluster) => Some(PeerListener::bind(cluster.listen).await?),
@@ -70,11 +79,11 @@ impl Runs {
         let (inheritance, timeline) =
             (Inheritance::default(), Timeline::starting(opened.node(), clock));
         let lineage = inheritance.lineage.clone();
+        let past = (inheritance, continuity.clone());
         let run =
-            Run::start(&config, opened, listener.as_ref(), inheritance, timeline.clone(), clock)
-                .await?;
+            Run::start(&config, opened, listener.as_ref(), past, timeline.clone(), clock).await?;
         recovery.attach(run.peers(), run.consensus());
-        Ok(Self { config, clock, listener, recovery, timeline, run, lineage })
+        Ok(Self { config, clock, listener, recovery, timeline, run, lineage, continuity, tasks })
     }
 
     pub(super) fn interregnum(&self) -> Interregnum {
@@ -101,7 +110,9 @@ impl Runs {
     /// Keeps `handles` on the run that serves. Returns after `closing`, when the log is closed and
     /// all tasks have ended.
     pub(super) async fn supervise(mut self, handles: Handles, mut closing: oneshot::Receiver<()>) {
-        if let Some(reason) = self.until_end(&handles, &mut closing).await {
+        let failure = self.until_end(&handles, &mut closing).await;
+        let ending = self.run.ending().filter(|_| failure.is_none());
+        if let Some(reason) = failure {
             if set_stop_reason(&handles.stopped, reason.clone()) {
                 events::error!(%reason, "the node has stopped");
             }
@@ -111,6 +122,10 @@ impl Runs {
             drop(closing.await);
         }
         self.run.stop().await;
+        self.tasks.shutdown().await;
+        if let Some(ending) = ending {
+            Box::pin(self.continuity.end(self.run.consensus(), ending)).await;
+        }
     }
 
     /// Returns why the node has stopped by itself, or `None` after `closing`.
@@ -163,6 +178,7 @@ impl Runs {
             }
         }
         self.run.stop().await;
+        self.continuity.on_run_ended();
         let hold = hold_of(&inheritance, &self.config);
         let opened = match (role, kept) {
             (NextRole::NewNode | NextRole::Follower, _) => {
@@ -177,8 +193,8 @@ impl Runs {
         telemetry::CLUSTER_CHANGES.counter().increment(1);
         self.timeline.add(ClusterEvent::Healed);
         let (listener, timeline) = (self.listener.as_ref(), self.timeline.clone());
-        self.run =
-            Run::start(&self.config, opened, listener, inheritance, timeline, self.clock).await?;
+        let past = (inheritance, self.continuity.clone());
+        self.run = Run::start(&self.config, opened, listener, past, timeline, self.clock).await?;
         self.recovery.attach(self.run.peers(), self.run.consensus());
         Ok(())
     }
@@ -205,6 +221,8 @@ fn stop_reason_of(error: StartError) -> StopReason {
         StartError::Storage(error) => StopReason::from(&error),
         StartError::ExpectedNodeInMemory { .. }
         | StartError::CannotHeal(_)
+        | StartError::Checkpoint { .. }
+        | StartError::Kubernetes(_)
         | StartError::Listen(_)
         | StartError::Tls(_) => StopReason::internal(error.to_string()),
     }

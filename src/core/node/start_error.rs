@@ -1,10 +1,14 @@
 //! The reasons why a node does not start.
 
+use std::io;
+use std::path::PathBuf;
+
 use thiserror::Error;
 
 use crate::config::CannotHeal;
 use crate::consensus::{ConsensusError, StorageError};
 use crate::engine::grant::NodeId;
+use crate::kubernetes::KubernetesError;
 use crate::peers::BindError;
 use crate::security::SecurityError;
 use crate::stop_reason::StopReason;
@@ -35,6 +39,22 @@ pub enum StartError {
     /// The certificates for connections with other nodes cannot be used.
     #[error("cannot use the certificates for connections with other nodes")]
     Tls(#[from] SecurityError),
+    /// The node cannot use Kubernetes.
+    #[error(transparent)]
+    Kubernetes(#[from] KubernetesError),
+    /// The node cannot read or replace the file of its checkpoint.
+    #[error(
+        "cannot use {} as the checkpoint: {source}; name a file in a directory that the node can \
+         write",
+        path.display()
+    )]
+    #[non_exhaustive]
+    Checkpoint {
+        /// The file.
+        path: PathBuf,
+        /// The error of the system.
+        source: io::Error,
+    },
     /// The node stopped before it could serve requests.
     #[error("the node stopped before it could serve requests: {reason}")]
     Stopped {

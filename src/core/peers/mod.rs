@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! peer_discovery ► addresses of nodes, from discovery and from peers
+//! pod_discovery ► the same from Kubernetes
 //! ping ──► Greet: learns which node is at an address, and its status
 //! link ──► Call: Raft messages, commands for the leader, admin queries          (transport)
 //!      ──► Route: acquires for connections that the peer owns (router_session ► owner_session)
@@ -41,6 +42,7 @@ mod peer_discovery;
 mod peer_identity;
 mod peer_sessions;
 mod ping;
+mod pod_discovery;
 mod raise_level;
 mod relay;
 #[cfg(feature = "server")]
@@ -51,6 +53,7 @@ mod server;
 mod status;
 mod transport;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
@@ -86,6 +89,7 @@ use self::peer_discovery::Hints;
 pub(crate) use self::peer_discovery::discover_peers;
 use self::peer_identity::PeerIdentity;
 pub(crate) use self::peer_sessions::PeerSessions;
+pub(crate) use self::pod_discovery::discover_pods;
 pub use self::relay::RelayService;
 #[cfg(feature = "server")]
 pub use self::relay_client::Relay;
@@ -98,7 +102,7 @@ use crate::consensus::ClusterIdentity;
 use crate::engine::grant::{Incarnation, NodeId};
 use crate::engine::ledger::Level;
 use crate::engine::membership::{
-    NEWCOMER_TIMEOUT, PING_INTERVAL_OBSERVER, PING_INTERVAL_SEARCHING, PRESENT_WITHIN,
+    NEWCOMER_TIMEOUT, PING_INTERVAL_OBSERVER, PING_INTERVAL_SEARCHING, PRESENT_WITHIN, Site,
     ping_interval,
 };
 use crate::engine::time::Timestamp;
@@ -126,6 +130,8 @@ struct Shared {
     tls: Option<TlsClient>,
     links: Links,
     hints: Hints,
+    /// Where the node at each address runs, if Kubernetes tells.
+    sites: Mutex<BTreeMap<String, Site>>,
     names: NodeNames,
     status: Mutex<NodeStatus>,
     /// Whether this node is shutting down, and must not own connections again.
@@ -198,6 +204,7 @@ impl Peers {
                 tls,
                 links,
                 hints,
+                sites: Mutex::default(),
                 names: NodeNames::default(),
                 status,
                 is_handing_over,

@@ -18,11 +18,11 @@ use crate::engine::time::Timestamp;
 use crate::events;
 
 /// How often discovery runs: while this node has no cluster or reaches no peer, and afterwards.
-const LOOKUP_INTERVAL_SEARCHING: Duration = Duration::from_secs(1);
+pub(super) const LOOKUP_INTERVAL_SEARCHING: Duration = Duration::from_secs(1);
 const LOOKUP_INTERVAL: Duration = Duration::from_secs(5);
 
 /// How often a node that heals looks the records up while it is a replica.
-const LOOKUP_INTERVAL_MANDATE: Duration = Duration::from_secs(2);
+pub(super) const LOOKUP_INTERVAL_MANDATE: Duration = Duration::from_secs(2);
 
 /// The pause after its first failed lookups in a row, and how many get it. Its mandate depends on
 /// an answer within a few seconds.
@@ -54,6 +54,11 @@ impl Peers {
         if hints.len() > before {
             self.shared.hints.added.notify_one();
         }
+    }
+
+    /// Waits for a new hint. Cancel-safe.
+    pub(super) async fn hint_added(&self) {
+        self.shared.hints.added.notified().await;
     }
 
     /// The addresses of nodes that answered recently, for a node that pings this one. Only those of
@@ -93,7 +98,7 @@ pub(super) fn reported_address(listens_at: &str, from: Option<SocketAddr>) -> Op
 /// Discovers other nodes, pings them, and keeps sessions with those that own connections. Runs
 /// until it is dropped.
 pub(crate) async fn discover_peers(peers: &Peers, discovery: &Discovery) {
-    let mut links = PeerDiscovery { peers, tasks: JoinSet::new(), addresses: BTreeMap::new() };
+    let mut links = PeerDiscovery::new(peers);
     // Each failing source is logged once, although it is queried again and again.
     let mut logged = BTreeSet::new();
     let mut failures = 0_u32;
@@ -114,13 +119,12 @@ pub(crate) async fn discover_peers(peers: &Peers, discovery: &Discovery) {
         links.update(found.addresses);
         let (answered_at, mut changed) = (peers.clock().now(), peers.shared.changed.subscribe());
         loop {
-            let hints = std::mem::take(&mut *peers.shared.hints.addresses.lock());
-            hints.into_iter().for_each(|address| links.add(address));
+            links.add_hints();
             let due_at = answered_at + lookup_interval(peers, failures);
             // All branches only wait. A node that becomes a replica needs records sooner.
             tokio::select! {
                 () = peers.shared.clock.sleep_until(due_at) => break,
-                () = peers.shared.hints.added.notified() => {}
+                () = peers.hint_added() => {}
                 _ = changed.changed() => {}
             }
         }
@@ -141,14 +145,25 @@ fn lookup_interval(peers: &Peers, failures: u32) -> Duration {
     }
 }
 
-struct PeerDiscovery<'a> {
+/// The addresses that this node pings.
+pub(super) struct PeerDiscovery<'a> {
     peers: &'a Peers,
     tasks: JoinSet<()>,
     /// Each with its task, and the time when it was last discovered or reported.
     addresses: BTreeMap<String, (AbortHandle, Timestamp)>,
 }
 
-impl PeerDiscovery<'_> {
+impl<'a> PeerDiscovery<'a> {
+    pub(super) fn new(peers: &'a Peers) -> Self {
+        Self { peers, tasks: JoinSet::new(), addresses: BTreeMap::new() }
+    }
+
+    /// Adds the addresses that other nodes have reported.
+    pub(super) fn add_hints(&mut self) {
+        let hints = std::mem::take(&mut *self.peers.shared.hints.addresses.lock());
+        hints.into_iter().for_each(|address| self.add(address));
+    }
+
     fn add(&mut self, address: String) {
         let now = self.peers.shared.clock.now();
         if let Some((_, seen_at)) = self.addresses.get_mut(&address) {
@@ -163,7 +178,7 @@ impl PeerDiscovery<'_> {
     }
 
     /// Adds the discovered addresses, and removes those where no node has answered for long.
-    fn update(&mut self, found: BTreeSet<String>) {
+    pub(super) fn update(&mut self, found: BTreeSet<String>) {
         found.into_iter().for_each(|address| self.add(address));
         let (links, now) = (&self.peers.shared.links, self.peers.shared.clock.now());
         let answered_at = |address: &str| Some(links.at(address)?.observation()?.at);

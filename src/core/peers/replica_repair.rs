@@ -76,11 +76,14 @@ pub(crate) async fn repair_replicas(peers: &Peers, consensus: &Consensus, submit
 /// What this node knows of the nodes in its cluster.
 fn seen(peers: &Peers, consensus: &Consensus) -> BTreeMap<NodeId, NodeObservation> {
     let (cluster, now) = (peers.shared.identity.cluster(), peers.shared.clock.now());
+    let sites = peers.sites();
+    let site = |node| sites.get(&node).copied().unwrap_or_default();
     let own = NodeObservation {
         silent_for: Duration::ZERO,
         is_leaving: peers.status().is_leaving,
         is_caught_up: true,
         has_newest_replicas: true,
+        site: site(peers.node()),
     };
     let mut seen = BTreeMap::from([(peers.node(), own)]);
     // A node that has moved was observed at two addresses. The later observation counts.
@@ -96,6 +99,7 @@ fn seen(peers: &Peers, consensus: &Consensus) -> BTreeMap<NodeId, NodeObservatio
             is_leaving: peer.status.is_leaving,
             is_caught_up: consensus.is_caught_up(node),
             has_newest_replicas: consensus.has_newest_replicas(node),
+            site: site(node),
         };
         if !(peers.is_closed() && peers.role_of(node) == Role::Observer) {
             seen.insert(node, observation);

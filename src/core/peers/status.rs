@@ -99,6 +99,15 @@ impl Peers {
         *self.shared.is_handing_over.borrow() || self.shared.status.lock().is_leaving
     }
 
+    /// Whether `node` has last said that it leaves, however long ago.
+    pub(crate) fn has_announced_leaving(&self, node: NodeId) -> bool {
+        if node == self.node() {
+            return self.is_leaving();
+        }
+        let of_node = self.observations().filter(|peer| peer.incarnation.node == node);
+        of_node.max_by_key(|peer| peer.at).is_some_and(|peer| peer.status.is_leaving)
+    }
+
     /// The time since this node last had contact with a majority of the voters; `None` if it never
     /// had.
     pub(crate) fn since_quorum_contact(&self) -> Option<Duration> {

@@ -58,7 +58,11 @@ async fn start(mut config: NodeConfig) -> Parts {
     consensus::join_ring(&submitter, incarnation, config.shards).await;
     let ledger = consensus.ledger().clone();
     // The node has already joined the ring, which the proposer will find out.
-    let ownership = Ownership { may_own: watch::channel(true).1, cold_start_hold: Duration::ZERO };
+    let ownership = Ownership {
+        may_own: watch::channel(true).1,
+        cold_start_hold: Duration::ZERO,
+        is_opened: None,
+    };
     let (proposer, proposals) = Proposer::new(
         incarnation,
         config.shards,

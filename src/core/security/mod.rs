@@ -111,7 +111,7 @@ impl TlsFiles {
         Ok(Some((chain, key)))
     }
 
-    fn roots(&self) -> Result<RootCertStore, SecurityError> {
+    pub(crate) fn roots(&self) -> Result<RootCertStore, SecurityError> {
         let Some(ca) = &self.ca else { return system_roots().map_err(SecurityError::refused) };
         let mut roots = RootCertStore::empty();
         for certificate in certificates(ca)? {

@@ -209,6 +209,18 @@ pub fn to_entry(entry: &StateEntry) -> Result<v1::StateEntry, BadField> {
     Ok(v1::StateEntry { entry: Some(entry), is_declared, credential_key: Vec::new() })
 }
 
+/// Like [`to_entry`], with the secret key of an upstream.
+///
+/// # Errors
+/// The same.
+pub fn to_entry_with_key(entry: &StateEntry) -> Result<v1::StateEntry, BadField> {
+    let mut message = to_entry(entry)?;
+    if let StateEntry::Setting { setting: Setting::Upstream(_, upstream), .. } = entry {
+        message.credential_key = upstream.credential_key.as_bytes().to_vec();
+    }
+    Ok(message)
+}
+
 fn to_setting(setting: &Setting) -> Result<Entry, BadField> {
     Ok(match setting {
         Setting::Limits(pattern, limits) => Entry::Limits(super::admin::to_policy(pattern, limits)),

@@ -34,14 +34,10 @@ pub(super) async fn export(
     let min_window =
         min_window.map_or(Ok(DEFAULT_MIN_WINDOW), |span| parse_duration("min_window", span))?;
     let page = admin.export(ExportRequest { cursor, min_window }).await.map_err(failed)?;
-    let entries = page.entries.iter().map(|entry| {
-        let mut message = wire::to_entry(entry)?;
-        if with_secrets
-            && let StateEntry::Setting { setting: Setting::Upstream(_, upstream), .. } = entry
-        {
-            message.credential_key = upstream.credential_key.as_bytes().to_vec();
-        }
-        Ok(message)
+    let entries = page.entries.iter().map(if with_secrets {
+        wire::to_entry_with_key
+    } else {
+        wire::to_entry
     });
     Ok(v1::ExportStateResponse {
         cluster: admin.cluster_id(),

@@ -19,6 +19,7 @@ mod settings_file;
 
 use std::net::SocketAddr;
 use std::pin::{Pin, pin};
+use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
 use tokio::sync::{oneshot, watch};
@@ -30,9 +31,11 @@ use self::public_api::PublicApi;
 pub use self::settings::{InvalidSettings, Settings, SettingsBuilder};
 use crate::admin::{Admin, Recovery};
 use crate::api::{Access, ApiServices, Gate};
+use crate::checkpoint::Checkpoints;
 use crate::client::Throttler;
+use crate::export::ExportAsCheckpoint;
 use crate::node::{Node, StopReason};
-use crate::settings::Security;
+use crate::settings::{Security, Values, wall_clock};
 
 /// The released target of this module's events.
 const TARGET: &str = "turnstile::cli::node";
@@ -103,6 +106,7 @@ impl Server {
         Box::pin(async move {
             let Settings { values, file, warnings, metrics, is_for_own_user } = settings;
             warnings.iter().for_each(|warning| tracing::warn!(target: TARGET, "{warning}"));
+            let checkpoints = checkpoints(&values);
             let Security { tls, access_file, origins } = values.security;
             let gate = Gate { access: access_file.map(Access::from_file).transpose()?, origins };
             let (listen, bounds) = (values.listen, descriptors::bounds()?);
@@ -115,7 +119,8 @@ impl Server {
             port.offer_recovery(&recovery, &gate);
             // Cancelling the start is like a crash, which the log survives. Nothing was granted
             // yet.
-            let starting = unless(&mut cancelled, Node::start_with(values.node, recovery));
+            let starting = Node::start_with(values.node, recovery, checkpoints);
+            let starting = unless(&mut cancelled, starting);
             let Some(node) = port.while_starting(starting).await.transpose()? else {
                 return Ok(None);
             };
@@ -214,6 +219,13 @@ impl Server {
         }
         node.shutdown().await;
     }
+}
+
+fn checkpoints(values: &Values) -> Option<Checkpoints> {
+    let declared = (values.declared.fingerprint, Arc::clone(&values.declared.settings));
+    let format =
+        ExportAsCheckpoint { gateway: values.gateway.clone(), declared, date: wall_clock::format };
+    Some(Checkpoints { place: values.checkpoint.clone()?, format: Arc::new(format) })
 }
 
 /// Runs `work`, unless `cancelled` completes first.

@@ -12,7 +12,11 @@ use super::table::{EXPECT, HEAL, HEAL_DELAY, NAMESERVER, PEER_ADVERTISE, PEER_LI
 use super::{Reader, SettingsProblem};
 use crate::config::ClusterConfig;
 use crate::discovery::{PeerSource, host_and_port};
+use crate::kubernetes::is_service_name;
 use crate::spelling::Shown;
+
+/// The prefix of an entry for the pods of a Service.
+const KUBERNETES: &str = "kubernetes:";
 
 /// Whether a list of addresses includes the node that reads it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -28,7 +32,10 @@ impl Reader {
     /// The cluster, or `Some(None)` for a node that runs alone. `None` if there are problems.
     pub(super) fn cluster(&mut self) -> Option<Option<ClusterConfig>> {
         let (listen, advertise) = (self.read(PEER_LISTEN), self.read(PEER_ADVERTISE));
-        let peers = self.read(PEERS).and_then(|entries| self.parse_peers(entries));
+        let peers = self.read(PEERS).and_then(|entries| match self.service(&entries)? {
+            Some(service) => Some((Vec::new(), Some(service))),
+            None => Some((self.parse_peers(entries)?, None)),
+        });
         let (nameserver, expect, heal) =
             (self.read(NAMESERVER), self.read(EXPECT), self.read(HEAL));
         let heal_delay = self.read(HEAL_DELAY);
@@ -45,8 +52,8 @@ impl Reader {
         if !self.is_set(PEER_LISTEN.key) {
             self.report_missing(SettingsProblem::NoPeerListen { peers: self.source(PEERS.key) });
         }
-        let (listen, peers) = (listen?, peers?);
-        let name = peers.iter().find(|peer| peer.address().is_none());
+        let (listen, (peers, service)) = (listen?, peers?);
+        let name = peers.iter().find(|peer| peer.address().is_none()).map(PeerSource::to_string);
         if name.is_none() && self.is_set(NAMESERVER.key) {
             self.problems.push(SettingsProblem::NoNames {
                 nameserver: self.source(NAMESERVER.key),
@@ -54,13 +61,11 @@ impl Reader {
             });
         }
         let own = own_address_in(&peers, listen, advertise.as_deref());
-        let expect = match name {
+        let expect = match name.or_else(|| Some(format!("{KUBERNETES}{}", service.as_ref()?))) {
             Some(_) if self.is_set(EXPECT.key) => expect?,
             Some(name) => {
-                self.problems.push(SettingsProblem::ExpectUnstated {
-                    peers: self.source(PEERS.key),
-                    name: name.clone(),
-                });
+                self.problems
+                    .push(SettingsProblem::ExpectUnstated { peers: self.source(PEERS.key), name });
                 return None;
             }
             None if self.is_set(EXPECT.key) => self.check_expect(expect?, peers.len(), own)?,
@@ -68,7 +73,24 @@ impl Reader {
         };
         let mut cluster = ClusterConfig::new(listen, peers, expect);
         (cluster.advertise, cluster.nameserver, cluster.heal) = (advertise, nameserver, heal);
+        cluster.kubernetes = service;
         Some(Some(cluster.with_heal_delay(heal_delay?)))
+    }
+
+    /// The Service of Kubernetes, or `Some(None)` if no entry names one. `None` if there are
+    /// problems.
+    fn service(&mut self, entries: &[String]) -> Option<Option<String>> {
+        // In `kubernetes:7978`, the prefix is a host name.
+        let mut others = entries.iter().filter(|entry| host_and_port(entry).is_none());
+        let Some(service) = others.find_map(|entry| entry.strip_prefix(KUBERNETES)) else {
+            return Some(None);
+        };
+        if entries.len() == 1 && is_service_name(service) {
+            return Some(Some(service.to_owned()));
+        }
+        let (setting, value) = (self.source(PEERS.key), Shown::new(&entries.join(",")));
+        self.problems.push(SettingsProblem::Service { setting, value });
+        None
     }
 
     /// Parses the entries of the list, each of which must occur once.

@@ -14,6 +14,7 @@
 
 mod allocations;
 pub mod by_name;
+mod checkpoint;
 mod cluster;
 mod declared;
 mod file;
@@ -43,13 +44,16 @@ use std::path::PathBuf;
 use toml::Value;
 use tracing::level_filters::LevelFilter;
 
+use crate::checkpoint::CheckpointPlace;
 use crate::config::{NodeConfig, Storage};
 use crate::gateway::GatewayConfig;
 use crate::spelling::Shown;
 use key::{Key, Setting};
 use proxy::ProxyVariables;
 use source::Given;
-use table::{COLD_START_HOLD, DATA, EXPECT, EXPECTED_NODE, HEAL, LISTEN, MEMORY, ProcessSettings};
+use table::{
+    CHECKPOINT, COLD_START_HOLD, DATA, EXPECT, EXPECTED_NODE, HEAL, LISTEN, MEMORY, ProcessSettings,
+};
 
 pub(crate) use declared::Declaration;
 pub use key::{Origin, PREFIX, SettingSource, names};
@@ -94,6 +98,7 @@ pub struct Values {
     /// The source of `listen`, for errors.
     pub(crate) listen_source: SettingSource,
     pub node: NodeConfig,
+    pub(crate) checkpoint: Option<CheckpointPlace>,
     pub gateway: GatewayConfig,
     pub otlp_endpoint: Option<String>,
     pub process: ProcessSettings,
@@ -157,8 +162,7 @@ pub fn load(overrides: &Overrides, environment: &BTreeMap<OsString, OsString>) -
         reader.problems.truncate(MAX_PROBLEMS);
         reader.problems.push(SettingsProblem::More);
     }
-    let node = settings.as_ref().map(|settings| &settings.node);
-    let reported = table::ALL.iter().map(|key| reader.reported(key, node)).collect();
+    let reported = table::ALL.iter().map(|key| reader.reported(key, settings.as_ref())).collect();
     Loaded { reported, settings: settings.ok_or(reader.problems), warnings: reader.warnings, file }
 }
 
@@ -181,6 +185,7 @@ impl Reader {
         let storage = self.storage();
         let expected_node = self.read(EXPECTED_NODE);
         let mut cluster = self.cluster();
+        let checkpoint = self.checkpoint(cluster.as_ref().and_then(Option::as_ref));
         let hold = self.read(COLD_START_HOLD);
         let security = self.security(listen, cluster.as_mut().and_then(Option::as_mut));
         let mut library = LibraryConfig {
@@ -204,6 +209,7 @@ impl Reader {
             listen,
             listen_source,
             node,
+            checkpoint,
             gateway,
             otlp_endpoint,
             process,
@@ -269,12 +275,16 @@ impl Reader {
         self.strongest(key).map_or(default, |(source, _)| source.clone())
     }
 
-    /// A setting as it is in force. `node` is `None` if the settings are invalid.
-    fn reported(&self, key: Key, node: Option<&NodeConfig>) -> ReportedSetting {
+    /// A setting as it is in force. `values` is `None` if the settings are invalid.
+    fn reported(&self, key: Key, values: Option<&Values>) -> ReportedSetting {
+        let node = values.map(|values| &values.node);
         let value = match node.and_then(|node| Some((node.cluster.as_ref()?, node.heals().ok()?))) {
             // These defaults depend on other settings.
             Some((cluster, _)) if key == EXPECT.key => Some(cluster.expect.get().into()),
             Some((_, heals)) if key == HEAL.key => Some(heals.into()),
+            Some(_) if key == CHECKPOINT.key && !self.is_set(key) => {
+                values.and_then(|it| it.checkpoint.as_ref()).map(|place| place.to_string().into())
+            }
             _ => self.value(key).and_then(|it| serde_json::to_value((key.without_secret)(it)).ok()),
         };
         let winner = match node.map(|node| &node.storage) {

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use super::key::{Key, SettingSource, flag};
 use super::table::{EXPECT, PEER_LISTEN, PEERS};
 use crate::config::CannotHeal;
-use crate::discovery::{InvalidPeerSource, PeerSource};
+use crate::discovery::InvalidPeerSource;
 use crate::gateway::InvalidProxyUrl;
 use crate::security::SecurityError;
 use crate::spelling::Shown;
@@ -63,6 +63,11 @@ pub enum SettingsProblem {
     TwoNames { former: SettingSource },
     #[error("{setting} has {:?}; each must be {}", Shown::new(&invalid.entry), InvalidPeerSource::RULE)]
     Peer { setting: SettingSource, invalid: InvalidPeerSource },
+    #[error(
+        "{setting} is {value:?}; kubernetes:SERVICE must be the only entry, with the name of a \
+         Service in the pod's namespace and without a port, such as kubernetes:turnstile-peers"
+    )]
+    Service { setting: SettingSource, value: Shown },
     #[error("{setting} has {entry:?} {count} times; list each node once")]
     PeerTwice { setting: SettingSource, entry: Shown, count: usize },
     #[error(
@@ -111,7 +116,7 @@ pub enum SettingsProblem {
          half of the nodes that may start together",
         flag(EXPECT.key.name)
     )]
-    ExpectUnstated { peers: SettingSource, name: PeerSource },
+    ExpectUnstated { peers: SettingSource, name: String },
     /// It is unclear whether the list includes this node.
     #[error(
         "{peer_listen} ({address}) does not show whether {peers} includes this node; set {} COUNT \

@@ -11,6 +11,7 @@ use tracing::level_filters::LevelFilter;
 
 use super::{LogFilter, LogFormat};
 use crate::api::{AllowedOrigins, FaultInjection};
+use crate::checkpoint::CheckpointPlace;
 use crate::discovery::host_and_port;
 use crate::engine::grant::NodeId;
 use crate::gateway::{InvalidProxyUrl, ProxyUrl, normalize_host, parse_url};
@@ -71,6 +72,12 @@ pub(super) const FILE: ValueRule<PathBuf> = ValueRule {
     syntax: Syntax::Text("FILE"),
     text: "the path of a file, such as /etc/turnstile/x or ~/x, without variables",
     read: DIRECTORY.read,
+};
+
+pub(super) const CHECKPOINT_PLACE: ValueRule<Option<CheckpointPlace>> = ValueRule {
+    syntax: Syntax::Text("PLACE"),
+    text: "secret:NAME with the name of a Secret, the path of a file, or off",
+    read: super::checkpoint::place,
 };
 
 pub(super) const DNS_NAME: ValueRule<String> = ValueRule {

@@ -19,10 +19,12 @@ use super::DEFAULT_NODE;
 use super::key::{Key, Row, Setting};
 use super::{LibraryConfig, LogFilter, LogFormat, Reader, rule};
 use crate::api::{AllowedOrigins, FaultInjection};
+use crate::checkpoint::CheckpointPlace;
 use crate::config::{DEFAULT_COLD_START_HOLD, NodeConfig};
 use crate::engine::grant::NodeId;
 use crate::engine::healing::DEFAULT_DELAY;
 use crate::gateway::{GatewayConfig, ProxyUrl};
+use crate::kubernetes::DEFAULT_ACCOUNT;
 
 /// The heading of the flags that only tests and other programs need.
 pub const TESTING: &str = "Testing";
@@ -109,6 +111,14 @@ settings! {
             default_text: "any",
             example: r#""0123456789abcdef""#,
         }
+        /// The leader saves what operators have set and the charges that still count, and a new
+        /// cluster starts from it. All nodes must reach the same file or Secret.
+        CHECKPOINT: Option<CheckpointPlace> = CHECKPOINT_PLACE {
+            name: "checkpoint",
+            help: "Where the state outlives all nodes: secret:NAME in Kubernetes, a file, or off",
+            default_text: "secret:SERVICE-checkpoint with kubernetes:SERVICE, otherwise off",
+            example: r#""/mnt/shared/turnstile.jsonl.gz""#,
+        }
     }
     "Cluster" => {
         /// In Kubernetes, the name of the host is that of the pod. Names are for people: they need
@@ -136,10 +146,11 @@ settings! {
         /// All nodes can have the same list, because each recognises its own address in it.
         /// `dns:NAME:PORT` stands for all addresses of a name, such as a headless service of
         /// Kubernetes. `srv:NAME` stands for the SRV records of a name, such as a Consul service.
+        /// `kubernetes:SERVICE` stands alone, for the pods that a Service selects.
         PEERS: Vec<String> = PEERS {
             name: "peers",
             help: "Nodes of the cluster, as HOST:PORT, dns:NAME:PORT or srv:NAME, separated by \
-                   commas",
+                   commas, or kubernetes:SERVICE",
             default_text: "none, the node runs alone",
             example: r#"["10.0.0.1:7978", "10.0.0.2:7978", "10.0.0.3:7978"]"#,
         }
@@ -149,13 +160,20 @@ settings! {
             default_text: "those of the system",
             example: r#""127.0.0.1:8600""#,
         }
+        /// It has the files `token`, `ca.crt` and `namespace`. The API server is the one that
+        /// `KUBERNETES_SERVICE_HOST` and `KUBERNETES_SERVICE_PORT` name.
+        KUBERNETES_ACCOUNT: PathBuf = DIRECTORY => node.kubernetes_account {
+            name: "kubernetes_account",
+            help: "Directory of the pod's service account",
+            default: || value(DEFAULT_ACCOUNT),
+        }
         /// This many nodes without a log must see each other before they found a cluster. With half
         /// of the nodes or fewer, two clusters could form. It is also required if the node cannot
         /// tell whether `peers` includes it, such as when it listens on 0.0.0.0.
         EXPECT: NonZeroUsize = COUNT {
             name: "expect",
             help: "Number of new nodes that found a cluster, more than half of all",
-            default_text: "all in --peers; required with dns: or srv:",
+            default_text: "all in --peers; required with dns:, srv: or kubernetes:",
             example: "3",
         }
         /// Healing needs no operator. The records decide which nodes exist, so all peers must be

@@ -50,7 +50,23 @@ impl Peers {
         let mut records = state.records.lock();
         // A cache returns what is left of the time to live.
         let ttl = records.as_ref().map_or(ttl, |former| former.ttl.max(ttl));
-        *records = Some(Arc::new(Records { addresses, asked_at, ttl }));
+        *records = Some(Arc::new(Records { addresses, asked_at, ttl, roster: None }));
+    }
+
+    /// Records what Kubernetes has told, and why it has not answered since.
+    pub(in crate::peers) fn record_pods(
+        &self,
+        records: Option<Records<String>>,
+        error: Option<String>,
+    ) {
+        let (state, records) = (&self.shared.healing, records.map(Arc::new));
+        *state.lookup_error.lock() = error;
+        let former = std::mem::replace(&mut *state.records.lock(), records.clone());
+        let lease = |records: Option<Arc<Records<String>>>| Some(records?.roster.as_ref()?.lease);
+        if lease(former) != lease(records) {
+            // A mandate may begin or end with it.
+            self.shared.changed.send_replace(());
+        }
     }
 
     /// The addresses of the last records.

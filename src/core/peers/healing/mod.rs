@@ -36,6 +36,7 @@ use crate::engine::ledger::{LeaderClock, Level};
 use crate::engine::membership::Role;
 use crate::engine::time::Timestamp;
 use crate::events;
+use crate::kubernetes::Kubernetes;
 
 /// How often the mandate is renewed while the cluster works, and otherwise.
 const STEADY_INTERVAL: Duration = Duration::from_millis(500);
@@ -56,6 +57,8 @@ pub(crate) struct HealingConfig {
     pub keeps_id: bool,
     pub is_in_memory: bool,
     pub inheritance: Inheritance,
+    /// `None` unless the peers come from Kubernetes.
+    pub kubernetes: Option<Kubernetes>,
 }
 
 /// What all runs of a node share.
@@ -259,6 +262,9 @@ impl Healer {
         let mut mandate = state.mandate.lock();
         mandate.update(census, duty);
         self.consensus.mandate().follow(census.now, &mandate);
+        if let Some(kubernetes) = &self.config.kubernetes {
+            kubernetes.take_lease(census.own.cluster.zip(mandate.takes_lease()));
+        }
         let waits_until = mandate.waits_until(census, duty);
         let is_on_probation = mandate.is_on_probation() && mandate.until().is_some();
         let probation = is_on_probation.then(|| describe_probation(census));
@@ -266,7 +272,7 @@ impl Healer {
         let left = is_on_probation.then(|| left.unwrap_or_else(|| census.longest_wait()));
         self.consensus.ledger().set_standstill(left.unwrap_or_default());
         let former = std::mem::replace(&mut *state.probation.lock(), probation);
-        if duty.leads && is_on_probation && former.is_none() {
+        if duty.leads && is_on_probation && former.is_none() && !duty.needs_lease {
             events::info!(
                 "the hold of this new cluster begins when no former one can be granting, which \
                  takes the records' time to live plus 11 s, and longer while a listed address does \
@@ -315,7 +321,10 @@ impl Healer {
             is_new: ledger.is_new(),
             may_delay: ledger.level() >= Level::of_heal_delay(),
             is_heir: ledger.is_just_inherited(),
-            is_untried: self.config.holds && LeaderClock::has_not_begun(ledger.newest_stamp().0),
+            is_untried: self.config.holds
+                && LeaderClock::has_not_begun(ledger.newest_stamp().0)
+                && !self.consensus.mandate().has_ruled_out_former(),
+            needs_lease: self.config.kubernetes.is_some(),
         }
     }
 }

@@ -1,34 +1,11 @@
 //! The file of `turnstile import`, through its reader into a ledger, and out as an export again.
 #![no_main]
 
-// The reader belongs to the program, and finds these names at its root.
-#[allow(dead_code, reason = "the command uses the rest")]
-#[path = "../../../../src/cli/state"]
-mod state {
-    pub(crate) mod input;
-    pub(crate) mod line;
-    pub(crate) mod reader;
-
-    /// The entries of a valid file, in its parts.
-    pub(crate) fn parts(file: &[u8]) -> Option<Vec<Vec<crate::wire::v1::StateEntry>>> {
-        let export = reader::read(file).ok()?;
-        let settings = export.settings.iter().map(|setting| setting.message.clone()).collect();
-        Some(export.pauses.iter().chain([settings]).chain(export.charges.iter()).collect())
-    }
-
-    /// Whether the line of an exported entry can be read again.
-    pub(crate) fn check_line(entry: crate::wire::v1::StateEntry) -> Result<(), String> {
-        let line = line::Line::of(entry).map_err(|bad| bad.to_string())?;
-        let text = serde_json::to_string(&line).map_err(|error| error.to_string())?;
-        let line: line::Line = serde_json::from_str(&text).map_err(|it| format!("{text}: {it}"))?;
-        line.into_message().map(drop).map_err(|bad| format!("{text}: {bad}"))
-    }
-}
-
 use std::time::Duration;
 
 use libfuzzer_sys::fuzz_target;
-use turnstile_core::{engine, spelling, wire};
+use turnstile_core::{engine, wire};
+use turnstile_server::export::{line, reader};
 use turnstile_server::gateway;
 
 use self::engine::grant::LogIndex;
@@ -37,8 +14,23 @@ use self::engine::ledger::{
     Level,
 };
 
+/// The entries of a valid file, in its parts.
+fn parts(file: &[u8]) -> Option<Vec<Vec<wire::v1::StateEntry>>> {
+    let export = reader::read(file).ok()?;
+    let settings = export.settings.iter().map(|setting| setting.message.clone()).collect();
+    Some(export.pauses.iter().chain([settings]).chain(export.charges.iter()).collect())
+}
+
+/// Whether the line of an exported entry can be read again.
+fn check_line(entry: wire::v1::StateEntry) -> Result<(), String> {
+    let line = line::Line::of(entry).map_err(|bad| bad.to_string())?;
+    let text = serde_json::to_string(&line).map_err(|error| error.to_string())?;
+    let line: line::Line = serde_json::from_str(&text).map_err(|it| format!("{text}: {it}"))?;
+    line.into_message().map(drop).map_err(|bad| format!("{text}: {bad}"))
+}
+
 fuzz_target!(|file: &[u8]| {
-    let Some(parts) = state::parts(file) else { return };
+    let Some(parts) = parts(file) else { return };
     let (mut ledger, config) = (Ledger::new(), gateway::GatewayConfig::default());
     let imports = (0..).zip(parts.iter().chain(&parts)).filter_map(|(number, part)| {
         let encode = |upstream| gateway::encode_upstream(upstream, &config);
@@ -55,7 +47,7 @@ fuzz_target!(|file: &[u8]| {
         let page = ledger.snapshot().export(&ExportRequest { cursor, min_window: Duration::ZERO });
         for entry in &page.entries {
             let message = wire::state::to_entry(entry).expect("the ledger has valid entries");
-            state::check_line(message).expect("an export can be imported");
+            check_line(message).expect("an export can be imported");
         }
         next = page.next;
     }

@@ -31,7 +31,7 @@ const NOT_AN_EXPORT: &str = "the file does not begin like the output of `turnsti
 
 /// Why a file cannot be imported.
 #[derive(Debug)]
-pub(super) enum ReadError {
+pub enum ReadError {
     Io(io::Error),
     /// The text that follows the name of the file.
     Invalid(String),
@@ -39,37 +39,37 @@ pub(super) enum ReadError {
 
 /// A setting of the file.
 #[derive(Debug)]
-pub(super) struct PlacedSetting {
+pub struct PlacedSetting {
     /// Its line and title, for errors.
-    pub(super) place: String,
-    pub(super) message: v1::StateEntry,
+    pub place: String,
+    pub message: v1::StateEntry,
 }
 
 /// A valid export.
 #[derive(Debug)]
-pub(super) struct Export {
-    pub(super) header: Header,
+pub struct Export {
+    pub header: Header,
     /// Limits, allocations and upstreams.
-    pub(super) settings: Vec<PlacedSetting>,
-    pub(super) pauses: Parts,
-    pub(super) charges: Parts,
+    pub settings: Vec<PlacedSetting>,
+    pub pauses: Parts,
+    pub charges: Parts,
     /// The first entry with a scope, by which an import finds out whether the cluster has scopes.
-    pub(super) first_scoped: Option<v1::StateEntry>,
+    pub first_scoped: Option<v1::StateEntry>,
     /// How many of the entries in `charges` are those of scopes.
-    pub(super) charged_scopes: usize,
+    pub charged_scopes: usize,
     /// What its policies probably do not do as they were meant.
-    pub(super) warnings: Vec<String>,
+    pub warnings: Vec<String>,
 }
 
 /// Entries in parts. Each is encoded, which takes a tenth of the memory.
 #[derive(Debug, Default)]
-pub(super) struct Parts {
+pub struct Parts {
     parts: Vec<(usize, Vec<u8>)>,
-    pub(super) entries: usize,
+    pub entries: usize,
 }
 
 impl Parts {
-    pub(super) fn push(&mut self, entry: &v1::StateEntry) {
+    pub fn push(&mut self, entry: &v1::StateEntry) {
         let bytes = entry.encode_length_delimited_to_vec();
         let has_room = |(count, part): &&mut (usize, Vec<u8>)| {
             *count < MAX_PART_ENTRIES && part.len() + bytes.len() <= MAX_PART_BYTES
@@ -84,7 +84,7 @@ impl Parts {
         self.entries += 1;
     }
 
-    pub(super) fn iter(&self) -> impl Iterator<Item = Vec<v1::StateEntry>> {
+    pub fn iter(&self) -> impl Iterator<Item = Vec<v1::StateEntry>> {
         self.parts.iter().map(|(count, part)| {
             let mut rest = part.as_slice();
             // These bytes were encoded above.
@@ -96,7 +96,7 @@ impl Parts {
 }
 
 /// Reads an export to its end.
-pub(super) fn read(source: impl Read) -> Result<Export, ReadError> {
+pub fn read(source: impl Read) -> Result<Export, ReadError> {
     let position = Position::default();
     let input = Input::new(source, &position).map_err(ReadError::Io)?;
     let values = serde_json::Deserializer::from_reader(input).into_iter::<Box<RawValue>>();
@@ -159,7 +159,7 @@ impl Export {
         Ok(())
     }
 
-    pub(super) const fn entries(&self) -> usize {
+    pub const fn entries(&self) -> usize {
         self.settings.len() + self.pauses.entries + self.charges.entries
     }
 
@@ -178,7 +178,7 @@ impl Export {
 }
 
 /// Whether an entry is about scopes instead of connections.
-pub(super) fn has_scope(message: &v1::StateEntry) -> bool {
+pub fn has_scope(message: &v1::StateEntry) -> bool {
     let scope = match &message.entry {
         Some(Entry::Limits(policy)) => policy.pattern.as_ref().map(|pattern| &pattern.scope),
         Some(

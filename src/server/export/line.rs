@@ -12,6 +12,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde::{Deserialize, Serialize};
 
+use crate::engine::format::RELEASE;
 use crate::engine::key::ConnectionKey;
 use crate::engine::limiter::MAX_REMAINING;
 use crate::engine::pattern::LimitPattern;
@@ -29,14 +30,14 @@ use crate::wire::v1;
 use crate::wire::v1::state_entry::Entry;
 
 /// The version of the file's layout.
-pub(super) const VERSION: u32 = 1;
+pub const VERSION: u32 = 1;
 
 /// The longest pause with an end. Ledger time can count to 584 years.
 const MAX_PAUSE: Duration = Duration::from_secs(600 * 365 * 24 * 3600);
 
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) enum Line {
+pub enum Line {
     TurnstileExport(Header),
     Limits(LimitsLine),
     Allocation(AllocationLine),
@@ -49,31 +50,51 @@ pub(super) enum Line {
 /// Where an export comes from. Unknown fields are allowed, so that a newer one is recognized.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct Header {
+pub struct Header {
     #[serde(deserialize_with = "positive")]
-    pub(super) version: u32,
-    pub(super) release: String,
+    pub version: u32,
+    pub release: String,
     /// Random. The cluster recognizes a repeated import by it.
     #[serde(default)]
-    pub(super) id: String,
+    pub id: String,
     #[serde(default)]
-    pub(super) cluster: String,
+    pub cluster: String,
     /// For people. An import does not use it.
     #[serde(default)]
-    pub(super) exported_at: String,
+    pub exported_at: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub checkpoint: Option<CheckpointHeader>,
+}
+
+impl Header {
+    /// The header of a new export of this cluster.
+    pub fn new(cluster: String, exported_at: String) -> Self {
+        let (release, id) = (RELEASE.to_owned(), format!("{:032x}", rand::random::<u128>()));
+        Self { version: VERSION, release, id, cluster, exported_at, checkpoint: None }
+    }
+}
+
+/// What only a checkpoint states. An import does not use it.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct CheckpointHeader {
+    /// Since 1970.
+    pub saved_at_millis: u64,
+    pub is_final: bool,
+    pub left_out_for_millis: u64,
 }
 
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct End {
+pub struct End {
     /// The number of lines between the first and this one.
     #[serde(deserialize_with = "count")]
-    pub(super) entries: usize,
+    pub entries: usize,
 }
 
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub(super) struct LimitsLine {
+pub struct LimitsLine {
     platform: String,
     connection: String,
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "optional")]
@@ -85,7 +106,7 @@ pub(super) struct LimitsLine {
 
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub(super) struct AllocationLine {
+pub struct AllocationLine {
     platform: String,
     connection: String,
     sharing: String,
@@ -102,7 +123,7 @@ pub(super) struct AllocationLine {
 /// It has no `Debug`, because it may hold a secret.
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub(super) struct UpstreamLine {
+pub struct UpstreamLine {
     name: String,
     definition: JsonUpstream,
     /// In Base64.
@@ -114,7 +135,7 @@ pub(super) struct UpstreamLine {
 
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub(super) struct PauseLine {
+pub struct PauseLine {
     platform: String,
     connection: String,
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "optional")]
@@ -127,7 +148,7 @@ pub(super) struct PauseLine {
 
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct ChargesLine {
+pub struct ChargesLine {
     platform: String,
     connection: String,
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "optional")]
@@ -165,7 +186,7 @@ fn counted<'de, D: serde::Deserializer<'de>>(reader: D) -> Result<Vec<(u32, f64)
 
 impl Line {
     /// The line of an entry that a node has returned.
-    pub(super) fn of(message: v1::StateEntry) -> Result<Self, BadField> {
+    pub fn of(message: v1::StateEntry) -> Result<Self, BadField> {
         let v1::StateEntry { entry, is_declared, credential_key } = message;
         let scope_of = |name: String| Some(name).filter(|name| !name.is_empty());
         let names = |key: Option<v1::ConnectionKey>| {
@@ -224,7 +245,7 @@ impl Line {
     }
 
     /// What the line is about, for errors.
-    pub(super) fn title(&self) -> String {
+    pub fn title(&self) -> String {
         let (kind, platform, connection, scope) = match self {
             Self::TurnstileExport(_) => return "the header".to_owned(),
             Self::End(_) => return "the end".to_owned(),
@@ -241,7 +262,7 @@ impl Line {
     }
 
     /// Checks an entry as far as that needs no node, and converts it.
-    pub(super) fn into_message(self) -> Result<v1::StateEntry, BadField> {
+    pub fn into_message(self) -> Result<v1::StateEntry, BadField> {
         let (entry, is_declared) = match self {
             Self::TurnstileExport(_) | Self::End(_) => {
                 let rule = "is in the middle of the file: import one export at a time";

@@ -7,7 +7,7 @@ use std::io::{self, BufRead as _, BufReader, Chain, Cursor, Read};
 const MAX_ENTRY_BYTES: u64 = 4 << 20;
 
 /// A million connections with busy windows take 3 GB.
-pub(super) const MAX_FILE_BYTES: u64 = 8 << 30;
+pub const MAX_FILE_BYTES: u64 = 8 << 30;
 
 /// How far the parser has read.
 #[derive(Debug, Default)]
@@ -40,7 +40,7 @@ impl Position {
     }
 }
 
-pub(super) fn too_large() -> io::Error {
+pub fn too_large() -> io::Error {
     let most = MAX_FILE_BYTES >> 30;
     invalid(format!("it has more than {most} GiB, the maximum: export with a longer --min-window"))
 }

@@ -1,0 +1,168 @@
+//! Where a checkpoint is kept, and what a node needs to know of its content.
+//!
+//! A checkpoint is an export that outlives all nodes. The crate above knows that format, and gives
+//! a node a [`CheckpointFormat`]. `node::continuity` decides when to read and write.
+//!
+//! Promises: a checkpoint is replaced whole or not at all, and only if it is the one that was read.
+
+use std::fmt;
+use std::fs::{self, File, OpenOptions};
+use std::io::{self, Write as _};
+use std::os::unix::fs::OpenOptionsExt as _;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use crate::engine::grant::{ClusterId, NodeId};
+use crate::engine::ledger::{FileReport, Import, LedgerSnapshot};
+use crate::kubernetes::{Kubernetes, MAX_SECRET_BYTES};
+use crate::spelling::FileBound;
+
+/// It has room for a million connections with few charges each.
+const FILE_BOUND: FileBound = FileBound { kind: "a checkpoint", mebibytes: 16 };
+
+/// The setting `checkpoint`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum CheckpointPlace {
+    /// A file that all nodes share.
+    File(PathBuf),
+    /// The name of a Secret in the pod's namespace.
+    Secret(String),
+}
+
+impl fmt::Display for CheckpointPlace {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::File(path) => path.display().fmt(f),
+            Self::Secret(name) => write!(f, "secret:{name}"),
+        }
+    }
+}
+
+/// What a checkpoint says about itself.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Label {
+    pub cluster: ClusterId,
+    /// The time since 1970 from which its remaining times count.
+    pub saved_at: Duration,
+    /// Whether the cluster has granted nothing since.
+    pub is_final: bool,
+    /// For how long the entries count that had no room. Zero if all had.
+    pub left_out_for: Duration,
+}
+
+/// The bytes of a checkpoint.
+#[derive(Debug)]
+pub struct Encoded {
+    pub bytes: Vec<u8>,
+    /// How many entries had no room.
+    pub left_out: usize,
+    /// See [`Label::left_out_for`].
+    pub left_out_for: Duration,
+}
+
+/// Converts between a ledger and the bytes of a checkpoint. Its methods may compute for seconds.
+pub trait CheckpointFormat: fmt::Debug + Send + Sync {
+    /// Encodes what fits into `max_bytes`, without the charges of windows below `min_window`.
+    ///
+    /// # Errors
+    /// With the reason, for people.
+    fn encode(
+        &self,
+        ledger: &LedgerSnapshot,
+        label: Label,
+        min_window: Duration,
+        max_bytes: usize,
+    ) -> Result<Encoded, String>;
+
+    /// Checks a whole checkpoint, and returns its parts.
+    ///
+    /// # Errors
+    /// If it is damaged or of a newer release, with the reason for people.
+    fn decode(&self, bytes: &[u8]) -> Result<(Label, Vec<Import>), String>;
+
+    /// The entries of the node's settings file, if it has any.
+    fn declaration(&self, node: NodeId) -> Option<FileReport>;
+}
+
+/// How a node keeps checkpoints.
+#[derive(Debug, Clone)]
+pub struct Checkpoints {
+    pub place: CheckpointPlace,
+    pub format: Arc<dyn CheckpointFormat>,
+}
+
+/// Reads and replaces the checkpoint.
+#[derive(Debug)]
+pub(crate) enum Store {
+    File(PathBuf),
+    Secret(String, Kubernetes),
+}
+
+impl Store {
+    pub(crate) fn max_bytes(&self) -> usize {
+        match self {
+            Self::File(_) => usize::try_from(FILE_BOUND.mebibytes << 20).unwrap_or(usize::MAX),
+            Self::Secret(..) => MAX_SECRET_BYTES,
+        }
+    }
+
+    /// The checkpoint, if there is one.
+    pub(crate) async fn read(&self) -> Result<Option<Vec<u8>>, String> {
+        let bytes = match self {
+            Self::File(path) => on_disk(path, read_file).await?,
+            Self::Secret(name, kubernetes) => Box::pin(kubernetes.read_secret(name)).await?,
+        };
+        Ok(bytes)
+    }
+
+    /// Writes a checkpoint in place of `former`.
+    pub(crate) async fn swap(&self, former: Option<Vec<u8>>, bytes: Vec<u8>) -> Result<(), String> {
+        match self {
+            Self::File(path) => on_disk(path, move |path| swap_file(path, former, &bytes)).await,
+            Self::Secret(name, kubernetes) => {
+                Box::pin(kubernetes.swap_secret(name, former.as_deref(), bytes)).await
+            }
+        }
+    }
+}
+
+async fn on_disk<T: Send + 'static>(
+    path: &Path,
+    work: impl FnOnce(&Path) -> io::Result<T> + Send + 'static,
+) -> Result<T, String> {
+    let path = path.to_owned();
+    let done = tokio::task::spawn_blocking(move || work(&path)).await;
+    done.map_err(io::Error::other).flatten().map_err(|error| error.to_string())
+}
+
+fn read_file(path: &Path) -> io::Result<Option<Vec<u8>>> {
+    match FILE_BOUND.read_bytes(path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        read => read.map(Some),
+    }
+}
+
+/// Writes a new file beside `path`, which only its owner can read: it has the keys of upstreams.
+fn write_beside(path: &Path, bytes: &[u8]) -> io::Result<PathBuf> {
+    let beside = path.with_added_extension(format!("{:08x}.tmp", rand::random::<u32>()));
+    let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&beside)?;
+    let written = file.write_all(bytes).and_then(|()| file.sync_all());
+    written.inspect_err(|_| drop(fs::remove_file(&beside))).map(|()| beside)
+}
+
+fn swap_file(path: &Path, former: Option<Vec<u8>>, bytes: &[u8]) -> io::Result<()> {
+    if read_file(path)? != former {
+        return Err(io::Error::other("it has changed meanwhile"));
+    }
+    let beside = write_beside(path, bytes)?;
+    fs::rename(&beside, path).inspect_err(|_| drop(fs::remove_file(&beside)))?;
+    let directory = path.parent().filter(|it| !it.as_os_str().is_empty());
+    File::open(directory.unwrap_or(Path::new(".")))?.sync_all()
+}
+
+/// Checks that a node can read and replace this file. Blocks on the disk.
+pub(crate) fn check_file(path: &Path) -> io::Result<()> {
+    read_file(path)?;
+    fs::remove_file(write_beside(path, &[])?)
+}

@@ -1,0 +1,53 @@
+//! Stands in for the API in a build without it, where no node gets as far as to use it.
+
+use std::convert::Infallible;
+use std::time::Duration;
+
+use tokio::sync::watch;
+
+use super::{KubernetesError, Needs, View};
+use crate::clock::Clock;
+use crate::engine::grant::ClusterId;
+use crate::engine::healing::Taking;
+
+#[derive(Debug, Clone)]
+pub(crate) struct Kubernetes(Infallible);
+
+impl Kubernetes {
+    pub(crate) async fn connect(_: Needs, _: Clock) -> Result<Self, KubernetesError> {
+        Err(KubernetesError::NotBuilt)
+    }
+
+    pub(crate) async fn follow(self) {
+        match self.0 {}
+    }
+
+    pub(crate) fn view(&self) -> watch::Receiver<View> {
+        match self.0 {}
+    }
+
+    pub(crate) fn read_every(&self, _: Option<Duration>) {
+        match self.0 {}
+    }
+
+    pub(crate) fn take_lease(&self, _: Option<(ClusterId, Taking)>) {
+        match self.0 {}
+    }
+
+    pub(crate) async fn release_lease(&self, _: ClusterId) -> Result<(), String> {
+        match self.0 {}
+    }
+
+    pub(crate) async fn read_secret(&self, _: &str) -> Result<Option<Vec<u8>>, String> {
+        match self.0 {}
+    }
+
+    pub(crate) async fn swap_secret(
+        &self,
+        _: &str,
+        _: Option<&[u8]>,
+        _: Vec<u8>,
+    ) -> Result<(), String> {
+        match self.0 {}
+    }
+}

@@ -1,0 +1,60 @@
+//! Why a node cannot use Kubernetes.
+
+use thiserror::Error;
+
+/// A reason, other than an outage, for which a node cannot use the API of Kubernetes.
+#[derive(Debug, Clone, PartialEq, Eq, Error)]
+#[non_exhaustive]
+pub enum KubernetesError {
+    /// The program was built without the feature `kubernetes`.
+    #[error(
+        "this program was built without Kubernetes: build it with the feature `kubernetes`, or use \
+         a package or the image"
+    )]
+    NotBuilt,
+    /// The variables or the files that Kubernetes gives to a pod are missing.
+    #[error(
+        "this node is not in a pod with a service account: {problem}; in a pod, mount the account's \
+         token or set `kubernetes_account`; elsewhere, give the peers as dns:NAME:PORT and the \
+         checkpoint as a path"
+    )]
+    #[non_exhaustive]
+    NotInPod {
+        /// What is missing.
+        problem: String,
+    },
+    /// The API server does not accept the token.
+    #[error(
+        "the API server refuses the token in {account}: mount a current one of the pod's service \
+         account, without another audience"
+    )]
+    #[non_exhaustive]
+    Unauthorized {
+        /// The directory of the service account.
+        account: String,
+    },
+    /// The service account lacks rights.
+    #[error(
+        "the pod's service account lacks rights in the namespace {namespace}; add these rules to a \
+         Role that is bound to it: {rules}"
+    )]
+    #[non_exhaustive]
+    MissingRights {
+        /// The namespace of the pod.
+        namespace: String,
+        /// The rules, as a list in YAML.
+        rules: String,
+    },
+    /// The Service does not exist, or selects no pods.
+    #[error(
+        "the namespace {namespace} has no Service {service:?} with a selector: create one that \
+         selects all pods with a node, or correct `peers`"
+    )]
+    #[non_exhaustive]
+    NoService {
+        /// The namespace of the pod.
+        namespace: String,
+        /// The name of the Service.
+        service: String,
+    },
+}

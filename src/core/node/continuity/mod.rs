@@ -1,0 +1,157 @@
+//! What one cluster leaves to the next when no node lives on: the Lease, and the checkpoint.
+//!
+//! ```text
+//!   opening                    saving                   end
+//!   Lease, checkpoint ──► ledger ──► checkpoint ──► final checkpoint ──► release of the Lease
+//! ```
+//!
+//! Promises: a new cluster has no hold only if there was no former one, or if it has the charges
+//! with which that has ended. No grant of a running cluster waits for any of this.
+
+mod opening;
+mod saver;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::task::JoinSet;
+
+use self::saver::Saver;
+use super::StartError;
+use crate::checkpoint::{self, CheckpointPlace, Checkpoints, Store};
+use crate::clock::{self, Clock};
+use crate::config::NodeConfig;
+use crate::consensus::Consensus;
+use crate::engine::grant::Epoch;
+use crate::events;
+use crate::kubernetes::{self, Kubernetes, Needs};
+use crate::peers::{Peers, QUORUM_TIMEOUT};
+
+/// How long each request may take while the node ends.
+const END_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// The parts of a node that outlive its cluster. It is cheap to clone.
+#[derive(Debug, Clone)]
+pub(super) struct Continuity {
+    /// `None` unless the peers come from Kubernetes.
+    kubernetes: Option<Kubernetes>,
+    has_lease: bool,
+    saver: Option<Arc<Saver>>,
+    hold: Duration,
+    /// Whether the node has belonged to another cluster.
+    has_restarted: bool,
+}
+
+/// How the cluster stands of which a node is the last leader.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Ending {
+    /// No node of it grants again.
+    Orderly,
+    /// Some may still.
+    Uncertain,
+}
+
+impl Continuity {
+    /// Checks what the configuration names, and adds the task that follows Kubernetes.
+    ///
+    /// # Errors
+    /// When the node lacks access to Kubernetes or to the file of the checkpoint.
+    pub(super) async fn open(
+        config: &NodeConfig,
+        checkpoints: Option<Checkpoints>,
+        clock: Clock,
+        tasks: &mut JoinSet<()>,
+    ) -> Result<Self, StartError> {
+        let peers =
+            config.cluster.as_ref().and_then(|it| Some((it.kubernetes.clone()?, it.listen)));
+        let (has_pods, heals) = (peers.is_some(), config.heals()?);
+        let lease = peers.as_ref().filter(|_| heals).map(|(name, _)| kubernetes::lease_of(name));
+        let secret = checkpoints.as_ref().and_then(|it| match &it.place {
+            CheckpointPlace::Secret(name) => Some(name.clone()),
+            CheckpointPlace::File(_) => None,
+        });
+        let mut api = None;
+        if has_pods || secret.is_some() {
+            let needs = Needs { account: config.kubernetes_account.clone(), peers, lease, secret };
+            let connected = api.insert(Box::pin(Kubernetes::connect(needs, clock)).await?);
+            tasks.spawn(connected.clone().follow());
+        }
+        let store = match (checkpoints.as_ref().map(|it| it.place.clone()), api.clone()) {
+            (Some(CheckpointPlace::File(path)), _) => {
+                let failed = |source| StartError::Checkpoint { path: path.clone(), source };
+                checkpoint::check_file(&path).map_err(failed)?;
+                Some(Store::File(path))
+            }
+            (Some(CheckpointPlace::Secret(name)), Some(api)) => Some(Store::Secret(name, api)),
+            (Some(CheckpointPlace::Secret(_)) | None, _) => None,
+        };
+        let hold = config.effective_cold_start_hold();
+        let saver =
+            store.zip(checkpoints).map(|(store, it)| Arc::new(Saver::new(store, it, hold, clock)));
+        let (kubernetes, has_lease) = (api.filter(|_| has_pods), has_pods && heals);
+        Ok(Self { kubernetes, has_lease, saver, hold, has_restarted: false })
+    }
+
+    /// The source of the peers, if that is Kubernetes.
+    pub(super) const fn kubernetes(&self) -> Option<&Kubernetes> {
+        self.kubernetes.as_ref()
+    }
+
+    /// Whether a new cluster may learn something of a former one.
+    pub(super) const fn is_active(&self) -> bool {
+        self.has_lease || self.saver.is_some()
+    }
+
+    /// Records that the node's run has ended.
+    pub(super) fn on_run_ended(&mut self) {
+        self.has_restarted = true;
+        self.kubernetes.iter().for_each(|it| it.take_lease(None));
+    }
+
+    /// Saves checkpoints while this node leads. Runs until it is dropped.
+    pub(super) async fn keep(&self, consensus: &Consensus) {
+        if let Some(saver) = &self.saver {
+            saver.save_regularly(consensus).await;
+        }
+    }
+
+    /// Leaves the rest to the next cluster. Call it when the run has stopped.
+    pub(super) async fn end(&self, consensus: &Consensus, ending: Ending) {
+        let is_final = ending == Ending::Orderly;
+        if let Some(saver) = &self.saver {
+            saver.save(consensus, is_final, END_TIMEOUT).await;
+        }
+        if let Some(kubernetes) = self.kubernetes.as_ref().filter(|_| is_final) {
+            let release = kubernetes.release_lease(consensus.identity().cluster());
+            let released = clock::timeout(END_TIMEOUT, release).await;
+            if let Err(error) = released.unwrap_or_else(|late| Err(late.to_string())) {
+                events::warn!(%error, "could not release the Lease, so the next cluster waits");
+            }
+        }
+    }
+}
+
+/// Whether any node has owned connections in this cluster, or in one that it continues.
+fn has_opened(consensus: &Consensus) -> bool {
+    consensus.ledger().ring().borrow().epoch() != Epoch::default()
+}
+
+/// Whether this node's ledger is the one that counts. Otherwise it must not be saved.
+fn speaks_for_cluster(consensus: &Consensus) -> bool {
+    let raft = consensus.raft_status();
+    // The other voters of a cluster that ends may be gone a moment earlier.
+    let is_current = raft.since_quorum_ack.is_some_and(|since| since < QUORUM_TIMEOUT);
+    raft.is_leader && is_current && consensus.may_grant() && has_opened(consensus)
+}
+
+/// How the cluster ends, if this node stops now. `None` if that is not its business.
+pub(super) fn ending(consensus: &Consensus, peers: Option<&Peers>) -> Option<Ending> {
+    // A node that leaves joins no ring, and only a leader adds replicas.
+    let is_over = |peers: &Peers| {
+        let replicas = consensus.known_replicas().map(|(known, _)| known.replicas);
+        consensus.ledger().members().is_empty()
+            && replicas.is_some_and(|it| it.all().all(|node| peers.has_announced_leaving(node)))
+    };
+    let ending = if peers.is_none_or(is_over) { Ending::Orderly } else { Ending::Uncertain };
+    speaks_for_cluster(consensus).then_some(ending)
+}

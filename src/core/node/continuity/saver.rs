@@ -1,0 +1,213 @@
+//! Saves the leader's ledger as the checkpoint.
+//!
+//! Promises: a checkpoint that this release cannot read is never replaced. A cluster saves at most
+//! once in [`INTERVAL`], whoever leads, except at its end.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+
+use super::speaks_for_cluster;
+use crate::checkpoint::{Checkpoints, Encoded, Label, Store};
+use crate::clock::{self, Clock};
+use crate::consensus::Consensus;
+use crate::engine::ledger::Import;
+use crate::events;
+
+const INTERVAL: Duration = Duration::from_secs(30);
+
+/// How often a node checks whether it leads.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+
+/// A large ledger is saved more rarely, so that this takes at most one part in so many of a core.
+const PARTS_OF_A_CORE: u32 = 20;
+
+/// How long a request may take while the cluster runs.
+pub(super) const TIMEOUT: Duration = Duration::from_secs(20);
+
+/// The checkpoint as it was read.
+pub(super) enum Found {
+    Nothing,
+    /// It is damaged, or of a newer release.
+    Unreadable(String),
+    Valid(Label, Vec<Import>),
+}
+
+#[derive(Debug)]
+pub(super) struct Saver {
+    store: Store,
+    pub checkpoints: Checkpoints,
+    /// After a disorderly end, the next cluster's hold covers shorter windows.
+    hold: Duration,
+    clock: Clock,
+    /// The last checkpoint that this node has written. It needs no check.
+    written: Mutex<Option<(Vec<u8>, Label)>>,
+    /// The warning of the last attempt, so that it is logged once.
+    warning: Mutex<Option<String>>,
+}
+
+impl Saver {
+    pub(super) fn new(
+        store: Store,
+        checkpoints: Checkpoints,
+        hold: Duration,
+        clock: Clock,
+    ) -> Self {
+        let (written, warning) = Default::default();
+        Self { store, checkpoints, hold, clock, written, warning }
+    }
+
+    /// Reads the checkpoint. Fails with the reason if that may work later.
+    pub(super) async fn load(&self) -> Result<Found, String> {
+        let bytes = within(TIMEOUT, self.store.read()).await?;
+        self.decode(bytes).await
+    }
+
+    async fn decode(&self, bytes: Option<Vec<u8>>) -> Result<Found, String> {
+        let Some(bytes) = bytes.filter(|bytes| !bytes.is_empty()) else {
+            return Ok(Found::Nothing);
+        };
+        let format = Arc::clone(&self.checkpoints.format);
+        let decoded = compute(move || format.decode(&bytes)).await?;
+        Ok(decoded.map_or_else(Found::Unreadable, |(label, parts)| Found::Valid(label, parts)))
+    }
+
+    /// Saves while this node leads, and its ledger changes. Runs until it is dropped.
+    pub(super) async fn save_regularly(&self, consensus: &Consensus) {
+        let mut saved_index = None;
+        loop {
+            clock::sleep(clock::until_tick(POLL_INTERVAL)).await;
+            let (index, began_at) = (consensus.raft_status().applied_index, self.clock.now());
+            if !speaks_for_cluster(consensus) || index == saved_index {
+                continue;
+            }
+            let pause = match self.replace(consensus, false, TIMEOUT, INTERVAL).await {
+                Ok(Some(left)) => left,
+                Ok(None) => {
+                    saved_index = index;
+                    INTERVAL.max(self.clock.now().saturating_since(began_at) * PARTS_OF_A_CORE)
+                }
+                Err(error) => {
+                    self.warn_of_failure(&error);
+                    INTERVAL
+                }
+            };
+            clock::sleep(pause).await;
+        }
+    }
+
+    /// Saves once, and returns whether the checkpoint is now one of this cluster.
+    pub(super) async fn save(
+        &self,
+        consensus: &Consensus,
+        is_final: bool,
+        limit: Duration,
+    ) -> bool {
+        let saved = self.replace(consensus, is_final, limit, Duration::ZERO).await;
+        saved.inspect_err(|error| self.warn_of_failure(error)).is_ok()
+    }
+
+    /// Returns how long to wait instead, if this cluster has saved within `interval`. Each request
+    /// may take `limit`.
+    async fn replace(
+        &self,
+        consensus: &Consensus,
+        is_final: bool,
+        limit: Duration,
+        interval: Duration,
+    ) -> Result<Option<Duration>, String> {
+        let (cluster, former) =
+            (consensus.identity().cluster(), within(limit, self.store.read()).await?);
+        let of_cluster = self.label_of(former.as_ref()).await?.filter(|it| it.cluster == cluster);
+        let age = of_cluster
+            .filter(|it| !it.is_final)
+            .and_then(|it| clock::wall_now().checked_sub(it.saved_at));
+        if let Some(age) = age.filter(|age| *age < interval) {
+            return Ok(Some(interval - age));
+        }
+        // Read in this order, a later entry can only make the charges count for longer.
+        let (ledger, (_, stamped_at)) =
+            (consensus.ledger().copy(), consensus.ledger().newest_stamp());
+        let saved_at =
+            clock::wall_now().saturating_sub(self.clock.now().saturating_since(stamped_at));
+        let label = Label { cluster, saved_at, is_final, left_out_for: Duration::ZERO };
+        let (format, max_bytes) = (Arc::clone(&self.checkpoints.format), self.store.max_bytes());
+        let min_window = if is_final { Duration::ZERO } else { self.hold };
+        let encoded =
+            compute(move || format.encode(&ledger, label, min_window, max_bytes)).await??;
+        within(limit, self.store.swap(former, encoded.bytes.clone())).await?;
+        self.warn(self.describe_overflow(&encoded), encoded.left_out);
+        if is_final {
+            let (checkpoint, bytes) = (&self.checkpoints.place, encoded.bytes.len());
+            events::info!(%checkpoint, bytes, "saved the final checkpoint");
+        }
+        *self.written.lock() = Some((encoded.bytes, label));
+        Ok(None)
+    }
+
+    /// Fails if the checkpoint must stay.
+    async fn label_of(&self, bytes: Option<&Vec<u8>>) -> Result<Option<Label>, String> {
+        let own = self.written.lock().as_ref().filter(|(own, _)| Some(own) == bytes).map(|it| it.1);
+        if own.is_some() {
+            return Ok(own);
+        }
+        match self.decode(bytes.cloned()).await? {
+            Found::Nothing => Ok(None),
+            Found::Valid(label, _) => Ok(Some(label)),
+            Found::Unreadable(problem) => Err(self.describe_unreadable(&problem)),
+        }
+    }
+
+    pub(super) fn describe_unreadable(&self, problem: &str) -> String {
+        let remedy = match &self.store {
+            Store::File(_) => "move the file away".to_owned(),
+            Store::Secret(name, _) => {
+                format!(r#"run `kubectl patch secret {name} -p '{{"data":null}}'`"#)
+            }
+        };
+        format!("{problem}; it stays untouched, and no other is saved until you {remedy}")
+    }
+
+    fn describe_overflow(&self, encoded: &Encoded) -> Option<String> {
+        let rest = if encoded.left_out_for > self.hold {
+            "they outlast `cold_start_hold`, so a new cluster could grant them again: raise that, or \
+             use a file, which has more room"
+        } else {
+            "a new cluster holds back until they have passed"
+        };
+        let most = self.store.max_bytes() >> 20;
+        (encoded.left_out > 0).then(|| {
+            format!(
+                "the checkpoint is full at {most} MiB, and leaves the shortest charges out; {rest}"
+            )
+        })
+    }
+
+    fn warn_of_failure(&self, error: &str) {
+        self.warn(Some(format!("cannot save the checkpoint: {error}")), 0);
+    }
+
+    fn warn(&self, warning: Option<String>, left_out: usize) {
+        let former = std::mem::replace(&mut *self.warning.lock(), warning.clone());
+        let (checkpoint, left_out) = (&self.checkpoints.place, Some(left_out).filter(|it| *it > 0));
+        match warning {
+            _ if warning == former => {}
+            Some(warning) => events::warn!(%checkpoint, left_out, "{warning}"),
+            None => events::info!(%checkpoint, "the checkpoint is saved whole again"),
+        }
+    }
+}
+
+async fn within<T>(
+    limit: Duration,
+    request: impl Future<Output = Result<T, String>>,
+) -> Result<T, String> {
+    clock::timeout(limit, request).await.unwrap_or_else(|late| Err(late.to_string()))
+}
+
+async fn compute<T: Send + 'static>(
+    work: impl FnOnce() -> T + Send + 'static,
+) -> Result<T, String> {
+    tokio::task::spawn_blocking(work).await.map_err(|error| error.to_string())
+}

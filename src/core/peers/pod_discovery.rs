@@ -1,0 +1,56 @@
+//! Finds the other nodes among the pods that Kubernetes lists, and supplies healing with records.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use super::Peers;
+use super::peer_discovery::{LOOKUP_INTERVAL_MANDATE, LOOKUP_INTERVAL_SEARCHING, PeerDiscovery};
+use crate::clock;
+use crate::engine::grant::NodeId;
+use crate::engine::membership::Site;
+use crate::kubernetes::Kubernetes;
+
+/// Pings the pods, and keeps sessions with those that own connections. Runs until it is dropped.
+pub(crate) async fn discover_pods(peers: &Peers, kubernetes: &Kubernetes) {
+    let (mut links, mut views) = (PeerDiscovery::new(peers), kubernetes.view());
+    let mut changed = peers.shared.changed.subscribe();
+    loop {
+        let (addresses, records, error, sites) = {
+            let view = views.borrow_and_update();
+            (view.addresses(), view.records(), view.error().map(str::to_owned), view.sites())
+        };
+        links.update(addresses);
+        links.add_hints();
+        peers.record_pods(records, error);
+        *peers.shared.sites.lock() = sites;
+        kubernetes.read_every(lease_interval(peers));
+        // All branches only wait.
+        tokio::select! {
+            _ = views.changed() => {}
+            _ = changed.changed() => {}
+            () = peers.hint_added() => {}
+            () = clock::sleep(clock::until_tick(LOOKUP_INTERVAL_SEARCHING)) => {}
+        }
+    }
+}
+
+/// There may be hundreds of observers, and they need no records while their cluster works.
+fn lease_interval(peers: &Peers) -> Option<Duration> {
+    if peers.has_working_cluster() {
+        (!peers.is_observer()).then_some(LOOKUP_INTERVAL_MANDATE)
+    } else {
+        Some(LOOKUP_INTERVAL_SEARCHING)
+    }
+}
+
+impl Peers {
+    /// Where the nodes run, as far as Kubernetes has told.
+    pub(super) fn sites(&self) -> BTreeMap<NodeId, Site> {
+        let sites = self.shared.sites.lock();
+        let of_nodes = sites.iter().filter_map(|(address, site)| {
+            let answer = self.shared.links.at(address)?.contact().answer?;
+            Some((answer.report.incarnation.node, *site))
+        });
+        of_nodes.collect()
+    }
+}

@@ -1,0 +1,280 @@
+//! A checkpoint: an export with the keys of upstreams, compressed by gzip, of a bounded size.
+//!
+//! The entries are in the order of their worth: what operators have set, and then the charges that
+//! count longest. The header tells what was left out, so it is written last, as a gzip member of
+//! its own.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::io::{self, Write as _};
+use std::sync::Arc;
+use std::time::Duration;
+
+use flate2::Compression;
+use flate2::read::MultiGzDecoder;
+use flate2::write::GzEncoder;
+
+use super::line::{CheckpointHeader, End, Header, Line};
+use super::reader::{self, Parts, ReadError};
+use crate::checkpoint::{CheckpointFormat, Encoded, Label};
+use crate::clock;
+use crate::engine::grant::{ClusterId, NodeId};
+use crate::engine::ledger::{
+    ExportCursor, ExportRequest, FileReport, Fingerprint, Import, LedgerSnapshot, Setting,
+    StateEntry,
+};
+use crate::events;
+use crate::gateway::{GatewayConfig, encode_upstream};
+use crate::wire::{state as wire, v1};
+
+/// The room for the header and the end.
+const FRAME_BYTES: usize = 1024;
+
+/// How many bytes of lines are compressed before their size is known.
+const BLOCK_BYTES: usize = 32 * 1024;
+
+/// The checkpoints of a node with these settings.
+#[derive(Debug)]
+pub(crate) struct ExportAsCheckpoint {
+    pub gateway: GatewayConfig,
+    /// The entries of the settings file, and their fingerprint.
+    pub declared: (Fingerprint, Arc<[Setting]>),
+    /// Writes a time since 1970 as a date.
+    pub date: fn(Duration) -> String,
+}
+
+/// The entries that have no room.
+#[derive(Debug, Default)]
+struct LeftOut {
+    entries: usize,
+    longest: Duration,
+}
+
+impl LeftOut {
+    fn add(&mut self, entry: &StateEntry) {
+        (self.entries, self.longest) = (self.entries + 1, self.longest.max(worth(entry)));
+    }
+}
+
+fn worth(entry: &StateEntry) -> Duration {
+    entry.counts_for().unwrap_or(Duration::MAX)
+}
+
+/// The fewest bytes that an entry can be expected to take.
+fn least_bytes(entry: &StateEntry) -> usize {
+    let StateEntry::Charges(_, limits) = entry else { return 4 };
+    4 + limits.iter().map(|limit| limit.counted.len()).sum::<usize>()
+}
+
+/// The entries in the order of their worth, without those that cannot fit in any case. That bounds
+/// the memory for a ledger of any size.
+fn candidates(
+    ledger: &LedgerSnapshot,
+    min_window: Duration,
+    max_bytes: usize,
+    left_out: &mut LeftOut,
+) -> impl Iterator<Item = StateEntry> + use<> {
+    let (mut kept, mut bytes, mut number) = (BTreeMap::new(), 0, 0_usize);
+    let mut next = Some(ExportCursor::Start);
+    while let Some(cursor) = next {
+        let page = ledger.export(&ExportRequest { cursor, min_window });
+        for entry in page.entries.into_iter().filter(|entry| !worth(entry).is_zero()) {
+            (bytes, number) = (bytes + least_bytes(&entry), number + 1);
+            kept.insert((Reverse(worth(&entry)), number), entry);
+            while bytes > max_bytes
+                && let Some((_, last)) = kept.pop_last()
+            {
+                bytes -= least_bytes(&last);
+                left_out.add(&last);
+            }
+        }
+        next = page.next;
+    }
+    kept.into_values()
+}
+
+fn json_line(line: &Line) -> io::Result<Vec<u8>> {
+    let mut bytes = serde_json::to_vec(line)?;
+    bytes.push(b'\n');
+    Ok(bytes)
+}
+
+fn millis(span: Duration) -> u64 {
+    u64::try_from(span.as_nanos().div_ceil(1_000_000)).unwrap_or(u64::MAX)
+}
+
+impl ExportAsCheckpoint {
+    fn write(
+        &self,
+        ledger: &LedgerSnapshot,
+        label: Label,
+        min_window: Duration,
+        max_bytes: usize,
+    ) -> io::Result<Encoded> {
+        let (room, mut left_out) = (max_bytes.saturating_sub(FRAME_BYTES), LeftOut::default());
+        let mut body = GzEncoder::new(Vec::new(), Compression::default());
+        // Bytes that are not compressed yet count in full.
+        let (mut entries, mut pending, mut is_full) = (0, 0, false);
+        for entry in candidates(ledger, min_window, room, &mut left_out) {
+            if !is_full {
+                let message = wire::to_entry_with_key(&entry).map_err(io::Error::other)?;
+                let line = json_line(&Line::of(message).map_err(io::Error::other)?)?;
+                if pending > BLOCK_BYTES || body.get_ref().len() + pending + line.len() > room {
+                    body.flush()?;
+                    pending = 0;
+                }
+                is_full = body.get_ref().len() + pending + line.len() > room;
+                if !is_full {
+                    body.write_all(&line)?;
+                    (entries, pending) = (entries + 1, pending + line.len());
+                    continue;
+                }
+            }
+            left_out.add(&entry);
+        }
+        body.write_all(&json_line(&Line::End(End { entries }))?)?;
+        let checkpoint = Some(CheckpointHeader {
+            saved_at_millis: millis(label.saved_at),
+            is_final: label.is_final,
+            left_out_for_millis: millis(left_out.longest),
+        });
+        let header = Header::new(label.cluster.to_string(), (self.date)(label.saved_at));
+        let mut head = GzEncoder::new(Vec::new(), Compression::default());
+        head.write_all(&json_line(&Line::TurnstileExport(Header { checkpoint, ..header }))?)?;
+        let bytes = [head.finish()?, body.finish()?].concat();
+        Ok(Encoded { bytes, left_out: left_out.entries, left_out_for: left_out.longest })
+    }
+
+    /// `None` for an entry that the node's own settings rule out.
+    fn entry(&self, message: v1::StateEntry) -> Option<StateEntry> {
+        // The ledger leaves them out by itself if the file has any entries.
+        if message.is_declared && self.declared.1.is_empty() {
+            return None;
+        }
+        let entry = wire::parse_entry(message, |it| encode_upstream(it, &self.gateway));
+        entry
+            .inspect_err(|error| events::warn!(%error, "leaving out an entry of the checkpoint"))
+            .ok()
+    }
+}
+
+impl CheckpointFormat for ExportAsCheckpoint {
+    fn encode(
+        &self,
+        ledger: &LedgerSnapshot,
+        label: Label,
+        min_window: Duration,
+        max_bytes: usize,
+    ) -> Result<Encoded, String> {
+        self.write(ledger, label, min_window, max_bytes).map_err(|error| error.to_string())
+    }
+
+    fn decode(&self, bytes: &[u8]) -> Result<(Label, Vec<Import>), String> {
+        let export = reader::read(MultiGzDecoder::new(bytes)).map_err(|error| match error {
+            ReadError::Io(error) => format!("it is damaged: {error}"),
+            ReadError::Invalid(problem) => format!("it cannot be read{problem}"),
+        })?;
+        let cluster = u128::from_str_radix(&export.header.cluster, 16).ok();
+        let (header, cluster) = (export.header.checkpoint.zip(cluster))
+            .ok_or("it is an export, not a checkpoint: use `turnstile import` for it")?;
+        let label = Label {
+            cluster: ClusterId(cluster),
+            saved_at: Duration::from_millis(header.saved_at_millis),
+            is_final: header.is_final,
+            left_out_for: Duration::from_millis(header.left_out_for_millis),
+        };
+        let mut settings = Parts::default();
+        export.settings.iter().for_each(|setting| settings.push(&setting.message));
+        let parts = settings.iter().chain(export.pauses.iter()).chain(export.charges.iter());
+        let parts = parts.enumerate().map(|(number, part)| Import {
+            fingerprint: wire::fingerprint(format!("{} {number}", export.header.id).as_bytes()),
+            entries: part.into_iter().filter_map(|message| self.entry(message)).collect(),
+        });
+        Ok((label, parts.collect()))
+    }
+
+    fn declaration(&self, node: NodeId) -> Option<FileReport> {
+        let (fingerprint, settings) = self.declared.clone();
+        let (wall_clock, settings) =
+            (clock::wall_now(), Some(settings).filter(|it| !it.is_empty())?);
+        Some(FileReport {
+            node,
+            fingerprint,
+            settings: Some(settings),
+            wall_clock,
+            follows_commands: false,
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::engine::grant::LogIndex;
+    use crate::engine::key::ConnectionKey;
+    use crate::engine::ledger::{Command, LeaderClock, Ledger, LedgerEntry, Level};
+    use crate::engine::limiter::{Counted, LimitCharges};
+    use crate::engine::rate::RateLimit;
+
+    const LABEL: Label = Label {
+        cluster: ClusterId(7),
+        saved_at: Duration::from_millis(1_800_000_000_123),
+        is_final: true,
+        left_out_for: Duration::ZERO,
+    };
+
+    fn format() -> ExportAsCheckpoint {
+        let (gateway, declared) = (GatewayConfig::default(), (Fingerprint(0), [].into()));
+        ExportAsCheckpoint { gateway, declared, date: |_| String::new() }
+    }
+
+    /// A paused connection, and others whose charges count for 1 to `count` seconds.
+    fn ledger(count: u64) -> LedgerSnapshot {
+        let key = |name: &str| ConnectionKey::new("p", name).unwrap();
+        let limit = RateLimit::new(9, Duration::from_hours(24)).unwrap();
+        let charges = (1..=count).map(|seconds| {
+            let counted = vec![Counted { amount: 1, remaining: Duration::from_secs(seconds) }];
+            let name = format!("{:x}", wire::fingerprint(&seconds.to_be_bytes()).0);
+            StateEntry::Charges(key(&name), vec![LimitCharges { limit, counted, standing: None }])
+        });
+        let setting = Setting::Pause(key("zzz"), None);
+        let pause = StateEntry::Setting { setting, is_declared: false, has_key: false };
+        let import =
+            Import { fingerprint: Fingerprint(1), entries: charges.chain([pause]).collect() };
+        let commands = vec![Command::RaiseLevel { to: Level::newest() }, Command::Import(import)];
+        let mut ledger = Ledger::new();
+        let stamp = LeaderClock::continued_from(ledger.now());
+        ledger.apply(LogIndex(1), &LedgerEntry { stamp, commands });
+        ledger.snapshot()
+    }
+
+    #[test]
+    fn a_full_checkpoint_keeps_the_settings_and_the_longest_charges() {
+        let (ledger, count) = (ledger(600), 600);
+        for max_bytes in [2_000, 10_000, 1 << 20] {
+            let encoded = format().encode(&ledger, LABEL, Duration::ZERO, max_bytes).unwrap();
+            assert!(encoded.bytes.len() <= max_bytes);
+            assert_eq!(encoded.left_out == 0, max_bytes == 1 << 20);
+            let left_out_for = Duration::from_secs(encoded.left_out as u64);
+            let (label, parts) = format().decode(&encoded.bytes).unwrap();
+            assert_eq!(label, Label { left_out_for, ..LABEL });
+            let kept: Vec<_> = parts.iter().flat_map(|it| &it.entries).map(worth).collect();
+            let longest = (left_out_for.as_secs() + 1..=count).rev().map(Duration::from_secs);
+            assert_eq!(kept, Vec::from_iter([Duration::MAX].into_iter().chain(longest)));
+            assert!(encoded.left_out == 0 || encoded.bytes.len() + 2 * FRAME_BYTES > max_bytes);
+        }
+    }
+
+    #[test]
+    fn no_part_of_a_damaged_checkpoint_is_used() {
+        let bytes = format().encode(&ledger(3), LABEL, Duration::ZERO, 1 << 20).unwrap().bytes;
+        let whole = format().decode(&bytes).unwrap();
+        for at in 0..bytes.len() {
+            assert!(format().decode(&bytes[..at]).is_err(), "cut at {at}");
+            let mut changed = bytes.clone();
+            changed[at] ^= 1;
+            // A few bytes of gzip's own header mean nothing.
+            assert!(format().decode(&changed).ok().is_none_or(|it| it == whole), "changed at {at}");
+        }
+    }
+}

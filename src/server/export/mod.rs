@@ -1,0 +1,10 @@
+//! The file of an export, which is also that of a checkpoint.
+//!
+//! Promises: what [`line`] writes, [`reader`] reads.
+
+mod checkpoint;
+pub mod input;
+pub mod line;
+pub mod reader;
+
+pub(crate) use self::checkpoint::ExportAsCheckpoint;
