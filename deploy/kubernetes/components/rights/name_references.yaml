@@ -1,7 +1,6 @@
 # The fields that follow a namePrefix, besides those that Kustomize knows.
 nameReference:
   - kind: Service
-    version: v1
     fieldSpecs:
       - {kind: Role, path: rules/resourceNames}
       - {kind: Deployment, path: spec/template/metadata/annotations/turnstile.dev\/service}
