@@ -236,3 +236,18 @@ fn peer_advertise_may_differ_from_peer_listen() {
         assert_eq!(errors, [format!("--peer-advertise is {wrong:?}; {rule}")]);
     }
 }
+
+#[test]
+fn a_service_of_kubernetes_is_the_only_peer_and_brings_a_checkpoint() {
+    let shown = show_config(&[LISTEN, "--peers=kubernetes:nodes", "--expect=3"]);
+    assert_eq!(shown["heal"]["value"], true);
+    assert_eq!(shown["checkpoint"]["value"], "secret:nodes-checkpoint");
+    for peers in ["kubernetes:", "kubernetes:a:7978", "kubernetes:a.b", "kubernetes:a,dns:b:1"] {
+        let errors = config_errors(&[LISTEN, "--peers", peers, "--expect=3"]);
+        assert!(errors[0].contains("must be the only entry"), "{errors:?}");
+    }
+    let errors = config_errors(&[LISTEN, "--peers=kubernetes:nodes"]);
+    assert!(errors[0].contains("set --expect"), "{errors:?}");
+    let of_host = show_config(&[LISTEN, "--peers=kubernetes:7978", "--expect=2"]);
+    assert_eq!(of_host["heal"]["value"], false, "this is the address of a host");
+}

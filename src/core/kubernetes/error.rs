@@ -14,9 +14,8 @@ pub enum KubernetesError {
     NotBuilt,
     /// The variables or the files that Kubernetes gives to a pod are missing.
     #[error(
-        "this node is not in a pod with a service account: {problem}; in a pod, mount the account's \
-         token or set `kubernetes_account`; elsewhere, give the peers as dns:NAME:PORT and the \
-         checkpoint as a path"
+        "this node is not in a pod with a service account: {problem}; outside Kubernetes, give the \
+         peers as dns:NAME:PORT, and the checkpoint as a path"
     )]
     #[non_exhaustive]
     NotInPod {

@@ -142,7 +142,9 @@ fn server() -> Result<Uri, String> {
 
 fn read(path: &Path) -> Result<String, String> {
     let text = ACCOUNT_FILE.read_text(path);
-    let text = text.map_err(|error| format!("cannot read {}: {error}", path.display()))?;
+    let remedy = "mount the account's token, or set `kubernetes_account`";
+    let text =
+        text.map_err(|error| format!("cannot read {}: {error}; {remedy}", path.display()))?;
     Ok(text.trim().to_owned())
 }
 
