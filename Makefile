@@ -401,7 +401,7 @@ KUBERNETES_TESTS = cd tests/kubernetes && PATH="$(DEPLOY_CHECK)/kubernetes/bin:$
 
 .PHONY: test-kubernetes
 test-kubernetes: test-clients-binary clients/python/.venv/installed kubernetes-programs ## Run the short form of kubernetes (ONLY=checkpoint)
-	$(KUBERNETES_TESTS) -n 6
+	$(KUBERNETES_TESTS) -n 5
 
 $(DEPLOY_CHECK)/installed:
 	@mkdir -p $(DEPLOY_CHECK)

@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from harness import IS_LONG
 
 from api import Api
 from control_plane import PROGRAMS, ControlPlane
@@ -20,6 +21,8 @@ from programs import find
 from relay import Relay
 
 NEEDED = (*PROGRAMS, "helm", "openssl")
+FLEETS_AT_A_TIME = 2
+"""In the short form. On a slow machine, more would stall each other's nodes."""
 API = pytest.StashKey[dict[str, str]]()
 
 
@@ -49,8 +52,19 @@ def pytest_configure_node(node: Any) -> None:
     node.workerinput["api"] = node.config.stash[API]
 
 
+def has_one_pod(item: pytest.Item) -> bool:
+    markers = {marker.name for marker in item.iter_markers()}
+    return "one_pod" in markers or ("one_pod_if_short" in markers and not IS_LONG)
+
+
+# pytest-xdist reads the groups in the same hook.
+@pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    items.sort(key=lambda item: item.get_closest_marker("slow") is None)
+    items.sort(key=lambda item: (has_one_pod(item), item.get_closest_marker("slow") is None))
+    if not IS_LONG:
+        fleets = [it for it in items if not has_one_pod(it) and not it.get_closest_marker("long")]
+        for index, item in enumerate(fleets):
+            item.add_marker(pytest.mark.xdist_group(f"fleet-{index % FLEETS_AT_A_TIME}"))
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
@@ -75,8 +89,8 @@ def namespace(api: Api) -> Namespace:
 
 
 @pytest.fixture
-def fleet(namespace: Namespace, tmp_path: Path) -> Iterator[Fleet]:
-    with Fleet(namespace, tmp_path) as created:
+def fleet(namespace: Namespace, tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[Fleet]:
+    with Fleet(namespace, tmp_path, size=1 if has_one_pod(request.node) else 4) as created:
         yield created
 
 

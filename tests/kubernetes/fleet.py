@@ -17,20 +17,19 @@ from meter import Limit, Meter
 from namespace import Namespace
 from pod import Pod, Site
 
-PODS = 4
-
 
 class Fleet:
     """A `with` block ends all pods, and fails if a node has exited by itself."""
 
-    def __init__(self, namespace: Namespace, folder: Path) -> None:
+    def __init__(self, namespace: Namespace, folder: Path, size: int) -> None:
         self.namespace = namespace
+        self.size = size
         self.pods: list[Pod] = []
         self.settings = {
             "KUBERNETES_SERVICE_HOST": "127.0.0.1",
             "KUBERNETES_SERVICE_PORT": str(namespace.api.port),
             "TURNSTILE_PEERS": namespace.peers,
-            "TURNSTILE_EXPECT": "3",
+            "TURNSTILE_EXPECT": str(size // 2 + 1),
             "TURNSTILE_MEMORY": "true",
         }
         """The variables of the pods that are created next."""
@@ -67,13 +66,13 @@ class Fleet:
         self.pods.append(pod)
         return pod
 
-    def start(self, count: int = PODS) -> list[Pod]:
-        pods = [self.create() for _ in range(count)]
+    def start(self, count: int | None = None) -> list[Pod]:
+        pods = [self.create() for _ in range(count or self.size)]
         for pod in pods:
             pod.start()
         return pods
 
-    def found(self, count: int = PODS) -> str:
+    def found(self, count: int | None = None) -> str:
         """Starts pods, and returns the id of their cluster."""
         self.start(count)
         return self.until_complete()

@@ -18,10 +18,7 @@ PAGE = 200
 RETRY_SECONDS = 3
 """It is longer than the period in which a node reads the Lease anyway."""
 
-
-@pytest.fixture(autouse=True)
-def _one_node(fleet: Fleet) -> None:
-    fleet.settings["TURNSTILE_EXPECT"] = "1"
+pytestmark = pytest.mark.one_pod
 
 
 def until_known(pod: Pod, other: Pod) -> None:
@@ -34,7 +31,7 @@ def until_known(pod: Pod, other: Pod) -> None:
 
 @pytest.mark.parametrize("form", ["status", "event"])
 def test_an_expired_watch_is_followed_by_a_list(fleet: Fleet, relay: Relay, form: str) -> None:
-    fleet.found(1)
+    fleet.found()
     pod, other = fleet.working()[0], fleet.create()
     expired: list[Request] = []
 
@@ -71,7 +68,7 @@ def test_a_list_is_read_to_its_last_page(fleet: Fleet, relay: Relay) -> None:
         fleet.namespace.create("pods", {"metadata": metadata, "spec": spec})
     other = fleet.create()
     other.show_as_running()
-    (pod,) = fleet.start(1)
+    (pod,) = fleet.start()
     until_known(pod, other)
     first, second = relay.seen("list pods")[:2]
     assert int(first.query["limit"]) <= PAGE
@@ -97,7 +94,7 @@ def test_a_list_begins_again_when_its_continue_token_has_expired(
     others = [fleet.create(), fleet.create()]
     others[1].show_as_running()
     relay.rule = expire
-    (pod,) = fleet.start(1)
+    (pod,) = fleet.start()
     for other in others:
         until_known(pod, other)
     lists = [("continue" in it.query, it.status) for it in relay.seen("list pods")]
@@ -115,7 +112,7 @@ def test_a_throttled_request_is_repeated_after_the_time_that_the_server_names(
         headers, details = {"Retry-After": str(RETRY_SECONDS)}, {"retryAfterSeconds": RETRY_SECONDS}
         return Failure(429, "TooManyRequests", headers, details)
 
-    cluster = fleet.found(1)
+    cluster = fleet.found()
     fleet.take(PER_MINUTE)
     throttled: list[Request] = []
     relay.rule = throttle
@@ -157,7 +154,7 @@ def test_the_port_of_a_pod_is_the_one_that_the_service_names(fleet: Fleet) -> No
     namespace.patch("services", namespace.service_name, {"spec": {"ports": ports}})
     named = [{"name": "turnstile-peers", "containerPort": namespace.peer_port}]
     namespace.template["spec"]["containers"][0]["ports"] = named
-    fleet.found(1)
+    fleet.found()
     (pod,) = fleet.working()
     (namespace.peer_port,) = free_ports(1)
     named[0]["containerPort"] = namespace.peer_port

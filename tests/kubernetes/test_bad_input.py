@@ -24,6 +24,8 @@ RIGHTS = {
     "secrets": ["get", "update"],
 }
 
+pytestmark = pytest.mark.one_pod
+
 
 def error_of(pod: Pod) -> str:
     pod.node.spawn()
@@ -59,7 +61,7 @@ def test_a_missing_right_prints_its_rule(
     api: Api, tmp_path: Path, resource: str, verb: str
 ) -> None:
     namespace, rule = without(api, resource, verb)
-    with Fleet(namespace, tmp_path) as fleet:
+    with Fleet(namespace, tmp_path, size=1) as fleet:
         error = error_of(fleet.create())
     (printed,) = printed_rules(error)
     assert sorted(printed.pop("verbs")) == sorted(rule.pop("verbs"))
@@ -71,8 +73,7 @@ def test_the_printed_rules_are_all_that_a_cluster_needs(api: Api, tmp_path: Path
     namespace = Namespace(api)
     namespace.role["rules"] = [{"apiGroups": [""], "resources": ["events"], "verbs": ["get"]}]
     namespace.install()
-    with Fleet(namespace, tmp_path) as fleet:
-        fleet.settings["TURNSTILE_EXPECT"] = "1"
+    with Fleet(namespace, tmp_path, size=1) as fleet:
         pod = fleet.create()
         rules = printed_rules(error_of(pod))
         # The zones are optional.

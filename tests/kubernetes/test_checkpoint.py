@@ -16,7 +16,7 @@ from meter import DAILY, PER_MINUTE, PER_SECOND
 
 SAVE_SECONDS = 30
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.one_pod_if_short]
 
 
 def export(release: str, version: int) -> bytes:

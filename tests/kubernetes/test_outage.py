@@ -17,7 +17,9 @@ OUTAGE_SECONDS = 600 if IS_LONG else 15
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("kind", ["refuses", "is silent"])
+@pytest.mark.parametrize(
+    "kind", [pytest.param("refuses", marks=pytest.mark.one_pod_if_short), "is silent"]
+)
 def test_an_outage_under_load_causes_no_pause(
     fleet: Fleet, relay: Relay, figures: Figures, kind: str
 ) -> None:
@@ -41,6 +43,7 @@ def test_an_outage_under_load_causes_no_pause(
     meter.check_limits()
 
 
+@pytest.mark.one_pod_if_short
 def test_nodes_that_start_during_an_outage_found_their_cluster_after_it(
     fleet: Fleet, relay: Relay
 ) -> None:
