@@ -149,13 +149,12 @@ impl HttpServer {
     }
 
     /// Marks the requests of other users of this machine in their [`Arrival`].
-    pub fn reserve_for_own_user(&mut self) {
-        self.entrance.is_for_one_user = self.listener.local_addr().is_ok_and(same_user::is_listed);
-        if !self.entrance.is_for_one_user {
-            events::warn!(
-                "this system does not list the users of sockets: all users can call this node"
-            );
-        }
+    ///
+    /// Returns whether the system lists the users of sockets. If not, all requests are marked.
+    #[must_use]
+    pub fn reserve_for_own_user(&mut self) -> bool {
+        self.entrance.is_for_one_user = true;
+        self.listener.local_addr().is_ok_and(same_user::is_listed)
     }
 
     /// Serves `services` to new connections. The former `draining` may turn true then: a connection

@@ -81,9 +81,9 @@ impl StartingApi {
         self.server.replace(Services { usual, when_full }, self.drain.subscribe());
     }
 
-    /// Refuses the calls of other users of this machine.
-    pub(crate) fn reserve_for_own_user(&mut self) {
-        self.server.reserve_for_own_user();
+    /// Refuses the calls of other users of this machine. Returns whether users can be told apart.
+    pub(crate) fn reserve_for_own_user(&mut self) -> bool {
+        self.server.reserve_for_own_user()
     }
 
     /// How many connections are open.

@@ -41,6 +41,12 @@ pub enum ServerError {
     /// The storage, the address for peers or consensus has failed.
     #[error("the node did not start")]
     Node(#[from] StartError),
+    /// The node is for the programs of one user, but the system does not tell who calls.
+    #[error(
+        "cannot keep other users out, because neither /proc/net/tcp nor lsof lists the sockets; \
+         run `turnstile node`, and give programs its address"
+    )]
+    UnknownUsers,
 }
 
 /// `main` prints the error that it returns in this form, so it is the one for people.

@@ -112,8 +112,8 @@ impl Server {
             let (listen, bounds) = (values.listen, descriptors::bounds()?);
             let mut port =
                 PublicApi::bind(listen, &values.listen_source, bounds, tls.as_ref()).await?;
-            if is_for_own_user {
-                port.reserve_for_own_user();
+            if is_for_own_user && !port.reserve_for_own_user() {
+                return Err(ServerError::UnknownUsers);
             }
             let recovery = Recovery::default();
             port.offer_recovery(&recovery, &gate);

@@ -69,9 +69,9 @@ impl PublicApi {
         self.starting.offer_recovery(recovery, gate);
     }
 
-    /// Refuses the calls of other users of this machine.
-    pub(super) fn reserve_for_own_user(&mut self) {
-        self.starting.reserve_for_own_user();
+    /// Refuses the calls of other users of this machine. Returns whether users can be told apart.
+    pub(super) fn reserve_for_own_user(&mut self) -> bool {
+        self.starting.reserve_for_own_user()
     }
 
     /// Runs `start`. Until it ends, the API responds that the node is starting.

@@ -1,7 +1,11 @@
 //! Whether a connection on loopback comes from a process of this process's user.
 //!
-//! TCP has no credentials, but Linux lists every socket with its user. So clients need no token,
-//! and those of former releases keep working.
+//! TCP has no credentials, but the system lists sockets with their users: in `/proc` on Linux, and
+//! elsewhere through `lsof`. So clients need no token, and those of former releases keep working.
+//!
+//! Promises: a connection that is not listed counts as that of another user.
+
+mod lsof;
 
 use std::collections::HashMap;
 use std::fs::File;
@@ -86,10 +90,11 @@ pub(super) fn is_listed(address: SocketAddr) -> bool {
 
 fn listed() -> impl Iterator<Item = Socket> {
     // A client with one socket type for both families is in the second list.
-    let lists =
-        ["/proc/net/tcp", "/proc/net/tcp6"].into_iter().filter_map(|it| File::open(it).ok());
+    let lists = ["/proc/net/tcp", "/proc/net/tcp6"].map(|path| File::open(path).ok());
+    let others = if lists.iter().all(Option::is_none) { lsof::sockets() } else { Vec::new() };
+    let lists = lists.into_iter().flatten();
     let lines = lists.flat_map(|list| BufReader::new(list).lines().map_while(Result::ok));
-    lines.filter_map(|line| socket_in(&line))
+    lines.filter_map(|line| socket_in(&line)).chain(others)
 }
 
 fn socket_in(line: &str) -> Option<Socket> {
