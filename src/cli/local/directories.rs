@@ -90,7 +90,7 @@ fn below_home() -> Result<Option<PathBuf>, LocalError> {
             return Ok(None);
         }
     }
-    let host = fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
+    let host = host_name();
     let is_plain = |letter: &char| letter.is_ascii_alphanumeric() || "-_.".contains(*letter);
     path.push(format!("host-{}", host.chars().filter(is_plain).collect::<String>()));
     match private(&path) {
@@ -98,6 +98,14 @@ fn below_home() -> Result<Option<PathBuf>, LocalError> {
         Err(LocalError::File { .. }) => Ok(None),
         Err(error) => Err(error),
     }
+}
+
+/// Empty on macOS, whose host name changes with the network: programs would lose their node.
+fn host_name() -> String {
+    if cfg!(target_os = "macos") {
+        return String::new();
+    }
+    rustix::system::uname().nodename().to_string_lossy().into_owned()
 }
 
 /// A file system may be read-only, or have no locks.

@@ -109,9 +109,9 @@ fn link(path: &Path, socket: &Path) {
 fn ask(socket: &Path) -> Result<Option<Ready>, LocalError> {
     let Ok(stream) = UnixStream::connect(socket) else { return Ok(None) };
     let mut line = String::new();
-    let read = stream
-        .set_read_timeout(Some(ANSWER_TIMEOUT))
-        .and_then(|()| BufReader::new(stream).read_line(&mut line));
+    // macOS refuses this if the node has answered and closed already. Then reading does not block.
+    drop(stream.set_read_timeout(Some(ANSWER_TIMEOUT)));
+    let read = BufReader::new(stream).read_line(&mut line);
     read.map_err(|source| LocalError::Silent { socket: socket.to_owned(), source })?;
     // A node that has just ended closes the connection without an answer.
     Ok(serde_json::from_str(&line).ok())
