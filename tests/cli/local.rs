@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use rustix::process::geteuid;
+use rustix::process::{Pid, geteuid, test_kill_process};
 use serde_json::Value;
 use tempfile::TempDir;
 
@@ -149,8 +149,13 @@ fn move_wall_clock(data: &Path, hours: i64) {
 /// Whether a process has ended. It may stay as a zombie, which it is as soon as its first thread has
 /// ended. Its files and locks last until all threads have.
 fn has_ended(pid: &str) -> bool {
-    let status = fs::read_to_string(Path::new("/proc").join(pid).join("status"));
-    status.map_or(true, |it| it.contains("\nState:\tZ") && it.contains("\nThreads:\t1\n"))
+    match fs::read_to_string(Path::new("/proc").join(pid).join("status")) {
+        Ok(status) => status.contains("\nState:\tZ") && status.contains("\nThreads:\t1\n"),
+        // The system may have no /proc.
+        Err(_) => {
+            pid.parse().ok().and_then(Pid::from_raw).is_none_or(|it| test_kill_process(it).is_err())
+        }
+    }
 }
 
 #[test]

@@ -9,7 +9,9 @@ use crate::checks::{
 };
 use crate::membership::{await_replicas, join, load};
 use crate::process::{Start, Worker, now};
-use crate::support::{TIME_LIMIT, check_time, short_or_long, temporary_directory, wait_until};
+use crate::support::{
+    TIME_LIMIT, check_time, short_or_long, skip, temporary_directory, wait_until,
+};
 
 /// Starts a cluster of `size` workers. Returns them with the ids of the first three nodes and the
 /// addresses of all. The first three are voters, the next two learners, the rest observers.
@@ -48,6 +50,9 @@ fn await_end(observer: &mut Worker, mut node: Worker, end: fn(Worker) -> Vec<Sta
 
 #[test]
 fn killing_an_observer_of_a_large_cluster_affects_only_its_own_callers() {
+    if std::fs::metadata("/proc/net/tcp").is_err() {
+        return skip("this system has no /proc");
+    }
     let home = temporary_directory();
     let size = short_or_long(8, 12);
     let (mut workers, ids, addresses) = cluster_with_observers(home.path(), size);

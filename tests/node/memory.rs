@@ -83,6 +83,9 @@ async fn measure() {
 
 #[test]
 fn idle_connections_give_their_memory_back() {
+    if fs::metadata("/proc/self/maps").is_err() {
+        return skip("this system has no /proc");
+    }
     if std::env::var_os(CHILD).is_some() {
         if !fs::read_to_string("/proc/self/maps").unwrap().contains(ALLOCATOR) {
             return skip("libjemalloc2 is not installed");
