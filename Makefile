@@ -117,7 +117,7 @@ test-timed: test-build
 # that they have in tests.
 .PHONY: test-program
 test-program: toolchain
-	cargo build $(CARGO_FLAGS) --bin turnstile --example conformance
+	cargo build $(CARGO_FLAGS) --bin turnstile --example conformance --example tutorial
 
 .PHONY: test-build
 test-build: toolchain

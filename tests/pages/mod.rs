@@ -117,8 +117,9 @@ fn rust_blocks_are_parts_of_examples_and_every_example_runs() {
     }
     assert!(count >= 4, "only {count}");
     let node = ServerProcess::start(&mut memory_node());
-    // That worker runs until SIGTERM. The tests of fleets start it.
-    for file in files.iter().filter(|file| !file.ends_with("connectors_worker.rs")) {
+    // These need arguments or a signal. The tests of the tutorial and of fleets start them.
+    let run_elsewhere = ["tutorial.rs", "connectors_worker.rs"];
+    for file in files.iter().filter(|file| !run_elsewhere.iter().any(|name| file.ends_with(name))) {
         let example = binary().parent().unwrap().join("examples").join(file.file_stem().unwrap());
         assert!(example.exists(), "{example:?} is missing; build it with cargo test");
         let nodes = node.address().to_string();
