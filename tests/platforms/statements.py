@@ -1,4 +1,4 @@
-"""The statements of docs/platforms.md. Workers have no other source for their limits."""
+"""The statements in docs/platforms. Workers have no other source for their limits."""
 
 from __future__ import annotations
 
@@ -13,20 +13,16 @@ from typing import Any
 from vendors.rules import Figure
 
 PAGE = Path(__file__).resolve().parents[2] / "docs/platforms.md"
+FILES = PAGE.with_suffix("")
 
 Json = dict[str, Any]
 
 
 @cache
 def statements() -> dict[str, dict[str, Json]]:
-    """The connections of the page, by their platform and their kind of call."""
-    platforms: dict[str, dict[str, Json]] = {}
-    for block in re.findall(r"^```json\n(.*?)^```", PAGE.read_text(), re.DOTALL | re.MULTILINE):
-        for kind, statement in json.loads(block).items():
-            kinds = platforms.setdefault(statement["platform"], {})
-            assert kind not in kinds, f"the page has two statements for {kind}"
-            kinds[kind] = statement
-    return platforms
+    """The connections in the files that the page links to, by platform and kind of call."""
+    names = re.findall(r"\]\(platforms/(\w+)\.json\)", PAGE.read_text())
+    return {name: json.loads((FILES / f"{name}.json").read_text()) for name in names}
 
 
 def filled_in(statement: Json, names: Mapping[str, object]) -> Json:

@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import re
+import runpy
+from pathlib import Path
 
 import pytest
 from turnstile import Connection
 from vendors.limits import LIMITS
 
 from backlogs import BACKLOGS
-from statements import PAGE, figure_of, limits_of, statements
+from statements import FILES, PAGE, figure_of, limits_of, statements
 
 OUT_OF_REACH = {"intercom": {"workspace"}}
 """The rules that one integration cannot reach, and therefore does not state."""
@@ -26,8 +28,24 @@ def test_the_page_has_the_16_platforms_of_the_emulator() -> None:
     assert len(LIMITS) == 16
 
 
+def test_every_file_is_on_the_page_and_named_after_its_platform() -> None:
+    assert {file.stem for file in FILES.iterdir()} == set(statements())
+    for platform, kinds in statements().items():
+        assert {statement["platform"] for statement in kinds.values()} == {platform}
+
+
+def test_the_program_of_the_page_loads_a_statement(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (code,) = re.findall(r"```python\n(.*?)```", PAGE.read_text(), re.DOTALL)
+    (tmp_path / "load.py").write_text(code)
+    monkeypatch.chdir(FILES)
+    history = runpy.run_path(str(tmp_path / "load.py"))["history"]
+    assert Connection.of(history).connection == "acme/conversations.history"
+
+
 def test_every_statement_has_its_source_and_a_date() -> None:
-    sections = [text for text in PAGE.read_text().split("\n## ") if "```json" in text]
+    sections = [text for text in PAGE.read_text().split("\n## ") if "](platforms/" in text]
     assert len(sections) == len(LIMITS)
     for text in sections:
         assert re.search(r"Sources?: .+, read in 20\d\d-\d\d\.", " ".join(text.split())), text
