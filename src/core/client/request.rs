@@ -43,7 +43,7 @@ pub enum OnUnreachable {
 /// # }
 /// ```
 #[derive(Debug, Clone)]
-#[must_use = "a request does nothing before it is awaited"]
+#[must_use = "a request does nothing until a method such as `acquire` or `throttle` sends it"]
 pub struct Request<'a> {
     throttler: &'a Throttler,
     connection: &'a Connection,
