@@ -7,7 +7,7 @@ from pathlib import Path
 
 from harness import ROOT
 
-CALLS = [f"call {call}" for call in range(7)]
+BACKLOG = [f"import {page}" for page in range(1, 7)]
 
 
 def first_program(language: str) -> str:
@@ -17,7 +17,7 @@ def first_program(language: str) -> str:
 
 
 def check_program(command: list[str | Path], folder: Path, environment: dict[str, str]) -> None:
-    """Runs a program with seven calls, and prints when the first line came."""
+    """Runs a program whose last call is urgent, and prints when the first line came."""
     began = time.monotonic()
     with subprocess.Popen(
         command, cwd=folder, env=environment, stdout=subprocess.PIPE, text=True
@@ -25,5 +25,7 @@ def check_program(command: list[str | Path], folder: Path, environment: dict[str
         assert program.stdout is not None
         first = program.stdout.readline()
         print(f"first line after {time.monotonic() - began:.2f} s")
-        assert [first.strip(), *program.stdout.read().splitlines()] == CALLS
+        calls = [first.strip(), *program.stdout.read().splitlines()]
     assert program.returncode == 0
+    assert sorted(calls) == [*BACKLOG, "user"]
+    assert calls[-1] != "user", "the urgent call has overtaken nothing"
