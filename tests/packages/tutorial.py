@@ -13,6 +13,7 @@ import re
 import shutil
 import signal
 import subprocess
+import sys
 import time
 import urllib.request
 from collections.abc import Iterator
@@ -77,14 +78,16 @@ class Shell:
         self.process, self.project, self.outputs = process, project, outputs
         self.ports = dict(zip(PAGE_PORTS, free_ports(len(PAGE_PORTS)), strict=True))
         self.count = 0
+        self.run_outputs: list[Path] = []
         table = " ".join(f"[{shown}]={free}" for shown, free in self.ports.items())
         self.run(f"shopt -s expand_aliases; ports=({table})")
 
     def run(self, commands: str, **patience: float) -> str:
         """Runs commands that must succeed, and returns what they have printed."""
         code, output = self._run(commands, **patience)
-        assert code == 0, f"{commands}\n{output}"
-        return output
+        self.run_outputs.append(output)
+        assert code == 0, commands
+        return output.read_text()
 
     def expect(self, command: str, shown: list[str]) -> None:
         """Repeats a command until it prints these lines."""
@@ -92,7 +95,7 @@ class Shell:
         outputs = []
 
         def prints_them() -> bool:
-            outputs.append(self._run(command)[1])
+            outputs.append(self._run(command)[1].read_text())
             return has_lines(outputs[-1], shown)
 
         try:
@@ -104,13 +107,13 @@ class Shell:
         text = re.sub(r":(7[89]7\$n)", r":${ports[\1]}", text)
         return re.sub(r":(7[89]7\d)\b", lambda port: f":{self.ports[int(port[1])]}", text)
 
-    def _run(self, commands: str, **patience: float) -> tuple[int, str]:
+    def _run(self, commands: str, **patience: float) -> tuple[int, Path]:
         self.count += 1
         output, code = self.outputs / f"{self.count}.out", self.outputs / f"{self.count}.code"
         group = f"{{ {self.with_free_ports(commands)}\n}} </dev/null >'{output}' 2>&1"
         print(f"{group}; echo $? >'{code}'", file=self.process.stdin, flush=True)
         ended = wait_until(lambda: code.exists() and code.read_text(), what=commands, **patience)
-        return int(ended), output.read_text()
+        return int(ended), output
 
 
 @contextlib.contextmanager
@@ -132,10 +135,14 @@ def open_shell(
         text=True,
         start_new_session=True,
     ) as process:
+        shell = Shell(process, project, outputs)
         try:
-            yield Shell(process, project, outputs)
+            yield shell
         finally:
             os.killpg(process.pid, signal.SIGKILL)
+            # A worker in the background writes its errors after its command has returned.
+            for file in [*shell.run_outputs, *project.glob("*.log")]:
+                print(file.read_text(), end="", file=sys.stderr)
 
 
 def has_lines(output: str, shown: list[str]) -> bool:
