@@ -1,4 +1,7 @@
-"""The tutorial in Rust. The tests of the packages and of installs run it in the other languages."""
+"""The tutorial in Rust. The tests of the packages and of installs run it in the other languages.
+
+With TURNSTILE_TEST_LONG=1, the page's commands build the worker from the checkout's last commit.
+"""
 
 from __future__ import annotations
 
@@ -7,7 +10,7 @@ from pathlib import Path
 
 import harness
 import pytest
-from harness import BINARY, ROOT
+from harness import BINARY, IS_LONG, ROOT
 
 from tutorial import check_tutorial
 
@@ -31,15 +34,9 @@ def with_program(tmp_path: Path) -> dict[str, str]:
 
 
 def test_the_tutorial_runs_in_rust(project: Path, with_program: dict[str, str]) -> None:
-    # tests/pages checks that the page has the text of this example.
-    assert EXAMPLE.exists(), "build the example with `make test-program`"
-    (project / "target/debug").mkdir(parents=True)
-    (project / "target/debug/worker").symlink_to(EXAMPLE)
-    check_tutorial("rust", project, with_program)
-
-
-@pytest.mark.long
-def test_the_tutorial_runs_in_a_rust_project_that_depends_on_git(
-    project: Path, with_program: dict[str, str]
-) -> None:
-    check_tutorial("rust", project, with_program, git_url=ROOT.as_uri())
+    if not IS_LONG:
+        # tests/pages checks that the page has the text of this example.
+        assert EXAMPLE.exists(), "build the example with `make test-program`"
+        (project / "target/debug").mkdir(parents=True)
+        (project / "target/debug/worker").symlink_to(EXAMPLE)
+    check_tutorial("rust", project, with_program, git_url=ROOT.as_uri() if IS_LONG else None)
