@@ -1,8 +1,8 @@
 # Everything a developer or user runs. `make` alone lists the main targets, and `make help-all` all of
 # them, in the order and the groups (##@) of this file.
 
-SHELL := /bin/bash
-.SHELLFLAGS := -eu -o pipefail -c
+# macOS has make 3.81, which ignores .SHELLFLAGS.
+SHELL := /bin/bash -eu -o pipefail
 .DEFAULT_GOAL := help
 export PATH := $(HOME)/.cargo/bin:$(PATH)
 
@@ -128,7 +128,8 @@ PROTO_GENERATOR := cargo run --quiet --locked --manifest-path proto/generator/Ca
 # The generator takes a minute to compile. It is not needed while its inputs and outputs are those of
 # its last run.
 PROTO_SUMS := proto/generator/last_run.sha256
-SUM_PROTO := export LC_ALL=C; sha256sum proto/turnstile/v1/*.proto proto/generator/{Cargo.*,src/*} src/core/wire/v1/*
+SUM_PROTO := export LC_ALL=C; $$(command -v sha256sum || echo shasum -a 256) \
+	proto/turnstile/v1/*.proto proto/generator/{Cargo.*,src/*} src/core/wire/v1/*
 
 .PHONY: proto-check
 proto-check: toolchain
@@ -355,7 +356,7 @@ test-backlogs: test-clients-binary clients/python/.venv/installed typescript-cli
 	cd benches/backlogs && SLOWER=1 TEMPORAL_CLI="$(TEMPORAL_CLI)" $(PYTEST) -n 4 -k "$(ONLY)"
 
 .PHONY: test-packages
-test-packages: toolchain test-clients-binary clients/python/.venv/installed ## Install the packages of a release, and from a git URL without compiling; run the first programs
+test-packages: test-program test-clients-binary clients/python/.venv/installed ## Install the packages of a release, and from a git URL without compiling; run the first programs
 	cd tests/packages && $(PYTEST) $(call side_by_side,2)
 
 .PHONY: test-install
@@ -452,7 +453,7 @@ days: toolchain ## Live through deploys and scalings: simulated days, then real 
 kubernetes: $(if $(TURNSTILE_BIN),,kubernetes-binary) clients/python/.venv/installed kubernetes-programs ## Measure deploys, deleted pods and outages with a real API server, on an idle machine (RUNS=10 ONLY=test_targets)
 	@export TURNSTILE_TEST_LONG=1 TURNSTILE_TEST_RUNS="$(RUNS)"; alone=0 others=0; \
 		($(KUBERNETES_TESTS) -q -m alone) || alone=$$?; \
-		($(KUBERNETES_TESTS) -q -m "not alone" -n 5) || others=$$?; \
+		($(KUBERNETES_TESTS) -q -m "not alone" -n 4) || others=$$?; \
 		[[ $$alone$$others =~ ^(00|05|50)$$ ]]
 
 .PHONY: kubernetes-binary
@@ -500,7 +501,7 @@ FUZZ_BUILD := $(abspath target/fuzz)
 
 .PHONY: fuzz
 fuzz: toolchain ## Send odd input to the parsers of all ports, typed values, tickets, permits, imports and routes (SECONDS=600 of each, TARGETS="http tickets")
-	@cp -n Cargo.lock tests/fuzz/Cargo.lock
+	@[ -e tests/fuzz/Cargo.lock ] || cp Cargo.lock tests/fuzz
 	cd tests/fuzz && RUSTFLAGS="$(FUZZ_FLAGS)" CARGO_TARGET_DIR="$(FUZZ_BUILD)" cargo build --bins --target "$$(rustc -vV | sed -n 's/host: //p')"
 	@for target in $(or $(TARGETS),$(notdir $(wildcard tests/fuzz/corpus/*))); do \
 		mkdir -p "$(FUZZ_BUILD)/corpus/$$target" && \
@@ -571,6 +572,17 @@ lint-scripts: clients/python/.venv/installed connectors-worker-build ## Check th
 	$(NODE_TOOLS)/prettier --config clients/typescript/.prettierrc.json --check $(JAVASCRIPT)
 	$(NODE_TOOLS)/eslint --config clients/typescript/eslint.scripts.config.js $(JAVASCRIPT)
 
+# actionlint comes from conda-forge. It checks the steps' commands with shellcheck.
+WORKFLOW_TOOLS := $(abspath target/actionlint)
+$(WORKFLOW_TOOLS)/bin/actionlint:
+	@command -v micromamba >/dev/null || { echo "make: actionlint needs micromamba" >&2; exit 1; }
+	@micromamba create -qy -p $(WORKFLOW_TOOLS) --override-channels -c conda-forge \
+		actionlint=1.7.12 shellcheck=0.11.0
+
+.PHONY: lint-workflows
+lint-workflows: $(WORKFLOW_TOOLS)/bin/actionlint ## Check the GitHub workflows (needs micromamba)
+	$< -shellcheck $(WORKFLOW_TOOLS)/bin/shellcheck .github/workflows/*.yml
+
 .PHONY: fix
 fix: toolchain ## Format, and apply what clippy can mend
 	cargo clippy $(CARGO_FLAGS) --all-targets --fix --allow-dirty --allow-staged
@@ -637,7 +649,7 @@ bench-peers: toolchain $(if $(TURNSTILE_BIN),,target/dist/turnstile) $(PEERS_PYT
 		(cd clients/typescript && npm ci --silent && npm run --silent build) && \
 		npm install --silent --no-package-lock --prefix $(PEERS)/node; \
 	fi
-	@cp -n Cargo.lock $(PEERS)/Cargo.lock
+	@[ -e $(PEERS)/Cargo.lock ] || cp Cargo.lock $(PEERS)
 	@cargo build --release --manifest-path $(PEERS)/Cargo.toml --target-dir $(PEERS_BUILD)
 	@mkdir -p target
 	@PATH="$(PEERS_PYTHON)/bin:$(THROTTLECRAB)/bin:$$PATH:/usr/sbin:$(abspath target/programs/usr/sbin)" \
@@ -663,7 +675,7 @@ dist: toolchain target/dist/turnstile ## Build the packages of a release for thi
 	@deploy/packages/build.sh target/dist/turnstile target/packages
 	@ls -sh target/packages
 
-IMAGE ?= turnstile:$(shell sed -n '0,/^version = "\(.*\)"/s//\1/p' Cargo.toml)
+IMAGE ?= turnstile:$(shell awk -F '"' '/^version = / { print $$2; exit }' Cargo.toml)
 ENGINE ?= $(shell for engine in docker podman buildah; do $$engine info >/dev/null 2>&1 && echo $$engine && break; done)
 
 .PHONY: image

@@ -8,18 +8,33 @@
 #
 # CLUSTER_PROGRAM and CLUSTER_DIRECTORY replace target/debug/turnstile and .run. CLUSTER_PORTS
 # lists the ports to choose from, in place of those from 7878 and 7978 on.
+#
+# It must work with what macOS has: bash 3.2, the tools of BSD, and no /proc.
 
 set -euo pipefail
+unset CDPATH
 cd "$(dirname "$0")/.."
 
-binary=$(realpath -m "${CLUSTER_PROGRAM:-target/debug/turnstile}")
-run=$(realpath -m "${CLUSTER_DIRECTORY:-.run}")
-readonly binary run
+# The path need not exist. Links to directories are resolved.
+absolute() { # PATH
+    local parent
+    if [ -d "$1" ]; then
+        (cd "$1" && pwd -P)
+    else
+        parent=$(absolute "$(dirname "$1")")
+        echo "${parent%/}/$(basename "$1")"
+    fi
+}
+
+binary=$(absolute "${CLUSTER_PROGRAM:-target/debug/turnstile}")
+run=$(absolute "${CLUSTER_DIRECTORY:-.run}")
+system=$(uname -s)
+readonly binary run system
 readonly first_port=7878 first_peer_port=7978
 readonly forms_within=30 stops_within=10
 
 # Settings come from the flags below, whatever the caller's environment has.
-unset "${!TURNSTILE_@}"
+unset ${!TURNSTILE_*}
 
 fail() {
     echo "cluster: $*" >&2
@@ -39,19 +54,30 @@ id() {
     echo "$id"
 }
 
+# Small images of Linux have no ps.
+if [ "$system" = Linux ]; then
+    has_command() { [[ $(tr '\0' ' ' <"/proc/$1/cmdline") == "$2"* ]]; } # PID BEGINNING
+    is_stopped() { grep -q '^State:[[:space:]]*T' "/proc/$1/status"; }    # PID
+else
+    has_command() {
+        local pattern
+        # How ps shows other characters depends on the system and the locale.
+        pattern=$(printf %s "$2" | LC_ALL=C tr -cs 'A-Za-z0-9/._= -' '*')
+        [[ $(ps -ww -o args= -p "$1") == $pattern* ]]
+    }
+    is_stopped() { [[ $(ps -o state= -p "$1") == *T* ]]; }
+fi
+
 # The process id of a node, if it runs: this program, on this node's data.
 pid() {
-    local pid exe
+    local pid
     pid=$(cat "$run/$1/pid" 2>/dev/null) || return 1
-    exe=$(readlink "/proc/$pid/exe" 2>/dev/null) || return 1
-    # The program may have been built again since.
-    [ "${exe% (deleted)}" = "$binary" ] || return 1
-    tr '\0' '\n' <"/proc/$pid/cmdline" 2>/dev/null | grep -Fqx -- "--data=$run/$1/data" || return 1
+    has_command "$pid" "$binary node --data=$run/$1/data " 2>/dev/null || return 1
     echo "$pid"
 }
 
 runs() { pid "$1" >/dev/null; }
-is_paused() { grep -q '^State:[[:space:]]*T' "/proc/$(pid "$1")/status" 2>/dev/null; }
+is_paused() { runs "$1" && is_stopped "$(pid "$1")" 2>/dev/null; }
 
 signal() { # SIGNAL NODE
     local pid
@@ -112,12 +138,16 @@ enlist() {
 launch() { # NODE
     local directory="$run/$1"
     mkdir -p "$directory"
-    # In its own session, so that Ctrl-C does not end it.
-    setsid "$binary" node "--data=$directory/data" "--listen=$(address "$1")" \
-        "--peer-listen=$(peer_address "$1")" "--peers=$(peer_addresses)" "--name=node-$1" \
-        --cold-start-hold=0s --enable-fault-injection \
-        </dev/null >>"$directory/out" 2>>"$directory/log" &
-    echo "$!" >"$directory/pid"
+    local flags=(
+        "--data=$directory/data" "--listen=$(address "$1")" "--peer-listen=$(peer_address "$1")"
+        "--peers=$(peer_addresses)" "--name=node-$1" --cold-start-hold=0s --enable-fault-injection
+    )
+    (
+        # In a process group of its own, which the signals of the terminal do not reach.
+        set -m
+        "$binary" node "${flags[@]}" </dev/null >>"$directory/out" 2>>"$directory/log" &
+        echo "$!" >"$directory/pid"
+    )
 }
 
 ask_all() { # COMMAND [FLAG ...]
@@ -212,7 +242,8 @@ drain() { # NODE
     "$binary" drain --node "$address"
     is_gone() { ! runs "$1"; }
     within "$stops_within" is_gone "$1" || fail "node $1 does not end; its log is $run/$1/log"
-    sed -i "/^$1 /d" "$run/nodes"
+    sed "/^$1 /d" "$run/nodes" >"$run/nodes.new"
+    mv "$run/nodes.new" "$run/nodes"
 }
 
 kill_node() { # NODE
@@ -287,10 +318,17 @@ partition() { # NODES
     echo "cut off from each other: ${inside} | ${outside% }"
 }
 
+prefix_lines() { # PREFIX
+    local line
+    while IFS= read -r line; do
+        printf '%s%s\n' "$1" "$line"
+    done
+}
+
 # Prints the logs in the order of time, each line with its node. Also reads those of nodes and
 # clusters that have ended.
 logs() { # FOLLOW [NODE]
-    local files file
+    local files file printed=() followers=""
     [[ $1 =~ ^(yes|no)$ ]] || fail "FOLLOW is \"$1\": it must be yes or no"
     [ -d "$run" ] && cd "$run" && files=$(compgen -G '*/log') ||
         fail "there are no logs in $run: make cluster starts a cluster"
@@ -300,21 +338,24 @@ logs() { # FOLLOW [NODE]
         files=$2/log
     fi
     # Following starts where printing ends, so that no line is lost or repeated.
-    local -A printed
     for file in $files; do
-        printed[$file]=$(wc -l <"$file")
+        printed[${file%/log}]=$(($(wc -l <"$file")))
     done
     # A line without a time, as of a panic, stays behind the line before it.
     for file in $files; do
-        awk -v node="${file%/log}" -v last="${printed[$file]}" 'NR > last { exit }
+        awk -v node="${file%/log}" -v last="${printed[${file%/log}]}" 'NR > last { exit }
             /^[0-9]+-[0-9]+-[0-9]+T/ { time = $1 }
             { print time "\t" "node " node " | " $0 }' "$file"
     done | LC_ALL=C sort -s -t $'\t' -k 1,1 | cut -f 2-
     [ "$1" = yes ] || return 0
     for file in $files; do
-        tail --pid=$$ -n "+$((${printed[$file]} + 1))" -f "$file" |
-            sed -u "s/^/node ${file%/log} | /" &
+        tail -n "+$((${printed[${file%/log}]} + 1))" -f "$file" \
+            > >(prefix_lines "node ${file%/log} | ") &
+        followers+=" $!"
     done
+    # Commands in the background ignore Ctrl-C. The ids are expanded now, as they are local.
+    # shellcheck disable=SC2064
+    trap "kill $followers 2>/dev/null" EXIT
     wait
 }
 

@@ -4,7 +4,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 
 is_current() { # PROGRAM
-    [ -x "$1" ] && [ -z "$(find Cargo.toml Cargo.lock src -newer "$1" -print -quit)" ]
+    [ -x "$1" ] && [ -z "$(find Cargo.toml Cargo.lock src -newer "$1")" ]
 }
 
 for program in target/{release,debug,demo}/turnstile; do
@@ -16,7 +16,7 @@ done
 
 program=target/demo/turnstile
 if [ ! -e "$program" ]; then
-    cores=$(nproc)
+    cores=$(getconf _NPROCESSORS_ONLN)
     echo "Compiling the program. The first time, this takes about $((2 + 3 / cores)) minutes" \
         "on $cores cores." >&2
 fi

@@ -3,8 +3,8 @@
 #
 # usage: run.sh PYTHON_ENVIRONMENT TYPESCRIPT_CLIENT
 set -euo pipefail
-environment=$(realpath "$1")
-typescript=$(realpath "$2")
+environment=$(cd "$1" && pwd -P)
+typescript=$(cd "$2" && pwd -P)
 cd "$(dirname "$0")/../../clients/python"
 
 log=$(mktemp)

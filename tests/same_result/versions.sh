@@ -33,7 +33,7 @@ for versions in "$@"; do
     "${pip[@]}" list | grep -iE '^(celery|temporalio|httpx|requests) '
 
     (cd clients/typescript && git ls-files -z --cached --others --exclude-standard |
-        xargs -0 cp --parents -t "$folder/typescript")
+        tar -c -f - --null -T - | tar -x -f - -C "$folder/typescript")
     (
         cd "$folder/typescript"
         quiet=(--no-audit --no-fund --ignore-scripts --loglevel=error)

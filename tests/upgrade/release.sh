@@ -13,9 +13,9 @@ wanted=$1 commit=$2
 home=$PWD/target/releases/$commit
 mkdir -p "$home"
 
-# A second caller waits for the result of the first one.
+# A second caller waits for the result of the first one. macOS has no `flock`.
 exec 9>"$home/$wanted.lock"
-flock 9
+python3 -c 'import fcntl; fcntl.flock(9, fcntl.LOCK_EX)'
 
 if [ "$wanted" = source ] && [ ! -d "$home/source" ]; then
     git cat-file -e "$commit^{commit}" 2>/dev/null || {
@@ -23,7 +23,7 @@ if [ "$wanted" = source ] && [ ! -d "$home/source" ]; then
         exit 1
     }
     rm -rf "$home/unpacking" && mkdir "$home/unpacking"
-    git archive "$commit" | tar -x -C "$home/unpacking"
+    git archive "$commit" | tar -x -f - -C "$home/unpacking"
     mv "$home/unpacking" "$home/source"
 fi
 
@@ -38,8 +38,9 @@ if [ "$wanted" = program ] && [ ! -x "$home/turnstile" ]; then
     awk '/^\[/ { kept = /^\[profile.dev/ } kept && !/^turnstile/' Cargo.toml >>"$manifest"
     echo '[workspace]' >>"$manifest"
     features=$(sed -n 's/^CARGO_FLAGS := .*--features //p' Makefile | tr , '\n' |
-        grep -xFf <(sed -n 's/ = \[.*//p' "$manifest") | paste -sd,)
-    CARGO_BUILD_BUILD_DIR=$(realpath -m "${CARGO_TARGET_DIR:-target}") CARGO_INCREMENTAL=0 \
+        grep -xFf <(sed -n 's/ = \[.*//p' "$manifest") | paste -sd , -)
+    mkdir -p "${CARGO_TARGET_DIR:-target}"
+    CARGO_BUILD_BUILD_DIR=$(cd "${CARGO_TARGET_DIR:-target}" && pwd -P) CARGO_INCREMENTAL=0 \
         cargo build --quiet --locked --manifest-path "$manifest" --target-dir "$home/build" \
         --config profile.dev.debug=false \
         --config profile.dev.package.turnstile.debug-assertions=false \
