@@ -42,8 +42,8 @@ lint-rust: small-builds
 	$(TEST) $(SECOND) nice -n 19 make lint-all-features proto-check
 
 lint-others: tools
-	$(TEST) nice -n 15 make --keep-going lint-python-client lint-typescript-client lint-scripts lint-page \
-		lint-workflows
+	$(TEST) nice -n 15 make --keep-going lint-python-client lint-typescript-client \
+		lint-scripts lint-page lint-workflows
 
 # The suites that wait most come first, while the compiler has work for the rest of the machine.
 
