@@ -106,6 +106,9 @@ pub struct Records<A> {
     /// When the lookup began.
     pub asked_at: Timestamp,
     /// The longest time to live that any lookup has returned. A cache may be this far behind.
+    ///
+    /// Records from Kubernetes are never behind, but those of other nodes may be. So they have
+    /// [`MAX_TTL`] once a node that finds its peers by DNS has answered, and otherwise zero.
     pub ttl: Duration,
     /// `None` unless the records come from Kubernetes.
     pub roster: Option<Roster<A>>,
@@ -143,9 +146,14 @@ impl<'a, A: Ord> Census<'a, A> {
         self.records.is_some_and(|records| self.now < records.asked_at + RECORDS_LAST)
     }
 
-    /// How far a lookup may be behind.
+    /// How far a lookup of any node may be behind.
     pub(super) fn ttl(&self) -> Duration {
         self.records.map_or(Duration::ZERO, |records| records.ttl.min(MAX_TTL))
+    }
+
+    /// How far this node's own records may be behind.
+    pub(super) fn lag(&self) -> Duration {
+        if self.roster().is_some() { Duration::ZERO } else { self.ttl() }
     }
 
     /// How long a new cluster waits from when it has most of the listed nodes, if the others never
@@ -212,6 +220,12 @@ impl<'a, A: Ord> Census<'a, A> {
         Some((rival.incarnation.node, rival.cluster?))
     }
 
+    /// Whether a node of this cluster has belonged to another, which may still grant.
+    pub(super) fn doubts_former(&self) -> bool {
+        let mut members = self.contacts.keys().filter_map(|address| self.last_member(address));
+        self.own.healing.doubts_former || members.any(|it| it.healing.doubts_former)
+    }
+
     /// Whether an address refuses connections now.
     pub(super) fn refuses(&self, address: &A) -> bool {
         self.refused_at(address).is_some_and(|at| self.is_recent(at)) && self.has_refused(address)
@@ -248,7 +262,7 @@ impl<'a, A: Ord> Census<'a, A> {
     pub(super) fn has_left(&self, address: &A) -> bool {
         self.answer(address).is_some_and(|Answer { asked_at, report }| {
             let is_listed_again = |records: &Records<A>| {
-                records.asked_at >= asked_at + self.ttl() * 2 + RECENT && self.is_listed(address)
+                records.asked_at >= asked_at + self.lag() * 2 + RECENT && self.is_listed(address)
             };
             report.is_leaving
                 && !self.is_foreign(&report)

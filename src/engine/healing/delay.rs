@@ -52,7 +52,7 @@ impl Delay {
         let Some(records) = census.records else { return false };
         // The first answer may be older than the node, and a cache repeats it until it expires.
         let first = *self.first_asked_at.get_or_insert(records.asked_at);
-        let is_missing = records.asked_at >= first + census.ttl() + RECENT && !census.lists_own();
+        let is_missing = records.asked_at >= first + census.lag() + RECENT && !census.lists_own();
         self.unlisted_since = is_missing.then(|| self.unlisted_since.unwrap_or(census.now));
         // A node recognises its address only by the answer to a ping.
         self.unlisted_since.is_some_and(|since| census.now >= since + RECENT)

@@ -9,7 +9,7 @@
 //!
 //! Every replica keeps a mandate of its own, so that a new leader has one. Only the leader acquires
 //! it. The others take it over from a node of their cluster that holds it. `renewal` has the rules
-//! that renew it, `delay` for how long it outlasts them, and `wait` what comes before it.
+//! that renew it, `delay` for how long it outlasts them, and `acquisition` when it may begin.
 //!
 //! An empty cluster gets its mandate without a wait, so that its nodes can start. It is then on
 //! *probation*: its ledger time stands still, and so its hold does not end, until it has waited
@@ -17,12 +17,15 @@
 
 use std::time::Duration;
 
+use super::acquisition::Acquisition;
 use super::delay::{self, Delay};
 use super::lapse::Lapse;
 use super::renewal::Renewal;
 use super::tenure::{self, Taking, Tenure, Title};
-use super::wait::{Unlisted, Wait};
-use super::{CONTACT_LASTS, Census, GATHERING_FOR, HealingStatus, Predecessor, Report};
+use super::wait::Wait;
+use super::{
+    CONTACT_LASTS, Census, Duty, GATHERING_FOR, HealingStatus, LogPosition, Predecessor, Report,
+};
 use crate::fault::Fault;
 use crate::time::Timestamp;
 
@@ -37,28 +40,6 @@ pub enum MandateState {
     /// The mandate has expired, and a missing node may have become the heir since. The cluster
     /// lacks the heir's charges, so it must not simply continue.
     Lapsed,
-}
-
-/// What a node is in its cluster.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
-pub struct Duty {
-    /// Whether it has the log. An observer never leads, and pings too few nodes for a mandate.
-    pub is_replica: bool,
-    /// Whether it leads, and a majority of the voters acknowledges it.
-    pub leads: bool,
-    /// Whether it is the only voter, and reaches all learners.
-    pub is_only_voter: bool,
-    /// Whether its cluster has committed nothing since it was founded or inherited.
-    pub is_new: bool,
-    /// Whether its cluster continues another one, and has committed nothing since.
-    pub is_heir: bool,
-    /// Whether its ledger has a hold that may have to outlast an unknown cluster: ledger time has
-    /// not advanced since the ledger was empty.
-    pub is_untried: bool,
-    /// Whether its ledger has a level at which all nodes wait out the delay.
-    pub may_delay: bool,
-    /// Whether its peers come from Kubernetes, so that its cluster must take the Lease.
-    pub needs_lease: bool,
 }
 
 /// The mandate of one node. `A` is an address.
@@ -184,36 +165,43 @@ impl<A: Ord + Clone> Mandate<A> {
         }
         let renewal = self.renewal(&census.with_delay(agreed), duty, delay);
         self.update_state(census, duty, (renewal, delay));
-        let is_held = self.state == MandateState::Held;
-        let has_waited =
-            is_held && self.probation_ends_at(census).is_some_and(|at| at <= census.now);
-        let is_proven =
-            if duty.needs_lease { is_held && tenure::is_named(census) } else { has_waited };
-        self.is_on_probation &= duty.is_untried && !is_proven && !self.is_forced();
-        let title = if !is_held {
-            None
-        } else if self.is_forced() && duty.is_new {
-            Some(Title::Waited)
-        } else if !self.is_on_probation {
-            Some(Title::Grants)
-        } else if duty.leads && tenure::is_alone(census, &self.predecessor) {
-            Some(Title::Alone)
-        } else {
-            (duty.leads && has_waited).then_some(Title::Waited)
-        };
-        title.into_iter().for_each(|title| self.tenure.claim(census, title));
+        self.is_on_probation &= duty.is_untried && !self.is_forced();
+        if self.state == MandateState::Held {
+            self.update_probation(census, duty);
+        }
     }
 
     /// When the cluster may begin to grant, if its nodes and the records stay as they are. `None`
     /// if they must change first, or if it does not wait.
     #[must_use]
     pub fn waits_until(&self, census: &Census<'_, A>, duty: Duty) -> Option<Timestamp> {
+        let rules = self.rules(census, duty);
         let claim = match self.state {
-            MandateState::Awaited => Some(self.claim_ends_at(census, duty)?),
+            MandateState::Awaited => Some(rules.claim_ends_at()?),
             MandateState::Held => None,
             MandateState::Lapsed => return None,
         };
-        if self.is_on_probation { claim.max(Some(self.probation_ends_at(census)?)) } else { claim }
+        if self.is_on_probation { claim.max(Some(rules.probation_ends_at()?)) } else { claim }
+    }
+
+    /// Ends probation, and has the Lease name a cluster that holds a mandate.
+    fn update_probation(&mut self, census: &Census<'_, A>, duty: Duty) {
+        let has_waited = self.is_on_probation
+            && self.rules(census, duty).probation_ends_at().is_some_and(|at| at <= census.now);
+        self.is_on_probation &=
+            !if duty.needs_lease { tenure::is_confirmed(census) } else { has_waited };
+        let title = if self.is_forced() && duty.is_new {
+            Title::Waited
+        } else if !self.is_on_probation {
+            Title::Grants
+        } else if duty.leads && self.tenure.is_alone(census, &self.predecessor) {
+            Title::Alone
+        } else if duty.leads && has_waited {
+            Title::Waited
+        } else {
+            return;
+        };
+        self.tenure.claim(census, &self.predecessor, title);
     }
 
     fn update_state(
@@ -230,20 +218,24 @@ impl<A: Ord + Clone> Mandate<A> {
         if !Fault::OldGenerationGrants.is_planted() {
             self.until = self.until.map(|until| until.min(now + CONTACT_LASTS + delay));
         }
+        // The next cluster may begin without a hold, so this one must take the Lease back first.
+        let is_released = self.tenure.is_released(census);
+        self.until = self.until.map(|until| if is_released { until.min(now) } else { until });
         if self.until().is_some_and(|until| now < until) {
             self.until = self.until.max(renewal);
             return;
         }
         self.state = self.state_without_mandate(census, duty);
         let members = || census.others().filter(|report| census.is_member(report));
-        let is_handed_on = members().any(|report| report.healing.mandate == MandateState::Held);
+        let is_handed_on =
+            !is_released && members().any(|report| report.healing.mandate == MandateState::Held);
         let may_claim = duty.leads
             && self.state == MandateState::Awaited
             && members().all(|report| report.healing.mandate != MandateState::Lapsed)
             && !census.listed_reports().any(|other| self.yields_to(&other, census, duty));
         let began_at = self.claim.take().map_or(now, |claim| claim.began_at);
         if may_claim {
-            let is_unopposed = self.is_unopposed(census, duty);
+            let is_unopposed = self.rules(census, duty).is_unopposed();
             // Otherwise the nodes whose answers end a lapse would found a new cluster.
             let is_resuming = self.until.is_some() && renewal.is_some() && !delay.is_zero();
             let gathers = self.wait.has_majority()
@@ -260,24 +252,33 @@ impl<A: Ord + Clone> Mandate<A> {
 
     /// Whether the leader gets its mandate now. If only the Lease is missing, it asks for that.
     fn acquires(&mut self, census: &Census<'_, A>, duty: Duty) -> bool {
-        let has_waited = self.claim_ends_at(census, duty).is_some_and(|at| at <= census.now);
+        let ends_at = self.rules(census, duty).claim_ends_at();
+        let has_waited = ends_at.is_some_and(|at| at <= census.now);
         // An operator's choice must not depend on the API.
         if !duty.needs_lease || self.is_forced() {
             return has_waited;
         }
+        // After a restart, the ledger looks empty until the log is applied.
+        if duty.is_empty() && census.own.healing.log_index() > Some(LogPosition::EMPTY.index) {
+            return false;
+        }
         if tenure::is_named(census) {
             // A new cluster has taken it at the end of its wait.
-            return has_waited || duty.is_new;
+            return if duty.is_new { tenure::is_confirmed(census) } else { has_waited };
         }
         if self.is_on_probation && duty.is_untried {
             return has_waited;
         }
         if has_waited {
-            let is_empty = duty.is_new && !duty.is_heir;
-            let is_alone = is_empty && tenure::is_alone(census, &self.predecessor);
-            self.tenure.claim(census, if is_alone { Title::Alone } else { Title::Waited });
+            let is_alone = duty.is_empty() && self.tenure.is_alone(census, &self.predecessor);
+            let title = if is_alone { Title::Alone } else { Title::Waited };
+            self.tenure.claim(census, &self.predecessor, title);
         }
         false
+    }
+
+    const fn rules<'a>(&'a self, census: &'a Census<'a, A>, duty: Duty) -> Acquisition<'a, A> {
+        Acquisition { census, duty, predecessor: &self.predecessor, wait: &self.wait }
     }
 
     /// Whether a node of another cluster may have charges or settings that this cluster would lose.
@@ -316,7 +317,7 @@ impl<A: Ord + Clone> Mandate<A> {
     }
 
     const fn is_forced(&self) -> bool {
-        matches!(self.predecessor, Predecessor::DeclaredDead(_))
+        self.predecessor.is_declared_dead()
     }
 
     fn state_without_mandate(&mut self, census: &Census<'_, A>, duty: Duty) -> MandateState {
@@ -330,50 +331,6 @@ impl<A: Ord + Clone> Mandate<A> {
         let lapse = self.lapse.get_or_insert_with(Lapse::new);
         lapse.observe(census);
         if lapse.is_harmless(census) { MandateState::Awaited } else { MandateState::Lapsed }
-    }
-
-    /// Whether no listed address stands against a mandate.
-    fn is_unopposed(&self, census: &Census<'_, A>, duty: Duty) -> bool {
-        if duty.is_heir && !self.is_forced() {
-            let is_clear = census.has_fresh_records() && census.in_doubt().next().is_none();
-            return is_clear || self.predecessor.is_over(census);
-        }
-        // Records that list no node of this cluster may be too old to list another one.
-        let is_known =
-            duty.is_only_voter || census.listed_reports().any(|report| census.is_member(&report));
-        // Pods that are starting must not hold up a cluster that has probation ahead of it, or that
-        // most nodes would continue.
-        let cleared = census.listed().count() - census.in_doubt().count();
-        let trusts_refusals = duty.is_new || census.is_majority(cleared);
-        let is_vacant = |address: &A| {
-            self.predecessor.declares_dead(address) || (trusts_refusals && census.refuses(address))
-        };
-        (self.is_forced() || is_known) && census.in_doubt().all(is_vacant)
-    }
-
-    /// When the mandate of any other cluster has ended, or will have.
-    fn claim_ends_at(&self, census: &Census<'_, A>, duty: Duty) -> Option<Timestamp> {
-        let unopposed = if duty.is_heir && self.predecessor.is_over(census) {
-            Some(census.now)
-        } else if duty.is_heir && !self.is_forced() {
-            let has_proof = self.predecessor.is_accounted_for();
-            let unlisted = if has_proof { Unlisted::Ended } else { Unlisted::MayRun };
-            self.wait.end_unopposed(census, unlisted).filter(|_| census.has_fresh_records())
-        } else {
-            self.is_unopposed(census, duty).then_some(census.now)
-        };
-        // Probation waits out the delay, unless the operator has ruled out a former cluster.
-        let is_empty = duty.is_new && !duty.is_heir;
-        let delay = if is_empty { Duration::ZERO } else { census.own.healing.delay };
-        unopposed.into_iter().chain(self.wait.end_in_majority(&census.with_delay(delay))).min()
-    }
-
-    fn probation_ends_at(&self, census: &Census<'_, A>) -> Option<Timestamp> {
-        let mut members = census.contacts.keys().filter_map(|address| census.last_member(address));
-        let doubts = census.own.healing.doubts_former || members.any(|it| it.healing.doubts_former);
-        let unlisted = if doubts { Unlisted::MayRun } else { Unlisted::Unknown };
-        let unopposed = self.wait.end_unopposed(census, unlisted);
-        unopposed.into_iter().chain(self.wait.end_in_majority(census)).min()
     }
 }
 

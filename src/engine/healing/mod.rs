@@ -21,27 +21,33 @@
 //! Promises: two clusters never hold a mandate at the same time, unless one is on probation. Must
 //! not: look up names, ping, or change a node's storage.
 
+mod acquisition;
 mod census;
 mod delay;
+mod duty;
 mod hand_over;
 mod lapse;
 mod mandate;
 mod predecessor;
 mod renewal;
 mod roster;
+mod step;
 mod succession;
 mod tenure;
 #[cfg(test)]
 mod tests;
 mod wait;
+mod witness;
 
 use std::time::Duration;
 
 pub use self::census::{Answer, Census, Contact, HealingStatus, LogPosition, Records, Report};
-pub use self::mandate::{Duty, Mandate, MandateState};
+pub use self::duty::Duty;
+pub use self::mandate::{Mandate, MandateState};
 pub use self::predecessor::Predecessor;
 pub use self::roster::{Lease, Roster};
-pub use self::succession::{Obstacle, Origin, Step, Succession};
+pub use self::step::{Obstacle, Origin, Step};
+pub use self::succession::Succession;
 pub use self::tenure::Taking;
 
 /// How long an answer describes the node that gave it. A node is pinged at least twice a second.
@@ -68,6 +74,9 @@ pub const STALL: Duration = LOST_AFTER.saturating_add(CONTACT_LASTS);
 
 /// The longest time to live of a record that is respected.
 pub const MAX_TTL: Duration = Duration::from_secs(60);
+
+/// How long Kubernetes may take to list a pod whose node runs.
+const REPORTED_WITHIN: Duration = Duration::from_secs(2);
 
 /// How long a node that has taken back its leave stays with its cluster. Nodes that have missed
 /// this count its address as vacant.

@@ -22,7 +22,7 @@ pub enum Predecessor<A> {
     Witnessed {
         /// The former cluster.
         cluster: ClusterId,
-        /// Where its nodes may go on.
+        /// Where its nodes may go on, or have just ended.
         rest: BTreeSet<A>,
         /// Where nodes of any cluster have answered. No pod is merely starting there.
         bound: BTreeSet<A>,
@@ -52,12 +52,13 @@ impl<A: Ord + Clone> Predecessor<A> {
             Self::Witnessed { rest, bound, .. } => {
                 if !rest.is_empty() {
                     // The nodes that remain may take new ones in.
-                    rest.extend(census.in_doubt().cloned());
+                    rest.extend(census.in_doubt().chain(census.just_ended()).cloned());
                 }
                 let is_new = |address: &A| census.is_starting(address) && !bound.contains(address);
                 let is_gone =
                     |address: &A| census.has_refused(address) && !census.is_listed(address);
-                rest.retain(|it| census.is_in_doubt(it) && !is_new(it) && !is_gone(it));
+                let may_run = |it: &A| census.is_in_doubt(it) && !is_new(it) && !is_gone(it);
+                rest.retain(|it| may_run(it) || census.just_ended().any(|ended| ended == it));
             }
             Self::Unknown | Self::MayRun | Self::AccountedFor => {}
         }
@@ -65,6 +66,11 @@ impl<A: Ord + Clone> Predecessor<A> {
 }
 
 impl<A: Ord> Predecessor<A> {
+    /// Whether an operator has chosen this node's cluster in its place.
+    pub(super) const fn is_declared_dead(&self) -> bool {
+        matches!(self, Self::DeclaredDead(_))
+    }
+
     pub(super) fn declares_dead(&self, address: &A) -> bool {
         matches!(self, Self::DeclaredDead(dead) if dead.contains(address))
     }

@@ -1,6 +1,6 @@
 //! Until when a census rules out that another cluster acquires a mandate, without the delay.
 
-use super::{CONTACT_LASTS, Census, MARGIN, Predecessor, RECORDS_LAST};
+use super::{CONTACT_LASTS, Census, MARGIN, Predecessor, RECORDS_LAST, tenure};
 use crate::time::Timestamp;
 
 /// The two rules by which a node renews its mandate.
@@ -17,8 +17,11 @@ impl<A: Ord> Renewal<'_, A> {
             census.listed().filter_map(|address| self.cleared_at(address)).collect();
         cleared.sort_unstable_by(|earlier, later| later.cmp(earlier));
         // If the assumptions were broken and two clusters grant, a tie must not keep both.
-        let has_rival =
-            census.listed_reports().any(|report| census.is_foreign(&report) && report.serves);
+        // The Lease decides a tie with a cluster on probation.
+        let has_rival = census.listed_reports().any(|report| {
+            let has_lost = report.healing.is_on_probation && tenure::is_named(census);
+            census.is_foreign(&report) && report.serves && !has_lost
+        });
         let listed = records.addresses.len();
         let needed = if has_rival { listed / 2 + 1 } else { listed.div_ceil(2) };
         let oldest = *cleared.get(needed.checked_sub(1)?)?;
@@ -33,7 +36,7 @@ impl<A: Ord> Renewal<'_, A> {
         // The records may have been too old to list it. It may answer as the heir by now.
         let may_be_new = |address: &&A| {
             let answer = census.answer(address);
-            answer.is_some_and(|answer| Some(answer.asked_at + census.ttl() + MARGIN) > listed_at)
+            answer.is_some_and(|answer| Some(answer.asked_at + census.lag() + MARGIN) > listed_at)
         };
         let mut all = census.listed().chain(census.contacts.keys().filter(may_be_new));
         let oldest =

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::Census;
+use super::{Census, REPORTED_WITHIN};
 use crate::grant::ClusterId;
 use crate::time::Timestamp;
 
@@ -38,10 +38,11 @@ impl Lease {
 /// The part of the records that DNS does not have. `A` is an address.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Roster<A> {
-    /// The Lease.
+    /// The Lease. A late answer must not replace a newer value.
     pub lease: Lease,
     /// The addresses of pods whose containers have ended for good, each with the time at which the
     /// node has learnt that. A pod that was deleted by force is not among them: it may still run.
+    /// An address must be removed when another pod is listed there.
     pub ended: BTreeMap<A, Timestamp>,
     /// The listed addresses of pods that are not ready.
     pub unready: BTreeSet<A>,
@@ -64,6 +65,13 @@ impl<'a, A: Ord> Census<'a, A> {
             let is_earlier = self.answer(address).is_none_or(|last| last.asked_at <= *ended_at);
             is_earlier && !self.is_listed(address)
         })
+    }
+
+    /// The pods that may have handed over to others which the records do not list yet.
+    pub(super) fn just_ended(&self) -> impl Iterator<Item = &'a A> + use<'a, A> {
+        let asked_at = self.records.map(|records| records.asked_at);
+        let ended = self.roster().into_iter().flat_map(|roster| &roster.ended);
+        ended.filter(move |(_, at)| asked_at < Some(**at + REPORTED_WITHIN)).map(|it| it.0)
     }
 
     /// Whether the node of a pod is still to start. A refusal alone may come from a firewall.

@@ -11,9 +11,10 @@ use std::num::NonZeroUsize;
 use std::time::Duration;
 
 use super::hand_over::HandOver;
+use super::witness::Witness;
 use super::{
-    Census, HealingStatus, LEFT_LASTS, LOST_AFTER, LogPosition, Predecessor, RECENT,
-    RESTARTING_FOR, Report, STARTING_FOR,
+    Census, HealingStatus, LEFT_LASTS, LOST_AFTER, LogPosition, Obstacle, Origin, RECENT,
+    RESTARTING_FOR, Report, STARTING_FOR, Step,
 };
 use crate::grant::NodeId;
 use crate::membership::VOTERS;
@@ -22,69 +23,6 @@ use crate::time::Timestamp;
 /// How long the conditions for a new cluster must hold, so that it includes the nodes that give up
 /// at about the same time.
 const STABLE_FOR: Duration = Duration::from_millis(600);
-
-/// How a node came to its cluster.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub enum Origin {
-    /// It had no cluster when it started.
-    New,
-    /// It found its cluster in its storage.
-    Restarted,
-    /// It has left a cluster for its successor, and keeps the log.
-    Following {
-        /// Whether all nodes of the former cluster were accounted for.
-        knows_all: bool,
-    },
-    /// It has founded the cluster as an heir.
-    Heir {
-        /// The same.
-        knows_all: bool,
-    },
-}
-
-/// What a node does next.
-#[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub enum Step<A> {
-    /// Its cluster works, or may be electing a leader.
-    Stay,
-    /// Its cluster does not work, and cannot be replaced yet.
-    Wait(Obstacle),
-    /// Drop the log and the id, and start as a new node.
-    StartAsNewNode,
-    /// The same, because no node has a ledger.
-    StartEmpty(Predecessor<A>),
-    /// Start as a new node, but keep the log, or the one that is kept already. The successor may
-    /// fail before it has copied its own.
-    Follow,
-    /// Found a new cluster with this node's ledger, which is the kept one if there is one.
-    Inherit(Predecessor<A>),
-}
-
-/// Why a cluster that does not work is not replaced.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub enum Obstacle {
-    /// This node does not take part in healing.
-    HealingOff,
-    /// The names of the peers cannot be looked up.
-    NoRecords,
-    /// The records do not list this node.
-    NotListed,
-    /// A node that does not take part in healing may still run. It would go on granting.
-    Unguarded(NodeId),
-    /// Too few of the listed nodes have given their cluster up, or have none.
-    TooFew {
-        /// How many have.
-        ready: usize,
-        /// How many are needed.
-        needed: usize,
-        /// How many are listed.
-        listed: usize,
-    },
-    /// Missing nodes may be restarting.
-    Restarting,
-    /// A new cluster is being formed.
-    InProgress,
-}
 
 /// Decides when one node leaves its cluster.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
@@ -106,12 +44,7 @@ pub struct Succession {
     possible_since: Option<Timestamp>,
     /// When the node took its last step.
     stepped_at: Timestamp,
-    /// Whether the node has reached all nodes of its cluster ever since that last granted.
-    /// Otherwise the cluster may have taken in nodes that this one has never heard of.
-    knows_all: bool,
-    /// Whether Kubernetes has listed every silent pod ever since the cluster last granted. All its
-    /// nodes are then listed, or have ended.
-    has_watched: bool,
+    witness: Witness,
     is_lost: bool,
     /// While the node keeps the log of its former cluster: when it last saw a successor.
     successor_seen_at: Option<Timestamp>,
@@ -133,11 +66,7 @@ impl Succession {
             leaving_at: None,
             possible_since: None,
             stepped_at: now,
-            knows_all: matches!(
-                origin,
-                Origin::Following { knows_all: true } | Origin::Heir { knows_all: true }
-            ),
-            has_watched: false,
+            witness: Witness::new(origin),
             successor_seen_at: matches!(origin, Origin::Following { .. }).then_some(now),
             is_lost: false,
             hand_over: (origin == Origin::New).then(HandOver::default),
@@ -153,20 +82,15 @@ impl Succession {
     /// Adds to a node's status what its last step has found.
     #[must_use]
     pub const fn status(&self, status: HealingStatus) -> HealingStatus {
-        let (is_lost, keeps_log, knows_all) = (self.is_lost, self.keeps_log(), self.knows_all);
-        HealingStatus { is_lost, keeps_log, knows_all, ..status }
+        let (keeps_log, knows_all) = (self.keeps_log(), self.witness.knows_all());
+        HealingStatus { is_lost: self.is_lost, keeps_log, knows_all, ..status }
     }
 
     /// The origin of the node's next run, after a step that ends this one. That run knows only the
     /// listed addresses.
     #[must_use]
     pub fn origin_after<A: Ord + Clone>(&self, step: &Step<A>, census: &Census<'_, A>) -> Origin {
-        let knows_all = self.knows_all
-            && matches!(
-                self.predecessor(census),
-                Predecessor::Remains(rest) | Predecessor::Witnessed { rest, .. }
-                    if rest.iter().all(|address| census.is_listed(address))
-            );
+        let knows_all = self.witness.passes_on(census);
         match step {
             Step::Follow => Origin::Following { knows_all },
             Step::Inherit(_) => Origin::Heir { knows_all },
@@ -194,7 +118,7 @@ impl Succession {
         let has_ended = (self.is_successor && !self.has_served) || (self.is_lost && lacks_quorum);
         has_ended
             && census.own.healing.heals
-            && self.knows_all
+            && self.witness.knows_all()
             && !census.others().chain([census.own]).any(|report| report.serves)
             && !census.listed().any(may_return)
     }
@@ -210,7 +134,7 @@ impl Succession {
         let possible_since = self.possible_since.take();
         if let Some(seen_at) = self.successor_seen_at.filter(|_| !own.is_leaving) {
             if now >= seen_at + LOST_AFTER {
-                return Step::Inherit(self.predecessor(census));
+                return Step::Inherit(self.witness.predecessor(census));
             }
             // The cluster that it has joined may have given way to the one that it sees.
             let has_given_way = down_for >= LOST_AFTER && has_successor(census);
@@ -241,13 +165,15 @@ impl Succession {
         match heir(census) {
             // Nodes without a cluster found one as usual.
             None if ready_nodes(census) >= self.expect.get() => {
-                Step::StartEmpty(self.predecessor(census))
+                Step::StartEmpty(self.witness.predecessor(census))
             }
             None => {
                 let (ready, listed) = (ready_nodes(census), census.listed().count());
                 Step::Wait(Obstacle::TooFew { ready, needed: self.expect.get(), listed })
             }
-            Some(heir) if heir == own.incarnation.node => Step::Inherit(self.predecessor(census)),
+            Some(heir) if heir == own.incarnation.node => {
+                Step::Inherit(self.witness.predecessor(census))
+            }
             Some(_) => Step::Wait(Obstacle::InProgress),
         }
     }
@@ -264,22 +190,8 @@ impl Succession {
         if own.is_leaving {
             self.leaving_at = Some(now);
         }
-        let is_missing = |address: &A| {
-            let was_bound = census.answer(address).is_some_and(|it| it.report.cluster.is_some());
-            was_bound && census.is_silent(address)
-        };
         let was_paused = now >= self.stepped_at + RECENT;
-        // If an heir fails before it grants, the next one needs its proof.
-        let vouches = |it: Report| it.serves || (it.healing.gathers && it.healing.knows_all);
-        self.knows_all = (self.knows_all || members().any(vouches))
-            && !was_paused
-            && !census.contacts.keys().any(is_missing);
-        let has_vanished = |address: &A| census.is_silent(address) && !census.is_listed(address);
-        self.has_watched = census.roster().is_some()
-            && (self.has_watched || members().any(|it| it.serves))
-            && census.has_fresh_records()
-            && !was_paused
-            && !census.contacts.keys().any(has_vanished);
+        self.witness.observe(census, was_paused);
         self.stepped_at = now;
         if self.keeps_log() && (was_paused || census.others().any(|it| is_working(&it))) {
             self.successor_seen_at = Some(now);
@@ -345,40 +257,6 @@ impl Succession {
         let needed = ((listed - starting) / 2 + 1).max(listed.div_ceil(2));
         (ready < needed).then_some(Obstacle::TooFew { ready, needed, listed })
     }
-
-    /// An address that has refused a connection needs no mention: the heir waits while it is
-    /// listed.
-    fn predecessor<A: Ord + Clone>(&self, census: &Census<'_, A>) -> Predecessor<A> {
-        let remains = |address: &&A| {
-            let is_bound = census.report(address).is_some_and(|it| it.cluster.is_some());
-            !census.is_own(address) && (is_bound || census.is_silent(address))
-        };
-        let rest = known(census).filter(remains).cloned().collect();
-        let has_only_announced = |address: &A| {
-            census.has_left(address)
-                && !census.has_refused(address)
-                && census.report(address).is_none()
-        };
-        let is_witnessed = census.roster().is_some()
-            && (self.knows_all || self.has_watched)
-            && !census.contacts.keys().any(has_only_announced);
-        match census.own.cluster {
-            Some(cluster) if is_witnessed => {
-                let was_bound = |address: &&A| {
-                    census.answer(address).is_some_and(|last| last.report.cluster.is_some())
-                };
-                let bound = census.contacts.keys().filter(was_bound).cloned().collect();
-                Predecessor::Witnessed { cluster, rest, bound }
-            }
-            _ if self.knows_all => Predecessor::Remains(rest),
-            _ => Predecessor::MayRun,
-        }
-    }
-}
-
-/// All addresses that the node knows.
-fn known<'a, A: Ord>(census: &Census<'a, A>) -> impl Iterator<Item = &'a A> {
-    census.contacts.keys().chain(census.listed())
 }
 
 /// How many listed nodes would join a new cluster.

@@ -34,6 +34,8 @@ pub(super) enum Title {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub(super) struct Tenure {
     last: Option<Lease>,
+    /// Whether any cluster has had it. If it is unused now, it was deleted.
+    was_used: bool,
     was_named: bool,
     is_ousted: bool,
     taking: Option<Taking>,
@@ -43,6 +45,7 @@ impl Tenure {
     /// Returns whether another cluster has just taken the Lease.
     pub(super) fn observe<A: Ord>(&mut self, census: &Census<'_, A>) -> bool {
         let former = std::mem::replace(&mut self.last, census.lease());
+        self.was_used |= self.last.and_then(Lease::cluster).is_some();
         self.was_named |= is_named(census);
         self.is_ousted |= self.was_named && names_another(census);
         self.taking = None;
@@ -58,12 +61,52 @@ impl Tenure {
         self.taking
     }
 
-    pub(super) fn claim<A: Ord>(&mut self, census: &Census<'_, A>, title: Title) {
+    /// Whether this node's cluster has given the Lease up during this run.
+    pub(super) fn is_released<A: Ord>(&self, census: &Census<'_, A>) -> bool {
+        self.was_named && self.last == census.own.cluster.map(Lease::Released)
+    }
+
+    /// Whether no other cluster exists, so that an empty one need not wait.
+    pub(super) fn is_alone<A: Ord>(&self, census: &Census<'_, A>, former: &Predecessor<A>) -> bool {
+        let Some(roster) = census.roster() else { return false };
+        // A cluster that finds its peers by DNS takes no Lease.
+        let is_stranger = |address: &A| {
+            census.answer(address).is_some_and(|last| {
+                census.is_foreign(&last.report) && last.report.cluster != roster.lease.cluster()
+            })
+        };
+        let is_gone = |address: &A| !census.is_listed(address) && census.report(address).is_none();
+        let is_vacant = match roster.lease {
+            // A pod that is gone may have granted, without the Lease or before it was deleted.
+            Lease::Unused => {
+                !self.was_used
+                    && *former == Predecessor::Unknown
+                    && !census.doubts_former()
+                    && roster.ended.is_empty()
+                    && !census.contacts.keys().any(is_gone)
+            }
+            Lease::Released(_) => true,
+            Lease::Held(_) => false,
+        };
+        is_vacant
+            && !census.contacts.keys().any(is_stranger)
+            && census.in_doubt().all(|address| census.is_starting(address))
+    }
+
+    /// Orders the write, if the title is good against the last reading.
+    pub(super) fn claim<A: Ord>(
+        &mut self,
+        census: &Census<'_, A>,
+        former: &Predecessor<A>,
+        title: Title,
+    ) {
         let Some(lease) = census.lease() else { return };
         let is_due = match title {
             Title::Alone | Title::Waited => true,
             // The holder may be at an address in doubt.
-            Title::Grants => lease.is_vacant() || census.in_doubt().next().is_none(),
+            Title::Grants => {
+                lease.is_vacant() || census.in_doubt().all(|it| former.declares_dead(it))
+            }
         };
         // A node that leaves must not take back what its leader has released.
         let may_write = census.has_fresh_records() && census.lists_own() && !census.own.is_leaving;
@@ -80,22 +123,12 @@ pub(super) fn is_named<A: Ord>(census: &Census<'_, A>) -> bool {
     census.own.cluster.is_some_and(|own| census.lease() == Some(Lease::Held(own)))
 }
 
+/// The same by a fresh reading. A node that was paused may find the answer to its write long after.
+pub(super) fn is_confirmed<A: Ord>(census: &Census<'_, A>) -> bool {
+    is_named(census) && census.has_fresh_records()
+}
+
 /// Whether another cluster has had the Lease last.
 pub(super) fn names_another<A: Ord>(census: &Census<'_, A>) -> bool {
     census.lease().and_then(Lease::cluster).is_some_and(|last| Some(last) != census.own.cluster)
-}
-
-/// Whether no other cluster exists, so that an empty one need not wait.
-pub(super) fn is_alone<A: Ord>(census: &Census<'_, A>, predecessor: &Predecessor<A>) -> bool {
-    let is_vacant = match census.lease() {
-        // A cluster that finds its peers by DNS takes no Lease.
-        Some(Lease::Unused) => {
-            let mut answers = census.contacts.keys().filter_map(|address| census.answer(address));
-            *predecessor == Predecessor::Unknown
-                && !answers.any(|last| census.is_foreign(&last.report))
-        }
-        Some(Lease::Released(_)) => true,
-        Some(Lease::Held(_)) | None => false,
-    };
-    is_vacant && census.in_doubt().all(|address| census.is_starting(address))
 }

@@ -2,7 +2,7 @@
 //!
 //! A history is a list of phases. A phase lasts some seconds, and has one letter for each address.
 //! A capital letter is an address that is not listed. After `!`, lookups fail. The delay is zero,
-//! except in `delay`.
+//! except in `delay` and `kubernetes`.
 //!
 //! | own cluster                    | other cluster                    | no cluster            |
 //! |--------------------------------|----------------------------------|-----------------------|
@@ -17,6 +17,7 @@
 //! | `z` has no delay               |                                  |                       |
 
 mod delay;
+mod kubernetes;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::{NonZeroU64, NonZeroUsize};

@@ -1,0 +1,234 @@
+//! The same tables with records from Kubernetes, and a delay of 60 s.
+//!
+//! A phase begins with the Lease: `-` unused, `own` or `other` for its holder, and `(own)` or
+//! `(other)` if that has released it. There are two more letters: `w` is a pod that is not ready
+//! and refuses connections, and `Y` one that has ended.
+
+use super::*;
+
+const DELAY: Duration = Duration::from_secs(60);
+const OTHER: ClusterId = ClusterId(2);
+
+const EMPTY: Duty = Duty { is_untried: true, needs_lease: true, ..FOUNDER };
+const INHERITS: Duty = Duty { needs_lease: true, ..HEIR };
+const LEADS: Duty = Duty { needs_lease: true, ..LEADER };
+const FOLLOWS: Duty = Duty { needs_lease: true, ..FOLLOWER };
+
+/// Like [`changes`]. `ttl` is that of the nodes which find their peers by DNS.
+fn watched<T: PartialEq>(
+    ttl: u64,
+    history: History<'_>,
+    mut decide: impl FnMut(Census<'_, usize>) -> T,
+) -> Vec<(u64, T)> {
+    let phases = history.iter().map(|(seconds, phase)| (*seconds, phase.split_once(' ').unwrap()));
+    let plain = |pods: &str| pods.replace('w', "r").replace('Y', "S");
+    let pings: Vec<_> = phases.clone().map(|(seconds, it)| (seconds, plain(it.1))).collect();
+    let pings: Vec<_> = pings.iter().map(|(seconds, pods)| (*seconds, pods.as_str())).collect();
+    let mut steps = phases.flat_map(|(seconds, phase)| (0..seconds * 2).map(move |_| phase));
+    let mut ended = BTreeMap::new();
+    changes_with(DELAY, ttl, &pings, |census| {
+        let (lease, pods) = steps.next().unwrap();
+        let lease = match lease {
+            "own" => Lease::Held(OWN),
+            "other" => Lease::Held(OTHER),
+            "(own)" => Lease::Released(OWN),
+            "(other)" => Lease::Released(OTHER),
+            _ => Lease::Unused,
+        };
+        let with = |letter| pods.trim_start_matches('!').match_indices(letter).map(|it| it.0);
+        for address in with('Y') {
+            ended.entry(address).or_insert(census.now);
+        }
+        let roster = Some(Roster { lease, ended: ended.clone(), unready: with('w').collect() });
+        let records = census.records.map(|records| Records { roster, ..records.clone() });
+        decide(Census { records: records.as_ref(), ..census })
+    })
+}
+
+/// Each change of what `read` finds in the mandate.
+fn mandates<T: PartialEq>(
+    (duty, predecessor, ttl): (Duty, Predecessor<usize>, u64),
+    history: History<'_>,
+    read: impl Fn(&Mandate<usize>) -> T,
+) -> Vec<(u64, T)> {
+    let mut mandate = Mandate::new(predecessor);
+    watched(ttl, history, |mut census| {
+        census.own.healing = mandate.status_at(census.now, census.own.healing);
+        census.own.healing.log = census.own.healing.log.filter(|_| !duty.is_untried);
+        mandate.update(&census, duty);
+        read(&mandate)
+    })
+}
+
+/// When the node first asks for the Lease, and whether it has not waited.
+fn taking(node: (Duty, Predecessor<usize>, u64), history: History<'_>) -> Option<(u64, bool)> {
+    let takings = mandates(node, history, Mandate::takes_lease);
+    takings.into_iter().find_map(|(second, taking)| Some((second, taking?.is_at_once)))
+}
+
+fn witnessed<const N: usize>(rest: [usize; N]) -> Predecessor<usize> {
+    Predecessor::Witnessed { cluster: OTHER, rest: addresses(rest), bound: addresses([2]) }
+}
+
+/// Reports all rows whose result is not the expected one.
+fn assert_rows<T: PartialEq + std::fmt::Debug>(rows: impl Iterator<Item = (&'static str, T, T)>) {
+    let wrong: Vec<_> = rows.filter(|(_, actual, expected)| actual != expected).collect();
+    assert!(wrong.is_empty(), "row, actual, expected: {wrong:?}");
+}
+
+#[test]
+fn an_empty_cluster_takes_the_lease_at_once_only_if_nothing_hints_at_another() {
+    let (at_once, at) = (|second| Some((second, true)), |second| Some((second, false)));
+    let cases: [(&str, History<'_>, _); 14] = [
+        ("a first deploy", &[(90, "- omm")], at_once(0)),
+        ("a pod is starting", &[(90, "- omw")], at_once(0)),
+        ("a ready pod refuses", &[(90, "- omr")], at(71)),
+        ("a pod is silent", &[(90, "- oms")], at(71)),
+        ("it is not listed yet", &[(2, "- Omm"), (90, "- omm")], at_once(2)),
+        ("another pod is not", &[(90, "- omU")], at_once(0)),
+        ("an orderly end", &[(90, "(other) ommY")], at_once(0)),
+        ("an old pod still runs", &[(3, "(other) ommf"), (90, "(other) ommY")], at_once(3)),
+        ("all old pods have crashed", &[(90, "other ommY")], at(11)),
+        ("a cluster without the Lease", &[(3, "- ommf"), (90, "- ommR")], at(14)),
+        ("a pod has ended", &[(90, "- ommY")], at(11)),
+        ("a pod was deleted by force", &[(3, "- omms"), (90, "- ommS")], at(14)),
+        ("the Lease was deleted", &[(3, "other omm"), (90, "- omm")], at(11)),
+        ("the API is down", &[(1, "- oms"), (9, "- !oms"), (90, "- !omm")], None),
+    ];
+    assert_rows(cases.into_iter().map(|it| (it.0, taking((EMPTY, Unknown, 0), it.1), it.2)));
+    assert_eq!(taking((EMPTY, MayRun, 0), &[(90, "- omm")]), at(71));
+    assert_eq!(taking((EMPTY, MayRun, 0), &[(90, "(other) omm")]), at_once(0));
+}
+
+#[test]
+fn a_released_lease_says_nothing_about_a_later_cluster_that_found_its_peers_by_dns() {
+    let mut mandate = Mandate::new(Unknown);
+    let takings = watched(0, &[(3, "- ommf"), (30, "- ommY")], |mut census| {
+        let mut records = census.records.unwrap().clone();
+        records.roster.as_mut().unwrap().lease = Lease::Released(ClusterId(3));
+        census.own.healing.log = None;
+        mandate.update(&Census { records: Some(&records), ..census }, EMPTY);
+        mandate.takes_lease().map(|taking| taking.is_at_once)
+    });
+    assert_eq!(takings[1..], [(14, Some(false))]);
+}
+
+#[test]
+fn an_heir_takes_the_lease_without_a_wait_only_if_it_has_seen_each_pod_end() {
+    let hands_over: History<'_> =
+        &[(5, "other oms"), (1, "other omY"), (5, "other omYs"), (90, "other omYS")];
+    let cases: [(&str, _, History<'_>, _); 10] = [
+        ("all have ended", witnessed([]), &[(90, "other omY")], Some(0)),
+        ("a new pod is starting", witnessed([3]), &[(90, "other om.w")], Some(0)),
+        ("an old one restarts", witnessed([2]), &[(90, "other omw")], Some(71)),
+        ("the last one ends", witnessed([2]), &[(5, "other oms"), (90, "other omY")], Some(7)),
+        ("it has handed over", witnessed([2]), hands_over, Some(71)),
+        ("it was deleted by force", witnessed([2]), &[(90, "other omS")], Some(71)),
+        ("the Lease was deleted", witnessed([]), &[(90, "- omY")], Some(7)),
+        ("the node was cut off", MayRun, &[(90, "other omY")], Some(71)),
+        ("another cluster takes it", MayRun, &[(30, "- omm"), (90, "other omm")], Some(101)),
+        ("the API is down", MayRun, &[(30, "other omm"), (90, "other !omm")], None),
+    ];
+    assert_rows(cases.into_iter().map(|(case, predecessor, history, second)| {
+        (case, taking((INHERITS, predecessor, 0), history).map(|it| it.0), second)
+    }));
+}
+
+#[test]
+fn a_cluster_that_grants_takes_the_lease_unless_its_holder_may_run() {
+    let dead = || DeclaredDead(addresses([2]));
+    let cases: [(&str, _, _, History<'_>, _); 6] = [
+        ("it has come from DNS", FOLLOWS, Unknown, &[(9, "- ohs")], Some(0)),
+        ("it was deleted", FOLLOWS, Unknown, &[(5, "own ohm"), (9, "- ohm")], Some(5)),
+        ("it is left over", FOLLOWS, Unknown, &[(5, "other ohs"), (9, "other ohm")], Some(5)),
+        ("it has lost it", FOLLOWS, Unknown, &[(5, "own ohm"), (9, "other ohm")], None),
+        ("it has restarted", LEADS, Unknown, &[(9, "(own) omm")], Some(0)),
+        ("an operator has chosen it", LEADS, dead(), &[(9, "other oms")], Some(0)),
+    ];
+    assert_rows(cases.into_iter().map(|(case, duty, predecessor, history, second)| {
+        // It has acquired the mandate before its first entry.
+        let mut mandate = Mandate::new(predecessor.clone());
+        if predecessor == dead() {
+            watched(0, &[(1, "other oms")], |census| mandate.update(&census, INHERITS));
+        }
+        let takings = watched(0, history, |census| {
+            mandate.update(&census, duty);
+            mandate.takes_lease().is_some()
+        });
+        (case, takings.into_iter().find(|it| it.1).map(|it| it.0), second)
+    }));
+}
+
+#[test]
+fn a_cluster_grants_only_while_the_lease_names_no_other() {
+    let late: History<'_> = &[(1, "other omm"), (20, "other !omm"), (9, "own !omm")];
+    let cases: [(&str, Duty, History<'_>, &[u64]); 12] = [
+        ("an heir", INHERITS, &[(80, "other omm"), (9, "own omm")], &[80]),
+        ("an empty cluster", EMPTY, &[(30, "- omm"), (9, "own omm")], &[30]),
+        ("an heir reads its write late", INHERITS, late, &[]),
+        ("an empty cluster does", EMPTY, late, &[]),
+        ("the other half has lost the race", EMPTY, &[(1, "- omww"), (90, "own ompp")], &[1]),
+        ("a restart", LEADS, &[(9, "own omm")], &[0]),
+        ("it was replaced meanwhile", LEADS, &[(90, "other omm")], &[]),
+        ("the API is down", LEADS, &[(1, "own omm"), (600, "own !omm")], &[0]),
+        ("the Lease is deleted", LEADS, &[(1, "own omm"), (90, "- omm")], &[0]),
+        ("another takes it", LEADS, &[(5, "own ohm"), (5, "other ohm"), (9, "- ohm")], &[0, 5]),
+        ("it is released", LEADS, &[(5, "own ohm"), (9, "(own) ohm")], &[0, 5]),
+        ("and taken back", LEADS, &[(5, "own omm"), (2, "(own) omm"), (9, "own omm")], &[0, 5, 7]),
+    ];
+    // The seconds at which it begins and ceases to grant.
+    assert_rows(cases.into_iter().map(|(case, duty, history, seconds)| {
+        let grants = |it: &Mandate<usize>| it.state() == Held && !it.is_on_probation();
+        let changes = mandates((duty, Unknown, 0), history, grants).into_iter();
+        (case, changes.skip_while(|it| !it.1).map(|it| it.0).collect(), seconds.to_vec())
+    }));
+}
+
+#[test]
+fn a_replaced_cluster_gets_no_mandate_while_its_log_is_not_applied() {
+    let mut mandate = Mandate::new(Unknown);
+    let states = watched(0, &[(9, "other omm")], |census| {
+        mandate.update(&census, if census.now == Timestamp::ZERO { EMPTY } else { LEADS });
+        mandate.state()
+    });
+    assert_eq!(states, [(0, Awaited), (0, Lapsed)]);
+}
+
+#[test]
+fn the_time_to_live_of_other_nodes_lengthens_waits_but_no_mandate() {
+    assert_eq!(taking((INHERITS, MayRun, 30), &[(200, "other ommss")]), Some((131, false)));
+    let history: History<'_> = &[(10, "own omm"), (1, "own oee"), (200, "own oss")];
+    let states = |ttl| mandates((LEADS, Unknown, ttl), history, Mandate::state);
+    assert_eq!([states(0), states(30)], [[(0, Held), (75, Lapsed)]; 2]);
+}
+
+#[test]
+fn a_node_has_witnessed_the_end_of_its_cluster_if_no_pod_was_out_of_sight() {
+    let granted = (5, "own ohm");
+    let cases: [(&str, History<'_>, Option<&[usize]>); 8] = [
+        ("both have ended", &[granted, (9, "own oYYu")], Some(&[])),
+        ("they are reported late", &[granted, (5, "own oss"), (9, "own oYYu")], Some(&[1, 2])),
+        (
+            "a new pod is known before it is listed",
+            &[granted, (2, "own oss"), (1, "own oYYS"), (9, "own oYYu")],
+            Some(&[]),
+        ),
+        ("half are starting", &[(5, "own ohmm"), (9, "own oYYlww")], Some(&[3, 4, 5])),
+        ("a firewall refuses them", &[granted, (20, "own orruu")], Some(&[1, 2])),
+        ("they were deleted by force", &[granted, (9, "own oSSu")], Some(&[1, 2])),
+        ("that was long ago", &[granted, (20, "own oSSss"), (9, "own oSSuu")], None),
+        ("the API was down", &[granted, (20, "own !oss"), (9, "own oYYu")], None),
+    ];
+    // Where nodes may remain, if it has.
+    assert_rows(cases.into_iter().map(|(case, history, rest)| {
+        let mut succession = succession(Origin::New);
+        let steps = watched(0, history, |census| next(&mut succession, census));
+        let witnessed = steps.into_iter().find_map(|(_, step)| match step {
+            Step::Inherit(Predecessor::Witnessed { rest, .. }) => Some(Some(Vec::from_iter(rest))),
+            Step::Inherit(_) => Some(None),
+            Step::Stay | Step::Wait(_) | Step::StartAsNewNode => None,
+            Step::StartEmpty(_) | Step::Follow => None,
+        });
+        (case, witnessed, Some(rest.map(<[_]>::to_vec)))
+    }));
+}
