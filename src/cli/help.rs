@@ -12,6 +12,7 @@ const GROUPS: [(&str, &[&str]); 4] = [
         "Operate a cluster",
         &[
             "status",
+            "doctor",
             "top",
             "connections",
             "waiters",

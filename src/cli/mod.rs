@@ -87,6 +87,8 @@ enum Command {
     Explain(client::ExplainArgs),
     /// Show the state of each node; exit code 1 if one is unreachable or there is no leader
     Status(operate::StatusArgs),
+    /// Check the whole fleet, and name each remedy; exit code 1 on a problem
+    Doctor(operate::DoctorArgs),
     /// Watch the cluster and its busiest connections
     Top(operate::TopCommandArgs),
     /// Show the busiest connections, or one connection in detail
@@ -286,6 +288,7 @@ fn dispatch(cli: Cli) -> Result<ExitCode, CliError> {
         Command::Completions(args) => completions::run(&args, &command())?,
         Command::ManPages(args) => man_pages::run(&args, command())?,
         Command::Status(args) => return Ok(runtime()?.block_on(operate::status(args))?),
+        Command::Doctor(args) => return Ok(runtime()?.block_on(operate::doctor(args))?),
         Command::Owner(args) => runtime()?.block_on(operate::owner(args))?,
         Command::ForceNewCluster(args) => {
             return Ok(runtime()?.block_on(force_new_cluster::run(args))?);

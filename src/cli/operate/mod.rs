@@ -9,7 +9,9 @@
 
 mod allocations;
 mod connections;
+mod doctor;
 mod drain;
+mod holders;
 mod limits;
 mod narrow;
 mod overview;
@@ -30,6 +32,7 @@ use crate::wire::v1;
 
 pub(crate) use self::allocations::{AllocationsCommand, run as allocations};
 pub(crate) use self::connections::{ConnectionsCommand, run as connections};
+pub(crate) use self::doctor::{DoctorArgs, run as doctor};
 pub(crate) use self::drain::{DrainArgs, run as drain};
 pub(crate) use self::limits::{LimitsCommand, run as limits};
 pub(crate) use self::owner::{owners, run as owner};

@@ -4,6 +4,7 @@
 mod allocations;
 mod connections;
 mod consistency;
+mod doctor;
 mod limits;
 mod measure;
 #[cfg(feature = "server")]
@@ -25,10 +26,13 @@ use thiserror::Error;
 use tokio::sync::watch;
 
 pub use self::connections::TopConnections;
+#[doc(hidden)]
+pub use self::doctor::{Doctor, Finding};
 use self::measure::Gauges;
 pub use self::readiness::NotReady;
 pub use self::recovery::Recovery;
 use crate::consensus::Consensus;
+use crate::consensus::exits::Exit;
 use crate::consensus::submitter::Submitter;
 use crate::drain::Drain;
 pub use crate::drain::DrainError;
@@ -102,6 +106,9 @@ pub struct Status {
     ///
     /// [`NodeConfig::name`]: crate::NodeConfig::name
     pub names: BTreeMap<NodeId, String>,
+    /// The nodes that have left the ring lately and have not returned, the latest first.
+    #[doc(hidden)]
+    pub exits: Vec<Exit>,
 }
 
 impl Status {
@@ -109,9 +116,25 @@ impl Status {
     fn nodes(&self) -> impl Iterator<Item = NodeId> {
         let listed = self.voters.iter().chain(&self.learners).chain(&self.members).copied();
         let peers = self.peers.iter().filter_map(|peer| peer.node);
-        listed.chain(peers).chain(self.leader).chain([self.node])
+        let gone = self.exits.iter().map(|exit| exit.node);
+        listed.chain(peers).chain(gone).chain(self.leader).chain([self.node])
+    }
+
+    /// The latest exit of each node that is still missing, of `all` with the newest first.
+    fn open_exits(&self, all: Vec<Exit>) -> Vec<Exit> {
+        let mut seen = self.members.clone();
+        let is_replica = |node| self.voters.contains(&node) || self.learners.contains(&node);
+        let latest = all.into_iter().filter(|exit| seen.insert(exit.node));
+        let open = latest.filter(|exit| exit.ago < EXITS_SHOWN_FOR || is_replica(exit.node));
+        open.take(MAX_EXITS).collect()
     }
 }
+
+/// For how long a status lists a node that has left, unless it is still a replica.
+const EXITS_SHOWN_FOR: Duration = Duration::from_secs(3600);
+
+/// As many as a cluster has replicas.
+const MAX_EXITS: usize = 5;
 
 /// How long the cluster may take to answer a query or a command.
 const CLUSTER_TIMEOUT: Duration = Duration::from_secs(5);
@@ -281,7 +304,9 @@ impl Admin {
             waiters: report.waiters,
             peers: parts.peers.as_ref().map(Peers::report).unwrap_or_default(),
             names: BTreeMap::new(),
+            exits: Vec::new(),
         };
+        status.exits = status.open_exits(parts.responder.exits());
         status.names =
             status.nodes().filter_map(|node| Some((node, parts.names.of(node)?))).collect();
         status

@@ -75,14 +75,6 @@ impl Admin {
         self.recovery.outage()
     }
 
-    /// What a new cluster waits for before its hold begins, as text for people.
-    #[cfg(feature = "server")]
-    #[doc(hidden)]
-    #[must_use]
-    pub fn probation(&self) -> Option<String> {
-        self.recovery.probation()
-    }
-
     /// Waits until this node has lost its contact with a majority. Cancel-safe.
     #[cfg(feature = "server")]
     #[doc(hidden)]

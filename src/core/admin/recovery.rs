@@ -4,6 +4,7 @@ use std::sync::{Arc, Weak};
 
 use tokio::sync::watch;
 
+use super::Doctor;
 use crate::consensus::Consensus;
 #[cfg(feature = "server")]
 use crate::engine::grant::ClusterId;
@@ -17,6 +18,7 @@ pub struct Recovery {
     /// `None` for a node without peers, and until its log is open. Weak, so that the handle keeps
     /// no Raft running whose start was cancelled.
     run: watch::Sender<Option<(Peers, Weak<Consensus>)>>,
+    doctor: Doctor,
 }
 
 impl Recovery {
@@ -30,10 +32,9 @@ impl Recovery {
         self.run.borrow().as_ref().and_then(|(peers, _)| peers.outage())
     }
 
-    /// What a new cluster waits for before its hold begins, if this node knows.
-    #[cfg(feature = "server")]
-    pub(super) fn probation(&self) -> Option<String> {
-        self.run.borrow().as_ref().and_then(|(peers, _)| peers.probation())
+    /// What checks the fleet through this node.
+    pub const fn doctor(&self) -> &Doctor {
+        &self.doctor
     }
 
     /// Describes the node as the origin of a new cluster.

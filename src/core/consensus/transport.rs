@@ -26,6 +26,8 @@ pub(crate) enum CallKind {
     AdminQuery,
     /// A wait until the node knows an operator's change.
     CatchUp,
+    /// A query for the facts that `turnstile doctor` judges.
+    Examine,
 }
 
 /// A call that was not answered. The other node may have received and processed it.

@@ -24,8 +24,8 @@ use crate::engine::ledger::Level;
 use crate::events;
 use crate::owner::{AdminResponder, Owners};
 use crate::peers::{
-    self, HealingConfig, Inheritance, LocalNode, NodeNames, NodeServices, PeerListener, PeerServer,
-    PeerSessions, Peers, Restart,
+    self, Examiner, HealingConfig, Inheritance, LocalNode, NodeNames, NodeServices, PeerListener,
+    PeerServer, PeerSessions, Peers, Restart,
 };
 use crate::router::Route;
 use crate::security::PeerTls;
@@ -58,6 +58,7 @@ pub(super) struct Run {
     peers: Option<Peers>,
     names: NodeNames,
     continuity: Continuity,
+    examiner: Arc<Examiner>,
     /// `None` when the run no longer answers its peers.
     services: Option<watch::Sender<NodeServices>>,
     /// `None` until the run serves.
@@ -88,7 +89,7 @@ impl Run {
         let listener = listener.map(PeerListener::share).transpose()?;
         let peers = cluster.map(|cluster| {
             let (identity, address) = (Arc::clone(opened.identity()), cluster.advertised_address());
-            Peers::new(member, identity, clock, address, tls_client)
+            Peers::new(member, identity, clock, address, tls_client, timeline.exits().clone())
         });
         let names = peers.as_ref().map(Peers::names).unwrap_or_default();
         names.set_own(member.node, config.name.as_deref());
@@ -98,8 +99,14 @@ impl Run {
         };
         let consensus = Arc::new(Consensus::start(opened, transport, clock).await?);
         let (submitter, commits) = consensus.submitter();
-        let answering = Some((Arc::clone(&consensus), submitter.clone()));
-        let (services, served) = watch::channel(NodeServices { consensus: answering, local: None });
+        let (others, checkpoint) = ((peers.clone(), names.clone()), continuity.checkpoint_health());
+        let examiner = Arc::new(Examiner::new(config, &consensus, others, checkpoint, clock));
+        examiner.watch_certificates(tls_server.clone());
+        let (services, served) = watch::channel(NodeServices {
+            consensus: Some((Arc::clone(&consensus), submitter.clone())),
+            examiner: Some(Arc::clone(&examiner)),
+            local: None,
+        });
         let mut run = Self {
             member,
             clock,
@@ -108,6 +115,7 @@ impl Run {
             peers: peers.clone(),
             names: names.clone(),
             continuity,
+            examiner,
             services: Some(services),
             owners: None,
             timeline: timeline.clone(),
@@ -146,6 +154,10 @@ impl Run {
 
     pub(super) const fn consensus(&self) -> &Arc<Consensus> {
         &self.consensus
+    }
+
+    pub(super) const fn examiner(&self) -> &Arc<Examiner> {
+        &self.examiner
     }
 
     pub(super) const fn peers(&self) -> Option<&Peers> {

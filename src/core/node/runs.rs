@@ -82,6 +82,7 @@ impl Runs {
         let past = (inheritance, continuity.clone());
         let run =
             Run::start(&config, opened, listener.as_ref(), past, timeline.clone(), clock).await?;
+        recovery.doctor().attach(run.examiner());
         recovery.attach(run.peers(), run.consensus());
         Ok(Self { config, clock, listener, recovery, timeline, run, lineage, continuity, tasks })
     }
@@ -195,6 +196,7 @@ impl Runs {
         let (listener, timeline) = (self.listener.as_ref(), self.timeline.clone());
         let past = (inheritance, self.continuity.clone());
         self.run = Run::start(&self.config, opened, listener, past, timeline, self.clock).await?;
+        self.recovery.doctor().attach(self.run.examiner());
         self.recovery.attach(self.run.peers(), self.run.consensus());
         Ok(())
     }

@@ -33,6 +33,7 @@ impl Peers {
             sender: Some(self.sender_to(0)),
             status: Some(node_status::to_node_status(&self.status())),
             listens_at: self.shared.listens_at.clone(),
+            exits: self.exit_notices(),
         }
     }
 
@@ -57,7 +58,11 @@ impl Peers {
         if let Some(reserved) = origin.reserved.as_ref().filter(|reserved| !reserved.is_kept()) {
             self.admit(peer.incarnation.node, reserved)?;
         }
+        if let Some(link) = address.as_ref().and_then(|address| self.shared.links.at(address)) {
+            link.history.record_call(peer.incarnation.node);
+        }
         self.add_hints(address);
+        self.note_exits(&request.exits);
         let status = node_status::parse_node_status(request.status);
         self.learn_from(&peer, &status);
         for link in self.shared.links.to(peer.incarnation.node).iter() {
@@ -75,6 +80,7 @@ impl Peers {
             healing: Some(healing::to_healing(self.healing_status())),
             wall_clock: Some(node_status::to_wall_clock(crate::clock::wall_reading())),
             name: self.shared.names.of(self.node()),
+            exits: self.exit_notices(),
         }
     }
 

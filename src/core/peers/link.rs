@@ -10,6 +10,7 @@ use tonic::Status;
 use tonic::transport::{Channel, Endpoint};
 
 use super::Peers;
+use super::examination::LinkHistory;
 use super::exchange::Exchange;
 use super::ping::ping;
 use super::router_session::RouterSession;
@@ -87,6 +88,7 @@ pub(super) struct Link {
     reported_at: Mutex<Timestamp>,
     /// `None` until the first ping has ended.
     last_ping: Mutex<Option<PingResult>>,
+    pub(super) history: LinkHistory,
     /// What healing knows of this address. Unlike `observation`, it covers other clusters.
     contact: Mutex<Contact>,
     /// A process at this address that uses the id of a node elsewhere.
@@ -118,6 +120,7 @@ impl Link {
             observation: Mutex::default(),
             reported_at: Mutex::default(),
             last_ping: Mutex::new(error.map(PingResult::Failed)),
+            history: LinkHistory::default(),
             contact: Mutex::default(),
             duplicate: Mutex::default(),
             session: Mutex::default(),

@@ -13,7 +13,7 @@
 //! mark_down: marks silent members down             replica_repair: replaces missing replicas
 //! compatibility: the formats of other releases     raise_level: ends an upgrade
 //! healing: the mandate, and when a node leaves a cluster that has lost its majority
-//! names: what people call the nodes
+//! names: what people call the nodes                examination: the facts for `turnstile doctor`
 //! ```
 //!
 //! Promises: every message names its sender, and is refused unless it comes from this cluster, is
@@ -23,7 +23,9 @@
 mod catch_up;
 mod compatibility;
 mod duplicate_node_id;
+mod examination;
 mod exchange;
+mod exit_notices;
 mod follow;
 mod formation;
 #[cfg(fuzzing)]
@@ -62,6 +64,8 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 
 pub use self::catch_up::Audience;
+use self::examination::Lookups;
+pub(crate) use self::examination::{Examiner, SharedCheckpointHealth};
 use self::follow::Followers;
 pub(crate) use self::follow::follow;
 #[cfg(test)]
@@ -99,6 +103,7 @@ pub(crate) use self::server::{NodeServices, PeerServer};
 pub(crate) use self::status::{QUORUM_TIMEOUT, run_status_loop};
 use crate::clock::Clock;
 use crate::consensus::ClusterIdentity;
+use crate::consensus::exits::Exits;
 use crate::engine::grant::{Incarnation, NodeId};
 use crate::engine::ledger::Level;
 use crate::engine::membership::{
@@ -130,9 +135,11 @@ struct Shared {
     tls: Option<TlsClient>,
     links: Links,
     hints: Hints,
+    lookups: Lookups,
     /// Where the node at each address runs, if Kubernetes tells.
     sites: Mutex<BTreeMap<String, Site>>,
     names: NodeNames,
+    exits: Exits,
     status: Mutex<NodeStatus>,
     /// Whether this node is shutting down, and must not own connections again.
     is_handing_over: watch::Sender<bool>,
@@ -188,6 +195,7 @@ impl Peers {
         clock: Clock,
         listens_at: String,
         tls: Option<TlsClient>,
+        exits: Exits,
     ) -> Self {
         let (links, hints, is_handing_over, quorum_seen_at, partition) = Default::default();
         let status =
@@ -204,8 +212,10 @@ impl Peers {
                 tls,
                 links,
                 hints,
+                lookups: Lookups::default(),
                 sites: Mutex::default(),
                 names: NodeNames::default(),
+                exits,
                 status,
                 is_handing_over,
                 is_closed: AtomicBool::new(false),
@@ -234,6 +244,11 @@ impl Peers {
     /// The names of this node and of those that have answered it.
     pub(crate) fn names(&self) -> NodeNames {
         self.shared.names.clone()
+    }
+
+    /// Why nodes have left the ring. The pings pass it on.
+    pub(crate) fn exits(&self) -> &Exits {
+        &self.shared.exits
     }
 
     /// Where the sessions put the holds of slots that this node has not used.

@@ -37,6 +37,7 @@ pub(super) async fn ping(peers: &Peers, link: &Arc<Link>) {
     let mut changed = peers.shared.changed.subscribe();
     loop {
         let answer = ping_once(peers, link).await;
+        link.history.record_ping(answer.is_ok());
         let is_news = link.record_ping(&match &answer {
             Ok(_) => PingResult::Answered,
             Err(error @ PingError::Incompatible(_)) => PingResult::Incompatible(error.to_string()),
@@ -70,6 +71,7 @@ async fn ping_once(peers: &Peers, link: &Arc<Link>) -> Result<Incarnation, PingE
     match within_timeout(peers.incompatibility(link, &response)).await? {
         Some(incompatible) => Err(PingError::Incompatible(incompatible)),
         None => {
+            link.history.record_release(response.formats.as_ref());
             let answer = parse_answer(peers, link, &response, pinged_at);
             let recorded = record_response(peers, link, response, round_trip);
             // A node that was bound to another cluster while it answered is refused only here.
@@ -205,8 +207,9 @@ fn record_response(
     response: v1::GreetResponse,
     round_trip: Duration,
 ) -> Result<Incarnation, PingError> {
-    let v1::GreetResponse { sender, status, addresses, wall_clock, name, .. } = response;
+    let v1::GreetResponse { sender, status, addresses, wall_clock, name, exits, .. } = response;
     let identity = peers.identify(sender.as_ref())?;
+    peers.note_exits(&exits);
     let status = node_status::parse_node_status(status);
     peers.learn_from(&identity, &status);
     let PeerIdentity { incarnation, cluster, is_bound } = identity;

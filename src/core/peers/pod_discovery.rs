@@ -19,6 +19,7 @@ pub(crate) async fn discover_pods(peers: &Peers, kubernetes: &Kubernetes) {
             let view = views.borrow_and_update();
             (view.addresses(), view.records(), view.error().map(str::to_owned), view.sites())
         };
+        peers.record_discovery(addresses.clone(), error.clone());
         links.update(addresses);
         links.add_hints();
         peers.record_pods(records, error);

@@ -17,7 +17,7 @@ use super::formation;
 use super::greeting::Origin;
 use super::local_node::LocalNode;
 use super::owner_session::OwnerSession;
-use super::{PeerIdentity, Peers};
+use super::{Examiner, PeerIdentity, Peers};
 use crate::clock;
 use crate::consensus::submitter::Submitter;
 use crate::consensus::{ClusterIdentityError, Consensus};
@@ -45,6 +45,8 @@ const PREVIOUS_SESSION_TIMEOUT: Duration = Duration::from_secs(1);
 pub(crate) struct NodeServices {
     /// Available as soon as the log is open.
     pub consensus: Option<(Arc<Consensus>, Submitter)>,
+    /// Available as soon as the log is open.
+    pub examiner: Option<Arc<Examiner>>,
     /// Available as soon as the owners run.
     pub local: Option<LocalNode>,
 }
@@ -118,6 +120,16 @@ impl PeerServer {
         Ok(())
     }
 
+    /// Answers also a node without a cluster, because its operator needs to know why it has none.
+    async fn examine(&self, request: &v1::CallRequest) -> Result<Vec<u8>, Status> {
+        self.peers.verify_sender(request.sender.as_ref())?;
+        let invalid = |error| Status::invalid_argument(format!("body: {error}"));
+        let request = v1::ExamineRequest::decode(&*request.body).map_err(invalid)?;
+        let examiner = self.services.borrow().examiner.clone();
+        let examiner = examiner.ok_or_else(|| Status::unavailable("the node is starting"))?;
+        Ok(examiner.answer(request).await.encode_to_vec())
+    }
+
     /// Answers one call.
     async fn answer(
         &self,
@@ -165,6 +177,7 @@ impl PeerServer {
                 let owners = self.local()?.owners;
                 Ok(self.peers.catch_up(request, &consensus, &owners).await.encode_to_vec())
             }
+            v1::CallKind::Examine => Ok(Box::pin(self.examine(&request)).await?),
             v1::CallKind::Greet | v1::CallKind::Unspecified => {
                 return Err(Status::invalid_argument("kind: is not set: it is required"));
             }

@@ -52,6 +52,7 @@ impl Transport for Peers {
                 CallKind::TriggerElection => v1::CallKind::TriggerElection,
                 CallKind::AdminQuery => v1::CallKind::AdminQuery,
                 CallKind::CatchUp => v1::CallKind::CatchUp,
+                CallKind::Examine => v1::CallKind::Examine,
             };
             let shares_stream = matches!(call, CallKind::Raft | CallKind::Commit)
                 && body.len() <= exchange::MAX_BODY_BYTES;

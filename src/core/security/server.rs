@@ -4,6 +4,7 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use rustls::ServerConfig;
 use rustls::pki_types::CertificateDer;
 use rustls::server::WebPkiClientVerifier;
@@ -13,7 +14,8 @@ use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 
 use super::from_files::FromFiles;
-use super::{SecurityError, TlsFiles, crypto_provider, validity};
+use super::validity::{self, Dates};
+use super::{SecurityError, TlsFiles, certificates, crypto_provider};
 use crate::telemetry::CERTIFICATE_EXPIRY;
 
 /// The DNS names in the certificate of a client. Empty if it has none.
@@ -26,6 +28,8 @@ pub struct TlsServer {
     config: FromFiles<ServerConfig>,
     /// The name that a client's certificate must have.
     required_name: Option<String>,
+    /// Those of the certificates in use.
+    dates: Arc<Mutex<Vec<Dates>>>,
 }
 
 impl TlsServer {
@@ -36,6 +40,8 @@ impl TlsServer {
     /// If the files cannot be used.
     pub fn new(files: &TlsFiles, required_name: Option<&str>) -> Result<Self, SecurityError> {
         let (source, is_required) = (files.clone(), required_name.is_some());
+        let dates = Arc::new(Mutex::new(Vec::new()));
+        let dates_in_use = Arc::clone(&dates);
         let config = FromFiles::new(files.paths(), move |occasion| {
             let config = ServerConfig::builder_with_provider(crypto_provider())
                 .with_protocol_versions(&[&TLS13])
@@ -54,13 +60,20 @@ impl TlsServer {
                 SecurityError::refused("a server needs a certificate and its key")
             })?;
             let expires_at = cert.first().and_then(validity::expires_at);
+            let new_dates = dates_of(&source, &cert);
             let mut config = config.with_single_cert(cert, key).map_err(SecurityError::refused)?;
             let since_epoch = Duration::from_secs(expires_at.map_or(0, |at| at.as_secs()));
             CERTIFICATE_EXPIRY.gauge().set(since_epoch);
+            *dates_in_use.lock() = new_dates;
             config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
             Ok(config)
         })?;
-        Ok(Self { config, required_name: required_name.map(str::to_owned) })
+        Ok(Self { config, required_name: required_name.map(str::to_owned), dates })
+    }
+
+    /// The dates of the certificates on which this server depends.
+    pub(crate) fn dates(&self) -> Vec<Dates> {
+        self.dates.lock().clone()
     }
 
     /// Reads the files again if they have changed.
@@ -91,6 +104,20 @@ impl TlsServer {
         }
         Ok((stream, ClientNames(names.into())))
     }
+}
+
+/// The dates of a chain, and of the CA that lasts longest. A file may keep a CA that was replaced.
+fn dates_of(files: &TlsFiles, chain: &[CertificateDer<'_>]) -> Vec<Dates> {
+    let mut all = Vec::new();
+    if let Some((file, _)) = &files.identity {
+        all.extend(chain.iter().filter_map(|it| validity::dates(file, it)));
+    }
+    if let Some(file) = &files.ca {
+        let authorities = certificates(file).unwrap_or_default();
+        let dates = authorities.iter().filter_map(|it| validity::dates(file, it));
+        all.extend(dates.max_by_key(|it| it.not_after));
+    }
+    all
 }
 
 /// The DNS names for which a certificate is valid.

@@ -1,5 +1,6 @@
 //! The time for which a certificate is valid.
 
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use rustls::pki_types::{CertificateDer, UnixTime};
@@ -7,6 +8,29 @@ use webpki::{EndEntityCert, Error, KeyUsage};
 
 /// The end of the year 9999, after which no certificate is valid.
 const LAST_SECOND: Duration = Duration::from_secs(253_402_300_800);
+
+/// The time for which a certificate in a file is valid, since 1970.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Dates {
+    pub file: PathBuf,
+    pub not_before: Duration,
+    pub not_after: Duration,
+}
+
+/// `None` if the certificate cannot be read.
+pub(super) fn dates(file: &Path, certificate: &CertificateDer<'_>) -> Option<Dates> {
+    let error = check_at(certificate, UnixTime::since_unix_epoch(Duration::ZERO))?;
+    let from = if let Error::CertNotValidYet { not_before, .. } = error {
+        not_before.as_secs()
+    } else {
+        0
+    };
+    Some(Dates {
+        file: file.to_owned(),
+        not_before: Duration::from_secs(from),
+        not_after: Duration::from_secs(expires_at(certificate)?.as_secs()),
+    })
+}
 
 /// When a certificate expires. `None` if it cannot be read.
 pub(super) fn expires_at(certificate: &CertificateDer<'_>) -> Option<UnixTime> {

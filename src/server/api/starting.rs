@@ -38,6 +38,7 @@ pub struct StartingApi {
     server: HttpServer,
     drain: watch::Sender<bool>,
     bounds: Bounds,
+    tls: Option<TlsServer>,
 }
 
 impl StartingApi {
@@ -58,6 +59,7 @@ impl StartingApi {
             server: HttpServer::new(listener, services, http_bounds(bounds), draining),
             drain,
             bounds,
+            tls: None,
         }
     }
 
@@ -66,15 +68,17 @@ impl StartingApi {
     /// # Errors
     /// If a file cannot be used.
     pub fn with_tls(self, files: &TlsFiles) -> Result<Self, SecurityError> {
-        let tls = TlsServer::new(files, None)?;
-        Ok(Self { server: self.server.with_tls(Some(tls)), ..self })
+        let tls = Some(TlsServer::new(files, None)?);
+        Ok(Self { server: self.server.with_tls(tls.clone()), tls, ..self })
     }
 
     /// Explains why the start takes long, and serves `RecoveryService`. A node without a majority
     /// never finishes its start.
     pub(crate) fn offer_recovery(&self, recovery: &Recovery, gate: &super::Gate) {
         let when_full = startup_routes(recovery.clone());
-        let service = axum::routing::any_service(super::grpc::recovery::service(recovery.clone()));
+        recovery.doctor().watch_certificates(self.tls.clone());
+        let service = super::grpc::recovery::service(recovery.clone(), None);
+        let service = axum::routing::any_service(service);
         let service = std::sync::Arc::new(gate.clone()).guard_grpc(service);
         let service = Router::new().route("/turnstile.v1.RecoveryService/{method}", service);
         let usual = service.fallback_service(when_full.clone());

@@ -25,7 +25,7 @@ use crate::consensus::Consensus;
 use crate::engine::grant::Epoch;
 use crate::events;
 use crate::kubernetes::{self, Kubernetes, Needs};
-use crate::peers::{Peers, QUORUM_TIMEOUT};
+use crate::peers::{Peers, QUORUM_TIMEOUT, SharedCheckpointHealth};
 
 /// How long each request may take while the node ends.
 const END_TIMEOUT: Duration = Duration::from_secs(2);
@@ -95,6 +95,11 @@ impl Continuity {
     /// The source of the peers, if that is Kubernetes.
     pub(super) const fn kubernetes(&self) -> Option<&Kubernetes> {
         self.kubernetes.as_ref()
+    }
+
+    /// How the attempts to save the checkpoint end. `None` if there is no checkpoint.
+    pub(super) fn checkpoint_health(&self) -> Option<SharedCheckpointHealth> {
+        self.saver.as_ref().map(|saver| Arc::clone(&saver.health))
     }
 
     /// Whether a new cluster may learn something of a former one.

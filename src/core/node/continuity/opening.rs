@@ -104,11 +104,11 @@ impl Continuity {
             (Found::Unreadable(problem), Some(saver)) => {
                 let (checkpoint, problem) =
                     (&saver.checkpoints.place, saver.describe_unreadable(&problem));
-                events::warn!(%checkpoint, "the cluster starts empty, with its hold: {problem}");
+                events::warn!(%checkpoint, "the cluster starts empty, with its wait: {problem}");
                 self.hold
             }
             _ if follows == Some(Follows::Nobody) && !self.has_restarted => {
-                events::info!("no cluster came before this one, so it needs no hold");
+                events::info!("no cluster came before this one, so it does not wait");
                 Duration::ZERO
             }
             _ => {

@@ -14,6 +14,8 @@ use crate::clock::{self, Clock};
 use crate::consensus::Consensus;
 use crate::engine::ledger::Import;
 use crate::events;
+use crate::peers::SharedCheckpointHealth;
+use crate::wire::v1::CheckpointHealth;
 
 const INTERVAL: Duration = Duration::from_secs(30);
 
@@ -43,8 +45,8 @@ pub(super) struct Saver {
     clock: Clock,
     /// The last checkpoint that this node has written. It needs no check.
     written: Mutex<Option<(Vec<u8>, Label)>>,
-    /// The warning of the last attempt, so that it is logged once.
-    warning: Mutex<Option<String>>,
+    /// The result of the last attempt, for `turnstile doctor` and so that a warning is logged once.
+    pub health: SharedCheckpointHealth,
 }
 
 impl Saver {
@@ -54,8 +56,9 @@ impl Saver {
         hold: Duration,
         clock: Clock,
     ) -> Self {
-        let (written, warning) = Default::default();
-        Self { store, checkpoints, hold, clock, written, warning }
+        let place = checkpoints.place.to_string();
+        let health = Arc::new(Mutex::new(CheckpointHealth { place, ..Default::default() }));
+        Self { store, checkpoints, hold, clock, written: Mutex::default(), health }
     }
 
     /// Reads the checkpoint. Fails with the reason if that may work later.
@@ -137,7 +140,7 @@ impl Saver {
         let encoded =
             compute(move || format.encode(&ledger, label, min_window, max_bytes)).await??;
         within(limit, self.store.swap(former, encoded.bytes.clone())).await?;
-        self.warn(self.describe_overflow(&encoded), encoded.left_out);
+        self.warn(self.describe_overflow(&encoded), Some(&encoded));
         if is_final {
             let (checkpoint, bytes) = (&self.checkpoints.place, encoded.bytes.len());
             events::info!(%checkpoint, bytes, "saved the final checkpoint");
@@ -171,10 +174,10 @@ impl Saver {
 
     fn describe_overflow(&self, encoded: &Encoded) -> Option<String> {
         let rest = if encoded.left_out_for > self.hold {
-            "they outlast `cold_start_hold`, so a new cluster could grant them again: raise that, or \
-             use a file, which has more room"
+            "they outlast `cold_start_hold`, so a new cluster could grant them again: raise that, \
+             or use a file, which has more room"
         } else {
-            "a new cluster holds back until they have passed"
+            "a new cluster waits until they have passed"
         };
         let most = self.store.max_bytes() >> 20;
         (encoded.left_out > 0).then(|| {
@@ -185,12 +188,19 @@ impl Saver {
     }
 
     fn warn_of_failure(&self, error: &str) {
-        self.warn(Some(format!("cannot save the checkpoint: {error}")), 0);
+        self.warn(Some(format!("cannot save the checkpoint: {error}")), None);
     }
 
-    fn warn(&self, warning: Option<String>, left_out: usize) {
-        let former = std::mem::replace(&mut *self.warning.lock(), warning.clone());
-        let (checkpoint, left_out) = (&self.checkpoints.place, Some(left_out).filter(|it| *it > 0));
+    /// `saved` is `None` if the attempt has failed.
+    fn warn(&self, warning: Option<String>, saved: Option<&Encoded>) {
+        let former = {
+            let mut health = self.health.lock();
+            health.is_failing = saved.is_none();
+            health.loses_charges = saved.is_some_and(|it| it.left_out_for > self.hold);
+            std::mem::replace(&mut health.warning, warning.clone())
+        };
+        let checkpoint = &self.checkpoints.place;
+        let left_out = saved.map(|it| it.left_out).filter(|it| *it > 0);
         match warning {
             _ if warning == former => {}
             Some(warning) => events::warn!(%checkpoint, left_out, "{warning}"),

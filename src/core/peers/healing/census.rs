@@ -6,8 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::discovery::Listing;
-use crate::engine::grant::ClusterId;
-use crate::engine::healing::{Answer, Census, Contact, RECENT, Records, Report};
+use crate::engine::grant::{ClusterId, NodeId};
+use crate::engine::healing::{Answer, Census, Contact, MAX_TTL, RECENT, Records, Report};
 use crate::engine::time::Timestamp;
 use crate::peers::Peers;
 
@@ -75,9 +75,19 @@ impl Peers {
         records.as_ref().map(|records| records.addresses.clone()).unwrap_or_default()
     }
 
+    /// How far the records may be behind. `None` if there are none.
+    pub(in crate::peers) fn records_ttl(&self) -> Option<Duration> {
+        self.shared.healing.records.lock().as_ref().map(|records| records.ttl.min(MAX_TTL))
+    }
+
+    /// A peer that grants in another cluster while this node's cluster grants, with that cluster.
+    pub(in crate::peers) fn rival(&self) -> Option<(NodeId, ClusterId)> {
+        self.with_census(|census| census.rival()).filter(|_| self.has_working_cluster())
+    }
+
     /// A pod may have an address of each family, and must count once. IPv4 is used, unless this
     /// node answers only at IPv6.
-    fn of_one_family(&self, addresses: BTreeSet<String>) -> BTreeSet<String> {
+    pub(in crate::peers) fn of_one_family(&self, addresses: BTreeSet<String>) -> BTreeSet<String> {
         let is_v4 = |address: &String| address.parse::<SocketAddr>().is_ok_and(|ip| ip.is_ipv4());
         let (v4, v6): (BTreeSet<String>, _) = addresses.into_iter().partition(is_v4);
         let is_own = |address: &String| {

@@ -37,6 +37,7 @@ use crate::engine::membership::Role;
 use crate::engine::time::Timestamp;
 use crate::events;
 use crate::kubernetes::Kubernetes;
+use crate::wire::v1::StopWarning;
 
 /// How often the mandate is renewed while the cluster works, and otherwise.
 const STEADY_INTERVAL: Duration = Duration::from_millis(500);
@@ -111,6 +112,8 @@ pub(super) struct HealingState {
     serves_since: Mutex<Option<Timestamp>>,
     /// Why the hold of a new cluster has not begun. `None` if it has.
     probation: Mutex<Option<String>>,
+    /// Set while this node leads a cluster that is about to stop for safety.
+    stop_warning: Mutex<Option<StopWarning>>,
 }
 
 impl HealingState {
@@ -118,7 +121,17 @@ impl HealingState {
         let mandate = Mutex::new(Mandate::new(Predecessor::default()));
         let (status, records, lookup_error, outage, forced, serves_since, probation) =
             Default::default();
-        Self { mandate, status, records, lookup_error, outage, forced, serves_since, probation }
+        Self {
+            mandate,
+            status,
+            records,
+            lookup_error,
+            outage,
+            forced,
+            serves_since,
+            probation,
+            stop_warning: Mutex::default(),
+        }
     }
 }
 
@@ -131,9 +144,13 @@ impl Peers {
 
     /// What a new cluster waits for before its hold begins, for people. `None` if it does not wait,
     /// or if this node is an observer.
-    #[cfg(feature = "server")]
-    pub(crate) fn probation(&self) -> Option<String> {
+    pub(super) fn probation(&self) -> Option<String> {
         self.shared.healing.probation.lock().clone()
+    }
+
+    /// When the cluster stops for safety. `None` unless that is near, and this node leads.
+    pub(super) fn stop_warning(&self) -> Option<StopWarning> {
+        self.shared.healing.stop_warning.lock().clone()
     }
 
     /// Why this node's cluster grants nothing, and what to do about it. `None` while it works.
@@ -274,12 +291,14 @@ impl Healer {
         let former = std::mem::replace(&mut *state.probation.lock(), probation);
         if duty.leads && is_on_probation && former.is_none() && !duty.needs_lease {
             events::info!(
-                "the hold of this new cluster begins when no former one can be granting, which \
-                 takes the records' time to live plus 11 s, and longer while a listed address does \
-                 not answer; `cold_start_hold = \"0s\"` skips both"
+                "this new cluster waits until no former one can be granting, which takes the \
+                 records' time to live plus 11 s, and longer while a listed address does not \
+                 answer; each connection then waits for its window; `cold_start_hold = \"0s\"` \
+                 skips both"
             );
         }
-        self.doubts.log(census, mandate.until().filter(|_| duty.leads));
+        let warning = self.doubts.log(census, mandate.until().filter(|_| duty.leads));
+        *state.stop_warning.lock() = warning;
         waits_until
     }
 

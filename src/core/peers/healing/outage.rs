@@ -161,7 +161,7 @@ pub(super) fn replaced_by((node, cluster): (NodeId, ClusterId)) -> String {
 /// Explains the wait of a cluster that was just founded or inherited.
 fn awaited_mandate(census: &Census<'_, String>, until: Option<Timestamp>) -> String {
     let (in_doubt, when) = (census.in_doubt().collect::<Vec<_>>(), in_seconds(census, until));
-    let begins = if when.is_empty() { when } else { format!("; its hold begins{when}") };
+    let begins = if when.is_empty() { when } else { format!("; it serves{when}") };
     if in_doubt.is_empty() || !census.own.healing.heals {
         return format!("a new cluster is starting, and needs no action{begins}");
     }

@@ -78,6 +78,7 @@ const GRPC_RULES: &[AccessRule] = &[
     grpc("/turnstile.v1.AllocationService/ListResources", Needed::Reader),
     grpc("/turnstile.v1.AdminService/GetStatus", Needed::Reader),
     grpc("/turnstile.v1.RecoveryService/GetOutage", Needed::Reader),
+    grpc("/turnstile.v1.RecoveryService/Diagnose", Needed::Reader),
     grpc("/turnstile.v1.AdminService/GetOwner", Needed::Reader),
     grpc("/turnstile.v1.AdminService/GetLimits", Needed::Reader),
     grpc("/turnstile.v1.AdminService/ListLimits", Needed::Reader),

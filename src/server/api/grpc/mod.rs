@@ -47,7 +47,7 @@ pub(super) async fn services(
         .add_service(admin.max_decoding_message_size(MAX_MESSAGE_BYTES))
         .add_service(allocation.max_decoding_message_size(MAX_MESSAGE_BYTES))
         .add_service(state.max_decoding_message_size(MAX_MESSAGE_BYTES))
-        .add_service(recovery::service(api.admin.recovery().clone()))
+        .add_service(recovery::service(api.admin.recovery().clone(), Some(api.admin.clone())))
         .add_service(health_service)
         .add_service(reflection::service());
     let routes = deprecated::with_former_names(routes.prepare().into_axum_router());

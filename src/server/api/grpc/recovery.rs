@@ -1,10 +1,10 @@
-//! `RecoveryService`: explains an outage, and lets an operator end it.
+//! `RecoveryService`: checks the fleet, explains an outage, and lets an operator end it.
 
 use std::time::Duration;
 
 use tonic::{Request, Response, Status};
 
-use crate::admin::Recovery;
+use crate::admin::{Admin, Recovery};
 use crate::api::MAX_MESSAGE_BYTES;
 use crate::clock;
 use crate::engine::grant::NodeId;
@@ -17,10 +17,18 @@ use crate::wire::v1::recovery_service_server::{RecoveryService, RecoveryServiceS
 const FORCE_TIMEOUT: Duration = Duration::from_secs(60);
 
 #[derive(Debug)]
-pub(in crate::api) struct RecoveryApi(Recovery);
+pub(in crate::api) struct RecoveryApi {
+    recovery: Recovery,
+    /// `None` while the node is starting.
+    admin: Option<Admin>,
+}
 
-pub(in crate::api) fn service(recovery: Recovery) -> RecoveryServiceServer<RecoveryApi> {
-    RecoveryServiceServer::new(RecoveryApi(recovery)).max_decoding_message_size(MAX_MESSAGE_BYTES)
+pub(in crate::api) fn service(
+    recovery: Recovery,
+    admin: Option<Admin>,
+) -> RecoveryServiceServer<RecoveryApi> {
+    let service = RecoveryServiceServer::new(RecoveryApi { recovery, admin });
+    service.max_decoding_message_size(MAX_MESSAGE_BYTES)
 }
 
 #[tonic::async_trait]
@@ -29,7 +37,17 @@ impl RecoveryService for RecoveryApi {
         &self,
         _: Request<v1::GetOutageRequest>,
     ) -> Result<Response<v1::GetOutageResponse>, Status> {
-        Ok(Response::new(v1::GetOutageResponse { outage: self.0.outage() }))
+        Ok(Response::new(v1::GetOutageResponse { outage: self.recovery.outage() }))
+    }
+
+    async fn diagnose(
+        &self,
+        _: Request<v1::DiagnoseRequest>,
+    ) -> Result<Response<v1::DiagnoseResponse>, Status> {
+        Ok(Response::new(match &self.admin {
+            Some(admin) => admin.diagnose().await,
+            None => self.recovery.doctor().diagnose_start().await,
+        }))
     }
 
     async fn force_new_cluster(
@@ -37,14 +55,14 @@ impl RecoveryService for RecoveryApi {
         request: Request<v1::ForceNewClusterRequest>,
     ) -> Result<Response<v1::ForceNewClusterResponse>, Status> {
         let Survivor { node, cluster, voters, log, tracked, longer_log_at } =
-            self.0.survivor().map_err(refusal)?;
+            self.recovery.survivor().map_err(refusal)?;
         let new_cluster = match request.into_inner().cluster {
             None => None,
             Some(expected) if expected != cluster.to_string() => {
                 return Err(refusal(ForceError::OtherCluster { expected, found: cluster }));
             }
             Some(_) => {
-                let forced = clock::timeout(FORCE_TIMEOUT, self.0.force_new_cluster()).await;
+                let forced = clock::timeout(FORCE_TIMEOUT, self.recovery.force_new_cluster()).await;
                 Some(forced.map_err(|error| Problem::no_quorum(&error))?.map_err(refusal)?)
             }
         };

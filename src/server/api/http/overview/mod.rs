@@ -27,6 +27,7 @@ use super::acquire::wants_events;
 use super::query::Query;
 use super::routes::{Route, route};
 use crate::api::access::{AuthorizedCaller, Needed};
+use crate::api::connections::in_detail;
 use crate::api::wait_for_drain;
 use crate::clock;
 use crate::engine::shard::QueuePage;
@@ -37,7 +38,7 @@ use crate::wire::waiters::DEFAULT_WAITERS;
 pub(super) const ROUTES: &[Route] = &[route! {
     /// Show the whole cluster: its nodes, grants, waits, problems and latest events.
     ///
-    /// The parameters add a page of the connections that owners have in memory, and one connection
+    /// The parameters add a page of the connections that are in use or paused, and one connection
     /// with its queue. With `Accept: text/event-stream`, the response is a stream that has an event
     /// `overview` about every second. A node serves at most 16 such streams.
     get "/v1/overview", Reader, overview;
@@ -46,7 +47,8 @@ pub(super) const ROUTES: &[Route] = &[route! {
         /// Largest number of connections in the list. With 0, there is no list.
         #[schemars(range(min = 0, max = view::MAX_COUNT), extend("default" = 0))]
         count: Option<u32>,
-        /// Text that `platform/connection` must contain, in upper or lower case.
+        /// Text that `platform/connection` must contain, in upper or lower case. It also finds idle
+        /// connections that the ledger tracks.
         search: Option<String>,
         /// Order of the list: `name`, or descending by `waiters`, `utilization` or `wait`.
         #[schemars(extend("enum" = ["waiters", "utilization", "wait", "name"], "default" = "waiters"))]
@@ -143,7 +145,7 @@ impl Viewer {
         let (admin, listing) = (&self.shared.admin, &self.view.listing);
         let (status, surveys, (connection, queue)) =
             tokio::join!(admin.status(), admin.surveys(listing), self.selected());
-        let problems = problems::of(admin, &status, &surveys);
+        let problems = problems::of(admin, &status, &surveys).await;
         JsonOverview {
             may_operate: self.caller.still_meets(Needed::Operator),
             problems,
@@ -161,9 +163,8 @@ impl Viewer {
         let (found, policy, queue) =
             tokio::join!(admin.connection(key), admin.limits(key), admin.queue(key, page));
         let policy = policy.ok().flatten().as_ref().map(JsonPolicy::from);
-        (
-            found.ok().map(|found| JsonConnection::from(&found).with_policy(policy)),
-            queue.ok().map(|queue| JsonQueue::new(&queue, offset)),
-        )
+        let queue = queue.ok().map(|queue| JsonQueue::new(&queue, offset));
+        let Ok(found) = found else { return (None, queue) };
+        (Some(in_detail(admin, &found).await.with_policy(policy)), queue)
     }
 }

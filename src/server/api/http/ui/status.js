@@ -16,6 +16,9 @@ const STATES = {
   stopped: "Not connected",
 };
 
+/** The problems that stop grants, or break limits. */
+const GRAVE = ["outage", "stopsForSafety", "twoClusters"];
+
 let announcedProblems = "";
 
 /** @param {keyof typeof STATES} state */
@@ -46,7 +49,7 @@ export function showFailure(refusal, lastUpdate) {
 export function showCluster(overview) {
   const problems = overview?.problems ?? [];
   const banners = problems.map(({ kind, text, remedy }) =>
-    banner(kind === "outage" ? "bad" : "warn", sentence(text), sentence(remedy)),
+    banner(GRAVE.includes(kind) ? "bad" : "warn", sentence(text), sentence(remedy)),
   );
   patch(byId("problems"), ...banners);
   // The texts contain times, so a live region would read them again every second.

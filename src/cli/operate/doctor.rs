@@ -1,0 +1,147 @@
+//! `turnstile doctor`: has one node check the whole fleet, and prints what it has found.
+
+use std::io::{self, IsTerminal as _};
+use std::process::ExitCode;
+
+use serde_json::{Value, json};
+use tonic::{Code, Status};
+
+use crate::cli::admin::{self, CommandError, NodesArgs, call_first_available, printable};
+use crate::cli::palette::{Ink, Palette};
+use crate::wire::v1::recovery_service_client::RecoveryServiceClient;
+use crate::wire::v1::{DiagnoseRequest, DiagnoseResponse, DiagnosisCheck, Finding};
+
+/// Flags of `turnstile doctor`.
+#[derive(Debug, clap::Args)]
+#[command(after_long_help = "\
+Any one node checks the whole fleet, also while it starts or has no majority. It needs the role
+reader. Each line has a state, a check, and what was found with its remedy.
+
+States:
+  ok       Nothing was found
+  note     It passes by itself, or may be intended
+  problem  An operator should act; the exit code is 1
+  unknown  The check could not run
+
+Checks:
+  cluster       It grants, its replicas answer, and it is not about to stop for safety
+  peers         Each node reaches the others, in both directions
+  records       Lookups work, every node is listed, and every listed address answers
+  versions      All nodes run the same release
+  clocks        The wall clocks agree within 2 s
+  certificates  None has expired, or is in its last week and the last twelfth of its life
+  pauses        No connection or scope is paused
+  limits        Each limit that an operator has set matches a connection in use
+  deploy        Long windows survive when all nodes stop, and the checkpoint is saved whole
+
+Example:
+  turnstile doctor --node 10.0.0.1:7878")]
+pub(crate) struct DoctorArgs {
+    #[command(flatten)]
+    nodes: NodesArgs,
+    /// Print a JSON object
+    #[arg(long)]
+    json: bool,
+}
+
+/// The result of a check, from the best to the worst.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum State {
+    Ok,
+    Unknown,
+    Note,
+    Problem,
+}
+
+impl State {
+    const fn of_finding(finding: &Finding) -> Self {
+        if finding.is_problem { Self::Problem } else { Self::Note }
+    }
+
+    fn of_check(check: &DiagnosisCheck) -> Self {
+        let otherwise = if check.is_checked { Self::Ok } else { Self::Unknown };
+        check.findings.iter().map(Self::of_finding).max().unwrap_or(otherwise)
+    }
+
+    const fn name(self) -> &'static str {
+        match self {
+            Self::Ok => "ok",
+            Self::Unknown => "unknown",
+            Self::Note => "note",
+            Self::Problem => "problem",
+        }
+    }
+
+    const fn ink(self) -> Ink {
+        match self {
+            Self::Ok => Ink::Good,
+            Self::Unknown => Ink::Faint,
+            Self::Note => Ink::Notable,
+            Self::Problem => Ink::Bad,
+        }
+    }
+}
+
+/// Prints the result of each check. The exit code is 1 if one has found a problem.
+///
+/// # Errors
+/// See [`CommandError`].
+pub(crate) async fn run(args: DoctorArgs) -> Result<ExitCode, CommandError> {
+    let nodes = args.nodes.resolve()?;
+    let diagnosis = call_first_available(&nodes, DiagnoseRequest {}, async |channel, request| {
+        RecoveryServiceClient::new(channel).diagnose(request).await.map_err(skip_former_release)
+    })
+    .await?;
+    let findings = diagnosis.checks.iter().flat_map(|check| &check.findings);
+    let problems = findings.filter(|finding| finding.is_problem).count();
+    admin::write(&if args.json {
+        admin::json_line(&to_json(&diagnosis, problems))?
+    } else {
+        page(&diagnosis, Palette::for_terminal(io::stdout().is_terminal()))
+    })?;
+    Ok(if problems == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}
+
+/// Has the command try the next node.
+fn skip_former_release(status: Status) -> Status {
+    if status.code() != Code::Unimplemented {
+        return status;
+    }
+    Status::unavailable(
+        "its release has no doctor, so ask a node that is upgraded, or run `turnstile status`",
+    )
+}
+
+fn page(diagnosis: &DiagnoseResponse, palette: Palette) -> String {
+    let mut page = String::new();
+    for check in &diagnosis.checks {
+        let mut add = |state: State, text: &str| {
+            let state = palette.paint(state.ink(), &format!("{:7}", state.name()));
+            page += &format!("{state}  {:12}  {}\n", printable(&check.name), printable(text));
+        };
+        for finding in &check.findings {
+            add(State::of_finding(finding), &format!("{} {}", finding.text, finding.remedy));
+        }
+        if check.findings.is_empty() {
+            add(State::of_check(check), &check.summary);
+        }
+    }
+    page
+}
+
+fn to_json(diagnosis: &DiagnoseResponse, problems: usize) -> Value {
+    let to_finding = |finding: &Finding| {
+        let (Finding { kind, text, remedy, .. }, state) = (finding, State::of_finding(finding));
+        json!({ "kind": kind, "state": state.name(), "text": text, "remedy": remedy })
+    };
+    let to_check = |check: &DiagnosisCheck| {
+        json!({
+            "name": check.name,
+            "state": State::of_check(check).name(),
+            "summary": check.findings.is_empty().then_some(&check.summary),
+            "findings": check.findings.iter().map(to_finding).collect::<Vec<_>>(),
+        })
+    };
+    let checks: Vec<Value> = diagnosis.checks.iter().map(to_check).collect();
+    json!({ "problems": problems, "examinedNodes": diagnosis.examined_nodes, "checks": checks })
+}

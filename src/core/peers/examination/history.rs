@@ -1,0 +1,92 @@
+//! For how long an address has been as it is. That tells a fault from a node that starts or ends.
+
+use std::time::Duration;
+
+use parking_lot::Mutex;
+
+use crate::clock::machine_now;
+use crate::engine::format::RELEASE;
+use crate::engine::grant::NodeId;
+use crate::wire::v1;
+
+/// A node that has sent no ping for this long has stopped calling.
+const CALL_LASTS: Duration = Duration::from_secs(3);
+
+/// The release of a node that states none.
+const UNSTATED_RELEASE: &str = "0.1.0";
+
+/// The text comes from another process.
+const MAX_RELEASE_CHARS: usize = 64;
+
+/// The past of one link. Its times are those of [`machine_now`].
+#[derive(Debug)]
+pub(in crate::peers) struct LinkHistory(Mutex<State>);
+
+#[derive(Debug)]
+struct State {
+    is_answering: bool,
+    /// When `is_answering` has got its value.
+    changed_at: Duration,
+    caller: Option<Caller>,
+    /// `None` if the node there runs the release of this one.
+    other_release: Option<String>,
+}
+
+/// A node that pings this one, and reports the address of the link as its own.
+#[derive(Debug, Clone, Copy)]
+struct Caller {
+    node: NodeId,
+    first_at: Duration,
+    last_at: Duration,
+}
+
+impl Default for LinkHistory {
+    fn default() -> Self {
+        let changed_at = machine_now();
+        let state = State { is_answering: false, changed_at, caller: None, other_release: None };
+        Self(Mutex::new(state))
+    }
+}
+
+impl LinkHistory {
+    pub(in crate::peers) fn record_ping(&self, is_answered: bool) {
+        let mut state = self.0.lock();
+        if state.is_answering != is_answered {
+            (state.is_answering, state.changed_at) = (is_answered, machine_now());
+        }
+    }
+
+    pub(in crate::peers) fn record_release(&self, formats: Option<&v1::Formats>) {
+        let release = formats.map_or(UNSTATED_RELEASE, |formats| formats.release.as_str());
+        self.0.lock().other_release =
+            (release != RELEASE).then(|| release.chars().take(MAX_RELEASE_CHARS).collect());
+    }
+
+    /// Records a ping from `node`, which claims this address.
+    pub(in crate::peers) fn record_call(&self, node: NodeId) {
+        let first_at = self.current_caller().filter(|it| it.node == node).map(|it| it.first_at);
+        let now = machine_now();
+        let caller = Caller { node, first_at: first_at.unwrap_or(now), last_at: now };
+        self.0.lock().caller = Some(caller);
+    }
+
+    /// Whether the last ping was answered, and for how long pings have had that result.
+    pub(super) fn streak(&self) -> (bool, Duration) {
+        let state = self.0.lock();
+        (state.is_answering, machine_now().saturating_sub(state.changed_at))
+    }
+
+    /// The node that pings this one from here, and for how long it has done so.
+    pub(super) fn caller(&self) -> Option<(NodeId, Duration)> {
+        self.current_caller().map(|it| (it.node, it.last_at.saturating_sub(it.first_at)))
+    }
+
+    pub(super) fn other_release(&self) -> Option<String> {
+        self.0.lock().other_release.clone()
+    }
+
+    fn current_caller(&self) -> Option<Caller> {
+        let caller = self.0.lock().caller;
+        caller.filter(|it| machine_now().saturating_sub(it.last_at) < CALL_LASTS)
+    }
+}

@@ -1,0 +1,272 @@
+//! Collects the facts that `turnstile doctor` judges, from this node and from the others.
+//!
+//! ```text
+//! any node ──► each node that it pings: examine yourself
+//!          ──► if it owns nothing, also one owner ──► each node, and the ledger
+//! ```
+//!
+//! Promises: needs no majority, and ends within [`FLEET_TIMEOUT`]. A node makes one call to each
+//! peer, and reads its ledger for one caller at a time. Must not: judge, or change anything.
+
+mod history;
+mod ledger;
+mod lookups;
+mod network;
+
+use std::collections::BTreeSet;
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use parking_lot::Mutex;
+use prost::Message as _;
+use tokio::sync::Semaphore;
+
+pub(super) use self::history::LinkHistory;
+pub(super) use self::lookups::Lookups;
+use super::{NodeNames, Peers};
+use crate::clock;
+use crate::config::{NodeConfig, Storage};
+use crate::consensus::Consensus;
+use crate::consensus::transport::{CallKind, Transport};
+use crate::engine::format::RELEASE;
+use crate::engine::grant::NodeId;
+use crate::engine::ledger::{ColdStart, Level};
+use crate::engine::membership::Role;
+use crate::security::TlsServer;
+use crate::wire::v1;
+
+/// How long a peer may take to examine itself, and to examine the whole fleet.
+const NODE_TIMEOUT: Duration = Duration::from_millis(1500);
+const FLEET_TIMEOUT: Duration = Duration::from_millis(4500);
+
+/// How long the ledger may take, with the wait for other callers.
+const LEDGER_TIMEOUT: Duration = Duration::from_secs(4);
+
+/// A peer that has been silent for longer is not called, because the call would only time out.
+const CALLED_WITHIN: Duration = Duration::from_secs(2);
+
+/// What the saver of a checkpoint reports. Clones share it.
+pub(crate) type SharedCheckpointHealth = Arc<Mutex<v1::CheckpointHealth>>;
+
+/// Examines one run of a node. It keeps no consensus running.
+#[derive(Debug)]
+pub(crate) struct Examiner {
+    node: NodeId,
+    consensus: Weak<Consensus>,
+    peers: Option<Peers>,
+    names: NodeNames,
+    clock: clock::Clock,
+    /// By [`clock::machine_now`].
+    started_at: Duration,
+    is_in_memory: bool,
+    cold_start_hold: Duration,
+    checkpoint: Option<SharedCheckpointHealth>,
+    tls: Mutex<Vec<TlsServer>>,
+    ledger_turn: Arc<Semaphore>,
+}
+
+impl Examiner {
+    pub(crate) fn new(
+        config: &NodeConfig,
+        consensus: &Arc<Consensus>,
+        (peers, names): (Option<Peers>, NodeNames),
+        checkpoint: Option<SharedCheckpointHealth>,
+        clock: clock::Clock,
+    ) -> Self {
+        Self {
+            node: consensus.node(),
+            consensus: Arc::downgrade(consensus),
+            peers,
+            names,
+            clock,
+            started_at: clock::machine_now(),
+            is_in_memory: config.storage == Storage::Memory,
+            cold_start_hold: config.effective_cold_start_hold(),
+            checkpoint,
+            tls: Mutex::default(),
+            ledger_turn: Arc::new(Semaphore::new(1)),
+        }
+    }
+
+    /// Includes the certificates of a port, if it has any.
+    pub(crate) fn watch_certificates(&self, tls: Option<TlsServer>) {
+        self.tls.lock().extend(tls);
+    }
+
+    /// Answers a peer.
+    pub(super) async fn answer(&self, request: v1::ExamineRequest) -> v1::ExamineResponse {
+        if request.includes_fleet {
+            return self.examine_neighbours().await;
+        }
+        v1::ExamineResponse { nodes: vec![self.examine_self()], ..Default::default() }
+    }
+
+    /// Examines all nodes that answer, and the ledger. This node comes first.
+    pub(crate) async fn examine_fleet(&self) -> v1::ExamineResponse {
+        let by_owner = async {
+            let (peers, owner) = (self.peers.as_ref()?, self.owner_to_ask()?);
+            let request = v1::ExamineRequest { includes_fleet: true };
+            Some((owner, ask(peers, owner, request, FLEET_TIMEOUT).await.ok()?))
+        };
+        let (mut fleet, by_owner) = tokio::join!(self.examine_neighbours(), by_owner);
+        if let Some((owner, further)) = by_owner {
+            merge(&mut fleet, owner, further);
+        }
+        fleet
+    }
+
+    /// Examines this node. The work grows only with the number of its peers.
+    pub(crate) fn examine_self(&self) -> v1::Examination {
+        let mut own = v1::Examination {
+            node: self.node.get(),
+            description: self.names.describe(self.node),
+            release: RELEASE.to_owned(),
+            uptime_millis: millis(clock::machine_now().saturating_sub(self.started_at)),
+            wall_millis: millis(clock::wall_now()),
+            is_in_memory: self.is_in_memory,
+            cold_start_hold_millis: millis(self.cold_start_hold),
+            checkpoint: self.checkpoint.as_ref().map(|health| health.lock().clone()),
+            certificates: self.certificates(),
+            network: self.peers.as_ref().map(Peers::examine_network),
+            ..Default::default()
+        };
+        let Some(consensus) = self.consensus.upgrade() else { return own };
+        let (ledger, peers) = (consensus.ledger(), self.peers.as_ref());
+        own.is_leader = consensus.raft_status().is_leader;
+        own.is_replica = peers.is_none_or(|peers| peers.role_of(self.node) != Role::Observer);
+        let level = ledger.level().max(peers.map_or(Level::FIRST, Transport::level));
+        own.is_level_behind = level < Level::newest();
+        // Ledger time advances only with entries, and an idle cluster writes none.
+        let (stamp, applied_at) = ledger.newest_stamp();
+        let now = stamp + self.clock.now().saturating_since(applied_at);
+        let ends_at = ledger.cold_start().map(ColdStart::ends_at).unwrap_or_default();
+        own.wait_left_millis = millis(ends_at.saturating_since(now));
+        let ring = Arc::clone(&ledger.ring().borrow());
+        for silent in own.network.iter_mut().flat_map(|it| &mut it.silent_replicas) {
+            silent.owns_connections = ring.has(NodeId::new(silent.node));
+        }
+        own
+    }
+
+    fn certificates(&self) -> Vec<v1::CertificateDates> {
+        let dates: BTreeSet<_> = self.tls.lock().iter().flat_map(TlsServer::dates).collect();
+        let messages = dates.into_iter().map(|dates| v1::CertificateDates {
+            file: dates.file.display().to_string(),
+            not_before_seconds: dates.not_before.as_secs(),
+            not_after_seconds: dates.not_after.as_secs(),
+        });
+        messages.collect()
+    }
+
+    /// Examines this node, the nodes that it pings, and its own ledger. A replica pings all nodes.
+    async fn examine_neighbours(&self) -> v1::ExamineResponse {
+        let mut calls = Vec::new();
+        if let Some(peers) = &self.peers {
+            calls.extend(answering(peers).into_iter().map(|node| examine_peer(peers, node)));
+        }
+        let nodes = vec![self.examine_self()];
+        let (answers, ledger) = tokio::join!(join_all(calls), self.examine_ledger());
+        let mut fleet = v1::ExamineResponse { nodes, unexamined: Vec::new(), ledger };
+        for answer in answers {
+            match answer {
+                Ok(examination) => fleet.nodes.push(examination),
+                Err(unexamined) => fleet.unexamined.push(unexamined),
+            }
+        }
+        fleet
+    }
+
+    /// `None` unless this node owns connections. The ledger of another node may be empty.
+    async fn examine_ledger(&self) -> Option<v1::LedgerExamination> {
+        let reader = self.consensus.upgrade()?.ledger().clone();
+        if !reader.ring().borrow().has(self.node) {
+            return None;
+        }
+        let examining = async {
+            let turn = Arc::clone(&self.ledger_turn).acquire_owned().await.ok()?;
+            let policies = Arc::clone(&reader.policies().borrow());
+            let (copy, tracked) = (reader.copy(), reader.tracked());
+            let reading = tokio::task::spawn_blocking(move || {
+                let examination = ledger::examine(&copy, &policies, tracked);
+                drop(turn);
+                examination
+            });
+            reading.await.ok()
+        };
+        clock::timeout(LEDGER_TIMEOUT, examining).await.ok().flatten()
+    }
+
+    /// An owner that answers, unless this node is one itself.
+    fn owner_to_ask(&self) -> Option<NodeId> {
+        let (peers, consensus) = (self.peers.as_ref()?, self.consensus.upgrade()?);
+        let ring = Arc::clone(&consensus.ledger().ring().borrow());
+        if ring.has(self.node) {
+            return None;
+        }
+        // During an upgrade, the others cannot answer.
+        let is_upgraded = |node: &NodeId| {
+            peers.link_to(*node).is_some_and(|link| link.history.other_release().is_none())
+        };
+        let present = ring.members().keys().copied().filter(|node| peers.is_present(*node));
+        present.max_by_key(is_upgraded)
+    }
+}
+
+/// The nodes that this one pings, and that have answered lately.
+fn answering(peers: &Peers) -> BTreeSet<NodeId> {
+    let reports = peers.report().into_iter();
+    let recent = reports.filter(|peer| peer.silent_for.is_some_and(|span| span < CALLED_WITHIN));
+    recent.filter_map(|peer| peer.node).collect()
+}
+
+async fn examine_peer(peers: &Peers, node: NodeId) -> Result<v1::Examination, v1::Unexamined> {
+    let unexamined = |reason: String| v1::Unexamined {
+        node: node.get(),
+        description: peers.shared.names.describe(node),
+        // A release that does not know the kind of a call reads it as missing.
+        is_former_release: reason.starts_with("kind:"),
+    };
+    let before = millis(clock::wall_now());
+    let answer = ask(peers, node, v1::ExamineRequest::default(), NODE_TIMEOUT).await;
+    let after = millis(clock::wall_now());
+    let own = answer.and_then(|it| it.nodes.into_iter().next().ok_or_else(String::new));
+    let mut examination = own.map_err(unexamined)?;
+    // The peer has read its clock at some moment of the call, so a slow call shows no difference.
+    let shown = examination.wall_millis;
+    let nearest = shown.clamp(before.min(after), before.max(after));
+    examination.clock_ahead_millis = shown.wrapping_sub(nearest).cast_signed();
+    Ok(examination)
+}
+
+async fn ask(
+    peers: &Peers,
+    node: NodeId,
+    request: v1::ExamineRequest,
+    within: Duration,
+) -> Result<v1::ExamineResponse, String> {
+    let answer = peers.call(node, CallKind::Examine, request.encode_to_vec(), within).await;
+    let body = answer.map_err(|unreachable| unreachable.reason)?;
+    v1::ExamineResponse::decode(&*body).map_err(|error| error.to_string())
+}
+
+/// Adds what only `owner` has found.
+fn merge(fleet: &mut v1::ExamineResponse, owner: NodeId, further: v1::ExamineResponse) {
+    let of_owner = fleet.nodes.iter().find(|it| it.node == owner.get());
+    let owner_ahead = of_owner.map_or(0, |it| it.clock_ahead_millis);
+    let mut known: BTreeSet<u64> = fleet.nodes.iter().map(|it| it.node).collect();
+    for mut examination in further.nodes {
+        if known.insert(examination.node) {
+            let ahead = examination.clock_ahead_millis.saturating_add(owner_ahead);
+            examination.clock_ahead_millis = ahead;
+            fleet.nodes.push(examination);
+        }
+    }
+    fleet.unexamined.extend(further.unexamined);
+    fleet.unexamined.retain(|it| known.insert(it.node));
+    fleet.ledger = further.ledger;
+}
+
+fn millis(span: Duration) -> u64 {
+    u64::try_from(span.as_millis()).unwrap_or(u64::MAX)
+}
