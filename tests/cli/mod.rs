@@ -6,6 +6,7 @@ mod checkpoint;
 mod client;
 mod cluster_settings;
 mod declared;
+mod doctor;
 mod doubts;
 mod export;
 mod force_new_cluster;

@@ -7,6 +7,7 @@
 
 mod certificates;
 mod deadline;
+mod diagnosis;
 mod distance;
 mod events;
 mod grpc;
@@ -34,6 +35,7 @@ mod waiters;
 
 pub(crate) use certificates::Authority;
 pub(crate) use deadline::{TIME_LIMIT, soon};
+pub(crate) use diagnosis::Diagnosis;
 pub(crate) use distance::start_proxy;
 pub(crate) use events::subscribe;
 pub(crate) use grpc::{acquire, connect, key};

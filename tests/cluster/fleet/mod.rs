@@ -1,6 +1,7 @@
 //! Pods without volumes that die in pairs, are replaced all together, and roll.
 
 mod days;
+mod doctor;
 pub(crate) mod faults;
 mod healing;
 mod operator;
