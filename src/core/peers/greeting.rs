@@ -77,7 +77,7 @@ impl Peers {
             status: Some(node_status::to_node_status(&self.status())),
             addresses,
             formats: Some(compatibility::own_formats()),
-            healing: Some(healing::to_healing(self.healing_status())),
+            healing: Some(healing::to_healing(self.healing_status(), self.takes_lease())),
             wall_clock: Some(node_status::to_wall_clock(crate::clock::wall_reading())),
             name: self.shared.names.of(self.node()),
             exits: self.exit_notices(),

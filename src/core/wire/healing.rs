@@ -7,7 +7,7 @@ use super::v1;
 use crate::engine::grant::ClusterId;
 use crate::engine::healing::{HealingStatus, LogPosition, MandateState};
 
-pub(crate) fn to_healing(status: HealingStatus) -> v1::Healing {
+pub(crate) fn to_healing(status: HealingStatus, takes_lease: bool) -> v1::Healing {
     let HealingStatus { heals, gathers, is_lost, log, replaces, .. } = status;
     let millis = |span: Duration| u64::try_from(span.as_millis()).unwrap_or(u64::MAX);
     let mandate = match status.mandate {
@@ -29,6 +29,7 @@ pub(crate) fn to_healing(status: HealingStatus) -> v1::Healing {
         knows_all: status.knows_all,
         keeps_log: status.keeps_log,
         is_in_memory: status.is_in_memory,
+        takes_lease,
     }
 }
 
@@ -87,14 +88,17 @@ mod tests {
                 keeps_log: true,
                 is_in_memory: true,
             };
-            assert_eq!(parse_healing(Some(to_healing(status)), &NodeStatus::default()), status);
+            assert_eq!(
+                parse_healing(Some(to_healing(status, true)), &NodeStatus::default()),
+                status
+            );
         }
     }
 
     #[test]
     fn a_serving_node_that_does_not_heal_hands_its_mandate_on() {
         let serving = NodeStatus { serves: true, ..NodeStatus::default() };
-        for message in [None, Some(to_healing(HealingStatus::default()))] {
+        for message in [None, Some(to_healing(HealingStatus::default(), false))] {
             let parsed = parse_healing(message, &serving);
             assert_eq!((parsed.heals, parsed.mandate), (false, MandateState::Held));
         }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use crate::discovery::Listing;
@@ -59,7 +60,11 @@ impl Peers {
         records: Option<Records<String>>,
         error: Option<String>,
     ) {
-        let (state, records) = (&self.shared.healing, records.map(Arc::new));
+        let state = &self.shared.healing;
+        // During a move from DNS, a former cluster may go on by records of any age.
+        let has_met_dns = state.has_met_dns.get().is_some_and(|it| it.load(Ordering::Acquire));
+        let ttl = if has_met_dns { MAX_TTL } else { Duration::ZERO };
+        let records = records.map(|records| Arc::new(Records { ttl, ..records }));
         *state.lookup_error.lock() = error;
         let former = std::mem::replace(&mut *state.records.lock(), records.clone());
         let lease = |records: Option<Arc<Records<String>>>| Some(records?.roster.as_ref()?.lease);
@@ -67,6 +72,16 @@ impl Peers {
             // A mandate may begin or end with it.
             self.shared.changed.send_replace(());
         }
+    }
+
+    /// Whether this node's records come from Kubernetes.
+    pub(in crate::peers) fn takes_lease(&self) -> bool {
+        self.shared.healing.has_met_dns.get().is_some()
+    }
+
+    /// Records that a node has answered whose records come from DNS.
+    pub(in crate::peers) fn record_node_with_dns(&self) {
+        self.shared.healing.has_met_dns.get().inspect(|it| it.store(true, Ordering::Release));
     }
 
     /// The addresses of the last records.

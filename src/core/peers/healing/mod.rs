@@ -14,7 +14,8 @@ mod outage;
 mod waits;
 
 use std::num::NonZeroUsize;
-use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use parking_lot::Mutex;
@@ -68,6 +69,8 @@ pub(crate) struct Lineage {
     /// The ledger of the former run, until this one has the log of the successor.
     pub estate: Arc<Mutex<Option<Estate>>>,
     pub interregnum: Interregnum,
+    /// Whether a node has answered whose records come from DNS.
+    pub has_met_dns: Arc<AtomicBool>,
 }
 
 /// What a node remembers of its former cluster.
@@ -103,6 +106,8 @@ pub(super) struct HealingState {
     /// Without the state of the mandate, which depends on the time.
     status: Mutex<HealingStatus>,
     records: Mutex<Option<Arc<Records<String>>>>,
+    /// [`Lineage::has_met_dns`]. It is set only if the records come from Kubernetes.
+    has_met_dns: OnceLock<Arc<AtomicBool>>,
     /// Why the last lookup has failed, if it has.
     lookup_error: Mutex<Option<String>>,
     /// Why nothing is granted, and what to do about it.
@@ -131,6 +136,7 @@ impl HealingState {
             serves_since,
             probation,
             stop_warning: Mutex::default(),
+            has_met_dns: OnceLock::new(),
         }
     }
 }
@@ -190,6 +196,9 @@ pub(crate) fn heal(
     *peers.shared.healing.status.lock() = succession.status(status);
     if heals {
         consensus.mandate().require();
+    }
+    if config.kubernetes.is_some() {
+        peers.shared.healing.has_met_dns.get_or_init(|| Arc::clone(&lineage.has_met_dns));
     }
     *peers.shared.healing.mandate.lock() = Mandate::new(predecessor);
     Healer {

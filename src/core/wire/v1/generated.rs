@@ -2032,6 +2032,26 @@ pub struct GetStatusResponse {
     /// Name of this node, by default that of its host or pod. Not set by former releases.
     #[prost(string, optional, tag = "21")]
     pub name: ::core::option::Option<::prost::alloc::string::String>,
+    /// The nodes that this one has seen leave the ring, and that have not returned: those of the last
+    /// hour, and those that are still replicas. At most 5, the latest first.
+    #[prost(message, repeated, tag = "22")]
+    pub exits: ::prost::alloc::vec::Vec<NodeExit>,
+}
+/// A node that no longer owns connections.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct NodeExit {
+    /// Id of the node.
+    #[prost(string, tag = "1")]
+    pub node: ::prost::alloc::string::String,
+    /// Its name. Not set if it has never answered, or its release has no names.
+    #[prost(string, optional, tag = "2")]
+    pub name: ::core::option::Option<::prost::alloc::string::String>,
+    /// Time since it left the ring.
+    #[prost(message, optional, tag = "3")]
+    pub ago: ::core::option::Option<::prost_types::Duration>,
+    /// Why it left.
+    #[prost(enumeration = "ExitCause", tag = "4")]
+    pub cause: i32,
 }
 /// Another node, as last seen by the node that answers.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -2300,6 +2320,10 @@ pub struct Waiter {
     /// Why it waits.
     #[prost(message, optional, tag = "7")]
     pub cause: ::core::option::Option<Cause>,
+    /// Probable time until its grant, if no more urgent request arrives. Not set if that is not known,
+    /// as during a pause without an end, and after the first 100 requests of a page.
+    #[prost(message, optional, tag = "8")]
+    pub estimated_wait: ::core::option::Option<::prost_types::Duration>,
 }
 /// The state of one connection, as reported by its owner.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -2341,6 +2365,9 @@ pub struct ConnectionReport {
     /// The scopes that block the most requests, at most 20, in descending order. Empty in lists.
     #[prost(message, repeated, tag = "12")]
     pub blocking_scopes: ::prost::alloc::vec::Vec<ScopeReport>,
+    /// Name of the node that owns the connection. Not set if it is not known.
+    #[prost(string, optional, tag = "13")]
+    pub owner_name: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// The state of one scope, as reported by the owner of its connection.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -2406,6 +2433,44 @@ pub struct GetConnectionResponse {
     /// limits that callers declare apply.
     #[prost(message, optional, tag = "2")]
     pub policy: ::core::option::Option<LimitPolicy>,
+    /// The calls that hold its places. Not set while a former release takes part, or if the owner has
+    /// not answered in time.
+    #[prost(message, optional, tag = "3")]
+    pub holders: ::core::option::Option<HolderList>,
+}
+/// The calls that hold places of limits on concurrent calls.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct HolderList {
+    /// At most 100 of the connection or scope, then at most 10 of each scope that blocks requests.
+    /// Each of these groups begins with the oldest call.
+    #[prost(message, repeated, tag = "1")]
+    pub holders: ::prost::alloc::vec::Vec<Holder>,
+}
+/// A call that holds a place. Only the owner that has granted it knows its request and its node, so
+/// these are not set for calls from before a change of the owner.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Holder {
+    /// Name of the scope that the place belongs to. Not set for a place of the connection.
+    #[prost(string, optional, tag = "1")]
+    pub scope: ::core::option::Option<::prost::alloc::string::String>,
+    /// Time since its grant.
+    #[prost(message, optional, tag = "2")]
+    pub held_for: ::core::option::Option<::prost_types::Duration>,
+    /// Time until the place is free, unless its lease is renewed.
+    #[prost(message, optional, tag = "3")]
+    pub lease_left: ::core::option::Option<::prost_types::Duration>,
+    /// Id of the request as a UUID. Other text appears as its hash.
+    #[prost(string, optional, tag = "4")]
+    pub request_id: ::core::option::Option<::prost::alloc::string::String>,
+    /// Label of the request, if it has one.
+    #[prost(string, optional, tag = "5")]
+    pub label: ::core::option::Option<::prost::alloc::string::String>,
+    /// Id of the node that received the request from its caller.
+    #[prost(string, optional, tag = "6")]
+    pub node: ::core::option::Option<::prost::alloc::string::String>,
+    /// Name of that node.
+    #[prost(string, optional, tag = "7")]
+    pub node_name: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// A platform to which the gateway forwards requests, and how they are limited.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -2818,6 +2883,39 @@ pub struct ImportStateResponse {
     /// Sentences for people, such as that the cluster now has more connections than `max_keys`.
     #[prost(string, repeated, tag = "2")]
     pub warnings: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+/// Why a node has left the ring.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum ExitCause {
+    /// The cause is not known, for example because a node of a former release took part.
+    Unspecified = 0,
+    /// It handed its connections over, as at a shutdown.
+    Drained = 1,
+    /// It stopped answering the leader: it has ended, hangs or is cut off.
+    Died = 2,
+}
+impl ExitCause {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "EXIT_CAUSE_UNSPECIFIED",
+            Self::Drained => "EXIT_CAUSE_DRAINED",
+            Self::Died => "EXIT_CAUSE_DIED",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "EXIT_CAUSE_UNSPECIFIED" => Some(Self::Unspecified),
+            "EXIT_CAUSE_DRAINED" => Some(Self::Drained),
+            "EXIT_CAUSE_DIED" => Some(Self::Died),
+            _ => None,
+        }
+    }
 }
 /// The role of a node in its cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
@@ -3239,8 +3337,9 @@ pub mod admin_service_client {
             self.inner.unary(req, path, codec).await
         }
         /// Returns the busiest connections of the cluster: those with the most waiting requests first,
-        /// then those with the highest utilization of a limit. Nodes scan their connections in batches, so
-        /// a connection can be missed while others appear and disappear.
+        /// then paused ones, even if they are idle, then those with the highest utilization of a limit.
+        /// Nodes scan their connections in batches, so a connection can be missed while others appear and
+        /// disappear.
         pub async fn list_connections(
             &mut self,
             request: impl tonic::IntoRequest<super::ListConnectionsRequest>,
@@ -3265,8 +3364,8 @@ pub mod admin_service_client {
                 .insert(GrpcMethod::new("turnstile.v1.AdminService", "ListConnections"));
             self.inner.unary(req, path, codec).await
         }
-        /// Returns the queue, limits and pause of one connection. A connection that is not in use has an
-        /// empty report.
+        /// Returns the queue, limits, pause and holders of one connection. A connection that is not in use
+        /// has an empty report.
         pub async fn get_connection(
             &mut self,
             request: impl tonic::IntoRequest<super::GetConnectionRequest>,
@@ -3561,8 +3660,9 @@ pub mod admin_service_server {
             tonic::Status,
         >;
         /// Returns the busiest connections of the cluster: those with the most waiting requests first,
-        /// then those with the highest utilization of a limit. Nodes scan their connections in batches, so
-        /// a connection can be missed while others appear and disappear.
+        /// then paused ones, even if they are idle, then those with the highest utilization of a limit.
+        /// Nodes scan their connections in batches, so a connection can be missed while others appear and
+        /// disappear.
         async fn list_connections(
             &self,
             request: tonic::Request<super::ListConnectionsRequest>,
@@ -3570,8 +3670,8 @@ pub mod admin_service_server {
             tonic::Response<super::ListConnectionsResponse>,
             tonic::Status,
         >;
-        /// Returns the queue, limits and pause of one connection. A connection that is not in use has an
-        /// empty report.
+        /// Returns the queue, limits, pause and holders of one connection. A connection that is not in use
+        /// has an empty report.
         async fn get_connection(
             &self,
             request: tonic::Request<super::GetConnectionRequest>,
@@ -6123,6 +6223,52 @@ pub struct GetOutageResponse {
     #[prost(string, optional, tag = "1")]
     pub outage: ::core::option::Option<::prost::alloc::string::String>,
 }
+/// Request of RecoveryService.Diagnose.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DiagnoseRequest {}
+/// Response of RecoveryService.Diagnose.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct DiagnoseResponse {
+    /// Number of nodes that have reported their own view, including the one that answers.
+    #[prost(uint32, tag = "1")]
+    pub examined_nodes: u32,
+    /// The results of all checks.
+    #[prost(message, repeated, tag = "2")]
+    pub checks: ::prost::alloc::vec::Vec<DiagnosisCheck>,
+}
+/// The result of one check.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct DiagnosisCheck {
+    /// `cluster`, `peers`, `records`, `versions`, `clocks`, `certificates`, `pauses`, `limits` or
+    /// `deploy`. Later releases may add others.
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    /// False if the facts for this check are missing or incomplete.
+    #[prost(bool, tag = "2")]
+    pub is_checked: bool,
+    /// Without findings: what is in order, or which facts are missing. For people.
+    #[prost(string, tag = "3")]
+    pub summary: ::prost::alloc::string::String,
+    /// What the check has found.
+    #[prost(message, repeated, tag = "4")]
+    pub findings: ::prost::alloc::vec::Vec<Finding>,
+}
+/// Something that an operator should know.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Finding {
+    /// Its name for programs, such as `nodeDown`.
+    #[prost(string, tag = "1")]
+    pub kind: ::prost::alloc::string::String,
+    /// True if an operator should act. Otherwise it passes by itself, or may be intended.
+    #[prost(bool, tag = "2")]
+    pub is_problem: bool,
+    /// What was found, for people.
+    #[prost(string, tag = "3")]
+    pub text: ::prost::alloc::string::String,
+    /// What to do about it, for people.
+    #[prost(string, tag = "4")]
+    pub remedy: ::prost::alloc::string::String,
+}
 /// Request of RecoveryService.ForceNewCluster.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ForceNewClusterRequest {
@@ -6267,6 +6413,32 @@ pub mod recovery_service_client {
                 .insert(GrpcMethod::new("turnstile.v1.RecoveryService", "GetOutage"));
             self.inner.unary(req, path, codec).await
         }
+        /// Checks the whole fleet through this node, as `turnstile doctor` does. It needs no majority, and
+        /// takes at most 5 s.
+        pub async fn diagnose(
+            &mut self,
+            request: impl tonic::IntoRequest<super::DiagnoseRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::DiagnoseResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = crate::wire::protobuf::ProtobufCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/turnstile.v1.RecoveryService/Diagnose",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("turnstile.v1.RecoveryService", "Diagnose"));
+            self.inner.unary(req, path, codec).await
+        }
         /// Makes a new cluster of this node alone, with everything in its log. The missing nodes must be
         /// gone for good. Fails with FAILED_PRECONDITION if the node's cluster works, or it has no log.
         pub async fn force_new_cluster(
@@ -6318,6 +6490,15 @@ pub mod recovery_service_server {
             request: tonic::Request<super::GetOutageRequest>,
         ) -> std::result::Result<
             tonic::Response<super::GetOutageResponse>,
+            tonic::Status,
+        >;
+        /// Checks the whole fleet through this node, as `turnstile doctor` does. It needs no majority, and
+        /// takes at most 5 s.
+        async fn diagnose(
+            &self,
+            request: tonic::Request<super::DiagnoseRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::DiagnoseResponse>,
             tonic::Status,
         >;
         /// Makes a new cluster of this node alone, with everything in its log. The missing nodes must be
@@ -6453,6 +6634,51 @@ pub mod recovery_service_server {
                     };
                     Box::pin(fut)
                 }
+                "/turnstile.v1.RecoveryService/Diagnose" => {
+                    #[allow(non_camel_case_types)]
+                    struct DiagnoseSvc<T: RecoveryService>(pub Arc<T>);
+                    impl<
+                        T: RecoveryService,
+                    > tonic::server::UnaryService<super::DiagnoseRequest>
+                    for DiagnoseSvc<T> {
+                        type Response = super::DiagnoseResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::DiagnoseRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as RecoveryService>::diagnose(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = DiagnoseSvc(inner);
+                        let codec = crate::wire::protobuf::ProtobufCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
                 "/turnstile.v1.RecoveryService/ForceNewCluster" => {
                     #[allow(non_camel_case_types)]
                     struct ForceNewClusterSvc<T: RecoveryService>(pub Arc<T>);
@@ -6565,7 +6791,7 @@ pub struct Sender {
     pub oldest_protocol: ::core::option::Option<u32>,
 }
 /// Request of PeerService.Greet.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct GreetRequest {
     /// Sender of the request.
     #[prost(message, optional, tag = "1")]
@@ -6577,9 +6803,25 @@ pub struct GreetRequest {
     /// receiver uses the source address of the call.
     #[prost(string, tag = "3")]
     pub listens_at: ::prost::alloc::string::String,
+    /// Why nodes have left the ring lately, at most 8.
+    #[prost(message, repeated, tag = "4")]
+    pub exits: ::prost::alloc::vec::Vec<ExitNotice>,
+}
+/// Why a node has left the ring. The log does not record that, so the nodes pass it on for a while.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ExitNotice {
+    /// Node id.
+    #[prost(fixed64, tag = "1")]
+    pub node: u64,
+    /// Epoch of a ring that still had the node.
+    #[prost(fixed64, tag = "2")]
+    pub member_at: u64,
+    /// True if the node has left by itself. Otherwise the leader has marked it down as silent.
+    #[prost(bool, tag = "3")]
+    pub is_drained: bool,
 }
 /// Response of PeerService.Greet.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct GreetResponse {
     /// Sender of the response.
     #[prost(message, optional, tag = "1")]
@@ -6605,6 +6847,9 @@ pub struct GreetResponse {
     /// 253 characters. Not set by former releases.
     #[prost(string, optional, tag = "7")]
     pub name: ::core::option::Option<::prost::alloc::string::String>,
+    /// Why nodes have left the ring lately, at most 8.
+    #[prost(message, repeated, tag = "8")]
+    pub exits: ::prost::alloc::vec::Vec<ExitNotice>,
 }
 /// What a node knows of the time of day, in nanoseconds since the Unix epoch.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -6658,6 +6903,9 @@ pub struct Healing {
     /// True if the node's log ends with its process.
     #[prost(bool, tag = "13")]
     pub is_in_memory: bool,
+    /// Whether its records come from Kubernetes, and so have no time to live.
+    #[prost(bool, tag = "14")]
+    pub takes_lease: bool,
 }
 /// The position of a log entry.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -6784,6 +7032,290 @@ pub struct CatchUpResponse {
     /// Index of the newest entry of the node's log.
     #[prost(uint64, tag = "1")]
     pub last_log_index: u64,
+}
+/// Asks a node for the facts that `turnstile doctor` judges.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ExamineRequest {
+    /// True if the node also examines its ledger, and the nodes that it pings.
+    #[prost(bool, tag = "1")]
+    pub includes_fleet: bool,
+}
+/// The answer to an ExamineRequest.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ExamineResponse {
+    /// The examined nodes. The first is the one that answers.
+    #[prost(message, repeated, tag = "1")]
+    pub nodes: ::prost::alloc::vec::Vec<Examination>,
+    /// The nodes that answer pings, but could not be examined.
+    #[prost(message, repeated, tag = "2")]
+    pub unexamined: ::prost::alloc::vec::Vec<Unexamined>,
+    /// Not set unless the node owns connections.
+    #[prost(message, optional, tag = "3")]
+    pub ledger: ::core::option::Option<LedgerExamination>,
+}
+/// A node that has not answered an ExamineRequest.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Unexamined {
+    /// Id of the node.
+    #[prost(fixed64, tag = "1")]
+    pub node: u64,
+    /// Its id and its name, for people.
+    #[prost(string, tag = "2")]
+    pub description: ::prost::alloc::string::String,
+    /// True if its release does not know the request.
+    #[prost(bool, tag = "3")]
+    pub is_former_release: bool,
+}
+/// What a node reports about itself.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct Examination {
+    /// Id of the node.
+    #[prost(fixed64, tag = "1")]
+    pub node: u64,
+    /// Its id and its name, for people.
+    #[prost(string, tag = "2")]
+    pub description: ::prost::alloc::string::String,
+    /// Its release.
+    #[prost(string, tag = "3")]
+    pub release: ::prost::alloc::string::String,
+    /// Time since its run began.
+    #[prost(uint64, tag = "4")]
+    pub uptime_millis: u64,
+    /// Its wall clock, since 1970.
+    #[prost(uint64, tag = "5")]
+    pub wall_millis: u64,
+    /// By how much that clock is at least ahead of the one of the node that has collected this.
+    #[prost(sint64, tag = "6")]
+    pub clock_ahead_millis: i64,
+    /// True if it has the log.
+    #[prost(bool, tag = "7")]
+    pub is_replica: bool,
+    /// True if it considers itself the leader.
+    #[prost(bool, tag = "8")]
+    pub is_leader: bool,
+    /// True if its log ends with its process.
+    #[prost(bool, tag = "9")]
+    pub is_in_memory: bool,
+    /// True if its release knows a newer level than the cluster has.
+    #[prost(bool, tag = "10")]
+    pub is_level_behind: bool,
+    /// Its `cold_start_hold`.
+    #[prost(uint64, tag = "11")]
+    pub cold_start_hold_millis: u64,
+    /// The longest time for which the wait of a new cluster may still last.
+    #[prost(uint64, tag = "12")]
+    pub wait_left_millis: u64,
+    /// Not set if it has no checkpoint.
+    #[prost(message, optional, tag = "13")]
+    pub checkpoint: ::core::option::Option<CheckpointHealth>,
+    /// The certificates on which its ports depend.
+    #[prost(message, repeated, tag = "14")]
+    pub certificates: ::prost::alloc::vec::Vec<CertificateDates>,
+    /// Not set if it has no peers.
+    #[prost(message, optional, tag = "15")]
+    pub network: ::core::option::Option<NetworkExamination>,
+}
+/// The result of a node's last attempt to save the checkpoint.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CheckpointHealth {
+    /// The setting `checkpoint`.
+    #[prost(string, tag = "1")]
+    pub place: ::prost::alloc::string::String,
+    /// Why it was not saved whole, for people. Not set if it was.
+    #[prost(string, optional, tag = "2")]
+    pub warning: ::core::option::Option<::prost::alloc::string::String>,
+    /// True if nothing was saved.
+    #[prost(bool, tag = "3")]
+    pub is_failing: bool,
+    /// True if charges were left out that outlast the wait of a new cluster.
+    #[prost(bool, tag = "4")]
+    pub loses_charges: bool,
+}
+/// The time for which a certificate is valid.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CertificateDates {
+    /// Path of its file.
+    #[prost(string, tag = "1")]
+    pub file: ::prost::alloc::string::String,
+    /// Its first second, since 1970.
+    #[prost(uint64, tag = "2")]
+    pub not_before_seconds: u64,
+    /// Its last second, since 1970.
+    #[prost(uint64, tag = "3")]
+    pub not_after_seconds: u64,
+}
+/// A node's own view of its peers.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct NetworkExamination {
+    /// Number of voters.
+    #[prost(uint32, tag = "1")]
+    pub voters: u32,
+    /// The replicas that do not answer.
+    #[prost(message, repeated, tag = "2")]
+    pub silent_replicas: ::prost::alloc::vec::Vec<SilentReplica>,
+    /// Ids of the nodes that have answered every ping for some seconds.
+    #[prost(fixed64, repeated, tag = "3")]
+    pub reached: ::prost::alloc::vec::Vec<u64>,
+    /// The addresses whose last ping has failed, at most 32.
+    #[prost(message, repeated, tag = "4")]
+    pub failing: ::prost::alloc::vec::Vec<FailingAddress>,
+    /// The peers with another release than this node.
+    #[prost(message, repeated, tag = "5")]
+    pub other_releases: ::prost::alloc::vec::Vec<OtherRelease>,
+    /// The state of its lookups.
+    #[prost(message, optional, tag = "6")]
+    pub records: ::core::option::Option<RecordsExamination>,
+    /// Why nothing is granted, and the remedy.
+    #[prost(string, optional, tag = "7")]
+    pub outage: ::core::option::Option<::prost::alloc::string::String>,
+    /// What a new cluster waits for before its windows begin to pass.
+    #[prost(string, optional, tag = "8")]
+    pub probation: ::core::option::Option<::prost::alloc::string::String>,
+    /// Set by a leader that is about to stop for safety.
+    #[prost(message, optional, tag = "9")]
+    pub stop_warning: ::core::option::Option<StopWarning>,
+    /// A peer that grants in another cluster while this node's cluster grants, for people.
+    #[prost(string, optional, tag = "10")]
+    pub rival: ::core::option::Option<::prost::alloc::string::String>,
+}
+/// A replica that does not answer.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SilentReplica {
+    /// Id of the node.
+    #[prost(fixed64, tag = "1")]
+    pub node: u64,
+    /// Its id and its name, for people.
+    #[prost(string, tag = "2")]
+    pub description: ::prost::alloc::string::String,
+    /// Time since its last answer. Not set if there was none.
+    #[prost(uint64, optional, tag = "3")]
+    pub silent_millis: ::core::option::Option<u64>,
+    /// True if it has reported that it ends.
+    #[prost(bool, tag = "4")]
+    pub has_announced_leaving: bool,
+    /// True if it is still in the ring.
+    #[prost(bool, tag = "5")]
+    pub owns_connections: bool,
+}
+/// An address whose last ping has failed.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct FailingAddress {
+    /// The address.
+    #[prost(string, tag = "1")]
+    pub address: ::prost::alloc::string::String,
+    /// Why the ping has failed.
+    #[prost(string, tag = "2")]
+    pub error: ::prost::alloc::string::String,
+    /// For how long all pings have failed.
+    #[prost(uint64, tag = "3")]
+    pub failing_millis: u64,
+    /// The node that claims the address, or has answered there last. Not set if it answers elsewhere.
+    #[prost(fixed64, optional, tag = "4")]
+    pub node: ::core::option::Option<u64>,
+    /// The id and the name of that node, for people.
+    #[prost(string, tag = "5")]
+    pub description: ::prost::alloc::string::String,
+    /// True if pings from that node have arrived for some seconds.
+    #[prost(bool, tag = "6")]
+    pub is_calling: bool,
+    /// True if the records or the setting `peers` list the address.
+    #[prost(bool, tag = "7")]
+    pub is_listed: bool,
+    /// True if the node there has no format in common with this one.
+    #[prost(bool, tag = "8")]
+    pub is_incompatible: bool,
+    /// True if the process there uses the id of a node elsewhere.
+    #[prost(bool, tag = "9")]
+    pub is_duplicate: bool,
+}
+/// A peer with another release.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct OtherRelease {
+    /// Its id and its name, for people.
+    #[prost(string, tag = "1")]
+    pub description: ::prost::alloc::string::String,
+    /// Its release.
+    #[prost(string, tag = "2")]
+    pub release: ::prost::alloc::string::String,
+}
+/// The state of a node's lookups of its peers.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RecordsExamination {
+    /// True if the node heals.
+    #[prost(bool, tag = "1")]
+    pub heals: bool,
+    /// Its `heal_delay`.
+    #[prost(uint64, tag = "2")]
+    pub heal_delay_millis: u64,
+    /// The time to live of the records.
+    #[prost(uint64, tag = "3")]
+    pub ttl_millis: u64,
+    /// Why the last lookup has failed, if it has.
+    #[prost(string, optional, tag = "4")]
+    pub lookup_error: ::core::option::Option<::prost::alloc::string::String>,
+    /// For how long all lookups have failed.
+    #[prost(uint64, tag = "5")]
+    pub lookup_failing_millis: u64,
+    /// For how long the records have lacked this node. Not set if they list it, or it does not heal.
+    #[prost(uint64, optional, tag = "6")]
+    pub unlisted_millis: ::core::option::Option<u64>,
+}
+/// The end of a mandate that is not renewed.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct StopWarning {
+    /// Time until the cluster stops granting.
+    #[prost(uint64, tag = "1")]
+    pub left_millis: u64,
+    /// Some of the listed addresses that do not answer, for people.
+    #[prost(string, tag = "2")]
+    pub addresses: ::prost::alloc::string::String,
+}
+/// What a ledger has that an operator may not expect.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct LedgerExamination {
+    /// Number of connections and scopes.
+    #[prost(uint64, tag = "1")]
+    pub tracked: u64,
+    /// False if a part was not read in time.
+    #[prost(bool, tag = "2")]
+    pub is_complete: bool,
+    /// Number of policies.
+    #[prost(uint64, tag = "3")]
+    pub policies: u64,
+    /// The pauses that last until they are resumed.
+    #[prost(message, optional, tag = "4")]
+    pub open_pauses: ::core::option::Option<Examples>,
+    /// The pauses of a settings file.
+    #[prost(message, optional, tag = "5")]
+    pub declared_pauses: ::core::option::Option<Examples>,
+    /// The other pauses.
+    #[prost(message, optional, tag = "6")]
+    pub timed_pauses: ::core::option::Option<Examples>,
+    /// Sentences about the policies that match nothing because of their spelling.
+    #[prost(message, optional, tag = "7")]
+    pub mistaken_policies: ::core::option::Option<Examples>,
+    /// The patterns of the other policies that match nothing.
+    #[prost(message, optional, tag = "8")]
+    pub unmatched_policies: ::core::option::Option<Examples>,
+    /// The platforms of the first connections.
+    #[prost(message, optional, tag = "9")]
+    pub platforms: ::core::option::Option<Examples>,
+    /// The longest window of a limit.
+    #[prost(uint64, tag = "10")]
+    pub longest_window_millis: u64,
+    /// That limit and its connection, for people.
+    #[prost(string, tag = "11")]
+    pub longest_limit: ::prost::alloc::string::String,
+}
+/// The beginning of a list that is not empty.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Examples {
+    /// Length of the whole list.
+    #[prost(uint64, tag = "1")]
+    pub count: u64,
+    /// Its first few items, for people.
+    #[prost(string, repeated, tag = "2")]
+    pub first: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
 /// Request of PeerService.Call.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -7514,6 +8046,8 @@ pub enum CallKind {
     Greet = 6,
     /// A CatchUpRequest, answered with a CatchUpResponse.
     CatchUp = 7,
+    /// An ExamineRequest, answered with an ExamineResponse.
+    Examine = 8,
 }
 impl CallKind {
     /// String value of the enum field names used in the ProtoBuf definition.
@@ -7530,6 +8064,7 @@ impl CallKind {
             Self::AdminQuery => "CALL_KIND_ADMIN_QUERY",
             Self::Greet => "CALL_KIND_GREET",
             Self::CatchUp => "CALL_KIND_CATCH_UP",
+            Self::Examine => "CALL_KIND_EXAMINE",
         }
     }
     /// Creates an enum from field names used in the ProtoBuf definition.
@@ -7543,6 +8078,7 @@ impl CallKind {
             "CALL_KIND_ADMIN_QUERY" => Some(Self::AdminQuery),
             "CALL_KIND_GREET" => Some(Self::Greet),
             "CALL_KIND_CATCH_UP" => Some(Self::CatchUp),
+            "CALL_KIND_EXAMINE" => Some(Self::Examine),
             _ => None,
         }
     }
