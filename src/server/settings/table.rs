@@ -194,7 +194,7 @@ settings! {
             default: || span(DEFAULT_DELAY),
             example: r#""2m""#,
         }
-        /// Each connection is held back for its longest window, but no longer than this. Set it to
+        /// Each connection waits for its longest window, but no longer than this. Set it to
         /// `"0s"` if no cluster came before this one.
         COLD_START_HOLD: Duration = SPAN {
             name: "cold_start_hold",

@@ -452,7 +452,7 @@ pub struct Cause {
     /// Set for the kinds LIMIT, RESERVE and PACE.
     #[prost(message, optional, tag = "4")]
     pub limit: ::core::option::Option<RateLimit>,
-    /// Time until a pause, a cold-start hold or a failover ends, if that is known.
+    /// Time until a pause, the wait of a new cluster or a failover ends, if that is known.
     #[prost(message, optional, tag = "5")]
     pub left: ::core::option::Option<::prost_types::Duration>,
 }
