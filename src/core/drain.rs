@@ -14,6 +14,7 @@ use tokio::sync::watch;
 use crate::clock;
 use crate::consensus::Consensus;
 use crate::consensus::committer::CommitError;
+use crate::consensus::exits::{ExitCause, ExitNotice};
 use crate::consensus::proposer::Proposer;
 use crate::consensus::submitter::Submitter;
 use crate::engine::grant::Incarnation;
@@ -175,6 +176,7 @@ impl Drain {
     /// Takes this run out of the ring. Returns `false` if consensus has stopped.
     async fn mark_down(&self, incarnation: Incarnation) -> bool {
         let _between_batches = self.proposer.between_batches().await;
+        let (node, member_at) = (incarnation.node, self.consensus.ledger().ring().borrow().epoch());
         // An attempt without an answer may still be committed, so no batch may follow it.
         while self.own_incarnation() == Some(incarnation) {
             match self.submitter.submit(&Command::MarkDown { incarnation }).await {
@@ -183,6 +185,7 @@ impl Drain {
                 Err(_) => clock::sleep(POLL_INTERVAL).await,
             }
         }
+        self.peers.exits().note([ExitNotice { node, member_at, cause: ExitCause::Drained }]);
         true
     }
 

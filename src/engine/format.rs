@@ -5,11 +5,11 @@
 //! [`Format::OLDEST`] on:
 //!
 //! ```text
-//! #[serde(with = "Since::<16>")]                       a new field
+//! #[serde(with = "Since::<17>")]                       a new field
 //! labels: Vec<Label>,
 //!
-//! #[serde(serialize_with = "Since::<16>::variant",     a new variant, at the end
-//!         deserialize_with = "Since::<16>::deserialize")]
+//! #[serde(serialize_with = "Since::<17>::variant",     a new variant, at the end
+//!         deserialize_with = "Since::<17>::deserialize")]
 //! Ticket(Ticket),
 //! ```
 //!
@@ -31,7 +31,7 @@ pub struct Format(u8);
 
 /// Each format with the first release that wrote it, oldest first. Two builds were released as
 /// 0.1.0.
-const RELEASES: [(Format, &str); 9] = [
+const RELEASES: [(Format, &str); 10] = [
     (Format(3), "0.1.0 (ed96f4a)"),
     (Format(8), "0.1.0 (758cafa)"),
     (Format(9), "0.2.0"),
@@ -41,6 +41,7 @@ const RELEASES: [(Format, &str); 9] = [
     (Format(13), "0.2.0"),
     (Format(14), "0.3.0"),
     (Format(15), "0.3.0"),
+    (Format(16), "0.3.0"),
 ];
 
 impl Format {

@@ -27,6 +27,17 @@ pub struct HoldId {
     pub grant: GrantNumber,
 }
 
+/// One place that is held, as far as a limiter knows it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct HeldPlace {
+    /// The stamp of its charge.
+    pub stamp: LedgerTime,
+    /// The number of its grant, if that is known.
+    pub grant: Option<GrantNumber>,
+    /// When its lease runs out.
+    pub until: LedgerTime,
+}
+
 /// The places that one charge has taken of a connection or a scope.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]

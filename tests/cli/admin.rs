@@ -6,7 +6,7 @@ use turnstile::api::v1;
 use turnstile::api::v1::admin_service_client::AdminServiceClient;
 
 use super::support::{RunningNode, run, unused_address};
-use crate::support::{connect, turnstile};
+use crate::support::{connect, memory_node, turnstile};
 
 /// The arguments of `command` for a connection of the platform `test`.
 fn for_connection<'a>(command: &[&'a str], connection: &'a str, more: &[&'a str]) -> Vec<&'a str> {
@@ -130,7 +130,7 @@ async fn limits_are_listed_beyond_the_first_page() {
 
 #[test]
 fn the_busiest_connections_are_shown_with_their_waiters() {
-    let node = RunningNode::in_memory();
+    let node = RunningNode::start(memory_node().arg("--name=first"));
     let empty = node.run(&["connections"]);
     assert_eq!(empty.code, Some(0));
     assert!(
@@ -171,9 +171,10 @@ fn the_busiest_connections_are_shown_with_their_waiters() {
         row.starts_with(&format!("test/b      {}  -       1 of 1 per 3600s  5: 1", node.id)),
         "{page}"
     );
+    assert!(row.ends_with(" first") && busiest["ownerName"] == "first", "{page}");
     let queue = node.run(&for_connection(&["connections", "show"], "b", &[])).stdout;
     let expected =
-        format!("test/b\n  owner    node {}\n  limits   stated by its callers\n", node.id);
+        format!("test/b\n  owner    node {} (first)\n  limits   stated by its callers\n", node.id);
     assert!(queue.starts_with(&expected) && queue.contains("1 of niceness 5\n"), "{queue}");
     waiting.signal("INT");
     waiting.wait();

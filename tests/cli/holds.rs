@@ -75,6 +75,26 @@ fn a_new_limit_is_shown_before_the_next_request() {
 }
 
 #[test]
+fn connections_show_names_the_holders_and_a_label_stays_text() {
+    let (node, limit) = (RunningNode::in_memory(), "3:concurrent:lease=1h");
+    let acquire = |label| node.json(&args("acquire", limit, &["--json", "--label", label]));
+    let grants = ["done", "import", "\x1b[2J\nforged"].map(acquire);
+    node.succeed(&format!("done {}", grants[0]["permit"].as_str().unwrap()));
+    let shown = node.json(&["connections", "show", "test/app", "--json"]);
+    let holders = shown["holders"].as_array().unwrap();
+    let labels: Vec<_> = holders.iter().map(|holder| &holder["label"]).collect();
+    assert_eq!(labels, ["import", "\x1b[2J\nforged"]);
+
+    let page = node.succeed("connections show test/app");
+    let (_, table) = page.split_once("\n\nheld for").unwrap();
+    let rows: Vec<&str> = table.lines().skip(1).collect();
+    assert!(rows.len() == 2 && !page.contains('\x1b'), "{page:?}");
+    for part in ["import", holders[0]["requestId"].as_str().unwrap(), node.id.as_str()] {
+        assert!(rows[0].contains(part), "{page}");
+    }
+}
+
+#[test]
 fn a_script_renews_and_ends_the_hold_of_a_permit() {
     let (node, limit) = (RunningNode::in_memory(), "1:concurrent");
     let grant = node.json(&args("acquire", limit, &["--json"]));

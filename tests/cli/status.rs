@@ -123,7 +123,7 @@ fn owner_shows_node_address_and_shard() {
         (&owner["node"], &owner["address"]),
         (&node.id.as_str().into(), &node.address.as_str().into())
     );
-    assert!(output.stdout.ends_with(&format!("shard {}\n", owner["shard"])));
+    assert!(output.stdout.contains(&format!("shard {}, name ", owner["shard"])));
 
     let nameless = run_command("owner", &arguments(""));
     assert_eq!(nameless.code, Some(2));

@@ -73,7 +73,7 @@ impl FakePeer {
     /// Pings over the stream of small calls, as a node with a session does.
     pub(crate) async fn ping_in_stream(&mut self, listens_at: SocketAddr) {
         let (sender, listens_at) = (Some(self.sender()), listens_at.to_string());
-        let body = v1::GreetRequest { sender, status: None, listens_at }.encode_to_vec();
+        let body = v1::GreetRequest { sender, listens_at, ..Default::default() }.encode_to_vec();
         let call = Some(v1::CallRequest { sender: None, kind: v1::CallKind::Greet.into(), body });
         let (calls, outgoing) = mpsc::channel(1);
         calls.send(v1::ExchangeRequest { number: 1, call }).await.unwrap();

@@ -4,6 +4,7 @@ mod allocations;
 mod bad_input;
 mod cluster;
 mod commands;
+mod holders;
 mod holds;
 mod inputs;
 mod jobs;

@@ -149,6 +149,74 @@ async fn any_node_shows_the_whole_cluster_and_what_happened_to_a_dead_one() {
     .await;
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn each_node_knows_whether_another_one_was_drained_or_died() {
+    for (signal, cause, words) in
+        [("TERM", "drained", "was drained"), ("KILL", "died", "died or was cut off")]
+    {
+        let home = temporary_directory();
+        let nodes = start_cluster(home.path(), 3, &[]).await;
+        nodes[2].signal(signal);
+        let gone = nodes[2].ready["node"].as_str().unwrap();
+        for node in &nodes[..2] {
+            eventually(cause, async || {
+                let exits = get(node.address(), "/v1/cluster").await.json()["exits"].clone();
+                let events = get(node.address(), "/v1/overview").await.json()["events"].clone();
+                let tells = |event: &Value| {
+                    event["cause"] == cause && event["text"].as_str().unwrap().contains(gone)
+                };
+                let is_it = |exit: &Value| exit["node"] == gone && exit["cause"] == cause;
+                exits.as_array().unwrap().iter().any(is_it)
+                    && events.as_array().unwrap().iter().any(tells)
+            })
+            .await;
+        }
+        for command in ["status", "top"] {
+            wait_until(command, || {
+                let run = turnstile(&[command, "--node", &nodes[0].address().to_string()]).output();
+                let page = String::from_utf8(run.unwrap().stdout).unwrap();
+                page.lines().any(|line| line.contains(gone) && line.contains(words))
+            });
+        }
+    }
+}
+
+#[tokio::test]
+async fn paused_connections_are_listed_and_the_search_finds_idle_ones() {
+    let server = Server::start().await;
+    // Neither a pause nor an import brings a connection into its owner's memory.
+    let (former, home) = (Server::start().await, temporary_directory());
+    former.post("/v1/acquire", &hourly("Idle-É", 5)).await.granted();
+    let file = home.path().join("export");
+    let command = |words: &[&str], node: &Server| {
+        let mut command = turnstile(words);
+        command.args(["--node", &node.address.to_string()]);
+        tokio::task::spawn_blocking(move || command.output().unwrap())
+    };
+    std::fs::write(&file, command(&["export"], &former).await.unwrap().stdout).unwrap();
+    let imported = command(&["import", file.to_str().unwrap()], &server).await.unwrap();
+    assert!(imported.status.success(), "{imported:?}");
+    server.post("/v1/connections/test/paused/pause", &json!({})).await;
+    assert_eq!(server.get("/v1/cluster").await.json()["activeKeys"], 0);
+    server.post("/v1/acquire", &hourly("full", 1)).await.granted();
+
+    for (query, expected) in [("search=LE-%C3%A9", "Idle-É"), ("search=test/p", "paused")] {
+        eventually(query, async || names(server.address, query).await == [expected]).await;
+    }
+    eventually("both lists begin with the paused connection", async || {
+        let top = server.get("/v1/connections?top=1").await.json();
+        let listed = names(server.address, "sort=waiters").await;
+        top["connections"][0]["connection"] == "paused"
+            && listed.first().is_some_and(|name| name == "paused")
+    })
+    .await;
+    server.post("/v1/connections/test/paused/resume", &json!({})).await;
+    let listed = names(server.address, "sort=name").await;
+    assert!(listed.iter().all(|name| name == "full"), "{listed:?}");
+    former.stop().await;
+    server.stop().await;
+}
+
 #[tokio::test]
 async fn viewers_are_bounded_and_those_that_do_not_read_hold_up_nothing() {
     let (server, mut viewers) = (Server::start().await, Vec::new());

@@ -58,6 +58,9 @@ async fn any_node_lists_the_waiters_in_their_order_and_in_pages() {
         let last = &page["waiters"][0];
         assert_eq!((&page["total"], &last["position"]), (&json!(3), &json!(3)));
         assert_eq!((&last["tenant"], &last["niceness"]), (&json!("acme"), &json!(5)));
+        // One slot an hour is left for each of the three.
+        let estimate = last["estimatedWaitSeconds"].as_f64().unwrap();
+        assert!((10_000.0..=10_801.0).contains(&estimate), "{page}");
         let id = last["requestId"].as_str().unwrap();
         let path = format!("/v1/explain?platform=test&connection=c&requestId={id}");
         assert_eq!(

@@ -1,6 +1,7 @@
 //! `turnstile connections`: shows the busiest connections of the cluster, or one connection in
 //! detail.
 
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::process::ExitCode;
 use std::time::Duration;
@@ -8,7 +9,7 @@ use std::time::Duration;
 use serde::Serialize;
 
 use super::limits::list_of;
-use crate::admin::TopConnections;
+use super::overview::describe_node;
 use crate::cli::admin::{
     self, CommandError, ConnectionArgs, Nodes, NodesArgs, call_about, call_first_available,
     printable, seconds,
@@ -21,7 +22,9 @@ use crate::engine::key::ConnectionKey;
 use crate::engine::limiter::Share;
 use crate::engine::pattern::LimitPattern;
 use crate::engine::rate::{Limits, RateLimit};
-use crate::engine::shard::{ConnectionReport, PauseStatus, ScopeReport, ScopesReport};
+use crate::engine::shard::{
+    ConnectionReport, PauseStatus, ScopeReport, ScopesReport, WaiterReport,
+};
 use crate::wire::admin::{
     DEFAULT_TOP, MAX_TOP, parse_connection_report, parse_node_ids, parse_policy,
 };
@@ -33,6 +36,10 @@ use crate::wire::v1::admin_service_client::AdminServiceClient;
 
 const HEAD: [&str; 7] =
     ["connection", "owner", "paused", "limits", "by niceness", "waiting", "longest wait"];
+
+/// Scripts read the columns by their positions, so the new one comes last.
+const HEAD_WITH_NAME: [&str; 8] =
+    [HEAD[0], HEAD[1], HEAD[2], HEAD[3], HEAD[4], HEAD[5], HEAD[6], "owner name"];
 
 /// The columns from this one on are numbers.
 const FIRST_NUMBER_COLUMN: usize = 5;
@@ -80,7 +87,7 @@ impl ConnectionsCommand {
 
 #[derive(Debug, clap::Subcommand)]
 enum ConnectionCommand {
-    /// Show one connection or scope: its waiting requests, its limits, and what blocks
+    /// Show one connection or scope: its waiting requests, its limits, and who holds its places
     #[command(
         after_long_help = "Example:\n  turnstile connections show --platform slack --connection \
                            acme"
@@ -102,36 +109,63 @@ struct ListArgs {
     json: bool,
 }
 
-/// Gets the busiest connections from the first node that can serve the request, and the number of
-/// waiters in the whole cluster if that node knows it.
+/// The busiest connections of a cluster.
+pub(super) struct Busiest {
+    /// Each with its owner.
+    connections: Vec<(NodeId, ConnectionReport)>,
+    /// The owners that did not reply.
+    missing: Vec<NodeId>,
+    names: BTreeMap<NodeId, String>,
+    /// The number of waiters in the whole cluster. Former releases do not report it.
+    pub(super) waiters: Option<u64>,
+}
+
+impl Busiest {
+    pub(super) fn to_json(&self) -> JsonConnections {
+        let name_of = |node: NodeId| self.names.get(&node).cloned();
+        JsonConnections::new(&self.connections, &self.missing, name_of)
+    }
+}
+
+/// Gets the busiest connections from the first node that can serve the request.
 ///
 /// # Errors
 /// [`CommandError`] if no node can.
 pub(super) async fn fetch(
     nodes: &Nodes,
     TopArgs { top }: TopArgs,
-) -> Result<(TopConnections, Option<u64>), CommandError> {
+) -> Result<Busiest, CommandError> {
     let request = v1::ListConnectionsRequest { top };
     let reply = call_first_available(nodes, request, async |channel, request| {
         AdminServiceClient::new(channel).list_connections(request).await
     });
     let v1::ListConnectionsResponse { connections, missing, waiters } = reply.await?;
+    let name_in = |report: &v1::ConnectionReport| {
+        NodeId::from_digits(&report.owner).zip(report.owner_name.clone())
+    };
+    let names = connections.iter().filter_map(name_in).collect();
     let connections = connections.into_iter().map(parse_connection_report);
     let connections = connections.collect::<Result<_, _>>()?;
-    Ok((TopConnections { connections, missing: parse_node_ids("missing", &missing)? }, waiters))
+    Ok(Busiest { connections, missing: parse_node_ids("missing", &missing)?, names, waiters })
 }
 
 /// A table of at most `width` columns, and the owners that are missing in it.
-pub(super) fn page(
-    TopConnections { connections, missing }: &TopConnections,
-    width: usize,
-) -> String {
+pub(super) fn page(Busiest { connections, missing, names, .. }: &Busiest, width: usize) -> String {
+    let with_name = |(owner, report): &(NodeId, ConnectionReport)| {
+        let [key, id, paused, limits, by_niceness, waiting, longest] = cells(*owner, report);
+        let name = printable(names.get(owner).map_or("-", String::as_str));
+        Row::Full([key, id, paused, limits, by_niceness, waiting, longest, name])
+    };
+    let named: Vec<Row<8>> = connections.iter().map(with_name).collect();
     let rows: Vec<Row<7>> =
         connections.iter().map(|(owner, report)| Row::Full(cells(*owner, report))).collect();
-    let mut page = table(HEAD, FIRST_NUMBER_COLUMN, &rows);
-    if page.lines().any(|line| line.chars().count() > width) {
-        page = super::narrow::page(connections.iter().map(|(_, report)| report), width);
-    }
+    let tables = [
+        table(HEAD_WITH_NAME, FIRST_NUMBER_COLUMN, &named),
+        table(HEAD, FIRST_NUMBER_COLUMN, &rows),
+    ];
+    let fits = |page: &String| page.lines().all(|line| line.chars().count() <= width);
+    let narrow = || super::narrow::page(connections.iter().map(|(_, report)| report), width);
+    let mut page = tables.into_iter().find(fits).unwrap_or_else(narrow);
     if rows.is_empty() {
         page.push_str("(no requests are waiting, and all windows are empty)\n");
     }
@@ -181,10 +215,9 @@ pub(crate) async fn run(command: ConnectionsCommand) -> Result<ExitCode, Command
         Some(ConnectionCommand::Queue(args)) => return show(args, deprecated::json::queue).await,
         None => command.list,
     };
-    let (busiest, _) = fetch(&args.nodes.resolve()?, args.top).await?;
+    let busiest = fetch(&args.nodes.resolve()?, args.top).await?;
     admin::write(&if args.json {
-        let list = JsonConnections::new(&busiest.connections, &busiest.missing);
-        admin::json_line(&deprecated::json::connections(list))?
+        admin::json_line(&deprecated::json::connections(busiest.to_json()))?
     } else {
         page(&busiest, usize::MAX)
     })?;
@@ -212,32 +245,50 @@ async fn show<T: Serialize>(
 ) -> Result<ExitCode, CommandError> {
     let nodes = args.nodes.resolve()?;
     let key = args.key.into_key();
-    let v1::GetConnectionResponse { connection, policy } = fetch_one(&nodes, &key).await?;
+    let v1::GetConnectionResponse { connection, policy, holders } = fetch_one(&nodes, &key).await?;
+    let owner_name = connection.as_ref().and_then(|report| report.owner_name.clone());
     let connection = parse_connection_report(connection.unwrap_or_default())?;
     let policy = policy.map(|policy| parse_policy("policy", Some(policy))).transpose()?;
     admin::write(&if args.json {
         let policy = policy.as_ref().map(JsonPolicy::from);
-        admin::json_line(&to_json(JsonConnection::from(&connection).with_policy(policy)))?
+        let json = JsonConnection::from(&connection).with_owner_name(owner_name);
+        admin::json_line(&to_json(json.with_holders(holders).with_policy(policy)))?
     } else {
-        details(&connection, policy.as_ref()) + &first_cause(&nodes, &connection.1).await
+        let outlook = outlook(&nodes, &connection.1).await;
+        let holders = super::holders::page(&connection.1, holders.as_ref());
+        details(&connection, owner_name.as_deref(), policy.as_ref()) + &outlook + &holders
     })?;
     Ok(ExitCode::SUCCESS)
 }
 
-/// Why the first request of a connection waits. Empty if none does, or a former release cannot tell.
-async fn first_cause(nodes: &Nodes, report: &ConnectionReport) -> String {
+/// Why the first request of a connection waits, and when it and the last one will probably start.
+/// Empty if none waits, or a former release cannot tell.
+async fn outlook(nodes: &Nodes, report: &ConnectionReport) -> String {
     if report.waiters() == 0 || report.key.scope().is_some() {
         return String::new();
     }
-    let request = v1::ListWaitersRequest { key: Some(to_key(&report.key)), offset: 0, count: 1 };
-    let first =
-        super::waiters::fetch(nodes, request).await.ok().and_then(|mut it| it.waiters.pop());
-    let cause = first.map(|waiter| printable(&waiter.cause.to_string()));
-    cause.map(|cause| format!("  {:9}waits because {cause}\n", "first")).unwrap_or_default()
+    let first = waiter_at(nodes, &report.key, 0).await;
+    let last = match report.waiters() - 1 {
+        0 => None,
+        offset => waiter_at(nodes, &report.key, offset as u64).await,
+    };
+    let cause = first.as_ref().map(|waiter| printable(&waiter.cause.to_string()));
+    let start = |waiter: Option<WaiterReport>| {
+        Some(format!("starts in {}", super::waiters::estimate(&waiter?)?))
+    };
+    let cause = cause.map(|cause| format!("waits because {cause}"));
+    let lines = [("first", cause), ("", start(first)), ("last", start(last))].into_iter();
+    lines.filter_map(|(name, text)| Some(format!("  {name:9}{}\n", text?))).collect()
+}
+
+async fn waiter_at(nodes: &Nodes, key: &ConnectionKey, offset: u64) -> Option<WaiterReport> {
+    let request = v1::ListWaitersRequest { key: Some(to_key(key)), offset, count: 1 };
+    super::waiters::fetch(nodes, request).await.ok()?.waiters.pop()
 }
 
 fn details(
     (owner, report): &(NodeId, ConnectionReport),
+    owner_name: Option<&str>,
     policy: Option<&(LimitPattern, Limits)>,
 ) -> String {
     let set = match policy {
@@ -247,6 +298,7 @@ fn details(
         }
         None => "stated by its callers".to_owned(),
     };
+    let owner = describe_node(&owner.to_string(), owner_name);
     let mut lines = vec![("owner", format!("node {owner}")), ("limits", set)];
     lines.extend(report.limits.iter().map(|(limit, used)| {
         let reset = report.resets_in(limit).map(|left| format!(", resets in {}", hours(left)));

@@ -9,9 +9,9 @@ use std::time::Duration;
 
 use serde::{Serialize, Serializer};
 
-use crate::cli::admin::NodeResult;
+use crate::cli::admin::{NodeResult, printable};
 use crate::engine::membership::PRESENT_WITHIN;
-use crate::wire::v1::{GetStatusResponse, Peer};
+use crate::wire::v1::{ExitCause, GetStatusResponse, NodeExit, Peer};
 
 /// The longest time since a majority replied to a node that counts as the leader. A healthy leader
 /// gets replies many times per second.
@@ -74,6 +74,9 @@ pub(super) struct Cluster {
     /// called, or is the only voter.
     #[serde(rename = "commitRoundTripSeconds", serialize_with = "in_seconds")]
     pub(super) commit_round_trip: Option<Duration>,
+    /// A line for each node that has left lately, the latest first. In JSON, each node has its own.
+    #[serde(skip)]
+    pub(super) exits: Vec<String>,
 }
 
 impl Cluster {
@@ -125,6 +128,7 @@ impl Overview {
                     .max()
                     .unwrap_or_default(),
                 commit_round_trip: if leads(view) { commit_round_trip(view) } else { None },
+                exits: view.exits.iter().map(exit_line).collect(),
             };
             (id.to_owned(), cluster)
         };
@@ -180,6 +184,25 @@ pub(super) fn name_of(answers: &[NodeResult<GetStatusResponse>], node: &str) -> 
         let peer = status.peers.iter().find(|peer| peer.node.as_deref() == Some(node));
         if status.node == node { status.name.clone() } else { peer?.name.clone() }
     })
+}
+
+/// The id of a node for a text, followed by its name if that is known.
+pub(super) fn describe_node(id: &str, name: Option<&str>) -> String {
+    printable(&name.map_or_else(|| id.to_owned(), |name| format!("{id} ({name})")))
+}
+
+fn exit_line(exit: &NodeExit) -> String {
+    let how = match exit.cause() {
+        ExitCause::Drained => "was drained",
+        ExitCause::Died => "died or was cut off",
+        ExitCause::Unspecified => "died or was drained",
+    };
+    let ago = match exit.ago.map_or(0, |ago| ago.seconds) {
+        seconds @ ..120 => format!("{seconds} s"),
+        seconds @ 120..7200 => format!("{} min", seconds / 60),
+        seconds => format!("{} h", seconds / 3600),
+    };
+    format!("node {} {how} {ago} ago\n", describe_node(&exit.node, exit.name.as_deref()))
 }
 
 /// Whether `node` is the one that reports, or has answered it recently.

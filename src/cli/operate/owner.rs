@@ -70,6 +70,7 @@ pub(crate) async fn run(args: ConnectionArgs) -> Result<(), CommandError> {
             (None, Some(address)) => format!(" at peer address {}", printable(&address)),
             (None, None) => String::new(),
         };
-        format!("node {}{location}, shard {shard}\n", printable(node))
+        let name = name_of(&statuses, node).map(|name| format!(", name {}", printable(&name)));
+        format!("node {}{location}, shard {shard}{}\n", printable(node), name.unwrap_or_default())
     })
 }

@@ -112,7 +112,8 @@ fn page(
     });
     let rows: Vec<Row<11>> = rows.collect();
     let clusters = overview.clusters.values().map(|cluster| {
-        cluster_line(cluster) + &commit_latency(cluster) + &pending_upgrade(cluster, nodes)
+        let remarks = commit_latency(cluster) + &pending_upgrade(cluster, nodes);
+        cluster_line(cluster) + &cluster.exits.concat() + &remarks
     });
     let led = overview.clusters.values().filter(|cluster| cluster.leader.is_some()).count();
     let several = (led > 1).then(|| {

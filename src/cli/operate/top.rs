@@ -9,10 +9,9 @@ use std::time::Duration;
 use futures_util::future::OptionFuture;
 use serde::Serialize;
 
-use super::connections::{self, TopArgs};
+use super::connections::{self, Busiest, TopArgs};
 use super::overview::{Cluster, Overview};
 use super::report::JsonOverview;
-use crate::admin::TopConnections;
 use crate::cli::admin::{self, CommandError, NodeResult, Nodes, NodesArgs, printable};
 use crate::cli::deprecated;
 use crate::cli::keyboard::Keyboard;
@@ -25,6 +24,9 @@ use crate::wire::json::JsonConnections;
 use crate::wire::v1::GetStatusResponse;
 
 const DEFAULT_INTERVAL: Duration = Duration::from_secs(1);
+
+/// How many of the nodes that have left are shown. Each takes a line from the connections.
+const SHOWN_EXITS: usize = 3;
 
 /// Flags of `turnstile top`.
 #[derive(Debug, clap::Args)]
@@ -59,9 +61,7 @@ struct Sample<'a> {
     nodes: &'a Nodes,
     /// The replies in the order of the addresses.
     answers: Vec<NodeResult<GetStatusResponse>>,
-    busiest: Result<TopConnections, CommandError>,
-    /// Those of the whole cluster. Former releases do not report them.
-    waiters: Option<u64>,
+    busiest: Result<Busiest, CommandError>,
 }
 
 /// The same as `turnstile status --json` and `turnstile connections --json` print.
@@ -114,8 +114,7 @@ pub(crate) async fn run(args: TopCommandArgs) -> Result<(), CommandError> {
 
 async fn sample(nodes: &Nodes, top: TopArgs) -> Sample<'_> {
     let (answers, busiest) = tokio::join!(super::statuses(nodes), connections::fetch(nodes, top));
-    let waiters = busiest.as_ref().ok().and_then(|(_, waiters)| *waiters);
-    Sample { nodes, answers, busiest: busiest.map(|(busiest, _)| busiest), waiters }
+    Sample { nodes, answers, busiest }
 }
 
 impl Sample<'_> {
@@ -125,7 +124,8 @@ impl Sample<'_> {
         let called = self.answers.len();
         let replied = self.answers.iter().flatten().count();
         let of_called = || self.answers.iter().flatten().map(|status| status.waiters).sum();
-        let (waiters, width) = (self.waiters.unwrap_or_else(of_called), screen::width());
+        let of_cluster = self.busiest.as_ref().ok().and_then(|busiest| busiest.waiters);
+        let (waiters, width) = (of_cluster.unwrap_or_else(of_called), screen::width());
         let mut page = String::new();
         for cluster in overview.clusters.values() {
             let (name, summary) =
@@ -135,6 +135,7 @@ impl Sample<'_> {
             if let Some(leader) = &cluster.leader_name {
                 page.push_str(&format!("the leader is {}\n", printable(leader)));
             }
+            page.extend(cluster.exits.iter().take(SHOWN_EXITS).map(String::as_str));
         }
         page.push_str(&format!(
             "nodes: {replied} of {called} replied, waiting requests: {waiters}\n\n"
@@ -156,10 +157,7 @@ impl Sample<'_> {
                 self.nodes.addresses(),
                 &self.answers,
             ),
-            busiest: busiest.map_or_else(
-                |_| JsonConnections::default(),
-                |busiest| JsonConnections::new(&busiest.connections, &busiest.missing),
-            ),
+            busiest: busiest.map(Busiest::to_json).unwrap_or_default(),
             error: busiest.err().map(CommandError::to_string),
         }))
     }

@@ -1,4 +1,5 @@
-//! `turnstile waiters`: lists the requests that wait for a connection, and why each one waits.
+//! `turnstile waiters`: lists the requests that wait for a connection, why each one waits, and when
+//! it will probably start.
 
 use crate::cli::admin::{
     self, CommandError, KeyArgs, Nodes, NodesArgs, call_first_available, printable, seconds,
@@ -10,7 +11,9 @@ use crate::wire::v1;
 use crate::wire::v1::admin_service_client::AdminServiceClient;
 use crate::wire::waiters::{DEFAULT_WAITERS, MAX_WAITERS, parse_waiters};
 
-const HEAD: [&str; 6] = ["position", "niceness", "waited", "tenant", "label", "waits because"];
+/// Scripts read the columns by their positions, so new ones come last.
+const HEAD: [&str; 7] =
+    ["position", "niceness", "waited", "tenant", "label", "waits because", "starts in"];
 
 /// Flags of `turnstile waiters`.
 #[derive(Debug, clap::Args)]
@@ -69,13 +72,18 @@ pub(crate) async fn run(args: WaitersArgs) -> Result<(), CommandError> {
 }
 
 /// A caller's text, cut so that a long one does not widen all rows. The JSON has all of it.
-fn cell(text: &str) -> String {
+pub(super) fn cell(text: &str) -> String {
     const MAX_CHARACTERS: usize = 60;
     match text.chars().count() {
         0 => "-".to_owned(),
         1..=MAX_CHARACTERS => printable(text),
         _ => printable(&text.chars().take(MAX_CHARACTERS - 1).collect::<String>()) + "…",
     }
+}
+
+/// The probable time until the grant of a waiter, if that is known.
+pub(super) fn estimate(waiter: &WaiterReport) -> Option<String> {
+    waiter.estimated_wait.map(|wait| format!("about {:.1} s", wait.as_secs_f64()))
 }
 
 fn page(QueueReport { total, waiters, .. }: &QueueReport, offset: usize) -> String {
@@ -90,6 +98,7 @@ fn page(QueueReport { total, waiters, .. }: &QueueReport, offset: usize) -> Stri
             cell(&waiter.tenant),
             cell(&waiter.label),
             printable(&waiter.cause.to_string()),
+            estimate(waiter).unwrap_or_else(|| "unknown".to_owned()),
         ])
     };
     let rows: Vec<_> = (offset + 1..).zip(waiters).map(row).collect();

@@ -24,8 +24,9 @@ pub struct TopConnections {
 
 impl Admin {
     /// Returns the busiest connections of all nodes: those with the most waiting requests first,
-    /// then those with the highest utilization. Each node visits its connections in small groups,
-    /// so one that moves or changes meanwhile may be missed.
+    /// then paused ones, even if they are idle, then those with the highest utilization. Each node
+    /// visits its connections in small groups, so one that moves or changes meanwhile may be
+    /// missed.
     pub async fn top_connections(&self, top: usize) -> TopConnections {
         let owners: Vec<NodeId> =
             self.parts().consensus.ledger().ring().borrow().members().keys().copied().collect();
@@ -71,6 +72,7 @@ impl Admin {
             | AdminReply::Queue(_)
             | AdminReply::Survey(_)
             | AdminReply::Reach(_)
+            | AdminReply::Holders(_)
             | AdminReply::Waiters(_) => None,
         };
         Ok((node, found.unwrap_or_else(|| ConnectionReport::unused(key.clone()))))

@@ -7,7 +7,7 @@ use super::{Admin, AdminError, CLUSTER_TIMEOUT};
 use crate::engine::grant::NodeId;
 use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::Level;
-use crate::engine::shard::{QueuePage, QueueReport};
+use crate::engine::shard::{ConnectionReport, HolderReport, QueuePage, QueueReport};
 use crate::owner::{AdminQuery, AdminReply, Listing, Survey};
 
 impl Admin {
@@ -32,6 +32,24 @@ impl Admin {
         }
     }
 
+    /// Returns the calls that hold the places in a report of this owner. `None` if the owner does
+    /// not answer, or may run a release that cannot do this.
+    #[doc(hidden)]
+    pub async fn holders(
+        &self,
+        owner: NodeId,
+        report: &ConnectionReport,
+    ) -> Option<Vec<HolderReport>> {
+        if !has_held_places(report) {
+            return Some(Vec::new());
+        }
+        if owner != self.parts().consensus.node() {
+            self.parts().submitter.level().require(Level::of_holders()).ok()?;
+        }
+        let reply = self.query(owner, AdminQuery::Holders(Some(report.key.clone()))).await;
+        if let Ok(AdminReply::Holders(holders)) = reply { holders } else { None }
+    }
+
     /// Asks each owner and this node for a survey. That of a node which does not answer is `None`.
     #[doc(hidden)]
     pub async fn surveys(&self, listing: &Listing) -> Vec<(NodeId, Option<Survey>)> {
@@ -47,6 +65,13 @@ impl Admin {
     #[must_use]
     pub fn describe_node(&self, node: NodeId) -> String {
         self.parts().names.describe(node)
+    }
+
+    /// The name of a node, if that is known. The node may have left.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn node_name(&self, node: NodeId) -> Option<String> {
+        self.parts().names.of(node)
     }
 
     /// The number of requests that wait at all owners which answer. `None` while a former release
@@ -78,4 +103,9 @@ impl Admin {
         let parts = self.parts();
         node == parts.consensus.node() || parts.submitter.level() >= Level::of_surveys()
     }
+}
+
+fn has_held_places(report: &ConnectionReport) -> bool {
+    let of_scopes = report.scopes().blocking.iter().flat_map(|scope| &scope.limits);
+    report.limits.iter().chain(of_scopes).any(|(limit, used)| limit.is_concurrent() && *used > 0)
 }

@@ -108,8 +108,10 @@ impl<N: Fn(NodeId) -> Option<String>> LastLogged<N> {
             // The first ring shows who is there, not who has come.
             let joined = members.difference(&self.members).filter(|_| !self.members.is_empty());
             joined.for_each(|node| timeline.add(ClusterEvent::Joined(*node)));
-            let left = self.members.difference(&members);
-            left.for_each(|node| timeline.add(ClusterEvent::Left(*node)));
+            for node in self.members.difference(&members) {
+                timeline.exits().left(*node, ring.epoch());
+                timeline.add(ClusterEvent::Left(*node));
+            }
             self.members = members;
         }
     }

@@ -13,6 +13,7 @@ mod cluster_identity;
 pub(crate) mod cluster_level;
 pub(crate) mod committer;
 mod downtime;
+pub mod exits;
 mod joining;
 mod mandate_gate;
 mod network;

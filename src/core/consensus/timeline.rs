@@ -7,6 +7,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
+use super::exits::Exits;
 use crate::clock::Clock;
 use crate::engine::grant::NodeId;
 use crate::engine::time::Timestamp;
@@ -35,13 +36,19 @@ pub enum ClusterEvent {
 pub(crate) struct Timeline {
     /// The oldest first.
     events: Arc<Mutex<VecDeque<(Timestamp, ClusterEvent)>>>,
+    exits: Exits,
     clock: Clock,
 }
 
 impl Timeline {
     pub(crate) fn starting(node: NodeId, clock: Clock) -> Self {
         let events = VecDeque::from([(clock.now(), ClusterEvent::Started(node))]);
-        Self { events: Arc::new(Mutex::new(events)), clock }
+        Self { events: Arc::new(Mutex::new(events)), exits: Exits::new(clock), clock }
+    }
+
+    /// Why nodes have left.
+    pub(crate) const fn exits(&self) -> &Exits {
+        &self.exits
     }
 
     pub(crate) fn add(&self, event: ClusterEvent) {

@@ -1,6 +1,8 @@
 //! Queries by operators about a node's connections and the limit policies.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures_util::future::join_all;
 use ractor::ActorRef;
@@ -9,22 +11,24 @@ use tokio::sync::oneshot;
 
 use super::activity::ActivityReport;
 use super::allocations::{AllocationQuery, AllocationReply};
+use super::idle::{Found, LedgerSearch};
 use super::scan::REPLY_TIMEOUT;
-use super::survey::{Listing, Survey, Surveyor};
+use super::survey::{Listing, Position, Survey, Surveyor};
 use super::{Message, OwnersHandle};
 use crate::clock::{self, Clock};
+use crate::consensus::exits::Exit;
 use crate::consensus::state_machine::LedgerReader;
 use crate::consensus::timeline::Timeline;
 use crate::engine::allocation::ResourceSettings;
 use crate::engine::format::Since;
 use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::{
-    ColdStart, ExportPage, ExportRequest, FilesStatus, Fingerprint, Reach,
+    ColdStart, ExportPage, ExportRequest, FilesStatus, Fingerprint, Level, Reach,
 };
 use crate::engine::limiter::Limiter;
 use crate::engine::pattern::LimitPattern;
 use crate::engine::rate::Limits;
-use crate::engine::shard::{ConnectionReport, QueuePage, QueueReport};
+use crate::engine::shard::{ConnectionReport, HolderReport, QueuePage, QueueReport};
 use crate::engine::time::LedgerTime;
 
 /// A query that each node answers for itself.
@@ -64,6 +68,9 @@ pub(crate) enum AdminQuery {
     /// What the policy of a pattern reaches. It is never `None`.
     #[serde(serialize_with = "Since::<15>::variant", deserialize_with = "Since::<15>::deserialize")]
     Reach(Option<LimitPattern>),
+    /// The calls that hold places of a connection or scope that the node owns. It is never `None`.
+    #[serde(serialize_with = "Since::<16>::variant", deserialize_with = "Since::<16>::deserialize")]
+    Holders(Option<ConnectionKey>),
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -85,6 +92,9 @@ pub(crate) enum AdminReply {
     Waiters(usize),
     #[serde(serialize_with = "Since::<15>::variant", deserialize_with = "Since::<15>::deserialize")]
     Reach(Option<Reach>),
+    /// `None` if the shard did not reply.
+    #[serde(serialize_with = "Since::<16>::variant", deserialize_with = "Since::<16>::deserialize")]
+    Holders(Option<Vec<HolderReport>>),
 }
 
 /// Answers the queries from the node's owners and ledger.
@@ -92,18 +102,28 @@ pub(crate) enum AdminReply {
 pub(crate) struct AdminResponder {
     owners: OwnersHandle,
     ledger: LedgerReader,
+    search: LedgerSearch,
     timeline: Timeline,
     clock: Clock,
 }
 
+/// The reports on connections that only the ledger has.
+type Idle = BTreeMap<ConnectionKey, ConnectionReport>;
+
 impl AdminResponder {
-    pub(crate) const fn new(
+    pub(crate) fn new(
         owners: OwnersHandle,
         ledger: LedgerReader,
         timeline: Timeline,
         clock: Clock,
     ) -> Self {
-        Self { owners, ledger, timeline, clock }
+        let search = LedgerSearch::new(owners.node, ledger.clone(), clock);
+        Self { owners, ledger, search, timeline, clock }
+    }
+
+    /// The nodes that have left the ring, the latest first.
+    pub(crate) fn exits(&self) -> Vec<Exit> {
+        self.timeline.exits().all()
     }
 
     /// Answers a query. Connections of shards that crash or do not reply in time are left out.
@@ -157,6 +177,11 @@ impl AdminResponder {
                 let visiting = tokio::task::spawn_blocking(move || Some(ledger.reach(&pattern?)));
                 AdminReply::Reach(visiting.await.ok().flatten())
             }
+            AdminQuery::Holders(Some(key)) => {
+                let list = |reply| Message::ListHolders(key.clone(), reply);
+                AdminReply::Holders(self.ask_owner(&key, list).await)
+            }
+            AdminQuery::Holders(None) => AdminReply::Holders(None),
             AdminQuery::Queue(None) => AdminReply::Queue(None),
             AdminQuery::Survey(listing) => AdminReply::Survey(Box::new(self.survey(listing).await)),
             AdminQuery::Waiters(()) => {
@@ -175,12 +200,43 @@ impl AdminResponder {
     }
 
     async fn busiest(&self, top: usize) -> Vec<ConnectionReport> {
-        let keys = self.owners.busiest(top).await;
+        let (keys, (mut paused, _)) = tokio::join!(self.owners.busiest(top), self.idle(""));
         // Query them concurrently, so that the total time does not grow with their number.
         let reports = join_all(keys.iter().map(|key| self.loaded_report(key))).await;
         let mut found: Vec<_> = reports.into_iter().flatten().flatten().collect();
+        // A connection may have come into memory meanwhile.
+        paused.retain(|key, _| found.iter().all(|report| report.key != *key));
+        found.extend(paused.into_values());
         found.sort_by_cached_key(ConnectionReport::rank);
+        found.truncate(top);
         found
+    }
+
+    /// The connections that are not in memory and that `search` finds, or the paused ones if it is
+    /// empty. Also returns whether these are all.
+    async fn idle(&self, search: &str) -> (Idle, bool) {
+        let Found { mut keys, is_complete } = self.search.find(search).await;
+        for shard in self.owners.all() {
+            if !keys.is_empty() {
+                let kept = ask(&shard, move |reply| Message::KeepIdle(keys, reply)).await;
+                let Some(kept) = kept else { return (Idle::new(), false) };
+                keys = kept;
+            }
+        }
+        // The scan may be some seconds old.
+        let (now, ring) = (self.ledger.newest_stamp().0, Arc::clone(&self.ledger.ring().borrow()));
+        let report_on = |key: ConnectionKey| {
+            ring.owner(&key).filter(|owner| owner.node == self.owners.node)?;
+            let limiter = self.resting_limiter(&key, now)?;
+            let report = ConnectionReport::resting(key.clone(), &limiter, now);
+            (report.pause.is_some() || !search.is_empty()).then_some((key, report))
+        };
+        (keys.into_iter().filter_map(report_on).collect(), is_complete)
+    }
+
+    /// Whether a node of a former release may ask, which cannot decode the fields of format 16.
+    fn may_have_former_peers(&self) -> bool {
+        self.ledger.level() < Level::of_holders()
     }
 
     /// The state of a connection. One that is not in memory may still be in the ledger, for example
@@ -216,20 +272,35 @@ impl AdminResponder {
     async fn queue(&self, key: ConnectionKey, page: QueuePage) -> Option<QueueReport> {
         let loaded =
             self.ask_owner(&key, |reply| Message::ListQueue(key.clone(), page, reply)).await?;
-        Some(loaded.unwrap_or_else(|| {
+        let mut report = loaded.unwrap_or_else(|| {
             let now = self.ledger.newest_stamp().0;
             let limiter = self.resting_limiter(&key, now);
             QueueReport::resting(&limiter.unwrap_or_default(), now, self.ledger.cold_start())
-        }))
+        });
+        if self.may_have_former_peers() {
+            report.waiters.iter_mut().for_each(|waiter| waiter.estimated_wait = None);
+        }
+        Some(report)
     }
 
     async fn survey(&self, listing: Listing) -> Survey {
-        let (now, (totals, first)) = (self.clock.now(), Default::default());
-        let scan = |request| Message::Survey(Box::new(request));
-        let Surveyor { totals, first, .. } =
-            self.owners.scan(Surveyor { listing, now, totals, first }, scan).await;
+        let (now, (totals, first, name)) = (self.clock.now(), Default::default());
+        let surveyor = Surveyor { listing: listing.clone(), now, totals, first, name };
+        let in_memory = self.owners.scan(surveyor, |request| Message::Survey(Box::new(request)));
+        let in_ledger = async {
+            if listing.count == 0 { (Idle::new(), true) } else { self.idle(&listing.search).await }
+        };
+        let (mut surveyor, (mut idle, has_all_idle)) = tokio::join!(in_memory, in_ledger);
+        for (key, report) in &idle {
+            surveyor.list(key, (0, Duration::ZERO), report.fullness());
+        }
+        let Surveyor { totals, first, .. } = surveyor;
         let reports = join_all(first.iter().map(|(_, key)| self.loaded_report(key))).await;
-        let listed = first.into_iter().zip(reports).filter_map(|(at, it)| Some((at, it??)));
+        let with_report = |(at, loaded): (Position, Option<Option<ConnectionReport>>)| {
+            let report = loaded.flatten().or_else(|| idle.remove(&at.1))?;
+            Some((at, report))
+        };
+        let listed: Vec<_> = first.into_iter().zip(reports).filter_map(with_report).collect();
         let mut activity = ActivityReport::default();
         for shard in self.owners.all() {
             activity.add(&ask(&shard, Message::ReportActivity).await.unwrap_or_default());
@@ -239,7 +310,12 @@ impl AdminResponder {
         let ends_at = self.ledger.cold_start().map(ColdStart::ends_at).unwrap_or_default();
         let cold_start_left = ends_at.saturating_since(stamp + now.saturating_since(applied_at));
         let events = self.timeline.events();
-        Survey { totals, listed: listed.collect(), activity, events, cold_start_left }
+        let (exits, lacks_idle) = if self.may_have_former_peers() {
+            (Vec::new(), false)
+        } else {
+            (self.exits(), !has_all_idle)
+        };
+        Survey { totals, listed, activity, events, cold_start_left, exits, lacks_idle }
     }
 
     async fn ask_owner<T>(

@@ -14,7 +14,9 @@ use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::AdjustmentOutcome;
 use crate::engine::limiter::Reservation;
 use crate::engine::scope::Scoping;
-use crate::engine::shard::{ConnectionReport, ProposalResult, QueuePage, QueueReport};
+use crate::engine::shard::{
+    ConnectionReport, HolderReport, ProposalResult, QueuePage, QueueReport,
+};
 use crate::engine::throttle::Acquire;
 use crate::engine::time::{LedgerTime, Timestamp};
 
@@ -51,6 +53,10 @@ pub(crate) enum Message {
     Inspect(ConnectionKey, oneshot::Sender<Option<ConnectionReport>>),
     /// List a page of one connection's waiters, if it is in memory.
     ListQueue(ConnectionKey, QueuePage, oneshot::Sender<Option<QueueReport>>),
+    /// List the calls that hold places of one connection or scope.
+    ListHolders(ConnectionKey, oneshot::Sender<Vec<HolderReport>>),
+    /// Return those of these connections that are not in memory.
+    KeepIdle(Vec<ConnectionKey>, oneshot::Sender<Vec<ConnectionKey>>),
     /// Report the latest grants and their waits.
     ReportActivity(oneshot::Sender<ActivityReport>),
     /// Process the connections with expired timers.

@@ -12,6 +12,7 @@ mod adjust;
 mod admin_query;
 mod admission;
 mod allocations;
+mod idle;
 mod log_limiter;
 mod message;
 mod offer;
@@ -43,7 +44,7 @@ use self::allocations::{Allocations, run_allocations};
 pub(crate) use self::message::Message;
 pub use self::message::ShardReport;
 pub(crate) use self::offer::{
-    CallerGuard, GrantedSlot, Offer, OwnerReply, RemoteOwner, ReplySender,
+    CallerGuard, GrantedSlot, Offer, OwnerReply, RemoteOwner, RemoteRouter, ReplySender,
 };
 use self::shard::{Shard, ShardArguments, ShardContext, ShardMetrics};
 #[cfg(feature = "server")]

@@ -10,9 +10,7 @@ use tokio::sync::{mpsc, oneshot};
 use super::message::Message;
 use super::starts::StartReports;
 use crate::engine;
-#[cfg(feature = "server")]
-use crate::engine::grant::NodeId;
-use crate::engine::grant::{CallReport, Epoch, Grant, RequestId, StartReport};
+use crate::engine::grant::{CallReport, Epoch, Grant, NodeId, RequestId, StartReport};
 use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::AdjustmentOutcome;
 use crate::engine::scope::Scoping;
@@ -52,10 +50,20 @@ enum ReplyTarget {
     /// A router on another node. `number` identifies its acquire within the session.
     Session {
         number: u64,
-        replies: mpsc::UnboundedSender<(u64, Option<OwnerReply>)>,
         caller: oneshot::Sender<()>,
-        presence: Arc<Presence>,
+        router: Arc<RemoteRouter>,
     },
+}
+
+/// The router at the other end of a session. All of its requests share this.
+#[derive(Debug)]
+pub(crate) struct RemoteRouter {
+    pub node: NodeId,
+    /// Receives the owners' replies, one for each request. The channel is unbounded, but no frames
+    /// are read while it holds more replies than the session may have open requests. Otherwise a
+    /// router could fill it by cancelling requests and sending new ones.
+    pub replies: mpsc::UnboundedSender<(u64, Option<OwnerReply>)>,
+    pub presence: Arc<Presence>,
 }
 
 /// Represents the remote caller of an acquire. Dropping it tells the owner that the caller is gone.
@@ -72,21 +80,17 @@ impl ReplySender {
     }
 
     /// Creates a sender for an acquire of a session.
-    pub(crate) fn session(
-        number: u64,
-        replies: mpsc::UnboundedSender<(u64, Option<OwnerReply>)>,
-        presence: Arc<Presence>,
-    ) -> (Self, CallerGuard) {
+    pub(crate) fn session(number: u64, router: Arc<RemoteRouter>) -> (Self, CallerGuard) {
         let (caller, guard) = oneshot::channel();
-        (Self(Some(ReplyTarget::Session { number, replies, caller, presence })), CallerGuard(guard))
+        (Self(Some(ReplyTarget::Session { number, caller, router })), CallerGuard(guard))
     }
 
     /// Sends the reply. If the caller is gone, an offered slot returns to its owner.
     pub(crate) fn send(mut self, reply: OwnerReply) {
         match self.0.take() {
             Some(ReplyTarget::Caller(sender)) => drop(sender.send(reply)),
-            Some(ReplyTarget::Session { number, replies, .. }) => {
-                drop(replies.send((number, Some(reply))))
+            Some(ReplyTarget::Session { number, router, .. }) => {
+                drop(router.replies.send((number, Some(reply))))
             }
             None => {}
         }
@@ -97,7 +101,7 @@ impl engine::shard::ReplyChannel for ReplySender {
     /// Callers on this node are always present.
     fn is_present(&self, now: Timestamp, silence: Duration) -> bool {
         match &self.0 {
-            Some(ReplyTarget::Session { presence, .. }) => presence.is_present(now, silence),
+            Some(ReplyTarget::Session { router, .. }) => router.presence.is_present(now, silence),
             Some(ReplyTarget::Caller(_)) | None => true,
         }
     }
@@ -109,12 +113,19 @@ impl engine::shard::ReplyChannel for ReplySender {
             None => true,
         }
     }
+
+    fn remote_node(&self) -> Option<NodeId> {
+        match &self.0 {
+            Some(ReplyTarget::Session { router, .. }) => Some(router.node),
+            Some(ReplyTarget::Caller(_)) | None => None,
+        }
+    }
 }
 
 impl Drop for ReplySender {
     fn drop(&mut self) {
-        if let Some(ReplyTarget::Session { number, replies, .. }) = self.0.take() {
-            drop(replies.send((number, None)));
+        if let Some(ReplyTarget::Session { number, router, .. }) = self.0.take() {
+            drop(router.replies.send((number, None)));
         }
     }
 }

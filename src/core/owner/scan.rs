@@ -11,7 +11,7 @@ use super::{Message, OwnersHandle};
 use crate::clock;
 use crate::engine::key::ConnectionKey;
 use crate::engine::queue::Queue;
-use crate::engine::shard::{ReplyChannel, Shard, Utilization};
+use crate::engine::shard::{Fullness, ReplyChannel, Shard};
 use crate::engine::time::Timestamp;
 
 /// How long a shard may take to reply.
@@ -19,8 +19,8 @@ pub(super) const REPLY_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Processes the connections of a scan.
 pub(crate) trait Visitor: Clone {
-    /// Processes one connection. `utilization` is the highest of its limits.
-    fn visit<T>(&mut self, key: &ConnectionKey, queue: &Queue<T>, utilization: Utilization);
+    /// Processes one connection.
+    fn visit<T>(&mut self, key: &ConnectionKey, queue: &Queue<T>, fullness: Fullness);
 }
 
 /// A scan of one batch of a shard's connections.
@@ -37,8 +37,8 @@ impl<O: Visitor> ScanRequest<O> {
     /// Scans the batch.
     pub(super) fn run<T: ReplyChannel>(self, shard: &Shard<T>, now: Timestamp) {
         let Self { mut visitor, cursor, reply } = self;
-        let next = shard
-            .scan(now, cursor, |key, queue, utilization| visitor.visit(key, queue, utilization));
+        let next =
+            shard.scan(now, cursor, |key, queue, fullness| visitor.visit(key, queue, fullness));
         // The receiver is gone if the scan was cancelled.
         reply.send((visitor, next)).ok();
     }

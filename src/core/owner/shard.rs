@@ -283,6 +283,13 @@ impl Actor for Shard {
             Message::ListQueue(key, page, reply) => {
                 drop(reply.send(engine.queue_report(now, &key, page, shared.ledger.cold_start())));
             }
+            Message::ListHolders(key, reply) => {
+                drop(reply.send(engine.holders(now, &key, &**shared)));
+            }
+            Message::KeepIdle(mut keys, reply) => {
+                keys.retain(|key| !engine.is_loaded(key));
+                drop(reply.send(keys));
+            }
             Message::ReportActivity(reply) => drop(reply.send(state.activity.report(now))),
             Message::RouterLost => engine.router_lost(now),
             Message::RequeueSuspended => engine.requeue_suspended(now),

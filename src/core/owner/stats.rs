@@ -4,7 +4,7 @@ use super::scan::Visitor;
 use super::{Message, OwnersHandle};
 use crate::engine::key::ConnectionKey;
 use crate::engine::queue::Queue;
-use crate::engine::shard::Utilization;
+use crate::engine::shard::{Fullness, Utilization};
 use crate::telemetry::ByBand;
 
 /// The utilization from which a limit counts as saturated, in millionths. A limit of 20 with 19
@@ -25,13 +25,13 @@ pub(crate) struct ShardStats {
 }
 
 impl Visitor for ShardStats {
-    fn visit<T>(&mut self, _: &ConnectionKey, queue: &Queue<T>, utilization: Utilization) {
+    fn visit<T>(&mut self, _: &ConnectionKey, queue: &Queue<T>, fullness: Fullness) {
         self.connections += 1;
         for (niceness, count) in queue.all_depths() {
             *self.waiting.of_mut(niceness) += count;
         }
-        self.max_utilization = self.max_utilization.max(utilization);
-        self.saturated += usize::from(utilization >= SATURATED_FROM);
+        self.max_utilization = self.max_utilization.max(fullness.utilization);
+        self.saturated += usize::from(fullness.utilization >= SATURATED_FROM);
     }
 }
 

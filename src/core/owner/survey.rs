@@ -8,18 +8,22 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::activity::ActivityReport;
+use super::idle::is_found;
 use super::scan::Visitor;
+use crate::consensus::exits::Exit;
 use crate::consensus::timeline::ClusterEvent;
+use crate::engine::format::Since;
 use crate::engine::key::ConnectionKey;
 use crate::engine::queue::Queue;
 use crate::engine::rate::Niceness;
-use crate::engine::shard::{ConnectionReport, Utilization};
+use crate::engine::shard::{ConnectionReport, Fullness};
 use crate::engine::time::Timestamp;
 
 /// The most priorities that are told apart.
 const MAX_PRIORITIES: usize = 20;
 
-/// The order of a list of connections. All but the names descend.
+/// The order of a list of connections. All but the names descend. A paused connection counts as
+/// fuller than any other.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Order {
     /// By the number of waiters, and then by utilization.
@@ -65,6 +69,12 @@ pub struct Survey {
     pub events: Vec<(Duration, ClusterEvent)>,
     /// The longest time for which the cold-start hold may still last.
     pub cold_start_left: Duration,
+    /// The newest first.
+    #[serde(with = "Since::<16>")]
+    pub exits: Vec<Exit>,
+    /// Whether idle connections that belong in the list may be missing.
+    #[serde(with = "Since::<16>")]
+    pub lacks_idle: bool,
 }
 
 impl Totals {
@@ -99,11 +109,13 @@ pub(crate) struct Surveyor {
     pub(super) now: Timestamp,
     pub(super) totals: Totals,
     pub(super) first: BTreeSet<Position>,
+    /// A reused buffer for the search.
+    pub(super) name: String,
 }
 
 impl Visitor for Surveyor {
-    fn visit<T>(&mut self, key: &ConnectionKey, queue: &Queue<T>, utilization: Utilization) {
-        let (Listing { search, order, after, count }, totals) = (&self.listing, &mut self.totals);
+    fn visit<T>(&mut self, key: &ConnectionKey, queue: &Queue<T>, fullness: Fullness) {
+        let totals = &mut self.totals;
         totals.connections += 1;
         let mut waited = Duration::ZERO;
         if let Some(arrival) = queue.oldest_arrival() {
@@ -113,13 +125,26 @@ impl Visitor for Surveyor {
                 totals.oldest_wait = Some((waited, key.clone()));
             }
         }
-        if *count == 0 || !search.is_empty() && !key.to_string().to_lowercase().contains(search) {
+        self.list(key, (queue.len(), waited), fullness);
+    }
+}
+
+impl Surveyor {
+    /// Lists a connection with so many waiters and this longest wait, if it is among the first.
+    pub(super) fn list(
+        &mut self,
+        key: &ConnectionKey,
+        (waiters, waited): (usize, Duration),
+        fullness: Fullness,
+    ) {
+        let Listing { search, order, after, count } = &self.listing;
+        if *count == 0 || !is_found(key, search, &mut self.name) {
             return;
         }
-        totals.matching += 1;
+        self.totals.matching += 1;
         let value = Reverse(match order {
-            Order::Waiters => (queue.len() as u64) << 32 | utilization.min(u32::MAX.into()),
-            Order::Utilization => utilization,
+            Order::Waiters => (waiters as u64) << 32 | fullness.rank().min(u32::MAX.into()),
+            Order::Utilization => fullness.rank(),
             Order::LongestWait => u64::try_from(waited.as_millis()).unwrap_or(u64::MAX),
             Order::Name => 0,
         });

@@ -7,9 +7,9 @@ use super::scan::Visitor;
 use super::{Message, OwnersHandle};
 use crate::engine::key::ConnectionKey;
 use crate::engine::queue::Queue;
-use crate::engine::shard::Utilization;
+use crate::engine::shard::{Fullness, Utilization};
 
-/// The busiest connections of a scan, ordered by the number of waiters, then by utilization.
+/// The busiest connections of a scan, in the order of their reports' `rank`.
 #[derive(Debug, Clone)]
 pub(crate) struct Ranking {
     top: usize,
@@ -17,8 +17,8 @@ pub(crate) struct Ranking {
 }
 
 impl Visitor for Ranking {
-    fn visit<T>(&mut self, key: &ConnectionKey, queue: &Queue<T>, utilization: Utilization) {
-        let (waiters, utilization) = (Reverse(queue.len()), Reverse(utilization));
+    fn visit<T>(&mut self, key: &ConnectionKey, queue: &Queue<T>, fullness: Fullness) {
+        let (waiters, utilization) = (Reverse(queue.len()), Reverse(fullness.rank()));
         let ranks_before_last = |(last_waiters, last_utilization, last): &(_, _, _)| {
             (&waiters, &utilization, key) < (last_waiters, last_utilization, last)
         };

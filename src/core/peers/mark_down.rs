@@ -5,6 +5,7 @@ use std::time::Duration;
 use super::Peers;
 use crate::clock;
 use crate::consensus::Consensus;
+use crate::consensus::exits::{ExitCause, ExitNotice};
 use crate::consensus::state_machine::LedgerReader;
 use crate::consensus::submitter::Submitter;
 use crate::engine::failure_detector::{FailureDetector, MAX_CHECK_INTERVAL};
@@ -34,8 +35,10 @@ pub(crate) async fn mark_silent_members_down(
         for (incarnation, silent) in silent.into_iter().filter(|_| leads) {
             let (node, name) = (incarnation.node, peers.shared.names.of(incarnation.node));
             events::warn!(%node, name, ?silent, "marking a silent member down");
+            let member_at = ledger.ring().borrow().epoch();
             let mark_down = async {
                 submitter.submit(&Command::MarkDown { incarnation }).await?;
+                peers.exits().note([ExitNotice { node, member_at, cause: ExitCause::Died }]);
                 // The next entry tells the followers at once that the mark-down is committed.
                 submitter.submit(&Command::Tick).await
             };

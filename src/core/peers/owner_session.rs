@@ -22,7 +22,7 @@ use crate::engine::session::{self, OwnerEnd, Released, RoutedAcquire, Task};
 use crate::engine::time::Timestamp;
 use crate::events;
 use crate::owner::{
-    Admission, Admitted, CallerGuard, GrantedSlot, Message, OwnerReply, ReplySender,
+    Admission, Admitted, CallerGuard, GrantedSlot, Message, OwnerReply, RemoteRouter, ReplySender,
 };
 use crate::wire::fields::BadField;
 use crate::wire::peer::{self, RoutedControl, RoutedRefusal};
@@ -51,10 +51,7 @@ pub(super) struct OwnerSession<'a> {
     admission: Admission,
     requests: OwnerEnd<Admitted, Waiter, Box<GrantedSlot>>,
     rings: watch::Receiver<Arc<Ring>>,
-    /// Receives the owners' replies, one for each request. The channel is unbounded, but no frames
-    /// are read while it holds more replies than the session may have open requests. Otherwise a
-    /// router could fill it by cancelling requests and sending new ones.
-    replies: mpsc::UnboundedSender<(u64, Option<OwnerReply>)>,
+    reply_to: Arc<RemoteRouter>,
     frame: Vec<v1::OwnerMessage>,
 }
 
@@ -70,7 +67,9 @@ impl<'a> OwnerSession<'a> {
         let (admission, frame) = (Admission::new(local.max_in_flight), Vec::new());
         let requests = OwnerEnd::new(local.clock.now(), stamp_nanos);
         let rings = local.rings.clone();
-        (Self { local, router, admission, requests, rings, replies, frame }, owner_replies)
+        let presence = Arc::clone(requests.presence());
+        let reply_to = Arc::new(RemoteRouter { node: router, replies, presence });
+        (Self { local, router, admission, requests, rings, reply_to, frame }, owner_replies)
     }
 
     /// Serves the router until it ends the session or is gone.
@@ -236,8 +235,7 @@ impl<'a> OwnerSession<'a> {
     }
 
     fn reply(&self, number: u64) -> (ReplySender, CallerGuard) {
-        let presence = Arc::clone(self.requests.presence());
-        ReplySender::session(number, self.replies.clone(), presence)
+        ReplySender::session(number, Arc::clone(&self.reply_to))
     }
 }
 

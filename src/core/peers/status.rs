@@ -276,6 +276,7 @@ mod tests {
     use super::*;
     use crate::clock::Clock;
     use crate::config::Storage;
+    use crate::consensus::exits::Exits;
     use crate::consensus::{self, transport::NoTransport};
     use crate::engine::founding::Founding;
     use crate::engine::grant::{ClusterId, Incarnation};
@@ -287,8 +288,8 @@ mod tests {
         let clock = Clock::start();
         let opened = consensus::open(&Storage::Memory, Some(OWN), clock).await.unwrap();
         let run = Incarnation { node: OWN, run: NonZeroU64::MIN };
-        let peers =
-            Peers::new(run, Arc::clone(opened.identity()), clock, "127.0.0.1:1".to_owned(), None);
+        let (identity, address) = (Arc::clone(opened.identity()), "127.0.0.1:1".to_owned());
+        let peers = Peers::new(run, identity, clock, address, None, Exits::new(clock));
         let consensus = Consensus::start(opened, Arc::new(NoTransport), clock).await.unwrap();
         consensus.found(&Founding { cluster: ClusterId(7), voters }).await.unwrap();
         (peers, consensus)

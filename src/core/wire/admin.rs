@@ -22,7 +22,9 @@ use crate::engine::key::ConnectionKey;
 use crate::engine::pattern::LimitPattern;
 use crate::engine::rate::{Limits, RateLimit};
 use crate::engine::scope::ScopeName;
-use crate::engine::shard::{ConnectionReport, PauseStatus, ScopeReport, ScopesReport};
+use crate::engine::shard::{
+    ConnectionReport, HolderReport, PauseStatus, ScopeReport, ScopesReport,
+};
 
 /// Maximum number of nodes in one injected partition: far more than a cluster has.
 const MAX_PARTITIONED_NODES: usize = 1_000;
@@ -110,10 +112,14 @@ pub fn parse_count(field: &str, requested: u32, default: u32, max: u32) -> Resul
     Ok(usize::try_from(count).unwrap_or(usize::MAX))
 }
 
-pub fn to_connection_report((owner, report): (NodeId, ConnectionReport)) -> v1::ConnectionReport {
+pub fn to_connection_report(
+    (owner, report): (NodeId, ConnectionReport),
+    name_of: impl Fn(NodeId) -> Option<String>,
+) -> v1::ConnectionReport {
     v1::ConnectionReport {
         key: Some(to_key(&report.key)),
         owner: owner.to_string(),
+        owner_name: name_of(owner),
         waiting: to_waiting_counts(&report.waiting),
         limits: to_fills(&report.limits, &report),
         paused_for: to_paused_for(report.pause),
@@ -130,6 +136,22 @@ pub fn to_connection_report((owner, report): (NodeId, ConnectionReport)) -> v1::
             .map(|it| to_scope_report(it, &report))
             .collect(),
     }
+}
+
+pub fn to_holders(
+    holders: Vec<HolderReport>,
+    name_of: impl Fn(NodeId) -> Option<String>,
+) -> v1::HolderList {
+    let to_holder = |HolderReport { scope, held_for, lease_left, caller }| v1::Holder {
+        scope: scope.as_ref().map(ToString::to_string),
+        held_for: Some(to_duration(held_for)),
+        lease_left: Some(to_duration(lease_left)),
+        request_id: caller.as_ref().map(|caller| caller.request.to_string()),
+        node: caller.as_ref().map(|caller| caller.node.to_string()),
+        node_name: caller.as_ref().and_then(|caller| name_of(caller.node)),
+        label: caller.map(|caller| caller.label).filter(|label| !label.is_empty()),
+    };
+    v1::HolderList { holders: holders.into_iter().map(to_holder).collect() }
 }
 
 fn to_scope_report(report: &ScopeReport, whole: &ConnectionReport) -> v1::ScopeReport {
@@ -350,10 +372,10 @@ mod tests {
         let pauses = [PauseStatus::For(Duration::from_secs(9)), PauseStatus::UntilResumed];
         for pause in pauses.map(Some).into_iter().chain([None]) {
             let expected = (NodeId::new(1), ConnectionReport { pause, ..report.clone() });
-            let message = to_connection_report(expected.clone());
+            let message = to_connection_report(expected.clone(), |_| None);
             assert_eq!(parse_connection_report(message), Ok(expected));
         }
-        let mut broken = to_connection_report((NodeId::new(1), report));
+        let mut broken = to_connection_report((NodeId::new(1), report), |_| None);
         broken
             .limits
             .push(v1::LimitFill { limit: Some(v1::RateLimit::default()), ..Default::default() });

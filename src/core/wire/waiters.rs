@@ -18,6 +18,7 @@ pub fn to_waiters(report: QueueReport) -> v1::ListWaitersResponse {
         tenant: waiter.tenant,
         label: waiter.label,
         cause: Some(to_cause(&waiter.cause)),
+        estimated_wait: waiter.estimated_wait.map(to_duration),
     };
     v1::ListWaitersResponse {
         total: u64::try_from(report.total).unwrap_or(u64::MAX),
@@ -34,11 +35,12 @@ pub fn parse_waiters(
     message: v1::ListWaitersResponse,
 ) -> Result<QueueReport, super::fields::BadField> {
     use super::cause::parse_cause;
-    use super::fields::parse_required_duration;
+    use super::fields::{parse_duration, parse_required_duration};
     use crate::engine::rate::Niceness;
     use crate::engine::throttle::{Cause, CauseKind};
 
     let parse = |waiter: v1::Waiter| {
+        let estimate = waiter.estimated_wait.map(|wait| parse_duration("estimated_wait", wait));
         Ok(WaiterReport {
             request: super::throttle::parse_request_id("request_id", &waiter.request_id)?,
             niceness: Niceness::new(waiter.niceness),
@@ -47,6 +49,7 @@ pub fn parse_waiters(
             tenant: waiter.tenant,
             label: waiter.label,
             cause: parse_cause(waiter.cause)?.unwrap_or(Cause::of(CauseKind::Queue)),
+            estimated_wait: estimate.transpose()?,
         })
     };
     Ok(QueueReport {

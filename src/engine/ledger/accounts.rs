@@ -103,6 +103,11 @@ impl Accounts {
         self.partitions.values().flat_map(Partition::sorted)
     }
 
+    /// All accounts, in an order that depends on their history. It saves the time of sorting.
+    pub(super) fn unordered(&self) -> impl Iterator<Item = (&ConnectionKey, &Account)> {
+        self.partitions.values().flat_map(Partition::unordered)
+    }
+
     /// The accounts that follow `key` in the order of [`Self::iter`], or all of them.
     pub(super) fn after<'a>(
         &'a self,
@@ -132,16 +137,19 @@ impl PartialEq for Accounts {
 }
 
 impl Partition {
-    /// The accounts, by key.
-    fn sorted(&self) -> Vec<(&ConnectionKey, &Account)> {
+    fn unordered(&self) -> impl Iterator<Item = (&ConnectionKey, &Account)> {
         let overlay = self.overlay.as_deref();
-        let is_current = |key| overlay.is_none_or(|overlay| !overlay.contains_key(key));
-        let unchanged = self.base.iter().filter(|(key, _)| is_current(*key));
+        let is_current = move |key| overlay.is_none_or(|overlay| !overlay.contains_key(key));
+        let unchanged = self.base.iter().filter(move |(key, _)| is_current(*key));
         let changed = overlay.into_iter().flatten();
-        let mut all: Vec<_> = unchanged
+        unchanged
             .map(|(key, account)| (key, &**account))
             .chain(changed.filter_map(|(key, account)| Some((key, account.as_deref()?))))
-            .collect();
+    }
+
+    /// The accounts, by key.
+    fn sorted(&self) -> Vec<(&ConnectionKey, &Account)> {
+        let mut all: Vec<_> = self.unordered().collect();
         all.sort_unstable_by_key(|(key, _)| *key);
         all
     }

@@ -144,6 +144,13 @@ impl Level {
         Self::of(Format::new(15))
     }
 
+    /// The level from which owners report who holds places, when their waiters may start, and why
+    /// nodes have left.
+    #[must_use]
+    pub fn of_holders() -> Self {
+        Self::of(Format::new(16))
+    }
+
     /// The first level at which all nodes understand these limits.
     #[must_use]
     #[inline]

@@ -145,6 +145,17 @@ impl LedgerSnapshot {
         self.head.level
     }
 
+    /// The keys of all tracked connections and scopes, in no order.
+    pub fn keys(&self) -> impl Iterator<Item = &ConnectionKey> {
+        self.accounts.unordered().map(|(key, _)| key)
+    }
+
+    /// The keys of the paused ones, in no order. This visits all accounts.
+    pub fn paused(&self) -> impl Iterator<Item = &ConnectionKey> {
+        let all = self.accounts.unordered();
+        all.filter_map(|(key, account)| account.limiter.paused_until(self.head.now).map(|_| key))
+    }
+
     /// Builds the ledger from the snapshot. This takes a second for a million connections.
     #[must_use]
     pub fn into_ledger(self) -> Ledger {

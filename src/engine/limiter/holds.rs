@@ -7,11 +7,12 @@
 //! never renewed. Ended holds take no memory once all holds of their charge are settled.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::iter;
 use std::time::Duration;
 
 use crate::fault::Fault;
 use crate::grant::GrantNumber;
-use crate::hold::{DEFAULT_LEASE, HoldId, Places};
+use crate::hold::{DEFAULT_LEASE, HeldPlace, HoldId, Places};
 use crate::time::LedgerTime;
 
 /// The weight of the earlier holds in the mean duration, against 1 for the newest.
@@ -148,6 +149,31 @@ impl Holds {
     pub(super) fn held(&self, now: LedgerTime) -> u64 {
         let lapsed = self.lapses().take_while(|(until, _)| *until <= now);
         self.count - lapsed.map(|(_, count)| count).sum::<u64>()
+    }
+
+    /// See [`Limiter::oldest_places`](super::Limiter::oldest_places).
+    pub(super) fn oldest<I: Iterator<Item = GrantNumber>>(
+        &self,
+        now: LedgerTime,
+        at_most: usize,
+        grants_of: impl Fn(LedgerTime) -> I,
+    ) -> Vec<HeldPlace> {
+        let renewed = self.renewed.iter().filter(|(_, lease)| lease.until > now);
+        let renewed = renewed.map(|(id, lease)| HeldPlace {
+            stamp: id.stamp,
+            grant: Some(id.grant),
+            until: lease.until,
+        });
+        let charged = self.charged.iter().filter(|(_, it)| it.lease.until > now);
+        let charged = charged.flat_map(|(&stamp, Charged { count, lease, settled })| {
+            let known = grants_of(stamp).filter(|grant| !settled.contains(grant));
+            let grants = known.map(Some).chain(iter::repeat(None)).take(*count as usize);
+            grants.map(move |grant| HeldPlace { stamp, grant, until: lease.until })
+        });
+        let mut oldest: Vec<_> = renewed.take(at_most).chain(charged.take(at_most)).collect();
+        oldest.sort_unstable();
+        oldest.truncate(at_most);
+        oldest
     }
 
     /// When the last lease runs out.

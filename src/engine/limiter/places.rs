@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use super::holds::Holds;
 use super::{Availability, Limiter};
-use crate::hold::{HoldId, Places, ReturnedPlaces};
+use crate::grant::GrantNumber;
+use crate::hold::{HeldPlace, HoldId, Places, ReturnedPlaces};
 use crate::rate::{Niceness, RateLimit};
 use crate::time::LedgerTime;
 
@@ -46,6 +47,19 @@ impl Limiter {
     #[must_use]
     pub fn held(&self, now: LedgerTime) -> u64 {
         self.holds.as_ref().map_or(0, |holds| holds.held(now))
+    }
+
+    /// The places that are held for longest, the oldest first.
+    ///
+    /// A limiter knows the grant of a hold only once it was renewed. For the others, `grants_of`
+    /// returns the known grants of the charge with a stamp.
+    pub(crate) fn oldest_places<I: Iterator<Item = GrantNumber>>(
+        &self,
+        now: LedgerTime,
+        at_most: usize,
+        grants_of: impl Fn(LedgerTime) -> I,
+    ) -> Vec<HeldPlace> {
+        self.holds.as_ref().map(|holds| holds.oldest(now, at_most, grants_of)).unwrap_or_default()
     }
 
     /// How many more calls of this niceness may be in flight.

@@ -2,6 +2,8 @@
 
 use std::collections::VecDeque;
 
+use super::ReplyChannel;
+use super::callers::Callers;
 use super::connections::LoadedConnection;
 use super::outbox::Outbox;
 use crate::key::ConnectionKey;
@@ -10,7 +12,7 @@ use crate::key::ConnectionKey;
 #[derive(Debug)]
 pub(super) struct Departures<T>(VecDeque<(ConnectionKey, Box<LoadedConnection<T>>)>);
 
-impl<T> Departures<T> {
+impl<T: ReplyChannel> Departures<T> {
     pub(super) const fn new() -> Self {
         Self(VecDeque::new())
     }
@@ -23,10 +25,10 @@ impl<T> Departures<T> {
         self.0.push_back((key.clone(), connection));
     }
 
-    pub(super) fn step(&mut self, outbox: &mut Outbox<T>) {
+    pub(super) fn step(&mut self, outbox: &mut Outbox<T>, callers: &mut Callers) {
         let Some((key, mut connection)) = self.0.pop_front() else { return };
         let is_done = connection.throttle_mut().hand_over(outbox.of_throttle());
-        outbox.forward(&key);
+        outbox.forward(&key, callers);
         if !is_done {
             self.0.push_back((key, connection));
         }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::grant::{Charge, Epoch, Grant, GrantNumber, RequestId};
+use crate::grant::{Charge, Epoch, Grant, GrantNumber, NodeId, RequestId};
 use crate::hold::HoldId;
 use crate::key::ConnectionKey;
 use crate::ledger::{Policies, Proposal, Verdict};
@@ -21,6 +21,11 @@ pub trait ReplyChannel {
 
     /// Whether the recipient is gone.
     fn is_closed(&self) -> bool;
+
+    /// The node of the recipient, if it is another one than the owner's.
+    fn remote_node(&self) -> Option<NodeId> {
+        None
+    }
 }
 
 /// A shard's view of its node: the applied ledger, and the number of loaded connections.

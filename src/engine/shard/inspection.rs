@@ -2,16 +2,23 @@
 
 use std::ops::Range;
 
+use super::report::{self, MAX_BLOCKING};
 use super::{
-    ConnectionReport, MAX_AT_ONCE, QueuePage, QueueReport, ReplyChannel, Shard, Utilization, report,
+    ConnectionReport, Fullness, HolderReport, MAX_AT_ONCE, NodeView, QueuePage, QueueReport,
+    ReplyChannel, Shard,
 };
 use crate::grant::{RequestId, ShardId};
 use crate::key::ConnectionKey;
 use crate::ledger::ColdStart;
 use crate::queue::Queue;
-use crate::throttle::Explained;
+use crate::throttle::{Explained, Throttle};
 use crate::ticket::Ticket;
 use crate::time::{LedgerTime, Timestamp};
+
+/// The most holders that are listed of the connection or scope in question, and of each scope that
+/// blocks its requests.
+const MAX_HOLDERS: usize = 100;
+const MAX_HOLDERS_OF_BLOCKING: usize = 10;
 
 impl<T: ReplyChannel> Shard<T> {
     /// Explains what a waiting request waits for; `None` if it does not wait here.
@@ -68,15 +75,50 @@ impl<T: ReplyChannel> Shard<T> {
         report::report(self.ledger_clock.now(local), key, throttle)
     }
 
-    /// Visits some of the connections in memory, in no order. The visitor gets the queue and the
-    /// utilization of the fullest limit.
+    /// The calls that have held places of a connection or a scope for longest, whether or not it is
+    /// in memory. For a connection, those of the scopes that block its requests follow.
+    #[must_use]
+    pub fn holders(
+        &self,
+        local: Timestamp,
+        key: &ConnectionKey,
+        view: &impl NodeView,
+    ) -> Vec<HolderReport> {
+        let (connection, scope) = (key.without_scope(), key.scope_name());
+        let throttle = self.connections.get(&connection).map(|it| it.throttle());
+        let mirror = throttle.and_then(|throttle| match &scope {
+            Some(name) => throttle.scope(name).map(|(limiter, _)| limiter),
+            None => Some(throttle.limiter()),
+        });
+        let account = (&connection, scope.as_ref());
+        let Some(mirror) = mirror else {
+            let (Ok(limiter), stamp) = view.limiter(key) else { return Vec::new() };
+            return self.callers.holders(account, &limiter, stamp, MAX_HOLDERS);
+        };
+        let now = self.ledger_clock.now(local).ledger;
+        let mut holders = self.callers.holders(account, mirror, now, MAX_HOLDERS);
+        let blocking = throttle.filter(|_| scope.is_none()).map(Throttle::blocking_scopes);
+        for (name, limiter, _) in blocking.into_iter().flatten().take(MAX_BLOCKING) {
+            let account = (&connection, Some(name));
+            holders.extend(self.callers.holders(account, limiter, now, MAX_HOLDERS_OF_BLOCKING));
+        }
+        holders
+    }
+
+    /// Whether a connection is in memory.
+    #[must_use]
+    pub fn is_loaded(&self, key: &ConnectionKey) -> bool {
+        self.connections.loaded().contains_key(key)
+    }
+
+    /// Visits some of the connections in memory, in no order.
     ///
     /// The first `cursor` is 0. Returns the next one, or `None` if all connections were visited.
     pub fn scan(
         &self,
         local: Timestamp,
         cursor: usize,
-        mut visit: impl FnMut(&ConnectionKey, &Queue<T>, Utilization),
+        mut visit: impl FnMut(&ConnectionKey, &Queue<T>, Fullness),
     ) -> Option<usize> {
         let (now, mut visited) = (self.ledger_clock.now(local).ledger, 0);
         let partitions = self.connections.loaded().partitions();
@@ -87,7 +129,7 @@ impl<T: ReplyChannel> Shard<T> {
             visited += partition.len();
             partition.iter().for_each(|(key, connection)| {
                 let throttle = connection.throttle();
-                visit(key, throttle.queue(), report::max_utilization(throttle.limiter(), now));
+                visit(key, throttle.queue(), Fullness::of(throttle.limiter(), now));
             });
         }
         None

@@ -12,8 +12,10 @@
 //! This file handles the events. The state lies in `connections`, with their timers (`wakes`) and
 //! the grants of idle ones (`retained`); `ownership`, the ring; `loading`, what a copy from the
 //! ledger needs; `graces`, when waiters may return; `moves`, `departures` and `sweeps`, work that is
-//! done in steps; and `outbox`, the effects. `inspection` answers questions about the state.
+//! done in steps; `callers`, who holds places; and `outbox`, the effects. `inspection` answers
+//! questions about the state.
 
+mod callers;
 mod changes;
 mod connections;
 mod departures;
@@ -30,6 +32,8 @@ mod retained;
 mod sweeps;
 mod wakes;
 
+use self::callers::Callers;
+pub use self::callers::{CallerReport, HolderReport};
 use self::changes::LimiterChange;
 use self::connections::{Connections, LoadedConnection};
 use self::departures::Departures;
@@ -40,7 +44,9 @@ use self::moves::MoveSearch;
 use self::outbox::Outbox;
 use self::ownership::Ownership;
 pub use self::queue_report::{QueuePage, QueueReport, WaiterReport};
-pub use self::report::{ConnectionReport, PauseStatus, ScopeReport, ScopesReport, Utilization};
+pub use self::report::{
+    ConnectionReport, Fullness, PauseStatus, ScopeReport, ScopesReport, Utilization,
+};
 use self::sweeps::Sweeps;
 use crate::fault::Fault;
 use crate::grant::{CallReport, Grant, RequestId, Sequence, ShardId};
@@ -89,6 +95,7 @@ pub struct Shard<T> {
     ledger_clock: LedgerClock,
     slowest: SlowestDelivery,
     latest_start: LatestStart,
+    callers: Callers,
     outbox: Outbox<T>,
 }
 
@@ -108,6 +115,7 @@ impl<T: ReplyChannel> Shard<T> {
             ledger_clock: config.ledger_clock,
             slowest: SlowestDelivery::default(),
             latest_start: LatestStart::default(),
+            callers: Callers::new(config.id.node),
             outbox: Outbox::new(),
         }
     }
@@ -250,6 +258,7 @@ impl<T: ReplyChannel> Shard<T> {
         key: &ConnectionKey,
         (grant, scoping): (&Grant, Option<&Scoping>),
     ) {
+        self.callers.given_back(grant);
         if !is_own {
             grant.holds(key, scoping).for_each(|(key, id)| self.outbox.end_hold(key, id));
         }
@@ -298,7 +307,8 @@ impl<T: ReplyChannel> Shard<T> {
         all: &[(ConnectionKey, LedgerTime, AdjustmentOutcome)],
         view: &impl NodeView,
     ) {
-        for (key, _, adjusted) in all {
+        for (key, stamp, adjusted) in all {
+            self.callers.adjusted(*stamp, adjusted);
             if let &AdjustmentOutcome::Released { request, charge, .. } = adjusted
                 && let Some(grants) = self.connections.recent_grants(&key.without_scope())
             {
@@ -390,7 +400,7 @@ impl<T: ReplyChannel> Shard<T> {
         self.search_moves(now);
         self.sweep_policies(now);
         self.sweep_suspended(now);
-        self.departures.step(&mut self.outbox);
+        self.departures.step(&mut self.outbox, &mut self.callers);
         // A large connection is due again after each of its steps, and must take only one here.
         let due = std::iter::from_fn(|| self.connections.pop_due(local)).take(MAX_AT_ONCE);
         for key in due.collect::<Vec<_>>() {
@@ -584,7 +594,7 @@ impl<T: ReplyChannel> Shard<T> {
             Some(false) if is_current => self.connections.schedule(now, key),
             Some(false) => self.connections.await_ring(key),
         }
-        self.outbox.forward(key);
+        self.outbox.forward(key, &mut self.callers);
         true
     }
 }

@@ -1,6 +1,7 @@
 //! The effects of a shard, until its caller takes them.
 
-use super::Effect;
+use super::callers::Callers;
+use super::{Effect, ReplyChannel};
 use crate::fault::Fault;
 use crate::hold::HoldId;
 use crate::key::ConnectionKey;
@@ -36,10 +37,18 @@ impl<T> Outbox<T> {
         &mut self.of_throttle
     }
 
-    /// Turns the effects of a connection's throttle into effects of the shard.
-    pub(super) fn forward(&mut self, key: &ConnectionKey) {
+    /// Turns the effects of a connection's throttle into effects of the shard, and records who has
+    /// got a place.
+    pub(super) fn forward(&mut self, key: &ConnectionKey, callers: &mut Callers)
+    where
+        T: ReplyChannel,
+    {
         self.effects.extend(self.of_throttle.drain(..).map(|effect| match effect {
-            throttle::Effect::Grant { reply, request, grant, scoping } => {
+            throttle::Effect::Grant { reply, request, grant, scoping, label } => {
+                if grant.hold.is_some() {
+                    let caller = (request, label, reply.remote_node());
+                    callers.granted((key, scoping.as_ref()), &grant, caller);
+                }
                 Effect::Grant { key: key.clone(), reply, request, grant, scoping }
             }
             throttle::Effect::Refuse { reply, mut refusal } => {

@@ -1,7 +1,7 @@
 //! A page of a connection's queue, with what counts against its limits.
 
-use std::mem;
 use std::time::Duration;
+use std::{iter, mem};
 
 use crate::cost::Cost;
 use crate::grant::RequestId;
@@ -12,6 +12,10 @@ use crate::rate::Niceness;
 use crate::scope::{Scoping, Tenant};
 use crate::throttle::{Cause, Now, Throttle};
 use crate::time::LedgerTime;
+
+/// How many waiters of a page get an estimate. One with scopes or tenants takes up to thousands of
+/// steps, during which the shard grants nothing.
+const MAX_ESTIMATED: usize = 100;
 
 /// Selects a part of a queue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -55,6 +59,10 @@ pub struct WaiterReport {
     pub label: String,
     /// Why it waits.
     pub cause: Cause,
+    /// The probable time until its grant. `None` if that is not known, as during a pause without an
+    /// end, and after the first 100 waiters of a page.
+    #[cfg_attr(feature = "serde", serde(default, with = "crate::format::Since::<16>"))]
+    pub estimated_wait: Option<Duration>,
 }
 
 impl QueueReport {
@@ -89,20 +97,22 @@ impl QueueReport {
             let own = if queue.is_suspended(index) { Cost::ZERO } else { waiter.terms.cost };
             Some((index, waiter, mem::replace(sum, *sum + own)))
         });
-        let waiters = listed.map(|(index, waiter, ahead)| WaiterReport {
-            request: waiter.request,
-            niceness: waiter.terms.niceness,
-            waited: now.local.saturating_since(waiter.arrived_at),
-            cost: waiter.terms.cost.units,
-            tenant: waiter
-                .terms
-                .scoping
-                .as_ref()
-                .and_then(Scoping::tenant)
-                .map_or("", Tenant::key)
-                .into(),
-            label: Label::text_of(waiter.terms.label.as_ref()).to_owned(),
-            cause: throttle.cause(now, (index, waiter), ahead, cold_start),
+        let estimates = throttle.estimates(now, page.offset, page.count.min(MAX_ESTIMATED));
+        let listed = listed.zip(estimates.into_iter().chain(iter::repeat(None)));
+        let waiters = listed.map(|((index, waiter, ahead), estimate)| {
+            let cause = throttle.cause(now, (index, waiter), ahead, cold_start);
+            let tenant = waiter.terms.scoping.as_ref().and_then(Scoping::tenant);
+            WaiterReport {
+                request: waiter.request,
+                niceness: waiter.terms.niceness,
+                waited: now.local.saturating_since(waiter.arrived_at),
+                cost: waiter.terms.cost.units,
+                tenant: tenant.map_or("", Tenant::key).into(),
+                label: Label::text_of(waiter.terms.label.as_ref()).to_owned(),
+                // The mirror knows neither a failover nor the whole wait of a new cluster.
+                estimated_wait: estimate.map(|wait| wait.max(cause.left.unwrap_or_default())),
+                cause,
+            }
         });
         Self {
             total: queue.len(),

@@ -12,10 +12,33 @@ use crate::throttle::{Now, Throttle};
 use crate::time::LedgerTime;
 
 /// The most scopes in the report on a connection.
-const MAX_BLOCKING: usize = 20;
+pub(super) const MAX_BLOCKING: usize = 20;
 
 /// The used part of a limit, in millionths.
 pub type Utilization = u64;
+
+/// How little room a connection has.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Fullness {
+    /// The utilization of its fullest limit.
+    pub utilization: Utilization,
+    /// Whether it is paused.
+    pub is_paused: bool,
+}
+
+impl Fullness {
+    pub(super) fn of(limiter: &Limiter, now: LedgerTime) -> Self {
+        let utilization = limiter.usage(now).map(utilization).max().unwrap_or_default();
+        Self { utilization, is_paused: limiter.paused_until(now).is_some() }
+    }
+
+    /// The value by which lists are sorted. A paused connection has no room at all, so it comes
+    /// before the full ones, and stays in a short list.
+    #[must_use]
+    pub const fn rank(self) -> Utilization {
+        if self.is_paused { Utilization::MAX } else { self.utilization }
+    }
+}
 
 /// The state of a connection, as its owner sees it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -134,26 +157,24 @@ impl ConnectionReport {
         self.limits.iter().copied().max_by_key(|fill| utilization(*fill))
     }
 
-    fn utilization(&self) -> Utilization {
-        self.fullest_limit().map(utilization).unwrap_or_default()
+    #[doc(hidden)]
+    #[must_use]
+    pub fn fullness(&self) -> Fullness {
+        let utilization = self.fullest_limit().map(utilization).unwrap_or_default();
+        Fullness { utilization, is_paused: self.pause.is_some() }
     }
 
-    /// The sort key: connections with more waiting requests come first, then those with fuller
-    /// limits.
+    /// The sort key: connections with more waiting requests come first, then paused ones, then
+    /// those with fuller limits.
     #[must_use]
     pub fn rank(&self) -> (Reverse<usize>, Reverse<Utilization>, ConnectionKey) {
-        (Reverse(self.waiters()), Reverse(self.utilization()), self.key.clone())
+        (Reverse(self.waiters()), Reverse(self.fullness().rank()), self.key.clone())
     }
 }
 
 /// The utilization of a limit of which `used` counts.
 fn utilization((limit, used): (RateLimit, u64)) -> Utilization {
     used.saturating_mul(1_000_000) / u64::from(limit.request_count().get())
-}
-
-/// The utilization of a connection's fullest limit.
-pub(super) fn max_utilization(limiter: &Limiter, now: LedgerTime) -> Utilization {
-    limiter.usage(now).map(utilization).max().unwrap_or_default()
 }
 
 fn pause(limiter: &Limiter, now: LedgerTime) -> Option<PauseStatus> {

@@ -1,6 +1,7 @@
 //! Tests of changes that reach a shard before or after its node has applied them.
 
 mod memory;
+mod reports;
 mod scopes;
 mod sweeps;
 

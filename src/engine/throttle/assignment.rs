@@ -181,7 +181,8 @@ impl<T> Assignment<'_, T> {
             report_within: Duration::ZERO,
             hold: None,
         };
-        Effect::Grant { reply, request, grant, scoping: waiter.terms.scoping }
+        let (scoping, label) = (waiter.terms.scoping, waiter.terms.label);
+        Effect::Grant { reply, request, grant, scoping, label }
     }
 
     /// Requests reports of when the calls of the grants from `first_effect` on start, unless there

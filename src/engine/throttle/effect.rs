@@ -6,6 +6,7 @@ use super::deferral::take_place;
 use crate::acquire_request::AcquireRequest;
 use crate::cost::Cost;
 use crate::grant::{ArrivalNumber, Attempt, Grant, RequestId, Sequence};
+use crate::label::Label;
 use crate::queue::Waiter;
 use crate::rate::RateLimit;
 use crate::scope::{ScopeName, Scoping};
@@ -113,6 +114,8 @@ pub enum Effect<T> {
         grant: Grant,
         /// The scopes that were charged too.
         scoping: Option<Scoping>,
+        /// The label of the request.
+        label: Option<Label>,
     },
     /// Refuse this request.
     Refuse {

@@ -32,6 +32,8 @@ pub(super) struct Forecast<'a, T> {
     pub mirror: &'a Mirror,
     pub spares: &'a Spares,
     pub lanes: Option<&'a Lanes>,
+    /// What is ahead in the queue of the one request in question, if that is counted already.
+    pub counted_ahead: Option<&'a Loads>,
 }
 
 /// What a request wants, whether or not it waits already.
@@ -181,6 +183,26 @@ impl<'a, T> Forecast<'a, T> {
         })
     }
 
+    /// The estimated waits of waiters that follow each other in the queue, as in
+    /// [`Forecast::explain`]. Those before the first one are counted only once.
+    pub(super) fn estimates(
+        &self,
+        waiters: impl Iterator<Item = &'a Waiter<T>>,
+    ) -> Vec<Option<Duration>> {
+        let mut counted = None;
+        let estimate = |waiter: &'a Waiter<T>| {
+            let wish = Wish::new(&waiter.terms, waiter.place());
+            let ahead = counted.get_or_insert_with(|| self.ahead_in_queue(wish));
+            let forecast = Forecast { counted_ahead: Some(&*ahead), ..*self };
+            let expected = forecast.outlook(wish, Counting::Present, false).expected();
+            ahead.add(wish.niceness, Load::of(wish.cost));
+            expected
+                .filter(|at| *at < LedgerTime::END)
+                .map(|at| at.saturating_since(self.now.ledger))
+        };
+        waiters.map(estimate).collect()
+    }
+
     /// `is_for_ticket` gives the time at which a holder should come back.
     fn outlook(&self, wish: Wish<'a>, counting: Counting, is_for_ticket: bool) -> Outlook<'a> {
         let now = self.now.ledger;
@@ -231,11 +253,13 @@ impl<'a, T> Forecast<'a, T> {
     }
 
     fn ahead(&self, stage: Stage<'_>, wish: Wish<'_>, counting: Counting) -> Loads {
-        let of_queue = || {
-            let before = self.queue.before(wish.niceness, wish.place);
-            before.map(|(niceness, count, cost)| (niceness, Load { count, cost })).collect()
-        };
+        let of_queue = || self.counted_ahead.cloned().unwrap_or_else(|| self.ahead_in_queue(wish));
         self.lanes.map_or_else(of_queue, |it| it.ahead((stage.account, stage.cost), wish, counting))
+    }
+
+    fn ahead_in_queue(&self, wish: Wish<'_>) -> Loads {
+        let before = self.queue.before(wish.niceness, wish.place);
+        before.map(|(niceness, count, cost)| (niceness, Load { count, cost })).collect()
     }
 
     /// A lower bound for the time at which one account has room behind `ahead`, if nothing is

@@ -106,7 +106,8 @@ impl<T> Line<T> {
     pub(super) fn forecast<'a>(&'a self, now: Now, supply: &'a Supply) -> Forecast<'a, T> {
         let opens_at = self.grace_ends_at().map_or(now.local, |end| end.max(now.local));
         let (mirror, spares) = (supply.mirror(), supply.spares());
-        Forecast { now, opens_at, queue: &self.queue, mirror, spares, lanes: self.lanes() }
+        let (queue, lanes) = (&self.queue, self.lanes());
+        Forecast { now, opens_at, queue, mirror, spares, lanes, counted_ahead: None }
     }
 
     /// Starts a failover grace, unless one is running.

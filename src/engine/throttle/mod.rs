@@ -335,6 +335,15 @@ impl<T> Throttle<T> {
         self.line.forecast(now, &self.supply).explain(request)
     }
 
+    /// The estimated waits of `count` waiters from this offset in the queue's list on. They end
+    /// before the first suspended one. A wait is `None` where [`Throttle::explain`] has none.
+    #[must_use]
+    pub fn estimates(&self, now: Now, offset: usize, count: usize) -> Vec<Option<Duration>> {
+        let listed = self.queue().listed_from(offset).take(count);
+        let present = listed.take_while(|(index, _)| !self.queue().is_suspended(*index));
+        self.line.forecast(now, &self.supply).estimates(present.map(|(_, waiter)| waiter))
+    }
+
     /// Why the waiter at this index of the queue waits. `ahead` is the cost of those before it.
     #[must_use]
     pub fn cause(

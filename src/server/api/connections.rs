@@ -1,10 +1,10 @@
-//! Changes of one connection or scope, for gRPC and HTTP.
+//! The holders of one connection or scope and its changes, for gRPC and HTTP.
 
 use std::time::Duration;
 
 use super::access::AuthorizedCaller;
 use super::within_quorum_timeout;
-use crate::admin::Admin;
+use crate::admin::{Admin, ConnectionReport, NodeId};
 use crate::client::AcquireError;
 use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::Level;
@@ -12,6 +12,24 @@ use crate::events;
 use crate::peers::Audience;
 use crate::serving::{Problem, Slots};
 use crate::spelling::printable;
+use crate::wire::admin::to_holders;
+use crate::wire::json::JsonConnection;
+use crate::wire::v1;
+
+/// The calls that hold the places in an owner's report. `None` if they are not known.
+pub(super) async fn holders(
+    admin: &Admin,
+    (owner, report): &(NodeId, ConnectionReport),
+) -> Option<v1::HolderList> {
+    let holders = admin.holders(*owner, report).await?;
+    Some(to_holders(holders, |node| admin.node_name(node)))
+}
+
+/// An owner's report with its name and the holders.
+pub(super) async fn in_detail(admin: &Admin, found: &(NodeId, ConnectionReport)) -> JsonConnection {
+    let holders = holders(admin, found).await;
+    JsonConnection::from(found).with_owner_name(admin.node_name(found.0)).with_holders(holders)
+}
 
 /// A change of a connection, or of one scope. That of a connection leaves its scopes as they are.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

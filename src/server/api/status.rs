@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::admin::Status;
+use crate::consensus::exits::{Exit, ExitCause};
 use crate::engine::grant::NodeId;
 use crate::engine::membership::Role;
 use crate::peers::PeerReport;
@@ -33,6 +34,7 @@ pub(super) fn to_status(status: Status) -> v1::GetStatusResponse {
         newest_level: status.newest_level,
         release: status.release.to_owned(),
         name: status.names.get(&status.node).cloned(),
+        exits: status.exits.into_iter().map(|exit| to_exit(exit, &status.names)).collect(),
     }
 }
 
@@ -52,6 +54,20 @@ fn to_peer(peer: PeerReport, names: &BTreeMap<NodeId, String>) -> v1::Peer {
         last_error: peer.last_error,
         round_trip: peer.round_trip.map(to_duration),
         name: peer.node.and_then(|node| names.get(&node).cloned()),
+    }
+}
+
+fn to_exit(Exit { node, ago, cause }: Exit, names: &BTreeMap<NodeId, String>) -> v1::NodeExit {
+    let cause = match cause {
+        None => v1::ExitCause::Unspecified,
+        Some(ExitCause::Drained) => v1::ExitCause::Drained,
+        Some(ExitCause::Died) => v1::ExitCause::Died,
+    };
+    v1::NodeExit {
+        node: node.to_string(),
+        name: names.get(&node).cloned(),
+        ago: Some(to_duration(ago)),
+        cause: cause.into(),
     }
 }
 

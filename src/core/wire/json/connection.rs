@@ -3,6 +3,7 @@
 use serde::Serialize;
 
 use super::deprecated::FormerConnectionFields;
+use super::holder::JsonHolder;
 use super::queue::JsonCause;
 use super::{JsonBlocker, JsonLimit, JsonPolicy};
 use crate::engine::grant::NodeId;
@@ -11,6 +12,7 @@ use crate::engine::rate::{Niceness, RateLimit};
 use crate::engine::shard::{ConnectionReport, PauseStatus, ScopeReport};
 use crate::engine::throttle::Explained;
 use crate::wire::allocation::to_rate;
+use crate::wire::v1;
 
 /// The busiest connections.
 #[derive(Debug, Default, Serialize)]
@@ -36,6 +38,10 @@ pub struct JsonConnection {
     scope: Option<String>,
     /// Id of the node that owns the connection.
     owner: String,
+    /// Name of that node. `null` if it is not known.
+    // Not required, because former nodes do not send it.
+    #[cfg_attr(feature = "openapi", schemars(skip_serializing_if = "is_former_node"))]
+    owner_name: Option<String>,
     /// Total number of waiting requests.
     waiters: usize,
     /// Number of waiting requests, by niceness.
@@ -65,6 +71,11 @@ pub struct JsonConnection {
     // Not required, because former nodes do not send it.
     #[cfg_attr(feature = "openapi", schemars(skip_serializing_if = "is_former_node"))]
     blocking_scopes: Vec<JsonBlockingScope>,
+    /// The calls that hold places: at most 100 of the connection or scope, then at most 10 of each
+    /// scope that blocks requests. Each of these groups begins with the oldest call. Not set in
+    /// lists, while a former release takes part, and if the owner has not answered in time.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    holders: Option<Vec<JsonHolder>>,
     /// The operator's limits that apply. Not set if there are none, and in lists.
     #[serde(skip_serializing_if = "Option::is_none")]
     policy: Option<JsonPolicy>,
@@ -156,9 +167,16 @@ pub struct JsonExplanation {
 
 impl JsonConnections {
     /// Converts the reports of the owners. `missing` are the owners that did not answer.
-    pub fn new(connections: &[(NodeId, ConnectionReport)], missing: &[NodeId]) -> Self {
+    pub fn new(
+        connections: &[(NodeId, ConnectionReport)],
+        missing: &[NodeId],
+        name_of: impl Fn(NodeId) -> Option<String>,
+    ) -> Self {
+        let convert = |found: &(NodeId, ConnectionReport)| {
+            JsonConnection::from(found).with_owner_name(name_of(found.0))
+        };
         Self {
-            connections: connections.iter().map(JsonConnection::from).collect(),
+            connections: connections.iter().map(convert).collect(),
             missing: missing.iter().map(NodeId::to_string).collect(),
         }
     }
@@ -168,6 +186,17 @@ impl JsonConnection {
     /// Sets the operator's limits that apply to the connection, if there are any.
     pub fn with_policy(self, policy: Option<JsonPolicy>) -> Self {
         Self { policy: policy.clone(), former: FormerConnectionFields { policy }, ..self }
+    }
+
+    /// Sets the name of the owner, if that is known.
+    pub fn with_owner_name(self, owner_name: Option<String>) -> Self {
+        Self { owner_name, ..self }
+    }
+
+    /// Sets the calls that hold places, if they are known.
+    pub fn with_holders(self, list: Option<v1::HolderList>) -> Self {
+        let holders = list.map(|list| list.holders.into_iter().map(JsonHolder::from).collect());
+        Self { holders, ..self }
     }
 }
 
@@ -195,6 +224,7 @@ impl From<&(NodeId, ConnectionReport)> for JsonConnection {
             connection: report.key.connection().to_owned(),
             scope: report.key.scope().map(str::to_owned),
             owner: owner.to_string(),
+            owner_name: None,
             waiters: report.waiters(),
             waiting: waiting_counts(&report.waiting),
             limits: fills(&report.limits, report),
@@ -211,6 +241,7 @@ impl From<&(NodeId, ConnectionReport)> for JsonConnection {
                 .iter()
                 .map(|it| JsonBlockingScope::new(it, report))
                 .collect(),
+            holders: None,
             policy: None,
             former: FormerConnectionFields::default(),
         }

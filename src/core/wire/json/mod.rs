@@ -9,6 +9,7 @@ mod blocker;
 mod connection;
 mod deprecated;
 mod grant;
+mod holder;
 mod limit;
 mod queue;
 #[cfg(feature = "openapi")]

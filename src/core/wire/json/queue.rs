@@ -55,6 +55,11 @@ struct JsonWaiter {
     label: Option<String>,
     /// Why it waits.
     cause: JsonCause,
+    /// Probable time until its grant, if no more urgent request arrives. `null` if that is not
+    /// known, as during a pause without an end, and after the first 100 requests of a page.
+    // Not required, because former nodes do not send it.
+    #[cfg_attr(feature = "openapi", schemars(skip_serializing_if = "is_former_node"))]
+    estimated_wait_seconds: Option<f64>,
 }
 
 /// Why a request waits.
@@ -127,6 +132,7 @@ impl JsonWaiters {
             tenant: text(&waiter.tenant),
             label: text(&waiter.label),
             cause: JsonCause::from(&waiter.cause),
+            estimated_wait_seconds: waiter.estimated_wait.map(|span| span.as_secs_f64()),
         };
         let waiters = report.waiters.iter().enumerate().map(to_waiter).collect();
         Self { total: report.total, offset, waiters }

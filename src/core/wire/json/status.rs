@@ -56,8 +56,29 @@ pub struct JsonStatus {
     waiters: u64,
     /// The other nodes, as this node last saw them.
     peers: Vec<JsonPeer>,
+    /// The nodes that this one has seen leave the ring, and that have not returned: those of the
+    /// last hour, and those that are still replicas. At most 5, the latest first.
+    // Not required, because former nodes do not send it.
+    #[cfg_attr(feature = "openapi", schemars(skip_serializing_if = "is_former_node"))]
+    exits: Vec<JsonExit>,
     #[serde(flatten)]
     former: FormerStatusFields,
+}
+
+/// A node that no longer owns connections.
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(inline))]
+struct JsonExit {
+    /// Id of the node.
+    node: String,
+    /// Its name. `null` if it has never answered, or its release has no names.
+    name: Option<String>,
+    /// Time since it left the ring.
+    seconds_ago: f64,
+    /// `drained` if it handed its connections over, and `died` if it stopped answering. `null` if
+    /// that is not known.
+    cause: Option<&'static str>,
 }
 
 /// Another node, as last seen by the node that reports.
@@ -110,10 +131,26 @@ impl From<v1::GetStatusResponse> for JsonStatus {
             active_keys: status.active_keys,
             waiters: status.waiters,
             peers: status.peers.into_iter().map(JsonPeer::from).collect(),
+            exits: status.exits.into_iter().map(JsonExit::from).collect(),
             former: FormerStatusFields {
                 learners: status.learners,
                 active_keys: status.active_keys,
             },
+        }
+    }
+}
+
+impl From<v1::NodeExit> for JsonExit {
+    fn from(exit: v1::NodeExit) -> Self {
+        Self {
+            cause: match exit.cause() {
+                v1::ExitCause::Unspecified => None,
+                v1::ExitCause::Drained => Some("drained"),
+                v1::ExitCause::Died => Some("died"),
+            },
+            node: exit.node,
+            name: exit.name,
+            seconds_ago: exit.ago.map(in_seconds).unwrap_or_default(),
         }
     }
 }

@@ -8,7 +8,7 @@ use tonic::{Request, Response, Status};
 use super::status::acquire_problem;
 use crate::admin::{Admin, TopConnections};
 use crate::api::access::AuthorizedCaller;
-use crate::api::connections::{Change, change_connection};
+use crate::api::connections::{Change, change_connection, holders};
 use crate::api::status::to_status;
 use crate::api::{ApiServices, FaultInjection, within_quorum_timeout};
 use crate::drain::DrainError;
@@ -184,8 +184,10 @@ impl AdminService for AdminApi {
             .map_err(Problem::from)?;
         let (TopConnections { connections, missing }, waiters) =
             tokio::join!(self.admin.top_connections(top), self.admin.all_waiters());
+        let to_report =
+            |found| wire::to_connection_report(found, |node| self.admin.node_name(node));
         Ok(Response::new(v1::ListConnectionsResponse {
-            connections: connections.into_iter().map(wire::to_connection_report).collect(),
+            connections: connections.into_iter().map(to_report).collect(),
             missing: missing.iter().map(ToString::to_string).collect(),
             waiters: waiters.map(|count| u64::try_from(count).unwrap_or(u64::MAX)),
         }))
@@ -214,9 +216,10 @@ impl AdminService for AdminApi {
             self.admin.connection(&key).await.map_err(|error| Problem::from_admin_error(&error))?;
         let policy =
             self.admin.limits(&key).await.map_err(|error| Problem::from_admin_error(&error))?;
-        let (connection, policy) =
-            (Some(wire::to_connection_report(connection)), policy.map(wire::to_shown_policy));
-        Ok(Response::new(v1::GetConnectionResponse { connection, policy }))
+        let holders = holders(&self.admin, &connection).await;
+        let connection = wire::to_connection_report(connection, |node| self.admin.node_name(node));
+        let (connection, policy) = (Some(connection), policy.map(wire::to_shown_policy));
+        Ok(Response::new(v1::GetConnectionResponse { connection, policy, holders }))
     }
 
     async fn set_upstream(

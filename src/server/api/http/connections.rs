@@ -11,7 +11,7 @@ use super::query::{PathKey, Query, ScopedKey};
 use super::routes::{Route, route};
 use crate::admin::TopConnections;
 use crate::api::access::AuthorizedCaller;
-use crate::api::connections::{Change, change_connection};
+use crate::api::connections::{Change, change_connection, in_detail};
 use crate::client::MAX_PAUSE;
 use crate::engine::key::ConnectionKey;
 use crate::engine::shard::QueuePage;
@@ -26,9 +26,9 @@ pub(super) const ROUTES: &[Route] = &[
     route! {
         /// List the busiest connections of the cluster.
         ///
-        /// The connections with the most waiting requests come first, then those with the highest
-        /// utilization of a limit. Nodes scan their connections in batches, so a connection can be
-        /// missed while others appear and disappear.
+        /// The connections with the most waiting requests come first, then paused ones, even if
+        /// they are idle, then those with the highest utilization of a limit. Nodes scan their
+        /// connections in batches, so a connection can be missed while others appear and disappear.
         get "/v1/connections", Reader, busiest;
         id: "listConnections", tag: "operations",
         parameters: {
@@ -40,7 +40,7 @@ pub(super) const ROUTES: &[Route] = &[
         errors: [],
     },
     route! {
-        /// Show the queue, limits and pause of one connection or scope.
+        /// Show the queue, limits, pause and holders of one connection or scope.
         get "/v1/connections/*/*", Reader, one;
         id: "getConnection", tag: "operations",
         parameters: { platform: Platform, connection: Connection, scope: Option<Scope> },
@@ -154,7 +154,7 @@ async fn busiest(
     let top = query.allow_only(&["top"])?.number_up_to("top", DEFAULT_TOP, MAX_TOP)?;
     let TopConnections { connections, missing } =
         shared.admin.top_connections(usize::try_from(top).unwrap_or(usize::MAX)).await;
-    Ok(Json(JsonConnections::new(&connections, &missing)))
+    Ok(Json(JsonConnections::new(&connections, &missing, |node| shared.admin.node_name(node))))
 }
 
 async fn one(
@@ -166,7 +166,7 @@ async fn one(
     let policy =
         shared.admin.limits(&key).await.map_err(|error| Problem::from_admin_error(&error))?;
     let policy = policy.as_ref().map(JsonPolicy::from);
-    Ok(Json(JsonConnection::from(&found).with_policy(policy)))
+    Ok(Json(in_detail(&shared.admin, &found).await.with_policy(policy)))
 }
 
 async fn waiters(

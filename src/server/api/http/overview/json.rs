@@ -8,6 +8,7 @@ use serde::Serialize;
 use super::problems::JsonProblem;
 use super::view::to_cursor;
 use crate::admin::{Admin, NodeId, Status};
+use crate::consensus::exits::{Exit, ExitCause};
 use crate::consensus::timeline::ClusterEvent;
 use crate::owner::{ActivityReport, Survey, Totals, percentile};
 use crate::telemetry::BANDS;
@@ -18,6 +19,9 @@ const SILENT_AFTER: Duration = Duration::from_secs(1);
 
 /// The rate of grants is the mean of so many seconds.
 const RATE_SECONDS: u32 = 3;
+
+/// Nodes see the same exit within this time of each other.
+const SAME_EXIT_WITHIN: Duration = Duration::from_secs(2);
 
 /// The state of the whole cluster.
 #[derive(Debug, Serialize)]
@@ -80,6 +84,9 @@ pub(super) struct JsonNode {
     is_leader: bool,
     /// True if it answers pings.
     is_up: bool,
+    /// `drained` or `died`, if it has left the ring and the cause is known.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    exit: Option<&'static str>,
     /// Its grants per second. `null` if it has not answered.
     grants_per_second: Option<f64>,
     /// Number of requests that wait for its connections. `null` if it has not answered.
@@ -132,15 +139,23 @@ pub(super) struct JsonEvent {
     seconds_ago: f64,
     /// `started`, `election`, `noLeader`, `joined`, `left` or `healed`.
     kind: &'static str,
+    /// For `left`: `drained` or `died`, if that is known.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cause: Option<&'static str>,
     /// The event, for people.
     text: String,
 }
 
 #[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
 #[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(inline))]
 pub(super) struct JsonListed {
     /// Number of connections that the search finds.
     matching: usize,
+    /// True if idle connections may be missing. Each owner finds at most 1,000 in the ledger.
+    // Not required, because former nodes do not send it.
+    #[cfg_attr(feature = "openapi", schemars(skip_serializing_if = "is_former_node"))]
+    lacks_idle: bool,
     /// The value of `after` for the next page. `null` on the last one.
     next: Option<String>,
     /// The connections of this page.
@@ -165,6 +180,7 @@ impl JsonOverview {
         // The node whose memory reaches back furthest tells the story.
         let stories = surveys.iter().map(|(_, survey)| &survey.events);
         let story = stories.max_by_key(|events| events.last().map(|(age, _)| age.as_secs()));
+        let exits: Vec<Exit> = surveys.iter().flat_map(|(_, it)| &it.exits).copied().collect();
         let others = status.peers.iter().filter_map(|peer| peer.node).collect::<BTreeSet<_>>();
         let is_listed = |node: &NodeId| nodes.iter().any(|it| it.id == node.to_string());
         Self {
@@ -186,8 +202,13 @@ impl JsonOverview {
                 seconds: waited.as_secs_f64(),
             }),
             waits: waits(&activity),
-            events: story.into_iter().flatten().map(|it| JsonEvent::new(admin, it)).collect(),
-            connections: listed.checked_sub(1).map(|count| page(surveys, totals.matching, count)),
+            events: story
+                .into_iter()
+                .flatten()
+                .map(|it| JsonEvent::new(admin, &exits, it))
+                .collect(),
+            connections: (listed.checked_sub(1))
+                .map(|count| page(admin, surveys, totals.matching, count)),
             connection: None,
             queue: None,
             connections_in_memory: totals.connections,
@@ -209,6 +230,7 @@ fn nodes(status: &Status, surveys: &[(NodeId, Option<Survey>)]) -> Vec<JsonNode>
         let peer = status.peers.iter().find(|peer| peer.node == Some(*id) && *id != status.node);
         let roles = [(&status.voters, "voter"), (&status.learners, "learner")];
         let role = roles.into_iter().find(|(nodes, _)| nodes.contains(id));
+        let exit = status.exits.iter().find(|exit| exit.node == *id);
         JsonNode {
             id: id.to_string(),
             name: status.names.get(id).cloned(),
@@ -216,6 +238,7 @@ fn nodes(status: &Status, surveys: &[(NodeId, Option<Survey>)]) -> Vec<JsonNode>
             role: role.map_or("observer", |(_, role)| role),
             is_leader: status.leader == Some(*id),
             is_up: is_up(status, *id),
+            exit: exit.and_then(|exit| exit.cause).map(ExitCause::name),
             grants_per_second: survey.map(|survey| rate(&survey.activity)),
             waiters: survey.map(|survey| survey.totals.waiters()),
             connections: survey.map(|survey| survey.totals.connections),
@@ -242,7 +265,13 @@ fn waits(activity: &ActivityReport) -> Vec<JsonWaits> {
     waits.collect()
 }
 
-fn page(surveys: Vec<(NodeId, Survey)>, matching: usize, count: usize) -> JsonListed {
+fn page(
+    admin: &Admin,
+    surveys: Vec<(NodeId, Survey)>,
+    matching: usize,
+    count: usize,
+) -> JsonListed {
+    let lacks_idle = surveys.iter().any(|(_, survey)| survey.lacks_idle);
     let of_node = |(node, survey): (NodeId, Survey)| {
         survey.listed.into_iter().map(move |(position, report)| (position, (node, report)))
     };
@@ -255,13 +284,33 @@ fn page(surveys: Vec<(NodeId, Survey)>, matching: usize, count: usize) -> JsonLi
     all.truncate(count);
     JsonListed {
         matching,
+        lacks_idle,
         next: all.last().filter(|_| has_more).map(|(position, _)| to_cursor(position)),
-        items: all.iter().map(|(_, found)| JsonConnection::from(found)).collect(),
+        items: (all.iter())
+            .map(|(_, found)| JsonConnection::from(found).with_owner_name(admin.node_name(found.0)))
+            .collect(),
+    }
+}
+
+/// Why a node left so long ago, by the exits that any node has seen.
+fn cause_of(exits: &[Exit], node: NodeId, ago: Duration) -> Option<ExitCause> {
+    let distance = |exit: &&Exit| exit.ago.abs_diff(ago);
+    let known = exits.iter().filter(|exit| exit.node == node && exit.cause.is_some());
+    known.filter(|exit| distance(exit) < SAME_EXIT_WITHIN).min_by_key(distance)?.cause
+}
+
+const fn how_it_left(cause: Option<ExitCause>) -> &'static str {
+    match cause {
+        Some(ExitCause::Drained) => "was drained",
+        Some(ExitCause::Died) => "stopped answering: it died or was cut off",
+        None => "stopped answering or was drained",
     }
 }
 
 impl JsonEvent {
-    fn new(admin: &Admin, (age, event): &(Duration, ClusterEvent)) -> Self {
+    fn new(admin: &Admin, exits: &[Exit], (age, event): &(Duration, ClusterEvent)) -> Self {
+        let cause =
+            if let ClusterEvent::Left(node) = event { cause_of(exits, *node, *age) } else { None };
         let (kind, text) = match event {
             ClusterEvent::Started(node) => {
                 let node = admin.describe_node(*node);
@@ -281,15 +330,16 @@ impl JsonEvent {
             ClusterEvent::Left(node) => (
                 "left",
                 format!(
-                    "Node {} stopped answering or was drained. Its connections moved to the other \
-                     nodes, with their waiting requests.",
-                    admin.describe_node(*node)
+                    "Node {} {}. Its connections moved to the other nodes, with their waiting \
+                     requests.",
+                    admin.describe_node(*node),
+                    how_it_left(cause)
                 ),
             ),
             ClusterEvent::Healed => {
                 ("healed", "The cluster had lost its majority, and a new one took over.".to_owned())
             }
         };
-        Self { seconds_ago: age.as_secs_f64(), kind, text }
+        Self { seconds_ago: age.as_secs_f64(), kind, cause: cause.map(ExitCause::name), text }
     }
 }
