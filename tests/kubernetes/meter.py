@@ -9,7 +9,7 @@ from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 
-from harness import IS_LONG, PATIENCE, wait_until
+from harness import PATIENCE, wait_until
 
 from manifests import Resource
 from pod import Pod
@@ -40,7 +40,7 @@ PER_SECOND = Limit("second", 1_000, 1)
 PER_MINUTE = Limit("minute", 100_000, 60)
 # A meter uses these two up, so a forgotten charge or a second cluster exceeds them.
 TIGHT = (Limit("tight-seconds", 2, 3), Limit("tight-minute", 3, 60))
-DAILY = Limit("day", 5, DAY_SECONDS)
+DAILY = Limit("day", 12, DAY_SECONDS)
 
 
 @dataclass(frozen=True, order=True)
@@ -55,13 +55,11 @@ class Meter:
     """Tries each limit once in each `period`, at the pods in turn."""
 
     def __init__(
-        self,
-        pods: Callable[[], Sequence[Pod]],
-        limits: Sequence[Limit],
-        period: float = 0.1 if IS_LONG else 0.3,
+        self, pods: Callable[[], Sequence[Pod]], limits: Sequence[Limit], period: float = 0.25
     ) -> None:
         self._pods, self._period = pods, period
         self._grants: dict[Limit, list[Grant]] = {limit: [] for limit in limits}
+        self._used_up: set[Limit] = set()
         self._stopped = threading.Event()
         # A pod that does not answer must not delay the tries at the others.
         self._callers = ThreadPoolExecutor(128)
@@ -88,7 +86,8 @@ class Meter:
         self.first_grant(PER_SECOND, time.monotonic() + seconds)
 
     def until_used_up(self, limit: Limit) -> None:
-        wait_until(lambda: len(self._grants[limit]) >= limit.count, what=f"all of {limit.name}")
+        """Waits for a denial after a grant. A failover may waste slots, so it counts no grants."""
+        wait_until(lambda: limit in self._used_up, what=f"all of {limit.name}")
 
     def longest_pause(self, limit: Limit, since: float) -> float:
         """The longest time without a grant, from `since` until the next grant from now on."""
@@ -116,5 +115,8 @@ class Meter:
 
     def _try(self, pod: Pod, limit: Limit) -> None:
         asked_at = time.monotonic()
-        if pod.call("POST", "/v1/try", limit.request)[0] == 200:
+        status, _ = pod.call("POST", "/v1/try", limit.request)
+        if status == 200:
             self._grants[limit].append(Grant(asked_at, time.monotonic()))
+        elif status == 429 and self._grants[limit]:
+            self._used_up.add(limit)

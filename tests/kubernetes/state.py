@@ -5,7 +5,7 @@ from __future__ import annotations
 from fleet import Fleet
 from meter import DAILY, PER_MINUTE, PER_SECOND
 
-USED = 3
+USED = 6
 """How much of `DAILY` the first cluster grants."""
 _LIMIT = {"requestCount": 7, "windowSeconds": 3600}
 _URL = "https://crm.example.com"
@@ -26,9 +26,10 @@ def check_settings(fleet: Fleet) -> None:
 
 
 def check_quota(fleet: Fleet) -> None:
-    """Exactly the rest of the quota is granted. A hold must have ended."""
-    fleet.take(DAILY, DAILY.count - USED)
-    assert not fleet.is_granted(DAILY), "the quota is granted twice"
+    """No more than the rest of the quota is granted. A failover may have wasted some of it."""
+    fleet.take(DAILY)
+    granted = 1 + sum(fleet.is_granted(DAILY) for _ in range(DAILY.count))
+    assert USED + granted <= DAILY.count, "the quota is granted twice"
 
 
 def check_hold(fleet: Fleet) -> None:

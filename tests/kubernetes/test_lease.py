@@ -30,7 +30,7 @@ def test_pods_that_are_deleted_by_force_and_keep_running_exceed_no_limit(fleet: 
         fleet.settings["TURNSTILE_HEAL_DELAY"] = "4s"
     fleet.found()
     # It goes on to call the deleted pods, as their own workers would.
-    meter = fleet.meter(PER_SECOND, *TIGHT, period=0.15)
+    meter = fleet.meter(PER_SECOND, *TIGHT)
     meter.until_used_up(TIGHT[-1])
     deleted = fleet.working()
     for pod in deleted:

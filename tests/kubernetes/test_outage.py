@@ -27,7 +27,7 @@ def test_an_outage_under_load_causes_no_pause(
         fleet.settings["TURNSTILE_HEAL_DELAY"] = "2s"
     cluster = fleet.found()
     fleet.take(PER_MINUTE)
-    meter = fleet.meter(PER_SECOND, PER_MINUTE, TIGHT[0], period=0.05 if IS_LONG else 0.3)
+    meter = fleet.meter(PER_SECOND, PER_MINUTE, TIGHT[0], period=0.1 if IS_LONG else 0.25)
     began = time.monotonic()
     relay.refuse() if kind == "refuses" else relay.drop()
     meter.grants_in(OUTAGE_SECONDS)

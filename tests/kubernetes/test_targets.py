@@ -24,7 +24,7 @@ pytestmark = pytest.mark.parametrize("run", range(RUNS))
 def start_pods(fleet: Fleet, event: str) -> list[Figure]:
     fleet.start()
     began = time.monotonic()
-    meter = fleet.meter(PER_SECOND, PER_MINUTE)
+    meter = fleet.meter(PER_SECOND, PER_MINUTE, period=0.1)
     waits = {limit: meter.first_grant(limit, began) - began for limit in (PER_SECOND, PER_MINUTE)}
     meter.stop()
     return [
