@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 
 import { assertFits, browserTests, button, connectionUrl, link, rows } from "./support/browser.js";
 import { acquire, enqueue, get, HOURLY } from "./support/callers.js";
-import { kill, startNode, until } from "./support/processes.js";
+import { kill, startCluster, startNode, until } from "./support/processes.js";
 
 const test = browserTests();
 const ACME = { platform: "slack", connection: "acme", rateLimit: HOURLY };
@@ -45,7 +45,12 @@ test("a node's name is text beside its id, and a long one fits", async (t, open)
   await assertFits(page);
 
   await page.goto(connectionUrl(node, ACME));
-  await page.getByText(`${name} keeps the queue`).waitFor();
+  await page.getByText(`Node ${node.id} keeps the queue`).waitFor();
+  await page.locator("main").getByText(name, { exact: true }).waitFor();
+  await assertFits(page);
+  await link(page, "Connections").click();
+  await page.getByRole("searchbox").fill("acme");
+  await rows(page, "Connections").getByText(name, { exact: true }).waitFor();
   await assertFits(page);
 });
 
@@ -86,7 +91,7 @@ test("what an upstream without limits declares is shown as no limit", async (t, 
   const margins = { guardSeconds: 0, deliveryBoundSeconds: 0 };
   const rateLimit = { requestCount: 2 ** 32 - 1, windowSeconds: 1, ...margins };
   await acquire(node, { ...ACME, rateLimit });
-  // A waiting request keeps the connection in the list.
+  // A waiting request keeps the limit in force.
   await fetch(`${node.url}/v1/connections/slack/acme/pause`, { method: "POST" });
   enqueue(node, { ...ACME, rateLimit });
   const page = await open(`${node.url}/ui#/connections`);
@@ -149,6 +154,73 @@ test("a connection shows each kind of limit, and why each request waits", async 
   );
 });
 
+test("a full limit looks full, and names its holders and the starts of waiters", async (t, open) => {
+  const node = await startNode(t);
+  const label = `<img src=x>${"w".repeat(200)}`;
+  const rateLimits = [
+    { maxConcurrent: 2, leaseSeconds: 600 },
+    { requestCount: 3, windowSeconds: 3600 },
+  ];
+  const request = { platform: "zendesk", connection: "acme", rateLimits };
+  await acquire(node, { ...request, label });
+  const page = await open(connectionUrl(node, request));
+  const limits = page.getByRole("region", { name: "Limits" });
+  const colour = () =>
+    limits.locator(".filled").evaluate((bar) => document.defaultView.getComputedStyle(bar).fill);
+  await limits.getByText("1 of 2 calls in flight").waitFor();
+  const [withRoom, full] = [await colour(), limits.getByText("Full", { exact: true })];
+  assert.equal(await full.count(), 0);
+
+  const requestId = "0a9f1c5e-2f5b-4c41-9d52-6a1f0e6b7c88";
+  await acquire(node, { ...request, requestId });
+  await full.waitFor();
+  assert.notEqual(await colour(), withRoom);
+  const holders = rows(page, "Calls in flight");
+  await holders.first().getByText(label, { exact: true }).waitFor();
+  await holders.last().filter({ hasText: node.id }).getByText(requestId).waitFor();
+  assert.equal(await page.locator("main img").count(), 0);
+
+  enqueue(node, request, 2);
+  const last = rows(page, "Waiting requests").nth(1);
+  await last.getByText(/^≈ (59 min|1 h)/).waitFor();
+  await page.getByRole("columnheader", { name: "Position" }).waitFor();
+  await assertFits(page);
+  await fetch(`${node.url}/v1/connections/zendesk/acme/pause`, { method: "POST" });
+  await last.getByText("unknown", { exact: true }).waitFor();
+});
+
+test("a paused connection stays listed, and the search finds an idle one", async (t, open) => {
+  const node = await startNode(t);
+  await acquire(node, ACME);
+  await fetch(`${node.url}/v1/connections/jira/stopped/pause`, { method: "POST" });
+  await until("all are idle", async () => (await get(node, "/v1/cluster")).activeKeys === 0);
+  const page = await open(`${node.url}/ui#/connections`);
+  await rows(page, "Connections").filter({ hasText: "jira/stopped" }).getByText("Paused").waitFor();
+  assert.equal(await rows(page, "Connections").count(), 1);
+  await page.getByRole("searchbox").fill("ACM");
+  await rows(page, "Connections").filter({ hasText: "slack/acme" }).getByText("Full").waitFor();
+});
+
+test("the time line tells a node that was drained from one that died", async (t, open) => {
+  for (const [signal, words] of [
+    ["SIGTERM", "was drained"],
+    ["SIGKILL", "stopped answering: it died"],
+  ]) {
+    const [node, other] = await startCluster(t);
+    await until("the cluster is complete", async () => {
+      const { voters, members, level, newestLevel } = await get(node, "/v1/cluster");
+      return voters.length === 3 && members.length === 3 && level === newestLevel;
+    });
+    const page = await open(`${node.url}/ui`);
+    await kill(other.child, signal);
+    await page
+      .getByText(new RegExp(`Node ${other.id} \\(.+\\) ${words}`))
+      .first()
+      .waitFor();
+    if (signal === "SIGKILL") await rows(page, "Nodes").getByText("Died or cut off").waitFor();
+  }
+});
+
 test("the strip moves between events, unless the user prefers reduced motion", async (t, open) => {
   const node = await startNode(t);
   const request = { ...ACME, rateLimit: { requestCount: 5, windowSeconds: 600 } };
@@ -186,7 +258,7 @@ test("the page reports that its node is gone, and goes on when it is back", asyn
   assert.equal(await page.locator("#trouble").textContent(), "");
 });
 
-test("a viewer too many waits for a place, and then sees a new cluster's hold", async (t, open) => {
+test("a viewer too many waits for a place, and then sees a new cluster's wait", async (t, open) => {
   const node = await startNode(t, undefined, ["--cold-start-hold", "10m"]);
   enqueue(node, ACME);
   const headers = { Accept: "text/event-stream" };
@@ -197,5 +269,5 @@ test("a viewer too many waits for a place, and then sees a new cluster's hold", 
   await page.getByRole("alert").getByText("viewers").waitFor();
   await Promise.all(viewers.map(({ body }) => body.cancel()));
   await page.locator("#problems").getByText("The cluster is new").waitFor();
-  await rows(page, "Waiting requests").getByText("Cold start").waitFor();
+  await rows(page, "Waiting requests").getByText("New cluster", { exact: true }).waitFor();
 });

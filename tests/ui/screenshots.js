@@ -8,6 +8,7 @@ import { kill, start, startCluster, TURNSTILE, until } from "./support/processes
 
 const CRM = { platform: "hubspot", connection: "acme-crm" };
 const MAIL = { platform: "outlook", connection: "acme" };
+const IMPORTS = { platform: "zendesk", connection: "acme" };
 const LOADS = [
   "airtable/inventory --limit 5/1s --concurrency 8 --niceness 0,3",
   "shopify/acme-shop --limit 10/5s:leaky_bucket --concurrency 5 --niceness 10",
@@ -46,6 +47,13 @@ function sendMail(node) {
   }
 }
 
+/** Takes places and keeps them. Those from before a failover may become unknown. */
+async function importTickets(node, labels) {
+  const request = { ...IMPORTS, rateLimit: { maxConcurrent: 4, leaseSeconds: 3600 } };
+  for (const label of labels) await acquire(node, { ...request, label });
+  return request;
+}
+
 async function prepareCluster(t) {
   const nodes = await startCluster(t);
   const leader = (await get(nodes[0], "/v1/overview")).nodes.find(({ isLeader }) => isLeader);
@@ -55,11 +63,18 @@ async function prepareCluster(t) {
   }
   syncContacts(node);
   sendMail(node);
+  await importTickets(node, ["import/users", "import/organizations"]);
+  await fetch(`${node.url}/v1/connections/stripe/acme/pause`, {
+    method: "POST",
+    headers: { "Content-Type": "application/json" },
+    body: JSON.stringify({ seconds: 3600 }),
+  });
   const hasRunFor = (seconds) => async () =>
     (await get(node, "/v1/overview")).grantsBySecond.filter(Boolean).length >= seconds;
   await until("the load runs", hasRunFor(10));
   await kill(nodes.find(({ id }) => id === leader.id).child, "SIGKILL");
   await until("the load goes on", hasRunFor(20));
+  enqueue(node, await importTickets(node, ["import/tickets-2024", ""]), 3);
   return node;
 }
 
@@ -69,6 +84,7 @@ async function shoot(browser, node, folder) {
     connections: [`${node.url}/ui#/connections`, "Connections"],
     connection: [connectionUrl(node, CRM), "Waiting requests"],
     scopes: [connectionUrl(node, MAIL), "Scopes"],
+    holders: [connectionUrl(node, IMPORTS), "Calls in flight"],
     limits: [connectionUrl(node, CRM), "Waiting requests"],
   };
   for (const [name, [url, table]] of Object.entries(views)) {

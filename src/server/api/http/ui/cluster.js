@@ -1,29 +1,27 @@
 /** The nodes of the cluster, and the time line of what has happened to them. */
 import { html } from "./dom.js";
 import { counted, duration, number, sentence } from "./format.js";
-import { badge, empty, table } from "./parts.js";
+import { badge, empty, nodeName, table } from "./parts.js";
 
 /** @import { Column } from "./parts.js" */
 /** @import { ClusterNode, Overview } from "./types.js" */
 
 /** @type {Column<ClusterNode>[]} */
 const COLUMNS = [
-  {
-    title: "Node",
-    kind: "lead",
-    cell: ({ id, name, isUp }) => [
-      name !== null && html("span", { class: "name" }, name),
-      " ",
-      html("code", {}, id),
-      isUp ? badge("good", "Up") : badge("bad", "Down"),
-    ],
-  },
+  { title: "Node", kind: "lead", cell: (node) => [...nodeName(node.id, node.name), state(node)] },
   { title: "Role", cell: ({ isLeader, role }) => (isLeader ? "leader" : role) },
   { title: "Peer address", cell: ({ address }) => address ?? "this node" },
   { title: "Connections", kind: "number", cell: ({ connections }) => number(connections) },
   { title: "Waiting", kind: "number", cell: ({ waiters }) => number(waiters) },
   { title: "Grants/s", kind: "number", cell: ({ grantsPerSecond }) => number(grantsPerSecond) },
 ];
+
+/** @param {ClusterNode} node */
+function state({ isUp, exit }) {
+  if (exit === "drained") return badge("plain", "Drained");
+  if (isUp) return badge("good", "Up");
+  return badge("bad", exit === "died" ? "Died or cut off" : "Down");
+}
 
 /** @param {Overview} overview */
 export function nodeTable({ nodes, otherNodes }) {
@@ -34,10 +32,10 @@ export function nodeTable({ nodes, otherNodes }) {
 /** @param {Overview} overview */
 export function timeLine({ events }) {
   if (events.length === 0) return empty("Elections, moves and healings will appear here.");
-  const items = events.map(({ secondsAgo, kind, text }) =>
+  const items = events.map(({ secondsAgo, kind, cause, text }) =>
     html(
       "li",
-      { "data-kind": kind },
+      { "data-kind": cause === "drained" ? cause : kind },
       html("span", { class: "muted" }, secondsAgo < 1 ? "now" : `${age(secondsAgo)} ago`),
       html("span", {}, sentence(text)),
     ),

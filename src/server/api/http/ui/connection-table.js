@@ -2,7 +2,7 @@
 import { html } from "./dom.js";
 import { duration, number } from "./format.js";
 import { capacityOf } from "./limits.js";
-import { connectionLink, limitLine, pauseBadge, table } from "./parts.js";
+import { connectionLink, limitLine, nodeName, pauseBadge, table } from "./parts.js";
 import { patch } from "./patch.js";
 
 /** @import { Column } from "./parts.js" */
@@ -16,10 +16,19 @@ const COLUMNS = [
   { title: "Fullest limit", kind: "wide", cell: (row) => fullest(row.limits) },
 ];
 
+/** @type {Column<Connection>} */
+export const OWNER = { title: "Owner", cell: (row) => nodeName(row.owner, row.ownerName) };
+
 export class ConnectionTable {
   element = html("div", { class: "connections" });
   /** @type {Connection[]} */
   #rows = [];
+  #columns;
+
+  /** @param {Column<Connection>[]} more Columns that follow the usual ones. */
+  constructor(...more) {
+    this.#columns = [...COLUMNS, ...more];
+  }
 
   /** Forgets the rows, because those of another search or page follow. */
   reset() {
@@ -33,7 +42,7 @@ export class ConnectionTable {
   update(rows, ifEmpty) {
     this.#rows = this.#keepFocused(this.#isPointedAt() ? this.#inFormerOrder(rows) : rows);
     const isEmpty = this.#rows.length === 0;
-    patch(this.element, isEmpty ? ifEmpty : table("Connections", COLUMNS, this.#rows, keyOf));
+    patch(this.element, isEmpty ? ifEmpty : table("Connections", this.#columns, this.#rows, keyOf));
   }
 
   /** On a touch screen, `:hover` would last until the next touch. */

@@ -1,22 +1,23 @@
-/** One connection: its limits, its scopes and its queue. */
+/** One connection: its limits, its scopes, its calls in flight and its queue. */
 import { act, controlsFor } from "./actions.js";
 import { Countdown } from "./countdown.js";
 import { html } from "./dom.js";
 import { counted, duration, nameOf, number } from "./format.js";
+import { holderCard } from "./holders.js";
 import { LimitPanels } from "./limit-panels.js";
-import { card, pauseBadge, tile } from "./parts.js";
+import { card, name, pauseBadge, tile } from "./parts.js";
 import { patch } from "./patch.js";
 import { queueTable, scopeTable } from "./queue.js";
 import { banner } from "./status.js";
 
-/** @import { ClusterNode, Connection, Key, View } from "./types.js" */
+/** @import { Connection, Key, View } from "./types.js" */
 
 /**
  * @param {Key} key
  * @returns {View}
  */
 export function connectionView(key) {
-  const [state, notice, scopes] = [html("span"), html("div"), html("div")];
+  const [state, notice, scopes, holders] = [html("span"), html("div"), html("div"), html("div")];
   const controls = html("div", { class: "controls" });
   const [figures, waiters] = [html("div", { class: "contents" }), html("div", { class: "queue" })];
   const origin = html("p", { class: "note" });
@@ -25,7 +26,7 @@ export function connectionView(key) {
   const order = html(
     "p",
     { class: "note" },
-    "By niceness, then by arrival. Scopes and tenants' turns can change the order.",
+    "By niceness, then by arrival. Scopes, tenants' turns and urgent requests can change order and start.",
   );
   const details = html(
     "div",
@@ -33,6 +34,7 @@ export function connectionView(key) {
     html("dl", { class: "tiles" }, slot, figures),
     card("Limits", origin, limits.element),
     scopes,
+    holders,
     card("Queue", order, waiters),
   );
   const title = html("h1", { class: "name", tabindex: -1 }, nameOf(key));
@@ -47,7 +49,7 @@ export function connectionView(key) {
     title: nameOf(key),
     element,
     open: (route) => ({ ...key, offset: route.get("offset") ?? "0" }),
-    update({ connection, queue, mayOperate, nodes }) {
+    update({ connection, queue, mayOperate }) {
       const isKnown = connection !== undefined && queue !== undefined;
       details.classList.toggle("outdated", !isKnown);
       patch(notice, !isKnown && silentOwner());
@@ -57,10 +59,11 @@ export function connectionView(key) {
       patch(state, pauseBadge(connection));
       patch(controls, ...(mayOperate ? controlsFor(connection) : []));
       nextSlot.update(queue.nextSlotSeconds, connection.isPaused ? "on resume" : "after a call");
-      patch(figures, ...tilesOf(connection, nodes));
+      patch(figures, ...tilesOf(connection));
       patch(origin, originOf(connection));
       limits.update(connection.limits, queue.charges);
       patch(scopes, scopeCard(connection, mayOperate));
+      patch(holders, holderCard(connection));
       patch(waiters, ...queueTable(key, queue));
     },
   };
@@ -74,12 +77,9 @@ function silentOwner() {
   );
 }
 
-/**
- * @param {Connection} connection
- * @param {ClusterNode[]} nodes
- */
-function tilesOf({ waiters, waiting, longestWaitSeconds, owner, tenantCount, scopeCount }, nodes) {
-  const name = nodes.find(({ id }) => id === owner)?.name;
+/** @param {Connection} connection */
+function tilesOf(connection) {
+  const { waiters, waiting, longestWaitSeconds, tenantCount, scopeCount } = connection;
   const first = waiting
     .slice(0, 2)
     .map(({ niceness, count }) => `${number(count)} at niceness ${niceness}`);
@@ -91,8 +91,15 @@ function tilesOf({ waiters, waiting, longestWaitSeconds, owner, tenantCount, sco
   return [
     tile("Waiting requests", number(waiters), waiters > 0 && split),
     tile("Longest wait", duration(longestWaitSeconds), parts.filter(Boolean).join(", ")),
-    tile("Owner", html("code", {}, owner), `${name ?? "The node that"} keeps the queue`),
+    ownerTile(connection),
   ];
+}
+
+/** @param {Connection} connection */
+function ownerTile({ owner, ownerName }) {
+  const id = html("code", {}, owner);
+  if (ownerName === null) return tile("Owner", id, "The node that keeps the queue");
+  return tile("Owner", name(ownerName), html("span", {}, "Node ", id, " keeps the queue"));
 }
 
 /** @param {Connection} connection */
@@ -110,7 +117,7 @@ function originOf({ policy, limits, clientCount }) {
 function scopeCard({ blockingScopes }, mayOperate) {
   if (blockingScopes.length === 0) return null;
   return card(
-    "Scopes that hold requests",
+    "Scopes that block requests",
     scopeTable(blockingScopes, mayOperate ? controlsFor : null),
   );
 }

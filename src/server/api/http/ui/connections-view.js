@@ -1,5 +1,5 @@
 /** The list of all connections. The node searches, sorts and pages it. */
-import { ConnectionTable } from "./connection-table.js";
+import { ConnectionTable, OWNER } from "./connection-table.js";
 import { html } from "./dom.js";
 import { counted, number } from "./format.js";
 import { connectionLink, empty, pager } from "./parts.js";
@@ -22,7 +22,8 @@ export function connectionsView() {
   const search = html("input", { type: "search", placeholder: "platform/connection" });
   const options = Object.entries(ORDERS).map(([value, text]) => html("option", { value }, text));
   const sort = html("select", {}, ...options);
-  const [list, pages] = [new ConnectionTable(), html("div")];
+  const [list, pages] = [new ConnectionTable(OWNER), html("div")];
+  const remark = html("p", { class: "muted remark" });
   let route = new URLSearchParams();
   /** @type {number | undefined} */
   let typing;
@@ -50,7 +51,7 @@ export function connectionsView() {
       "div",
       { class: "stack" },
       html("div", { class: "heading" }, html("h1", { tabindex: -1 }, "Connections"), controls),
-      html("div", { class: "card" }, pages, list.element),
+      html("div", { class: "card" }, pages, list.element, remark),
     ),
     open(parameters) {
       route = parameters;
@@ -66,9 +67,10 @@ export function connectionsView() {
         ...(after && { after }),
       };
     },
-    update({ connections = { matching: 0, next: null, items: [] } }) {
+    update({ connections = { matching: 0, lacksIdle: false, next: null, items: [] } }) {
       list.update(connections.items, empty(...explainEmpty(route)));
       patch(pages, pagesOf(route, connections));
+      patch(remark, explainList(route, connections.lacksIdle));
     },
     close() {
       clearTimeout(typing);
@@ -99,13 +101,23 @@ function pagesOf(route, { matching, next, items }) {
   });
 }
 
+/**
+ * @param {URLSearchParams} route
+ * @param {boolean} lacksIdle
+ */
+function explainList(route, lacksIdle) {
+  if (lacksIdle) return "More idle connections may match than are listed. Narrow the search.";
+  if (route.get("search")?.trim()) return null;
+  return "The list has the connections that are in use or paused. The search also finds idle ones.";
+}
+
 /** @param {URLSearchParams} route */
 function explainEmpty(route) {
   if (route.has("after")) return ["The list has become shorter. Go to its first page."];
   const search = route.get("search")?.trim();
-  if (!search) return ["No connection is in use. To open an idle one, type its full name."];
+  if (!search) return ["No connection is in use or paused."];
   const [, platform, connection] = /^([^/]+)\/(.+)$/.exec(search) ?? [];
-  const none = "No connection in use has this in its name. Try a shorter text, or ";
-  if (!platform || !connection) return [none, "the full name of an idle one."];
+  const none = "No known connection has this in its name. Try a shorter text, or ";
+  if (!platform || !connection) return [none, "a full name."];
   return [none, "open ", connectionLink({ platform, connection })];
 }

@@ -1,8 +1,8 @@
 /** The limits of a connection: a strip for each rolling window, and a meter for the other kinds. */
 import { html } from "./dom.js";
 import { duration, number, span } from "./format.js";
-import { capacityOf, describe, describeHeadroom, inForce, kindOf } from "./limits.js";
-import { empty, limitBar } from "./parts.js";
+import { capacityOf, describe, describeHeadroom, inForce, isFull, kindOf } from "./limits.js";
+import { empty, fullBadge, limitBar } from "./parts.js";
 import { patch } from "./patch.js";
 import { Strip } from "./strip.js";
 
@@ -27,6 +27,7 @@ export class LimitPanels {
       const panel = this.#panels.get(key) ?? createPanel(use);
       panels.set(key, panel);
       patch(panel.text, ...textOf(use), panel.strip === null && limitBar(use));
+      panel.strip?.element.classList.toggle("full", isFull(use));
       panel.strip?.update(counted.get(key) ?? []);
     }
     const hasChanged = [...panels.keys()].join() !== [...this.#panels.keys()].join();
@@ -57,7 +58,7 @@ function textOf(use) {
     html(
       "div",
       { class: "heading" },
-      html("h3", {}, describe(rateLimit)),
+      html("div", {}, html("h3", {}, describe(rateLimit)), fullBadge(use)),
       html("span", {}, `${number(used)} of ${number(capacityOf(rateLimit))} ${state}`),
     ),
     html("p", { class: "muted" }, `${explain(use)} ${describeHeadroom(rateLimit)}`),

@@ -1,7 +1,7 @@
 /** The kinds of limits, and their descriptions. */
 import { number, span } from "./format.js";
 
-/** @import { RateLimit } from "./types.js" */
+/** @import { LimitUse, RateLimit } from "./types.js" */
 
 /** The names of the algorithms that are buckets. */
 export const BUCKETS = new Map([
@@ -23,6 +23,11 @@ export function capacityOf(limit) {
   return limit.maxConcurrent ?? limit.requestCount ?? 1;
 }
 
+/** @param {LimitUse} use */
+export function isFull({ rateLimit, used }) {
+  return used >= capacityOf(rateLimit);
+}
+
 /**
  * An upstream or a scope without limits declares one that no rate can reach.
  * @param {RateLimit} limit
@@ -32,7 +37,7 @@ export function isUnlimited({ requestCount, windowSeconds, guardSeconds }) {
 }
 
 /**
- * The limits that can hold a request back.
+ * The limits that can make a request wait.
  * @template {{rateLimit: RateLimit}} Use
  * @param {Use[]} uses
  */

@@ -71,17 +71,14 @@ function tilesOf(overview) {
   const up = nodes.filter(({ isUp }) => isUp).length;
   const leader = nodes.find(({ isLeader }) => isLeader);
   const inMinute = grantsBySecond.reduce((sum, grants) => sum + grants, 0);
+  const inUse = nodes.reduce((sum, { connections }) => sum + (connections ?? 0), 0);
   return [
     tile(
       "Grants",
       `${number(overview.grantsPerSecond)}/s`,
       `${number(inMinute)} in the last minute`,
     ),
-    tile(
-      "Waiting requests",
-      number(overview.waiters),
-      `${counted(overview.connections?.matching ?? 0, "connection")} in use`,
-    ),
+    tile("Waiting requests", number(overview.waiters), `${counted(inUse, "connection")} in use`),
     tile(
       "Oldest wait",
       duration(oldestWait?.seconds ?? null),

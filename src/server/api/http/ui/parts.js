@@ -1,7 +1,7 @@
 /** The parts from which the views are made. */
 import { html, svg } from "./dom.js";
 import { duration, nameOf, number } from "./format.js";
-import { capacityOf, describe, isUnlimited, reserveOf } from "./limits.js";
+import { capacityOf, describe, isFull, isUnlimited, reserveOf } from "./limits.js";
 import { linkToConnection } from "./routes.js";
 
 /** @import { Child } from "./dom.js" */
@@ -27,15 +27,15 @@ export function card(title, ...children) {
 
 /**
  * A figure with its name and a remark.
- * @param {string} name
+ * @param {string} title
  * @param {Child} figure
  * @param {Child} remark
  */
-export function tile(name, figure, remark) {
+export function tile(title, figure, remark) {
   return html(
     "div",
     { class: "card tile" },
-    html("dt", {}, name),
+    html("dt", {}, title),
     html("dd", { class: "figure" }, figure),
     html("dd", { class: "muted" }, remark),
   );
@@ -47,7 +47,7 @@ export function empty(...children) {
 }
 
 /**
- * @param {"good" | "warn" | "bad" | "plain"} tone
+ * @param {"good" | "warn" | "bad" | "full" | "plain"} tone
  * @param {string} text
  */
 export function badge(tone, text) {
@@ -60,6 +60,33 @@ export function pauseBadge({ isPaused, pausedForSeconds }) {
   return isPaused && badge("warn", `Paused${time}`);
 }
 
+/**
+ * A text that a user has chosen.
+ * @param {string} text
+ */
+export function name(text) {
+  return html("span", { class: "name" }, text);
+}
+
+/**
+ * The label of a request, or else its id.
+ * @param {string} id
+ * @param {string | undefined} label
+ */
+export function requestName(id, label) {
+  if (!label) return html("code", { class: "muted" }, id);
+  return html("span", { class: "name", title: `Request ${id}` }, label);
+}
+
+/**
+ * The name of a node, if it is known, and its id. Several nodes may have the same name.
+ * @param {string} id
+ * @param {string | null} known
+ */
+export function nodeName(id, known) {
+  return [known !== null && name(known), " ", html("code", { class: "muted" }, id)];
+}
+
 /** @param {Key} key */
 export function connectionLink(key) {
   return html("a", { class: "name", href: linkToConnection(key) }, nameOf(key));
@@ -67,12 +94,12 @@ export function connectionLink(key) {
 
 /**
  * @template Row
- * @param {string} name
+ * @param {string} label
  * @param {Column<Row>[]} columns
  * @param {Row[]} rows
  * @param {(row: Row) => string} [keyOf] Identifies rows that can have the focus.
  */
-export function table(name, columns, rows, keyOf) {
+export function table(label, columns, rows, keyOf) {
   const titles = columns.map(({ title, kind }) => html("th", { scope: "col", class: kind }, title));
   const lines = rows.map((row) => {
     const cells = columns.map(({ title, kind, cell }) =>
@@ -82,7 +109,7 @@ export function table(name, columns, rows, keyOf) {
   });
   return html(
     "table",
-    { "aria-label": name },
+    { "aria-label": label },
     html("thead", {}, html("tr", {}, ...titles)),
     html("tbody", {}, ...lines),
   );
@@ -91,13 +118,13 @@ export function table(name, columns, rows, keyOf) {
 /**
  * A bar that repeats a number which stands beside it as text.
  * @param {number} filled From 0 to 1.
- * @param {number} reserved From 0 to 1.
+ * @param {{reserved?: number, hasNoRoom?: boolean}} limit `reserved` is from 0 to 1.
  */
-export function bar(filled, reserved = 0) {
+export function bar(filled, { reserved = 0, hasNoRoom = false } = {}) {
   const percent = (/** @type {number} */ part) => `${(100 * Math.min(1, part)).toFixed(1)}%`;
   return svg(
     "svg",
-    { class: "meter", "aria-hidden": "true" },
+    { class: hasNoRoom ? "meter full" : "meter", "aria-hidden": "true" },
     reserved > 0 &&
       svg("rect", { class: "reserve", x: percent(1 - reserved), width: "100%", height: "100%" }),
     svg("rect", { class: "filled", width: percent(filled), height: "100%" }),
@@ -105,15 +132,27 @@ export function bar(filled, reserved = 0) {
 }
 
 /** @param {LimitUse} use */
-export function limitBar({ rateLimit, used }) {
-  return bar(used / capacityOf(rateLimit), reserveOf(rateLimit) / capacityOf(rateLimit));
+export function limitBar(use) {
+  const capacity = capacityOf(use.rateLimit);
+  const reserved = reserveOf(use.rateLimit) / capacity;
+  return bar(use.used / capacity, { reserved, hasNoRoom: isFull(use) });
+}
+
+/**
+ * Repeats in words what the colour of a meter shows.
+ * @param {LimitUse} use
+ */
+export function fullBadge(use) {
+  if (isFull(use)) return badge("full", "Full");
+  const { rateLimit, used } = use;
+  return used + reserveOf(rateLimit) >= capacityOf(rateLimit) && badge("warn", "Reserve only");
 }
 
 /** @param {LimitUse} use */
 export function limitLine(use) {
   if (isUnlimited(use.rateLimit)) return html("div", { class: "muted" }, "No limit");
   const text = `${number(use.used)} of ${describe(use.rateLimit)}`;
-  return html("div", { class: "use" }, limitBar(use), html("span", {}, text));
+  return html("div", { class: "use" }, limitBar(use), html("span", {}, text, fullBadge(use)));
 }
 
 /** @param {WaitingCount[]} waiting */
@@ -134,11 +173,11 @@ export function waitingByNiceness(waiting) {
 
 /**
  * Links to other pages of a list. A link without a target stays, so that it keeps the focus.
- * @param {string} name
+ * @param {string} label
  * @param {string} summary
  * @param {Record<string, string | false>} links
  */
-export function pager(name, summary, links) {
+export function pager(label, summary, links) {
   const anchors = Object.entries(links).map(([text, href]) =>
     html(
       "a",
@@ -148,7 +187,7 @@ export function pager(name, summary, links) {
   );
   return html(
     "nav",
-    { class: "pager", "aria-label": name },
+    { class: "pager", "aria-label": label },
     html("span", { class: "muted" }, summary),
     ...(Object.values(links).some(Boolean) ? anchors : []),
   );

@@ -1,8 +1,7 @@
-/** The waiting requests of a connection, and the scopes that hold them. */
-import { html } from "./dom.js";
+/** The waiting requests of a connection, and the scopes that block them. */
 import { counted, duration, number, sentence, UNKNOWN } from "./format.js";
 import { describe } from "./limits.js";
-import { badge, empty, limitLine, pager, pauseBadge, table } from "./parts.js";
+import { badge, empty, limitLine, name, pager, pauseBadge, requestName, table } from "./parts.js";
 import { linkToConnection } from "./routes.js";
 
 /** @import { Child } from "./dom.js" */
@@ -19,7 +18,7 @@ const CAUSES = {
   pace: ["plain", "Pace"],
   queue: ["plain", "Queue"],
   pause: ["warn", "Pause"],
-  coldStart: ["warn", "Cold start"],
+  coldStart: ["warn", "New cluster"],
   failover: ["warn", "Failover"],
   silentCaller: ["bad", "Silent caller"],
 };
@@ -63,9 +62,10 @@ export function scopeTable(scopes, controls) {
 function columnsFor(waiters) {
   /** @type {(Column<Waiter> | false)[]} */
   const columns = [
-    { title: "FieldMut", kind: "number", cell: ({ position }) => number(position) },
+    { title: "Position", kind: "number", cell: ({ position }) => number(position) },
     { title: "Niceness", kind: "number", cell: ({ niceness }) => String(niceness) },
     { title: "Waited", kind: "number", cell: ({ waitedSeconds }) => duration(waitedSeconds) },
+    { title: "Starts in", kind: "number", cell: (waiter) => estimate(waiter.estimatedWaitSeconds) },
     waiters.some(({ cost }) => cost !== 1) && {
       title: "Cost",
       kind: "number",
@@ -75,16 +75,20 @@ function columnsFor(waiters) {
       title: "Tenant",
       cell: ({ tenant }) => name(tenant ?? UNKNOWN),
     },
-    { title: "Request", kind: "wide", cell: request },
+    {
+      title: "Request",
+      kind: "wide",
+      cell: ({ requestId, label }) => requestName(requestId, label),
+    },
     { title: "Why it waits", kind: "wide", cell: why },
   ];
   return columns.filter((column) => column !== false);
 }
 
-/** @param {Waiter} waiter */
-function request({ label, requestId }) {
-  if (!label) return html("code", { class: "muted" }, requestId);
-  return html("span", { class: "name", title: `Request ${requestId}` }, label);
+/** @param {number | null} seconds */
+function estimate(seconds) {
+  if (seconds === null) return "unknown";
+  return seconds < 1 ? "< 1 s" : `≈ ${duration(Math.round(seconds))}`.replace(".0", "");
 }
 
 /** @param {Waiter} waiter */
@@ -103,9 +107,4 @@ function wording({ kind, text, scope, rateLimit }) {
   if (kind === "limit") return `${where}${limit} has no room`;
   if (kind === "reserve") return `${where}${limit} has room only for urgent requests`;
   return kind === "pace" ? `${where}${limit} spreads requests that are not urgent over time` : text;
-}
-
-/** @param {string} text */
-function name(text) {
-  return html("span", { class: "name" }, text);
 }

@@ -31,8 +31,22 @@
 /** @typedef {Throttled & {name: string}} Scope */
 
 /**
+ * A call that holds a place.
+ * @typedef {object} Holder
+ * @property {string} [scope]
+ * @property {number} heldSeconds
+ * @property {number} leaseLeftSeconds
+ * @property {string | null} requestId
+ * @property {string} [label]
+ * @property {string | null} node
+ * @property {string | null} nodeName
+ */
+
+/**
  * @typedef {object} ConnectionDetails
  * @property {string} owner
+ * @property {string | null} ownerName
+ * @property {Holder[]} [holders]
  * @property {WaitingCount[]} waiting
  * @property {number | null} longestWaitSeconds
  * @property {number} clientCount
@@ -50,6 +64,7 @@
  * @property {string} requestId
  * @property {number} niceness
  * @property {number} waitedSeconds
+ * @property {number | null} estimatedWaitSeconds
  * @property {number} cost
  * @property {string} [tenant]
  * @property {string} [label]
@@ -75,6 +90,7 @@
  * @property {string} role
  * @property {boolean} isLeader
  * @property {boolean} isUp
+ * @property {string} [exit]
  * @property {number | null} grantsPerSecond
  * @property {number | null} waiters
  * @property {number | null} connections
@@ -88,6 +104,15 @@
  * @property {number} count
  * @property {number} medianSeconds
  * @property {number} p95Seconds
+ */
+
+/**
+ * A page of connections.
+ * @typedef {object} Listed
+ * @property {number} matching
+ * @property {boolean} lacksIdle
+ * @property {string | null} next
+ * @property {Connection[]} items
  */
 
 /**
@@ -105,8 +130,8 @@
  * @property {WaitingCount[]} waiting
  * @property {(Key & {seconds: number}) | null} oldestWait
  * @property {Waits[]} waits
- * @property {{secondsAgo: number, kind: string, text: string}[]} events
- * @property {{matching: number, next: string | null, items: Connection[]}} [connections]
+ * @property {{secondsAgo: number, kind: string, cause?: string, text: string}[]} events
+ * @property {Listed} [connections]
  * @property {Connection} [connection]
  * @property {Queue} [queue]
  */
