@@ -77,7 +77,7 @@ pub(super) struct JsonCause {
     /// The limit, for the kinds `limit`, `reserve` and `pace`.
     #[serde(skip_serializing_if = "Option::is_none")]
     rate_limit: Option<JsonLimit>,
-    /// Time until a pause, a cold-start hold or a failover ends, if that is known.
+    /// Time until a pause, the wait of a new cluster or a failover ends, if that is known.
     #[serde(skip_serializing_if = "Option::is_none")]
     left_seconds: Option<f64>,
 }
