@@ -36,6 +36,18 @@ pub enum Event {
     StateKept,
     /// A long window had more than its limit, within the bound.
     GrantedTwice,
+    /// Two halves of the first pods did not reach each other.
+    SplitDeploy,
+    /// An empty cluster began without a hold, because the Lease was unused.
+    FoundedAtOnce,
+    /// The same from the checkpoint of a cluster that had released it.
+    Restored,
+    /// An heir granted without a wait, because it had seen each former pod end.
+    HealedAtOnce,
+    /// A write failed, because another cluster had taken the Lease.
+    RaceLost,
+    /// A cluster that had come from DNS, or whose Lease was deleted, created it.
+    LeaseTakenWhileGranting,
     /// The exceptions of `docs/internals/healing.md`. They need not happen.
     Exception(Exception),
 }
@@ -46,9 +58,12 @@ pub enum Exception {
     OutnumberedWithoutDns,
     LapseForgotten,
     UnknownNodeWithoutHealing,
+    LeaseDeleted,
+    NoLeaseLeft,
+    UnknownNodeWithDns,
 }
 
-const REQUIRED: [Event; 12] = [
+const REQUIRED: [Event; 18] = [
     Event::CalmRun,
     Event::Inherited,
     Event::Healed,
@@ -61,6 +76,12 @@ const REQUIRED: [Event; 12] = [
     Event::Unguarded,
     Event::StateKept,
     Event::GrantedTwice,
+    Event::SplitDeploy,
+    Event::FoundedAtOnce,
+    Event::Restored,
+    Event::HealedAtOnce,
+    Event::RaceLost,
+    Event::LeaseTakenWhileGranting,
 ];
 
 /// How often each event happened.
@@ -89,7 +110,8 @@ impl Coverage {
 
     /// The required events that never happened.
     pub fn missing(&self) -> Vec<Event> {
-        let required = REQUIRED.into_iter().chain(Fault::ALL.map(Event::Fault));
+        let faults = Fault::ALL.into_iter().chain(Fault::OF_KUBERNETES);
+        let required = REQUIRED.into_iter().chain(faults.map(Event::Fault));
         required.filter(|event| !self.counts.contains_key(event)).collect()
     }
 }

@@ -1,5 +1,6 @@
 //! Ordinary days of a Deployment: 20 rollouts and 50 scalings each, with the troubles that come
-//! with them. No day has a disaster, so a connected majority must never stop granting.
+//! with them. No day has a disaster, so a connected majority must never stop granting. On
+//! every third day, the pods ask Kubernetes for their peers.
 //!
 //! Only the time around the changes is simulated. The rest of a day counts as that in which grants
 //! flow, if they do when it begins.
@@ -13,6 +14,7 @@ use turnstile_engine::membership::{HAND_OVER_TIMEOUT, awaits_voters};
 use super::faults::Fault;
 use super::fleet::{Fleet, TICK};
 use super::judge::Violation;
+use super::kubernetes::Source;
 use crate::sim::clock::{MILLISECOND, Moment, SECOND, nanos};
 use crate::support::seeds::{env_number, on_all_cores};
 
@@ -56,6 +58,9 @@ impl Day {
         let mut fleet = Fleet::with(StdRng::seed_from_u64(seed), 4, TTL, nanos(DEFAULT_DELAY));
         fleet.pods.iter_mut().for_each(|pod| pod.heals = heals);
         (fleet.heals, fleet.is_meshed) = (heals, plan.random_ratio(1, 3));
+        if heals && seed.is_multiple_of(3) {
+            fleet.deploy_with(Source::Kubernetes);
+        }
         let has_rejecting_policy = plan.random_ratio(1, 3);
         Self { fleet, plan, has_rejecting_policy, down: 0, stopped_for: 0, gives_up_at: 0 }
     }
@@ -106,6 +111,7 @@ impl Day {
     }
 
     /// Sometimes stalls a pod, lets one crash repeatedly, or makes lookups fail or come back empty.
+    /// The API is then down, too.
     fn trouble(&mut self, random: &mut StdRng) -> Result<(), Violation> {
         let pods: Vec<_> = self.fleet.wanted(|_| true).iter().collect();
         let (kind, pod) = (random.random_range(0..12), pods[random.random_range(0..pods.len())]);
@@ -131,6 +137,7 @@ impl Day {
                 self.fleet.tell(format!("lookups fail until {} s", until / SECOND));
                 self.fleet.names.down_until.fill(until);
             }
+            4 if self.fleet.api.is_used() => self.fleet.delete_lease(),
             _ => {}
         }
         Ok(())

@@ -7,6 +7,7 @@ use turnstile_engine::healing::{Origin, Predecessor};
 use super::coverage::Event;
 use super::fleet::{ADDRESSES, Addresses, Fleet, MACHINES, Pod};
 use super::judge::Violation;
+use super::kubernetes::{Phase, PodObject};
 use crate::sim::clock::{Moment, SECOND};
 
 /// How long a pod may take to leave before it is killed.
@@ -31,6 +32,14 @@ pub enum Fault {
     ScaleUp,
     ScaleDown,
     ReplaceAll,
+    ApiOutage,
+    DeleteLease,
+    /// Pods vanish from the API, and run on for a while.
+    DeleteByForce,
+    /// All pods end in order, and new ones follow.
+    Recreate,
+    /// A rollout from DNS to Kubernetes, or back.
+    Migration,
 }
 
 impl Fault {
@@ -50,6 +59,9 @@ impl Fault {
         Self::ScaleDown,
         Self::ReplaceAll,
     ];
+
+    pub const OF_KUBERNETES: [Self; 5] =
+        [Self::ApiOutage, Self::DeleteLease, Self::DeleteByForce, Self::Recreate, Self::Migration];
 }
 
 /// Something that the orchestrator does later.
@@ -60,10 +72,17 @@ pub enum Change {
         avoids: Option<usize>,
     },
     Delete(usize),
+    /// Replaces the pods that have the former source, one after the other.
+    Migrate {
+        pace: Moment,
+    },
 }
 
 impl Fleet {
     pub fn inject_fault(&mut self) {
+        if self.api.is_used() && self.random.random_ratio(2, 5) {
+            return self.inject_fault_of_kubernetes();
+        }
         let any = *Fault::ALL.choose(&mut self.random).unwrap();
         let grave = [Fault::KillMachine, Fault::Eviction, Fault::Partition];
         let grave = *grave.choose(&mut self.random).unwrap();
@@ -128,6 +147,7 @@ impl Fleet {
                 let pod = &mut self.pods[address];
                 (pod.is_wanted, pod.starts_at) = (false, None);
                 pod.listed_until = if is_listed_on { Moment::MAX } else { soon };
+                pod.object.vanishes_at = pod.listed_until;
                 if fault == Fault::KillMachine {
                     (pod.node, pod.refuses) = (None, false);
                 }
@@ -158,7 +178,7 @@ impl Fleet {
 
     /// Makes one change that must stop nothing, and waits until all caches know it.
     pub fn change_calmly(&mut self) -> Result<(), Violation> {
-        match self.random.random_range(0..4) {
+        match self.random.random_range(0..if self.api.is_used() { 6 } else { 4 }) {
             0 => {
                 let span = self.random.random_range(10 * SECOND..=70 * SECOND);
                 self.stop_dns(self.now + span);
@@ -166,6 +186,7 @@ impl Fleet {
             }
             1 => self.scale_up(),
             2 => self.surplus().iter().for_each(|address| self.terminate(address, GRACE_PERIOD)),
+            4 => self.delete_lease(),
             _ => self.roll_out()?,
         }
         self.pass(self.names.ttl + 12 * SECOND)
@@ -174,6 +195,9 @@ impl Fleet {
     /// Replaces one pod after the other, each when its successor has joined.
     fn roll_out(&mut self) -> Result<(), Violation> {
         let pace = self.random.random_range(SECOND..=5 * SECOND);
+        if self.api.may_migrate {
+            self.change_source();
+        }
         for old in self.wanted(|_| true).iter() {
             self.create_pod(None);
             while !self.is_settled() {
@@ -210,9 +234,15 @@ impl Fleet {
             match change {
                 Change::Create { avoids } => drop(self.create_pod(avoids)),
                 Change::Delete(address) => self.delete_pod(address),
+                Change::Migrate { pace } => self.migrate(pace),
             }
         }
         for address in self.pods_where(|pod| pod.starts_at.is_some_and(|at| at <= now)).iter() {
+            let is_pending =
+                self.api.is_used() && self.pods[address].object.phase == Phase::Pending;
+            if is_pending && !self.reaches_api(address) {
+                continue;
+            }
             let is_bound = self.pods[address].storage.cluster.is_some();
             let origin = if is_bound { Origin::Restarted } else { Origin::New };
             self.start_node(address, origin, Predecessor::Unknown);
@@ -225,7 +255,10 @@ impl Fleet {
         if Some(machine) == avoids {
             machine = (machine + 1) % self.machines;
         }
-        let is_free = |pod: &Pod| pod.node.is_none() && pod.listed_until <= self.now;
+        let is_free = |pod: &Pod| {
+            let is_gone = !self.api.is_used() || pod.object.phase == Phase::Gone;
+            is_gone && pod.node.is_none() && pod.listed_until <= self.now
+        };
         let free = self.pods_where(is_free).iter().find(|address| {
             !self.planned.iter().any(|(_, it)| matches!(it, Change::Delete(at) if at == address))
         });
@@ -235,6 +268,8 @@ impl Fleet {
             is_wanted: true,
             listed_until: Moment::MAX,
             refuses: true,
+            object: PodObject::new(self.api.is_used() && self.random.random()),
+            source: self.source,
             heals: self.heals,
             delay: self.delay,
             rejected_until: 0,
@@ -253,6 +288,7 @@ impl Fleet {
         let unlisted_at = self.now + self.random.random_range(0..=2 * SECOND);
         let pod = &mut self.pods[address];
         (pod.is_wanted, pod.node, pod.starts_at) = (false, None, None);
+        pod.object.is_deleted = true;
         (pod.listed_until, pod.refuses) = (pod.listed_until.min(unlisted_at), self.deleted_refuse);
         self.tell(format!("pod {address} is deleted"));
     }
@@ -300,7 +336,7 @@ impl Fleet {
         }
     }
 
-    fn stop_dns(&mut self, until: Moment) {
+    pub fn stop_dns(&mut self, until: Moment) {
         let some = Addresses(self.random.random_range(1..1 << self.machines));
         let is_total = self.random.random();
         let machines: Vec<usize> =

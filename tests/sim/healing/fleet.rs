@@ -5,11 +5,12 @@ use std::num::NonZeroUsize;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use turnstile_engine::grant::NodeId;
-use turnstile_engine::healing::DEFAULT_DELAY;
+use turnstile_engine::healing::{DEFAULT_DELAY, MAX_TTL};
 
 use super::coverage::{Coverage, Event};
 use super::faults::Change;
 use super::judge::{Judge, Violation};
+use super::kubernetes::{Api, PodObject, Source};
 use super::names::NameServer;
 use super::node::{Node, Storage};
 use super::raft::Cluster;
@@ -58,6 +59,8 @@ pub struct Pod {
     pub listed_until: Moment,
     /// Whether the address refuses connections while no process runs. Otherwise it is silent.
     pub refuses: bool,
+    pub object: PodObject,
+    pub source: Source,
     pub heals: bool,
     /// Its delay of healing. Zero stands for a former release, too.
     pub delay: Moment,
@@ -83,6 +86,7 @@ pub struct Fleet {
     /// Whether a firewall rejects the connections between machines that are cut off.
     pub rejects: bool,
     /// The settings of new pods.
+    pub source: Source,
     pub heals: bool,
     pub delay: Moment,
     /// Whether the answer to a ping arrives only after the next step of its node.
@@ -92,6 +96,7 @@ pub struct Fleet {
     pub pods: Vec<Pod>,
     pub clusters: Vec<Cluster>,
     pub names: NameServer,
+    pub api: Api,
     /// Until when one machine cannot open a connection to another.
     pub cut_until: [[Moment; MACHINES]; MACHINES],
     /// What the orchestrator does later.
@@ -132,6 +137,7 @@ impl Fleet {
             deleted_refuse: random.random_ratio(1, 3),
             is_meshed: false,
             rejects: false,
+            source: Source::Dns,
             heals: true,
             delay,
             is_slow: random.random(),
@@ -139,6 +145,7 @@ impl Fleet {
             pods: Vec::new(),
             clusters: Vec::new(),
             names: NameServer::new(ttl, random.random_ratio(1, 3)),
+            api: Api::unused(),
             cut_until: [[0; MACHINES]; MACHINES],
             planned: Vec::new(),
             judge: Judge::default(),
@@ -184,7 +191,8 @@ impl Fleet {
     /// Waits until all nodes are in one cluster that grants. Returns how long that took.
     pub fn settle(&mut self) -> Result<Moment, Violation> {
         // An address is forgotten after 60 s. Then a new cluster may have to wait for its mandate.
-        let (began, bound) = (self.now, 90 * SECOND + 3 * self.names.ttl + self.delay);
+        let ttl = if self.api.may_migrate { nanos(MAX_TTL) } else { self.names.ttl };
+        let (began, bound) = (self.now, 90 * SECOND + 3 * ttl + self.delay);
         while !self.is_settled() {
             if self.now > began + bound {
                 return Err(("the fleet grants again", self.describe_nodes()));
@@ -209,6 +217,9 @@ impl Fleet {
         self.coverage.simulated = self.now;
         self.orchestrate();
         self.names.publish(self.now, self.pods_where(|pod| self.now < pod.listed_until));
+        if self.api.is_used() {
+            self.step_api();
+        }
         for address in self.awake().iter() {
             self.step_node(address)?;
         }

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use turnstile_engine::grant::NodeId;
+use turnstile_engine::healing::{RECORDS_LAST, Records};
 
 use super::coverage::{Event, Exception};
 use super::fleet::{Fleet, Pod};
@@ -20,7 +21,7 @@ pub struct Judge {
     pub last_granted: Option<(usize, Moment)>,
     /// Whether that cluster has a leader in this tick.
     pub has_quorum: bool,
-    has_granted: BTreeSet<usize>,
+    pub has_granted: BTreeSet<usize>,
     /// The clusters that have had a mandate, if only on probation.
     pub has_served: BTreeSet<usize>,
     /// Whether nothing may stop the grants.
@@ -42,6 +43,10 @@ pub struct Birth {
     known: BTreeSet<NodeId>,
     /// How many of the operator's limits a replica had that the founder could reach.
     owed_policies: usize,
+    /// Why it could not know of a former cluster, if it has taken the Lease without a wait.
+    pub excuse: Option<Exception>,
+    /// Whether the node that has taken the Lease for it had met none that uses DNS.
+    pub ignores_ttl: bool,
 }
 
 impl Fleet {
@@ -54,7 +59,14 @@ impl Fleet {
                 .max(self.names.down_until[self.pods[founder].machine])
                 .max(other.paused_until)
                 .max(other.started_at);
-            let is_listed = self.names.always_lists(*address);
+            let is_listed = match &node.view {
+                Some(_) => {
+                    self.api.pods.listed.has(*address)
+                        && node.records.as_ref().is_some_and(|it| it.addresses.contains(address))
+                        && pod.object.listed_at + 2 * SECOND <= self.now
+                }
+                None => self.names.always_lists(*address),
+            };
             disturbed_at + 3 * SECOND <= self.now && is_listed && pod.heals && !other.is_terminated
         };
         let witnesses = self.awake().iter().filter(is_witness).map(|it| &self.pods[it]);
@@ -72,6 +84,8 @@ impl Fleet {
             predecessor,
             known: staying.map(|answer| answer.report.incarnation.node).collect(),
             owed_policies,
+            excuse: None,
+            ignores_ttl: false,
         }
     }
 
@@ -112,7 +126,10 @@ impl Fleet {
         };
         if !self.judge.has_granted.insert(id) {
             let what = format!("cluster {id} grants after cluster {other}");
-            let forgotten = self.has_forgotten(id, leader, at).then_some(Exception::LapseForgotten);
+            let has_lease =
+                self.api.is_used() && !self.api.may_migrate && !self.api.was_lease_deleted;
+            let forgotten = !has_lease && self.has_forgotten(id, leader, at);
+            let forgotten = forgotten.then_some(Exception::LapseForgotten);
             let exception = self.exception(id, other).or(self.exception(other, id)).or(forgotten);
             return self.excuse(exception, ("a replaced cluster never grants again", what));
         }
@@ -129,6 +146,7 @@ impl Fleet {
             (Event::StateKept, owed > 0),
             (Event::StartedEmpty, !is_heir),
             (Event::Healed, is_heir),
+            (Event::HealedAtOnce, is_heir && self.now < cluster.birth.at + 6 * SECOND),
             (Event::HealedBesideOldNodes, is_heir && self.members(other).0 != 0),
             (Event::HealedBesideListedDead, is_heir && self.pods.iter().any(is_dead)),
         ];
@@ -146,6 +164,9 @@ impl Fleet {
         }
         let holds = |pod: &&Pod| {
             let node = pod.node.as_ref();
+            // The last nodes of a cluster that has released the Lease own no connections.
+            let is_released = pod.storage.cluster.is_some_and(|id| self.is_released(id));
+            let node = node.filter(|it| !(is_released && it.is_terminated));
             node.is_some_and(|it| it.holds_mandate(self.now) && it.may_grant_since.is_some())
         };
         let holders = self.pods.iter().filter(holds).filter_map(|pod| pod.storage.cluster);
@@ -157,7 +178,7 @@ impl Fleet {
         self.excuse(exception, ("never two clusters that grant", what))
     }
 
-    fn excuse(&mut self, by: Option<Exception>, violation: Violation) -> Result<(), Violation> {
+    pub fn excuse(&mut self, by: Option<Exception>, violation: Violation) -> Result<(), Violation> {
         if !self.judge.is_excused {
             let exception = by.ok_or(violation)?;
             self.tell(format!("EXCEPTION {exception:?}"));
@@ -177,9 +198,18 @@ impl Fleet {
         if members().any(|(pod, _)| !pod.heals && is_stranger(pod)) {
             return Some(Exception::UnknownNodeWithoutHealing);
         }
-        holders()
-            .any(|(_, node)| node.blind_at >= birth.at && !node.met.contains(&birth.founder))
-            .then_some(Exception::OutnumberedWithoutDns)
+        let is_outnumbered = holders().any(|(_, node)| {
+            // A paused node has not yet noticed that its records are old.
+            let is_old = |it: &Records<_>| it.asked_at + RECORDS_LAST <= node.clock.at(self.now);
+            let is_asleep =
+                node.paused_until > self.now && node.records.as_ref().is_some_and(is_old);
+            let is_blind = node.blind_at >= birth.at || is_asleep;
+            is_blind && !node.met.contains(&birth.founder)
+        });
+        let has_stale_dns = birth.ignores_ttl && holders().any(|(_, node)| node.view.is_none());
+        (birth.excuse)
+            .or(is_outnumbered.then_some(Exception::OutnumberedWithoutDns))
+            .or(has_stale_dns.then_some(Exception::UnknownNodeWithDns))
     }
 
     /// Whether no node that the leader reaches has had a mandate in its current run before `at`.

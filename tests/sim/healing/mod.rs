@@ -1,7 +1,7 @@
 //! Simulation of fleets of pods that lose their majority, and heal.
 //!
 //! Mandates, successions, ledgers and the plan for the replicas are the real ones. Raft, the name
-//! server and the network are models.
+//! server, Kubernetes and the network are models. Every fourth seed runs in Kubernetes.
 //!
 //! ```text
 //! faults ─► fleet ─► node (pings, lookups, engine::healing) ─► raft (engine::ledger) ─► judge
@@ -16,6 +16,7 @@ mod days;
 mod faults;
 mod fleet;
 mod judge;
+mod kubernetes;
 mod names;
 mod node;
 mod platform;
@@ -31,7 +32,7 @@ use self::judge::Violation;
 use crate::support::seeds::env_number;
 
 /// How many seeds a test run covers by default.
-const SEEDS: u64 = 200;
+const SEEDS: u64 = 240;
 
 /// The result of one seed.
 #[derive(Debug, PartialEq, Eq)]
@@ -43,7 +44,8 @@ struct Outcome {
 }
 
 fn run(seed: u64) -> Outcome {
-    let mut fleet = Fleet::new(seed);
+    let mut fleet =
+        if seed.is_multiple_of(4) { Fleet::in_kubernetes(seed) } else { Fleet::new(seed) };
     let result = catch_unwind(AssertUnwindSafe(|| fleet.run()));
     let violation = result.unwrap_or_else(|_| Err(("no panic", "see above".to_owned()))).err();
     Outcome { seed, violation, coverage: fleet.coverage, story: fleet.story }
@@ -102,7 +104,7 @@ fn no_seed_breaks_a_promise_of_healing() {
 
 #[test]
 fn a_seed_gives_the_same_healing_each_time() {
-    assert_eq!(run(3), run(3));
+    assert_eq!([run(3), run(4)], [run(3), run(4)]);
 }
 
 /// Runs seeds until one violates an invariant, and prints the result.

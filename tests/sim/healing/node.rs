@@ -15,6 +15,7 @@ use turnstile_engine::time::{LedgerTime, Timestamp};
 use super::coverage::Event;
 use super::fleet::{ADDRESSES, Addresses, Fleet, TICK};
 use super::judge::Violation;
+use super::kubernetes::{Source, View};
 use crate::sim::clock::{Clock, Moment, SECOND};
 
 const LOOKUP_INTERVAL: Moment = 2 * SECOND;
@@ -49,6 +50,10 @@ pub struct Node {
     /// Addresses that other nodes have told it since its last step.
     hints: Addresses,
     pub records: Option<Records<usize>>,
+    /// `None` if it finds its peers by DNS.
+    pub view: Option<View>,
+    /// Whether its cluster worked at its last step.
+    works: bool,
     looks_up_at: Moment,
     steps_at: Moment,
     /// Since when it has seen enough nodes to found a cluster.
@@ -87,6 +92,11 @@ impl Node {
         self.mandate.until().is_some_and(|until| self.clock.at(now) < until)
     }
 
+    /// Whether a probe of its readiness succeeds.
+    pub const fn is_ready(&self, now: Moment) -> bool {
+        self.works && !self.is_terminated && self.paused_until <= now
+    }
+
     fn receive(&mut self, now: Moment) {
         for (address, asked_at, report) in self.in_flight.drain(..) {
             let contact = self.contacts.entry(address).or_default();
@@ -123,7 +133,14 @@ impl Fleet {
         let drift = self.random.random_range(-250..=250);
         let clock = Clock::starting(self.now, self.random.random_range(0..1 << 50), drift);
         let run = NonZeroU64::new(self.random.random()).unwrap_or(NonZeroU64::MIN);
-        let (pod, local) = (&mut self.pods[address], clock.at(self.now));
+        let pod = &mut self.pods[address];
+        // The view has times, so the clock must outlive a run with it.
+        let (clock, view) = match pod.node.as_mut().and_then(|it| Some((it.clock, it.view.take()?)))
+        {
+            Some((clock, view)) => (clock, Some(view.for_next_run())),
+            None => (clock, (pod.source == Source::Kubernetes).then(View::default)),
+        };
+        let local = clock.at(self.now);
         let is_terminated = pod.node.as_ref().is_some_and(|node| node.is_terminated);
         (pod.starts_at, pod.refuses) = (None, true);
         pod.node = Some(Box::new(Node {
@@ -139,6 +156,8 @@ impl Fleet {
             members: Addresses::default(),
             hints: Addresses::default(),
             records: None,
+            view,
+            works: false,
             looks_up_at: 0,
             steps_at: 0,
             may_found_since: None,
@@ -188,16 +207,19 @@ impl Fleet {
         let is_served = |(_, other): (usize, Report)| other.serves && other.cluster == own.cluster;
         let works = own.serves || self.node(address).reports(now).any(is_served);
         let only_observes = works && !storage.is_replica;
-        if !only_observes {
+        if self.node(address).view.is_some() {
+            self.ask_api(address, works);
+        } else if !only_observes {
             self.look_up(address);
         }
         self.ping(address, only_observes);
         let node = self.node_mut(address);
-        node.steps_at = now + if works { 2 * TICK } else { TICK };
+        (node.works, node.steps_at) = (works, now + if works { 2 * TICK } else { TICK });
         if works {
             node.succession.on_serving();
         }
         let (step, origin) = self.decide(address);
+        self.take_lease(address);
         match step {
             Step::StartAsNewNode => self.drop_log(address, Predecessor::Unknown)?,
             Step::StartEmpty(predecessor) => self.drop_log(address, predecessor)?,
@@ -252,6 +274,7 @@ impl Fleet {
         let known: Addresses = self.node(from).contacts.keys().copied().collect();
         let asked_at = self.node(from).clock.at(now);
         let (mut members, mut hints) = (Addresses::default(), Addresses::default());
+        let mut meets_dns = false;
         for to in known.iter() {
             let pod = &self.pods[to];
             if only_replicas && !pod.storage.is_replica {
@@ -265,6 +288,7 @@ impl Fleet {
                 _ => continue,
             };
             if report.is_some() {
+                meets_dns |= pod.source == Source::Dns;
                 if cluster.is_none() || cluster == pod.storage.cluster {
                     members.insert(to);
                     hints.0 |= self.node(to).members.0;
@@ -276,6 +300,7 @@ impl Fleet {
         let is_slow = self.is_slow;
         let node = self.node_mut(from);
         (node.members, node.hints.0) = (members, node.hints.0 | hints.0);
+        node.view.iter_mut().for_each(|view| view.has_met_dns |= meets_dns);
         if !is_slow {
             node.receive(now);
         }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use rand::RngExt as _;
 use turnstile_engine::cost::Cost;
-use turnstile_engine::grant::ShardCount;
+use turnstile_engine::grant::{Epoch, ShardCount};
 use turnstile_engine::key::ConnectionKey;
 use turnstile_engine::ledger::{
     Action, Batch, BatchNumber, Command, CommandOutcome, Demand, Proposal, Verdict,
@@ -54,16 +54,18 @@ impl Fleet {
             self.check_granting(id, leader)?;
         }
         let (owner, ledger) = (self.node(leader).incarnation, &self.clusters[id].ledger);
-        // The hold of the first cluster would only make the run longer.
-        if id > 0 && ledger.now().as_nanos() == 0 {
-            self.commit(id, leader, vec![Command::Hold { at_most: HOLD }]);
+        if ledger.ring().epoch() == Epoch::default() && !self.begin(id, leader) {
+            return Ok(());
         }
         let ledger = &self.clusters[id].ledger;
         let epoch = ledger.ring().epoch();
         if ledger.incarnation(owner.node) != Some(owner) {
             let join = Command::Join { incarnation: owner, shards: ShardCount::MIN, seen: epoch };
             let down = ledger.members().map(|incarnation| Command::MarkDown { incarnation });
-            let set = (id == 0).then(|| set_limits(CONNECTIONS[0].0));
+            // Of two halves of a first deploy, either may be the first to grant.
+            let is_first =
+                if self.needs_hold(0) { self.judge.has_granted.iter().eq([&id]) } else { id == 0 };
+            let set = is_first.then(|| set_limits(CONNECTIONS[0].0));
             self.commit(id, leader, [join].into_iter().chain(down).chain(set).collect());
             return Ok(());
         }
@@ -122,7 +124,10 @@ impl Fleet {
         let counted = if is_held { all } else { known };
         if counted > u64::from(limit) {
             let what = format!("{counted} calls of {name} within {seconds} s, of {limit} allowed");
-            return Err(("the limit holds at the platform", what));
+            let excuse =
+                self.clusters[calls.charge.0].birth.excuse.filter(|_| known <= limit.into());
+            let violation = ("the limit holds at the platform", what);
+            return if excuse.is_some() { self.excuse(excuse, violation) } else { Err(violation) };
         }
         if all > u64::from(limit) && !std::mem::replace(&mut self.judge.has_exceeded, true) {
             self.coverage.count(Event::GrantedTwice);

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
+use std::time::Duration;
 
 use rand::RngExt as _;
 use turnstile_engine::grant::{Incarnation, LogIndex, NodeId};
@@ -59,9 +60,17 @@ impl Cluster {
         outcomes.unwrap_or_default()
     }
 
-    fn is_new(&self) -> bool {
+    pub fn is_new(&self) -> bool {
         self.ledger.is_just_inherited() || self.ledger.now().as_nanos() == 0
     }
+}
+
+fn replay(log: &[Entry]) -> Ledger {
+    let mut ledger = Ledger::new();
+    for (index, entry) in (1..).zip(log) {
+        entry.content.iter().for_each(|entry| drop(ledger.apply(LogIndex(index), entry)));
+    }
+    ledger
 }
 
 impl Fleet {
@@ -84,10 +93,7 @@ impl Fleet {
     }
 
     fn add_cluster(&mut self, birth: Birth, log: Vec<Entry>, voters: Addresses) {
-        let mut ledger = Ledger::new();
-        for (index, entry) in (1..).zip(&log) {
-            entry.content.iter().for_each(|entry| drop(ledger.apply(LogIndex(index), entry)));
-        }
+        let ledger = replay(&log);
         let inheritance = log.last().map(|_| ledger.inheritance(HOLD));
         let ids = voters.iter().map(|address| self.pods[address].storage.id);
         let mut cluster = Cluster {
@@ -109,6 +115,28 @@ impl Fleet {
                 (Some(id), cluster.log.len(), true);
         }
         self.clusters.push(cluster);
+    }
+
+    /// Gives an empty cluster the first entries of a former one, and lets the downtime pass.
+    pub fn restore(&mut self, id: usize, leader: usize, from: (usize, usize), downtime: Duration) {
+        self.tell(format!("cluster {id} starts from the checkpoint of cluster {}", from.0));
+        let (former, members) = (&self.clusters[from.0], self.members(id));
+        let (log, term) = (former.log[..from.1].to_vec(), former.term);
+        let (cluster, own) = (&mut self.clusters[id], self.pods[leader].storage.log);
+        (cluster.ledger, cluster.term) = (replay(&log), cluster.term + term);
+        cluster.log = log;
+        let all_down =
+            cluster.ledger.members().map(|incarnation| Command::MarkDown { incarnation });
+        let entry =
+            LedgerEntry { stamp: cluster.ledger.now() + downtime, commands: all_down.collect() };
+        cluster.append(id, Some(entry));
+        // Replicas may have any of the entries that were replaced.
+        while cluster.log.len() <= own {
+            cluster.append(id, None);
+        }
+        let reached =
+            members.iter().filter(|to| self.awake().has(*to) && self.reaches(leader, *to));
+        self.replicate(id, leader, reached.collect(), true);
     }
 
     pub fn is_voter(&self, storage: &Storage) -> bool {
@@ -133,9 +161,8 @@ impl Fleet {
             is_new: is_current && cluster.is_new(),
             is_heir: is_current && cluster.ledger.is_just_inherited(),
             may_delay: true,
-            needs_lease: false,
-            // The first cluster has no hold.
-            is_untried: index > 0 && LeaderClock::has_not_begun(node.applied.0),
+            needs_lease: node.view.is_some(),
+            is_untried: self.needs_hold(index) && LeaderClock::has_not_begun(node.applied.0),
         }
     }
 
@@ -145,7 +172,8 @@ impl Fleet {
         let reached: Addresses = members.iter().filter(|to| self.reaches(leader, *to)).collect();
         let may_grant = self.may_grant(leader);
         self.judge.has_quorum |= self.judge.last_granted.is_some_and(|(last, _)| last == id);
-        if may_grant {
+        let is_drained = may_grant && self.is_drained(leader);
+        if may_grant && !is_drained {
             self.grant(id, leader)?;
         }
         let awaits = self.node(leader).mandate.state() == MandateState::Awaited;
@@ -155,6 +183,8 @@ impl Fleet {
         self.replicate(id, leader, reached, may_grant);
         if let Some(next) = self.next_leader(id, leader, members) {
             self.make_leader(id, next);
+        } else if is_drained {
+            self.release(id, leader);
         }
         Ok(())
     }

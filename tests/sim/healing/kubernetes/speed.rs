@@ -1,0 +1,122 @@
+//! How soon a fleet in Kubernetes grants, when it must wait, and that it needs no API to go on.
+
+use rand::SeedableRng as _;
+use rand::rngs::StdRng;
+use turnstile_engine::healing::DEFAULT_DELAY;
+
+use super::{Phase, Source};
+use crate::sim::clock::{Moment, SECOND, nanos};
+use crate::sim::healing::faults::Fault;
+use crate::sim::healing::fleet::{Fleet, MACHINES};
+use crate::sim::healing::names::NameServer;
+
+/// Fleets of three to five pods with the default delay, before their start.
+fn fleets() -> impl Iterator<Item = Fleet> {
+    (1..=15).map(|seed: u8| {
+        let (random, size) = (StdRng::seed_from_u64(seed.into()), 3 + usize::from(seed % 3));
+        let mut fleet = Fleet::with(random, size, 0, nanos(DEFAULT_DELAY));
+        fleet.deploy_with(Source::Kubernetes);
+        fleet
+    })
+}
+
+fn steady(mut fleet: Fleet) -> Fleet {
+    fleet.settle().unwrap();
+    fleet.pass(6 * SECOND).unwrap();
+    fleet
+}
+
+/// Asserts that a condition holds in time. Returns how long that took.
+fn within(seconds: u64, fleet: &mut Fleet, holds: impl Fn(&Fleet) -> bool) -> Moment {
+    let began = fleet.now;
+    while !holds(fleet) {
+        assert!(fleet.now < began + seconds * SECOND, "{}", fleet.story.join("\n"));
+        fleet.tick().unwrap();
+    }
+    fleet.now - began
+}
+
+/// The time from when Kubernetes shows all new pods running until a cluster grants without a hold.
+fn time_to_start(fleet: &mut Fleet) -> Moment {
+    let run =
+        |fleet: &Fleet| fleet.wanted(|it| it.node.is_some() && it.object.phase != Phase::Pending);
+    within(30, fleet, |fleet| run(fleet).iter().count() == fleet.size);
+    let time = within(3, fleet, |fleet| fleet.judge.granting.is_some());
+    let calls = fleet.judge.calls.len();
+    within(2, fleet, |fleet| fleet.judge.calls.len() > calls);
+    time
+}
+
+fn has_limits(fleet: &Fleet) -> bool {
+    fleet.clusters[fleet.judge.granting.unwrap()].ledger.policies().iter().count() > 0
+}
+
+fn print_slowest(what: &str, times: impl Iterator<Item = Moment>) {
+    println!("{what}: {:.2} s", times.max().unwrap() as f64 / SECOND as f64);
+}
+
+#[test]
+fn a_first_deploy_grants_within_3_seconds() {
+    print_slowest("a first deploy", fleets().map(|mut fleet| time_to_start(&mut fleet)));
+}
+
+#[test]
+fn an_orderly_replacement_grants_within_3_seconds_and_forgets_nothing() {
+    let times = fleets().map(steady).map(|mut fleet| {
+        fleet.recreate(13 * SECOND);
+        let time = time_to_start(&mut fleet);
+        fleet.pass(10 * SECOND).unwrap();
+        assert!(has_limits(&fleet) && !fleet.judge.has_exceeded, "{}", fleet.story.join("\n"));
+        time
+    });
+    print_slowest("an orderly replacement", times);
+}
+
+#[test]
+fn two_dead_voters_are_replaced_within_10_seconds() {
+    let times = fleets().map(steady).map(|mut fleet| {
+        for voter in fleet.voters().iter().take(2) {
+            fleet.strike(Fault::KillVoters, voter, Moment::MAX, true);
+        }
+        let time = within(10, &mut fleet, |fleet| fleet.judge.granting.is_some_and(|id| id > 0));
+        assert!(has_limits(&fleet), "{}", fleet.story.join("\n"));
+        time
+    });
+    print_slowest("two dead voters", times);
+}
+
+#[test]
+fn an_outage_of_the_api_for_10_minutes_causes_no_pause() {
+    for mut fleet in fleets().take(3).map(steady) {
+        let ends_at = fleet.now + 600 * SECOND;
+        fleet.names.down_until.fill(ends_at);
+        while fleet.now < ends_at + 10 * SECOND {
+            fleet.tick().unwrap();
+            assert_eq!(fleet.judge.granting, Some(0), "{}", fleet.story.join("\n"));
+        }
+    }
+}
+
+#[test]
+fn an_heir_waits_for_voters_that_were_cut_off_with_stale_records_from_dns() {
+    let ttl = 30 * SECOND;
+    let mut fleet = Fleet::with(StdRng::seed_from_u64(1), 3, ttl, 8 * SECOND);
+    fleet.deploy_with(Source::Dns);
+    (fleet.names, fleet.api.may_migrate) = (NameServer::new(ttl, true), true);
+    let mut fleet = steady(fleet);
+    fleet.change_source();
+    fleet.migrate(600 * SECOND);
+    fleet.pass(3 * ttl).unwrap();
+    // No other pod is on the last machine.
+    (fleet.machines, fleet.pods[3].machine) = (2, 0);
+    let (cut, until) = (MACHINES - 1, fleet.now + 600 * SECOND);
+    for address in fleet.wanted(|pod| pod.source == Source::Dns).iter() {
+        fleet.pods[address].machine = cut;
+        fleet.strike(Fault::Eviction, address, until, false);
+    }
+    for other in 0..cut {
+        (fleet.cut_until[cut][other], fleet.cut_until[other][cut]) = (until, until);
+    }
+    within(100, &mut fleet, |fleet| fleet.judge.granting.is_some_and(|id| id > 0));
+    assert!(!fleet.judge.is_excused, "{}", fleet.story.join("\n"));
+}

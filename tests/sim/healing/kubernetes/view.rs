@@ -1,0 +1,131 @@
+//! What a process knows of the pods and the Lease. It outlives the runs of its node.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use turnstile_engine::grant::ClusterId;
+use turnstile_engine::healing::{Lease, MAX_TTL, Records, Roster};
+use turnstile_engine::time::Timestamp;
+
+use super::{PodList, Reading};
+use crate::sim::clock::{Moment, SECOND};
+use crate::sim::healing::fleet::Fleet;
+
+/// Only the end of a watch shows that it has missed nothing.
+const WATCH_LASTS: Moment = 4 * SECOND;
+const WRITE_TIMEOUT: Moment = 2 * SECOND;
+const ENDS_ARE_KEPT: Duration = Duration::from_secs(600);
+
+#[derive(Debug, Default)]
+pub struct View {
+    pods: PodList,
+    ended: BTreeMap<usize, Timestamp>,
+    /// When the pods were last known to be current.
+    watched_at: Option<Timestamp>,
+    is_watching: bool,
+    watches_at: Moment,
+    pub(super) reading: Option<Reading>,
+    read_at: Option<Timestamp>,
+    reads_at: Moment,
+    /// When it sent the write for which it waits.
+    wrote_at: Option<Moment>,
+    /// When the answer arrives, and what it says.
+    answer: Option<(Moment, Reading)>,
+    pub(super) has_had_other_runs: bool,
+    /// Whether a node has answered that finds its peers by DNS.
+    pub has_met_dns: bool,
+}
+
+impl View {
+    pub fn for_next_run(self) -> Self {
+        Self { has_had_other_runs: true, ..self }
+    }
+
+    pub(super) fn lease(&self) -> Option<Lease> {
+        self.reading.map(|reading| reading.lease)
+    }
+
+    pub(super) fn on_landed(&mut self, sent_at: Moment, answer: Option<(Moment, Reading)>) {
+        if self.wrote_at == Some(sent_at) {
+            self.answer = answer;
+        }
+    }
+
+    fn see(&mut self, pods: PodList, now: Timestamp) {
+        let former = std::mem::replace(&mut self.pods, pods);
+        self.ended.retain(|address, at| !pods.listed.has(*address) && now < *at + ENDS_ARE_KEPT);
+        let ended = pods.ended.iter().filter(|address| !former.ended.has(*address));
+        self.ended.extend(ended.map(|address| (address, now)));
+    }
+
+    fn read(&mut self, reading: Reading) {
+        if self.reading.is_none_or(|former| former.version < reading.version) {
+            self.reading = Some(reading);
+        }
+    }
+
+    fn roster(&self) -> Option<Roster<usize>> {
+        let (ended, unready) = (self.ended.clone(), self.pods.unready.iter().collect());
+        Some(Roster { lease: self.lease()?, ended, unready })
+    }
+}
+
+impl Fleet {
+    pub(super) fn view(&self, address: usize) -> &View {
+        self.node(address).view.as_ref().expect("it asks the API")
+    }
+
+    /// Updates the view and the records of a node. `works` is whether its cluster does.
+    pub fn ask_api(&mut self, address: usize, works: bool) {
+        let (now, reaches_api, api) = (self.now, self.reaches_api(address), &self.api);
+        let only_observes = works && !self.pods[address].storage.is_replica;
+        let node = self.pods[address].node.as_mut().unwrap();
+        let (local, view) = (node.clock.at(now), node.view.as_mut().unwrap());
+        let former = (view.pods, view.reading, view.ended.len());
+        view.is_watching &= reaches_api;
+        if reaches_api && view.watches_at <= now {
+            (view.is_watching, view.watches_at) = (true, now + WATCH_LASTS);
+            view.watched_at = Some(local);
+            view.see(api.pods, local);
+        } else if view.is_watching {
+            view.see(api.former_pods, local);
+        }
+        if let Some((_, reading)) = view.answer.take_if(|(at, _)| *at <= now) {
+            view.wrote_at = None;
+            view.read(reading);
+        }
+        if reaches_api && !only_observes && view.reads_at <= now {
+            view.reads_at = now + if works { 2 * SECOND } else { SECOND };
+            view.read_at = Some(local);
+            view.read(api.current);
+        }
+        let Some(asked_at) = view.watched_at.min(view.read_at) else { return };
+        let ttl = if view.has_met_dns { MAX_TTL } else { Duration::ZERO };
+        match &mut node.records {
+            Some(records) if former == (view.pods, view.reading, view.ended.len()) => {
+                (records.asked_at, records.ttl) = (asked_at, ttl);
+            }
+            records => {
+                let addresses = view.pods.listed.iter().collect();
+                *records = Some(Records { addresses, asked_at, ttl, roster: view.roster() });
+            }
+        }
+    }
+
+    /// Sends the write that the mandate asks for, unless the node still waits for an answer.
+    pub fn take_lease(&mut self, address: usize) {
+        let (now, cluster) = (self.now, self.pods[address].storage.cluster);
+        let node = self.node_mut(address);
+        let (Some(taking), Some(view)) = (node.mandate.takes_lease(), &mut node.view) else {
+            return;
+        };
+        if view.wrote_at.is_none_or(|at| at + WRITE_TIMEOUT <= now) {
+            view.wrote_at = Some(now);
+            self.write_lease(
+                address,
+                Lease::Held(ClusterId(cluster.unwrap() as u128)),
+                Some(taking),
+            );
+        }
+    }
+}
