@@ -6,6 +6,7 @@
 //!
 //! - `model`: the fleet and its events.
 //! - `node`: one run of a node.
+//! - `api`: the Lease and the pods in Kubernetes, and `kubernetes`: the explorations with them.
 //! - `variant`: the invariants, the situations that must be reachable, and variants that leave out
 //!   one rule or assumption each.
 //! - `trace` prints counterexamples.
@@ -20,9 +21,12 @@
 //!   heir needs no other node for its quorum. All other nodes of a cluster are learners.
 //! - States that differ only in their time, or in ages beyond the longest wait, count as one.
 //! - No node leaves gracefully, and there are no charges. The simulator has both.
+//! - Kubernetes reports a change within a second, and loses no write. The simulator is harsher.
 
 #![allow(clippy::indexing_slicing, reason = "pods are indexed by their number")]
 
+mod api;
+mod kubernetes;
 mod model;
 mod node;
 mod trace;
@@ -34,7 +38,7 @@ use self::model::Change::{
     Crash, Cut, Inherit, Kill, Mend, Pause, Reject, Restart, Resume, Start, StartAsNew, StartDns,
     StopDns, Unlist,
 };
-use self::model::{Event, HealingModel};
+use self::model::{Beginning, Event, HealingModel};
 use self::trace::Trace;
 use self::variant::{
     EMPTY_GRANTS, HEIR_GRANTS, HEIR_YIELDS, LAPSES, NO_RETURN, ONE_MANDATE, RESUMES, TWO_HEIRS,
@@ -42,10 +46,17 @@ use self::variant::{
 };
 use super::shortest;
 
-/// Explores all states. Asserts that the invariants hold and that the situations occur.
+const fn with_dns(variant: Variant, ttl: u8, events: &'static [Event]) -> HealingModel {
+    HealingModel { ttl, events, variant, beginning: Beginning::Dns }
+}
+
 fn explore(name: &str, ttl: u8, events: &'static [Event], situations: &[&'static str]) {
-    let model = HealingModel { ttl, events, variant: Variant::Correct };
-    let checker = model.checker().spawn_dfs().join();
+    explore_model(name, &with_dns(Variant::Correct, ttl, events), situations);
+}
+
+/// Explores all states. Asserts that the invariants hold and that the situations occur.
+fn explore_model(name: &str, model: &HealingModel, situations: &[&'static str]) {
+    let checker = model.clone().checker().spawn_dfs().join();
     let (states, transitions) = (checker.unique_state_count(), checker.state_count());
     println!("{name}: {states} states, {transitions} transitions");
     for invariant in [ONE_MANDATE, NO_RETURN] {
@@ -123,9 +134,13 @@ fn more_events_at_any_times_never_let_two_clusters_grant() {
     }
 }
 
-/// Asserts that a variant violates an invariant, and prints the shortest way.
 fn assert_violates(invariant: &'static str, variant: Variant, ttl: u8, events: &'static [Event]) {
-    let path = shortest(&HealingModel { ttl, events, variant }, invariant);
+    refute(invariant, &with_dns(variant, ttl, events));
+}
+
+/// Asserts that a variant violates an invariant, and prints the shortest way.
+fn refute(invariant: &'static str, model: &HealingModel) {
+    let (variant, path) = (model.variant, shortest(model, invariant));
     let path = path.unwrap_or_else(|| panic!("{variant:?} never violates: {invariant}"));
     let length = path.clone().into_actions().len();
     println!("{variant:?} violates after {length} steps: {invariant}\n{}", Trace { path });

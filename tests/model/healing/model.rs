@@ -5,12 +5,14 @@ use std::hash::{Hash, Hasher};
 use std::time::Duration;
 
 use stateright::{Model, Property};
+use turnstile_engine::grant::ClusterId;
 use turnstile_engine::healing::{
-    HealingStatus, MARGIN, MandateState, Origin, Predecessor, RECORDS_LAST, Report, STARTING_FOR,
-    Step,
+    HealingStatus, Lease, MARGIN, MandateState, Origin, Predecessor, RECORDS_LAST, Report,
+    STARTING_FOR, Step,
 };
 use turnstile_engine::time::Timestamp;
 
+use super::api::Api;
 use super::node::{EXPECT, Run};
 use super::variant::{Variant, properties};
 
@@ -65,6 +67,9 @@ pub enum Change {
     Pause(&'static str),
     Resume,
     Kill(&'static str),
+    /// Kubernetes reports that their containers have ended.
+    End(&'static str),
+    DeleteLease,
     Crash(&'static str),
     Restart(&'static str),
     Inherit(&'static str),
@@ -114,7 +119,9 @@ pub struct Fleet {
     pub pods: [Pod; PODS],
     /// The records of the last seconds. The first are one time to live old.
     records: VecDeque<Pods>,
-    listed: Pods,
+    pub listed: Pods,
+    /// `None` if the records come from DNS.
+    pub api: Option<Api>,
     gets_stale_records: Pods,
     gets_no_records: Pods,
     cut_off: Pods,
@@ -159,7 +166,7 @@ impl Hash for Fleet {
         self.pods.hash(&mut ByAge { hasher, now: self.now(), oldest });
         (&self.records, self.listed, self.gets_stale_records, self.gets_no_records).hash(hasher);
         (self.cut_off, self.rejects, self.paused, self.happened, self.clusters).hash(hasher);
-        (&self.granted, &self.served, self.has_returned, self.has_stopped).hash(hasher);
+        (&self.granted, &self.served, self.has_returned, self.has_stopped, self.api).hash(hasher);
     }
 }
 
@@ -324,16 +331,30 @@ impl Fleet {
         }
         let mut reports = [None; PODS];
         self.awake().for_each(|node| reports[node] = Some(self.report(node)));
-        self.awake().for_each(|node| self.ask(node, &reports));
+        self.probe(&reports);
+        for node in self.awake() {
+            self.take_lease(node, model.variant);
+            self.ask(node, &reports);
+        }
     }
 
-    fn apply(&mut self, change: Change) {
+    fn apply(&mut self, change: Change, variant: Variant) {
         match change {
             Change::Start(pods) => {
                 self.listed.0 |= Pods::named(pods).0;
                 Pods::named(pods).iter().for_each(|node| self.start(node, Predecessor::Unknown));
             }
-            Change::Unlist(pods) => self.listed.0 &= !Pods::named(pods).0,
+            Change::Unlist(pods) | Change::End(pods) => {
+                let is_end = matches!(change, Change::End(_));
+                self.listed.0 &= !Pods::named(pods).0;
+                if is_end || variant == Variant::VanishedHasEnded {
+                    self.api.iter_mut().for_each(|api| api.ended.0 |= Pods::named(pods).0);
+                }
+                if is_end {
+                    self.apply(Change::Kill(pods), variant);
+                }
+            }
+            Change::DeleteLease => self.api.iter_mut().for_each(|api| api.lease = Lease::Unused),
             Change::Cut(pods) => self.cut_off = Pods::named(pods),
             Change::Reject(pods) => (self.cut_off, self.rejects) = (Pods::named(pods), true),
             Change::Mend => self.cut_off = Pods::default(),
@@ -378,8 +399,20 @@ impl Fleet {
     }
 }
 
+/// What exists before the first event.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Beginning {
+    /// A cluster that finds its peers by DNS.
+    Dns,
+    /// A cluster that holds the Lease.
+    Kubernetes,
+    /// No pod, and no Lease.
+    FirstDeploy,
+}
+
 #[derive(Debug, Clone)]
 pub struct HealingModel {
+    pub beginning: Beginning,
     /// The time to live of the records, in seconds.
     pub ttl: u8,
     pub events: &'static [Event],
@@ -395,7 +428,9 @@ impl HealingModel {
         let for_mandate =
             Duration::from_secs(2 * u64::from(self.ttl)) + RECORDS_LAST + MARGIN + delay;
         let longest_wait = if restarts { STARTING_FOR.max(for_mandate) } else { for_mandate };
-        let listed = FIRST_CLUSTER.voters;
+        let first = Some(FIRST_CLUSTER).filter(|_| self.beginning != Beginning::FirstDeploy);
+        let listed = first.map(|first| first.voters).unwrap_or_default();
+        let lease = first.map_or(Lease::Unused, |it| Lease::Held(ClusterId(it.number.into())));
         let mut fleet = Fleet {
             second: 0,
             longest_wait,
@@ -403,6 +438,7 @@ impl HealingModel {
             pods: Default::default(),
             records: vec![listed; usize::from(self.ttl) + 1].into(),
             listed,
+            api: (self.beginning != Beginning::Dns).then(|| Api::with(lease)),
             gets_stale_records,
             gets_no_records: Pods::default(),
             cut_off: Pods::default(),
@@ -410,8 +446,8 @@ impl HealingModel {
             paused: Pods::default(),
             happened: 0,
             clusters: 1,
-            granted: vec![FIRST_CLUSTER],
-            served: vec![FIRST_CLUSTER],
+            granted: Vec::from_iter(first),
+            served: Vec::from_iter(first),
             has_returned: false,
             has_stopped: false,
         };
@@ -420,7 +456,7 @@ impl HealingModel {
             fleet.start(node, Predecessor::Unknown);
         }
         (0..10).for_each(|_| fleet.tick(self));
-        assert_eq!(fleet.granting(), Some(FIRST_CLUSTER));
+        assert_eq!(fleet.granting(), first);
         fleet
     }
 }
@@ -447,7 +483,7 @@ impl Model for HealingModel {
             Action::Tick => fleet.tick(self),
             Action::Happen(index, event) => {
                 fleet.happened |= 1 << index;
-                event.iter().for_each(|change| fleet.apply(*change));
+                event.iter().for_each(|change| fleet.apply(*change, self.variant));
             }
         }
         fleet.record_grants();

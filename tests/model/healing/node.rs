@@ -11,6 +11,7 @@ use turnstile_engine::healing::{
 };
 use turnstile_engine::time::Timestamp;
 
+use super::api::Api;
 use super::model::{Fleet, HealingModel, PODS, Pods};
 use super::variant::Variant;
 
@@ -31,6 +32,7 @@ pub struct Run {
 struct Pending {
     asked_at: Timestamp,
     listed: Option<Pods>,
+    api: Option<Api>,
     reports: [Option<Report>; PODS],
     refused: Pods,
 }
@@ -48,7 +50,7 @@ impl Run {
 
     /// Takes the pending answers in. Returns the reports among them.
     pub fn receive(&mut self, model: &HealingModel, now: Timestamp) -> [Option<Report>; PODS] {
-        let Some(Pending { asked_at, listed, reports, refused }) = self.pending.take() else {
+        let Some(Pending { asked_at, listed, api, reports, refused }) = self.pending.take() else {
             return [None; PODS];
         };
         let asked_at = if model.variant == Variant::StampedOnArrival { now } else { asked_at };
@@ -56,11 +58,12 @@ impl Run {
         match (listed, &mut self.records) {
             (Some(listed), records) => {
                 let addresses = listed.iter().collect();
+                let former = records.take().and_then(|former| former.roster);
                 *records = Some(Records {
                     addresses,
                     asked_at,
                     ttl: Duration::from_secs(ttl),
-                    roster: None,
+                    roster: api.map(|api| api.roster(former, asked_at)),
                 });
             }
             (None, Some(last)) if model.variant == Variant::FailedLookupRenews => {
@@ -128,7 +131,7 @@ impl Fleet {
                 && members.all(|other| self.answers(node, other)),
             is_new,
             may_delay: true,
-            needs_lease: false,
+            needs_lease: self.api.is_some(),
             is_heir: is_new && cluster.is_inherited && variant != Variant::HeirDoesNotWait,
             is_untried: self.is_untried(cluster) && variant != Variant::NoProbation,
         }
@@ -151,6 +154,7 @@ impl Fleet {
         let pending = Pending {
             asked_at: self.now(),
             listed,
+            api: listed.and(self.api),
             reports: std::array::from_fn(|other| {
                 reports[other].filter(|_| known.has(other) && self.answers(node, other))
             }),

@@ -45,6 +45,8 @@ fn describe_change(change: Change) -> String {
         Change::Pause(pods) => format!("{pods} are paused"),
         Change::Resume => "the paused nodes continue".to_owned(),
         Change::Kill(pods) => format!("the machines of {pods} die"),
+        Change::End(pods) => format!("the pods {pods} end"),
+        Change::DeleteLease => "the Lease is deleted".to_owned(),
         Change::Crash(pods) => format!("the processes of {pods} end"),
         Change::Restart(pods) => format!("{pods} restart with their data"),
         Change::Inherit(pods) => format!("{pods} inherits without a reason"),

@@ -39,6 +39,10 @@ pub enum Variant {
     StampedOnArrival,
     /// The leader grants by the state of its mandate, and does not compare its end with the clock.
     ExpiryUnchecked,
+    /// A write of the Lease succeeds, whatever has happened since the node read it.
+    NoCompareAndSwap,
+    /// A pod that was deleted by force counts as one that has ended.
+    VanishedHasEnded,
 }
 
 pub fn properties() -> Vec<Property<HealingModel>> {

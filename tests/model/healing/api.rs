@@ -1,0 +1,54 @@
+//! The API of Kubernetes: the Lease, and the pods that have ended or are not ready.
+
+use std::collections::BTreeMap;
+
+use turnstile_engine::grant::ClusterId;
+use turnstile_engine::healing::{Lease, Report, Roster};
+use turnstile_engine::time::Timestamp;
+
+use super::model::{Fleet, PODS, Pods};
+use super::variant::Variant;
+
+/// What a lookup returns beyond the addresses.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub struct Api {
+    pub lease: Lease,
+    pub ended: Pods,
+    unready: Pods,
+}
+
+impl Api {
+    pub fn with(lease: Lease) -> Self {
+        Self { lease, ended: Pods::default(), unready: Pods::default() }
+    }
+
+    /// The roster of a node that learns this at `now`.
+    pub fn roster(self, former: Option<Roster<usize>>, now: Timestamp) -> Roster<usize> {
+        let mut ended = former.map_or_else(BTreeMap::new, |former| former.ended);
+        for pod in self.ended.iter() {
+            ended.entry(pod).or_insert(now);
+        }
+        Roster { lease: self.lease, ended, unready: self.unready.iter().collect() }
+    }
+}
+
+impl Fleet {
+    /// A pod is ready while its node serves.
+    pub fn probe(&mut self, reports: &[Option<Report>; PODS]) {
+        let is_unready = |pod: &usize| !reports[*pod].is_some_and(|report| report.serves);
+        let unready = self.listed.iter().filter(is_unready).collect();
+        self.api.iter_mut().for_each(|api| api.unready = unready);
+    }
+
+    /// Makes the write that a node's mandate asks for. The node has read the Lease a second ago.
+    pub fn take_lease(&mut self, node: usize, variant: Variant) {
+        let taking = self.run(node).mandate.takes_lease().filter(|_| self.look_up(node).is_some());
+        let (Some(taking), Some(api), Some(own)) = (taking, &mut self.api, self.pods[node].cluster)
+        else {
+            return;
+        };
+        if variant == Variant::NoCompareAndSwap || taking.instead_of == Some(api.lease) {
+            api.lease = Lease::Held(ClusterId(own.number.into()));
+        }
+    }
+}
