@@ -148,7 +148,7 @@ def open_shell(
 def has_lines(output: str, shown: list[str]) -> bool:
     """Whether each shown line has a line of its own in the output."""
     left = [shape(line) for line in output.splitlines()]
-    for line in shown:
+    for line in filter(None, shown):
         pattern = ".*".join(re.escape(part.strip()) for part in shape(line).split("…"))
         found = next((one for one in left if re.fullmatch(pattern, one)), None)
         if found is None:
@@ -173,7 +173,7 @@ def check_page(shell: Shell) -> None:
 def kill_owner(shell: Shell, command: str) -> None:
     """Kills the owner with the page's command, and waits for a grant of another node."""
     owner = shell.run("turnstile owner slack/acme")
-    (number,) = (n for n in (1, 2, 3) if f":{shell.ports[7870 + n]}" in owner)
+    (number,) = re.findall(r"name node-(\d)", owner)
     shell.run(command.replace("n=1", f"n={number}"))
     # The dead owner may have granted the calls of one window.
     before = len(calls(shell.project)) + CALLS_PER_SECOND
