@@ -10,14 +10,17 @@ from __future__ import annotations
 import hashlib
 import os
 import stat
-import sys
 import tempfile
 import time
 from contextlib import suppress
 from pathlib import Path
 
-if sys.platform != "win32":
+try:
     import fcntl
+except ImportError:
+    _HAS_LOCKS = False
+else:
+    _HAS_LOCKS = True
 
 _KEPT_SECONDS = 24 * 3600
 """The age at which the file of a dead process is removed. Each heartbeat renews a file."""
@@ -64,8 +67,8 @@ class RunFile:
 
 
 def _folder() -> Path:
-    if sys.platform == "win32":
-        raise OSError("Windows has no flock")
+    if not _HAS_LOCKS:
+        raise OSError("this system has no flock")
     # /dev/shm outlives the restart of a container in a pod, and is never a part of an image.
     base = "/dev/shm" if os.path.isdir("/dev/shm") else tempfile.gettempdir()
     folder = Path(base, f"turnstile-runs-{os.geteuid()}")

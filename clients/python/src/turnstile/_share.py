@@ -12,13 +12,14 @@ from ._locks import ProcessLock
 from ._log import ClientLog
 from .errors import CostOverLimit, Refused, TurnstileError
 
-# The usual monotonic clock runs up to 8 % fast while the wall clock is corrected.
-_CLOCK = getattr(time, "CLOCK_MONOTONIC_RAW", time.CLOCK_MONOTONIC)
+# The usual monotonic clock runs up to 8 % fast while the wall clock is corrected. Windows has no
+# raw clock, but does not correct its performance counter.
+_CLOCK = getattr(time, "CLOCK_MONOTONIC_RAW", None)
 
 
 def now() -> float:
     """The time by which shares are spent, in seconds."""
-    return time.clock_gettime(_CLOCK)
+    return time.perf_counter() if _CLOCK is None else time.clock_gettime(_CLOCK)
 
 
 class Share:

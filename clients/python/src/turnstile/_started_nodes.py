@@ -14,6 +14,7 @@ import os
 import shutil
 import signal
 import subprocess
+import sys
 import sysconfig
 import threading
 from collections.abc import Iterator, Mapping, Sequence
@@ -44,6 +45,12 @@ def find_binary(name: str | None = None) -> str:
 
     Raises ``FileNotFoundError`` if there is none.
     """
+    if sys.platform == "win32":
+        raise FileNotFoundError(
+            "the turnstile program does not run on Windows, so there is no local or embedded node. "
+            "Start a node in WSL, in a container or on another machine. Then set TURNSTILE_NODES "
+            "to its address, and use Turnstile()."
+        )
     name = name or os.environ.get("TURNSTILE_BIN")
     if name is None:
         name = "turnstile"
