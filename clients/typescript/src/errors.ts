@@ -167,6 +167,27 @@ export class ClosedError extends ThrottleError {
   }
 }
 
+// A bundler may rename a class, but not a key. The name of an error is that of its class.
+for (const [name, kind] of Object.entries({
+  AlreadyGrantedError,
+  BoundReachedError,
+  ClosedError,
+  DeadlineExceededError,
+  DeferredError,
+  HoldLostError,
+  InvalidRequestError,
+  LimitsDifferError,
+  NestedCallError,
+  NotNowError,
+  NotOpenError,
+  RequestIdReusedError,
+  SupersededError,
+  ThrottleError,
+  UnavailableError,
+})) {
+  Object.defineProperty(kind, "name", { value: name });
+}
+
 /** Creates the error for a node that does not know a feature. */
 export function upgradeNeeded(feature = "scopes and fairness keys"): ThrottleError {
   const message = `the node runs a release without ${feature}: upgrade all nodes`;

@@ -49,7 +49,7 @@ test("the package installs into an empty project, and the READMEs' programs run"
     for (const file of files)
       assert.match(
         file,
-        /^package\/(dist\/.*\.(c?js|d\.c?ts)|README\.md|LICENSE|(dist\/)?package\.json)$/,
+        /^package\/(dist\/.*\.(c?js|d\.c?ts)|README\.md|LICENSE|(dist\/(module\/)?)?package\.json)$/,
       );
     for (const part of ["index", "testing/index", "dev/index"])
       assert.ok(files.includes(`package/dist/${part}.d.ts`));

@@ -4,6 +4,7 @@
  */
 import type { Job as BullJob } from "bullmq";
 
+import { requireOfBundle } from "../bundled.js";
 import type { JobScoping } from "../connection.js";
 import { parseDeferAfter, parseOptions } from "../request.js";
 import { parseJobScoping } from "../scoping.js";
@@ -48,7 +49,7 @@ export function withTurnstile<J extends QueueJob = BullJob, R = unknown>(
   options: ProcessorOptions<J> = {},
 ): Processor<J, R> {
   checkArguments(processor, options);
-  checkVersion(bullmq.installedVersion());
+  checkVersion(bullmq.installedVersion(requireOfBundle()));
   const { deferAfterSeconds = DEFAULT_DEFER_AFTER_SECONDS, niceness, scoping } = options;
   const shared: ProcessorState = {};
   // BullMQ creates a signal only for a processor with three parameters.

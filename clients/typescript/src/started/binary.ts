@@ -1,6 +1,7 @@
 import { accessSync, constants } from "node:fs";
 import { delimiter, join } from "node:path";
 
+import { requireOfBundle } from "../bundled.js";
 import { variable } from "../spelling.js";
 import packaged from "./packaged_binary.cjs";
 
@@ -10,6 +11,11 @@ const HOW_TO_INSTALL =
   "where GIT_URL is the address of Turnstile's repository. " +
   "If you have the program already, set TURNSTILE_BIN to its path.";
 
+const NOT_ON_WINDOWS =
+  "the turnstile program does not run on Windows, so there is no local or embedded node. " +
+  "Start a node in WSL, in a container or on another machine. " +
+  "Then set TURNSTILE_NODES to its address, and use throttle() or new Turnstile().";
+
 /**
  * Returns the path of the `turnstile` program: the one of the package for this platform, if it is
  * installed, or else the one in `PATH`. `name` or the environment variable `TURNSTILE_BIN`
@@ -18,8 +24,9 @@ const HOW_TO_INSTALL =
  * @throws Error if there is none.
  */
 export function findBinary(name = variable("TURNSTILE_BIN")): string {
+  if (process.platform === "win32") throw new Error(NOT_ON_WINDOWS);
   if (name === undefined) {
-    const binary = packaged.packagedBinary();
+    const binary = packaged.packagedBinary(requireOfBundle());
     if (binary !== undefined) return binary;
     name = "turnstile";
   }

@@ -1,7 +1,8 @@
 /** CommonJS, because only its `require` resolves packages from this file in both module systems. */
-function packagedBinary(): string | undefined {
+function packagedBinary(ofBundle?: NodeJS.Require): string | undefined {
+  const name = `@turnstile/${process.platform}-${process.arch}/bin/turnstile`;
   try {
-    return require.resolve(`@turnstile/${process.platform}-${process.arch}/bin/turnstile`);
+    return ofBundle ? ofBundle.resolve(name) : require.resolve(name);
   } catch {
     return undefined;
   }

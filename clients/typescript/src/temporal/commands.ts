@@ -7,6 +7,7 @@
  */
 import type { Payload, PayloadCodec, SerializationContext } from "@temporalio/common";
 
+import { requireOfBundle } from "../bundled.js";
 import { ENCODED_SCOPING_HEADER, SCOPING_HEADER } from "./scoping.js";
 import sdk from "./sdk.cjs";
 
@@ -34,7 +35,7 @@ let isInstalled = false;
 /** Begins to amend the commands of all workers. Returns whether the SDK allows that. */
 export function amendCommands(): boolean {
   if (isInstalled) return true;
-  const prototype = sdk.codecRunnerPrototype() as CodecRunner | undefined;
+  const prototype = sdk.codecRunnerPrototype(requireOfBundle()) as CodecRunner | undefined;
   const encodeCompletion = prototype?.encodeCompletion;
   if (prototype === undefined || encodeCompletion === undefined) return false;
   prototype.encodeCompletion = async function (completion, ...rest) {

@@ -3,6 +3,7 @@
 import { defaultPayloadConverter, type PayloadConverter } from "@temporalio/common";
 import type { TunerHolder, WorkerOptions, WorkerPlugin } from "@temporalio/worker";
 
+import { requireOfBundle } from "../bundled.js";
 import { WaitingRoom } from "../jobs/waiting_room.js";
 import { parseOptions } from "../request.js";
 import { optional } from "../values.js";
@@ -47,6 +48,8 @@ export interface TemporalOptions {
 /**
  * The module that passes a workflow's niceness on. `withTurnstile` adds it by itself, except to a
  * `workflowBundle`: list it in `workflowInterceptorModules` of `bundleWorkflowCode`.
+ *
+ * It is a path. In a bundled worker, it is the name by which Temporal finds the installed module.
  */
 export const workflowInterceptorModule: string = sdk.workflowModulePath();
 
@@ -60,7 +63,7 @@ export const workflowInterceptorModule: string = sdk.workflowModulePath();
  * @throws Error if the version of `@temporalio/worker` is not supported.
  */
 export function withTurnstile(worker: WorkerOptions, options: TemporalOptions = {}): WorkerOptions {
-  const version = sdk.sdkVersion();
+  const version = sdk.sdkVersion(requireOfBundle());
   const canLend = parseMinor(version) >= MIN_LENDING_MINOR;
   const { maxWaiting, heartbeatMs, defaultNiceness } = parseTemporalOptions(options);
   if (worker.plugins?.some(({ name }) => name === PLUGIN_NAME) === true) {
@@ -96,7 +99,7 @@ export function withTurnstile(worker: WorkerOptions, options: TemporalOptions = 
     converter:
       payloadConverterPath === undefined || canLend
         ? defaultPayloadConverter
-        : (sdk.payloadConverterAt(payloadConverterPath) as PayloadConverter),
+        : (sdk.payloadConverterAt(payloadConverterPath, requireOfBundle()) as PayloadConverter),
     codecs: { list: payloadCodecs, coverHeaders: false },
   };
   const { activity = [], workflowModules = [] } = worker.interceptors ?? {};

@@ -1,31 +1,36 @@
-/** What needs `require`. This file is CommonJS in every build. */
+/** What needs `require`. This file is CommonJS in every build. `bundled.ts` explains `ofBundle`. */
 /* eslint-disable @typescript-eslint/no-require-imports -- They run only on demand. */
 
 /** Returns the version of the installed SDK. */
-function sdkVersion(): string {
-  return (require("@temporalio/worker/package.json") as { version: string }).version;
+function sdkVersion(ofBundle?: NodeJS.Require): string {
+  const manifest: unknown =
+    ofBundle?.("@temporalio/worker/package.json") ?? require("@temporalio/worker/package.json");
+  return (manifest as { version: string }).version;
 }
 
-/** Returns the path of the module that runs in the sandbox of workflows. */
+/** Returns the path or the name of the module that runs in the sandbox of workflows. */
 function workflowModulePath(): string {
-  return require.resolve("./workflow.js");
+  // A bundler gives its modules no `path`. Beside a bundle, `workflow.js` would be the user's.
+  const folder = module.path as string | undefined;
+  return folder === undefined ? "@turnstile/client/temporal/workflow" : `${folder}/workflow.js`;
 }
 
 /** Returns the prototype of the SDK's internal class that encodes the commands of workflows. */
-function codecRunnerPrototype(): unknown {
+function codecRunnerPrototype(ofBundle?: NodeJS.Require): unknown {
   try {
-    const { WorkflowCodecRunner } = require("@temporalio/worker/lib/workflow-codec-runner") as {
-      WorkflowCodecRunner: { prototype: unknown };
-    };
-    return WorkflowCodecRunner.prototype;
+    const runner: unknown =
+      ofBundle?.("@temporalio/worker/lib/workflow-codec-runner") ??
+      require("@temporalio/worker/lib/workflow-codec-runner");
+    return (runner as { WorkflowCodecRunner: { prototype: unknown } }).WorkflowCodecRunner
+      .prototype;
   } catch {
     return undefined;
   }
 }
 
 /** Returns the export of the module that a worker's `payloadConverterPath` names. */
-function payloadConverterAt(path: string): unknown {
-  return (require(path) as { payloadConverter: unknown }).payloadConverter;
+function payloadConverterAt(path: string, ofBundle?: NodeJS.Require): unknown {
+  return ((ofBundle?.(path) ?? require(path)) as { payloadConverter: unknown }).payloadConverter;
 }
 
 export = { sdkVersion, workflowModulePath, codecRunnerPrototype, payloadConverterAt };

@@ -7,6 +7,7 @@
  */
 import type * as OpenTelemetry from "@opentelemetry/api";
 
+import { requireOfBundle } from "../bundled.js";
 import { currentCaller } from "../context.js";
 import { ClosedError, ThrottleError, UnavailableError } from "../errors.js";
 import { CauseKind, type Cause } from "../gen/turnstile/v1/throttle_pb.js";
@@ -43,7 +44,7 @@ export class WaitSpan {
   /** Starts a child of the active span. Returns `undefined` without a provider. */
   static begin(request: ParsedRequest): WaitSpan | undefined {
     if (globals[REGISTRY]?.trace === undefined) return undefined;
-    const { api } = (loaded ??= { api: loader.loadApi() as Api | undefined });
+    const { api } = (loaded ??= { api: loader.loadApi(requireOfBundle()) as Api | undefined });
     try {
       return api && new WaitSpan(api, request);
     } catch (error) {
