@@ -1,7 +1,7 @@
 # make image, or: docker build -f deploy/Dockerfile -t turnstile .
 ARG BUILD_IMAGE=docker.io/library/rust:1.95-bookworm
-# The C library and certificates, without a shell.
-ARG BASE_IMAGE=gcr.io/distroless/cc-debian12:nonroot
+# Certificates and time zones, without a shell. The program is static and needs no C library.
+ARG BASE_IMAGE=gcr.io/distroless/static-debian12:nonroot
 
 FROM ${BUILD_IMAGE} AS build
 WORKDIR /src

@@ -8,16 +8,23 @@ repository, as it is for ``pip install git+…``. An editable install never cont
 from __future__ import annotations
 
 import os
-import platform
 import re
 import shutil
+import struct
 import subprocess
+import sys
 import sysconfig
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
 
 from hatchling.builders.hooks.plugin.interface import BuildHookInterface
+
+_ELF_MACHINES = {62: "x86_64", 183: "aarch64"}
+_ELF_INTERPRETER = 3
+_MACH_O_MACHINES = {0x0100_0007: "x86_64", 0x0100_000C: "arm64"}
+_MACH_O_VERSION_OFFSETS = {0x24: 8, 0x32: 12}
+"""Where LC_VERSION_MIN_MACOSX and LC_BUILD_VERSION have the oldest macOS that runs a program."""
 
 
 class BinaryHook(BuildHookInterface[Any]):
@@ -28,14 +35,11 @@ class BinaryHook(BuildHookInterface[Any]):
         binary = os.environ.get("TURNSTILE_WHEEL_BINARY")
         if binary == "none" or version == "editable":
             return
-        if binary:
-            tag = f"manylinux_2_{_oldest_glibc(binary)}_{platform.machine()}"
-        else:
-            binary, tag = self._compile(), re.sub(r"[-.]", "_", sysconfig.get_platform())
+        binary = binary or self._compile()
         if binary is not None:
             build_data["shared_scripts"][binary] = "turnstile"
             build_data["pure_python"] = False
-            build_data["tag"] = f"py3-none-{tag}"
+            build_data["tag"] = f"py3-none-{platform_tag(Path(binary).read_bytes())}"
 
     def _compile(self) -> str | None:
         """Returns the path of the compiled program, or warns and returns ``None``.
@@ -45,6 +49,8 @@ class BinaryHook(BuildHookInterface[Any]):
         repository = Path(self.root).parent.parent
         if not (repository / "src/cli").is_dir():
             problem = "its source code is not part of this package"
+        elif sys.platform == "win32":
+            problem = "it does not run on Windows"
         elif shutil.which("cargo") is None:
             problem = "cargo is not on the PATH"
         else:
@@ -62,7 +68,37 @@ class BinaryHook(BuildHookInterface[Any]):
         return None
 
 
-def _oldest_glibc(binary: str) -> int:
-    """The minor version of the oldest glibc 2 that has all symbols of the program."""
-    versions = re.findall(rb"GLIBC_2\.(\d+)", Path(binary).read_bytes())
-    return max(map(int, versions))
+def platform_tag(program: bytes) -> str:
+    """The tag of the systems that run a program. That of this system, if its format is unknown."""
+    tag = None
+    if program.startswith(b"\x7fELF\x02\x01"):
+        tag = _linux_tag(program)
+    elif program.startswith(b"\xcf\xfa\xed\xfe"):
+        tag = _macos_tag(program)
+    return tag or re.sub(r"[-.]", "_", sysconfig.get_platform())
+
+
+def _linux_tag(program: bytes) -> str | None:
+    number, table, size, count = struct.unpack_from("<18xH12xQ14xHH", program)
+    if (machine := _ELF_MACHINES.get(number)) is None:
+        return None
+    kinds = [struct.unpack_from("<I", program, table + size * index)[0] for index in range(count)]
+    if _ELF_INTERPRETER not in kinds:
+        # A static program needs no C library. These are the oldest tags of both machines.
+        return f"manylinux_2_17_{machine}.musllinux_1_1_{machine}"
+    versions = [int(minor) for minor in re.findall(rb"GLIBC_2\.(\d+)", program)]
+    return f"manylinux_2_{max(versions)}_{machine}" if versions else None
+
+
+def _macos_tag(program: bytes) -> str | None:
+    number, count = struct.unpack_from("<4xI8xI", program)
+    position = 32
+    for _ in range(count):
+        command, size = struct.unpack_from("<II", program, position)
+        if command in _MACH_O_VERSION_OFFSETS and number in _MACH_O_MACHINES:
+            at = position + _MACH_O_VERSION_OFFSETS[command]
+            minor, major = struct.unpack_from("<xBH", program, at)
+            # From macOS 11 on, pip knows only major versions.
+            return f"macosx_{major}_{minor if major < 11 else 0}_{_MACH_O_MACHINES[number]}"
+        position += size
+    return None

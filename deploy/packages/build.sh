@@ -1,16 +1,16 @@
 #!/usr/bin/env bash
 # Builds all packages of a release for this platform: build.sh BINARY TARGET. `make dist` calls it.
 #
-# TARGET gets an archive, a Debian package, a Python wheel, two npm packages, and SHA256SUMS.
+# TARGET gets an archive, a Python wheel, two npm packages and SHA256SUMS, and on Debian its package.
 set -euo pipefail
 
-binary=$(realpath "$1")
+binary=$(cd "$(dirname "$1")" && pwd)/$(basename "$1")
 mkdir -p "$2"
-target=$(realpath "$2")
-root=$(realpath "$(dirname "$0")/../..")
+target=$(cd "$2" && pwd)
+root=$(cd "$(dirname "$0")/../.." && pwd)
 version=$("$binary" --version | cut -d ' ' -f 2)
-machine=$(uname -m)
-readonly binary target root version machine
+system=$(uname -s | tr '[:upper:]' '[:lower:]')
+readonly binary target root version system
 for file in clients/python/pyproject.toml clients/typescript/package.json; do
     grep -Eq "^ *\"?version\"? ?[=:] \"$version\"" "$root/$file" || {
         echo "build.sh: the version in $file is not $version, which is that of the program" >&2
@@ -22,9 +22,14 @@ readonly work
 trap 'rm -rf "$work"' EXIT
 
 # The files of the archive and of the Debian package, as they are installed.
-files="$work/turnstile-$version-linux-$machine"
-readonly files
-install -D "$binary" "$files/bin/turnstile"
+name="turnstile-$version-$system-$(uname -m)"
+files="$work/$name"
+readonly name files
+add() { # MODE SOURCE PATH
+    mkdir -p "$(dirname "$files/$3")"
+    install -m "$1" "$2" "$files/$3"
+}
+add 755 "$binary" bin/turnstile
 mkdir -p "$files/share/man/man1"
 "$binary" man-pages "$files/share/man/man1"
 complete() {
@@ -34,27 +39,38 @@ complete() {
 complete bash bash-completion/completions/turnstile
 complete zsh zsh/vendor-completions/_turnstile
 complete fish fish/vendor_completions.d/turnstile.fish
-install -Dm 644 "$root/LICENSE" "$files/share/doc/turnstile/copyright"
-install -Dm 644 "$root/deploy/turnstile.toml" "$files/share/doc/turnstile/turnstile.toml"
-install -Dm 644 "$root/deploy/packages/turnstile.service" "$files/lib/systemd/system/turnstile.service"
-tar -C "$work" --owner 0 --group 0 -czf "$target/$(basename "$files").tar.gz" "$(basename "$files")"
+add 644 "$root/LICENSE" share/doc/turnstile/copyright
+add 644 "$root/deploy/turnstile.toml" share/doc/turnstile/turnstile.toml
+if [ "$system" = linux ]; then
+    add 644 "$root/deploy/packages/turnstile.service" lib/systemd/system/turnstile.service
+fi
+case $(tar --version) in
+*GNU*) owner=(--owner 0 --group 0) ;;
+*) owner=(--uid 0 --gid 0) ;;
+esac
+# Without the variable, the tar of macOS adds a file with the attributes of each file.
+COPYFILE_DISABLE=1 tar -C "$work" "${owner[@]}" -czf "$target/$name.tar.gz" "$name"
 
-if command -v dpkg-deb >/dev/null; then
+if [ "$system" = linux ] && command -v dpkg-deb >/dev/null; then
     mkdir -p "$work/deb/DEBIAN"
-    cp -r "$files" "$work/deb/usr"
+    cp -R "$files" "$work/deb/usr"
     architecture=$(dpkg --print-architecture)
     cat >"$work/deb/DEBIAN/control" <<EOF
 Package: turnstile
 Version: $version
 Architecture: $architecture
 Maintainer: The Turnstile authors
-Depends: libc6, libgcc-s1
 Section: net
 Priority: optional
 Description: Shares the rate limits of APIs between workers
  Strict priority, arrival order and exact rolling windows, without a server.
 EOF
-    dpkg-deb --build --root-owner-group "$work/deb" "$target/turnstile_${version}_$architecture.deb" >/dev/null
+    # The program of a release is static, and needs no other package.
+    if [[ $(ldd "$binary" 2>&1) == *libc.so* ]]; then
+        echo "Depends: libc6, libgcc-s1" >>"$work/deb/DEBIAN/control"
+    fi
+    dpkg-deb --build --root-owner-group "$work/deb" \
+        "$target/turnstile_${version}_$architecture.deb" >/dev/null
 fi
 
 python3 -m venv "$work/venv"
@@ -62,8 +78,9 @@ python3 -m venv "$work/venv"
 TURNSTILE_WHEEL_BINARY="$binary" "$work/venv/bin/python" -m build --no-isolation --wheel \
     --outdir "$target" "$root/clients/python" >/dev/null
 
-"$root/deploy/packages/npm-pack.sh" "$target" "$binary" linux-x64 linux-arm64
+"$root/deploy/packages/npm-pack.sh" "$target" "$binary"
 
 cd "$target"
-find . -maxdepth 1 -type f ! -name SHA256SUMS -printf '%f\n' | sort | xargs sha256sum >"$work/sums"
+rm -f SHA256SUMS
+if command -v sha256sum >/dev/null; then sha256sum -- *; else shasum -a 256 -- *; fi >"$work/sums"
 mv "$work/sums" SHA256SUMS

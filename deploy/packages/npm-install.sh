@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs this checkout into the npm project of the current folder: npm-install.sh [--client-only].
+# Installs this checkout into the project of the current folder: npm-install.sh [--client-only].
 #
 # npm cannot install a package from a subfolder of a git repository. So this script builds the
 # packages, stores them in the project's folder `vendor`, and installs them from there.
@@ -9,7 +9,7 @@ if [ $# -gt 0 ] && [ "$*" != --client-only ]; then
     echo "usage: npm-install.sh [--client-only]" >&2
     exit 2
 fi
-root=$(realpath "$(dirname "$0")/../..")
+root=$(cd "$(dirname "$0")/../.." && pwd)
 work=$(mktemp -d)
 readonly root work
 trap 'rm -rf "$work"' EXIT
@@ -29,14 +29,21 @@ fi
 "$root/deploy/packages/npm-pack.sh" "$work" "$binary"
 
 cd "$(npm prefix)"
+add="npm install"
+# A workspace of pnpm has its lock file in a folder above.
+folder=$PWD
+until [ -z "$folder" ] || [ -e "$folder/package-lock.json" ]; do
+    [ ! -e "$folder/pnpm-lock.yaml" ] || add="pnpm add"
+    folder=${folder%/*}
+done
 mkdir -p vendor
 for package in "$work"/*.tgz; do
     cp "$package" vendor/
     name=$(basename "$package")
     case "$name" in
-    turnstile-client-*) npm install "./vendor/$name" ;;
-    # Optional, so that the project can still be installed on other platforms.
-    *) npm install --save-optional "./vendor/$name" ;;
+    turnstile-client-*) $add "./vendor/$name" ;;
+    # Optional, so that `--omit=optional` leaves it out where nodes run elsewhere.
+    *) $add --save-optional "./vendor/$name" ;;
     esac
 done
 if [ -n "$problem" ]; then

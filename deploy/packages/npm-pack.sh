@@ -1,13 +1,15 @@
 #!/usr/bin/env bash
-# Builds the npm packages in the folder TARGET: npm-pack.sh TARGET [BINARY [PLATFORM...]].
+# Builds the npm packages in the folder TARGET: npm-pack.sh TARGET [BINARY].
 #
-# One package has the client. With BINARY, a second one has that program. The client names the
-# program's package for each PLATFORM as an optional dependency, so npm installs the one that fits.
+# One package has the client. With BINARY, a second one has that program.
+#
+# A lock file must serve all systems. So the client does not name the packages of the program, which
+# no registry has. And they have no fields `os` and `cpu`, with which other systems refuse them.
 set -euo pipefail
 
-target=$(realpath "$1")
+target=$(cd "$1" && pwd)
 binary=${2:-}
-root=$(realpath "$(dirname "$0")/../..")
+root=$(cd "$(dirname "$0")/../.." && pwd)
 client="$root/clients/typescript"
 version=$(node -p 'require(process.argv[1]).version' "$client/package.json")
 work=$(mktemp -d)
@@ -18,6 +20,7 @@ if [ -n "$binary" ]; then
     platform=$(node -p 'process.platform + "-" + process.arch')
     mkdir -p "$work/platform/bin"
     cp "$binary" "$work/platform/bin/turnstile"
+    cp "$root/deploy/packages/npm-launcher.sh" "$work/platform/launcher.sh"
     cp "$root/LICENSE" "$work/platform/"
     cat >"$work/platform/package.json" <<EOF
 {
@@ -25,9 +28,7 @@ if [ -n "$binary" ]; then
   "version": "$version",
   "description": "The turnstile program for $platform",
   "license": "MIT OR Apache-2.0",
-  "os": ["${platform%-*}"],
-  "cpu": ["${platform#*-}"],
-  "bin": { "turnstile": "bin/turnstile" }
+  "bin": { "turnstile": "launcher.sh" }
 }
 EOF
     (cd "$work/platform" && npm pack --loglevel=error --pack-destination "$target" >/dev/null)
@@ -35,7 +36,7 @@ fi
 
 # A copy, so that the checkout stays as it is for whatever else uses it.
 mkdir "$work/build"
-tar -C "$client" --exclude=node_modules --exclude=./dist --exclude=./build -c . | tar -C "$work/build" -x
+cp -R "$client"/{src,package.json,package-lock.json,tsconfig*.json} "$work/build/"
 cd "$work/build"
 if [ -d "$client/node_modules" ]; then
     ln -s "$client/node_modules" .
@@ -45,10 +46,7 @@ else
 fi
 npm run --silent build
 mkdir "$work/client"
-cp -r dist package.json README.md LICENSE "$work/client/"
+cp -R dist package.json "$client"/{README.md,LICENSE} "$work/client/"
 cd "$work/client"
 npm pkg delete scripts devDependencies
-for name in "${@:3}"; do
-    npm pkg set "optionalDependencies.@turnstile/$name=$version"
-done
 npm pack --loglevel=error --pack-destination "$target" >/dev/null

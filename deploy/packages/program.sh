@@ -17,8 +17,7 @@ readonly host profdata work
 
 # With --target, RUSTFLAGS do not apply to build scripts.
 build() { # NAME RUSTFLAGS [LINK_FLAG ...]
-    RUSTFLAGS="${RUSTFLAGS:-} $2" cargo rustc --profile dist --locked \
-        --features cli,kubernetes,jemalloc --bin turnstile --target "$host" \
+    RUSTFLAGS="${RUSTFLAGS:-} $2" deploy/packages/compile.sh --target "$host" \
         --target-dir "$work/$1" -- "${@:3}"
     program=$work/$1/$host/dist/turnstile
 }
@@ -35,6 +34,11 @@ with_cluster() { # NAME COMMAND
     "$profdata" merge -o "$work/$1.profdata" "$work/$1"-*.profraw
 }
 
+is_running() { # PID
+    # A container's first process may never reap it, and `kill` also finds a zombie.
+    kill -0 "$1" 2>/dev/null && ! grep -qs '^State:.Z' "/proc/$1/status"
+}
+
 # Also starts the node that `turnstile local` shares between programs. It ends when it is unused.
 idle() {
     local home node
@@ -42,7 +46,7 @@ idle() {
     node=$(HOME=$home XDG_RUNTIME_DIR=$home TMPDIR=$home "$program" local --idle-timeout=3s)
     # It writes its profile when it ends.
     node=${node##*\"pid\":}
-    tail --pid="${node%\}}" -f /dev/null
+    while is_running "${node%\}}"; do sleep 0.2; done
     rm -r "$home"
 }
 
@@ -102,4 +106,5 @@ else
         "To change this, run: rustup component add llvm-tools && rm target/dist/turnstile" >&2
     build plain ""
 fi
-install -D "$program" target/dist/turnstile
+mkdir -p target/dist
+install "$program" target/dist/turnstile

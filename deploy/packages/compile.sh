@@ -1,0 +1,21 @@
+#!/usr/bin/env bash
+# Compiles the program of a release once: compile.sh [CARGO_FLAG ...] -- [RUSTC_FLAG ...].
+#
+# On Linux it is linked statically, so it needs no C library where it runs. Only the last crate
+# gets these flags: procedural macros cannot be static, and other builds can share the rest.
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+
+[[ " $* " == *" -- "* ]] || set -- "$@" --
+if [ "$(uname -s)" = Linux ]; then
+    set -- "$@" -Ctarget-feature=+crt-static
+    # jemalloc aborts on a kernel with larger pages than it was built for. On arm64 they have up to
+    # 2^16 bytes.
+    [ "$(uname -m)" != aarch64 ] || export JEMALLOC_SYS_WITH_LG_PAGE=16
+    # GNU ld has searched the C library before it comes to this file, so it needs the name first.
+    if [[ "$(rustc -vV)" == *-linux-gnu* ]]; then
+        set -- "$@" -Clink-arg=deploy/packages/static_names.c \
+            -Clink-arg=-Wl,--undefined=__nss_configure_lookup
+    fi
+fi
+exec cargo rustc --profile dist --locked --features cli,kubernetes,jemalloc --bin turnstile "$@"
