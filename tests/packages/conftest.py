@@ -1,13 +1,21 @@
+import fcntl
 import json
 import os
 import shutil
 import signal
 import subprocess
+import sys
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from harness import BINARY
+from harness import BINARY, IS_LONG, ROOT, NodeProcess
+
+from builds import Builds
+from projects import run
+
+# Only Linux has namespaces, and only its program is static.
+collect_ignore = [] if sys.platform == "linux" else ["test_empty_root.py"]
 
 LAUNCHER = """
 #include <unistd.h>
@@ -23,6 +31,41 @@ def launcher(tmp_path_factory: pytest.TempPathFactory) -> Path:
     command = ["cc", f"-DPROGRAM={json.dumps(BINARY)}", "-xc", "-", "-o", path]
     subprocess.run(command, input=LAUNCHER, text=True, check=True)
     return path
+
+
+@pytest.fixture(scope="session")
+def builds(tmp_path_factory: pytest.TempPathFactory) -> Builds:
+    """The long form keeps what it has compiled for its next run."""
+    return Builds(ROOT / "target/install" if IS_LONG else tmp_path_factory.mktemp("builds"))
+
+
+@pytest.fixture(scope="session")
+def release_program(builds: Builds) -> Path:
+    """The program under test if it is linked as that of a release, or else one that is."""
+    if sys.platform != "linux" or "libc.so" not in subprocess.getoutput(f"ldd '{BINARY}'"):
+        return Path(BINARY)
+    run([ROOT / "deploy/packages/compile.sh"], ROOT, os.environ | builds.variables)
+    return builds.folder / "dist/turnstile"
+
+
+@pytest.fixture(scope="session")
+def packages(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """The packages of a release. In the short form they contain a launcher of the program."""
+    folder = tmp_path_factory.getbasetemp()
+    # The workers of pytest-xdist build them only once.
+    folder = folder.parent if hasattr(request.config, "workerinput") else folder
+    with (folder / "packages.lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not (folder / "packages/SHA256SUMS").exists():
+            program = request.getfixturevalue("release_program" if IS_LONG else "launcher")
+            run([ROOT / "deploy/packages/build.sh", program, folder / "packages"], folder)
+    return folder / "packages"
+
+
+@pytest.fixture(scope="module")
+def node() -> Iterator[NodeProcess]:
+    with NodeProcess(["--memory"]) as running:
+        yield running
 
 
 @pytest.fixture

@@ -13,7 +13,7 @@ fi
 
 echo "$*" >>"$SHORT_CARGO_LOG"
 rm -f "$SHORT_CARGO_LOG.compiles"
-output=$(RUSTC_WRAPPER="$0" "$SHORT_CARGO_REAL" "$@" 2>&1) || true
+output=$(RUSTC_WRAPPER="$0" "$REAL_CARGO" "$@" 2>&1) || true
 [ -e "$SHORT_CARGO_LOG.compiles" ] || { echo "$output" >&2 && exit 1; }
 # Without `cli`, cargo compiles the library and then finds no program to install. Without
 # `kubernetes`, the installed program refuses `kubernetes:` peers.
@@ -25,4 +25,5 @@ while [ $# -gt 0 ]; do
     [ "$1" != --root ] || prefix=$2
     shift
 done
-install -D "$SHORT_CARGO_PROGRAM" "$prefix/bin/turnstile"
+mkdir -p "$prefix/bin"
+cp "$SHORT_CARGO_PROGRAM" "$prefix/bin/turnstile"

@@ -3,7 +3,8 @@
 pip, npm, git and cargo are the real ones. In the short form, short_cargo.sh stops cargo before it
 compiles, and supplies a program that is already built. The clone also links to the checkout's
 node_modules. With TURNSTILE_TEST_LONG=1, which `make test-install` sets, cargo compiles the
-program, npm installs the compiler of TypeScript, and npm 10 and 11 are both tried.
+program, npm installs the compiler of TypeScript, npm 10, npm 11 and pnpm are all tried, and the
+tutorial runs.
 """
 
 import os
@@ -18,6 +19,8 @@ import pytest
 from harness import IS_LONG, ROOT
 
 from first_programs import check_program, first_program
+from projects import PNPM, install_tool
+from tutorial import check_tutorial
 
 PYTHON = Path(sys.base_prefix, "bin/python3")
 # Without the user's Rust and program. The other variables configure the package managers.
@@ -52,25 +55,10 @@ def url(tmp_path_factory):
     return folder.as_uri()
 
 
-@pytest.fixture(scope="session")
-def builds(tmp_path_factory, launcher):
-    """The folder in which all tests compile, so that they share the compiled dependencies."""
-    folder = tmp_path_factory.mktemp("builds")
-    shutil.copy(launcher, folder / "turnstile")
-    # Cargo's home for clones, with the user's downloads and settings. All tests use the same one,
-    # because cargo compiles a dependency again if its path changes.
-    (folder / "home").mkdir()
-    for name in ("registry", "config.toml"):
-        shared = Path(os.environ.get("CARGO_HOME", Path.home() / ".cargo"), name)
-        if shared.exists():
-            (folder / "home" / name).symlink_to(shared)
-    return folder
-
-
 class User:
     """A user with an empty project, who has no Rust at first."""
 
-    def __init__(self, folder, url, builds):
+    def __init__(self, folder, url, builds, launcher):
         self.url = url
         self.project = folder / "project"
         self.cargo_root = folder / "cargo"
@@ -78,14 +66,14 @@ class User:
         self.project.mkdir()
         (self.cargo_root / "bin").mkdir(parents=True)
         self.path = [str(self.cargo_root / "bin"), *PATH]
-        self.variables = {"CARGO_TARGET_DIR": str(builds)} | VARIABLES
+        self.variables = VARIABLES | builds.variables
         self.variables |= {
-            "CARGO_HOME": str(builds / "home"),
             "CARGO_INSTALL_ROOT": str(self.cargo_root),
             "TMPDIR": str(folder),
-            "SHORT_CARGO_REAL": shutil.which("cargo"),
+            "REAL_CARGO": shutil.which("cargo"),
+            "LONG_CARGO_CHECKOUT": str(ROOT),
             "SHORT_CARGO_LOG": str(self.cargo_log),
-            "SHORT_CARGO_PROGRAM": str(builds / "turnstile"),
+            "SHORT_CARGO_PROGRAM": str(launcher),
             "npm_config_prefer_offline": "true",
         }
 
@@ -103,7 +91,7 @@ class User:
         return done.stdout
 
     def get_rust(self, *, compiles=IS_LONG):
-        cargo = shutil.which("cargo") if compiles else ROOT / "tests/packages/short_cargo.sh"
+        cargo = ROOT / "tests/packages" / ("long_cargo.sh" if compiles else "short_cargo.sh")
         (self.cargo_root / "bin/cargo").symlink_to(cargo)
         (self.cargo_root / "bin/rustc").symlink_to(shutil.which("rustc"))
 
@@ -135,8 +123,8 @@ class User:
 
 
 @pytest.fixture
-def user(tmp_path, url, builds):
-    return User(tmp_path, url, builds)
+def user(tmp_path, url, builds, launcher):
+    return User(tmp_path, url, builds, launcher)
 
 
 def test_pip_builds_the_program_into_the_package(user, environment):
@@ -144,6 +132,8 @@ def test_pip_builds_the_program_into_the_package(user, environment):
     user.get_rust()
     user.run(documented("git+GIT_URL"))
     check_program(program, user.project, environment)
+    if IS_LONG:
+        check_tutorial("python", user.project, environment, program[0])
 
 
 def test_without_cargo_pip_installs_a_client_that_says_how_to_get_the_program(user, environment):
@@ -162,7 +152,7 @@ def test_pip_compiles_only_if_the_program_is_wanted_and_survives_a_failure(user)
     user.run(f"{install} --editable clone/clients/python")
     user.run(f"{install} clone/clients/python", TURNSTILE_WHEEL_BINARY="none")
     assert not user.cargo_log.exists()
-    output = user.run(f"{install} clone/clients/python", SHORT_CARGO_REAL="false")
+    output = user.run(f"{install} clone/clients/python", REAL_CARGO="false")
     assert "without the turnstile program, because cargo could not compile it" in output
     assert not (user.project / ".venv/bin/turnstile").exists()
 
@@ -170,14 +160,15 @@ def test_pip_compiles_only_if_the_program_is_wanted_and_survives_a_failure(user)
 @pytest.mark.parametrize("npm", ["npm@10", "npm@11"] if IS_LONG else [None])
 def test_the_command_for_npm_installs_the_client_and_the_program(npm, user, environment, tmp_path):
     if npm is not None:
-        user.run(f"npm install --prefix {tmp_path / 'npm'} {npm}")
-        user.path.insert(0, str(tmp_path / "npm/node_modules/.bin"))
+        user.path.insert(0, str(install_tool(npm, tmp_path / "npm")))
     program = user.start_npm_project()
     user.get_rust()
     user.run(documented("npm-install.sh"), NODE_ENV="production")
     # The clone is gone, so this shows that the project has all that it needs.
     user.run("npm ci")
     check_program(program, user.project, environment)
+    if IS_LONG:
+        check_tutorial("js", user.project, environment)
 
     user.run("npm ci --omit=optional")
     (user.cargo_root / "bin/cargo").unlink()
@@ -194,6 +185,18 @@ def test_the_command_for_npm_can_install_only_the_client(user):
     user.run(documented("npm-install.sh").replace('.sh"', '.sh" --client-only'))
     assert not user.cargo_log.exists()
     assert [one.name for one in (user.project / "node_modules/@turnstile").iterdir()] == ["client"]
+
+
+@pytest.mark.long
+def test_the_command_for_npm_uses_pnpm_in_a_project_of_pnpm(user, environment, tmp_path):
+    user.path.insert(0, str(install_tool(PNPM, tmp_path / "pnpm")))
+    program = user.start_npm_project()
+    user.get_rust()
+    user.run("pnpm install")
+    user.run(documented("npm-install.sh"))
+    user.run("rm -r node_modules && pnpm install --frozen-lockfile")
+    assert not (user.project / "package-lock.json").exists()
+    check_program(program, user.project, environment)
 
 
 @pytest.mark.parametrize(

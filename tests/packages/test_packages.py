@@ -5,30 +5,20 @@ Only with TURNSTILE_TEST_LONG=1 they contain the program itself, and not a launc
 
 from __future__ import annotations
 
+import hashlib
 import subprocess
 import sys
 import tarfile
 from pathlib import Path
 
 import pytest
-from harness import BINARY, IS_LONG, ROOT
 
 from first_programs import check_program, first_program
+from projects import run
+from tutorial import check_tutorial
 
 
-@pytest.fixture(scope="session")
-def packages(tmp_path_factory: pytest.TempPathFactory, launcher: Path) -> Path:
-    folder = tmp_path_factory.mktemp("packages")
-    # Like the binary of a release. The symbols of a test build would take a minute to compress.
-    subprocess.run(
-        ["strip", "-o", folder / "turnstile", BINARY if IS_LONG else launcher], check=True
-    )
-    build = [ROOT / "deploy/packages/build.sh", folder / "turnstile", folder / "target"]
-    subprocess.run(build, check=True)
-    return folder / "target"
-
-
-def test_the_first_program_in_python(
+def test_the_first_program_and_the_tutorial_in_python(
     packages: Path, tmp_path: Path, environment: dict[str, str]
 ) -> None:
     (wheel,) = packages.glob("*.whl")
@@ -38,9 +28,10 @@ def test_the_first_program_in_python(
     subprocess.run(install, env=environment, check=True)
     (tmp_path / "first.py").write_text(first_program("python"))
     check_program([tmp_path / "venv/bin/python", "first.py"], tmp_path, environment)
+    check_tutorial("python", tmp_path, environment, tmp_path / "venv/bin/python")
 
 
-def test_the_first_program_in_javascript(
+def test_the_first_program_and_the_tutorial_in_javascript(
     packages: Path, tmp_path: Path, environment: dict[str, str]
 ) -> None:
     project = tmp_path / "project"
@@ -50,6 +41,7 @@ def test_the_first_program_in_javascript(
     subprocess.run(install, cwd=project, env=environment, check=True)
     (project / "first.mjs").write_text(first_program("js"))
     check_program(["node", "first.mjs"], project, environment)
+    check_tutorial("js", project, environment)
 
 
 def test_the_archive_has_the_program_its_manual_and_completions(
@@ -60,7 +52,7 @@ def test_the_archive_has_the_program_its_manual_and_completions(
         files.extractall(tmp_path, filter="data")
     (root,) = tmp_path.glob("turnstile-*")
     for file in (
-        "lib/systemd/system/turnstile.service",
+        *(["lib/systemd/system/turnstile.service"] if sys.platform == "linux" else []),
         "share/bash-completion/completions/turnstile",
         "share/doc/turnstile/copyright",
         "share/man/man1/turnstile-node.1",
@@ -73,6 +65,19 @@ def test_the_archive_has_the_program_its_manual_and_completions(
 
 
 def test_each_package_has_a_checksum(packages: Path) -> None:
-    named = {line.split()[1] for line in (packages / "SHA256SUMS").read_text().splitlines()}
-    assert named == {path.name for path in packages.iterdir()} - {"SHA256SUMS"}
-    subprocess.run(["sha256sum", "--quiet", "-c", "SHA256SUMS"], cwd=packages, check=True)
+    sums = [
+        f"{hashlib.sha256(path.read_bytes()).hexdigest()}  {path.name}"
+        for path in packages.iterdir()
+        if path.name != "SHA256SUMS"
+    ]
+    assert sorted((packages / "SHA256SUMS").read_text().splitlines()) == sorted(sums)
+
+
+if sys.platform == "linux":
+
+    @pytest.mark.long
+    def test_the_packages_of_the_static_program_ask_for_no_c_library(packages: Path) -> None:
+        (wheel,), (debian,) = packages.glob("*.whl"), packages.glob("*.deb")
+        assert "-manylinux_2_17_" in wheel.name
+        assert ".musllinux_1_1_" in wheel.name
+        assert "Depends" not in run(["dpkg-deb", "--field", debian], packages)
