@@ -111,15 +111,19 @@ pub(super) fn of_windows(
     if window <= wait || has_disk(nodes) || checkpoint(nodes).is_some_and(|it| !it.is_failing) {
         return None;
     }
+    let waits = if wait.is_zero() {
+        "does not wait".to_owned()
+    } else {
+        format!("waits only for {}", roughly(wait))
+    };
     Some(Check::Deploy.finds(
         "longWindows",
         // A node without peers has no wait by default, which is a fair choice for short windows.
         Severity::problem_if(window > DEFAULT_COLD_START_HOLD),
         &format!(
             "If all nodes stop together, the limit {} can be granted twice: its charges are only \
-             in memory, and a new cluster waits for {}.",
-            ledger.longest_limit,
-            roughly(wait)
+             in memory, and a new cluster {waits}.",
+            ledger.longest_limit
         ),
         "Give the nodes a `checkpoint` or a data directory, or raise `cold_start_hold` to the \
          longest window.",

@@ -9,9 +9,6 @@ use crate::wire::v1;
 /// A busy machine misses pings for less than this.
 const CUT_AFTER: Duration = Duration::from_secs(5);
 
-/// A listed address that has failed for less than this is not even noted.
-const SILENT_AFTER: Duration = Duration::from_secs(2);
-
 /// How long lookups may fail, and how long records may lag beyond their time to live.
 const RECORDS_LAG: Duration = Duration::from_secs(10);
 
@@ -54,7 +51,7 @@ pub(super) fn of_addresses(nodes: &[v1::Examination]) -> Vec<Finding> {
                 copies.push(failure);
             } else if runs && failure.lasted() >= CUT_AFTER {
                 cuts.push(failure);
-            } else if failing.is_listed && failure.lasted() >= SILENT_AFTER {
+            } else if failing.is_listed {
                 silent.push(failure);
             }
         }
@@ -115,7 +112,7 @@ fn of_silent(silent: &[Failure<'_>]) -> Option<Finding> {
     Some(Check::Records.finds(
         "silentAddress",
         Severity::problem_if(silent.iter().any(|it| it.lasted() >= it.patience)),
-        &format!("No node of this cluster answers at the listed {addresses}."),
+        &format!("No node of this cluster answers at listed addresses: {addresses}."),
         "Unless a node is starting or ending there, start one, or remove the address from the \
          records or from `peers`. A node that runs there needs an open port for peers, and the \
          same CA as the others.",

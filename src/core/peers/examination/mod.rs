@@ -123,7 +123,7 @@ impl Examiner {
             description: self.names.describe(self.node),
             release: RELEASE.to_owned(),
             uptime_millis: millis(clock::machine_now().saturating_sub(self.started_at)),
-            wall_millis: millis(clock::wall_now()),
+            wall_millis: wall_millis(),
             is_in_memory: self.is_in_memory,
             cold_start_hold_millis: millis(self.cold_start_hold),
             checkpoint: self.checkpoint.as_ref().map(|health| health.lock().clone()),
@@ -227,9 +227,9 @@ async fn examine_peer(peers: &Peers, node: NodeId) -> Result<v1::Examination, v1
         // A release that does not know the kind of a call reads it as missing.
         is_former_release: reason.starts_with("kind:"),
     };
-    let before = millis(clock::wall_now());
+    let before = wall_millis();
     let answer = ask(peers, node, v1::ExamineRequest::default(), NODE_TIMEOUT).await;
-    let after = millis(clock::wall_now());
+    let after = wall_millis();
     let own = answer.and_then(|it| it.nodes.into_iter().next().ok_or_else(String::new));
     let mut examination = own.map_err(unexamined)?;
     // The peer has read its clock at some moment of the call, so a slow call shows no difference.
@@ -265,6 +265,11 @@ fn merge(fleet: &mut v1::ExamineResponse, owner: NodeId, further: v1::ExamineRes
     fleet.unexamined.extend(further.unexamined);
     fleet.unexamined.retain(|it| known.insert(it.node));
     fleet.ledger = further.ledger;
+}
+
+/// The clock by which calendar quotas and certificates are judged.
+fn wall_millis() -> u64 {
+    millis(clock::wall_reading().shown)
 }
 
 fn millis(span: Duration) -> u64 {
