@@ -210,7 +210,7 @@ $(NODE_PROJECTS:=/node_modules/installed): %/node_modules/installed: %/package.j
 	cd $* && $(NPM_CI) --loglevel=error
 	@touch $@
 
-$(TYPESCRIPT_DIST): $(TYPESCRIPT_SOURCES) $(TYPESCRIPT)/tsconfig.build.json
+$(TYPESCRIPT_DIST): $(TYPESCRIPT_SOURCES) $(TYPESCRIPT)/tsconfig.build.json $(TYPESCRIPT)/tsconfig.module.json
 	cd $(TYPESCRIPT) && npm run --silent build
 
 # This build also checks the package's types, and has the launcher of nodes for all tests in Node.
@@ -356,11 +356,11 @@ test-backlogs: test-clients-binary clients/python/.venv/installed typescript-cli
 	cd benches/backlogs && SLOWER=1 TEMPORAL_CLI="$(TEMPORAL_CLI)" $(PYTEST) -n 4 -k "$(ONLY)"
 
 .PHONY: test-packages
-test-packages: test-program test-clients-binary clients/python/.venv/installed ## Install the packages of a release, and from a git URL without compiling; run the first programs
+test-packages: test-program test-clients-binary clients/python/.venv/installed $(TYPESCRIPT)/node_modules/installed ## Install the packages of a release, and from a git URL without compiling; run the first programs
 	cd tests/packages && $(PYTEST) $(call side_by_side,2)
 
 .PHONY: test-install
-test-install: toolchain test-clients-binary clients/python/.venv/installed ## Install real packages, and from a git URL with cargo, pip and npm, with several optimised builds (ONLY=pip)
+test-install: toolchain test-clients-binary clients/python/.venv/installed $(TYPESCRIPT)/node_modules/installed ## Install real packages, and from a git URL with cargo, pip and npm, with several optimised builds (ONLY=pip)
 	cd tests/packages && TURNSTILE_TEST_LONG=1 $(PYTEST) -k "$(ONLY)"
 
 # The environment of the Python client has all that its former releases need, too.
@@ -484,7 +484,7 @@ ENGINE_ONLY := --locked --package turnstile-engine --features serde
 sim: toolchain ## Run the simulator: many seeds, or one again (SEEDS=10000 FIRST=1, SEED=7 SIZE=all,12,3,1,0)
 	@TURNSTILE_TEST_SEED="$(SEED)" TURNSTILE_TEST_SIZE="$(SIZE)" TURNSTILE_TEST_FIRST="$(FIRST)" \
 		TURNSTILE_TEST_SEEDS="$(or $(SEEDS),10000)" \
-		cargo test -q $(ENGINE_ONLY) --test engine sim::no_seed_breaks_a_promise -- --nocapture
+		cargo test -q $(ENGINE_ONLY) --test engine no_seed_breaks_a_promise -- --nocapture
 
 .PHONY: limits
 limits: toolchain ## Try limits, queues and the ledger against naive oracles (CASES=1000000 of each)
@@ -633,7 +633,7 @@ backlogs: $(if $(TURNSTILE_BIN),,target/dist/turnstile) clients/python/.venv/ins
 		$(call backlogs_flag,SLOTS,slots) $(call backlogs_flag,POOL,pool) $(call backlogs_flag,RETURN_QUEUE,return-queue)
 
 # The program of a release.
-target/dist/turnstile: Cargo.toml Cargo.lock deploy/packages/program.sh $(shell find src -type f)
+target/dist/turnstile: Cargo.toml Cargo.lock $(addprefix deploy/packages/,program.sh compile.sh static_names.c) $(shell find src -type f)
 	@deploy/packages/program.sh
 
 # The benchmark finds the other limiters on the PATH, and names the rows that it skips without them.
