@@ -48,7 +48,7 @@ pub(super) fn of_policies(ledger: &v1::LedgerExamination) -> Vec<Finding> {
     });
     let unmatched = ledger.unmatched_policies.as_ref().map(|patterns| {
         let in_use = match &ledger.platforms {
-            Some(platforms) => format!("Callers use these platforms: {}", examples(platforms)),
+            Some(platforms) => format!("Platforms in use include {}", examples(platforms)),
             None => "No connection is in use".to_owned(),
         };
         Check::Limits.finds(
