@@ -191,14 +191,15 @@ test("a full limit looks full, and names its holders and the starts of waiters",
 
 test("a paused connection stays listed, and the search finds an idle one", async (t, open) => {
   const node = await startNode(t);
-  await acquire(node, ACME);
+  // A connection whose limit is nearly used stays in memory for its whole window.
+  await acquire(node, { ...ACME, rateLimit: { ...HOURLY, requestCount: 100 } });
   await fetch(`${node.url}/v1/connections/jira/stopped/pause`, { method: "POST" });
   await until("all are idle", async () => (await get(node, "/v1/cluster")).activeKeys === 0);
   const page = await open(`${node.url}/ui#/connections`);
   await rows(page, "Connections").filter({ hasText: "jira/stopped" }).getByText("Paused").waitFor();
   assert.equal(await rows(page, "Connections").count(), 1);
   await page.getByRole("searchbox").fill("ACM");
-  await rows(page, "Connections").filter({ hasText: "slack/acme" }).getByText("Full").waitFor();
+  await rows(page, "Connections").filter({ hasText: "slack/acme" }).getByText("1 of 100").waitFor();
 });
 
 test("the time line tells a node that was drained from one that died", async (t, open) => {

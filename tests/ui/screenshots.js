@@ -51,7 +51,7 @@ function sendMail(node) {
 async function importTickets(node, labels) {
   const request = { ...IMPORTS, rateLimit: { maxConcurrent: 4, leaseSeconds: 3600 } };
   for (const label of labels) await acquire(node, { ...request, label });
-  return request;
+  return { ...request, label: "import/attachments" };
 }
 
 async function prepareCluster(t) {

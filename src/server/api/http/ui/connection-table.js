@@ -1,6 +1,6 @@
 /** A table of connections whose rows stay in place while the user points at them. */
 import { html } from "./dom.js";
-import { duration, number } from "./format.js";
+import { duration, number, UNKNOWN } from "./format.js";
 import { capacityOf } from "./limits.js";
 import { connectionLink, limitLine, nodeName, pauseBadge, table } from "./parts.js";
 import { patch } from "./patch.js";
@@ -78,5 +78,5 @@ function keyOf({ platform, connection }) {
 function fullest(limits) {
   const part = (/** @type {LimitUse} */ use) => use.used / capacityOf(use.rateLimit);
   const [first] = limits.toSorted((one, other) => part(other) - part(one));
-  return first && limitLine(first);
+  return first ? limitLine(first) : UNKNOWN;
 }

@@ -106,7 +106,7 @@ function pagesOf(route, { matching, next, items }) {
  * @param {boolean} lacksIdle
  */
 function explainList(route, lacksIdle) {
-  if (lacksIdle) return "More idle connections may match than are listed. Narrow the search.";
+  if (lacksIdle) return "Idle connections may be missing. If this note stays, narrow the search.";
   if (route.get("search")?.trim()) return null;
   return "The list has the connections that are in use or paused. The search also finds idle ones.";
 }

@@ -22,7 +22,7 @@ export function holderCard(connection) {
   const part = holders.length < places ? `The oldest ${number(holders.length)} of ` : "";
   const summary = `${part}${counted(Math.max(places, holders.length), "held place")}`;
   const unknown =
-    "An owner knows only the requests that it has granted itself, and at most 50,000 of them.";
+    "An owner knows only the calls that it has granted itself, and at most 50,000 in each shard.";
   return card(
     title,
     html("p", { class: "note" }, summary),

@@ -139,7 +139,7 @@ export function limitBar(use) {
 }
 
 /**
- * Repeats in words what the colour of a meter shows.
+ * Says in words what the colour of a meter shows.
  * @param {LimitUse} use
  */
 export function fullBadge(use) {
@@ -152,7 +152,7 @@ export function fullBadge(use) {
 export function limitLine(use) {
   if (isUnlimited(use.rateLimit)) return html("div", { class: "muted" }, "No limit");
   const text = `${number(use.used)} of ${describe(use.rateLimit)}`;
-  return html("div", { class: "use" }, limitBar(use), html("span", {}, text, fullBadge(use)));
+  return html("div", { class: "use" }, limitBar(use), html("span", {}, text));
 }
 
 /** @param {WaitingCount[]} waiting */
