@@ -34,7 +34,9 @@ pub(super) fn page(report: &ConnectionReport, list: Option<&v1::HolderList>) -> 
         page.push_str(&format!("and {more} more\n"));
     }
     if holders.iter().any(|holder| holder.request_id.is_none()) {
-        page.push_str("unknown: granted before this node became the owner, or among too many\n");
+        page.push_str(
+            "an owner knows only the calls that it has granted, at most 50,000 a shard\n",
+        );
     }
     page
 }
