@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import json
 import ssl
-from contextlib import closing
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
 from http.client import HTTPSConnection
 from pathlib import Path
 from urllib.parse import urlsplit
@@ -12,6 +14,9 @@ from urllib.parse import urlsplit
 from harness import PATIENCE
 
 from manifests import Resource
+
+_IDLE_SECONDS = 30
+"""How long a connection is kept. The server closes an idle one later."""
 
 
 class ApiError(Exception):
@@ -27,15 +32,26 @@ class Api:
         self.token = token
         self.certificate = Path(certificate)
         self._context = ssl.create_default_context(cafile=certificate)
+        self._idle: list[tuple[HTTPSConnection, float]] = []
 
-    def connect(self) -> HTTPSConnection:
-        return HTTPSConnection("127.0.0.1", self.port, timeout=PATIENCE, context=self._context)
+    @contextmanager
+    def connection(self) -> Iterator[HTTPSConnection]:
+        """Lends a connection for one whole exchange. A handshake costs more than most calls."""
+        link = self._idle_connection() or HTTPSConnection(
+            "127.0.0.1", self.port, timeout=PATIENCE, context=self._context
+        )
+        try:
+            yield link
+        except BaseException:
+            link.close()
+            raise
+        self._idle.append((link, time.monotonic()))
 
     def call(self, method: str, path: str, body: Resource | None = None) -> Resource:
         """Raises `ApiError` unless the call succeeds. The body of PATCH is a merge patch."""
         kind = "application/merge-patch+json" if method == "PATCH" else "application/json"
         headers = {"Authorization": f"Bearer {self.token}", "Content-Type": kind}
-        with closing(self.connect()) as connection:
+        with self.connection() as connection:
             connection.request(method, path, body and json.dumps(body), headers)
             response = connection.getresponse()
             text = response.read().decode()
@@ -50,3 +66,12 @@ class Api:
         except ApiError as error:
             return error.status
         return 200
+
+    def _idle_connection(self) -> HTTPSConnection | None:
+        with suppress(IndexError):
+            while True:
+                link, since = self._idle.pop()
+                if time.monotonic() - since < _IDLE_SECONDS:
+                    return link
+                link.close()
+        return None

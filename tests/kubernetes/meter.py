@@ -60,6 +60,7 @@ class Meter:
         self._pods, self._period = pods, period
         self._grants: dict[Limit, list[Grant]] = {limit: [] for limit in limits}
         self._used_up: set[Limit] = set()
+        self._pending: set[tuple[Pod, Limit]] = set()
         self._stopped = threading.Event()
         # A pod that does not answer must not delay the tries at the others.
         self._callers = ThreadPoolExecutor(128)
@@ -108,8 +109,11 @@ class Meter:
     def _pace(self) -> None:
         for turn in itertools.count():
             if pods := self._pods():
-                for limit in self._grants:
-                    self._callers.submit(self._try, pods[turn % len(pods)], limit)
+                # A backlog of tries would keep a stalled node from catching up.
+                due = {(pods[turn % len(pods)], limit) for limit in self._grants} - self._pending
+                self._pending.update(due)
+                for pod, limit in due:
+                    self._callers.submit(self._try, pod, limit)
             if self._stopped.wait(self._period):
                 return
 
@@ -120,3 +124,4 @@ class Meter:
             self._grants[limit].append(Grant(asked_at, time.monotonic()))
         elif status == 429 and self._grants[limit]:
             self._used_up.add(limit)
+        self._pending.remove((pod, limit))

@@ -11,7 +11,7 @@ import socket
 import ssl
 import time
 from collections.abc import Callable, Mapping
-from contextlib import ExitStack, closing, suppress
+from contextlib import ExitStack, suppress
 from dataclasses import dataclass, field
 from http.client import HTTPException
 from http.server import BaseHTTPRequestHandler
@@ -136,7 +136,7 @@ class _Forwarder(BaseHTTPRequestHandler):
     do_GET = do_POST = do_PUT = do_PATCH = forward  # noqa: N815
 
     def _pass_on(self, request: Request, body: bytes) -> None:
-        with closing(self.server.api.connect()) as upstream:
+        with self.server.api.connection() as upstream:
             target = f"{request.path}?{urlencode(request.query)}"
             upstream.request(request.method, target, body or None, dict(self.headers))
             response = upstream.getresponse()
@@ -145,6 +145,7 @@ class _Forwarder(BaseHTTPRequestHandler):
             self._begin(request, response.status, headers)
             while chunk := response.read1():
                 self._send_chunk(chunk)
+            response.close()
 
     def _begin(self, request: Request, status: int, headers: Mapping[str, str]) -> None:
         request.status = status

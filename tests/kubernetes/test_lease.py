@@ -28,6 +28,8 @@ def test_a_deleted_lease_comes_back_without_a_pause(fleet: Fleet, figures: Figur
 def test_pods_that_are_deleted_by_force_and_keep_running_exceed_no_limit(fleet: Fleet) -> None:
     if not IS_LONG:
         fleet.settings["TURNSTILE_HEAL_DELAY"] = "4s"
+        # Twice as many run at the end.
+        fleet.size = 3
     fleet.found()
     # It goes on to call the deleted pods, as their own workers would.
     meter = fleet.meter(PER_SECOND, *TIGHT)
