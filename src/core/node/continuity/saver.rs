@@ -120,6 +120,23 @@ impl Saver {
         limit: Duration,
         interval: Duration,
     ) -> Result<Option<Duration>, String> {
+        let began_at = self.clock.now();
+        match self.replace_once(consensus, is_final, limit, interval).await {
+            // The last save of a former leader may have landed in between.
+            Err(_) if self.clock.now() < began_at + limit => {
+                self.replace_once(consensus, is_final, limit, interval).await
+            }
+            replaced => replaced,
+        }
+    }
+
+    async fn replace_once(
+        &self,
+        consensus: &Consensus,
+        is_final: bool,
+        limit: Duration,
+        interval: Duration,
+    ) -> Result<Option<Duration>, String> {
         let (cluster, former) =
             (consensus.identity().cluster(), within(limit, self.store.read()).await?);
         let of_cluster = self.label_of(former.as_ref()).await?.filter(|it| it.cluster == cluster);

@@ -80,6 +80,9 @@ impl Peers {
             );
         }
         let (seen, expect) = (self.reachable().count() + 1, config.expect);
+        if seen >= expect.get() {
+            return format!("there is no cluster yet, and {seen} nodes are founding one");
+        }
         let lookup = self.shared.healing.lookup_error.lock().clone();
         let lookup = lookup.filter(|_| config.heals).map(|error| format!(" ({error})"));
         format!(
