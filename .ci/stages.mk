@@ -16,7 +16,7 @@ SECOND := $(COMPILE) CARGO_TARGET_DIR=target/second
 FORMER := $(shell sed -n 's/^RELEASES = .*"\(.*\)".*/\1/p' tests/upgrade/releases.py)
 
 # The tests that bound real time run last, on an idle machine.
-timed: rust upgrade-rust lint-rust lint-others
+timed: kubernetes upgrade-rust lint-rust lint-others
 	$(TEST) make --keep-going test-timed test-upgrade-timed
 
 toolchain:
@@ -56,10 +56,7 @@ conformance: platforms
 deploy: conformance
 	$(TEST) make deploy-check
 
-kubernetes: deploy
-	$(TEST) make test-kubernetes
-
-example: kubernetes
+example: deploy
 	$(TEST) make --keep-going test-connectors-worker test-backlogs
 
 page: example
@@ -85,6 +82,10 @@ upgrade: same-result former
 
 rust: upgrade build-tests
 	$(TEST) make --old-file=proto-check --old-file=test-timed test
+
+# An API server and fleets of four need more than the compiler leaves.
+kubernetes: rust
+	$(TEST) make test-kubernetes
 
 # It only compiles.
 upgrade-rust: build-tests tools
