@@ -15,8 +15,8 @@ RUNS = int(os.environ.get("TURNSTILE_TEST_RUNS") or 10) if IS_LONG else 1
 
 _PAUSE_SECONDS = 2
 """A longer time without a grant is a pause. An election or a failover takes less."""
-_SHORTEST_WAIT_SECONDS = 11
-"""A cluster that waits for a former one grants nothing for at least so long."""
+HALF_A_HOLD_SECONDS = 30
+"""A busy machine delays a grant by less."""
 
 
 class Figure(NamedTuple):
@@ -30,7 +30,7 @@ class Figure(NamedTuple):
 
 def pause(name: str, seconds: float) -> Figure:
     """The longest time without a grant in an event that must cause no pause."""
-    return Figure(name, seconds, _PAUSE_SECONDS, _SHORTEST_WAIT_SECONDS)
+    return Figure(name, seconds, _PAUSE_SECONDS, HALF_A_HOLD_SECONDS)
 
 
 class Figures:

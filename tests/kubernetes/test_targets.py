@@ -8,7 +8,7 @@ import pytest
 from harness import IS_LONG, PATIENCE
 
 import state
-from figures import RUNS, Figure, Figures
+from figures import HALF_A_HOLD_SECONDS, RUNS, Figure, Figures
 from fleet import Fleet
 from meter import PER_MINUTE, PER_SECOND, TIGHT
 
@@ -16,7 +16,6 @@ START_SECONDS = 3
 """The target for the first grant, from when the pods run."""
 HEALING_SECONDS = 10
 """The target for the first grant without the hold, from when the voters die."""
-HALF_A_HOLD_SECONDS = 30
 
 pytestmark = pytest.mark.parametrize("run", range(RUNS))
 
