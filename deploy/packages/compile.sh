@@ -12,10 +12,10 @@ if [ "$(uname -s)" = Linux ]; then
     # jemalloc aborts on a kernel with larger pages than it was built for. On arm64 they have up to
     # 2^16 bytes.
     [ "$(uname -m)" != aarch64 ] || export JEMALLOC_SYS_WITH_LG_PAGE=16
-    # GNU ld has searched the C library before it comes to this file, so it needs the name first.
     if [[ "$(rustc -vV)" == *-linux-gnu* ]]; then
-        set -- "$@" -Clink-arg=deploy/packages/static_names.c \
-            -Clink-arg=-Wl,--undefined=__nss_configure_lookup
+        # GNU ld has searched the C library before it comes to this file, so it needs the names.
+        set -- "$@" -Clink-arg=deploy/packages/static_glibc.c -Clink-arg=-Wl,--wrap=dlsym \
+            -Clink-arg=-Wl,-u,__nss_configure_lookup,-u,dlsym,-u,getrandom
     fi
 fi
 exec cargo rustc --profile dist --locked --features cli,kubernetes,jemalloc --bin turnstile "$@"

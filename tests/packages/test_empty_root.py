@@ -98,6 +98,7 @@ def test_the_program_loads_no_module_of_the_machines_c_library(root):
     root.write("lib/crash.c", "__attribute__((constructor)) void f(void) { __builtin_trap(); }")
     run(["cc", "-shared", "-nostdlib", "-o", "libnss_crash.so.2", "crash.c"], root.folder / "lib")
     # Without HOME, `~` is looked up among the users.
+    root.write("etc/passwd", "root:x:0:0::/root:\n")
     with root.node("--data", "~/data"):
         assert root.tries("node.test") == [0, 1]
 
