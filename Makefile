@@ -360,7 +360,7 @@ test-packages: test-program test-clients-binary clients/python/.venv/installed $
 	cd tests/packages && $(PYTEST) $(call side_by_side,2)
 
 .PHONY: test-install
-test-install: toolchain test-clients-binary clients/python/.venv/installed $(TYPESCRIPT)/node_modules/installed ## Install real packages, and from a git URL with cargo, pip and npm, with several optimised builds (ONLY=pip)
+test-install: toolchain test-clients-binary clients/python/.venv/installed $(TYPESCRIPT)/node_modules/installed ## Install real packages, and from a git URL with cargo, pip, npm and pnpm; try an empty root (ONLY=pip)
 	cd tests/packages && TURNSTILE_TEST_LONG=1 $(PYTEST) -k "$(ONLY)"
 
 # The environment of the Python client has all that its former releases need, too.
