@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds all packages of a release for this platform: build.sh BINARY TARGET. `make dist` calls it.
 #
-# TARGET gets an archive, a Python wheel, two npm packages and SHA256SUMS, and on Debian its package.
+# TARGET gets an archive, a wheel, two npm packages and SHA256SUMS, and on Debian also its package.
 set -euo pipefail
 
 binary=$(cd "$(dirname "$1")" && pwd)/$(basename "$1")
