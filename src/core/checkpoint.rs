@@ -21,6 +21,9 @@ use crate::spelling::FileBound;
 /// It has room for a million connections with few charges each.
 const FILE_BOUND: FileBound = FileBound { kind: "a checkpoint", mebibytes: 16 };
 
+/// Ends a cycle of symbolic links. Reading then fails with the system's error.
+const MAX_LINKS: usize = 40;
+
 /// The setting `checkpoint`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum CheckpointPlace {
@@ -47,7 +50,8 @@ pub struct Label {
     pub saved_at: Duration,
     /// Whether the cluster has granted nothing since.
     pub is_final: bool,
-    /// For how long the entries count that had no room. Zero if all had.
+    /// For how long charges may count that it lacks: those that had no room, and those of a former
+    /// cluster for which this one was still waiting.
     pub left_out_for: Duration,
 }
 
@@ -57,7 +61,7 @@ pub struct Encoded {
     pub bytes: Vec<u8>,
     /// How many entries had no room.
     pub left_out: usize,
-    /// See [`Label::left_out_for`].
+    /// For how long these count.
     pub left_out_for: Duration,
 }
 
@@ -132,8 +136,16 @@ async fn on_disk<T: Send + 'static>(
     work: impl FnOnce(&Path) -> io::Result<T> + Send + 'static,
 ) -> Result<T, String> {
     let path = path.to_owned();
-    let done = tokio::task::spawn_blocking(move || work(&path)).await;
+    let done = tokio::task::spawn_blocking(move || work(&target_of(&path))).await;
     done.map_err(io::Error::other).flatten().map_err(|error| error.to_string())
+}
+
+/// The file to which a symbolic link leads, even if that does not exist yet. Replacing the link
+/// itself would leave the other nodes with the former file.
+fn target_of(path: &Path) -> PathBuf {
+    let next = |link: &PathBuf| Some(link.parent()?.join(fs::read_link(link).ok()?));
+    let chain = std::iter::successors(Some(path.to_owned()), next).take(MAX_LINKS);
+    chain.last().unwrap_or_default()
 }
 
 fn read_file(path: &Path) -> io::Result<Option<Vec<u8>>> {
@@ -163,6 +175,10 @@ fn swap_file(path: &Path, former: Option<Vec<u8>>, bytes: &[u8]) -> io::Result<(
 
 /// Checks that a node can read and replace this file. Blocks on the disk.
 pub(crate) fn check_file(path: &Path) -> io::Result<()> {
+    let path = &target_of(path);
+    if path.as_os_str().as_encoded_bytes().ends_with(b"/") {
+        return Err(io::ErrorKind::IsADirectory.into());
+    }
     read_file(path)?;
     fs::remove_file(write_beside(path, &[])?)
 }

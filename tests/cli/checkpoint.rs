@@ -75,6 +75,33 @@ fn only_an_orderly_end_spares_the_next_node_its_hold() {
 }
 
 #[test]
+fn an_orderly_end_does_not_shorten_the_hold() {
+    let directory = temporary_directory();
+    let checkpoint = directory.path().join("state.gz");
+    for _ in 0..3 {
+        let node = start(&checkpoint, HOLD);
+        assert!(!is_granted(&node, "test/lost --limit 1/1h"));
+        stop(node);
+        assert_eq!(header(&checkpoint)["checkpoint"]["isFinal"], true);
+    }
+}
+
+#[test]
+fn a_link_stays_a_link_and_its_target_can_be_imported() {
+    let directory = temporary_directory();
+    let (link, shared) = (directory.path().join("link.gz"), directory.path().join("shared.gz"));
+    std::os::unix::fs::symlink("shared.gz", &link).unwrap();
+    let first = start(&link, &[]);
+    first.succeed("pause test/stopped");
+    stop(first);
+    assert!(link.is_symlink());
+
+    let other = RunningNode::start(&mut memory_node());
+    assert_eq!(other.run(&["import", shared.to_str().unwrap()]).code, Some(0));
+    assert!(!is_granted(&other, "test/stopped --limit 1/1s"));
+}
+
+#[test]
 fn the_time_without_a_node_counts() {
     let directory = temporary_directory();
     let checkpoint = directory.path().join("state.gz");
@@ -126,6 +153,7 @@ fn a_checkpoint_that_cannot_be_read_stays_untouched() {
         fs::write(&checkpoint, &bytes).unwrap();
         let node = start(&checkpoint, HOLD);
         assert!(!is_granted(&node, DAILY));
+        assert!(node.run(&["doctor"]).stdout.contains(problem));
         let log = stop(node);
         assert!(log.contains(problem) && log.contains("move the file away"), "{log}");
         assert_eq!(fs::read(&checkpoint).unwrap(), bytes);
@@ -135,8 +163,8 @@ fn a_checkpoint_that_cannot_be_read_stays_untouched() {
 #[test]
 fn a_node_that_could_not_save_does_not_start() {
     let directory = temporary_directory();
-    for checkpoint in [directory.path().join("missing/state.gz"), directory.path().to_owned()] {
-        let output = run(memory_node().arg("--checkpoint").arg(&checkpoint));
+    for name in ["missing/state.gz", "missing/", "."] {
+        let output = run(memory_node().arg("--checkpoint").arg(directory.path().join(name)));
         assert_ne!(output.code, Some(0));
         assert!(output.stderr.contains("as the checkpoint"), "{}", output.stderr);
     }

@@ -100,7 +100,8 @@ fn incomplete_cluster_settings_are_refused() {
 fn invalid_and_repeated_peers_are_refused() {
     let each = "each must be HOST:PORT, dns:NAME:PORT or srv:NAME, such as 10.0.0.1:7978, \
                 [::1]:7978, dns:workers.example:7978 or \
-                srv:_turnstile._tcp.example, the port from 1";
+                srv:_turnstile._tcp.example, the port from 1; \
+                in Kubernetes, the only entry may be kubernetes:SERVICE";
     let errors = config_errors(&[
         LISTEN,
         "--peers=node-1,b:0,c:1,C:1,c:1,,dns:workers,srv:,srv:workers,SRV:workers,srv:Workers",

@@ -38,6 +38,10 @@ impl Kubernetes {
         match self.0 {}
     }
 
+    pub(crate) fn namespace(&self) -> &str {
+        match self.0 {}
+    }
+
     pub(crate) async fn read_secret(&self, _: &str) -> Result<Option<Vec<u8>>, String> {
         match self.0 {}
     }

@@ -34,8 +34,9 @@ pub enum KubernetesError {
     },
     /// The service account lacks rights.
     #[error(
-        "the pod's service account lacks rights in the namespace {namespace}; add these rules to a \
-         Role that is bound to it: {rules}"
+        "the pod's service account lacks rights in the namespace {namespace}; correct `peers` or \
+         `checkpoint` if a name below is wrong, or else add these rules to a Role that is bound to \
+         the account: {rules}"
     )]
     #[non_exhaustive]
     MissingRights {

@@ -44,8 +44,8 @@ pub enum StartError {
     Kubernetes(#[from] KubernetesError),
     /// The node cannot read or replace the file of its checkpoint.
     #[error(
-        "cannot use {} as the checkpoint: {source}; name a file in a directory that the node can \
-         write",
+        "cannot use {} as the checkpoint: {source}; name a file that the node can read, in a \
+         directory that it can write",
         path.display()
     )]
     #[non_exhaustive]

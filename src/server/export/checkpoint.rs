@@ -11,7 +11,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use flate2::Compression;
-use flate2::read::MultiGzDecoder;
 use flate2::write::GzEncoder;
 
 use super::line::{CheckpointHeader, End, Header, Line};
@@ -136,7 +135,7 @@ impl ExportAsCheckpoint {
         let checkpoint = Some(CheckpointHeader {
             saved_at_millis: millis(label.saved_at),
             is_final: label.is_final,
-            left_out_for_millis: millis(left_out.longest),
+            left_out_for_millis: millis(left_out.longest.max(label.left_out_for)),
         });
         let header = Header::new(label.cluster.to_string(), (self.date)(label.saved_at));
         let mut head = GzEncoder::new(Vec::new(), Compression::default());
@@ -170,7 +169,7 @@ impl CheckpointFormat for ExportAsCheckpoint {
     }
 
     fn decode(&self, bytes: &[u8]) -> Result<(Label, Vec<Import>), String> {
-        let export = reader::read(MultiGzDecoder::new(bytes)).map_err(|error| match error {
+        let export = reader::read(bytes).map_err(|error| match error {
             ReadError::Io(error) => format!("it is damaged: {error}"),
             ReadError::Invalid(problem) => format!("it cannot be read{problem}"),
         })?;

@@ -1,7 +1,9 @@
 //! The bytes of an export as UTF-8, within bounds. It may be too large to decode at once.
 
 use std::cell::Cell;
-use std::io::{self, BufRead as _, BufReader, Chain, Cursor, Read};
+use std::io::{self, BufRead as _, BufReader, Cursor, Read};
+
+use flate2::read::MultiGzDecoder;
 
 /// The largest entry has some 100 KB when it is indented.
 const MAX_ENTRY_BYTES: u64 = 4 << 20;
@@ -52,9 +54,9 @@ fn invalid(problem: String) -> io::Error {
 /// Makes a unit of UTF-16 from its bytes.
 type UnitOf = fn([u8; 2]) -> u16;
 
-/// Reads UTF-8, or UTF-16 with a byte order mark, as PowerShell writes it.
-pub(super) struct Input<'a, R> {
-    source: BufReader<Chain<Cursor<Vec<u8>>, R>>,
+/// Reads UTF-8, also compressed by gzip, or UTF-16 with a byte order mark, as PowerShell writes it.
+pub(super) struct Input<'a> {
+    source: BufReader<Box<dyn Read + 'a>>,
     /// `None` for UTF-8.
     unit_of: Option<UnitOf>,
     /// The rest of the last character of UTF-16.
@@ -62,8 +64,8 @@ pub(super) struct Input<'a, R> {
     position: &'a Position,
 }
 
-impl<'a, R: Read> Input<'a, R> {
-    pub(super) fn new(mut source: R, position: &'a Position) -> io::Result<Self> {
+impl<'a> Input<'a> {
+    pub(super) fn new(mut source: impl Read + 'a, position: &'a Position) -> io::Result<Self> {
         // A pipe may deliver the bytes of the mark one by one.
         let mut start = Vec::new();
         source.by_ref().take(3).read_to_end(&mut start)?;
@@ -73,8 +75,11 @@ impl<'a, R: Read> Input<'a, R> {
             [0xfe, 0xff, ..] => (2, Some(u16::from_be_bytes)),
             _ => (0, None),
         };
-        let source = BufReader::new(Cursor::new(start.split_off(mark)).chain(source));
-        Ok(Self { source, unit_of, decoded: Cursor::default(), position })
+        let is_compressed = start.starts_with(&[0x1f, 0x8b]);
+        let source = Cursor::new(start.split_off(mark)).chain(source);
+        let source: Box<dyn Read> =
+            if is_compressed { Box::new(MultiGzDecoder::new(source)) } else { Box::new(source) };
+        Ok(Self { source: BufReader::new(source), unit_of, decoded: Cursor::default(), position })
     }
 
     /// Decodes the next character, unless the input has ended.
@@ -95,7 +100,7 @@ impl<'a, R: Read> Input<'a, R> {
     }
 }
 
-impl<R: Read> Read for Input<'_, R> {
+impl Read for Input<'_> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let count = match self.unit_of {
             None => self.source.read(buffer)?,

@@ -15,7 +15,7 @@ pub(super) fn place(value: &Value) -> Option<Option<CheckpointPlace>> {
         return (value.as_bool() == Some(false)).then_some(None);
     };
     // A word such as `true`, or a mistyped prefix, must not become a file in the container.
-    if let Some(is_on) = switch(text) {
+    if let Some(is_on) = switch(text).or(text.eq_ignore_ascii_case("none").then_some(false)) {
         return (!is_on).then_some(None);
     }
     match text.split_once(':').filter(|(prefix, _)| !prefix.contains('/')) {
@@ -53,6 +53,7 @@ mod tests {
             ("state.gz", Some(Some(file("state.gz")))),
             ("off", Some(None)),
             ("false", Some(None)),
+            ("none", Some(None)),
             ("true", None),
             ("secret:", None),
             ("secret:A", None),

@@ -61,7 +61,12 @@ pub enum SettingsProblem {
         current = former.current_spelling()
     )]
     TwoNames { former: SettingSource },
-    #[error("{setting} has {:?}; each must be {}", Shown::new(&invalid.entry), InvalidPeerSource::RULE)]
+    #[error(
+        "{setting} has {:?}; each must be {}; in Kubernetes, the only entry may be \
+         kubernetes:SERVICE",
+        Shown::new(&invalid.entry),
+        InvalidPeerSource::RULE
+    )]
     Peer { setting: SettingSource, invalid: InvalidPeerSource },
     #[error(
         "{setting} is {value:?}; kubernetes:SERVICE must be the only entry, with the name of a \

@@ -100,7 +100,7 @@ settings! {
         /// in the same source is an error.
         MEMORY: bool = SWITCH {
             name: "memory",
-            help: "Keep the log in memory, so that a restart forgets all charges",
+            help: "Keep the log in memory, so that it does not outlast a restart",
             default: || value(false),
             example: "true",
         }

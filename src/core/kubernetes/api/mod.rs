@@ -107,7 +107,7 @@ impl Shared {
             match (was_failing, view.error()) {
                 (false, Some(error)) => events::warn!(
                     error,
-                    "the API of Kubernetes fails; a cluster that reaches its nodes goes on without"
+                    "the API of Kubernetes fails, which stops no cluster that reaches its nodes"
                 ),
                 (true, None) => events::info!("the API of Kubernetes answers again"),
                 (false, None) | (true, Some(_)) => {}

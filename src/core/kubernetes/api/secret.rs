@@ -15,6 +15,11 @@ fn content(secret: &Secret) -> Option<&[u8]> {
 }
 
 impl Kubernetes {
+    /// The namespace of the pod, and so of its Secret.
+    pub(crate) fn namespace(&self) -> &str {
+        &self.0.connection.namespace
+    }
+
     /// The checkpoint in a Secret, if there is one.
     ///
     /// # Errors
@@ -58,7 +63,7 @@ impl Kubernetes {
             // The right to create Secrets would give a pod the token of any service account.
             Err(error) if is_new && error.code() == Some(403) => Err(format!(
                 "it does not exist: run `kubectl create secret generic {name} --namespace {}`",
-                self.0.connection.namespace
+                self.namespace()
             )),
             Err(error) => Err(self.0.explain(error).await),
         }

@@ -102,9 +102,8 @@ impl Continuity {
                 }
             }
             (Found::Unreadable(problem), Some(saver)) => {
-                let (checkpoint, problem) =
-                    (&saver.checkpoints.place, saver.describe_unreadable(&problem));
-                events::warn!(%checkpoint, "the cluster starts empty, with its wait: {problem}");
+                events::warn!("the cluster starts empty, because it cannot read its checkpoint");
+                saver.warn_of_failure(&saver.describe_unreadable(&problem));
                 self.hold
             }
             _ if follows == Some(Follows::Nobody) && !self.has_restarted => {

@@ -147,11 +147,15 @@ impl Saver {
             return Ok(Some(interval - age));
         }
         // Read in this order, a later entry can only make the charges count for longer.
+        let (hold, (stamp, _)) =
+            (consensus.ledger().cold_start(), consensus.ledger().newest_stamp());
         let (ledger, (_, stamped_at)) =
             (consensus.ledger().copy(), consensus.ledger().newest_stamp());
         let saved_at =
             clock::wall_now().saturating_sub(self.clock.now().saturating_since(stamped_at));
-        let label = Label { cluster, saved_at, is_final, left_out_for: Duration::ZERO };
+        // The charges for which this cluster still waits are missing in the next one, too.
+        let left_out_for = hold.map_or(Duration::ZERO, |it| it.ends_at().saturating_since(stamp));
+        let label = Label { cluster, saved_at, is_final, left_out_for };
         let (format, max_bytes) = (Arc::clone(&self.checkpoints.format), self.store.max_bytes());
         let min_window = if is_final { Duration::ZERO } else { self.hold };
         let encoded =
@@ -182,9 +186,10 @@ impl Saver {
     pub(super) fn describe_unreadable(&self, problem: &str) -> String {
         let remedy = match &self.store {
             Store::File(_) => "move the file away".to_owned(),
-            Store::Secret(name, _) => {
-                format!(r#"run `kubectl patch secret {name} -p '{{"data":null}}'`"#)
-            }
+            Store::Secret(name, api) => format!(
+                r#"run `kubectl patch secret {name} --namespace {} -p '{{"data":null}}'`"#,
+                api.namespace()
+            ),
         };
         format!("{problem}; it stays untouched, and no other is saved until you {remedy}")
     }
@@ -204,7 +209,7 @@ impl Saver {
         })
     }
 
-    fn warn_of_failure(&self, error: &str) {
+    pub(super) fn warn_of_failure(&self, error: &str) {
         self.warn(Some(format!("cannot save the checkpoint: {error}")), None);
     }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::HealingConfig;
 use crate::consensus::Consensus;
 use crate::engine::grant::{ClusterId, NodeId};
-use crate::engine::healing::{Census, LogPosition, MandateState, Obstacle, Step};
+use crate::engine::healing::{Census, Lease, LogPosition, MandateState, Obstacle, Step};
 use crate::engine::time::Timestamp;
 use crate::events;
 use crate::peers::Peers;
@@ -45,6 +45,10 @@ impl Peers {
         let cause = self.cause(census, consensus);
         let is_new = census.own.healing.log.is_none_or(|log| log == LogPosition::EMPTY)
             || consensus.ledger().is_just_inherited();
+        let holder = census.lease().and_then(Lease::cluster);
+        if config.heals && !is_new && holder.is_some_and(|it| Some(it) != census.own.cluster) {
+            return Some(format!("the Lease names another cluster; {}", self.after_lease(step)));
+        }
         let has_served = self.shared.healing.serves_since.lock().is_some();
         let remedy = match step {
             Step::Stay if is_new && !has_served => {
@@ -69,6 +73,16 @@ impl Peers {
             Step::Wait(obstacle) => self.remedy(*obstacle),
         };
         Some(format!("{cause}; {remedy}"))
+    }
+
+    fn after_lease(&self, step: &Step<String>) -> String {
+        match step {
+            // A node that has just stopped is not ready at once.
+            Step::Wait(obstacle) if !matches!(obstacle, Obstacle::TooFew { .. }) => {
+                self.remedy(*obstacle)
+            }
+            _ => "the nodes join that one, or heal if more than half of the pods answer".to_owned(),
+        }
     }
 
     fn without_cluster(&self, config: &HealingConfig) -> String {
