@@ -12,7 +12,8 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     };
     let slack = Connection::new("slack", "acme", RateLimit::new(2, Duration::from_secs(1))?)?
         .with_niceness(Niceness::new(niceness.parse()?));
-    let throttler = Throttler::connect(std::env::var("TURNSTILE_NODES")?.split(',')).await?;
+    let nodes = std::env::var("TURNSTILE_NODES").map_err(|_| "set TURNSTILE_NODES")?;
+    let throttler = Throttler::connect(nodes.split(',')).await?;
     let began = Instant::now();
 
     let mut calls = tokio::task::JoinSet::new();

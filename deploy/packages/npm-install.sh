@@ -26,6 +26,7 @@ if [ $# -eq 0 ]; then
         problem="cargo could not compile it"
     fi
 fi
+echo "Building the client, which first downloads its compiler." >&2
 "$root/deploy/packages/npm-pack.sh" "$work" "$binary"
 
 cd "$(npm prefix)"

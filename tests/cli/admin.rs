@@ -251,7 +251,7 @@ fn top_without_a_terminal_prints_once_unless_every_is_set() {
     let output = run(&mut turnstile(&["top", "--once", "--node", &gone]));
     let expected = format!(
         "turnstile: no node served the request: {gone}: Connection refused (os error 111); check \
-         that a node runs there, or give another address with --node\n"
+         that a node runs there, or give another address with --node or TURNSTILE_NODES\n"
     );
     assert_eq!((output.code, output.stdout.as_str(), output.stderr), (Some(1), "", expected));
     for flags in [["--every", "0"], ["--every", "x"], ["--top", "1001"]] {

@@ -154,7 +154,7 @@ fn a_waiting_request_fails_over_to_the_next_node() {
         let reason = "Connection refused (os error 111)";
         let expected = format!(
             "turnstile: no node served the request: {one}: {reason}; {other}: {reason}; check that \
-             a node runs there, or give another address with --node\n"
+             a node runs there, or give another address with --node or TURNSTILE_NODES\n"
         );
         assert_eq!(
             (output.code, output.stdout.as_str(), output.stderr),

@@ -154,7 +154,7 @@ fn an_impossible_load_is_refused_before_it_starts() {
     let output = run(&mut turnstile(&[&LOAD[..], &["--node", &gone]].concat()));
     let expected = format!(
         "turnstile: no node served the request: {gone}: Connection refused (os error 111); check \
-         that a node runs there, or give another address with --node\n"
+         that a node runs there, or give another address with --node or TURNSTILE_NODES\n"
     );
     assert_eq!((output.code, output.stdout.as_str(), output.stderr), (Some(1), "", expected));
     let node = RunningNode::in_memory();

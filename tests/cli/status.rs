@@ -167,3 +167,11 @@ fn invalid_addresses_are_refused() {
         (Some(2), format!("turnstile: TURNSTILE_NODES has \"x\"; {rule}\n"))
     );
 }
+
+#[test]
+fn the_port_for_peers_is_named_as_a_possible_mistake() {
+    let peers = unused_address();
+    let _node = start_node(&["--peer-listen", &peers, "--peers", &peers, "--expect=1"]);
+    let status = run_command("status", &["--node", &peers]);
+    assert!(status.stdout.contains("its port for peers"), "{}", status.stdout);
+}

@@ -22,6 +22,7 @@ from turnstile import (
     Turnstile,
     WrongType,
 )
+from turnstile._log import ClientLog, NodeLog
 
 SECRET = Credentials(token="not-for-any-log")
 
@@ -128,3 +129,10 @@ def test_a_logger_is_checked_and_pickled_by_its_name() -> None:
     for logger, found in ((mine, mine), (Recorded(), logging.getLogger("turnstile"))):
         copy = pickle.loads(pickle.dumps(Turnstile(["127.0.0.1:1"], logger=logger)))
         assert copy._handle._logger is found
+
+
+@pytest.mark.parametrize("named", ["", "127.0.0.1:7878"])
+def test_the_loss_of_the_default_node_names_the_missing_variable(log, monkeypatch, named):
+    monkeypatch.setenv("TURNSTILE_NODES", named)
+    NodeLog(ClientLog(log), 1).on_failure("127.0.0.1:7878", OSError("refused"), was_in_use=False)
+    assert [line.endswith("TURNSTILE_NODES is not set") for line in log] == [not named]

@@ -5,11 +5,9 @@ import type { Permit } from "./permit.js";
 import { parseFunction } from "./request.js";
 import { parseAddresses } from "./session/node_list.js";
 import { SharedTurnstile } from "./shared_turnstile.js";
-import { variable } from "./spelling.js";
+import { DEFAULT_NODES, variable } from "./spelling.js";
 import type { Throttler, TryThrottleOptions } from "./throttler.js";
 import type { Turnstile } from "./turnstile.js";
-
-const DEFAULT_NODES = "127.0.0.1:7878";
 
 let client: Turnstile | undefined;
 let installed: Throttler | undefined;

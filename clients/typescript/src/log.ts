@@ -4,6 +4,7 @@
  * Promises: the number of messages does not grow with the number of requests or sessions, and an
  * error of the logger does not affect a request.
  */
+import { DEFAULT_NODES, variable } from "./spelling.js";
 
 /** Receives the reports of a client. `console` and the loggers of pino and winston fit. */
 export interface Logger {
@@ -93,7 +94,9 @@ export class NodeLog {
     this.#silentSince ??= performance.now();
     if (this.#hasReportedLoss || performance.now() - this.#silentSince < LOST_AFTER_MS) return;
     const message = `no Turnstile node answers; calls wait until one does: ${node}: ${error}`;
-    this.#hasReportedLoss = this.#log.warn("TURNSTILE_UNREACHABLE", message);
+    const isDefault = node === DEFAULT_NODES && variable("TURNSTILE_NODES") === undefined;
+    const hint = isDefault ? "; TURNSTILE_NODES is not set" : "";
+    this.#hasReportedLoss = this.#log.warn("TURNSTILE_UNREACHABLE", message + hint);
   }
 
   onServed(node: string): void {

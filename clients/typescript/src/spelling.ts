@@ -2,6 +2,9 @@
 import { existsSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
 
+/** What `TURNSTILE_NODES` stands for if it is not set. */
+export const DEFAULT_NODES = "127.0.0.1:7878";
+
 /**
  * The value of a variable, without the quotes that a file of variables may have kept. An empty one
  * is not set, because templates leave unused ones empty.

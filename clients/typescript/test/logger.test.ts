@@ -4,6 +4,7 @@ import { randomUUID } from "node:crypto";
 import { test } from "node:test";
 
 import { AllocationClient, Turnstile, type Logger } from "../src/index.js";
+import { ClientLog, NodeLog } from "../src/log.js";
 import { connection } from "./support/client.js";
 import { IS_LONG, kill, startNode, until, waitersOf } from "./support/processes.js";
 
@@ -90,4 +91,16 @@ test("a failover, a lost cluster and its return are reported", async (t) => {
 test("a logger without the two methods is refused", () => {
   const logger = { warn: console.warn } as Logger;
   assert.throws(() => new Turnstile({ nodes: ["a:1"], logger }), /the methods info and warn/);
+});
+
+test("the loss of the default node names the missing variable", (t) => {
+  const { logger, lines } = recorded();
+  const log = new NodeLog(new ClientLog(logger));
+  const [named, later] = [process.env["TURNSTILE_NODES"], performance.now() + 60_000];
+  process.env["TURNSTILE_NODES"] = "";
+  t.after(() => (process.env["TURNSTILE_NODES"] = named ?? ""));
+  log.onFailure("127.0.0.1:7878", "refused");
+  t.mock.method(performance, "now", () => later);
+  log.onFailure("127.0.0.1:7878", "refused");
+  assert.match(lines.join("\n"), /refused; TURNSTILE_NODES is not set$/);
 });

@@ -53,7 +53,7 @@ pub(crate) enum CommandError {
     /// No node served the request.
     #[error(
         "no node served the request: {reasons}; check that a node runs there, or give another \
-         address with --node"
+         address with --node or {NODES_VARIABLE}"
     )]
     AllNodesFailed { reasons: String },
     #[error("invalid reply from a node; check that it runs the same release as this command")]
@@ -93,9 +93,14 @@ impl CommandError {
 
 /// The message of an error from a node.
 pub(crate) fn status_message(status: &tonic::Status) -> String {
-    let message =
-        if status.message().is_empty() { status.code().description() } else { status.message() };
-    printable(message)
+    printable(match (status.message(), status.code()) {
+        ("", Code::Unimplemented) => {
+            "the node does not know this call: it runs a former release, or this is its port for \
+             peers and not that of --listen"
+        }
+        ("", code) => code.description(),
+        (message, _) => message,
+    })
 }
 
 /// The innermost cause. The outer errors only say that the connection failed.

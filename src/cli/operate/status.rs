@@ -9,7 +9,7 @@ use futures_util::future::join_all;
 use super::overview::{Cluster, Overview, since_quorum};
 use super::report::JsonOverview;
 use crate::cli::admin::{
-    self, CommandError, NodeResult, Nodes, NodesArgs, REPLY_TIMEOUT, printable,
+    self, CommandError, NODES_VARIABLE, NodeResult, Nodes, NodesArgs, REPLY_TIMEOUT, printable,
 };
 use crate::cli::deprecated;
 use crate::cli::table::{Row, table};
@@ -19,6 +19,9 @@ use crate::wire::v1::{GetOutageRequest, GetStatusResponse};
 
 /// Commits that take at least this long are reported.
 const SLOW_COMMIT: Duration = Duration::from_millis(20);
+
+/// How a node's answer begins until it has joined its cluster.
+const STARTING: &str = "the node is starting";
 
 /// Scripts read the columns by their positions, so new ones come last.
 const HEAD: [&str; 11] = [
@@ -126,9 +129,15 @@ fn page(
         "there is no leader, so nothing is granted: check that a majority of the voters runs\n"
             .to_owned()
     });
+    let mut reasons = nodes.iter().filter_map(|(_, answer)| answer.as_ref().err());
     let no_node = (overview.clusters.is_empty() && outages.is_empty()).then(|| {
-        "no node answers: check that one runs there, or give other addresses with --node\n"
-            .to_owned()
+        if reasons.any(|reason| reason.starts_with(STARTING)) {
+            return "the cluster is starting: try again in a few seconds\n".to_owned();
+        }
+        format!(
+            "no node answers: check that one runs there, or give other addresses with --node or \
+             {NODES_VARIABLE}\n"
+        )
     });
     [table(HEAD, FIRST_NUMBER_COLUMN, &rows), "\n".to_owned()]
         .into_iter()

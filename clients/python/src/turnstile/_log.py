@@ -12,6 +12,7 @@ import time
 from contextlib import suppress
 from typing import Protocol
 
+from ._spelling import DEFAULT_NODE, variable
 from .errors import WrongType
 
 LONG_WAIT_SECONDS = 10.0
@@ -82,7 +83,9 @@ class NodeLog:
         if was_in_use and self._left is None:
             self._left = (node, failure)
         if self._failures >= self._nodes and not self._has_reported_loss:
-            message = f"no node is available; last error: {node}: {failure}"
+            message = f"no node is available; last error: {node}: {failure}; calls wait for one"
+            if node == DEFAULT_NODE and variable("TURNSTILE_NODES") is None:
+                message += "; TURNSTILE_NODES is not set"
             self._has_reported_loss = self._log.warn("lost", message)
 
     def on_served(self, node: str) -> None:

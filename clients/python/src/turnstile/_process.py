@@ -18,13 +18,10 @@ from ._locks import after_fork, new_lock
 from ._log import ClientLog, Logger, check_logger
 from ._owner_sessions import OwnerSessions
 from ._penalty import Penalty, penalize
-from ._spelling import variable
+from ._spelling import DEFAULT_NODE, variable
 from ._started_nodes import OwnNode, address_for_others, find_binary, is_started_here
 from .credentials import Credentials, check_credentials
 from .errors import Closed, InvalidInput, WrongType
-
-DEFAULT_NODE = "127.0.0.1:7878"
-
 
 _Target = tuple[tuple[str, ...], Credentials, int]
 """What a session connects to, how, and the ``id`` of its logger."""

@@ -6,6 +6,9 @@ import codecs
 import os
 from pathlib import Path
 
+DEFAULT_NODE = "127.0.0.1:7878"
+"""What ``TURNSTILE_NODES`` stands for if it is not set."""
+
 
 def variable(name: str) -> str | None:
     """The value of a variable, without the quotes that a file of variables may have kept. An empty

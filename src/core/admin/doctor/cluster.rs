@@ -68,11 +68,11 @@ pub(super) fn of_wait(left: Duration, nodes: &[v1::Examination]) -> Option<Findi
         "coldStart",
         Severity::Note,
         &format!(
-            "The cluster is new. Each connection waits for one window before its first grant, and \
-             for at most {left} s more.{probation}"
+            "The cluster is new, and a former one may have used the limits. So a connection waits \
+             while its window is longer than the cluster's age. That ends within {left} s.\
+             {probation}"
         ),
-        "Wait. A former cluster may have used these limits, as it has after a healing. \
-         `cold_start_hold` applies only to the next new cluster.",
+        "No action is needed. A change of `cold_start_hold` applies only to the next new cluster.",
     ))
 }
 

@@ -137,7 +137,7 @@ pub(super) fn summary_of_deploy(
     match checkpoint(nodes) {
         Some(checkpoint) => format!("Charges are saved to the checkpoint {}.", checkpoint.place),
         None if has_disk(nodes) => "Charges survive as long as the data directories.".to_owned(),
-        None if ledger.longest_window_millis == 0 => "No window is in use.".to_owned(),
+        None if ledger.longest_window_millis == 0 => "No window has a charge.".to_owned(),
         None => "The wait of a new cluster covers every window in use.".to_owned(),
     }
 }

@@ -57,6 +57,11 @@ impl Peers {
             Step::Stay if consensus.leads() && waits_until.is_some() => {
                 format!("it continues{}, or sooner if they answer", in_seconds(census, waits_until))
             }
+            Step::Stay | Step::Wait(Obstacle::HealingOff)
+                if !config.heals && self.missing_majority(consensus).is_none() =>
+            {
+                "its voters elect one; if that lasts, run `turnstile doctor`".to_owned()
+            }
             // A client quotes this at once, and then only after a minute.
             Step::Stay if !config.heals => self.remedy(Obstacle::HealingOff),
             Step::Stay => {
