@@ -1,4 +1,4 @@
-"""The folder in which all tests compile, so that the dependencies are compiled only once."""
+"""The folder in which all tests compile, so that they share the compiled dependencies."""
 
 import os
 from pathlib import Path
@@ -7,19 +7,17 @@ from pathlib import Path
 class Builds:
     def __init__(self, folder: Path) -> None:
         self.folder = folder
-        (folder / "dist").mkdir(parents=True, exist_ok=True)
         # Cargo's home for clones, with the user's downloads and settings. All tests use the same
         # one, because cargo compiles a dependency again if its path changes.
-        (folder / "home").mkdir(exist_ok=True)
+        (folder / "home").mkdir(parents=True, exist_ok=True)
         home = Path(os.environ.get("CARGO_HOME", Path.home() / ".cargo"))
-        links = {folder / "home" / name: home / name for name in ("registry", "config.toml")}
-        for link, target in (links | {folder / "release": folder / "dist"}).items():
-            if target.exists() and not link.is_symlink():
-                link.symlink_to(target)
+        for name in ("registry", "config.toml"):
+            if (home / name).exists() and not (folder / "home" / name).is_symlink():
+                (folder / "home" / name).symlink_to(home / name)
         self.variables = {
             "CARGO_TARGET_DIR": str(folder),
             "CARGO_HOME": str(folder / "home"),
-            # The profile of `cargo install` then equals `dist`, whose folder it shares.
+            # `release` then equals `dist`, which long_cargo.sh replaces by it.
             "CARGO_PROFILE_RELEASE_DEBUG": "false",
             "CARGO_PROFILE_RELEASE_STRIP": "true",
         }

@@ -1,21 +1,21 @@
 #!/usr/bin/env bash
-# Runs the real cargo in the long form of test_installing.py, but spares it from optimising the same
-# code again for each installation. That would take half an hour, and `make dist` proves it anyway.
+# Runs the real cargo in the long form of test_installing.py, with less to compile. All installs
+# use one profile, so they share the dependencies. Turnstile's own crates are not optimised, because
+# that takes half an hour, and cargo shares none of them between a path and a git URL.
 set -euo pipefail
+[ "$1" = install ] || exec "$REAL_CARGO" "$@"
 
-unoptimised=turnstile
-case "$1 ${2:-}" in
-"install --path")
+if [ "$2" = --path ]; then
     # With the times that they have in the checkout, the crates of all clones are compiled once.
     (cd "$3" && find Cargo.toml proto src -type f) | while IFS= read -r file; do
         touch -r "$LONG_CARGO_CHECKOUT/$file" "$3/$file"
     done
-    ;;
-# Cargo shares no crate between a path and a git URL.
-"install --git") unoptimised="turnstile turnstile-core turnstile-engine turnstile-server" ;;
-*) unoptimised="" ;;
-esac
-for package in $unoptimised; do
-    set -- "$@" --config "profile.release.package.$package.opt-level=0"
+fi
+arguments=()
+for argument; do
+    if [ "$argument" = dist ]; then arguments+=(release); else arguments+=("$argument"); fi
 done
-exec "$REAL_CARGO" "$@"
+for package in turnstile turnstile-{core,engine,server}; do
+    arguments+=(--config "profile.release.package.$package.opt-level=0")
+done
+exec "$REAL_CARGO" "${arguments[@]}"
