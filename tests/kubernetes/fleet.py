@@ -90,7 +90,8 @@ class Fleet:
                 return None
             seen = [pod.status() for pod in pods]
             roles = [status.get("role") for status in seen]
-            has_voters = roles.count("voter") == min(len(pods), 3)
+            # Two pods keep the two votes of a larger fleet, but a new cluster of two has one.
+            has_voters = roles.count("voter") == 3 if len(pods) >= 3 else "voter" in roles
             has_replicas = len(pods) - roles.count("observer") >= min(len(pods), 5)
             clusters = {status.get("cluster") for status in seen}
             return clusters.pop() if has_voters and has_replicas and len(clusters) == 1 else None
