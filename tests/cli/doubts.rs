@@ -74,6 +74,15 @@ fn a_new_policy_tells_what_it_matches_and_replaces() {
 }
 
 #[test]
+fn a_pause_warns_of_a_connection_without_calls() {
+    let node = RunningNode::in_memory();
+    outputs(&node, "try slack/acme --limit 5/1h");
+    let (_, warning) = outputs(&node, "pause slack/acmee");
+    assert!(warning.contains("slack/acmee has no recent calls"), "{warning}");
+    assert_eq!(outputs(&node, "pause slack/acme").1, "");
+}
+
+#[test]
 fn a_zone_that_the_system_lacks_has_the_rules_of_the_program() {
     // A database that is not empty: a zone without any change, in version 1 of the format.
     let zones = temporary_directory();

@@ -4,9 +4,10 @@ use std::time::Duration;
 
 use serde_json::json;
 
+use super::connections::fetch_one;
 use super::named;
 use crate::cli::admin::{
-    self, CommandError, ConnectionArgs, call_about, pause_duration as pause_span, printable,
+    self, CommandError, ConnectionArgs, Nodes, call_about, pause_duration as pause_span, printable,
     seconds, warn_of_pattern,
 };
 use crate::engine::key::ConnectionKey;
@@ -58,9 +59,24 @@ pub(crate) async fn pause(args: PauseArgs) -> Result<(), CommandError> {
                 AdminServiceClient::new(channel).pause_connection(request).await
             });
             paused.await.map(drop)?;
+            warn_if_unused(&nodes, &key).await;
         }
     }
     print(&key, json, true, span)
+}
+
+/// A mistyped name is paused without an error, and the connection that was meant goes on.
+async fn warn_if_unused(nodes: &Nodes, key: &ConnectionKey) {
+    if key.scope().is_some() {
+        return;
+    }
+    let report = fetch_one(nodes, key).await.ok().and_then(|reply| reply.connection);
+    if report.is_some_and(|it| it.limits.is_empty() && it.waiting.is_empty()) {
+        admin::warn(&format!(
+            "{key} has no recent calls; if you meant another connection, `turnstile connections` \
+             lists them"
+        ));
+    }
 }
 
 /// Ends all pauses of a connection or scope.
