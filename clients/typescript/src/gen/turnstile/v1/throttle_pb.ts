@@ -1137,7 +1137,7 @@ export type Cause = Message<"turnstile.v1.Cause"> & {
   limit?: RateLimit | undefined;
 
   /**
-   * Time until a pause, a cold-start hold or a failover ends, if that is known.
+   * Time until a pause, the wait of a new cluster or a failover ends, if that is known.
    *
    * @generated from field: google.protobuf.Duration left = 5;
    */
