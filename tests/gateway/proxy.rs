@@ -128,14 +128,19 @@ async fn the_variables_count_only_on_request_and_after_the_settings() {
 fn no_command_prints_the_password() {
     let (setting, on) = ("TURNSTILE_GATEWAY_PROXY", "--gateway-proxy-from-env");
     for (words, name, value, expected) in [
-        (&["config", "show"] as &[_], setting, "me:secret@proxy:1", "http://***@proxy:1"),
-        (&["config", "show", "--json"], setting, "me:secret@proxy:1", "http://***@proxy:1"),
-        (&["config", "show"], setting, "http://me:secret", "must be an http or https URL"),
-        (&["node"], setting, "socks5://me:secret@proxy:1", "must be an http or https URL"),
-        (&["config", "check", on], "https_proxy", "socks5://me:secret@p", "so https_proxy must be"),
+        (&["config", "show"] as &[_], setting, "me:hunter2@proxy:1", "http://***@proxy:1"),
+        (&["config", "show", "--json"], setting, "me:hunter2@proxy:1", "http://***@proxy:1"),
+        (&["config", "show"], setting, "http://me:hunter2", "must be an http or https URL"),
+        (&["node"], setting, "socks5://me:hunter2@proxy:1", "must be an http or https URL"),
+        (
+            &["config", "check", on],
+            "https_proxy",
+            "socks5://me:hunter2@p",
+            "so https_proxy must be",
+        ),
     ] {
         let output = turnstile(words).arg("--memory").env(name, value).output().unwrap();
         let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-        assert!(text.contains(expected) && !text.contains("secret"), "{words:?}: {text}");
+        assert!(text.contains(expected) && !text.contains("hunter2"), "{words:?}: {text}");
     }
 }

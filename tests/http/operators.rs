@@ -90,8 +90,8 @@ async fn a_connection_can_be_shown_paused_penalized_and_resumed() {
     let busy = &status["connections"][0];
     assert_eq!(
         (&busy["connection"], &status["missing"]),
-        (&json!("another"), &json!([])),
-        "both are full, and it comes first by name"
+        (&json!("busy"), &json!([])),
+        "both are full, and the paused one comes first"
     );
     let status = server.get(&path("")).await.json();
     assert!(status["pausedForSeconds"].as_f64().unwrap() > 50.0, "{status}");

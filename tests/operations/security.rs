@@ -335,7 +335,7 @@ async fn a_node_needs_a_certificate_of_its_cluster() {
     // The port for peers refuses the certificate of a client, and answers that of a node.
     let at_peer_port = |identity| status(&format!("https://{}", peers[0]), &ca.file(), identity).1;
     let (as_worker, as_node) = (at_peer_port(Some(&worker)), at_peer_port(Some(&identity)));
-    assert!(as_node.contains("not implemented"), "{as_node}");
+    assert!(as_node.contains("its port for peers"), "{as_node}");
     assert_ne!(as_worker, as_node);
     // A plain connection gets no answer.
     assert!(is_refused(peers[0]).await);

@@ -11,7 +11,7 @@ test("the page shows the busiest connection, why it waits, and a node's death", 
 
   // On a busy machine, a living node can be shown as down for a moment.
   await until("the dead node is in the table, the banner and the time line", async () => {
-    const down = rows(page, "Nodes").filter({ hasText: "Down" });
+    const down = rows(page, "Nodes").filter({ hasText: "Died" });
     const ids = await down.locator("code").allTextContents();
     if (ids.length !== 1) return false;
     const places = page.locator("#problems p, .events [data-kind=left]");

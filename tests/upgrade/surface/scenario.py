@@ -245,6 +245,7 @@ def _operator_commands(scenario: Scenario) -> None:
     busy, idle = "--platform p --connection busy --json", "--platform p --connection idle --json"
     for step in (
         "status --json",
+        "doctor --json",
         "top --once --json",
         "connections --json",
         f"queue {busy}",
