@@ -81,13 +81,13 @@ impl Peers {
     }
 
     fn after_lease(&self, step: &Step<String>) -> String {
-        match step {
-            // A node that has just stopped is not ready at once.
-            Step::Wait(obstacle) if !matches!(obstacle, Obstacle::TooFew { .. }) => {
-                self.remedy(*obstacle)
-            }
-            _ => "the nodes join that one, or heal if more than half of the pods answer".to_owned(),
+        // A node that has just stopped is not ready at once.
+        if let Step::Wait(obstacle) = step
+            && !matches!(obstacle, Obstacle::TooFew { .. })
+        {
+            return self.remedy(*obstacle);
         }
+        "the nodes join that one, or heal if more than half of the pods answer".to_owned()
     }
 
     fn without_cluster(&self, config: &HealingConfig) -> String {
