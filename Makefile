@@ -633,7 +633,7 @@ backlogs: $(if $(TURNSTILE_BIN),,target/dist/turnstile) clients/python/.venv/ins
 		$(call backlogs_flag,SLOTS,slots) $(call backlogs_flag,POOL,pool) $(call backlogs_flag,RETURN_QUEUE,return-queue)
 
 # The program of a release.
-target/dist/turnstile: Cargo.toml Cargo.lock $(addprefix deploy/packages/,program.sh compile.sh static_glibc.c) $(shell find src -type f)
+target/dist/turnstile: Cargo.toml Cargo.lock $(addprefix deploy/packages/,program.sh training.sh compile.sh static_glibc.c) $(shell find src -type f)
 	@deploy/packages/program.sh
 
 # The benchmark finds the other limiters on the PATH, and names the rows that it skips without them.

@@ -53,13 +53,7 @@ idle() {
 load() {
     local nodes
     nodes=$(awk '{ print "127.0.0.1:" $2 }' "$CLUSTER_DIRECTORY/nodes" | paste -sd , -)
-    call() { "$program" load --node "$nodes" --platform load "$@" >&2; }
-    call --connection fast --limit 1000000/1s --connections 1000 --concurrency 256 --seconds 12
-    call --connection single --limit 1000000/1s --concurrency 1 --seconds 5
-    call --connection slow --limit 20/1s --connections 50 --concurrency 200 --niceness 0,5 \
-        --seconds 8
-    call --connection bucket --limit 1000/1s:units:token_bucket --limit 50000/5s --concurrency 64 \
-        --seconds 5
+    deploy/packages/training.sh "$program" "$nodes" >&2
 }
 
 # Prints `NAME RAN FUNCTION` for each function in a profile. RAN is 1 if it ran.
