@@ -131,3 +131,62 @@ def test_the_peer_limits_the_number_of_streams() -> None:
     assert client.has_room
     client.open("/a.B/D")
     assert not client.has_room
+
+
+@pytest.mark.parametrize("padding", [(None,), (None, 200), (None, None, None, 0)], ids=str)
+def test_the_peer_never_runs_out_of_room(padding: tuple[int | None, ...]) -> None:
+    """h2 reads the padded frames, so both readers hold back a part of the window."""
+    client, server, first = pair()
+    streams = [first, client.open("/a.B/D")]
+    server.exchange()
+    for stream in streams:
+        server.http.send_headers(stream, HEADERS)
+    server.exchange()
+    for number in range(600):
+        stream, message = streams[number % 5 == 0], bytes([number % 256]) * 1000
+        server.http.send_data(stream, framed(message), pad_length=padding[number % len(padding)])
+        assert server.exchange() == [Message(stream, message)]
+        assert 8_000 < server.http.local_flow_control_window(stream) <= 65_535
+
+
+def test_frames_can_arrive_in_pieces_of_any_size() -> None:
+    client, server, stream = pair()
+    server.http.send_headers(stream, HEADERS)
+    server.http.send_data(stream, framed(b"first"))
+    server.http.increment_flow_control_window(10)
+    server.http.send_data(stream, framed(b"last"), end_stream=True)
+    events = [it for byte in server.http.data_to_send() for it in client.receive(bytes([byte]))]
+    assert events[:3] == [Opened(stream), Message(stream, b"first"), Message(stream, b"last")]
+    assert [type(event) for event in events[3:]] == [Ended]
+
+
+def test_a_response_may_state_its_length() -> None:
+    _, server, stream = pair()
+    server.http.send_headers(stream, [*HEADERS, ("content-length", "7")])
+    server.http.send_data(stream, framed(b"ok"))
+    server.http.end_stream(stream)
+    assert server.exchange()[1] == Message(stream, b"ok")
+
+
+def test_a_stream_keeps_to_the_window_that_the_peer_sets() -> None:
+    client, server, stream = pair()
+    window = h2.settings.SettingCodes.INITIAL_WINDOW_SIZE
+    server.http.update_settings({window: 0})
+    server.exchange()
+    client.send(stream, b"message")
+    client.close(stream)
+    assert client.data_to_send() == b""
+    assert client.has_queued_messages
+    server.http.update_settings({window: 3})
+    server.exchange()
+    server.http.increment_flow_control_window(100, stream)
+    server.exchange()
+    assert server.read == framed(b"message")
+    assert not client.has_queued_messages
+
+
+@pytest.mark.parametrize("payload", [b"\0\0\0\0", b"\0\0\1"])
+def test_a_malformed_window_update_fails_the_connection(payload: bytes) -> None:
+    client, _, _ = pair()
+    with pytest.raises(NodeFailed, match="WINDOW_UPDATE"):
+        client.receive(bytes([0, 0, len(payload), 8, 0, 0, 0, 0, 0]) + payload)

@@ -20,6 +20,9 @@ import h2.events
 import h2.exceptions
 import h2.settings
 
+from . import _frames
+from ._frames import Flow
+
 UNAVAILABLE = 14
 """The gRPC status code UNAVAILABLE: a retry, or another node, can succeed."""
 
@@ -68,7 +71,8 @@ class Opened:
     """The id that the node has stated; 0 if it has stated none."""
 
 
-@dataclass(frozen=True, slots=True)
+# Not frozen, because that would double the time to create one.
+@dataclass(slots=True)
 class Message:
     """The peer has sent a message."""
 
@@ -91,9 +95,12 @@ Event: TypeAlias = Opened | Message | Ended
 
 @dataclass(slots=True)
 class _Stream:
+    flow: Flow
     outgoing: bytearray = field(default_factory=bytearray)
     incoming: bytearray = field(default_factory=bytearray)
     is_closing: bool = False
+    is_past_h2: bool = False
+    """Whether its plain DATA frames are read without h2."""
 
 
 class GrpcConnection:
@@ -113,6 +120,12 @@ class GrpcConnection:
         self._streams: dict[int, _Stream] = {}
         self._pings = 0
         self._first_bytes = b""
+        self._flow = Flow(0)
+        self._stream_window = _frames.INITIAL_WINDOW
+        """The peer's initial window of each stream."""
+        self._unread = bytearray()
+        self._updates = b""
+        """The WINDOW_UPDATE frames to send."""
 
     @property
     def has_room(self) -> bool:
@@ -141,7 +154,7 @@ class GrpcConnection:
                 *headers,
             ],
         )
-        self._streams[stream] = _Stream()
+        self._streams[stream] = _Stream(Flow(stream))
         return stream
 
     def send(self, stream: int, message: bytes) -> None:
@@ -163,22 +176,33 @@ class GrpcConnection:
 
     def data_to_send(self) -> bytes:
         """Returns the bytes to write now. The rest waits for the peer's flow-control windows."""
+        # The headers of a new stream must leave before its messages.
+        data, self._updates = self._http.data_to_send() + self._updates, b""
         for stream, state in self._streams.items():
-            self._fill(stream, state)
-        return self._http.data_to_send()
+            if state.outgoing or state.is_closing:
+                data += self._take_frames(stream, state)
+        return data
 
-    def _fill(self, stream: int, state: _Stream) -> None:
+    def _take_frames(self, stream: int, state: _Stream) -> bytes:
+        frames, http = b"", self._http
         while state.outgoing:
             room = min(
-                self._http.local_flow_control_window(stream), self._http.max_outbound_frame_size
+                _frames.INITIAL_WINDOW - self._flow.sent,
+                self._stream_window - state.flow.sent,
+                http.max_outbound_frame_size,
             )
             if room <= 0:
-                return
-            self._http.send_data(stream, bytes(state.outgoing[:room]))
+                return frames
+            payload = state.outgoing[:room]
             del state.outgoing[:room]
+            self._flow.sent += len(payload)
+            state.flow.sent += len(payload)
+            frames += _frames.data_frame(stream, payload)
         if state.is_closing:
             state.is_closing = False
-            self._http.end_stream(stream)
+            http.end_stream(stream)
+            frames += http.data_to_send()
+        return frames
 
     def receive(self, data: bytes) -> list[Event]:
         """Parses bytes from the peer.
@@ -186,18 +210,28 @@ class GrpcConnection:
         Raises :class:`NodeFailed` if the connection can't be used any longer.
         """
         self._check_first_frame(data)
+        self._unread += data
+        events: list[Event] = []
         try:
-            return [
-                event
-                for http_event in self._http.receive_data(data)
-                for event in self._handle(http_event)
-            ]
+            for kind, flags, stream, frame in _frames.take_frames(self._unread):
+                state = self._streams.get(stream)
+                if kind == _frames.DATA and not flags and state is not None and state.is_past_h2:
+                    size = len(frame) - _frames.HEADER_BYTES
+                    self._updates += self._flow.count_received(size)
+                    self._updates += state.flow.count_received(size)
+                    events += self._messages(stream, frame[_frames.HEADER_BYTES :])
+                elif kind == _frames.WINDOW_UPDATE:
+                    increment = _frames.increment_of(frame)
+                    if state is not None or stream == 0:
+                        (self._flow if state is None else state.flow).sent -= increment
+                else:
+                    for event in self._http.receive_data(bytes(frame)):
+                        events += self._handle(event)
         except (h2.exceptions.H2Error, UnicodeDecodeError, ValueError) as error:
-            # Usually the node has ended the connection: h2 rejects frames that follow a GOAWAY, and
-            # reports only that.
             raise NodeFailed(
                 f"the node has ended the connection, or breaks the HTTP/2 protocol: {error}"
             ) from error
+        return events
 
     def _check_first_frame(self, data: bytes) -> None:
         # h2 takes the text of another protocol for the start of a long frame, and waits for more.
@@ -210,15 +244,17 @@ class GrpcConnection:
     def _handle(self, event: h2.events.Event) -> list[Event]:
         if isinstance(event, h2.events.ConnectionTerminated):
             raise NodeFailed("the node has ended the connection")
+        if isinstance(event, h2.events.RemoteSettingsChanged):
+            self._stream_window = self._http.remote_settings.initial_window_size
         stream = getattr(event, "stream_id", None)
         if stream not in self._streams:
             return []
-        if isinstance(event, h2.events.ResponseReceived):
-            return self._response(stream, _headers(event.headers))
         if isinstance(event, h2.events.DataReceived):
             if event.flow_controlled_length:
                 self._http.acknowledge_received_data(event.flow_controlled_length, stream)
-            return list(self._messages(stream, event.data or b""))
+            return self._messages(stream, event.data or b"")
+        if isinstance(event, h2.events.ResponseReceived):
+            return self._response(stream, _headers(event.headers))
         if isinstance(event, h2.events.TrailersReceived):
             return self._status(stream, _headers(event.headers))
         if isinstance(event, h2.events.StreamReset):
@@ -239,15 +275,17 @@ class GrpcConnection:
                 f"the server does not speak gRPC: it sent HTTP status {status} with content type "
                 f"{kind!r}; {CHECK_ADDRESS}"
             )
+        # h2 compares a stated length with the bytes that it has seen.
+        self._streams[stream].is_past_h2 = "content-length" not in headers
         try:
             return [Opened(stream, int(headers.get("turnstile-node", "0"), 16))]
         except ValueError as error:
             raise NodeFault(f"the node sent an invalid node id: {error}") from error
 
-    def _messages(self, stream: int, data: bytes) -> list[Message]:
+    def _messages(self, stream: int, data: bytes | bytearray) -> list[Event]:
         buffer = self._streams[stream].incoming
         buffer += data
-        messages = []
+        messages: list[Event] = []
         while len(buffer) >= _PREFIX.size:
             compressed, size = _PREFIX.unpack_from(buffer)
             if compressed or size > _MAX_MESSAGE_BYTES:
