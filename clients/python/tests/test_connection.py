@@ -1,11 +1,13 @@
 from __future__ import annotations
 
 import math
+import pickle
 from typing import Any
 
 import pytest
 
 from turnstile import Connection, InvalidInput, RateLimit, Turnstile, WrongType
+from turnstile._pending import PendingAcquire
 
 LIMIT = {"requestCount": 3, "windowSeconds": 60}
 
@@ -185,3 +187,25 @@ def test_nodes_come_from_the_environment(monkeypatch: pytest.MonkeyPatch) -> Non
     assert Turnstile().nodes == ("a:1", "[::1]:2")
     monkeypatch.delenv("TURNSTILE_NODES")
     assert Turnstile().nodes == ("127.0.0.1:7878",)
+
+
+def test_a_request_leaves_no_trace_in_its_connection() -> None:
+    connection = Connection("p", "c", 3, rate_limit=RateLimit(5, 1))
+    unused = pickle.dumps(connection)
+    for _ in range(2):
+        plain = PendingAcquire.of(connection).message
+        assert (plain.cost, plain.niceness, plain.HasField("tokens")) == (1, 3, False)
+        PendingAcquire.of(connection, cost=2, niceness=7, tokens=9)
+        plain.ticket = "changed"
+    assert not PendingAcquire.of(connection).message.ticket
+    assert pickle.dumps(connection) == unused
+
+
+def test_a_mapping_of_a_limit_is_checked_although_an_equal_one_was_valid() -> None:
+    limit: dict[str, object] = {"requestCount": 1, "windowSeconds": 1}
+    assert RateLimit.of(limit) == RateLimit(1, 1)
+    limit["requestCount"] = 2
+    assert RateLimit.of(limit) == RateLimit(2, 1)
+    for wrong in (True, [1]):
+        with pytest.raises(InvalidInput, match="requestCount"):
+            RateLimit.of({**limit, "requestCount": wrong})

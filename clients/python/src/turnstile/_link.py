@@ -131,20 +131,23 @@ class Link:
         self._pinged_at = None
         return self.grpc.receive(data)
 
-    def write(self) -> None:
-        """Writes as much of the queued data as the socket accepts.
+    def write(self) -> bool:
+        """Writes as much of the queued data as the socket accepts. Returns whether
+        :meth:`interests` may have changed.
 
         Raises :class:`NodeFailed` if the connection is lost.
         """
+        had_rest = bool(self._unsent)
         self._unsent += self.grpc.data_to_send()
         while self._unsent:
             try:
                 sent = self.socket.send(self._unsent)
             except _BLOCKED:
-                return
+                return True
             except OSError as error:
                 raise to_failure(f"the connection is lost: {error}", error) from error
             self._unsent = self._unsent[sent:]
+        return had_rest
 
     @property
     def is_written(self) -> bool:

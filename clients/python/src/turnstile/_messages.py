@@ -14,7 +14,7 @@ from . import errors
 from ._check import NANOS, to_nanos
 from ._grpc import UNAVAILABLE, UNKNOWN, Ended, NodeFailed, NodeFault
 from ._lease import LOST_AFTER
-from .connection import Connection, RateLimit
+from .connection import MAX_REMEMBERED_LIMITS, Connection, RateLimit, all_limits
 from .v1 import throttle_pb2 as v1
 
 NOT_FOUND = 5
@@ -27,9 +27,6 @@ _LOST_CODES = (1, 4, UNAVAILABLE)
 
 _UNCERTAIN_CODES = (0, UNKNOWN, 13)
 """OK, UNKNOWN and INTERNAL, with which some proxies also end the session of a lost node."""
-
-_MAX_REMEMBERED_LIMITS = 1024
-"""Connections with the same limits share an entry, so most programs need only a few."""
 
 
 def to_duration(nanos: int) -> Duration:
@@ -86,22 +83,31 @@ def to_limit(limit: RateLimit) -> v1.RateLimit:
     return message
 
 
-@lru_cache(_MAX_REMEMBERED_LIMITS)
+@lru_cache(MAX_REMEMBERED_LIMITS)
 def _with_limits(limits: tuple[RateLimit, ...]) -> v1.Acquire:
     """An acquire that has only these limits. It is shared, and must not be changed."""
     return v1.Acquire(limits=[to_limit(limit) for limit in limits])
 
 
-@lru_cache(_MAX_REMEMBERED_LIMITS)
-def tightest_delivery_nanos(limits: tuple[RateLimit, ...]) -> int:
+@lru_cache(MAX_REMEMBERED_LIMITS)
+def _tightest_delivery_nanos(limits: tuple[RateLimit, ...]) -> int:
     """The tightest delivery bound of the limits; 0 if none has a bound."""
     return min(filter(None, (to_nanos(limit.delivery_bound) for limit in limits)), default=0)
 
 
-def to_acquire(connection: Connection) -> v1.Acquire:
-    """Creates an acquire of one unit."""
-    message = v1.Acquire()
-    message.CopyFrom(_with_limits(connection.rate_limits))
+def to_acquire(connection: Connection) -> tuple[v1.Acquire, int]:
+    """Creates an acquire of one unit. Also returns the tightest delivery bound of its limits."""
+    encoded: tuple[bytes, int] | None = getattr(connection, "_encoded", None)
+    if encoded is not None:
+        return v1.Acquire.FromString(encoded[0]), encoded[1]
+    message, delivery = _new_acquire(connection), _tightest_delivery_nanos(all_limits(connection))
+    object.__setattr__(connection, "_encoded", (message.SerializeToString(), delivery))
+    return message, delivery
+
+
+def _new_acquire(connection: Connection) -> v1.Acquire:
+    message = v1.Acquire(cost=1)
+    message.MergeFrom(_with_limits(connection.rate_limits))
     key = message.key
     key.platform, key.connection = connection.platform, connection.connection
     if connection.niceness:
@@ -176,20 +182,19 @@ class Grant:
             or not margin.HasField("delivery")
         ):
             raise NodeFault("the node sent a grant without stamp_nanos, age or margin")
+        # Keywords would double the time of this call.
         return cls(
-            owner_generation=grant.owner_generation,
-            arrival=grant.arrival,
-            grant_number=grant.grant_number,
-            permit=grant.permit,
-            delivery_nanos=_duration_nanos(margin.delivery),
-            granted_at=message.stamp_nanos - _duration_nanos(message.age),
-            report_start=message.report_start,
-            owner_node=message.owner_node,
-            report_within_nanos=(
-                _duration_nanos(message.report_within) if message.HasField("report_within") else 0
-            ),
-            lease_nanos=_duration_nanos(grant.lease) if grant.HasField("lease") else 0,
-            ticket=message.ticket,
+            grant.owner_generation,
+            grant.arrival,
+            grant.grant_number,
+            grant.permit,
+            _duration_nanos(margin.delivery),
+            message.stamp_nanos - _duration_nanos(message.age),
+            message.report_start,
+            message.owner_node,
+            _duration_nanos(message.report_within) if message.HasField("report_within") else 0,
+            _duration_nanos(grant.lease) if grant.HasField("lease") else 0,
+            message.ticket,
         )
 
     def age_nanos(self) -> int:
@@ -209,7 +214,7 @@ class Grant:
         """Whether the grant may be older than its delivery bound, or its hold is already lost. Its
         call must not start then.
         """
-        age = self.age_nanos()
+        age = time.monotonic_ns() - self.granted_at
         return 0 < self.delivery_nanos < age or 0 < self.lease_nanos * LOST_AFTER <= age
 
 

@@ -12,8 +12,8 @@ from ._answer import Answer, fail
 from ._check import to_nanos
 from ._ids import new_ids
 from ._link import ANSWER_TIMEOUT_SECONDS
-from ._messages import Grant, set_duration, tightest_delivery_nanos, to_acquire, to_duration
-from .connection import Connection, all_limits
+from ._messages import Grant, set_duration, to_acquire, to_duration
+from .connection import Connection
 from .errors import DeadlineExceeded, InvalidInput, TurnstileError, Unavailable
 from .v1 import throttle_pb2 as v1
 
@@ -116,8 +116,9 @@ class PendingAcquire:
 
         Raises :class:`~turnstile.InvalidInput` that names the argument.
         """
-        message = to_acquire(connection)
-        message.cost = _check.integer("cost", cost, 1)
+        message, delivery_nanos = to_acquire(connection)
+        if type(cost) is not int or cost != 1:
+            message.cost = _check.integer("cost", cost, 1)
         if niceness is not None:
             message.niceness = _check.integer("niceness", niceness, 0)
         if tokens is not None:
@@ -135,6 +136,11 @@ class PendingAcquire:
         used_id, attempt = new_ids()
         if request_id is not None:
             used_id = _check.request_id("request_id", request_id)
+        if timeout is not None:
+            shortest = _check.SHORTEST_SECONDS
+            timeout = _check.seconds("timeout", timeout, shortest, _check.MAX_WAIT_SECONDS)
+        if max_wait is not None:
+            max_wait = _check.seconds("max_wait", max_wait, 0, _check.MAX_WAIT_SECONDS)
         return cls(
             connection=connection,
             message=message,
@@ -142,13 +148,9 @@ class PendingAcquire:
             attempt=attempt,
             has_chosen_id=request_id is not None,
             is_try=is_try,
-            delivery_nanos=tightest_delivery_nanos(all_limits(connection)),
-            timeout_seconds=_check.optional_seconds(
-                "timeout", timeout, _check.SHORTEST_SECONDS, _check.MAX_WAIT_SECONDS
-            ),
-            max_wait_seconds=_check.optional_seconds(
-                "max_wait", max_wait, 0, _check.MAX_WAIT_SECONDS
-            ),
+            delivery_nanos=delivery_nanos,
+            timeout_seconds=timeout,
+            max_wait_seconds=max_wait,
             defer_after_seconds=defer_after,
             has_own_bound=has_own_bound,
         )
@@ -165,6 +167,12 @@ class PendingAcquire:
         tokens = it.tokens, it.input_tokens, it.output_tokens
         scoping = list(it.scopes), it.fairness_key, it.fairness_weight
         return it.key, list(it.limits), it.niceness, it.cost, tokens, scoping
+
+    @property
+    def has_bound(self) -> bool:
+        """Whether :meth:`expires_at` is ever set."""
+        bounds = self.timeout_seconds, self.max_wait_seconds, self.defer_after_seconds
+        return self.is_try or bounds != (None, None, None)
 
     @property
     def is_scoped(self) -> bool:

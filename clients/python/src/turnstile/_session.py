@@ -300,34 +300,35 @@ class Session:
             # The answer may have arrived while the process was suspended, without a report of the
             # selector. A try would then fail open although its node has refused it.
             self._read_link()
-        if self._protocol.has_pending_acquires and self._interrupts.is_interrupted(now):
-            self._protocol.interrupt()
-        check_at = self._stalls.poll(now, self.address, self._protocol)
-        check_at = min(check_at, self._causes.poll(now, self._protocol.is_open))
-        check_at = min(check_at, self._nested.poll(now, self._protocol.is_open))
-        next_at = min(until, check_at, self._protocol.poll(now), self._holds.poll(now))
-        if not self._protocol.is_idle:
+        protocol, link = self._protocol, self._link
+        is_open, next_at = protocol.is_open, until
+        if protocol.has_pending_acquires:
+            if self._interrupts.is_interrupted(now):
+                protocol.interrupt()
+            next_at = min(until, self._interrupts.next_check_at())
+        next_at = min(
+            next_at,
+            self._stalls.poll(now, self.address, protocol),
+            self._causes.poll(now, is_open),
+            self._nested.poll(now, is_open),
+            protocol.poll(now),
+            self._holds.poll(now),
+        )
+        if not protocol.is_idle:
             self._used_at = now
         elif now - self._used_at >= self._idle_seconds:
             self._leave_node()
             self._wait_for_events(max(next_at - now, 0))
             return
-        if self._protocol.has_pending_acquires:
-            next_at = min(next_at, self._interrupts.next_check_at())
-        if self._link is None:
+        if link is None:
             next_at = min(next_at, self._connect_next(now))
         else:
             try:
-                if not self._protocol.is_open and now >= self._answer_due_at:
+                if not is_open and now >= self._answer_due_at:
                     raise NodeFailed("the node did not accept the session in time")
-                next_at = min(
-                    next_at,
-                    self._link.check_liveness(now)
-                    if self._protocol.is_open
-                    else self._answer_due_at,
-                )
-                self._link.write()
-                self._selector.modify(self._link.socket, self._link.interests())
+                next_at = min(next_at, link.check_liveness(now) if is_open else self._answer_due_at)
+                if link.write():
+                    self._selector.modify(link.socket, link.interests())
             except NodeFailed as error:
                 self._disconnect(error)
                 return

@@ -71,7 +71,7 @@ class SessionProtocol:
         """The attempts of requests with a chosen id that ended without an answer. A retry with the
         same id continues the attempt.
         """
-        self._delivery_bounds: Counter[int] = Counter()
+        self._delivery_bounds: dict[int, int] = {}
         """The number of pending acquires by delivery bound, in nanoseconds."""
         self._unary_calls = UnaryCalls()
         self._expiries = Expiries()
@@ -153,7 +153,8 @@ class SessionProtocol:
         pending.failures_before = self._failures
         pending.attempt = self._unanswered_attempts.pop(pending.request_id, pending.attempt)
         self._add(pending)
-        self._add_expiry(pending)
+        if pending.has_bound:
+            self._add_expiry(pending)
         # A new request goes to the end of the queue, so it needs no age.
         self._send_acquire(pending, with_age=earlier is not None)
 
@@ -281,12 +282,6 @@ class SessionProtocol:
             self._send_calls()
             return
         match event:
-            case Opened():
-                self._is_open, self.node_id = True, event.node_id
-                self._faults.on_accepted()
-                self._send_calls()
-            case Ended():
-                raise to_session_failure(event)
             case Message():
                 try:
                     response = v1.SessionResponse.FromString(event.data)
@@ -294,6 +289,12 @@ class SessionProtocol:
                     raise NodeFault(f"the node sent a malformed message: {error}") from error
                 self._handle_response(response)
                 self.has_answered = True
+            case Opened():
+                self._is_open, self.node_id = True, event.node_id
+                self._faults.on_accepted()
+                self._send_calls()
+            case Ended():
+                raise to_session_failure(event)
 
     def close(self) -> None:
         """Cancels all requests, and closes the client's side of the session."""
@@ -321,21 +322,19 @@ class SessionProtocol:
         """
         next_at = now + 60
         if self._pending and self._link is not None:
-            interval = max(
-                min(
-                    [
-                        _MAX_STAMP_INTERVAL_SECONDS,
-                        *(bound / 4 / NANOS for bound in self._delivery_bounds),
-                    ]
-                ),
-                _MIN_STAMP_INTERVAL_SECONDS,
-            )
+            interval = _MAX_STAMP_INTERVAL_SECONDS
+            if self._delivery_bounds:
+                quarter = min(self._delivery_bounds) / 4 / NANOS
+                interval = max(min(quarter, interval), _MIN_STAMP_INTERVAL_SECONDS)
             if now >= self._stamped_at + interval:
                 self._send(v1.SessionRequest())
             next_at = self._stamped_at + interval
-        for started in self._start_reports.take_messages(now):
-            self._send(v1.SessionRequest(started=started))
-        next_at = min(next_at, self._start_reports.next_at(now))
+        if self._start_reports:
+            for started in self._start_reports.take_messages(now):
+                self._send(v1.SessionRequest(started=started))
+            next_at = min(next_at, self._start_reports.next_at(now))
+        if not self._expiries:
+            return next_at
         for pending in self._expiries.pop_expired(now):
             self._expire(pending, now)
         expires_at = self._expiries.next_at
@@ -436,16 +435,15 @@ class SessionProtocol:
     def _add(self, pending: PendingAcquire) -> None:
         self._pending[pending.request_id] = pending
         self._pending_tries += pending.is_try
-        if pending.delivery_nanos:
-            self._delivery_bounds[pending.delivery_nanos] += 1
+        if bound := pending.delivery_nanos:
+            self._delivery_bounds[bound] = self._delivery_bounds.get(bound, 0) + 1
 
     def _remove(self, pending: PendingAcquire) -> None:
         del self._pending[pending.request_id]
         self._pending_tries -= pending.is_try
-        if pending.delivery_nanos:
-            self._delivery_bounds[pending.delivery_nanos] -= 1
-            if not self._delivery_bounds[pending.delivery_nanos]:
-                del self._delivery_bounds[pending.delivery_nanos]
+        bound = pending.delivery_nanos
+        if bound and (others := self._delivery_bounds.pop(bound) - 1):
+            self._delivery_bounds[bound] = others
 
     def _remove_unanswered(self, pending: PendingAcquire) -> None:
         """Removes a request that no node has answered."""

@@ -33,6 +33,10 @@ class StartReports:
         self._report_times: list[tuple[float, str]] = []
         """A heap of ``report_at`` and request id. It may have entries of calls that have ended."""
 
+    def __bool__(self) -> bool:
+        """Whether :meth:`take_messages` has anything to do."""
+        return bool(self._slots or self._report_times)
+
     def add(self, slot: HeldSlot) -> None:
         """Adds a call. It is reported once ``slot.started_age`` is set, and ``slot.report_at`` has
         passed.

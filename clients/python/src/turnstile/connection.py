@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, fields
-from functools import partial
+from functools import lru_cache, partial
 from itertools import zip_longest
 from typing import Literal, TypeAlias, cast
 
@@ -61,6 +62,10 @@ _ARGUMENTS = {name: name for name in _LIMIT_KEYS}
 
 _FORMER_FIELDS = 7
 """The number of fields that a limit with a window needs."""
+
+
+MAX_REMEMBERED_LIMITS = 1024
+"""Connections with the same limits share an entry, so most programs need only a few."""
 
 
 class _Unset(int):
@@ -211,6 +216,14 @@ class RateLimit:
         """
         if isinstance(value, RateLimit):
             return value
+        if cls is RateLimit and type(value) is dict:
+            # A value that can't be hashed is converted below, and an error is raised there.
+            with suppress(TypeError):
+                return _known_limit(field, **value)
+        return cls._convert(value, field)
+
+    @classmethod
+    def _convert(cls, value: object, field: str) -> RateLimit:
         mapping = _check.mapping(field, value, "RateLimit", _LIMIT_KEYS.values())
         limit = object.__new__(cls)
         for name, key in _LIMIT_KEYS.items():
@@ -232,6 +245,11 @@ class RateLimit:
         if self.per is not None:
             return 1
         return min(max((self.window_seconds or lease_of(self)) / 20, 0.1), 5)
+
+
+@lru_cache(MAX_REMEMBERED_LIMITS, typed=True)
+def _known_limit(field: str, /, **mapping: object) -> RateLimit:
+    return RateLimit._convert(mapping, field)
 
 
 def lease_of(limit: RateLimit) -> float:
@@ -347,8 +365,16 @@ ScopeLike: TypeAlias = "Scope | Mapping[str, object]"
 """A scope, or a mapping that :meth:`Scope.of` accepts."""
 
 
+class _Encodable:
+    """Has room for what ``_messages`` derives from a connection. That is not a field, so it is
+    neither compared nor pickled.
+    """
+
+    __slots__ = ("_encoded",)
+
+
 @dataclass(frozen=True, slots=True, init=False)
-class Connection:
+class Connection(_Encodable):
     """An account at a platform, its rate limits, and the priority of its requests.
 
     ``rate_limit`` is one limit or a list of 1 to 8. A call needs room in all of them, and is
