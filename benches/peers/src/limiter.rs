@@ -6,6 +6,8 @@ pub enum Limiter {
     RedisLog,
     RedisGcra,
     RedisDurable,
+    /// The sliding log, for callers that ask again after a pause until they are allowed.
+    RedisPolled,
     Etcd,
     Throttlecrab,
     BullMq,
@@ -16,6 +18,8 @@ pub enum Limiter {
     OneNode,
     ThreeNodes,
     ThreeDurable,
+    /// A node on disk beside each worker, which sends it all requests.
+    NodeInEachPod,
     /// Takes the load for Node.js from Rust, to show how much of the result is due to the client.
     FromRust,
     Gateway,
@@ -27,6 +31,7 @@ impl Limiter {
             Self::RedisLog => "Redis, sliding log",
             Self::RedisGcra => "Redis, GCRA",
             Self::RedisDurable => "Redis, sliding log, AOF always",
+            Self::RedisPolled => "Redis, sliding log, polled",
             Self::Etcd => "etcd, GCRA",
             Self::Throttlecrab => "throttlecrab",
             Self::BullMq => "BullMQ",
@@ -36,6 +41,7 @@ impl Limiter {
             Self::OneNode => "Turnstile, one node",
             Self::ThreeNodes => "Turnstile, three nodes",
             Self::ThreeDurable => "Turnstile, three nodes, disk",
+            Self::NodeInEachPod => "Turnstile, a node in each pod",
             Self::FromRust => "Turnstile, three nodes, from Rust",
             Self::Gateway => "Turnstile, gateway",
         }
@@ -44,7 +50,12 @@ impl Limiter {
     pub const fn is_turnstile(self) -> bool {
         matches!(
             self,
-            Self::OneNode | Self::ThreeNodes | Self::ThreeDurable | Self::FromRust | Self::Gateway
+            Self::OneNode
+                | Self::ThreeNodes
+                | Self::ThreeDurable
+                | Self::NodeInEachPod
+                | Self::FromRust
+                | Self::Gateway
         )
     }
 
@@ -59,10 +70,12 @@ impl Limiter {
                 &[Self::RedisLog, Self::RedisGcra, Self::BullMq, Self::Bottleneck]
             }
             Self::ThreeDurable => &[Self::RedisDurable, Self::Etcd, Self::BullMq],
+            Self::NodeInEachPod => &[Self::RedisPolled],
             Self::Gateway => &[Self::Nginx],
             Self::RedisLog
             | Self::RedisGcra
             | Self::RedisDurable
+            | Self::RedisPolled
             | Self::Etcd
             | Self::Throttlecrab
             | Self::BullMq

@@ -34,7 +34,12 @@ pub enum Callers {
     PythonTasks,
     /// The network connections of wrk, which send POSTs through a proxy.
     Wrk,
+    /// A process for each of [`PODS`], whose calls arrive by themselves. See `callers::fleet`.
+    Fleet { calls_per_second: u32 },
 }
+
+/// The size of a fleet.
+pub const PODS: u32 = 4;
 
 impl Callers {
     pub const fn are_in_python(self) -> bool {
@@ -46,6 +51,21 @@ impl Load {
     /// Whether the limit has room for all calls. Turnstile may then wait for it.
     pub const fn is_granted(&self) -> bool {
         self.limit >= HIGH
+    }
+
+    /// A fleet runs for minutes, and averages over them. So it takes part in one round only.
+    pub const fn is_fleet(&self) -> bool {
+        matches!(self.callers, Callers::Fleet { .. })
+    }
+
+    /// The columns of its table.
+    pub const fn figures(&self) -> &'static [Figure] {
+        use Figure::*;
+        if self.is_fleet() {
+            &[UrgentWait, SlowUrgentWait, MedianWait, LimitUsed, LimiterCores, PodCores, PodMemory]
+        } else {
+            &[Rate, MedianWait, ProcessorTime]
+        }
     }
 }
 
@@ -75,7 +95,24 @@ const BUSY: Load = Load {
     ],
 };
 
-pub static LOADS: [Load; 10] = [
+/// Its concurrency is that of the backlog of one saturated connection, and its limit is per minute.
+const FLEET: Load = Load {
+    name: "a fleet at 200 calls a second",
+    callers: Callers::Fleet { calls_per_second: 200 },
+    concurrency: 16,
+    keys: 10_000,
+    limit: 600,
+    figure: Figure::UrgentWait,
+    limiters: &[RedisPolled, NodeInEachPod],
+};
+
+pub static LOADS: [Load; 12] = [
+    FLEET,
+    Load {
+        name: "a fleet at 2000 calls a second",
+        callers: Callers::Fleet { calls_per_second: 2_000 },
+        ..FLEET
+    },
     Load { name: "1 caller, 1 key", concurrency: 1, keys: 1, ..BUSY },
     Load { name: "1 caller, 1000 keys", concurrency: 1, figure: Figure::MedianWait, ..BUSY },
     BUSY,

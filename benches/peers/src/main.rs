@@ -38,13 +38,17 @@ type Error = Box<dyn std::error::Error + Send + Sync>;
 /// Lets the next text replace the line that shows the progress.
 const CLEAR_LINE: &str = "\x1b[2K\r";
 
-#[tokio::main]
-async fn main() -> ExitCode {
-    let Err(error) = compare().await else { return ExitCode::SUCCESS };
+fn main() -> ExitCode {
+    let ended = match callers::Worker::of_arguments() {
+        Some(worker) => worker.and_then(callers::Worker::run),
+        None => compare(),
+    };
+    let Err(error) = ended else { return ExitCode::SUCCESS };
     eprintln!("{CLEAR_LINE}error: {error}");
     ExitCode::FAILURE
 }
 
+#[tokio::main]
 async fn compare() -> Result<(), Error> {
     let options = Options::read()?;
     let mut rows = options.rows();
@@ -55,7 +59,7 @@ async fn compare() -> Result<(), Error> {
     skipped.iter().for_each(|notice| eprintln!("{notice}"));
     let mut report = Report::default();
     for round in 1..=options.rounds {
-        for &row in &rows {
+        for &row in rows.iter().filter(|row| round == 1 || !row.load.is_fleet()) {
             let name = format!("{}: {}", row.load.name, row.name());
             eprint!("{CLEAR_LINE}round {round} of {}: {name}", options.rounds);
             let sample =

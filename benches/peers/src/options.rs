@@ -2,10 +2,10 @@
 //!
 //! | variable | meaning |
 //! |---|---|
-//! | `ROUNDS`, `SECONDS` | How often and how long each row is measured. |
+//! | `ROUNDS`, `SECONDS` | How often and how long each row is measured. A fleet runs once. |
 //! | `LOAD`, `LIMITER` | The names of the rows to measure, separated by a vertical bar. |
-//! | `BEFORE` | A former `turnstile` program, which is measured in turns with the present one. |
-//! | `BEFORE_PYTHON` | The folder `clients/python` of a former checkout, likewise. |
+//! | `BEFORE` | Former `turnstile` programs, likewise. They take turns with the present one. |
+//! | `BEFORE_PYTHON` | The folders `clients/python` of former checkouts, in the same order. |
 //!
 //! Paths are relative to the working directory. The clients in Rust and Node.js are always the
 //! present ones.
@@ -15,7 +15,7 @@ use std::time::Duration;
 
 use crate::Error;
 use crate::load::LOADS;
-use crate::row::{Row, Version};
+use crate::row::{MAX_FORMER_BUILDS, Row, Version};
 
 const PYTHON_CLIENT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../clients/python");
 
@@ -25,8 +25,8 @@ pub struct Options {
     pub duration: Duration,
     pub chart: Option<PathBuf>,
     program: PathBuf,
-    former_program: Option<PathBuf>,
-    former_python_client: Option<PathBuf>,
+    former_programs: Vec<PathBuf>,
+    former_python_clients: Vec<PathBuf>,
     loads: Vec<&'static str>,
     limiters: Vec<&'static str>,
 }
@@ -43,11 +43,10 @@ impl Options {
     pub fn read() -> Result<Self, Error> {
         let mut arguments = std::env::args().skip(1).map(PathBuf::from);
         let program = arguments.next().ok_or("usage: turnstile-bench-peers PROGRAM [CHART]")?;
-        let path = |name| variable(name).map(PathBuf::from);
-        let (former_program, former_python_client) = (path("BEFORE"), path("BEFORE_PYTHON"));
-        let package = former_python_client.iter().map(|client| client.join("src/turnstile"));
+        let (former_programs, former_python_clients) = (paths("BEFORE")?, paths("BEFORE_PYTHON")?);
+        let package = former_python_clients.iter().map(|client| client.join("src/turnstile"));
         // A wrong path is reported now, and not after minutes of other rows.
-        for path in package.chain(former_program.clone()).chain([program.clone()]) {
+        for path in package.chain(former_programs.clone()).chain([program.clone()]) {
             path.metadata().map_err(|error| format!("{}: {error}", path.display()))?;
         }
         let limiters = LOADS.iter().flat_map(|load| load.limiters);
@@ -56,8 +55,8 @@ impl Options {
             duration: Duration::from_secs(number("SECONDS", 3)?.into()),
             chart: arguments.next(),
             program,
-            former_program,
-            former_python_client,
+            former_programs,
+            former_python_clients,
             loads: selected("LOAD", LOADS.iter().map(|load| load.name).collect())?,
             limiters: selected("LIMITER", limiters.map(|limiter| limiter.name()).collect())?,
         })
@@ -67,12 +66,12 @@ impl Options {
     pub fn rows(&self) -> Vec<Row> {
         let mut rows = Vec::new();
         for load in LOADS.iter().filter(|load| self.loads.contains(&load.name)) {
-            let has_former_build = self.former_program.is_some()
-                || (self.former_python_client.is_some() && load.callers.are_in_python());
+            let clients = self.former_python_clients.len();
+            let clients = if load.callers.are_in_python() { clients } else { 0 };
+            let builds = self.former_programs.len().max(clients);
             for &limiter in load.limiters {
-                if limiter.is_turnstile() && has_former_build {
-                    rows.push(Row { load, limiter, version: Version::Before });
-                }
+                let before = |index| Row { load, limiter, version: Version::Before(index) };
+                rows.extend((0..builds).map(before).filter(|_| limiter.is_turnstile()));
                 rows.push(Row { load, limiter, version: Version::Now });
             }
         }
@@ -82,12 +81,13 @@ impl Options {
 
     /// A former build has the present parts where no former one is given.
     pub fn build(&self, version: Version) -> Build {
-        let choose = |former: &Option<PathBuf>, present| {
-            former.clone().filter(|_| version == Version::Before).unwrap_or(present)
+        let choose = |former: &[PathBuf], present| match version {
+            Version::Now => present,
+            Version::Before(index) => former.get(index).cloned().unwrap_or(present),
         };
         Build {
-            program: choose(&self.former_program, self.program.clone()),
-            python_path: choose(&self.former_python_client, PYTHON_CLIENT.into()).join("src"),
+            program: choose(&self.former_programs, self.program.clone()),
+            python_path: choose(&self.former_python_clients, PYTHON_CLIENT.into()).join("src"),
         }
     }
 }
@@ -95,6 +95,17 @@ impl Options {
 /// An empty variable counts as not set, as it does in make.
 fn variable(name: &str) -> Option<String> {
     std::env::var(name).ok().filter(|text| !text.is_empty())
+}
+
+/// The paths that an environment variable lists.
+fn paths(name: &str) -> Result<Vec<PathBuf>, Error> {
+    let text = variable(name).unwrap_or_default();
+    let paths: Vec<PathBuf> = text.split_terminator('|').map(PathBuf::from).collect();
+    if paths.len() > MAX_FORMER_BUILDS {
+        let count = paths.len();
+        return Err(format!("{name} has {count} paths; list at most {MAX_FORMER_BUILDS}").into());
+    }
+    Ok(paths)
 }
 
 /// The whole number in an environment variable.

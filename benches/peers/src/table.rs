@@ -6,8 +6,6 @@ use crate::report::{Report, Spread};
 use crate::row::{Row, Version};
 use crate::sample::Figure;
 
-const COLUMNS: [Figure; 3] = [Figure::Rate, Figure::MedianWait, Figure::ProcessorTime];
-
 pub struct Table<'a>(pub &'a Report);
 
 impl fmt::Display for Table<'_> {
@@ -15,13 +13,13 @@ impl fmt::Display for Table<'_> {
         for rows in self.0.rows_by_load() {
             let load = rows[0].load;
             let ratio = format!("ratio of {}", load.figure.description());
-            line(f, load.name, ["decisions/s", "median wait", "CPU of servers"], &ratio)?;
+            let figures = load.figures();
+            line(f, load.name, figures, |figure| figure.heading().to_owned(), &ratio)?;
             for row in rows {
-                let cells = COLUMNS.map(|figure| figure.format(self.0.median(row, figure)));
+                let cell = |figure: Figure| figure.format(self.0.median(row, figure));
                 let mut ratios = self.0.ratios(row).map(ratio_text);
-                let first = ratios.next().unwrap_or_default();
-                line(f, &row.name(), cells.each_ref().map(String::as_str), &first)?;
-                ratios.try_for_each(|ratio| line(f, "", [""; 3], &ratio))?;
+                line(f, &row.name(), figures, cell, &ratios.next().unwrap_or_default())?;
+                ratios.try_for_each(|ratio| line(f, "", figures, |_| String::new(), &ratio))?;
             }
             writeln!(f)?;
         }
@@ -31,14 +29,20 @@ impl fmt::Display for Table<'_> {
 
 fn ratio_text((reference, Spread { median, least, most }): (Row, Spread)) -> String {
     let name = match reference.version {
-        Version::Now => reference.limiter.name(),
-        Version::Before => "before",
+        Version::Now => reference.limiter.name().to_owned(),
+        Version::Before(index) => format!("before {}", index + 1),
     };
     format!("{median:.2} ({least:.2} to {most:.2}) × {name}")
 }
 
-fn line(f: &mut fmt::Formatter<'_>, name: &str, cells: [&str; 3], ratio: &str) -> fmt::Result {
-    let [rate, wait, processor] = cells;
-    let line = format!("{name:41}{rate:>12}{wait:>13}{processor:>16}   {ratio}");
+fn line(
+    f: &mut fmt::Formatter<'_>,
+    name: &str,
+    figures: &[Figure],
+    cell: impl Fn(Figure) -> String,
+    ratio: &str,
+) -> fmt::Result {
+    let pad = |&figure: &Figure| format!("{:>1$}", cell(figure), figure.heading().len() + 2);
+    let line = format!("{name:41}{}   {ratio}", figures.iter().map(pad).collect::<String>());
     writeln!(f, "{}", line.trim_end())
 }

@@ -33,6 +33,7 @@ fn needed_by(row: Row) -> impl Iterator<Item = Tool> {
         Limiter::RedisLog
         | Limiter::RedisGcra
         | Limiter::RedisDurable
+        | Limiter::RedisPolled
         | Limiter::BullMq
         | Limiter::Bottleneck
         | Limiter::Limits => Some(Tool::Redis),
@@ -40,10 +41,14 @@ fn needed_by(row: Row) -> impl Iterator<Item = Tool> {
         Limiter::Throttlecrab => Some(Tool::Throttlecrab),
         // nginx is also the upstream.
         Limiter::Nginx | Limiter::Gateway => Some(Tool::Nginx),
-        Limiter::OneNode | Limiter::ThreeNodes | Limiter::ThreeDurable | Limiter::FromRust => None,
+        Limiter::OneNode
+        | Limiter::ThreeNodes
+        | Limiter::ThreeDurable
+        | Limiter::NodeInEachPod
+        | Limiter::FromRust => None,
     };
     let callers = match row.load.callers {
-        Callers::Rust | Callers::PlainSessions => None,
+        Callers::Rust | Callers::PlainSessions | Callers::Fleet { .. } => None,
         Callers::Node => Some(Tool::NodePackages),
         Callers::PythonThread | Callers::PythonTasks => Some(Tool::PythonPackages),
         Callers::Wrk => Some(Tool::Wrk),

@@ -22,7 +22,7 @@ const PRIORITIES: u32 = 10;
 const WINDOW: Duration = Duration::from_secs(1);
 
 /// An exact rolling window: the times of all calls in a sorted set.
-const SLIDING_LOG: &str = r"
+pub(super) const SLIDING_LOG: &str = r"
 local time = redis.call('TIME')
 local now = time[1] * 1000000 + time[2]
 redis.call('ZREMRANGEBYSCORE', KEYS[1], 0, now - ARGV[2])
@@ -93,7 +93,9 @@ impl Client {
             | Limiter::Bottleneck
             | Limiter::Limits
             | Limiter::Nginx
-            | Limiter::Gateway => return Err("it has no client in Rust".into()),
+            | Limiter::Gateway
+            | Limiter::RedisPolled
+            | Limiter::NodeInEachPod => return Err("it takes another kind of callers".into()),
         })
     }
 

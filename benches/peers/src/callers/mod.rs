@@ -2,12 +2,14 @@
 
 mod client;
 mod etcd;
+mod fleet;
 mod script;
 mod tasks;
 mod wrk;
 
 use std::time::Duration;
 
+pub use self::fleet::Worker;
 pub use self::script::NODE_FOLDER;
 use crate::Error;
 use crate::limiter::Limiter;
@@ -38,5 +40,6 @@ pub async fn run(
             script::run(script::python(row, build), row.load, servers, duration).await
         }
         Callers::Wrk => wrk::run(row.load, servers, duration).await,
+        Callers::Fleet { calls_per_second } => fleet::run(row, calls_per_second, servers).await,
     }
 }

@@ -70,5 +70,6 @@ pub async fn run(
         elapsed: duration,
         median_wait: Duration::from_secs_f64(median.parse::<f64>()? / 1e3),
         processor_time,
+        ..Sample::default()
     })
 }

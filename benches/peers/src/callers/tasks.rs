@@ -22,7 +22,7 @@ pub async fn run(row: Row, servers: &Servers, duration: Duration) -> Result<Samp
     let processor_time = servers.processor_time()?.saturating_sub(before);
     waits.sort_unstable();
     let median_wait = waits.get(waits.len() / 2).copied().unwrap_or_default();
-    Ok(Sample { decisions: waits.len(), elapsed, median_wait, processor_time })
+    Ok(Sample { decisions: waits.len(), elapsed, median_wait, processor_time, ..Sample::default() })
 }
 
 /// Has all callers ask until the time is over, and returns how long each call has waited.

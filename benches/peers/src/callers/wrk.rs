@@ -35,7 +35,7 @@ async fn post(load: &Load, proxy: &Servers, duration: Duration) -> Result<Sample
         return Err(format!("wrk has printed no result:\n{text}").into());
     };
     if refused > 0 || broken > 0 {
-        let problem = format!("{refused} answers were not 2xx, and {broken} requests got none");
+        let problem = format!("{refused} answers were errors, and {broken} requests got none");
         return Err(format!("{problem}:\n{text}").into());
     }
     Ok(Sample {
@@ -43,5 +43,6 @@ async fn post(load: &Load, proxy: &Servers, duration: Duration) -> Result<Sample
         elapsed: Duration::from_micros(elapsed_micros),
         median_wait: Duration::from_micros(median_micros),
         processor_time,
+        ..Sample::default()
     })
 }

@@ -7,13 +7,14 @@ mod stores;
 use std::io::{BufRead as _, BufReader};
 use std::net::{SocketAddr, TcpStream};
 use std::path::Path;
-use std::process::{Child, Command};
+use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use tempfile::TempDir;
 
 use crate::Error;
 use crate::limiter::Limiter;
+use crate::load::PODS;
 
 /// The clock ticks of `/proc` in a second. Linux has used 100 on all platforms for decades.
 const TICKS_PER_SECOND: u64 = 100;
@@ -45,6 +46,7 @@ impl Servers {
         match limiter {
             Limiter::RedisLog
             | Limiter::RedisGcra
+            | Limiter::RedisPolled
             | Limiter::BullMq
             | Limiter::Bottleneck
             | Limiter::Limits => stores::redis(Storage::Memory),
@@ -56,9 +58,19 @@ impl Servers {
                 nodes::cluster(turnstile, 3, Storage::Memory)
             }
             Limiter::ThreeDurable => nodes::cluster(turnstile, 3, Storage::Disk),
+            Limiter::NodeInEachPod => nodes::cluster(turnstile, PODS, Storage::Disk),
             Limiter::Nginx => Self::proxy(|upstream| nginx::proxy(upstream, limit)),
             Limiter::Gateway => Self::proxy(|upstream| nodes::gateway(turnstile, upstream, limit)),
         }
+    }
+
+    /// Starts other processes, so that they are measured and ended as servers are.
+    pub fn others(commands: impl IntoIterator<Item = Command>) -> Result<Self, Error> {
+        let mut others = Self::new(Vec::new())?;
+        for mut command in commands {
+            others.spawn(command.stdout(Stdio::piped()))?;
+        }
+        Ok(others)
     }
 
     fn proxy(start: impl FnOnce(SocketAddr) -> Result<Self, Error>) -> Result<Self, Error> {
@@ -78,7 +90,7 @@ impl Servers {
     }
 
     /// Waits until each server prints a line with these words, and returns the lines.
-    fn wait_for(&mut self, words: &str) -> Result<Vec<String>, Error> {
+    pub fn wait_for(&mut self, words: &str) -> Result<Vec<String>, Error> {
         let ready = |process: &mut Child| {
             let output = process.stdout.take().ok_or("a server has no output")?;
             let mut lines = BufReader::new(output).lines();
@@ -115,6 +127,17 @@ impl Servers {
             ticks += fields.skip(11).take(2).map(|field| field.parse().unwrap_or(0)).sum::<u64>();
         }
         Ok(Duration::from_millis(ticks * 1000 / TICKS_PER_SECOND))
+    }
+
+    /// The resident memory of all servers, in bytes.
+    pub fn memory(&self) -> Result<u64, Error> {
+        let of = |process: &Child| {
+            let status = std::fs::read_to_string(format!("/proc/{}/status", process.id()))?;
+            let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));
+            let kilobytes = line.ok_or("a server has ended")?.trim_end_matches("kB").trim();
+            Ok::<_, Error>(kilobytes.parse::<u64>()? * 1024)
+        };
+        self.processes.iter().map(of).sum()
     }
 }
 

@@ -10,9 +10,10 @@ use crate::ports::free_addresses;
 /// nginx would close a connection after 1,000 requests, which the gateway does not.
 const KEEP_ALIVE: &str = "keepalive_requests 1000000000;";
 
-/// Starts a server that answers every request with 200.
+/// Starts a server that answers every request with 200, and 1 KB of JSON.
 pub fn upstream() -> Result<Servers, Error> {
-    start("", "location / { return 200 '{}'; }")
+    let body = format!(r#"{{"text":"{}"}}"#, "x".repeat(1013));
+    start("default_type application/json;", &format!("location / {{ return 200 '{body}'; }}"))
 }
 
 /// Starts a proxy that forwards `limit` requests in a second from `/proxy/bench` to the upstream.
