@@ -535,12 +535,19 @@ quick: toolchain ## Check the formatting, and lint and test the engine, in two m
 verify: lint test ## Check everything and change nothing
 
 .PHONY: lint
-lint: lint-all-features lint-rustdoc lint-small-builds ## Check the formatting, lints, the small builds and the docs
+lint: lint-all-features lint-peers lint-rustdoc lint-small-builds ## Check the formatting, lints, the small builds and the docs
 
 .PHONY: lint-all-features
 lint-all-features: toolchain
 	cargo fmt --all --check
 	cargo clippy $(CARGO_FLAGS) --all-targets -- -D warnings
+
+# The comparison with other limiters is a workspace of its own.
+.PHONY: lint-peers
+lint-peers: toolchain
+	@[ -e $(PEERS)/Cargo.lock ] || cp Cargo.lock $(PEERS)
+	cargo fmt --check --manifest-path $(PEERS)/Cargo.toml
+	cargo clippy --manifest-path $(PEERS)/Cargo.toml --target-dir $(PEERS_BUILD) -- -D warnings
 
 # With an example, the docs reuse the dependencies that clippy has checked.
 .PHONY: lint-rustdoc

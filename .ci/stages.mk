@@ -39,7 +39,7 @@ small-builds: former
 	$(TEST) $(SECOND) nice -n 10 make lint-smallest-builds
 
 lint-rust: small-builds
-	$(TEST) $(SECOND) nice -n 19 make lint-all-features proto-check
+	$(TEST) $(SECOND) nice -n 19 make lint-all-features lint-peers proto-check
 
 lint-others: tools
 	$(TEST) nice -n 15 make --keep-going lint-python-client lint-typescript-client \

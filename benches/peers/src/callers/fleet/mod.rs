@@ -30,7 +30,7 @@ const MINUTE: Duration = Duration::from_secs(60);
 /// How many connections are saturated.
 const SATURATED: usize = 5;
 
-/// One in so many calls is on a saturated connection, and one in so many of any connection is urgent.
+/// One in so many calls is on a saturated connection, and one in so many is urgent.
 const ONE_IN: u32 = 10;
 
 /// How long the workers get to start and to connect.
