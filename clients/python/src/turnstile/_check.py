@@ -143,11 +143,6 @@ def blocking_function(field: str, value: object) -> None:
     """Checks that a value is callable and not ``async``: calling an ``async`` function does not run
     it.
     """
-    # `inspect` takes long for a plain function. A mark that makes one async is in its `__dict__`.
-    if type(value) is FunctionType and not (
-        value.__code__.co_flags & inspect.CO_COROUTINE or value.__dict__
-    ):
-        return
     function(field, value)
     if is_async(value):
         raise WrongType(field, f"is {value!r}, which is async: use AsyncTurnstile")

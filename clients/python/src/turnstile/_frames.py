@@ -1,6 +1,6 @@
 """The frames of HTTP/2 that every call needs: DATA and WINDOW_UPDATE, by RFC 9113.
 
-h2 takes a third of a call's processor time for them. It keeps all other frames, and the states of
+h2 creates many objects for each, which slows calls. It keeps all other frames, and the states of
 streams. It must not see what is read here, because it would count those bytes in its own windows.
 """
 

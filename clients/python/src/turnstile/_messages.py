@@ -182,19 +182,20 @@ class Grant:
             or not margin.HasField("delivery")
         ):
             raise NodeFault("the node sent a grant without stamp_nanos, age or margin")
-        # Keywords would double the time of this call.
         return cls(
-            grant.owner_generation,
-            grant.arrival,
-            grant.grant_number,
-            grant.permit,
-            _duration_nanos(margin.delivery),
-            message.stamp_nanos - _duration_nanos(message.age),
-            message.report_start,
-            message.owner_node,
-            _duration_nanos(message.report_within) if message.HasField("report_within") else 0,
-            _duration_nanos(grant.lease) if grant.HasField("lease") else 0,
-            message.ticket,
+            owner_generation=grant.owner_generation,
+            arrival=grant.arrival,
+            grant_number=grant.grant_number,
+            permit=grant.permit,
+            delivery_nanos=_duration_nanos(margin.delivery),
+            granted_at=message.stamp_nanos - _duration_nanos(message.age),
+            report_start=message.report_start,
+            owner_node=message.owner_node,
+            report_within_nanos=(
+                _duration_nanos(message.report_within) if message.HasField("report_within") else 0
+            ),
+            lease_nanos=_duration_nanos(grant.lease) if grant.HasField("lease") else 0,
+            ticket=message.ticket,
         )
 
     def age_nanos(self) -> int:
@@ -214,7 +215,7 @@ class Grant:
         """Whether the grant may be older than its delivery bound, or its hold is already lost. Its
         call must not start then.
         """
-        age = time.monotonic_ns() - self.granted_at
+        age = self.age_nanos()
         return 0 < self.delivery_nanos < age or 0 < self.lease_nanos * LOST_AFTER <= age
 
 

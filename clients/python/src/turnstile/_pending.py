@@ -136,11 +136,6 @@ class PendingAcquire:
         used_id, attempt = new_ids()
         if request_id is not None:
             used_id = _check.request_id("request_id", request_id)
-        if timeout is not None:
-            shortest = _check.SHORTEST_SECONDS
-            timeout = _check.seconds("timeout", timeout, shortest, _check.MAX_WAIT_SECONDS)
-        if max_wait is not None:
-            max_wait = _check.seconds("max_wait", max_wait, 0, _check.MAX_WAIT_SECONDS)
         return cls(
             connection=connection,
             message=message,
@@ -149,8 +144,12 @@ class PendingAcquire:
             has_chosen_id=request_id is not None,
             is_try=is_try,
             delivery_nanos=delivery_nanos,
-            timeout_seconds=timeout,
-            max_wait_seconds=max_wait,
+            timeout_seconds=_check.optional_seconds(
+                "timeout", timeout, _check.SHORTEST_SECONDS, _check.MAX_WAIT_SECONDS
+            ),
+            max_wait_seconds=_check.optional_seconds(
+                "max_wait", max_wait, 0, _check.MAX_WAIT_SECONDS
+            ),
             defer_after_seconds=defer_after,
             has_own_bound=has_own_bound,
         )
@@ -167,12 +166,6 @@ class PendingAcquire:
         tokens = it.tokens, it.input_tokens, it.output_tokens
         scoping = list(it.scopes), it.fairness_key, it.fairness_weight
         return it.key, list(it.limits), it.niceness, it.cost, tokens, scoping
-
-    @property
-    def has_bound(self) -> bool:
-        """Whether :meth:`expires_at` is ever set."""
-        bounds = self.timeout_seconds, self.max_wait_seconds, self.defer_after_seconds
-        return self.is_try or bounds != (None, None, None)
 
     @property
     def is_scoped(self) -> bool:

@@ -153,8 +153,7 @@ class SessionProtocol:
         pending.failures_before = self._failures
         pending.attempt = self._unanswered_attempts.pop(pending.request_id, pending.attempt)
         self._add(pending)
-        if pending.has_bound:
-            self._add_expiry(pending)
+        self._add_expiry(pending)
         # A new request goes to the end of the queue, so it needs no age.
         self._send_acquire(pending, with_age=earlier is not None)
 
