@@ -31,7 +31,7 @@ pub struct Format(u8);
 
 /// Each format with the first release that wrote it, oldest first. Two builds were released as
 /// 0.1.0.
-const RELEASES: [(Format, &str); 11] = [
+const RELEASES: [(Format, &str); 12] = [
     (Format(3), "0.1.0 (ed96f4a)"),
     (Format(8), "0.1.0 (758cafa)"),
     (Format(9), "0.2.0"),
@@ -43,6 +43,7 @@ const RELEASES: [(Format, &str); 11] = [
     (Format(15), "0.3.0"),
     (Format(16), "0.3.0"),
     (Format(17), "0.3.0"),
+    (Format(18), "0.4.0"),
 ];
 
 impl Format {

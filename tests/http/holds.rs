@@ -74,20 +74,61 @@ async fn a_hold_that_has_ended_or_is_foreign_is_reported_and_changes_nothing() {
 async fn a_renewed_hold_outlasts_its_lease_and_a_silent_one_does_not() {
     let (server, acquire) = (Server::start().await, places(2, 5));
     let began = Instant::now();
-    let (renewed, silent) = (hold(&server, &acquire).await, hold(&server, &acquire).await);
+    let with_id = with_fields(acquire.clone(), &json!({ "requestId": "job" }));
+    let (renewed, silent) = (hold(&server, &with_id).await, hold(&server, &acquire).await);
     let renewing = async {
         let mut interval = tokio::time::interval(Duration::from_millis(200));
         while server.post("/v1/renew", &renewed).await.status == 200 {
             interval.tick().await;
         }
     };
+    let after_first_lease = async {
+        let next = hold(&server, &acquire).await;
+        assert!(began.elapsed() >= Duration::from_secs(5));
+        assert_eq!(server.post("/v1/done", &next).await.status, 204);
+        // Even without a renewal, the id would stay taken for the margins of the first lease.
+        eventually("the margins have passed", async || {
+            let is_last = began.elapsed() > Duration::from_secs(6);
+            assert_eq!(
+                server.post("/v1/acquire", &with_id).await.json()["reason"],
+                "ALREADY_GRANTED"
+            );
+            is_last
+        })
+        .await;
+    };
     tokio::select! {
-        _ = hold(&server, &acquire) => assert!(began.elapsed() >= Duration::from_secs(5)),
+        () = after_first_lease => {}
         () = renewing => panic!("the renewed hold was lost"),
     }
     assert_eq!(server.post("/v1/renew", &silent).await.status, 404);
     assert_eq!(server.post("/v1/done", &renewed).await.status, 204);
     server.stop().await;
+}
+
+#[tokio::test]
+async fn a_hold_that_a_reset_has_ended_in_one_account_is_renewed_in_no_other() {
+    for (reset, other) in [("", "?scope=s"), ("?scope=s", "")] {
+        let server = Server::start().await;
+        let scope =
+            json!({ "name": "s", "rateLimit": { "maxConcurrent": 1, "leaseSeconds": 600 } });
+        let permit =
+            hold(&server, &with_fields(places(1, 600), &json!({ "scopes": [scope] }))).await;
+        // The time from the charge to the end of the lease, which only a renewal changes.
+        let lasts_for = async || {
+            let report = server.get(&format!("/v1/connections/test/c{other}")).await.json();
+            let seconds = |field| report["holders"][0][field].as_f64().expect("a holder");
+            seconds("heldSeconds") + seconds("leaseLeftSeconds")
+        };
+        assert_eq!(server.post("/v1/renew", &permit).await.status, 200);
+        let before = lasts_for().await;
+        let path = format!("/v1/connections/test/c/reset{reset}");
+        assert_eq!(server.post(&path, &json!({})).await.status, 204);
+        assert_eq!(server.post("/v1/renew", &permit).await.problem().1, "NOT_HELD");
+        assert!((lasts_for().await - before).abs() < 1e-6);
+        assert_eq!(server.post("/v1/done", &permit).await.status, 204);
+        server.stop().await;
+    }
 }
 
 #[tokio::test]

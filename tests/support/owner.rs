@@ -187,16 +187,21 @@ impl Owner {
     }
 
     pub(crate) fn commit(&mut self, proposal: Proposal) -> Verdict {
-        let number = BatchNumber(NonZeroU64::new(self.entries).unwrap());
-        let batch = Batch { owner: NODE, number, proposals: vec![proposal] };
+        self.commit_together(vec![proposal]).remove(0)
+    }
+
+    pub(crate) fn commit_together(&mut self, proposals: Vec<Proposal>) -> Vec<Verdict> {
+        let (number, count) =
+            (BatchNumber(NonZeroU64::new(self.entries).unwrap()), proposals.len());
+        let batch = Batch { owner: NODE, number, proposals };
         let outcome = self.apply(Command::Propose(batch));
         if outcome == CommandOutcome::NotMember {
-            return Verdict::Moved { epoch: self.replica.ring.epoch() };
+            return vec![Verdict::Moved { epoch: self.replica.ring.epoch() }; count];
         }
-        let CommandOutcome::Verdicts(mut verdicts) = outcome else {
+        let CommandOutcome::Verdicts(verdicts) = outcome else {
             panic!("a batch gets verdicts, not {outcome:?}")
         };
-        verdicts.remove(0)
+        verdicts
     }
 
     pub(crate) fn apply(&mut self, command: Command) -> CommandOutcome {

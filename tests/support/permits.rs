@@ -36,14 +36,19 @@ impl Owner {
     /// Commits adjustments of the connection and its scopes.
     pub(crate) fn adjust(&mut self, all: Vec<(ConnectionKey, Adjustment)>) {
         let epoch = self.replica.ledger.ring().epoch();
-        let commit = |(key, adjustment): (ConnectionKey, Adjustment)| {
-            let proposal = Proposal { epoch, key: key.clone(), action: Action::Adjust(adjustment) };
-            let Verdict::Adjusted { stamp, adjusted } = self.commit(proposal) else {
+        let proposals = all.iter().map(|(key, it)| Proposal {
+            epoch,
+            key: key.clone(),
+            action: Action::Adjust(*it),
+        });
+        let verdicts = self.commit_together(proposals.collect());
+        let mut outcomes = Vec::new();
+        for ((key, adjustment), verdict) in all.into_iter().zip(verdicts) {
+            let Verdict::Adjusted { stamp, adjusted } = verdict else {
                 panic!("{adjustment:?} was not applied");
             };
-            (key, stamp, adjusted)
-        };
-        let outcomes: Vec<_> = all.into_iter().map(commit).collect();
+            outcomes.push((key, stamp, adjusted));
+        }
         self.shard.adjusted_together(self.now, &outcomes, &self.replica);
         self.perform_effects();
     }

@@ -2,9 +2,12 @@
 
 use super::account::Rules;
 use super::steps::BatchProgress;
-use super::{Action, Batch, CommandOutcome, Ledger, Proposal, Verdict};
+use super::{
+    Action, Adjustment, AdjustmentOutcome, Batch, CommandOutcome, Ledger, Level, Proposal, Verdict,
+};
 use crate::fault::Fault;
 use crate::grant::Incarnation;
+use crate::scope::MAX_SCOPES;
 
 impl Ledger {
     /// Applies a batch. If it was the last one applied, returns its verdicts again. `None` if
@@ -36,12 +39,41 @@ impl Ledger {
         Some(CommandOutcome::Verdicts(verdicts))
     }
 
-    pub(super) fn apply_proposal(&mut self, owner: Incarnation, proposal: &Proposal) -> Verdict {
+    /// Whether the proposal at `position` renews a hold that another of its accounts has lost, by a
+    /// reset or a shorter lease. The renewals of one hold are neighbours in their batch.
+    ///
+    /// The remaining slots of such a hold are not freed, because its call may still be running.
+    pub(super) fn renews_lost_hold(&self, proposals: &[Proposal], position: usize) -> bool {
+        let Some(own @ &Proposal { action: Action::Adjust(Adjustment::Renew(id)), .. }) =
+            proposals.get(position)
+        else {
+            return false;
+        };
+        let is_held =
+            |key| self.accounts.get(key).is_some_and(|it| it.limiter.has_hold(self.now, id));
+        let neighbours = proposals
+            .iter()
+            .take(position + 1 + MAX_SCOPES)
+            .skip(position.saturating_sub(MAX_SCOPES));
+        let mut others = neighbours.filter(|it| it.action == own.action && it.key != own.key);
+        self.level >= Level::of_atomic_renewals()
+            && others.any(|other| !is_held(&other.key) && own.is_applied_with(other))
+    }
+
+    pub(super) fn apply_proposal(
+        &mut self,
+        owner: Incarnation,
+        proposal: &Proposal,
+        renews_lost_hold: bool,
+    ) -> Verdict {
         let owns = self.ring.owner(&proposal.key).is_some_and(|shard| shard.node == owner.node);
         if proposal.epoch != self.epoch && !Fault::EpochIgnored.is_planted() || !owns {
             return Verdict::Moved { epoch: self.epoch };
         }
         let (stamp, hold) = (self.now, self.hold);
+        if renews_lost_hold {
+            return Verdict::Adjusted { stamp, adjusted: AdjustmentOutcome::Unknown };
+        }
         if let Action::Adjust(adjustment) = &proposal.action {
             self.note_adjustment(&proposal.key, adjustment);
         }

@@ -157,6 +157,12 @@ impl Level {
         Self::of(Format::new(17))
     }
 
+    /// The level from which a hold is renewed in all of its accounts or in none.
+    #[must_use]
+    pub fn of_atomic_renewals() -> Self {
+        Self::of(Format::new(18))
+    }
+
     /// The first level at which all nodes understand these limits.
     #[must_use]
     #[inline]

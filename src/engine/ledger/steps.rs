@@ -127,7 +127,8 @@ impl Ledger {
             progress.budget =
                 progress.budget.checked_sub(1)?.saturating_sub(proposal.action.weight() - 1);
             self.keep_for_readers(proposal);
-            progress.verdicts.push(self.apply_proposal(batch.owner, proposal));
+            let is_lost = self.renews_lost_hold(&batch.proposals, progress.verdicts.len());
+            progress.verdicts.push(self.apply_proposal(batch.owner, proposal, is_lost));
         }
         Some(std::mem::take(progress.verdicts))
     }

@@ -67,8 +67,13 @@ impl Holds {
 
     /// Whether the hold with this id may be among them.
     pub(super) fn has(&self, id: HoldId) -> bool {
-        let is_charged = |charged: &Charged| !charged.settled.contains(&id.grant);
-        self.renewed.contains_key(&id) || self.charged.get(&id.stamp).is_some_and(is_charged)
+        self.lease_end(id).is_some()
+    }
+
+    /// When the lease of a hold runs out. `None` if there is no such hold.
+    pub(super) fn lease_end(&self, id: HoldId) -> Option<LedgerTime> {
+        let charged = || self.charged.get(&id.stamp).filter(|it| !it.settled.contains(&id.grant));
+        Some(self.renewed.get(&id).or_else(|| Some(&charged()?.lease))?.until)
     }
 
     /// Frees the place of a hold whose call has ended at `now`. Returns whether there was one.

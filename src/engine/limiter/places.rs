@@ -148,6 +148,11 @@ impl Limiter {
         }
     }
 
+    /// Whether a hold has neither ended nor lapsed at `now`.
+    pub(crate) fn has_hold(&self, now: LedgerTime, id: HoldId) -> bool {
+        self.holds.as_ref().and_then(|holds| holds.lease_end(id)).is_some_and(|end| now < end)
+    }
+
     /// Frees the place of a hold. Returns whether there was one.
     pub fn end_hold(&mut self, now: LedgerTime, id: HoldId) -> bool {
         self.holds.as_mut().is_some_and(|holds| holds.end(now, id))

@@ -319,10 +319,8 @@ impl<T: ReplyChannel> Shard<T> {
     ) {
         for (key, stamp, adjusted) in all {
             self.callers.adjusted(*stamp, adjusted);
-            if let &AdjustmentOutcome::Released { request, charge, .. } = adjusted
-                && let Some(grants) = self.connections.recent_grants(&key.without_scope())
-            {
-                grants.mark_returned(request, charge);
+            if let Some(grants) = self.connections.recent_grants(&key.without_scope()) {
+                grants.adjusted(*stamp, adjusted);
             }
         }
         let changes =

@@ -40,6 +40,7 @@ mod mirror;
 mod observation;
 mod pace;
 mod recent_grants;
+mod renewed_grants;
 mod returns;
 mod scopes;
 mod spares;

@@ -12,12 +12,12 @@ use foldhash::fast::FixedState;
 use hashbrown::HashTable;
 use hashbrown::hash_table::Entry;
 
-use crate::cost::Cost;
+use super::renewed_grants::{RenewedGrant, RenewedGrants};
 use crate::grant::{ArrivalNumber, Attempt, Charge, Grant, GrantNumber, RequestId};
 use crate::growth::reserve_one;
+use crate::hold::HoldId;
+use crate::ledger::AdjustmentOutcome;
 use crate::queue::Waiter;
-use crate::rate::{Limits, Niceness};
-use crate::scope::Scoping;
 use crate::terms::Terms;
 use crate::throttle::{Acquire, Refusal};
 use crate::time::{LedgerTime, Timestamp};
@@ -63,13 +63,7 @@ struct GrantRecord {
 
 impl GrantRecord {
     fn has_same_arguments<T>(&self, acquire: &Acquire<T>) -> bool {
-        self.fingerprint
-            == fingerprint(
-                acquire.terms.niceness,
-                acquire.terms.cost,
-                &acquire.terms.limits,
-                acquire.terms.scoping.as_ref(),
-            )
+        self.fingerprint == fingerprint(&acquire.terms)
     }
 
     /// Whether this is the granted call, sending its request again. Returns `Some(false)` for an
@@ -85,13 +79,15 @@ impl GrantRecord {
 }
 
 /// The grants of retryable requests. Each is kept until its slot has left the window, and for at
-/// least one window.
+/// least one window. A grant with a hold is also kept for as long as the hold is renewed.
 #[derive(Debug, Default)]
 pub struct RecentGrants {
     /// Sorted by grant number.
     grants: VecDeque<GrantRecord>,
     /// Only present if there are many grants.
     index: Option<Box<GrantIndex>>,
+    /// Only present if a hold was renewed.
+    renewed: Option<Box<RenewedGrants>>,
 }
 
 /// Finds the latest grant of each request. Holds only numbers, so that it stays in the CPU caches
@@ -160,14 +156,7 @@ impl RecentGrants {
         grant_number: GrantNumber,
         expires_at: LedgerTime,
     ) {
-        let Waiter {
-            request,
-            attempt,
-            terms: Terms { niceness, cost, limits, .. },
-            arrival,
-            arrived_at,
-            ..
-        } = waiter;
+        let Waiter { request, attempt, terms, arrival, arrived_at, .. } = waiter;
         let prior = PriorGrant {
             charge,
             grant_number,
@@ -190,7 +179,7 @@ impl RecentGrants {
             request: *request,
             attempt: *attempt,
             prior,
-            fingerprint: fingerprint(*niceness, *cost, limits, waiter.terms.scoping.as_ref()),
+            fingerprint: fingerprint(terms),
             expires_at,
         });
         if self.index.is_none() && self.grants.len() > MAX_SCANNED {
@@ -231,12 +220,23 @@ impl RecentGrants {
         &mut self,
         acquire: &Acquire<T>,
     ) -> Result<Option<PriorGrant>, Refusal> {
-        let Some(record) = self.get(acquire.request) else { return Ok(None) };
+        let Some(record) = self.get(acquire.request) else {
+            return match self.renewed.as_ref().and_then(|all| all.of_request(acquire.request)) {
+                Some(held) if held.fingerprint == fingerprint(&acquire.terms) => {
+                    Err(Refusal::AlreadyGranted)
+                }
+                Some(_) => Err(Refusal::RequestIdReused),
+                None => Ok(None),
+            };
+        };
         let prior = record.prior;
         match record.is_resend(acquire) {
             Some(true) => {
                 if let Some(record) = self.latest_mut(acquire.request) {
                     record.prior.state = SlotState::Reclaimed;
+                }
+                if let Some(renewed) = &mut self.renewed {
+                    renewed.remove_request(acquire.request);
                 }
                 return Ok(Some(prior));
             }
@@ -254,11 +254,41 @@ impl RecentGrants {
 
     /// Whether the slot of this grant was reclaimed. Such a slot must not be returned again.
     pub(super) fn was_reclaimed(&self, grant: &Grant) -> bool {
-        let position = self
-            .grants
-            .binary_search_by_key(&grant.grant_number, |record| record.prior.grant_number);
-        let record = position.ok().and_then(|position| self.grants.get(position));
+        let record = self.with_number(grant.grant_number);
         record.is_some_and(|record| record.prior.state == SlotState::Reclaimed)
+    }
+
+    fn with_number(&self, number: GrantNumber) -> Option<&GrantRecord> {
+        let position = self.grants.binary_search_by_key(&number, |it| it.prior.grant_number);
+        self.grants.get(position.ok()?)
+    }
+
+    /// Follows an adjustment that the ledger has made at `stamp`, in the connection or a scope.
+    pub(crate) fn adjusted(&mut self, stamp: LedgerTime, outcome: &AdjustmentOutcome) {
+        if let AdjustmentOutcome::Released { request, charge, .. } = *outcome {
+            self.mark_returned(request, charge);
+        } else if let AdjustmentOutcome::Renewed((id, lease)) = *outcome {
+            self.renew(id, stamp + lease);
+        } else if let AdjustmentOutcome::HoldEnded(id) = *outcome
+            && let Some(renewed) = &mut self.renewed
+        {
+            renewed.remove(id);
+        }
+    }
+
+    /// Remembers the grant of a hold at least until `expires_at`.
+    fn renew(&mut self, id: HoldId, expires_at: LedgerTime) {
+        let in_first_lease = || {
+            let &GrantRecord { request, fingerprint, prior, .. } = self.with_number(id.grant)?;
+            // A previous owner may have used the same grant number.
+            let is_held = prior.charge.stamp == id.stamp && prior.state == SlotState::Granted;
+            is_held.then_some(RenewedGrant { request, fingerprint, expires_at })
+        };
+        let known = self.renewed.as_ref().and_then(|renewed| renewed.of_hold(id));
+        if let Some(mut grant) = known.or_else(in_first_lease) {
+            grant.expires_at = grant.expires_at.max(expires_at);
+            self.renewed.get_or_insert_default().insert(id, grant);
+        }
     }
 
     /// Records that the slot of a request was returned. The request may be granted again, unless
@@ -269,6 +299,9 @@ impl RecentGrants {
         {
             record.prior.state = SlotState::Returned;
         }
+        if let Some(renewed) = &mut self.renewed {
+            renewed.remove_returned(request, charge.stamp);
+        }
     }
 
     /// Forgets expired grants.
@@ -276,16 +309,24 @@ impl RecentGrants {
         while self.grants.front().is_some_and(|oldest| oldest.expires_at <= now) {
             self.forget_oldest();
         }
+        if let Some(renewed) = &mut self.renewed {
+            renewed.prune(now);
+        }
     }
 
-    /// When the oldest grant expires, or [`LedgerTime::ZERO`] if there is none.
+    /// When the next grant is forgotten, or [`LedgerTime::ZERO`] if there is none.
     pub fn next_expiry(&self) -> LedgerTime {
-        self.grants.front().map_or(LedgerTime::ZERO, |oldest| oldest.expires_at)
+        let oldest = self.grants.front().map(|oldest| oldest.expires_at);
+        oldest.into_iter().chain(self.next_lapse()).min().unwrap_or(LedgerTime::ZERO)
+    }
+
+    fn next_lapse(&self) -> Option<LedgerTime> {
+        self.renewed.as_ref()?.next_expiry()
     }
 
     /// Whether no grant is remembered.
     pub fn is_empty(&self) -> bool {
-        self.grants.is_empty()
+        self.grants.is_empty() && self.next_lapse().is_none()
     }
 
     fn forget_oldest(&mut self) {
@@ -294,12 +335,12 @@ impl RecentGrants {
             index.forget_oldest(forgotten.request);
         }
         if self.grants.is_empty() {
-            *self = Self::default();
+            (self.grants, self.index) = (VecDeque::new(), None);
         }
     }
 }
 
-fn fingerprint(niceness: Niceness, cost: Cost, limits: &Limits, scoping: Option<&Scoping>) -> u64 {
+fn fingerprint(Terms { niceness, cost, limits, scoping, .. }: &Terms) -> u64 {
     FixedState::default().hash_one((niceness, cost, limits, scoping))
 }
 

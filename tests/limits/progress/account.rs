@@ -314,14 +314,20 @@ impl Account {
         self.holds.remove(&request);
     }
 
+    /// Whether the request had a place here, which has lapsed or was reset.
+    pub(super) fn has_lost_hold(&self, request: usize, now: LedgerTime) -> bool {
+        self.holds.get(&request).is_some_and(|until| *until <= now)
+    }
+
     pub(super) fn renew(&mut self, request: usize, now: LedgerTime) {
         if let Some(until) = self.holds.get_mut(&request).filter(|until| now < **until) {
             *until = now + self.limits.iter().find_map(RateLimit::lease).unwrap();
         }
     }
 
-    /// Forgets everything but the pause.
+    /// Forgets everything but the pause. All holds lapse.
     pub(super) fn reset(&mut self) {
-        *self = Self { paused_until: self.paused_until, ..Self::new(self.limits.clone()) };
+        let holds = self.holds.keys().map(|request| (*request, LedgerTime::ZERO)).collect();
+        *self = Self { paused_until: self.paused_until, holds, ..Self::new(self.limits.clone()) };
     }
 }

@@ -338,6 +338,8 @@ impl<'a> Comparison<'a> {
                 self.mixed.insert(number);
             }
             Event::EndHold(number) => accounts.iter_mut().for_each(|it| it.end_hold(number)),
+            // A hold is renewed in all of its accounts or in none.
+            Event::Renew(number) if accounts.iter().any(|it| it.has_lost_hold(number, now)) => {}
             Event::Renew(number) => accounts.iter_mut().for_each(|it| it.renew(number, now)),
             Event::Adjust(account, Adjustment::Reset(())) => accounts[account].reset(),
             Event::Adjust(account, adjustment) => {

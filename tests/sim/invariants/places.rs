@@ -14,8 +14,11 @@ use crate::sim::world::World;
 /// The ends and renewals in the log.
 #[derive(Debug, Default)]
 pub struct HoldHistory {
-    /// The holds that have ended, or that the ledger has called unknown.
+    /// The holds that have ended, or whose end the ledger has called unknown.
     over: BTreeSet<(ConnectionKey, HoldId)>,
+    /// The holds whose renewal was refused. Such a hold may have lapsed only in another account, so
+    /// it can still end in this one.
+    lost: BTreeSet<(ConnectionKey, HoldId)>,
     pub violation: Option<String>,
 }
 
@@ -35,13 +38,16 @@ impl HoldHistory {
             Adjustment::Renew(id) => (id, &mut coverage.late_renewals),
             _ => return,
         };
-        let is_over = self.over.contains(&(key.clone(), id));
+        let (hold, is_renewal) = ((key.clone(), id), adjustment == Adjustment::Renew(id));
+        let is_over = self.over.contains(&hold) || is_renewal && self.lost.contains(&hold);
         *late += u64::from(is_over);
         if is_over && outcome != AdjustmentOutcome::Unknown {
             self.violation.get_or_insert(format!("{key}: {outcome:?} after the end of the hold"));
         }
-        if !matches!(outcome, AdjustmentOutcome::Renewed(_)) {
-            self.over.insert((key.clone(), id));
+        if !is_renewal {
+            self.over.insert(hold);
+        } else if outcome == AdjustmentOutcome::Unknown {
+            self.lost.insert(hold);
         }
     }
 }

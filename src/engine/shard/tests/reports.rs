@@ -172,6 +172,30 @@ fn holders_are_named_until_they_end_also_when_their_connection_has_left_memory()
 }
 
 #[test]
+fn a_request_id_is_taken_until_its_renewed_hold_ends_or_lapses() {
+    let mut owner = Owner::new();
+    let grants_after_retry = |owner: &mut Owner| {
+        owner.requests = 0;
+        owner.acquire("job", places(3), |terms| terms.retryable = true);
+        owner.holds.len()
+    };
+    assert_eq!(grants_after_retry(&mut owner), 1);
+    for (hold, lapses) in [false, true].into_iter().enumerate() {
+        for _ in 0..4 {
+            owner.pass(40);
+            owner.adjust(Adjustment::Renew(owner.holds[hold]));
+        }
+        assert_eq!(grants_after_retry(&mut owner), hold + 1);
+        if lapses {
+            owner.pass(61);
+        } else {
+            owner.adjust(Adjustment::EndHold(owner.holds[hold]));
+        }
+        assert_eq!(grants_after_retry(&mut owner), hold + 2);
+    }
+}
+
+#[test]
 fn a_new_owner_knows_since_when_places_are_held_but_not_by_whom() {
     let mut owner = Owner::new();
     for label in ["first", "second"] {
