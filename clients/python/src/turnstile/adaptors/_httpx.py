@@ -17,8 +17,9 @@ from ._call import (
     connection_for,
 )
 from ._httpx_body import AsyncBody, Body, as_stream
-from ._httpx_proxies import Proxied, extended
+from ._httpx_proxies import Proxied
 from ._refusal import may_refuse
+from ._request_copy import detached
 from ._tokens import Accounting
 
 Request = TypeVar("Request")
@@ -68,14 +69,14 @@ class Transport(Proxied, Generic[Request, Response, Inner]):
         if connection is None:
             return cast("Response", sender.handle_request(request))
         call = Call(self._client, self._options, connection, _outgoing(self._library, request))
-        attempts = _Attempts(request, call)
-        call.wait()
-        try:
-            with extended(request, {"trace": attempts.trace}):
-                response = sender.handle_request(request)
-        except BaseException as error:
-            call.on_error(error)
-            raise
+        with detached(request) as sent:
+            sent.extensions["trace"] = _Attempts(sent, call).trace
+            call.wait()
+            try:
+                response = sender.handle_request(sent)
+            except BaseException as error:
+                call.on_error(error)
+                raise
         try:
             self._read(response, call)
         except BaseException:
@@ -137,15 +138,16 @@ class AsyncTransport(Proxied, Generic[Request, Response, Inner]):
         if connection is None:
             return cast("Response", await sender.handle_async_request(request))
         call = AsyncCall(self._client, self._options, connection, _outgoing(self._library, request))
-        attempts = _Attempts(request, call)
-        await call.wait()
-        try:
-            with extended(request, {"trace": attempts.trace_async}), call.cancel_on_loss():
-                response = await sender.handle_async_request(request)
-        except BaseException as error:
-            call.on_error(error)
-            await call.flush(error)
-            raise
+        with detached(request) as sent:
+            sent.extensions["trace"] = _Attempts(sent, call).trace_async
+            await call.wait()
+            try:
+                with call.cancel_on_loss():
+                    response = await sender.handle_async_request(sent)
+            except BaseException as error:
+                call.on_error(error)
+                await call.flush(error)
+                raise
         try:
             await self._read(response, call)
         except BaseException:

@@ -13,11 +13,11 @@ from __future__ import annotations
 import functools
 import logging
 import threading
-from collections.abc import Iterator
-from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import Any
 from urllib.request import getproxies
+
+from ._request_copy import detached
 
 _ROUTE = "turnstile.route"
 
@@ -63,17 +63,6 @@ class Proxied:
         return self._environment._transport_for_url(request.url)
 
 
-@contextmanager
-def extended(request: Any, extensions: dict[str, object]) -> Iterator[None]:
-    """Adds extensions to a request for one pass, so that its redirects do not inherit them."""
-    own = request.extensions
-    request.extensions = {**own, **extensions}
-    try:
-        yield
-    finally:
-        request.extensions = own
-
-
 @dataclass(frozen=True, slots=True)
 class _Routed:
     """A throttling transport together with the route of one request."""
@@ -82,12 +71,14 @@ class _Routed:
     route: _Route
 
     def handle_request(self, request: Any) -> Any:
-        with extended(request, {_ROUTE: self.route}):
-            return self.transport.handle_request(request)
+        with detached(request) as routed:
+            routed.extensions[_ROUTE] = self.route
+            return self.transport.handle_request(routed)
 
     async def handle_async_request(self, request: Any) -> Any:
-        with extended(request, {_ROUTE: self.route}):
-            return await self.transport.handle_async_request(request)
+        with detached(request) as routed:
+            routed.extensions[_ROUTE] = self.route
+            return await self.transport.handle_async_request(routed)
 
 
 def install(library: Any) -> None:

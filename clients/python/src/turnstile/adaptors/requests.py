@@ -22,6 +22,7 @@ from .._check import to_number
 from ..throttling import BlockingThrottling
 from ._call import DEFAULT_MAX_PAUSE, Call, ConnectionOf, Options, Outgoing, connection_for
 from ._refusal import may_refuse
+from ._request_copy import copy_of
 from ._tokens import Accounting
 from ._urllib3 import ReadAhead, WaitFailed, hold_until_end, meter_stream, retry_with_slots
 
@@ -79,10 +80,15 @@ class ThrottlingAdapter(HTTPAdapter):
         timeout = args[1] if len(args) > 1 else options.get("timeout")
         call = Call(self._client, self._options, connection, _outgoing(request, timeout))
         retry = retry_with_slots(Retry.from_int(self._max_retries, redirect=False), call)
+        copied = copy_of(request)
+        if options.get("proxies"):
+            options["proxies"] = dict(options["proxies"])
         call.wait()
+        # Subclasses and mocks add to the request, so they get the program's own if it is unchanged.
+        sent = request if vars(request) == vars(copied) else copied
         token = _sending.set((self, retry))
         try:
-            response = super().send(request, *args, **options)
+            response = super().send(sent, *args, **options)
         except WaitFailed as failed:
             raise failed.error from failed.error.__cause__
         except BaseException as error:
@@ -90,8 +96,10 @@ class ThrottlingAdapter(HTTPAdapter):
             raise
         finally:
             _sending.reset(token)
+        if sent is copied:
+            response.request = request
         try:
-            _read(response, call, request.method)
+            _read(response, call, sent.method)
         except BaseException:
             response.close()
             raise
