@@ -55,3 +55,14 @@ def test_a_call_that_has_failed_uses_its_guard(client: Turnstile, name: str) -> 
         client.throttle(connection, lambda: 1 / 0)
     with pytest.raises(NotNow):
         client.acquire(connection, max_wait=30)
+
+
+def test_an_adaptor_that_reconciles_tokens_reports_its_duration(
+    client: Turnstile, name: str
+) -> None:
+    connection = Connection("test", name, rate_limit=[LIMIT, RateLimit(100_000, 3600, "tokens")])
+    usage = {"usage": {"prompt_tokens": 1, "completion_tokens": 1, "total_tokens": 2}}
+    platform = httpx.MockTransport(lambda _: httpx.Response(200, json=usage))
+    request = httpx.Request("POST", "http://127.0.0.1/v1/chat/completions", json={"max_tokens": 9})
+    ThrottlingTransport(client, connection, platform, tokens="usage").handle_request(request)
+    assert client.throttle(connection, lambda: "next", timeout=30) == "next"

@@ -17,7 +17,7 @@ from turnstile._session_protocol import SessionProtocol
 from turnstile._slot import SessionSlot
 from turnstile.permit import report_start
 
-from .recorder import CONNECTION, Recorder, answer, connected_protocol, granted, settled
+from .recorder import CONNECTION, STREAM, Recorder, answer, connected_protocol, granted, settled
 
 pytestmark = pytest.mark.usefixtures("manual_time")
 
@@ -238,3 +238,26 @@ def test_the_report_time_of_an_ended_call_does_not_apply_to_the_next_with_its_id
         link.take_kinds()
         protocol.poll(time.monotonic() + 2)
         assert link.sent == []
+
+
+def test_a_running_call_keeps_its_session_and_is_reported_when_that_closes() -> None:
+    protocol, link = connected_protocol()
+    link.calls.append(STREAM)
+    with start_call(protocol, report_within=30):
+        assert not protocol.is_idle
+        protocol.close()
+        assert [call.duration.ToSeconds() for call in link.sent[-1].started.calls] == [60]
+
+
+def test_a_call_whose_end_was_not_seen_may_still_be_on_its_way() -> None:
+    protocol, link = connected_protocol()
+    start_call(protocol, report_within=30).done()
+    assert link.sent[-1].done.duration.ToSeconds() == 60
+
+
+def test_a_long_call_is_reported_even_if_no_request_waited_at_its_grant() -> None:
+    protocol, link = connected_protocol()
+    with acquire_permit(protocol, report_within=30) as permit:
+        report_start(permit)
+        protocol.poll(time.monotonic() + 30)
+        assert [call.duration.ToSeconds() for call in link.sent[-1].started.calls] == [60]

@@ -106,6 +106,7 @@ class Link:
         self._unsent = b""
         self._received_at = time.monotonic()
         self._pinged_at: float | None = None
+        self._has_new_ping = False
 
     def interests(self) -> int:
         """The events for which a selector should watch the socket."""
@@ -143,11 +144,14 @@ class Link:
             try:
                 sent = self.socket.send(self._unsent)
             except _BLOCKED:
-                return True
+                break
             except OSError as error:
                 raise to_failure(f"the connection is lost: {error}", error) from error
             self._unsent = self._unsent[sent:]
-        return had_rest
+        if self._has_new_ping:
+            # A stall of this process before the write must not count against the node.
+            self._pinged_at, self._has_new_ping = time.monotonic(), False
+        return had_rest or bool(self._unsent)
 
     @property
     def is_written(self) -> bool:
@@ -166,7 +170,7 @@ class Link:
             return self._pinged_at + ANSWER_TIMEOUT_SECONDS
         if now >= self._received_at + ANSWER_TIMEOUT_SECONDS:
             self.grpc.ping()
-            self._pinged_at = now
+            self._pinged_at, self._has_new_ping = now, True
             return now + ANSWER_TIMEOUT_SECONDS
         return self._received_at + ANSWER_TIMEOUT_SECONDS
 

@@ -46,16 +46,16 @@ class HeldSlot:
     """An upper bound of the grant's age when its call started, in nanoseconds. ``None`` while it is
     unknown.
     """
+    is_whole_call: bool = False
+    """Whether the client runs the call, and so reports its duration."""
     is_reported: bool = False
     """Whether ``started_age`` was sent to the node."""
     report_at: float | None = None
     """Until when the report of the start waits for the call to return, by ``time.monotonic``.
     ``None`` if it does not wait.
     """
-    duration: int | None = None
-    """An upper bound of the time from ``started_age`` until the call returned, in nanoseconds.
-    ``None`` if the client has not seen the call end.
-    """
+    duration: int = UNFINISHED_NANOS
+    """An upper bound of the time from ``started_age`` until the call returned, in nanoseconds."""
 
 
 @dataclass(slots=True, eq=False)
@@ -86,6 +86,12 @@ class PendingAcquire:
     """In nanoseconds of the monotonic clock."""
     inherited_nanos: int = 0
     """How long the request whose place it took had waited."""
+    asked_at: int = 0
+    """When the node's time to answer began, in nanoseconds of the monotonic clock. It is later than
+    ``began_at`` if this process has delayed the request.
+    """
+    is_inner: bool = False
+    """Whether the call is made inside another call that has a hold."""
     times_sent: int = 0
     """How often it was sent with its current request id."""
     blocks_exit: bool = False
@@ -180,14 +186,17 @@ class PendingAcquire:
         """The time since the request began, at all nodes together."""
         return time.monotonic_ns() - self.began_at
 
-    def expires_at(self, is_connected: bool) -> float | None:
+    def expires_at(self, is_connected: bool, *, is_parked: bool = False) -> float | None:
         """When the client ends the request itself, by ``time.monotonic``; ``None`` means never.
 
-        A connected node ends a request in time, and has a grace period for its answer.
+        A connected node ends a request in time, and has a grace period for its answer. A parked
+        request waits beyond ``defer_after``, because only a node can give it a ticket.
         """
+        is_connected = is_connected and not is_parked
         began = self.began_at / _check.NANOS
+        for_answer = max(self.asked_at / _check.NANOS - began, 0) + ANSWER_TIMEOUT_SECONDS
         if self.is_try:
-            return began + ANSWER_TIMEOUT_SECONDS
+            return began + for_answer
         waits = (
             []
             if self.timeout_seconds is None
@@ -196,9 +205,9 @@ class PendingAcquire:
         grace = ANSWER_TIMEOUT_SECONDS if is_connected else 0
         if self.max_wait_seconds is not None:
             # Only a node knows how long the wait would be, so a node gets the time to answer.
-            waits.append(max(self.max_wait_seconds + grace, ANSWER_TIMEOUT_SECONDS))
-        if self.defer_after_seconds is not None:
-            waits.append(self.defer_after_seconds + _DEFER_GRACE_SECONDS + grace)
+            waits.append(max(self.max_wait_seconds + grace, for_answer))
+        if self.defer_after_seconds is not None and not is_parked:
+            waits.append(max(self.defer_after_seconds + _DEFER_GRACE_SECONDS + grace, for_answer))
         return began + min(waits) if waits else None
 
     def expired_error(self, reason: str) -> TurnstileError:

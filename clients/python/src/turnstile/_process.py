@@ -18,10 +18,13 @@ from ._locks import after_fork, new_lock
 from ._log import ClientLog, Logger, check_logger
 from ._owner_sessions import OwnerSessions
 from ._penalty import Penalty, penalize
+from ._pending import PendingAcquire
 from ._spelling import DEFAULT_NODE, variable
 from ._started_nodes import OwnNode, address_for_others, find_binary, is_started_here
 from .credentials import Credentials, check_credentials
-from .errors import Closed, InvalidInput, WrongType
+from .errors import BoundReached, Closed, InvalidInput, WrongType
+
+DEFAULT_MAX_WAITING = 1_000_000
 
 _Target = tuple[tuple[str, ...], Credentials, int]
 """What a session connects to, how, and the ``id`` of its logger."""
@@ -55,6 +58,7 @@ class SessionHandle:
         logger: Logger | None = None,
         own_node: OwnNode | None = None,
         ids: IdOptions | None = None,
+        max_waiting: int = DEFAULT_MAX_WAITING,
     ) -> None:
         """``own_node`` is stopped when the handle is closed.
 
@@ -62,6 +66,9 @@ class SessionHandle:
         """
         checked = check_nodes(nodes)
         self.ids = ids or IdOptions()
+        self._max_waiting = _check.integer("max_waiting", max_waiting, 1)
+        self._waiting: set[PendingAcquire] = set()
+        """The client's unanswered calls. Unlike a counter, a set needs no lock."""
         self._own_node = own_node
         self._logger = check_logger(logger)
         self._target = (checked, check_credentials(credentials, checked), id(self._logger))
@@ -95,6 +102,8 @@ class SessionHandle:
                 raise Closed("the client was closed")
             if self._sessions is None or self._registry is not _registry:
                 _flush_at_end_of_worker()
+                # The calls of a parent process do not wait in its forked child.
+                self._waiting.clear()
                 sessions, users = _registry.sessions.get(self._target, (None, 0))
                 sessions = sessions or OwnerSessions(*self._target[:2], ClientLog(self._logger))
                 _registry.sessions[self._target] = (sessions, users + 1)
@@ -102,12 +111,29 @@ class SessionHandle:
             self._sessions.replace_failed()
             return self._sessions
 
+    def add_waiting(self, pending: PendingAcquire) -> None:
+        """Counts a call. Raises :class:`BoundReached` if ``max_waiting`` calls already wait."""
+        if len(self._waiting) >= self._max_waiting:
+            raise BoundReached(
+                f"max_waiting is reached: {self._max_waiting} calls of this client already wait. "
+                "Start fewer calls together, or raise the client's option max_waiting",
+                "max_waiting",
+                retry_after=1.0,
+            )
+        self._waiting.add(pending)
+
+    def remove_waiting(self, pending: PendingAcquire) -> None:
+        """Reverses :meth:`add_waiting`, if the call was counted."""
+        self._waiting.discard(pending)
+
     def __reduce__(self) -> Pickled:
         # Unpickling in another process creates a handle to a session of that process.
         nodes, credentials, _ = self._target
         # A `logging.Logger` is pickled by its name. Other loggers may hold files or locks.
         logger = self._logger if isinstance(self._logger, logging.Logger) else None
         arguments = (tuple(map(address_for_others, nodes)), credentials, logger)
+        if self._max_waiting != DEFAULT_MAX_WAITING:
+            return SessionHandle, (*arguments, None, self.ids, self._max_waiting)
         # A process of a former release can read a client that has the default options.
         return SessionHandle, arguments if self.ids == IdOptions() else (*arguments, None, self.ids)
 

@@ -171,7 +171,12 @@ class Session:
 
     def report_start(self, slot: HeldSlot) -> None:
         """Reports the start of a call, unless it returns before ``slot.report_at``."""
-        self._post(partial(self._protocol.report_start, slot))
+        command = partial(self._protocol.report_start, slot)
+        if (slot.report_at or 0) > time.monotonic() + ANSWER_TIMEOUT_SECONDS:
+            # The thread wakes earlier anyway to check its node, so the call saves a system call.
+            self._commands.append((command, None))
+        else:
+            self._post(command)
 
     def done(self, slot: HeldSlot) -> None:
         """Ends a granted request. The slot stays used."""
@@ -331,9 +336,13 @@ class Session:
             try:
                 if not is_open and now >= self._answer_due_at:
                     raise NodeFailed("the node did not accept the session in time")
-                next_at = min(next_at, link.check_liveness(now) if is_open else self._answer_due_at)
+                check_at = link.check_liveness(now) if is_open else math.inf
                 if link.write():
                     self._selector.modify(link.socket, link.interests())
+                if self._answer_due_at == math.inf:
+                    # The node's time begins with the first write, which a backlog can delay.
+                    self._answer_due_at = time.monotonic() + ANSWER_TIMEOUT_SECONDS
+                next_at = min(next_at, check_at if is_open else self._answer_due_at)
             except NodeFailed as error:
                 self._disconnect(error)
                 return
@@ -459,11 +468,13 @@ class Session:
             self._disconnect(failure)
 
     def _connected(self, attempt: int, node: str, connected: socket.socket) -> None:
-        if not self._is_connecting or attempt != self._attempt:
+        if self._link is not None:
             connected.close()
             return
+        # An attempt that has timed out is used too, because in a busy process all of them may.
+        self._attempt += (attempt - self._attempt) % len(self.nodes)
         self._is_connecting = False
-        self._answer_due_at = time.monotonic() + ANSWER_TIMEOUT_SECONDS
+        self._answer_due_at = math.inf
         self._link = Link(connected, node, self._credentials)
         self._selector.register(connected, self._link.interests())
         self._protocol.connected(self._link)

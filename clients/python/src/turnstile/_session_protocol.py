@@ -6,12 +6,14 @@ handed out but requested again. Must not: read a socket, start a thread, or be u
 
 from __future__ import annotations
 
+import math
 import time
 from collections import Counter
 from collections.abc import Callable, Collection
 
 from google.protobuf.message import DecodeError
 
+from ._admission import Admission
 from ._calls import SERVICE, UnaryCalls
 from ._check import NANOS
 from ._expiries import Expiries
@@ -34,13 +36,21 @@ from ._messages import (
 )
 from ._pending import NO_ANSWER, HeldSlot, PendingAcquire, PendingRequest, UnaryCall
 from ._start_reports import StartReports
-from .errors import AlreadyGranted, RequestIdReused, Superseded, TurnstileError, Unavailable
+from .errors import AlreadyGranted, NotNow, RequestIdReused, Superseded, TurnstileError, Unavailable
 from .v1 import throttle_pb2 as v1
 
 _MAX_STAMP_INTERVAL_SECONDS = 0.25
 _MIN_STAMP_INTERVAL_SECONDS = 0.001
 
 _MAX_UNANSWERED_ATTEMPTS = 1000
+
+_MAX_TIMED_SENDS = 3
+"""A late grant renews the node's time to answer only for so many sends, so that a try ends."""
+
+_NO_SESSION = -1
+
+_PARKED = "earlier calls of this process are served first"
+_PARKED_RETRY_SECONDS = 1.0
 
 _SUPERSEDED = "a retry with the same request id replaced this request"
 
@@ -58,6 +68,11 @@ class SessionProtocol:
         self._pending: dict[str, PendingAcquire] = {}
         """By request id."""
         self._pending_tries = 0
+        self._admission = Admission(self._release)
+        self._ages_at = 0
+        """The reading of the clock for all ages until the next poll. These messages leave together,
+        and with a reading each, a later request could look older than an earlier one.
+        """
         self._unconfirmed_ends: Counter[str] = Counter()
         """By request id, the number of ``cancel`` and ``give_back`` messages that the node has not
         confirmed. Until then, its responses with this id belong to the former request.
@@ -95,8 +110,8 @@ class SessionProtocol:
 
     @property
     def is_idle(self) -> bool:
-        """Whether no request is pending."""
-        return not (self._pending or self._unary_calls)
+        """Whether no request is pending, and no running call has yet to be reported."""
+        return not (self._pending or self._unary_calls or self._start_reports)
 
     @property
     def has_pending_tries(self) -> bool:
@@ -152,19 +167,17 @@ class SessionProtocol:
             pending.inherited_nanos = pending.began_at - earlier.queued_at
         pending.failures_before = self._failures
         pending.attempt = self._unanswered_attempts.pop(pending.request_id, pending.attempt)
+        pending.asked_at = time.monotonic_ns()
         self._add(pending)
-        self._add_expiry(pending)
         # A new request goes to the end of the queue, so it needs no age.
-        self._send_acquire(pending, with_age=earlier is not None)
+        self._send_or_park(pending, with_age=earlier is not None)
+        self._add_expiry(pending)
 
     def cancel(self, pending: PendingAcquire) -> None:
         """Removes a request from the queue, because its caller no longer waits."""
         if self._pending.get(pending.request_id) is pending:
+            self._send_cancel(pending)
             self._remove_unanswered(pending)
-            self._send_end(
-                pending.request_id,
-                v1.SessionRequest(cancel=v1.Cancel(request_id=pending.request_id)),
-            )
 
     def interrupt(self) -> None:
         """Ends the requests that would keep the program from ending after Ctrl-C."""
@@ -178,14 +191,12 @@ class SessionProtocol:
         node take back the former grant.
         """
         self._held_ids.discard(slot.request_id)
+        is_open = self._admission.remove_held(slot)
         self.on_stale_grant(slot.grant)
         if pending.request_id in self._pending:
             pending.fail(Superseded(_SUPERSEDED))
             return
-        pending.delivery_nanos = slot.grant.delivery_nanos
-        self._add(pending)
-        self._add_expiry(pending)
-        self._send_acquire(pending, with_age=True)
+        self._resend(pending, slot.grant, is_open=is_open)
 
     def report_start(self, slot: HeldSlot) -> None:
         """Reports the start of a call when it is due: see :meth:`StartReports.add`."""
@@ -198,22 +209,20 @@ class SessionProtocol:
         A request of an earlier session has ended with that session.
         """
         if slot.session_number == self._session_number:
-            self._held_ids.discard(slot.request_id)
-            self._start_reports.discard(slot)
+            self._remove_held(slot)
             request = v1.SessionRequest()
             done = request.done
             done.request_id, done.keeps_hold = slot.request_id, slot.grant.lease_nanos > 0
-            if slot.started_age is not None and not slot.is_reported:
-                set_duration(done.started_age, slot.started_age)
-                if slot.duration is not None:
+            if (age := slot.started_age) is not None and not slot.is_reported:
+                set_duration(done.started_age, age)
+                if slot.is_whole_call:
                     set_duration(done.duration, slot.duration)
             self._send(request)
 
     def give_back(self, slot: HeldSlot) -> None:
         """Returns a slot that was not used."""
         if self._is_current(slot):
-            self._held_ids.discard(slot.request_id)
-            self._start_reports.discard(slot)
+            self._remove_held(slot)
             self._send_give_back(slot.request_id)
         else:
             self.call(UnaryCall.give_back(slot))
@@ -243,9 +252,9 @@ class SessionProtocol:
         # If there are other nodes, one that has lost its cluster ends the session.
         failover = ("turnstile-failover", "true" if self._nodes > 1 else "false")
         self._stream = link.grpc.open(SERVICE + "Session", failover)
-        now = time.monotonic_ns()
+        self._ages_at = time.monotonic_ns()
         for pending in sorted(self._pending.values(), key=lambda pending: pending.queued_at):
-            self._send_acquire(pending, with_age, now)
+            self._send_or_park(pending, with_age)
 
     def node_failed(self, node: str, failure: NodeFailed) -> None:
         """Leaves a node that has failed. A confirmed fault ends the requests that have tried all
@@ -262,6 +271,7 @@ class SessionProtocol:
         """Ends the session, or counts a failed attempt to connect."""
         was_connected = self._link is not None
         self._link, self._is_open, self._failure_reason = None, False, reason
+        self._admission = Admission(self._release)
         self._held_ids.clear()
         self._start_reports.clear()
         self._unary_calls.requeue()
@@ -304,10 +314,9 @@ class SessionProtocol:
     def close(self) -> None:
         """Cancels all requests, and closes the client's side of the session."""
         if self._link is not None:
-            for request_id in self._pending:
-                self._send_end(
-                    request_id, v1.SessionRequest(cancel=v1.Cancel(request_id=request_id))
-                )
+            for pending in self._pending.values():
+                self._send_cancel(pending)
+            self._send_start_reports(math.inf)
             self._link.grpc.close(self._stream)
 
     def fail_all(self, error: TurnstileError) -> None:
@@ -325,7 +334,13 @@ class SessionProtocol:
         While requests wait, the node gets a timestamp at a quarter of the tightest delivery bound,
         so that the age of a grant is known well enough.
         """
-        next_at = now + 60
+        for expired in self._expiries.pop_expired(now):
+            self._expire(expired, now)
+        if now >= self._admission.refill_at:
+            for pending in self._admission.refill(now):
+                self._send_parked(pending)
+        self._ages_at = 0
+        next_at = min(now + 60, self._admission.refill_at)
         if self._pending and self._link is not None:
             interval = _MAX_STAMP_INTERVAL_SECONDS
             if self._delivery_bounds:
@@ -333,15 +348,10 @@ class SessionProtocol:
                 interval = max(min(quarter, interval), _MIN_STAMP_INTERVAL_SECONDS)
             if now >= self._stamped_at + interval:
                 self._send(v1.SessionRequest())
-            next_at = self._stamped_at + interval
+            next_at = min(next_at, self._stamped_at + interval)
         if self._start_reports:
-            for started in self._start_reports.take_messages(now):
-                self._send(v1.SessionRequest(started=started))
+            self._send_start_reports(now)
             next_at = min(next_at, self._start_reports.next_at(now))
-        if not self._expiries:
-            return next_at
-        for pending in self._expiries.pop_expired(now):
-            self._expire(pending, now)
         expires_at = self._expiries.next_at
         return next_at if expires_at is None else min(next_at, expires_at)
 
@@ -362,8 +372,12 @@ class SessionProtocol:
         return (
             pending.expires_at
             if isinstance(pending, UnaryCall)
-            else pending.expires_at(self._link is not None)
+            else pending.expires_at(self._link is not None, is_parked=self._is_parked(pending))
         )
+
+    def _is_parked(self, pending: PendingAcquire) -> bool:
+        """Whether a request waits for capacity in an open session, which is not an outage."""
+        return self._is_open and self._admission.is_parked(pending)
 
     def _expire(self, pending: PendingRequest, now: float) -> None:
         if isinstance(pending, UnaryCall):
@@ -380,15 +394,16 @@ class SessionProtocol:
                 )
         elif self._pending.get(pending.request_id) is pending:
             is_connected = self._link is not None
-            at = pending.expires_at(is_connected)
+            at = self._expires_at(pending)
             if at is None or at > now:
                 # A node has connected since, and ends the request itself.
                 self._add_expiry(pending)
                 return
+            error = pending.expired_error("" if is_connected else self._failure_reason)
+            if isinstance(error, Unavailable) and self._is_parked(pending):
+                error = NotNow(_PARKED_RETRY_SECONDS, _PARKED)
             self.cancel(pending)
-            self._fail_unanswered(
-                pending, pending.expired_error("" if is_connected else self._failure_reason)
-            )
+            self._fail_unanswered(pending, error)
 
     def _has_tried_all_nodes(self, pending: PendingAcquire) -> bool:
         return self._failures - pending.failures_before >= self._nodes
@@ -409,13 +424,50 @@ class SessionProtocol:
             self._stamped_at = now / NANOS
             self._link.grpc.send(self._stream, request.SerializeToString())
 
-    def _send_acquire(
-        self, pending: PendingAcquire, with_age: bool, now: int | None = None
+    def _send_or_park(
+        self, pending: PendingAcquire, with_age: bool, *, is_resend: bool = False
     ) -> None:
-        if self._link is None:
-            return
+        if self._link is not None and self._admission.add(pending, is_resend=is_resend):
+            self._send(self._to_request(pending, with_age))
+
+    def _send_parked(self, pending: PendingAcquire) -> None:
+        pending.asked_at = time.monotonic_ns()
+        self._add_expiry(pending)
+        is_new = not pending.times_sent
+        request = self._to_request(pending, with_age=True)
+        if is_new and not pending.is_try:
+            # The node ranks the earlier calls by their arrival. With an age, this one would pass.
+            request.acquire.ClearField("waited")
+        self._send(request)
+
+    def _resend(self, pending: PendingAcquire, late: Grant, *, is_open: bool) -> None:
+        """Requests a slot again. ``is_open`` tells whether this session holds the late grant."""
+        # An operator's limits can have a tighter delivery bound than the caller's.
+        pending.delivery_nanos = late.delivery_nanos
+        if pending.times_sent < _MAX_TIMED_SENDS:
+            pending.asked_at = time.monotonic_ns()
+        self._add(pending)
+        self._send_or_park(pending, with_age=True, is_resend=True)
+        self._add_expiry(pending)
+        if is_open and self._admission.is_parked(pending):
+            self._send_give_back(pending.request_id)
+
+    def _to_request(self, pending: PendingAcquire, with_age: bool) -> v1.SessionRequest:
         pending.times_sent += 1
-        self._send(pending.to_request(with_age, time.monotonic_ns() if now is None else now))
+        if not with_age:
+            return pending.to_request(with_age, time.monotonic_ns())
+        if self._ages_at <= pending.began_at:
+            self._ages_at = time.monotonic_ns()
+        return pending.to_request(with_age, self._ages_at)
+
+    def _send_cancel(self, pending: PendingAcquire) -> None:
+        if not self._admission.is_parked(pending):
+            cancel = v1.Cancel(request_id=pending.request_id)
+            self._send_end(pending.request_id, v1.SessionRequest(cancel=cancel))
+
+    def _send_start_reports(self, now: float) -> None:
+        for started in self._start_reports.take_messages(now):
+            self._send(v1.SessionRequest(started=started))
 
     def _is_current(self, slot: HeldSlot) -> bool:
         """Whether the session that granted the slot is still connected."""
@@ -443,7 +495,8 @@ class SessionProtocol:
         if bound := pending.delivery_nanos:
             self._delivery_bounds[bound] = self._delivery_bounds.get(bound, 0) + 1
 
-    def _remove(self, pending: PendingAcquire) -> None:
+    def _remove(self, pending: PendingAcquire, held: HeldSlot | None = None) -> None:
+        self._admission.remove(pending, held)
         del self._pending[pending.request_id]
         self._pending_tries -= pending.is_try
         bound = pending.delivery_nanos
@@ -457,6 +510,18 @@ class SessionProtocol:
             self._unanswered_attempts[pending.request_id] = pending.attempt
             if len(self._unanswered_attempts) > _MAX_UNANSWERED_ATTEMPTS:
                 del self._unanswered_attempts[next(iter(self._unanswered_attempts))]
+
+    # Held requests.
+
+    def _remove_held(self, slot: HeldSlot) -> None:
+        self._held_ids.discard(slot.request_id)
+        self._start_reports.discard(slot)
+        self._admission.remove_held(slot)
+
+    def _release(self, slot: HeldSlot) -> None:
+        """Ends a held request to free capacity. Its permit goes on like one of a lost session."""
+        self.done(slot)
+        slot.session_number = _NO_SESSION
 
     # Responses of the node.
 
@@ -503,20 +568,19 @@ class SessionProtocol:
 
     def _handle_grant(self, pending: PendingAcquire, granted: v1.Granted) -> None:
         grant = Grant.of(granted)
-        self._remove(pending)
+        slot = HeldSlot(self._session_number, pending.request_id, grant)
+        self._remove(pending, slot)
         if pending.is_scoped and not granted.grant.is_scoped:
-            self._send_give_back(pending.request_id)
+            self.give_back(slot)
             pending.fail(upgrade_needed())
             return
         if grant.is_stale:
-            # An operator's limits can have a tighter delivery bound than the caller's.
-            pending.delivery_nanos = grant.delivery_nanos
-            self._add(pending)
-            self._send_acquire(pending, with_age=True)
+            self._admission.remove_held(slot)
+            self._resend(pending, grant, is_open=True)
             self.on_stale_grant(grant)
             return
-        if not pending.answer.succeed(HeldSlot(self._session_number, pending.request_id, grant)):
-            self._send_give_back(pending.request_id)
+        if not pending.answer.succeed(slot):
+            self.give_back(slot)
         elif pending.has_chosen_id:
             self._held_ids.add(pending.request_id)
 
@@ -534,7 +598,7 @@ class SessionProtocol:
             # another process may use it.
             pending.request_id, pending.times_sent = new_ids()[0], 0
             self._add(pending)
-            self._send_acquire(pending, with_age=True)
+            self._send_or_park(pending, with_age=True, is_resend=True)
         else:
             error = to_error(failed.code, failed.message, failed.status_details)
             pending.fail(explain_refusal(error, pending.connection))

@@ -14,7 +14,7 @@ from ._check import NANOS
 from ._grpc import PROTOCOL_ERROR
 from ._hold_calls import Renewed
 from ._hold_keeper import NodeLease
-from ._pending import UNFINISHED_NANOS, HeldSlot, UnaryCall
+from ._pending import HeldSlot, UnaryCall
 from ._report import Report
 from ._session import Session
 from .errors import NotOpen, Refused
@@ -58,11 +58,12 @@ class SessionSlot:
         return self._lease
 
     def start(self) -> None:
-        """Records the start of the call, and reports it if other requests wait."""
+        """Records the start of the call, and reports it if other requests wait or it lasts."""
         held = self._held
         if not self.grant.delivery_nanos:
             return
-        if self.grant.report_start:
+        # Requests may arrive during a long call, and must not get its slot before its guard ends.
+        if self.grant.report_start or held.report_at is not None:
             self._session.report_start(held)
         # Measured last: waking the session's thread can delay this thread, and the reported age
         # must not be below the true one.
@@ -70,18 +71,21 @@ class SessionSlot:
 
     def start_call(self) -> None:
         """Same as :meth:`start`, but the report may wait for :meth:`end_call`."""
+        self._held.is_whole_call = True
         if self.grant.report_within_nanos:
             self._held.report_at = time.monotonic() + self.grant.report_within_nanos / NANOS
         self.start()
 
-    def end_call(self, *, has_returned: bool) -> None:
-        """Ends the request, and reports the duration of its call."""
+    def mark_arrived(self) -> None:
+        """Ends the duration of the call, which has certainly reached its platform."""
         held = self._held
         if held.started_age is not None:
-            elapsed = (
-                self.grant.age_nanos() - held.started_age if has_returned else UNFINISHED_NANOS
-            )
-            held.duration = min(elapsed, UNFINISHED_NANOS)
+            held.duration = min(self.grant.age_nanos() - held.started_age, held.duration)
+
+    def end_call(self, *, has_returned: bool) -> None:
+        """Ends the request, and reports the duration of its call."""
+        if has_returned:
+            self.mark_arrived()
         self.done()
 
     def done(self) -> None:
@@ -101,12 +105,16 @@ class SessionSlot:
     def postpone(self) -> Callable[[], bool]:
         """Ends the request, whose call has not started after all."""
         grant = self.grant
+        self._held.is_whole_call = False
         if grant.report_start:
             # The node counts the slot from the start that was reported.
             self.done()
             return lambda: False
         self._held.started_age = None
         self.hand_on()
+        if self._held.report_at is not None and time.monotonic() >= self._held.report_at:
+            # The session's thread may have reported the start.
+            return lambda: False
         return lambda: grant.age_nanos() < (grant.delivery_nanos or _FRESH_NANOS)
 
     def give_back(self) -> None:

@@ -12,7 +12,7 @@ import math
 from collections.abc import Iterator
 
 from ._messages import to_duration
-from ._pending import UNFINISHED_NANOS, HeldSlot
+from ._pending import HeldSlot
 from .v1 import throttle_pb2 as v1
 
 _MAX_CALLS = 200
@@ -85,7 +85,7 @@ class StartReports:
             for slot, age in started[first : first + _MAX_CALLS]:
                 call = message.calls.add(request_id=slot.request_id, age=to_duration(age))
                 if slot.report_at is not None:
-                    call.duration.CopyFrom(to_duration(UNFINISHED_NANOS))
+                    call.duration.CopyFrom(to_duration(slot.duration))
                 slot.is_reported = True
                 self.discard(slot)
             yield message

@@ -14,7 +14,7 @@ from ._loop_inbox import completion
 from ._nesting import InnerCall
 from ._penalty import Penalty
 from ._pending import PendingAcquire
-from ._process import SessionHandle
+from ._process import DEFAULT_MAX_WAITING, SessionHandle
 from ._slot import SessionSlot
 from ._tracing import begin_wait, ends_wait
 from .connection import ConnectionLike
@@ -38,8 +38,10 @@ class AsyncTurnstile(AsyncThrottling):
         logger: Logger | None = None,
         supersede: bool = True,
         uuid_ids: bool = False,
+        max_waiting: int = DEFAULT_MAX_WAITING,
     ) -> None:
-        self._handle = SessionHandle(nodes, credentials, logger, ids=IdOptions(supersede, uuid_ids))
+        ids = IdOptions(supersede, uuid_ids)
+        self._handle = SessionHandle(nodes, credentials, logger, ids=ids, max_waiting=max_waiting)
 
     @classmethod
     def sharing(cls, handle: SessionHandle) -> AsyncTurnstile:
@@ -91,9 +93,11 @@ class AsyncTurnstile(AsyncThrottling):
         pending.supersedes = ids.supersede
         first = sessions.first
         inner = InnerCall.of(pending, first.cluster, blocks=False)
-        session = first if inner is not None and inner.outers else sessions.session_for(pending)
+        pending.is_inner = inner is not None and bool(inner.outers)
+        session = first if pending.is_inner else sessions.session_for(pending)
         span = begin_wait(pending)
         try:
+            self._handle.add_waiting(pending)
             if inner is not None:
                 first.watch(inner)
             session.acquire(pending)
@@ -114,6 +118,7 @@ class AsyncTurnstile(AsyncThrottling):
                 span.end(error)
             raise
         finally:
+            self._handle.remove_waiting(pending)
             if inner is not None:
                 first.unwatch(inner)
         waited = pending.waited_nanos() / NANOS

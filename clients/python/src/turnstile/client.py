@@ -9,6 +9,7 @@ from dataclasses import asdict
 from types import TracebackType
 from typing import Any
 
+from . import _check
 from ._check import NANOS
 from ._default_handle import add_embedded
 from ._embedded_node import EmbeddedNode
@@ -19,7 +20,7 @@ from ._log import ClientLog, Logger
 from ._nesting import InnerCall
 from ._penalty import Penalty
 from ._pending import PendingAcquire
-from ._process import SessionHandle
+from ._process import DEFAULT_MAX_WAITING, SessionHandle
 from ._slot import SessionSlot
 from ._spelling import path, variable
 from ._started_nodes import LOCAL
@@ -46,6 +47,10 @@ class Turnstile(BlockingThrottling):
     of the process waits with its request id, or holds a permit with it. With ``uuid_ids=True``,
     ``Permit.request_id`` is a ``uuid.UUID``, unless the caller has passed another text.
 
+    Up to ``max_waiting`` calls of the client can wait together, and a further one raises
+    :class:`~turnstile.BoundReached`. Calls that do not fit into the session with a node wait in
+    this process, by niceness and arrival.
+
     The client connects at its first call. All clients of one process with the same nodes and logger
     share one session, which ends when the last of them is closed. A forked process starts its own
     session. A busy process also connects to the other nodes, and sends each request to the node
@@ -60,8 +65,10 @@ class Turnstile(BlockingThrottling):
         logger: Logger | None = None,
         supersede: bool = True,
         uuid_ids: bool = False,
+        max_waiting: int = DEFAULT_MAX_WAITING,
     ) -> None:
-        self._handle = SessionHandle(nodes, credentials, logger, ids=IdOptions(supersede, uuid_ids))
+        ids = IdOptions(supersede, uuid_ids)
+        self._handle = SessionHandle(nodes, credentials, logger, ids=ids, max_waiting=max_waiting)
 
     @classmethod
     def local(
@@ -71,6 +78,7 @@ class Turnstile(BlockingThrottling):
         logger: Logger | None = None,
         supersede: bool = True,
         uuid_ids: bool = False,
+        max_waiting: int = DEFAULT_MAX_WAITING,
     ) -> Turnstile:
         """Creates a client of the node that all programs of this user share on this machine. The
         first program starts it. It ends when no program has used it for 10 minutes, and no call
@@ -86,6 +94,8 @@ class Turnstile(BlockingThrottling):
         options: dict[str, Any] = {} if logger is None else {"logger": logger}
         if (ids := IdOptions(supersede, uuid_ids)) != IdOptions():
             options |= asdict(ids)
+        if max_waiting != DEFAULT_MAX_WAITING:
+            options["max_waiting"] = max_waiting
         return cls(nodes, **options)
 
     @classmethod
@@ -96,6 +106,7 @@ class Turnstile(BlockingThrottling):
         logger: Logger | None = None,
         supersede: bool = True,
         uuid_ids: bool = False,
+        max_waiting: int = DEFAULT_MAX_WAITING,
         **settings: object,
     ) -> Turnstile:
         """Starts a node that belongs to this process, and creates its client.
@@ -117,6 +128,7 @@ class Turnstile(BlockingThrottling):
         :class:`~turnstile.Unavailable` if the node does not start.
         """
         ids = IdOptions(supersede, uuid_ids)
+        _check.integer("max_waiting", max_waiting, 1)
         if peers is not None:
             settings["peers"] = peers
 
@@ -135,7 +147,9 @@ class Turnstile(BlockingThrottling):
         except BaseException:
             node.stop()
             raise
-        handle = SessionHandle([node.name], logger=logger, own_node=node, ids=ids)
+        handle = SessionHandle(
+            [node.name], logger=logger, own_node=node, ids=ids, max_waiting=max_waiting
+        )
         add_embedded(handle)
         return cls._with_handle(handle)
 
@@ -192,10 +206,12 @@ class Turnstile(BlockingThrottling):
         pending.supersedes = ids.supersede
         first = sessions.first
         inner = InnerCall.of(pending, first.cluster, blocks=True)
-        session = first if inner is not None and inner.outers else sessions.session_for(pending)
+        pending.is_inner = inner is not None and bool(inner.outers)
+        session = first if pending.is_inner else sessions.session_for(pending)
         pending.blocks_exit = blocks_exit(threading.current_thread())
         span = begin_wait(pending)
         try:
+            self._handle.add_waiting(pending)
             if inner is not None:
                 first.watch(inner)
             session.acquire(pending)
@@ -214,6 +230,7 @@ class Turnstile(BlockingThrottling):
                 span.end(error)
             raise
         finally:
+            self._handle.remove_waiting(pending)
             if inner is not None:
                 first.unwatch(inner)
         waited = pending.waited_nanos() / NANOS

@@ -75,8 +75,8 @@ class DeadlineExceeded(TurnstileError, TimeoutError):
 
 
 class BoundReached(TurnstileError):
-    """A bound of the node, the connection or the session is reached. Reduce the load, or raise the
-    bound.
+    """A bound of the node, the connection, the session or the client is reached. Reduce the load,
+    or raise the bound.
     """
 
     def __init__(self, message: str, bound: str, retry_after: float) -> None:

@@ -88,6 +88,9 @@ class Slot(Protocol):
     def start_call(self) -> None:
         """Records the start of a call whose end the client will see."""
 
+    def mark_arrived(self) -> None:
+        """Records that the platform has answered a call that goes on, after :meth:`start_call`."""
+
     def end_call(self, *, has_returned: bool) -> None:
         """Same as :meth:`done`, after :meth:`start_call`. A call that has not returned has raised
         an error, or was cancelled.

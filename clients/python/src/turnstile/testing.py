@@ -165,6 +165,9 @@ class _FakeSlot:
         """Same as :meth:`start`."""
         self.start()
 
+    def mark_arrived(self) -> None:
+        """Does nothing, like :meth:`end_call`."""
+
     def end_call(self, *, has_returned: bool) -> None:
         """Does nothing: the fake has no guard that a duration could shorten."""
 

@@ -177,6 +177,8 @@ class _BaseCall(ABC):
 
     def on_response(self, status: int, headers: Mapping[str, str]) -> None:
         """Ends an attempt that got a response. With a meter or a hold, its body ends it."""
+        if self._permit is not None:
+            self._permit._slot.mark_arrived()
         if self._permit is not None and self._permit.wants_readings:
             self._permit.observe(status, headers, max_pause=self._options.max_pause)
         if self.meter is not None:

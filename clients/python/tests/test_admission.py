@@ -1,0 +1,112 @@
+"""The messages of a session that is full."""
+
+from __future__ import annotations
+
+import random
+import time
+from collections import Counter
+
+import pytest
+
+from turnstile import Connection, DeadlineExceeded, NotNow, RateLimit, Scope
+from turnstile._grpc import Opened
+from turnstile._pending import PendingAcquire
+
+from .patience import restore_answer_timeout
+from .recorder import CONNECTION, STREAM, answer, connected_protocol, granted, settled
+
+pytestmark = pytest.mark.usefixtures("manual_time")
+
+BOUNDS = ["ANY_LANE", "SHORT_LANES", "RESENDS", "SMALL_GROUPS", "EMPTY_GROUPS"]
+
+
+def open_session(monkeypatch, bounds):
+    restore_answer_timeout(monkeypatch)
+    for bound, value in zip(BOUNDS, bounds, strict=True):
+        monkeypatch.setattr(f"turnstile._admission._FOR_{bound}", value)
+    protocol, link = connected_protocol()
+    protocol.handle(Opened(STREAM))
+    return protocol, link
+
+
+def acquire(protocol, connection=CONNECTION, **options):
+    pending = PendingAcquire.of(connection, **options)
+    protocol.acquire(pending)
+    return pending
+
+
+def poll_after(protocol, seconds):
+    time.sleep(seconds)
+    protocol.poll(time.monotonic())
+
+
+@pytest.mark.parametrize(
+    ("options", "error"),
+    [({"is_try": True}, NotNow), ({"max_wait": 1}, NotNow), ({"timeout": 1}, DeadlineExceeded)],
+)
+def test_a_parked_call_ends_in_time_and_not_as_an_outage(monkeypatch, options, error):
+    protocol, link = open_session(monkeypatch, [0] * 5)
+    parked = acquire(protocol, **options)
+    poll_after(protocol, 1)
+    with pytest.raises(error):
+        settled(parked.answer)
+    assert not any(link.take_kinds())
+
+
+def test_parked_calls_are_sent_by_niceness_and_arrival_with_what_is_left_to_wait(monkeypatch):
+    protocol, link = open_session(monkeypatch, [1] * 5)
+    calls = [acquire(protocol, niceness=niceness, defer_after=1) for niceness in (5, 5, 1, 5, 1)]
+    for answered, following in [(0, 2), (2, 4), (4, 1), (1, 3)]:
+        answer(protocol, calls[answered], granted=granted(age=0))
+        poll_after(protocol, 60)
+        assert link.sent[-1].acquire.request_id == calls[following].request_id
+        assert link.sent[-1].acquire.defer_after.ToNanoseconds() == 0
+        assert not link.sent[-1].acquire.HasField("waited")
+
+
+def test_random_calls_stay_within_the_bound_of_a_node_and_all_end(monkeypatch):
+    protocol, link = open_session(monkeypatch, [90, 98, 99, 160, 190])
+    draw, limit = random.Random(1), RateLimit(1, 600)
+    calls, groups, waiting, held = {}, {}, [], []
+
+    def play_node():
+        sent, link.sent = link.sent, []
+        for request in sent:
+            if (kind := request.WhichOneof("message")) is None:
+                continue
+            call = calls[getattr(request, kind).request_id]
+            was_open = groups.pop(call, None) is not None
+            assert was_open or kind == "acquire"
+            if kind == "acquire":
+                group = call.connection.connection
+                own = Counter(groups.values())[group]
+                assert len(groups) < 100 or own * 16 < 200 - len(groups)
+                groups[call] = group
+                waiting.append(call)
+            elif kind != "done":
+                answer(protocol, call, ended={})
+            if kind == "cancel":
+                waiting.remove(call)
+
+    while len(calls) < 1000 or waiting:
+        for _ in range(3 if len(calls) < 1000 else 0):
+            name, scope = draw.choice([0, 0, draw.randrange(150)]), Scope(draw.choice("ab"), limit)
+            call = acquire(protocol, Connection("t", str(name), rate_limit=limit, scopes=[scope]))
+            calls[call.request_id] = call
+        play_node()
+        call = waiting.pop(draw.randrange(len(waiting)))
+        grant = granted(age=draw.choice([0, 0, 1]))
+        grant.grant.is_scoped = True
+        answer(protocol, call, granted=grant)
+        held += filter(None, [call.answer.peek()])
+        if held and draw.random() < 0.3:
+            protocol.done(held.pop())
+            protocol.cancel(draw.choice(list(calls.values())))
+        poll_after(protocol, 1)
+        play_node()
+    for slot in held:
+        protocol.done(slot)
+    play_node()
+    assert protocol.is_idle
+    assert not groups
+    assert not protocol._admission._groups
