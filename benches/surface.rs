@@ -87,12 +87,9 @@ fn spread(mut figures: Vec<f64>) -> [f64; 3] {
 
 /// An acquire that is granted at once.
 fn acquire(number: usize, request_id: String) -> v1::Acquire {
-    let none = Some(prost_types::Duration { seconds: 0, nanos: 0 });
     let limit = v1::RateLimit {
         request_count: u32::MAX,
         window: Some(prost_types::Duration { seconds: 1, nanos: 0 }),
-        delivery_bound: none,
-        guard: none,
         ..v1::RateLimit::default()
     };
     let connection = format!("connection {}", number % CONNECTIONS);

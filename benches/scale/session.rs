@@ -71,7 +71,6 @@ impl Session {
         let limit = v1::RateLimit {
             request_count: count,
             window: Some(prost_types::Duration::try_from(window).unwrap()),
-            delivery_bound: Some(prost_types::Duration::default()),
             ..v1::RateLimit::default()
         };
         v1::Acquire {

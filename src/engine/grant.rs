@@ -178,7 +178,8 @@ pub struct Epoch(pub LogIndex);
 pub struct ArrivalNumber(u64);
 
 impl ArrivalNumber {
-    /// In the place of a number, for a request that has its place by a ticket of a former owner.
+    /// In the place of a number, for a request that has its place by a ticket of a former owner,
+    /// or that has returned and is older than all waiting requests.
     pub const NONE: Self = Self(0);
 
     /// A number drawn by an owner on another node.
@@ -364,11 +365,11 @@ impl CallReport {
 /// counts from the latest allowed start.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum StartReport {
-    /// Never: there is enough room.
+    /// Never: no limit counts from the start.
     Unneeded,
     /// Together with the end of the call, if that is reported.
     AtEnd,
-    /// At once, because other requests wait for room.
+    /// At once or after `report_within`, because other requests may need the capacity.
     AtStart,
 }
 

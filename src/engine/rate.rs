@@ -35,6 +35,9 @@ pub const LONGEST_FORMER_WINDOW: Duration = Duration::from_hours(7 * 24);
 /// The delivery bound of a calendar quota. Calls count in two periods for this long, so it is short.
 const CALENDAR_DELIVERY: Duration = Duration::from_secs(1);
 
+/// The longest delay that a default guard covers. Most HTTP clients give up connecting by then.
+const LONGEST_DELAY: Duration = Duration::from_secs(30);
+
 /// The maximum of a configured delivery bound or guard.
 pub const MAX_MARGIN: Duration = Duration::from_secs(60);
 
@@ -344,7 +347,7 @@ impl RateLimit {
     /// How late a grant may reach its worker. The default is 5 % of the window, from 100 ms to 5 s.
     ///
     /// A slot counts from the latest start until the actual start of the call is reported. So a
-    /// long bound costs nothing if calls start promptly.
+    /// long bound costs nothing if calls start promptly. Late grants widen the default.
     #[must_use]
     pub fn delivery_bound(&self) -> Duration {
         self.configured_delivery_bound().unwrap_or_else(|| {
@@ -411,10 +414,20 @@ impl RateLimit {
 
     /// The guard for a call whose duration is reported. The lesser of the two counts, so it can be
     /// generous: by default a sixth of the window, at most 1 s, and at least [`RateLimit::guard`].
+    /// The default grows to half of the window for a call that is slower than others.
     #[must_use]
     pub fn longest_guard(&self) -> Duration {
         let generous = || (self.window() / 6).min(Duration::from_secs(1)).max(self.default_guard());
         self.configured_guard().unwrap_or_else(generous)
+    }
+
+    /// The most that the guard of a delayed call grows to. The default is half of the window,
+    /// because a report must reach the ledger while its slot still counts.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn delayed_guard(&self) -> Duration {
+        let default = || (self.window() / 2).min(LONGEST_DELAY).max(self.default_guard());
+        self.configured_guard().unwrap_or_else(default)
     }
 
     /// The time in which a bucket is refilled. For a sliding window, its length.

@@ -54,12 +54,8 @@ pub(crate) async fn shut_down(nodes: Vec<Node>) {
     }
 }
 
-/// A connection with a limit of `count` per `window`. The wide delivery bound keeps grants from
-/// expiring on a busy machine.
+/// A connection with a limit of `count` per `window`.
 pub(crate) fn connection(name: &str, count: u32, window: Duration) -> Connection {
-    let limit = RateLimit::new(count, window)
-        .unwrap()
-        .with_delivery_bound(Duration::from_millis(300))
-        .unwrap();
+    let limit = RateLimit::new(count, window).unwrap();
     Connection::new("test", name, limit).unwrap()
 }

@@ -13,6 +13,7 @@ mod framing;
 mod holds;
 mod http2;
 mod leaving;
+mod margins;
 mod merging;
 mod node;
 mod operators;

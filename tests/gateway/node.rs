@@ -145,7 +145,7 @@ pub(crate) async fn register(address: SocketAddr, name: &str, url: &str, mut def
     assert_eq!(set.status, 200, "{set:?}");
 }
 
-/// A limit of `count` requests per window, without margins.
+/// A limit of `count` requests per window, with the default margins.
 pub(crate) fn limit(count: u32, window: Duration) -> Value {
     json!({ "rateLimits": [{
         "requestCount": count, "windowSeconds": window.as_secs_f64(),

@@ -15,7 +15,9 @@ use std::num::NonZeroU64;
 use std::time::Duration;
 
 use turnstile_engine::cost::Cost;
-use turnstile_engine::grant::{Grant, Incarnation, LogIndex, NodeId, Sequence, ShardCount};
+use turnstile_engine::grant::{
+    CallReport, Grant, Incarnation, LogIndex, NodeId, Sequence, ShardCount,
+};
 use turnstile_engine::key::ConnectionKey;
 use turnstile_engine::ledger::{
     Action, Batch, BatchNumber, Command, CommandOutcome, Ledger, LedgerEntry, Proposal, Verdict,
@@ -197,7 +199,8 @@ impl World {
                 self.deliver(&grant, acquire, delivery, &mut effects)
             }
             Event::Started { grant, age } => {
-                self.throttle.started(grant.charge, grant.grant_number, age);
+                let report = CallReport::started_at(age);
+                self.throttle.reported(self.clocks(), grant.charge, grant.grant_number, report);
             }
         }
         self.run_owner(effects);

@@ -77,6 +77,7 @@ impl Connection {
                 charge: charge(stamp),
                 age: duration(age),
                 returned: None,
+                delayed: None,
             })
             .into_iter()
             .collect();

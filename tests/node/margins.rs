@@ -81,9 +81,9 @@ async fn a_call_counts_until_it_has_returned_and_no_longer_than_its_guard() {
             other => panic!("{other:?}"),
         }
     };
-    // The default guard of this window is 0.4 s, and 1 s for a call whose duration is known.
+    // The default guard of this window is 0.4 s. A first call counts until it returns.
     let (left, passed) = free_in("slow", limit, 1_200 * MILLI).await;
-    assert!(left + passed >= 601 * SECOND && left < 600 * SECOND, "{left:?} after {passed:?}");
+    assert!(left + passed >= 601_500 * MILLI && left < 601 * SECOND, "{left:?} after {passed:?}");
     let (left, _) = free_in("quick", limit.with_guard(60 * SECOND).unwrap(), MILLI).await;
     assert!(left < 630 * SECOND, "{left:?}");
     node.shutdown().await;
@@ -113,7 +113,7 @@ async fn the_default_guard_covers_a_cold_connection() {
             "{limit}, answers in {:?}, {name}: {refused} refused, {used:.1} % used",
             load.1
         );
-        (line, refused == 0 || !sees_calls || limit.longest_guard() < 310 * MILLI)
+        (line, refused == 0 || !sees_calls)
     });
     let lines = join_all(runs).await;
     lines.iter().for_each(|(line, _)| println!("{line}"));

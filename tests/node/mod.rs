@@ -5,6 +5,7 @@ mod bounds;
 mod calls;
 mod crash;
 mod data_directory;
+mod delays;
 mod errors;
 mod explain;
 mod full_disk;

@@ -161,7 +161,7 @@ impl Run {
             Effect::Grant { reply, grant, .. } => {
                 self.jobs[reply].granted = Some(self.now);
                 let report = CallReport { age: COMMIT, duration: Some(Duration::from_millis(5)) };
-                self.throttle.reported(grant.charge, grant.grant_number, report);
+                self.throttle.reported(self.time(), grant.charge, grant.grant_number, report);
                 if self.is_endless && self.jobs[reply].niceness == BACKGROUND {
                     self.add(BACKGROUND, self.now);
                 }

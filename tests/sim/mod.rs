@@ -53,6 +53,7 @@ mod shrink;
 mod story;
 mod streams;
 mod wall_clocks;
+mod workers;
 mod world;
 
 use configuration::QuorumRule;

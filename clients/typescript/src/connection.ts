@@ -27,7 +27,7 @@ export interface RateLimit {
    * Default: 0.5 % of the window, at least 0.01 and at most 0.1, plus 1/2000 of the window.
    *
    * For a call of `throttle`, a sliding window of units counts the duration of the call instead: at
-   * least that default, and at most this guard, or else a sixth of the window up to 1 s.
+   * least that default, and at most this guard, or else half of the window up to 30 s.
    */
   guardSeconds?: number | undefined;
   /** Room that is kept for urgent requests. Default: none. */

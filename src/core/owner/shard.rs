@@ -103,17 +103,21 @@ impl ShardContext {
         }
     }
 
-    /// A former release could not decode headroom, or when a call has returned. Until the level is raised, only
-    /// the owner keeps to them.
+    /// A former release could not decode headroom, delayed calls, or when a call has returned. Until
+    /// the level is raised, only the owner keeps to them.
     fn fit_proposal_to_level(&self, proposal: &mut Proposal) {
-        if self.ledger.level() < Level::of_progress() {
+        let level = self.ledger.level();
+        if level < Level::of_delayed_calls() {
+            proposal.action.remove_delayed_calls();
+        }
+        if level < Level::of_progress() {
             self.state_operators_limits(proposal);
         }
         let Action::Slots { starts, demand, .. } = &mut proposal.action else { return };
         let has_headroom = |it: &Demand| it.class > Niceness::URGENT || it.limits.have_headroom();
         let is_new = starts.iter().any(|start| start.returned.is_some())
             || demand.as_ref().is_some_and(has_headroom);
-        if is_new && self.ledger.level() < Level::of_headroom() {
+        if is_new && level < Level::of_headroom() {
             starts.iter_mut().for_each(|start| start.returned = None);
             if let Some(demand) = demand {
                 (demand.limits, demand.class) =

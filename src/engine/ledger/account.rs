@@ -174,7 +174,7 @@ impl Account {
     ) {
         returns.iter().for_each(|returned| self.give_back(owner, returned, now));
         for start in starts {
-            self.limiter.record_calls(start.charge, start.age, start.returned);
+            start.apply_to(&mut self.limiter);
         }
     }
 

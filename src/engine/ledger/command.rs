@@ -22,7 +22,7 @@ use crate::grant::{
 };
 use crate::hold::{HoldId, ReturnedPlaces};
 use crate::key::ConnectionKey;
-use crate::limiter::Returned;
+use crate::limiter::{Delayed, Limiter, Returned};
 use crate::pattern::LimitPattern;
 use crate::rate::{Limits, Niceness, RateLimit};
 use crate::time::LedgerTime;
@@ -265,6 +265,20 @@ pub enum Action {
 }
 
 impl Action {
+    /// Leaves out the reports of [`Delayed`] calls, for a ledger whose level has none.
+    pub fn remove_delayed_calls(&mut self) {
+        let (own, scopes) = match self {
+            Self::Slots { starts, .. } => (starts, &mut [][..]),
+            Self::Scoped(slots) => (&mut slots.starts, slots.scopes.as_mut_slice()),
+            Self::Adjust(_) | Self::Lease(_) => return,
+        };
+        for starts in scopes.iter_mut().map(|scope| &mut scope.starts).chain([own]) {
+            starts.retain(|start| start.delayed.is_none());
+        }
+    }
+}
+
+impl Action {
     /// Its room in the log and its work, in proposals without scopes.
     #[must_use]
     pub fn weight(&self) -> usize {
@@ -401,6 +415,27 @@ pub struct ChargeStart {
     /// When the calls had returned, if any of them has reported its duration.
     #[cfg_attr(feature = "serde", serde(with = "Since::<11>"))]
     pub returned: Option<Returned>,
+    /// Set if this report is only about some slow calls. It follows the report of the whole charge.
+    #[cfg_attr(feature = "serde", serde(with = "Since::<18>"))]
+    pub delayed: Option<Delayed>,
+}
+
+impl ChargeStart {
+    /// Makes the charge count by this report.
+    #[inline]
+    pub(crate) fn apply_to(&self, limiter: &mut Limiter) {
+        let Self { charge, age, returned, delayed } = *self;
+        match returned.zip(delayed) {
+            Some((returned, delayed)) => limiter.record_delay(charge, age, returned, delayed),
+            None => limiter.record_calls(charge, age, returned),
+        }
+    }
+
+    /// Whether a call may have arrived after the latest allowed start, so that the ledger would
+    /// free its slot too early without this report.
+    pub(crate) fn may_postpone(&self) -> bool {
+        self.returned.is_some_and(|returned| returned.by > self.charge.delivery)
+    }
 }
 
 /// The slots that an owner wants for its waiting requests.

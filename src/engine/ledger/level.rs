@@ -98,6 +98,12 @@ impl Level {
         Self::of(Format::new(11))
     }
 
+    /// The level from which delayed calls count for longer than the rest of their charge.
+    #[must_use]
+    pub fn of_delayed_calls() -> Self {
+        Self::of(Format::new(18))
+    }
+
     /// The level from which the definition of an upstream may have routes.
     #[must_use]
     pub fn of_routes() -> Self {

@@ -3,10 +3,16 @@
 //! A call has arrived one guard after its start, and also when it has returned. A window counts a
 //! charge for its length plus [`RateLimit::guard`], so a charge whose calls arrive sooner or later
 //! than that counts from an earlier or later time.
+//!
+//! A whole charge counts by its slowest call, up to the steady guard
+//! ([`RateLimit::longest_guard`]). Calls that the owner has found [`Delayed`] count for longer, and
+//! apart from the rest of their charge, so that one slow call does not hold back a thousand slots.
 
 use std::time::Duration;
 
+use super::sliding_window::Split;
 use super::{LimitEntry, LimitState, Limiter};
+use crate::cost::Cost;
 use crate::grant::Charge;
 use crate::rate::RateLimit;
 use crate::time::{LedgerTime, LedgerTimeLine};
@@ -19,6 +25,48 @@ pub struct Returned {
     pub by: Duration,
     /// Whether all of its calls have reported their duration.
     pub is_complete: bool,
+}
+
+/// Calls of a charge that took longer than the calls of their connection usually do.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+pub struct Delayed {
+    /// An upper bound of what these calls cost together.
+    pub cost: Cost,
+    /// By how much they may have been delayed. This is added to the steady guard.
+    pub excess: Duration,
+}
+
+/// What the windows and buckets of a call need to know about its duration.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct GuardTimes {
+    /// How long a caller may wait for its call to return before it reports the start. Zero if it
+    /// must not wait: a bucket does not refill until it knows the start.
+    pub report_within: Duration,
+    /// The longest duration that counts fully even if the call is not [`Delayed`].
+    pub covered: Duration,
+    /// The shortest window.
+    pub window: Duration,
+}
+
+impl GuardTimes {
+    pub(crate) fn of(limit: &RateLimit) -> Self {
+        let window = limit.window();
+        if limit.algorithm().is_bucket() {
+            return Self { report_within: Duration::ZERO, covered: Duration::MAX, window };
+        }
+        let covered = limit.configured_guard().map_or(limit.longest_guard(), |_| Duration::MAX);
+        Self { report_within: limit.delayed_guard(), covered, window }
+    }
+
+    /// The times for a call that is charged to two accounts.
+    pub(crate) fn and(self, other: Self) -> Self {
+        Self {
+            report_within: self.report_within.min(other.report_within),
+            covered: self.covered.min(other.covered),
+            window: self.window.min(other.window),
+        }
+    }
 }
 
 impl Limiter {
@@ -43,20 +91,41 @@ impl Limiter {
         }
     }
 
-    /// How long a caller may wait for its call to return before it reports the start. Zero if it
-    /// must not: a bucket does not refill until it knows the start.
-    #[must_use]
-    pub fn report_within(&self) -> Duration {
-        let (mut longest, mut shortest_window) = (Duration::ZERO, Duration::MAX);
-        for LimitEntry { limit, .. } in self.entries.iter().filter(|it| it.limit.is_window()) {
-            if limit.algorithm().is_bucket() {
-                return Duration::ZERO;
-            }
-            longest = longest.max(limit.longest_guard());
-            shortest_window = shortest_window.min(limit.window());
+    /// Counts some calls of a charge for longer than the steady guard. They started when the charge
+    /// had the age `age`. Call [`Limiter::record_calls`] for the whole charge first.
+    pub(crate) fn record_delay(
+        &mut self,
+        charge: Charge,
+        age: Duration,
+        returned: Returned,
+        delayed: Delayed,
+    ) {
+        for entry in self.all_mut().filter(|entry| entry.limit.configured_guard().is_none()) {
+            let (limit, amount) = (entry.limit, entry.amount(delayed.cost));
+            let LimitState::Window(window) = &mut entry.state else { continue };
+            let guard = limit.longest_guard().saturating_add(delayed.excess);
+            let arrived = (charge.stamp + returned.by + limit.drift())
+                .min(charge.stamp + age + guard.min(limit.delayed_guard()));
+            let from = arrived.saturating_sub(limit.guard());
+            // A refund of tokens must find all that is left of its charge in one run.
+            let split =
+                if limit.dimension().is_estimated() { Split::Never } else { Split::Allowed };
+            window.postpone(charge.stamp, amount, from, split);
         }
+    }
+
+    /// `None` if no limit has a use for reports of calls.
+    pub(crate) fn guard_times(&self) -> Option<GuardTimes> {
+        let windows = || self.limits().filter(RateLimit::is_window);
+        let mut times = windows().map(|limit| GuardTimes::of(&limit)).reduce(|one, other| {
+            let report_within = one.report_within.max(other.report_within);
+            GuardTimes { report_within, ..one.and(other) }
+        })?;
         // The report must arrive while the charge still counts in the shortest window.
-        longest.min(shortest_window / 2)
+        let has_bucket = windows().any(|limit| limit.algorithm().is_bucket());
+        let longest = if has_bucket { Duration::ZERO } else { times.window / 2 };
+        times.report_within = times.report_within.min(longest);
+        Some(times)
     }
 }
 

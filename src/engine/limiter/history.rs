@@ -12,6 +12,7 @@
 //! `is_gap` is 1 if there are empty intervals before the entry. All numbers are LEB128.
 
 use std::collections::VecDeque;
+use std::ops::{Range, RangeBounds};
 
 /// The initial number of intervals in a window.
 const INTERVALS: u64 = 1 << 20;
@@ -103,14 +104,25 @@ impl History {
     /// Removes up to `left` units from the first intervals that may contain charges made at `from`
     /// or later.
     pub(super) fn refund(&mut self, from: u64, left: &mut u64) {
-        let first = from / self.interval;
+        *left -= self.remove(from / self.interval.., *left);
+    }
+
+    /// Removes up to `most` units from the first intervals that may contain these times, and that
+    /// end within them. Returns the removed units.
+    pub(super) fn take(&mut self, times: Range<u64>, most: u64) -> u64 {
+        self.remove(times.start / self.interval..times.end / self.interval, most)
+    }
+
+    fn remove(&mut self, numbers: impl RangeBounds<u64>, most: u64) -> u64 {
+        let mut left = most;
         let mut all: Vec<(u64, u64)> = self.intervals().collect();
-        for (_, amount) in all.iter_mut().filter(|(number, _)| *number >= first) {
-            let taken = (*amount).min(*left);
+        for (_, amount) in all.iter_mut().filter(|(number, _)| numbers.contains(number)) {
+            let taken = (*amount).min(left);
             *amount -= taken;
-            *left -= taken;
+            left -= taken;
         }
         self.write(all);
+        most - left
     }
 
     /// Replaces the entries. Merges entries of the same interval and drops empty ones.

@@ -32,7 +32,8 @@ mod unconfirmed_charges;
 
 use std::time::Duration;
 
-pub use self::arrival::Returned;
+pub(crate) use self::arrival::GuardTimes;
+pub use self::arrival::{Delayed, Returned};
 pub use self::availability::Availability;
 pub use self::bucket::Bucket;
 pub(crate) use self::budget::Room;
@@ -318,16 +319,22 @@ impl Limiter {
     /// Zero if every limit has a bound of zero. Such a bound is not enforced.
     #[must_use]
     pub fn delivery_bound(&self, slowness: Duration) -> Duration {
-        let bounds = self
-            .entries
-            .iter()
-            .map(|entry| entry.limit.delivery_bound())
-            .filter(|bound| !bound.is_zero());
-        let Some(bound) = bounds.min() else { return Duration::ZERO };
-        if slowness <= bound {
+        self.widened_delivery_bound(slowness, 1)
+    }
+
+    /// As [`Limiter::delivery_bound`], with each default bound multiplied by `factor`.
+    pub(crate) fn widened_delivery_bound(&self, slowness: Duration, factor: u32) -> Duration {
+        let bounds = self.entries.iter().map(|LimitEntry { limit, .. }| {
+            limit.configured_delivery_bound().unwrap_or_else(|| limit.delivery_bound() * factor)
+        });
+        let Some(bound) = bounds.filter(|bound| !bound.is_zero()).min() else {
+            return Duration::ZERO;
+        };
+        if slowness <= bound && factor == 1 {
             return bound;
         }
-        slowness.min(MAX_DELIVERY).min(self.lease().map_or(MAX_DELIVERY, |lease| lease / 2))
+        let longest = self.lease().map_or(MAX_DELIVERY, |lease| MAX_DELIVERY.min(lease / 2));
+        slowness.max(bound).min(longest)
     }
 
     /// The longest guard of the limits.

@@ -65,6 +65,13 @@ struct Run<L: TimeLine> {
     refundable: u64,
 }
 
+/// Whether a part of a charge may count from another time than the rest.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Split {
+    Allowed,
+    Never,
+}
+
 /// At most `count` units in any half-open rolling `span`, on time line `L`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(bound = ""))]
@@ -243,6 +250,41 @@ impl<L: TimeLine> SlidingWindow<L> {
         }
     }
 
+    /// Counts `amount` of the charge made at `charged_at` from `from` on. No unit moves to an
+    /// earlier time. A part that is split off goes to the history, so that refunds take the earlier
+    /// units of the charge first, as their proof requires.
+    pub(super) fn postpone(
+        &mut self,
+        charged_at: Moment<L>,
+        amount: u64,
+        from: Moment<L>,
+        split: Split,
+    ) {
+        let moved = if let Some(index) = self.find_moved(charged_at) {
+            let Some(run) = self.runs.get_mut(index).filter(|run| run.from < from) else { return };
+            if split == Split::Never || amount >= run.refundable {
+                let whole = Run { from, ..*run };
+                self.runs.remove(index);
+                return self.insert(whole);
+            }
+            run.amount -= amount;
+            run.refundable -= amount;
+            amount
+        } else {
+            let Some(history) = &mut self.history else { return };
+            history.take(charged_at.as_nanos()..from.as_nanos(), amount)
+        };
+        if moved > 0 {
+            self.add_to_history(&[(from.as_nanos(), moved)]);
+        }
+    }
+
+    fn add_to_history(&mut self, charges: &[(u64, u64)]) {
+        let span = self.span();
+        let history = self.history.get_or_insert_with(|| Box::new(History::new(nanos_of(span))));
+        history.add(charges, Bounds::of(span).history_bytes);
+    }
+
     /// The index of a charge that [`SlidingWindow::move_charge`] has moved out of its usual range.
     fn find_moved(&self, charged_at: Moment<L>) -> Option<usize> {
         self.runs.iter().rposition(|run| run.charged_at == charged_at && run.refundable > 0)
@@ -351,8 +393,7 @@ impl<L: TimeLine> SlidingWindow<L> {
     /// Moves the earliest charges to the history if there are too many runs, half of them at once.
     /// Charges that may not have started yet stay, unless there are more than [`MAX_RUNS`].
     fn move_to_history(&mut self, now: Moment<L>) {
-        let span = self.span();
-        let Bounds { exact_runs, history_bytes } = Bounds::of(span);
+        let exact_runs = Bounds::of(self.span()).exact_runs;
         if self.runs.len() <= exact_runs {
             return;
         }
@@ -362,9 +403,7 @@ impl<L: TimeLine> SlidingWindow<L> {
         if moved > exact_runs / 4 {
             let charges: Vec<_> =
                 self.runs.drain(..moved).map(|run| (run.from.as_nanos(), run.amount)).collect();
-            let history =
-                self.history.get_or_insert_with(|| Box::new(History::new(nanos_of(span))));
-            history.add(&charges, history_bytes);
+            self.add_to_history(&charges);
         }
     }
 }

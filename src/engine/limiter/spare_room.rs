@@ -1,5 +1,5 @@
-//! How much room is left above what callers need now: whether starts need reports, and what may be
-//! charged ahead.
+//! How much room is left above what callers need now: whether reports of calls are urgent, and what
+//! may be charged ahead.
 
 use std::time::Duration;
 
@@ -10,8 +10,9 @@ use crate::time::LedgerTime;
 impl Limiter {
     /// Whether less than a sixteenth of every window is used at `now`.
     ///
-    /// Call starts need not be reported then. Without a report, a charge counts up to a delivery
-    /// bound too long, which wastes at most a sixteenth of each limit for that time.
+    /// Reports may then wait for the ends of their calls, and the connection may leave memory before
+    /// the ledger knows its last starts. That wastes at most a sixteenth of each limit for a
+    /// delivery bound.
     pub fn is_lightly_used(&mut self, now: LedgerTime) -> bool {
         self.entries.iter_mut().filter(|entry| entry.limit.is_window()).all(|entry| {
             let count = entry.count();

@@ -51,6 +51,22 @@ impl Lane {
         Some(before.filter_map(|entry| entry.waiter))
     }
 
+    /// The last waiter for which `is_early` holds, by binary search. Such waiters must come first.
+    pub(crate) fn last_where(&self, is_early: impl Fn(SlabIndex) -> bool) -> Option<SlabIndex> {
+        let (mut range, mut found) = (0..self.entries.len(), None);
+        while !range.is_empty() {
+            let middle = range.start.midpoint(range.end);
+            let mut rest = self.entries.range(middle..range.end).zip(middle..);
+            match rest.find_map(|(entry, position)| Some((entry.waiter?, position))) {
+                Some((waiter, position)) if is_early(waiter) => {
+                    (found, range.start) = (Some(waiter), position + 1);
+                }
+                Some(_) | None => range.end = middle,
+            }
+        }
+        found
+    }
+
     /// Inserts a waiter at its place, behind others that have the same.
     pub(crate) fn insert(&mut self, place: Place, waiter: SlabIndex, cost: Cost) {
         self.len += 1;

@@ -149,6 +149,18 @@ impl<T> Queue<T> {
         self.track_patience(request, patience);
     }
 
+    /// The arrival number that puts a returning request behind all older waiters of its niceness.
+    /// `None` if no waiter is younger.
+    #[must_use]
+    pub fn arrival_by_age(&self, returning: &Waiter<T>) -> Option<ArrivalNumber> {
+        let lane = self.lanes.get(&returning.terms.niceness)?;
+        let is_older =
+            |index| self.waiter(index).is_some_and(|it| it.arrived_at <= returning.arrived_at);
+        lane.iter().next_back().filter(|last| !is_older(*last))?;
+        let predecessor = lane.last_where(is_older).and_then(|index| self.waiter(index));
+        Some(predecessor.map_or(ArrivalNumber::NONE, |waiter| waiter.arrival))
+    }
+
     /// Removes a waiter, suspended or not.
     pub fn remove(&mut self, request: RequestId) -> Option<Waiter<T>> {
         self.remove_at(self.find(request)?)

@@ -273,12 +273,12 @@ impl<T: ReplyChannel> Shard<T> {
             let may_propose = self.connections.change(now, key, |connection| {
                 let throttle = connection.throttle_mut();
                 let (guard, mut has_changed) = (throttle.limiter().guard(), false);
-                for &StartedCall { charge, grant_number, age, duration, .. } in calls {
-                    if throttle.awaits_start(charge) {
-                        let age = self.latest_start.observe(local, age, charge.delivery, guard);
-                        let report = CallReport { age, duration };
-                        has_changed |= throttle.reported(charge, grant_number, report);
+                for &StartedCall { charge, grant_number, mut age, duration, .. } in calls {
+                    if throttle.awaits_prompt_start(charge) {
+                        age = self.latest_start.observe(local, age, charge.delivery, guard);
                     }
+                    let report = CallReport { age, duration };
+                    has_changed |= throttle.reported(now, charge, grant_number, report);
                 }
                 // With a proposal in flight, the connection is updated when its verdict arrives.
                 has_changed && !throttle.has_proposal_in_flight() && !throttle.queue().is_empty()
@@ -545,7 +545,7 @@ impl<T: ReplyChannel> Shard<T> {
         let present = |reply: &T, silence| reply.is_present(now.local, silence);
         for key in keys {
             self.update(now, &key, |throttle, sequence, _| {
-                throttle.recall(slowest, sequence, present)
+                throttle.recall(now, slowest, sequence, present)
             });
         }
     }

@@ -14,7 +14,7 @@ use super::recent_grants::{PriorGrant, RecentGrants, SlotState};
 use super::supply::Supply;
 use super::{Acquire, Effect, Now, Patience, Refusal, ThrottleConfig};
 use crate::fault::Fault;
-use crate::grant::{ArrivalNumber, Grant, Sequence};
+use crate::grant::{ArrivalNumber, Charge, Grant, Sequence};
 use crate::ledger::SlotReturn;
 use crate::queue::{Place, Waiter};
 use crate::rate::RateLimit;
@@ -77,6 +77,7 @@ impl<T> Admission<'_, T> {
         let mut waiter = acquire.into_waiter(arrived_at, arrival, requeued_at, self.sequence);
         if !waited.is_zero() && old_position.is_none() {
             self.return_after_pause(&mut waiter, waited);
+            self.return_after_stall(&mut waiter, waited);
         }
         if waiter.terms.job_call == JobCall::Look {
             return self.effects.extend(self.line.look(now, waiter, self.supply, self.sequence));
@@ -97,8 +98,29 @@ impl<T> Admission<'_, T> {
         }
     }
 
+    /// Ranks a request by its age if the request was sent before, but is not remembered here. A
+    /// failover grace does that when it ends.
+    fn return_after_stall(&mut self, waiter: &mut Waiter<T>, waited: Duration) {
+        if self.line.grace_ends_at().is_some() {
+            return;
+        }
+        if waiter.since.is_none()
+            && let Some(arrival) = self.line.queue().arrival_by_age(waiter)
+        {
+            waiter.arrival = arrival;
+        }
+        // A grant is remembered while its slot counts, so a forgotten grant is at least that old.
+        let (now, mirror) = (self.now.ledger, self.supply.mirror_mut());
+        let charge = Charge { stamp: now, delivery: mirror.delivery_bound(now, Duration::ZERO) };
+        let remembered_for = mirror.limiter().counts_until(charge).saturating_since(now);
+        if waited >= remembered_for {
+            mirror.late_grant(now, now.saturating_sub(remembered_for));
+        }
+    }
+
     /// Queues a request at its old position, after the slot of its grant was taken back.
     pub(super) fn requeue(&mut self, grant: &Grant, acquire: Acquire<T>) {
+        self.supply.mirror_mut().late_grant(self.now.ledger, grant.charge.stamp);
         if self.line.queue().get(acquire.request).is_some() {
             return self.refuse(acquire.reply, Refusal::Superseded);
         }
@@ -133,6 +155,7 @@ impl<T> Admission<'_, T> {
         else {
             return Ok(None);
         };
+        self.supply.mirror_mut().late_grant(self.now.ledger, charge.stamp);
         if state == SlotState::Granted {
             let slot = SlotReturn::new(charge, acquire.terms.cost);
             self.line.give_back(

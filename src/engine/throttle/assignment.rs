@@ -14,6 +14,7 @@ use crate::grant::{Charge, Grant, Sequence, StartReport};
 use crate::ledger::Demand;
 use crate::queue::Waiter;
 use crate::rate::Niceness;
+use crate::scope::Scoping;
 use crate::terms::Terms;
 use crate::time::{LedgerTime, Timestamp};
 
@@ -28,13 +29,19 @@ pub(super) struct Assignment<'a, T> {
 }
 
 impl<T> Assignment<'_, T> {
-    /// Grants charged slots to the first waiters. Slots that the next waiter can't use are kept as
-    /// spares, or returned.
-    pub(super) fn assign(
+    /// Grants the slots of a verdict.
+    pub(super) fn assign_new(
         &mut self,
-        mut slots: ChargedSlots,
+        slots: ChargedSlots,
         is_present: &impl Fn(&T, Duration) -> bool,
     ) {
+        self.supply.track(self.now, &slots, None);
+        self.assign(slots, is_present);
+    }
+
+    /// Grants charged slots to the first waiters. Slots that the next waiter can't use are kept as
+    /// spares, or returned.
+    fn assign(&mut self, mut slots: ChargedSlots, is_present: &impl Fn(&T, Duration) -> bool) {
         let (charge, first_effect) = (slots.charge, self.effects.len());
         if slots.are_fresh(self.now) {
             while let Some(waiter) = self.next_recipient(&slots, is_present) {
@@ -42,8 +49,10 @@ impl<T> Assignment<'_, T> {
                 self.effects.push(granted);
             }
         }
-        if slots.spare_until.is_none() {
-            self.request_start_reports(charge, first_effect);
+        if self.effects.len() > first_effect {
+            let pressure =
+                if slots.spare_until.is_some() { Pressure::Light } else { self.pressure() };
+            self.request_reports(charge, first_effect, pressure);
         }
         self.supply.keep_or_return(self.now, slots);
     }
@@ -71,6 +80,7 @@ impl<T> Assignment<'_, T> {
             slots.places.iter_mut().for_each(|places| places.count -= 1);
             if let Effect::Grant { request, grant, scoping, .. } = &mut granted {
                 grant.hold = margins.hold_of(slots.places, scoping.as_ref());
+                grant.guard = grant.guard.max(margins.guard);
                 grant.wants_readings = is_following || margins.is_following(scoping.as_ref());
                 let (number, niceness) = (grant.grant_number, grant.niceness);
                 let call = Granted { request: *request, number, niceness };
@@ -78,25 +88,19 @@ impl<T> Assignment<'_, T> {
             }
             self.effects.push(granted);
         }
-        self.supply.keep_or_return(now, slots);
-        let mirror = self.supply.mirror_mut();
-        let own = (!mirror.is_lightly_used(now.ledger)).then(|| mirror.limiter().report_within());
-        let report_within = own.into_iter().chain(margins.report_within).min();
+        self.supply.track(now, &slots, margins.times);
         let others_wait =
             self.line.lanes().is_some_and(Lanes::has_deferred) || !self.line.queue().is_empty();
-        let (mut first, mut count) = (None, 0);
-        for effect in self.effects.iter_mut().skip(first_effect) {
-            let Effect::Grant { grant, .. } = effect else { continue };
-            (first, count) = (first.or(Some(grant.grant_number)), count + 1);
-            grant.guard = grant.guard.max(margins.guard);
-            if let Some(within) = report_within {
-                (grant.start_report, grant.report_within) = (start_report(others_wait), within);
-            }
-        }
-        if let Some((first, lanes)) =
-            first.filter(|_| report_within.is_some()).zip(self.line.lanes_mut())
+        let pressure = match (margins.is_busy || !self.supply.is_lightly_used(), others_wait) {
+            (false, _) => Pressure::Light,
+            (true, false) => Pressure::Busy,
+            (true, true) => Pressure::OthersWait,
+        };
+        self.request_reports(charge, first_effect, pressure);
+        self.supply.keep_or_return(now, slots);
+        if self.supply.starts().pending(charge).is_some()
+            && let Some(lanes) = self.line.lanes_mut()
         {
-            self.supply.await_starts(charge, first, count);
             lanes.await_starts(charge, margins);
         }
     }
@@ -193,32 +197,46 @@ impl<T> Assignment<'_, T> {
         Effect::Grant { reply, request, grant, scoping, label }
     }
 
-    /// Requests reports of when the calls of the grants from `first_effect` on start, unless there
-    /// is plenty of room.
-    fn request_start_reports(&mut self, charge: Charge, first_effect: usize) {
-        let (now, granted) = (self.now, self.effects.get_mut(first_effect..).unwrap_or_default());
-        let Some(Effect::Grant { grant: Grant { grant_number: first, .. }, .. }) = granted.first()
-        else {
-            return;
-        };
-        if self.supply.mirror_mut().is_lightly_used(now.ledger) {
-            return;
-        }
-        self.supply.await_starts(charge, *first, granted.len());
-        let (queue, mirror) = (self.line.queue(), self.supply.mirror_mut());
+    /// The pressure on a connection without lanes.
+    fn pressure(&mut self) -> Pressure {
+        let (now, queue) = (self.now.ledger, self.line.queue());
         let next = queue.first().map(|first| first.terms.niceness).unwrap_or_default();
-        let others_wait =
-            !queue.is_empty() && !queue.load().fits_in(mirror.available_for(now.ledger, next));
-        let report_within = mirror.limiter().report_within();
-        let start_report = start_report(others_wait);
-        for effect in granted {
-            if let Effect::Grant { grant, .. } = effect {
+        if !queue.is_empty()
+            && !queue.load().fits_in(self.supply.mirror_mut().available_for(now, next))
+        {
+            Pressure::OthersWait
+        } else if self.supply.is_lightly_used() {
+            Pressure::Light
+        } else {
+            Pressure::Busy
+        }
+    }
+
+    /// Requests reports of the calls of the grants from `first_effect` on.
+    fn request_reports(&mut self, charge: Charge, first_effect: usize, pressure: Pressure) {
+        let Some(pending) = self.supply.pending_mut(charge) else { return };
+        let report_within = pending.times.report_within;
+        let start_report = match pressure {
+            Pressure::OthersWait => StartReport::AtStart,
+            // A call that outlasts the window must report that it runs while its slot still counts.
+            Pressure::Busy if !report_within.is_zero() => StartReport::AtStart,
+            Pressure::Busy | Pressure::Light => StartReport::AtEnd,
+        };
+        for effect in self.effects.get_mut(first_effect..).unwrap_or_default() {
+            if let Effect::Grant { grant, scoping, .. } = effect {
+                let scopes = Scoping::scopes_of(scoping.as_ref()).iter();
+                let cost = scopes.map(|it| it.cost_of(grant.cost)).fold(grant.cost, Cost::max);
+                pending.add_grant(grant.grant_number, cost);
                 (grant.start_report, grant.report_within) = (start_report, report_within);
             }
         }
     }
 }
 
-const fn start_report(others_wait: bool) -> StartReport {
-    if others_wait { StartReport::AtStart } else { StartReport::AtEnd }
+/// How soon the capacity that a grant takes may be needed again.
+#[derive(Debug, Clone, Copy)]
+enum Pressure {
+    Light,
+    Busy,
+    OthersWait,
 }

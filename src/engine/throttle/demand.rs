@@ -34,7 +34,7 @@ pub(super) fn next_demand<T>(
     if mirror.not_before_for(niceness) <= now.ledger
         && Cost::ONE.fits_in(mirror.available_for(now.ledger, Niceness::URGENT))
     {
-        line.suspend_absent(mirror.delivery_bound(slowest), is_present);
+        line.suspend_absent(mirror.delivery_bound(now.ledger, slowest), is_present);
         // Another waiter may be first now.
         if line.queue().has_suspended() {
             line.refuse_oversized_head(mirror.limiter(), effects);
@@ -106,6 +106,6 @@ fn batch_waiters<T>(
     if served == 0 {
         return None;
     }
-    let delivery = mirror.delivery_bound(slowest);
+    let delivery = mirror.delivery_bound(now.ledger, slowest);
     Some((Demand { limits, delivery, least, most, class }, served))
 }

@@ -33,7 +33,10 @@ impl ChargedSlots {
     #[inline]
     pub(super) fn are_fresh(&self, now: Now) -> bool {
         let delivery = self.charge.delivery;
-        delivery.is_zero() || now.local <= self.spare_until.unwrap_or(self.proposed_at + delivery)
+        delivery.is_zero()
+            || now.local <= self.spare_until.unwrap_or(self.proposed_at + delivery)
+            // A slow commit may outlast the time of its spares, and still serve its waiters.
+            || now.local <= self.proposed_at + delivery / 2
     }
 
     /// Whether they were charged for the class of a waiter, and under all of its limits. They may

@@ -82,10 +82,21 @@ impl<T> Line<T> {
         (slot, number): (SlotReturn, GrantNumber),
         scoping: Option<&Scoping>,
     ) {
-        let start = supply.give_back(now, slot, number);
+        let starts = supply.give_back(now, slot, number);
         if let Some(lanes) = &mut self.lanes {
             lanes.give_back(now, scoping, (slot, number));
-            start.iter().for_each(|start| lanes.started(start));
+            lanes.started(starts);
+        }
+    }
+
+    /// Stops waiting for reports that hold up the guard of slow calls in the same charge.
+    #[inline]
+    pub(super) fn conclude_overdue(&mut self, now: Now, supply: &mut Supply) {
+        while supply.starts().may_be_overdue(now.ledger) {
+            let starts = supply.conclude_overdue(now);
+            if let Some(lanes) = &mut self.lanes {
+                lanes.started(starts);
+            }
         }
     }
 

@@ -11,6 +11,7 @@ use std::time::Duration;
 use super::following::{Claim, Followers, Granted, Outlook};
 use super::load::Loads;
 use super::pace::Pace;
+use super::widening::Widening;
 use crate::calendar::Calendar;
 use crate::cost::Cost;
 use crate::fault::Fault;
@@ -32,6 +33,8 @@ pub(super) struct Mirror {
     limiter: Limiter,
     pace: Pace,
     followers: Followers,
+    /// `None` until a grant is late, and for a scope, which takes the factor of its connection.
+    widening: Option<Box<Widening>>,
     /// Limits set by an operator.
     policy: Option<Limits>,
     /// The ledger's calendar, if it has one.
@@ -54,6 +57,7 @@ impl Mirror {
             followers: Followers::of(&limiter),
             limiter,
             pace: Pace::default(),
+            widening: None,
             policy: None,
             calendar: None,
             not_before: LedgerTime::ZERO,
@@ -159,7 +163,8 @@ impl Mirror {
     /// Until when it has something that a new copy from the ledger would lack.
     #[inline]
     pub(super) fn needed_until(&self) -> LedgerTime {
-        self.pace.ends_at().max(self.followers.ends_at())
+        let widened_until = self.widening.as_deref().map_or(LedgerTime::ZERO, Widening::ends_at);
+        self.pace.ends_at().max(self.followers.ends_at()).max(widened_until)
     }
 
     #[inline]
@@ -177,8 +182,32 @@ impl Mirror {
 
     /// The delivery bound for slots that are demanded now.
     #[inline]
-    pub(super) fn delivery_bound(&self, slowest: Duration) -> Duration {
-        self.limiter.delivery_bound(slowest.saturating_mul(SLOWNESS_FACTOR))
+    pub(super) fn delivery_bound(&self, now: LedgerTime, slowest: Duration) -> Duration {
+        self.widened_delivery_bound(slowest, self.widening_factor(now))
+    }
+
+    /// The same for a scope, with the [`Mirror::widening_factor`] of its connection.
+    #[inline]
+    pub(super) fn widened_delivery_bound(&self, slowest: Duration, factor: u32) -> Duration {
+        self.limiter.widened_delivery_bound(slowest.saturating_mul(SLOWNESS_FACTOR), factor)
+    }
+
+    #[inline]
+    pub(super) fn widening_factor(&self, now: LedgerTime) -> u32 {
+        self.widening.as_ref().map_or(1, |widening| widening.factor(now))
+    }
+
+    /// See [`Widening::late_grant`].
+    pub(super) fn late_grant(&mut self, now: LedgerTime, charged_by: LedgerTime) {
+        self.widening.get_or_insert_default().late_grant(now, charged_by);
+    }
+
+    /// See [`Widening::call_started`].
+    #[inline]
+    pub(super) fn call_started(&mut self, now: LedgerTime, age: Duration, bound: Duration) {
+        if let Some(widening) = &mut self.widening {
+            widening.call_started(now, age, bound);
+        }
     }
 
     /// See [`Limiter::available_for`]. Like the next two, it drops charges that no longer count.
@@ -318,9 +347,12 @@ impl Mirror {
     }
 
     /// Counts a charge from the last start of its calls.
-    pub(super) fn record_start(&mut self, start: &ChargeStart) {
-        self.limiter.record_calls(start.charge, start.age, start.returned);
-        self.forget_refusal();
+    #[inline]
+    pub(super) fn record_starts(&mut self, starts: &[ChargeStart]) {
+        for start in starts {
+            start.apply_to(&mut self.limiter);
+            self.forget_refusal();
+        }
     }
 
     /// Leaves room for leases, as the ledger has done at `stamp`.
@@ -461,7 +493,7 @@ mod tests {
     #[test]
     fn every_change_that_may_make_room_ends_a_refusal() {
         let charge = Charge { stamp: at(1), delivery: Duration::from_secs(1) };
-        let start = ChargeStart { charge, age: Duration::ZERO, returned: None };
+        let start = ChargeStart { charge, age: Duration::ZERO, returned: None, delayed: None };
         let reconciled =
             |refunded| AdjustmentOutcome::Reconciled { charge, refunded, overage: Cost::ZERO };
         let ends_refusal = |change: &dyn Fn(&mut Mirror)| {
@@ -470,7 +502,7 @@ mod tests {
             !mirror.is_refusing(at(2))
         };
         assert!(ends_refusal(&|it| it.refund(at(2), SlotReturn::new(charge, Cost::ONE))));
-        assert!(ends_refusal(&|it| it.record_start(&start)));
+        assert!(ends_refusal(&|it| it.record_starts(&[start])));
         assert!(ends_refusal(&|it| it.reserve(at(2), None)));
         assert!(ends_refusal(&|it| it.set_policy(at(2), None)));
         assert!(ends_refusal(&|it| it.adjusted(at(2), &AdjustmentOutcome::Resumed)));

@@ -27,6 +27,7 @@ mod blocker;
 mod cause;
 mod deferral;
 mod demand;
+mod durations;
 mod effect;
 mod estimate;
 mod explain;
@@ -39,6 +40,7 @@ mod load;
 mod mirror;
 mod observation;
 mod pace;
+mod pending_charge;
 mod recent_grants;
 mod renewed_grants;
 mod returns;
@@ -46,6 +48,7 @@ mod scopes;
 mod spares;
 mod starts;
 mod supply;
+mod widening;
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -170,6 +173,7 @@ impl<T> Throttle<T> {
         effects: &mut Vec<Effect<T>>,
         is_present: impl Fn(&T, Duration) -> bool,
     ) -> Option<Action> {
+        self.line.conclude_overdue(now, &mut self.supply);
         if !self.line.expire(now, &mut self.supply, sequence, effects) {
             return None;
         }
@@ -192,7 +196,7 @@ impl<T> Throttle<T> {
         let returns = self.supply.take_returns(now, first);
         let (demand, spare_until) =
             next_demand(now, slowest, &mut self.line, &mut self.supply, effects, &is_present);
-        if demand.is_none() && returns.is_empty() {
+        if demand.is_none() && returns.is_empty() && !self.has_urgent_starts() {
             return None;
         }
         if Fault::GrantBeforeCommit.is_planted() {
@@ -217,7 +221,7 @@ impl<T> Throttle<T> {
         } else if let Some(slots) = self.supply.verdict(verdict)
             && !Fault::GrantBeforeCommit.is_planted()
         {
-            self.assignment(now, sequence, effects).assign(slots, &is_present);
+            self.assignment(now, sequence, effects).assign_new(slots, &is_present);
         }
     }
 
@@ -254,31 +258,45 @@ impl<T> Throttle<T> {
     /// Call [`Throttle::poll`] next.
     pub fn recall(
         &mut self,
+        now: Now,
         slowest: Duration,
         sequence: &mut Sequence,
         is_present: impl Fn(&T, Duration) -> bool,
     ) {
-        self.line.recall(self.supply.mirror().delivery_bound(slowest), sequence, is_present);
+        let delivery = self.supply.mirror().delivery_bound(now.ledger, slowest);
+        self.line.recall(delivery, sequence, is_present);
     }
 
-    /// Whether reports of this charge's calls are missing. Others change nothing.
-    pub fn awaits_start(&self, charge: Charge) -> bool {
-        self.supply.starts().awaits(charge)
+    /// Whether reports of this charge's calls are missing, and their ages show how long deliveries
+    /// take. The age of a prefetched slot does not.
+    pub fn awaits_prompt_start(&self, charge: Charge) -> bool {
+        self.supply.starts().pending(charge).is_some_and(|pending| !pending.is_prefetched)
     }
 
-    /// Records that the call of a grant started when the grant was at most `age` old. Returns
-    /// whether there may be room earlier than before. If so, call [`Throttle::poll`] next.
-    pub fn started(&mut self, charge: Charge, grant_number: GrantNumber, age: Duration) -> bool {
-        self.reported(charge, grant_number, CallReport::started_at(age))
-    }
-
-    /// As [`Throttle::started`], for a report that may have the duration of the call.
-    pub fn reported(&mut self, charge: Charge, number: GrantNumber, report: CallReport) -> bool {
-        let start = self.supply.slot_ended(charge, number, Some(report));
-        if let Some((start, lanes)) = start.as_ref().zip(self.line.lanes_mut()) {
-            lanes.started(start);
+    /// Records the report of a call. Returns whether there may be room at another time than before.
+    /// If so, call [`Throttle::poll`] next.
+    pub fn reported(
+        &mut self,
+        now: Now,
+        charge: Charge,
+        number: GrantNumber,
+        report: CallReport,
+    ) -> bool {
+        if self.awaits_prompt_start(charge) {
+            self.supply.mirror_mut().call_started(now.ledger, report.age, charge.delivery);
         }
-        start.is_some()
+        let starts = self.supply.slot_ended(now, charge, number, Some(report));
+        if let Some(lanes) = self.line.lanes_mut() {
+            lanes.started(starts);
+        }
+        !starts.is_empty()
+    }
+
+    /// Whether reports are worth a proposal of their own: without them, the next owner would grant
+    /// the waiting requests too early.
+    #[inline]
+    fn has_urgent_starts(&self) -> bool {
+        !self.queue().is_empty() && self.supply.starts().may_postpone()
     }
 
     /// Applies an adjustment that the ledger committed at `stamp`.
@@ -459,18 +477,22 @@ impl<T> Throttle<T> {
     }
 
     /// When the ledger's record of the charges is enough: when none counts, or when nothing was
-    /// acquired for a while and all starts of its calls are reported.
+    /// acquired for a while and the ledger lacks no start that matters.
     ///
     /// This node may apply an entry later than the connection learns of it. So what has freed slots
     /// is remembered for a while: a copy of the older record would have no room.
     fn dispensable_at(&self, now: Now) -> Timestamp {
         let starts = self.supply.starts();
         let empty_at = now.local_time_of(starts.ledger_empty_at(self.limiter()));
-        let unused_at = if starts.is_empty() {
-            empty_at.min(self.last_acquire_at + UNUSED_FOR)
-        } else {
-            empty_at
-        };
+        let mut unused_at = self.last_acquire_at + UNUSED_FOR;
+        if unused_at <= now.local && !starts.is_empty() {
+            if !self.supply.is_lightly_used() || starts.may_postpone() {
+                unused_at = empty_at;
+            } else if starts.has_pending() {
+                unused_at = self.last_acquire_at + CallReport::UNFINISHED;
+            }
+        }
+        let unused_at = unused_at.min(empty_at);
         let freed_at = self.supply.mirror().freed_at().map(|at| now.local_time_of(at + UNUSED_FOR));
         let only_here = self.supply.mirror().needed_until();
         let only_here = (only_here > now.ledger).then(|| now.local_time_of(only_here));

@@ -104,6 +104,7 @@ impl<T> Throttle<T> {
         is_present: &impl Fn(&T, Duration) -> bool,
     ) -> Option<Action> {
         let may_propose = self.line.open(now.local, sequence) && !self.has_proposal_in_flight();
+        let has_urgent_starts = self.has_urgent_starts();
         let (lanes, queue) = self.line.lanes_and_queue()?;
         lanes.sweep_policies(now);
         let returns = if may_propose { self.supply.take_returns(now, || None) } else { Vec::new() };
@@ -116,7 +117,8 @@ impl<T> Throttle<T> {
         let demand = lanes.plan(&mut step, is_present);
         lanes.tidy(now);
         let unserved = lanes.unserved(queue);
-        let has_reports = lanes.has_reports() || self.supply.mirror().has_news();
+        let has_reports =
+            has_urgent_starts || lanes.has_reports() || self.supply.mirror().has_news();
         let action = (demand.is_some() || !returns.is_empty() || has_reports).then(|| {
             let own = self.supply.propose(now, returns, demand, None);
             lanes.propose(now, own, self.supply.mirror_mut())

@@ -19,13 +19,20 @@ use crate::cost::{Cost, Dimension};
 use crate::ledger::{Demand, SlotReturn};
 use crate::limiter::{Availability, Limiter, MAX_DELIVERY};
 use crate::rate::{Limits, Niceness};
-use crate::time::{LedgerTime, Timestamp};
+use crate::time::{LedgerTime, Timestamp, nanos_of};
 
 /// Fewer slots are not charged ahead. Returning the unused ones would cost more than it saves.
 const FEWEST: Cost = Cost::of(4);
 
 /// Spares are replaced when at most this part of them is left.
 const REPLACED_AT: u64 = 8;
+
+/// The longest time that one charge provides for. All its slots count from its last call, so one
+/// window later a backlog waits for up to this time, plus the overtime.
+const LONGEST_TIME: Duration = Duration::from_millis(500);
+
+/// How much longer spares are kept, for requests that come later than expected.
+const LONGEST_OVERTIME: Duration = Duration::from_millis(100);
 
 /// The precision of [`limited`].
 const PARTS: u32 = 1024;
@@ -136,7 +143,7 @@ impl Spares {
         let room = mirror.spare_room(now.ledger, demanded);
         let (spares, time) = limited(expected, period, room);
         let left = self.cost();
-        let for_delivery = mirror.delivery_bound(slowest);
+        let for_delivery = mirror.delivery_bound(now.ledger, slowest);
         let delivery = for_delivery + time;
         if !FEWEST.fits_in(spares)
             || left.units > spares.units / REPLACED_AT
@@ -158,7 +165,7 @@ impl Spares {
                 });
             }
         }
-        Some(now.local + time + for_delivery / 2)
+        Some(now.local + time + (for_delivery / 2).min(LONGEST_OVERTIME + slowest))
     }
 
     fn cost(&self) -> Cost {
@@ -200,13 +207,15 @@ impl RecentUse {
     }
 }
 
-/// Reduces what is expected within a period to what fits in `room`, and the period in proportion.
+/// Reduces what is expected within a period to what fits in `room` and in [`LONGEST_TIME`], and the
+/// period in proportion.
 fn limited(expected: Cost, period: Duration, room: Cost) -> (Cost, Duration) {
     let part_of = |dimension: &Dimension| {
         let (wanted, room) = (expected.along(*dimension), room.along(*dimension));
         if wanted <= room { PARTS.into() } else { room.saturating_mul(PARTS.into()) / wanted }
     };
-    let parts = Dimension::ALL.iter().map(part_of).min().unwrap_or_default();
+    let in_time = nanos_of(LONGEST_TIME * PARTS) / nanos_of(period);
+    let parts = Dimension::ALL.iter().map(part_of).fold(in_time, u64::min);
     let reduced = Dimension::ALL.into_iter().fold(Cost::ZERO, |cost, dimension| {
         cost.with(dimension, expected.along(dimension).saturating_mul(parts) / u64::from(PARTS))
     });

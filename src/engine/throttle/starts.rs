@@ -18,11 +18,13 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
+use super::durations::Durations;
+use super::pending_charge::PendingCharge;
 use crate::fault::Fault;
 use crate::grant::{CallReport, Charge, GrantNumber};
 use crate::growth::reserve_one;
 use crate::ledger::ChargeStart;
-use crate::limiter::{Limiter, Returned};
+use crate::limiter::{GuardTimes, Limiter};
 use crate::time::LedgerTime;
 
 /// The most charges with missing reports. Beyond this, the oldest are dropped, and count from the
@@ -34,22 +36,6 @@ const MAX_PENDING: usize = 1024;
 /// margin for this.
 const ROUNDING: Duration = Duration::from_micros(1);
 
-/// A charge with slots whose calls have not been reported yet.
-#[derive(Debug)]
-struct PendingCharge {
-    charge: Charge,
-    /// The grant number of its first slot. The numbers are consecutive.
-    first: u64,
-    /// One bit per slot, set until the slot is reported.
-    awaited: Vec<u64>,
-    /// The highest reported age of a grant at the start of its call.
-    latest: Option<Duration>,
-    /// The highest age of a grant when its call had returned, of those that report it.
-    returned_by: Option<Duration>,
-    /// Whether a call was reported without its duration.
-    lacks_duration: bool,
-}
-
 /// The charges of one connection whose starts the ledger does not know yet.
 #[derive(Debug, Default)]
 pub(super) struct Starts {
@@ -57,39 +43,41 @@ pub(super) struct Starts {
     pending: VecDeque<PendingCharge>,
     /// Charges with all reports. The next proposal tells the ledger of them.
     unreported: Vec<ChargeStart>,
+    /// No pending charge is overdue before this time.
+    overdue_at: Option<LedgerTime>,
+    /// `None` until a charge is tracked.
+    durations: Option<Durations>,
 }
 
 impl Starts {
-    /// Adds a charge whose slots were granted under `count` consecutive numbers from `first` on.
-    pub(super) fn track(&mut self, charge: Charge, first: GrantNumber, count: usize) {
-        if charge.delivery.is_zero() {
-            return;
-        }
-        let words = (0..count.div_ceil(64)).map(|word| match count - word * 64 {
-            rest @ 0..64 => (1 << rest) - 1,
-            _ => u64::MAX,
-        });
+    /// Begins to track the newest charge.
+    pub(super) fn track(&mut self, charge: Charge, times: GuardTimes, is_prefetched: bool) {
+        let durations = self.durations.get_or_insert_with(|| Durations::starting(charge.stamp));
+        durations.charged(charge.stamp, times.window);
         reserve_one(&mut self.pending);
-        self.pending.push_back(PendingCharge {
-            charge,
-            first: first.get(),
-            awaited: words.collect(),
-            latest: None,
-            returned_by: None,
-            lacks_duration: false,
-        });
+        self.pending.push_back(PendingCharge::new(charge, times, is_prefetched));
         if self.pending.len() > MAX_PENDING {
             self.pending.pop_front();
         }
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.pending.is_empty() && self.unreported.is_empty()
+        !self.has_pending() && self.unreported.is_empty()
     }
 
-    /// Whether reports of this charge's calls are missing.
-    pub(super) fn awaits(&self, charge: Charge) -> bool {
-        self.position(charge).is_some()
+    pub(super) fn has_pending(&self) -> bool {
+        !self.pending.is_empty()
+    }
+
+    /// The charge, if reports of its calls are missing.
+    #[inline]
+    pub(super) fn pending(&self, charge: Charge) -> Option<&PendingCharge> {
+        self.pending.get(self.position(charge)?)
+    }
+
+    #[inline]
+    pub(super) fn pending_mut(&mut self, charge: Charge) -> Option<&mut PendingCharge> {
+        self.pending.get_mut(self.position(charge)?)
     }
 
     /// When no charge counts in the ledger any more. Until it learns of a start, it counts that
@@ -109,64 +97,102 @@ impl Starts {
         !self.unreported.is_empty()
     }
 
+    /// Whether the ledger would free a slot too early without the unreported starts.
+    #[inline]
+    pub(super) fn may_postpone(&self) -> bool {
+        self.unreported.iter().any(ChargeStart::may_postpone)
+    }
+
     /// Keeps the starts of a proposal that the ledger has rejected for the next one.
     pub(super) fn report_again(&mut self, rejected: Vec<ChargeStart>) {
         self.unreported.extend(rejected);
     }
 
+    #[inline]
     fn position(&self, charge: Charge) -> Option<usize> {
+        if self.pending.back()?.charge == charge {
+            return Some(self.pending.len() - 1);
+        }
         let index = self.pending.partition_point(|pending| pending.charge.stamp < charge.stamp);
         self.pending.get(index).is_some_and(|pending| pending.charge == charge).then_some(index)
     }
 
     /// Records the report of a call, or `None` if its slot was returned. When the last slot of a
-    /// charge is reported, returns the charge's last start, and keeps it for the next proposal.
+    /// charge is reported, returns the charge's starts, and keeps them for the next proposal.
     pub(super) fn slot_ended(
         &mut self,
+        now: LedgerTime,
         charge: Charge,
         grant_number: GrantNumber,
         report: Option<CallReport>,
-    ) -> Option<ChargeStart> {
-        let index = self.position(charge)?;
-        let pending = self.pending.get_mut(index)?;
-        let slot = usize::try_from(grant_number.get().checked_sub(pending.first)?).ok()?;
-        let (word, bit) = (pending.awaited.get_mut(slot / 64)?, 1 << (slot % 64));
-        if *word & bit == 0 {
-            return None;
+    ) -> &[ChargeStart] {
+        let Some(index) = self.position(charge) else { return &[] };
+        let Some(pending) = self.pending.get_mut(index) else { return &[] };
+        if !pending.remove_grant(grant_number) {
+            return &[];
         }
-        *word &= !bit;
         if let Some(CallReport { age, duration }) = report {
             let is_faulty = Fault::StartReportedTooEarly.is_planted();
             let age = if is_faulty { Duration::ZERO } else { age.saturating_add(ROUNDING) };
-            pending.latest = pending.latest.max(Some(age));
-            pending.returned_by =
-                pending.returned_by.max(duration.map(|it| age.saturating_add(it)));
-            pending.lacks_duration |= duration.is_none();
+            let excess = duration.zip(self.durations.as_mut()).map(|(duration, durations)| {
+                // A call that has failed reports no real duration, but has run only until now.
+                let longest = now.saturating_since(charge.stamp);
+                durations.excess(charge.stamp, duration, &pending.times).min(longest)
+            });
+            pending.record(CallReport { age, duration }, excess.unwrap_or_default());
         }
-        if pending.awaited.iter().any(|word| *word != 0) {
-            return None;
+        if pending.is_complete() {
+            return self.conclude(index);
         }
-        let PendingCharge { latest, returned_by, lacks_duration, .. } =
-            self.pending.remove(index)?;
+        if let Some(at) = pending.overdue_at() {
+            self.overdue_at = Some(self.overdue_at.map_or(at, |other| other.min(at)));
+        }
+        &[]
+    }
+
+    /// Notes that no more slots of a charge are granted. Returns what
+    /// [`Starts::slot_ended`] does.
+    pub(super) fn close(&mut self, charge: Charge) -> &[ChargeStart] {
+        let Some(index) = self.position(charge) else { return &[] };
+        let Some(pending) = self.pending.get_mut(index) else { return &[] };
+        pending.is_open = false;
+        if pending.is_complete() { self.conclude(index) } else { &[] }
+    }
+
+    #[inline]
+    pub(super) fn may_be_overdue(&self, now: LedgerTime) -> bool {
+        self.overdue_at.is_some_and(|at| at <= now)
+    }
+
+    /// Stops waiting for the missing reports of one overdue charge, and returns its starts.
+    pub(super) fn conclude_overdue(&mut self, now: LedgerTime) -> &[ChargeStart] {
+        let is_overdue = |pending: &PendingCharge| pending.overdue_at().is_some_and(|at| at <= now);
+        if let Some(index) = self.pending.iter().position(is_overdue) {
+            return self.conclude(index);
+        }
+        self.overdue_at = self.pending.iter().filter_map(PendingCharge::overdue_at).min();
+        &[]
+    }
+
+    fn conclude(&mut self, index: usize) -> &[ChargeStart] {
+        let known = self.unreported.len();
+        if let Some(pending) = self.pending.remove(index) {
+            pending.conclude(&mut self.unreported);
+        }
         if self.pending.is_empty() {
             // Free the memory: most connections have no call in flight most of the time.
-            self.pending = VecDeque::new();
+            (self.pending, self.overdue_at) = (VecDeque::new(), None);
         }
-        let returned = returned_by.map(|by| Returned { by, is_complete: !lacks_duration });
-        let age = latest.filter(|age| *age < charge.delivery || returned.is_some())?;
-        let start = ChargeStart { charge, age, returned };
-        if self.unreported.is_empty() {
-            self.unreported.reserve_exact(1);
-        }
-        self.unreported.push(start);
-        Some(start)
+        self.unreported.get(known..).unwrap_or_default()
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::cost::Cost;
     use crate::grant::Sequence;
+    use crate::rate::RateLimit;
 
     #[test]
     fn a_start_is_kept_from_the_last_report_until_a_proposal_takes_it() {
@@ -175,16 +201,20 @@ mod tests {
         let mut sequence = Sequence::default();
         let [first, second, third] = [(); 3].map(|()| sequence.next_grant());
         let mut starts = Starts::default();
-        starts.track(charge, first, 3);
+        starts.track(charge, GuardTimes::of(&RateLimit::new(3, ms(1_000)).unwrap()), false);
+        for number in [first, second, third] {
+            starts.pending_mut(charge).unwrap().add_grant(number, Cost::ONE);
+        }
         let mut end = |number, age: Option<u64>| {
-            starts.slot_ended(charge, number, age.map(|age| CallReport::started_at(ms(age))))
+            let report = age.map(|age| CallReport::started_at(ms(age)));
+            starts.slot_ended(charge.stamp, charge, number, report).first().copied()
         };
         assert_eq!(end(first, Some(7)), None);
         assert_eq!(end(first, Some(90)), None, "a duplicate");
         assert_eq!(end(second, None), None);
-        let start = ChargeStart { charge, age: ms(7) + ROUNDING, returned: None };
+        let start = ChargeStart { charge, age: ms(7) + ROUNDING, returned: None, delayed: None };
         assert_eq!(end(third, Some(3)), Some(start));
-        assert!(!starts.awaits(charge) && !starts.is_empty());
+        assert!(starts.pending(charge).is_none() && !starts.is_empty());
 
         let proposed = starts.take_unreported();
         assert!(starts.is_empty());

@@ -15,6 +15,7 @@ use std::time::Duration;
 use super::Now;
 use super::in_flight::{ChargedSlots, InFlight};
 use super::mirror::Mirror;
+use super::pending_charge::PendingCharge;
 use super::returns::Returns;
 use super::spares::Spares;
 use super::starts::Starts;
@@ -22,7 +23,7 @@ use crate::cost::Cost;
 use crate::grant::{CallReport, Charge, GrantNumber};
 use crate::hold::{HoldId, ReturnedPlaces};
 use crate::ledger::{Action, AdjustmentOutcome, ChargeStart, Charged, Demand, SlotReturn, Verdict};
-use crate::limiter::Limiter;
+use crate::limiter::{GuardTimes, Limiter};
 use crate::rate::{Limits, Niceness};
 use crate::time::{LedgerTime, Timestamp};
 
@@ -34,12 +35,15 @@ pub(super) struct Supply {
     spares: Spares,
     returns: Returns,
     starts: Starts,
+    /// Whether the limits were lightly used after the last charge.
+    is_lightly_used: bool,
 }
 
 impl Supply {
     pub(super) fn new(limiter: Limiter) -> Self {
         let (spares, returns, starts) = Default::default();
-        Self { mirror: Mirror::new(limiter), in_flight: None, spares, returns, starts }
+        let mirror = Mirror::new(limiter);
+        Self { mirror, in_flight: None, spares, returns, starts, is_lightly_used: true }
     }
 
     #[inline]
@@ -180,14 +184,13 @@ impl Supply {
     #[inline]
     pub(super) fn keep_or_return(&mut self, now: Now, slots: ChargedSlots) {
         let places = ReturnedPlaces::unused(slots.places);
-        if slots.cost == Cost::ZERO && places == ReturnedPlaces::None {
-            return;
+        if slots.spare_until.is_some_and(|until| now.local < until) && slots.cost != Cost::ZERO {
+            return self.spares.keep(slots);
         }
-        if slots.spare_until.is_some_and(|until| now.local < until) {
-            self.spares.keep(slots);
-        } else {
+        if slots.cost != Cost::ZERO || places != ReturnedPlaces::None {
             self.returns.add(SlotReturn { charge: slots.charge, cost: slots.cost, places });
         }
+        self.mirror.record_starts(self.starts.close(slots.charge));
     }
 
     /// Counts a grant, to know how many spares the connection needs.
@@ -199,22 +202,49 @@ impl Supply {
         }
     }
 
-    /// Waits for the reports of `count` grants of a charge. See [`Starts::track`].
+    /// Begins to wait for the reports of the calls of new slots, unless no limit has a use for them.
+    pub(super) fn track(&mut self, now: Now, slots: &ChargedSlots, of_scopes: Option<GuardTimes>) {
+        if slots.charge.delivery.is_zero() {
+            return;
+        }
+        self.is_lightly_used = self.mirror.is_lightly_used(now.ledger);
+        let all = self.limiter().guard_times().into_iter().chain(of_scopes);
+        if let Some(times) = all.reduce(GuardTimes::and) {
+            self.starts.track(slots.charge, times, slots.spare_until.is_some());
+        }
+    }
+
     #[inline]
-    pub(super) fn await_starts(&mut self, charge: Charge, first: GrantNumber, count: usize) {
-        self.starts.track(charge, first, count);
+    pub(super) const fn is_lightly_used(&self) -> bool {
+        self.is_lightly_used
+    }
+
+    /// See [`Starts::pending`].
+    #[inline]
+    pub(super) fn pending_mut(&mut self, charge: Charge) -> Option<&mut PendingCharge> {
+        self.starts.pending_mut(charge)
     }
 
     /// Records the report of a call, or `None` if it will not start. If it was the last one of
-    /// its charge, returns the start. There may be room earlier than before then.
+    /// its charge, returns the starts. There may be room earlier than before then.
+    #[inline]
     pub(super) fn slot_ended(
         &mut self,
+        now: Now,
         charge: Charge,
         number: GrantNumber,
         report: Option<CallReport>,
-    ) -> Option<ChargeStart> {
-        let start = self.starts.slot_ended(charge, number, report);
-        start.inspect(|start| self.mirror.record_start(start))
+    ) -> &[ChargeStart] {
+        let starts = self.starts.slot_ended(now.ledger, charge, number, report);
+        self.mirror.record_starts(starts);
+        starts
+    }
+
+    /// See [`Starts::conclude_overdue`].
+    pub(super) fn conclude_overdue(&mut self, now: Now) -> &[ChargeStart] {
+        let starts = self.starts.conclude_overdue(now.ledger);
+        self.mirror.record_starts(starts);
+        starts
     }
 
     /// Takes back a granted slot that was not used. Returns what [`Supply::slot_ended`] does.
@@ -223,11 +253,11 @@ impl Supply {
         now: Now,
         slot: SlotReturn,
         number: GrantNumber,
-    ) -> Option<ChargeStart> {
+    ) -> &[ChargeStart] {
         let places = self.limiter().place_of(HoldId { stamp: slot.charge.stamp, grant: number });
         self.returns.add(SlotReturn { places, ..slot });
         self.mirror.ungrant(now.ledger, slot, number);
-        self.slot_ended(slot.charge, number, None)
+        self.slot_ended(now, slot.charge, number, None)
     }
 
     /// Applies an adjustment that the ledger committed at `stamp`.
@@ -259,7 +289,10 @@ impl Supply {
 
     /// Returns all spare slots. Those of the proposal in flight follow with its verdict.
     pub(super) fn return_spares(&mut self) {
-        self.spares.take_all().for_each(|given_back| self.returns.add(given_back));
+        for given_back in self.spares.take_all() {
+            self.returns.add(given_back);
+            self.mirror.record_starts(self.starts.close(given_back.charge));
+        }
         if let Some(in_flight) = &mut self.in_flight {
             in_flight.give_up_spares();
         }

@@ -6,8 +6,9 @@ use std::task::Poll;
 use std::time::Duration;
 
 use crate::client::PermitRef;
-use crate::clock::Clock;
+use crate::clock::{self, Clock};
 use crate::engine::grant::{CallReport, Grant, NodeId, RequestId};
+use crate::engine::ticket::Ticket;
 use crate::router::RoutedGrant;
 
 /// A granted slot. Dropping it ends the request, and the slot stays used.
@@ -52,6 +53,13 @@ impl HeldPermit {
         PermitRef::of(&self.routed.slot)
     }
 
+    /// A ticket for the queue position that the request had. The ticket is due now.
+    pub(crate) fn ticket(&self) -> Ticket {
+        let mut ticket = Ticket::of_grant(self.grant()).postponed(self.age());
+        ticket.bind(&self.permit_ref().key);
+        ticket
+    }
+
     /// How soon the call must start. `None` if its limits accept any delay.
     pub(crate) fn start_within(&self) -> Option<Duration> {
         self.start_within_at(self.age())
@@ -78,8 +86,30 @@ impl HeldPermit {
         self.routed.slot.report_start(report);
     }
 
-    /// Runs a call on a connection that is open already. Its start is the end of its first poll,
-    /// when it has been written.
+    /// Runs a call, and reports its start and its duration. A busy process may write the request
+    /// long after the start. `has_arrived` tells from the output whether the platform has answered.
+    pub(crate) async fn run_timed<F: Future>(
+        mut self,
+        call: F,
+        has_arrived: impl FnOnce(&F::Output) -> bool,
+    ) -> F::Output {
+        let within = self.grant().report_within;
+        if within.is_zero() {
+            return self.run(call).await;
+        }
+        let (age, mut call) = (self.age(), pin!(call));
+        let Ok(output) = clock::timeout(within, call.as_mut()).await else {
+            self.report(CallReport { age, duration: Some(CallReport::UNFINISHED) });
+            return call.await;
+        };
+        let took = self.age().saturating_sub(age);
+        let duration = if has_arrived(&output) { took } else { CallReport::UNFINISHED };
+        self.report(CallReport { age, duration: Some(duration) });
+        output
+    }
+
+    /// Runs a call on a connection that is open already, and reports only its start: the end of its
+    /// first poll.
     pub(crate) async fn run<F: Future>(mut self, call: F) -> F::Output {
         let mut call = pin!(call);
         let first = poll_fn(|context| Poll::Ready(call.as_mut().poll(context)));

@@ -158,6 +158,7 @@ impl Writer {
                 charge,
                 age: ms(age),
                 returned: None,
+                delayed: None,
             })
         };
         let returns = returns.into_iter().filter_map(|returned| self.returned(key, returned));

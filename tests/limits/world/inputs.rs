@@ -51,7 +51,7 @@ impl World {
     pub(crate) fn reconnect_all(&mut self) {
         self.silent.clear();
         let slowest = self.slowest.get(self.now);
-        self.throttle.recall(slowest, &mut self.sequence, |_, _| true);
+        self.throttle.recall(self.clocks(), slowest, &mut self.sequence, |_, _| true);
         self.run_owner(Vec::new());
     }
 

@@ -159,7 +159,7 @@ class RateLimit:
     """The time reserved for the way to the platform, 0 to 60. Default: 0.5 % of the window, at
     least 0.01 and at most 0.1, plus 1/2000 of the window for clock drift. If the client sees
     the whole call, as in ``throttle``, a sliding window of units counts the duration of the call
-    instead: at least that default, and at most this guard, or else a sixth of the window up to 1 s.
+    instead: at least that default, and at most this guard, or else half of the window up to 30 s.
     """
     headroom: Headroom | None = None
     """The room that is kept for urgent requests. Default: none."""

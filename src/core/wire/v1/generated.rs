@@ -45,14 +45,14 @@ pub struct RateLimit {
     #[prost(enumeration = "Dimension", tag = "3")]
     pub dimension: i32,
     /// Maximum age of a grant when its request starts, 0 s to 60 s; 0 s means no bound. Default: 5 %
-    /// of the window, at least 100 ms and at most 5 s.
+    /// of the window, at least 100 ms and at most 5 s. Late grants widen the default.
     #[prost(message, optional, tag = "4")]
     pub delivery_bound: ::core::option::Option<::prost_types::Duration>,
     /// Time reserved for the way from the worker to the platform, 0 s to 60 s. Default: 0.5 % of the
     /// window, at least 10 ms and at most 100 ms, plus 1/2000 of the window for clock drift.
     ///
     /// If a caller reports the duration of its call, a sliding window of units counts that instead: at
-    /// least the default above, and at most this guard, or else a sixth of the window up to 1 s.
+    /// least the default above, and at most this guard, or else half of the window up to 30 s.
     #[prost(message, optional, tag = "5")]
     pub guard: ::core::option::Option<::prost_types::Duration>,
     /// Algorithm by which the limit counts. Default: sliding window.
@@ -712,7 +712,7 @@ pub struct Granted {
     /// Age of the grant when the server sent this message.
     #[prost(message, optional, tag = "3")]
     pub age: ::core::option::Option<::prost_types::Duration>,
-    /// True if other requests wait for room: send `started` as soon as the request has started.
+    /// True if others may need the capacity: send `started` as soon as the request has started.
     #[prost(bool, tag = "4")]
     pub report_start: bool,
     /// Id of the node that owns the connection, if it is not the node of this session. A session with

@@ -21,6 +21,7 @@ use crate::cost::Cost;
 use crate::grant::{Charge, Sequence};
 use crate::hold::{HoldTerms, Places, ReturnedPlaces};
 use crate::ledger::{ScopedVerdict, SlotReturn, Verdict};
+use crate::limiter::GuardTimes;
 use crate::queue::Waiter;
 use crate::scope::{ScopeName, Scoping};
 use crate::time::LedgerTime;
@@ -38,8 +39,10 @@ const BRIEF_REFUSAL: Duration = Duration::from_millis(1);
 pub(in crate::throttle) struct Margins {
     /// The longest guard.
     pub guard: Duration,
-    /// Set if any of them is short of room: the least time for which a report may wait.
-    pub report_within: Option<Duration>,
+    /// Set if any scope has a use for reports of calls.
+    pub times: Option<GuardTimes>,
+    /// Whether any scope is more than lightly used.
+    pub is_busy: bool,
     /// Until when the charge counts in any of them.
     pub counts_until: LedgerTime,
     scopes: Vec<ScopeName>,
@@ -114,7 +117,7 @@ impl Lanes {
 
     /// The margins of the scopes that the last verdict has charged.
     pub(in crate::throttle) fn margins(&mut self, now: Now, charge: Charge) -> Margins {
-        let (mut margins, mut within, mut is_short) = (Margins::default(), Duration::MAX, false);
+        let mut margins = Margins::default();
         for proposed in self.proposed.iter().filter(|proposed| proposed.slots != Cost::ZERO) {
             let Some(account) = self.accounts.get_mut(proposed.id) else { continue };
             let (name, mirror) = (&account.name, &mut account.mirror);
@@ -123,14 +126,14 @@ impl Lanes {
                 margins.following.insert(name.clone());
             }
             margins.counts_until = margins.counts_until.max(mirror.limiter().counts_until(charge));
-            if mirror.limiter().limits().any(|limit| limit.is_window()) {
-                is_short |= !mirror.is_lightly_used(now.ledger);
+            if let Some(times) = mirror.limiter().guard_times() {
+                margins.is_busy |= !mirror.is_lightly_used(now.ledger);
                 margins.guard = margins.guard.max(mirror.limiter().guard());
-                within = within.min(mirror.limiter().report_within());
+                margins.times = Some(margins.times.map_or(times, |others| others.and(times)));
                 margins.scopes.push(name.clone());
             }
         }
-        Margins { report_within: is_short.then_some(within), ..margins }
+        margins
     }
 
     /// Remembers the scopes of a charge until all of its calls have started.

@@ -196,15 +196,16 @@ impl Lanes {
     }
 
     /// Counts a charge from the last start of its calls, in all of its scopes.
-    pub(super) fn started(&mut self, start: &ChargeStart) {
+    pub(super) fn started(&mut self, starts: &[ChargeStart]) {
+        let Some(start) = starts.first() else { return };
         let position = self.awaited.binary_search_by_key(&start.charge.stamp, |(of, _)| of.stamp);
         let Some((_, names)) = position.ok().and_then(|at| self.awaited.remove(at)) else { return };
         for name in names {
             if let Some(id) = self.accounts.find(&name)
                 && let Some(account) = self.accounts.for_report(id)
             {
-                account.mirror.record_start(start);
-                account.starts.push(*start);
+                account.mirror.record_starts(starts);
+                account.starts.extend(starts);
                 self.stir(id);
             }
         }

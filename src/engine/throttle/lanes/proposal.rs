@@ -163,7 +163,7 @@ impl Lanes {
             let at = Some(at).filter(|at| *at < LedgerTime::END);
             return Err(if is_widened { Hindrance::Cut } else { Hindrance::NoRoom(at) });
         }
-        let mut delivery = self.plan.delivery;
+        let (mut delivery, factor) = (self.plan.delivery, step.mirror.widening_factor(now));
         for stop in &lane.stops {
             let account = self.accounts.get_mut(stop.account);
             let own = (&mut *step.mirror, &self.tab);
@@ -175,7 +175,8 @@ impl Lanes {
             if rises && !planned().fits_in(mirror.available_for(now, niceness)) {
                 return Err(Hindrance::Cut);
             }
-            let bounds = [delivery, mirror.delivery_bound(step.slowest)].into_iter();
+            let bounds =
+                [delivery, mirror.widened_delivery_bound(step.slowest, factor)].into_iter();
             delivery = bounds.filter(|bound| !bound.is_zero()).min().unwrap_or_default();
         }
         let index = entry.state.index().ok_or(Hindrance::Cut)?;

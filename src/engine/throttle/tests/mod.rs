@@ -240,7 +240,7 @@ impl Owner {
                 .adjusted(now.ledger, &AdjustmentOutcome::Paused { until: ledger(until) }),
             In::Started(request, age) => {
                 let Grant { charge, grant_number, .. } = self.grants[&request];
-                self.throttle.started(charge, grant_number, ms(age));
+                self.throttle.reported(now, charge, grant_number, CallReport::started_at(ms(age)));
             }
             In::Expired(request) => {
                 let acquire = self.acquires[&request].clone();
@@ -258,7 +258,7 @@ impl Owner {
             In::Silent(replies) => self.absent.extend(replies),
             In::SilentOnly(replies) => {
                 self.absent = replies.iter().copied().collect();
-                self.throttle.recall(self.slowest, &mut self.sequence, present(&self.absent));
+                self.throttle.recall(now, self.slowest, &mut self.sequence, present(&self.absent));
             }
             In::Wake => {}
         }

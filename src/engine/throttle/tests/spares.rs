@@ -3,14 +3,14 @@
 use super::*;
 use crate::algorithm::Algorithm;
 
-/// A request with a limit of 320 in 10 s, with the default margins.
+/// A request with a limit of 600 in 10 s, with the default margins.
 fn light(request: u128) -> Acquire<u32> {
-    let limit = RateLimit::new(320, Duration::from_secs(10)).unwrap();
+    let limit = RateLimit::new(600, Duration::from_secs(10)).unwrap();
     wait(request).with(|it| it.limits = Limits::new([limit]).unwrap())
 }
 
 /// A connection that has granted a request every 500 ms for 5 s, one by one. With the next one, it
-/// charges the 10 slots of the next 5 s ahead, a thirty-second of the limit.
+/// charges the 10 slots of the next 0.5 s ahead.
 fn busy_owner() -> Owner {
     let mut owner = steadily_used(light);
     owner.expect(&[
@@ -20,15 +20,17 @@ fn busy_owner() -> Owner {
     owner
 }
 
-/// A connection that has granted the requests 0 to 9 one by one, every 500 ms.
+/// A connection that has granted the requests 0 to 9 one by one, every 500 ms, with 101 units in all.
 fn steadily_used(numbered: fn(u128) -> Acquire<u32>) -> Owner {
     let mut owner = Owner::new();
     for request in 0..10 {
         let at = 500 * u64::try_from(request).unwrap();
         let reply = u32::try_from(request).unwrap();
+        let units = if request == 0 { 11 } else { 10 };
+        let costly = numbered(request).with(|it| it.cost = Cost::of(units));
         owner.expect(&[
-            (at, acquire(numbered(request)), &[demands(1)]),
-            (at + 2, charged(1), &[Release(reply)]),
+            (at, acquire(costly), &[Demands(units, units)]),
+            (at + 2, charged(units), &[Release(reply)]),
         ]);
     }
     owner
@@ -43,10 +45,9 @@ fn a_steadily_used_connection_grants_at_once() {
     ]);
     let (first, second) = (owner.grants[&10], owner.grants[&11]);
     assert_eq!((second.charge, second.proposed_at), (first.charge, local(5_002)));
-    // Half of the usual bound is left for the delivery of the last grant.
-    assert_eq!(second.charge.delivery, ms(5_000 + 500));
-    owner
-        .expect(&[(10_251, acquire(light(13)), &[Release(13)]), (10_252, In::Wake, &[Returns(7)])]);
+    // All but 100 ms of the usual bound is left for the delivery of the last grant.
+    assert_eq!(second.charge.delivery.as_millis(), 498 + 500);
+    owner.expect(&[(5_600, acquire(light(13)), &[Release(13)]), (5_601, In::Wake, &[Returns(7)])]);
 }
 
 #[test]
@@ -60,8 +61,8 @@ fn spares_are_replaced_before_a_request_waits() {
         )]);
     }
     owner.expect(&[
-        (5_600, acquire(light(19)), &[Release(19), demands(9)]),
-        (5_601, acquire(light(20)), &[Release(20)]),
+        (5_599, acquire(light(19)), &[Release(19), demands(9)]),
+        (5_600, acquire(light(20)), &[Release(20)]),
         (5_602, acquire(light(21)), &[]),
         (5_603, charged(9), &[Release(21)]),
         (5_604, acquire(light(22)), &[Release(22)]),
@@ -122,8 +123,8 @@ fn spares_are_returned_if_the_first_waiter_needs_their_room() {
     let stricter = with_limits(light(11), &[(5, 1)]);
     busy_owner().expect(&[(5_500, acquire(stricter), &[Returns(10), demands(1)])]);
     for patience in [Patience::Endless, Patience::Never, Patience::MaxWait(local(5_600))] {
-        let large = Acquire { patience, ..light(11).with(|it| it.cost = Cost::of(305)) };
-        busy_owner().expect(&[(5_500, acquire(large), &[Returns(10), Demands(305, 305)])]);
+        let large = Acquire { patience, ..light(11).with(|it| it.cost = Cost::of(494)) };
+        busy_owner().expect(&[(5_500, acquire(large), &[Returns(10), Demands(494, 494)])]);
     }
 }
 
@@ -131,8 +132,8 @@ fn spares_are_returned_if_the_first_waiter_needs_their_room() {
 #[test]
 fn a_try_gets_a_spare_even_if_all_other_slots_are_used() {
     busy_owner().expect(&[
-        (5_500, acquire(light(11).with(|it| it.cost = Cost::of(299))), &[Demands(299, 299)]),
-        (5_502, charged(299), &[Release(11)]),
+        (5_500, acquire(light(11).with(|it| it.cost = Cost::of(488))), &[Demands(488, 488)]),
+        (5_502, charged(488), &[Release(11)]),
         (5_503, acquire(Acquire { patience: Patience::Never, ..light(12) }), &[Release(12)]),
     ]);
 }
@@ -190,16 +191,16 @@ fn spares_take_at_most_a_thirty_second_of_a_bucket() {
 fn nothing_is_charged_ahead_if_half_of_the_limit_is_used() {
     let mut owner = Owner::new();
     let mut costly = |request: u128, at, expected| {
-        let acquired = light(request).with(|it| it.cost = Cost::of(17));
+        let acquired = light(request).with(|it| it.cost = Cost::of(31));
         owner.expect(&[
             (at, acquire(acquired), &[expected]),
-            (at + 2, charged(17), &[Release(u32::try_from(request).unwrap())]),
+            (at + 2, charged(31), &[Release(u32::try_from(request).unwrap())]),
         ]);
     };
     for request in 0..10 {
-        costly(request, 500 * u64::try_from(request).unwrap(), Demands(17, 17));
+        costly(request, 500 * u64::try_from(request).unwrap(), Demands(31, 31));
     }
-    costly(10, 5_002, Demands(17, 17));
+    costly(10, 5_002, Demands(31, 31));
 }
 
 #[test]
@@ -214,6 +215,8 @@ fn an_unused_connection_leaves_memory_before_its_window_ends() {
         })
     };
     owner.expect(&[(5_000, acquire(slow(1)), &[demands(1)]), (5_002, charged(1), &[Release(1)])]);
+    assert_eq!(owner.throttle.next_wake(now(15_000)), Some(local(65_000)), "the call may be slow");
+    owner.expect(&[(5_003, In::Started(1, 3), &[])]);
     assert!(!owner.throttle.is_idle(now(14_999)));
     assert_eq!(owner.throttle.next_wake(now(14_999)), Some(local(15_000)));
     assert!(owner.throttle.is_idle(now(15_000)));

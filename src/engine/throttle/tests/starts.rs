@@ -55,7 +55,10 @@ fn a_charge_counts_from_the_last_start_of_its_calls() {
         (10_076, In::Wake, &[]),
         (10_077, In::Started(1, 7), &[demands(1)]),
     ]);
-    assert_eq!(owner.reported, [ChargeStart { charge, age: reported(16), returned: None }]);
+    assert_eq!(
+        owner.reported,
+        [ChargeStart { charge, age: reported(16), returned: None, delayed: None }]
+    );
     owner.expect(&[(10_078, charged(1), &[Release(3)])]);
 }
 
@@ -92,7 +95,12 @@ fn a_duplicate_report_does_not_count_for_another_call() {
 #[test]
 fn starts_are_reported_again_if_the_ring_has_changed() {
     let mut owner = both_granted();
-    let start = ChargeStart { charge: owner.grants[&1].charge, age: reported(2), returned: None };
+    let start = ChargeStart {
+        charge: owner.grants[&1].charge,
+        age: reported(2),
+        returned: None,
+        delayed: None,
+    };
     owner.expect(&[
         (5, In::Started(1, 1), &[]),
         (6, In::Started(2, 2), &[]),
@@ -103,29 +111,26 @@ fn starts_are_reported_again_if_the_ring_has_changed() {
 }
 
 #[test]
-fn grants_request_start_reports_only_where_they_help() {
-    let mut owner = both_granted();
-    let report = |owner: &Owner, request| owner.grants[&request].start_report;
-    assert_eq!([1, 2].map(|request| report(&owner, request)), [StartReport::AtEnd; 2]);
-    owner.expect(&[
-        (6, acquire(with_long_delivery(wait(4))), &[]),
-        (15_059, In::Wake, &[demands(2)]),
-        (15_060, charged(1), &[Release(3), demands(1)]),
-        (15_061, acquire(with_long_delivery(wait(5))), &[]),
-        (15_061, acquire(with_long_delivery(wait(6))), &[]),
-        (15_062, charged(1), &[Release(4)]),
-    ]);
-    assert_eq!(report(&owner, 3), StartReport::AtEnd, "the waiting request has room already");
-    assert_eq!(report(&owner, 4), StartReport::AtStart);
+fn grants_request_early_reports_only_where_they_help() {
+    use StartReport::{AtEnd, AtStart, Unneeded};
 
-    let mut owner = Owner::new();
-    let hundred = |acquire| with_limits(acquire, &[(100, 10)]);
-    for request in 1..=7 {
-        owner.step(0, acquire(hundred(wait(request))));
-        owner.step(0, charged(1));
+    let window = RateLimit::new(100, Duration::from_secs(10)).unwrap();
+    let bucket = window.with_algorithm(crate::algorithm::Algorithm::TokenBucket);
+    // The limit, the cost of the grant, the cost of the next waiter, and the report.
+    for (limit, cost, next, expected) in [
+        (window, 5, 1, AtEnd),
+        (window, 5, 100, AtStart),
+        (window, 6, 1, AtStart),
+        (bucket, 6, 1, AtEnd),
+        (bucket, 6, 100, AtStart),
+        (bare(100, 10), 6, 100, Unneeded),
+    ] {
+        let mut owner = Owner::new();
+        for (request, units) in [(1, cost), (2, next)] {
+            let terms = |it: &mut Terms| (it.limits, it.cost) = (limit.into(), Cost::of(units));
+            owner.step(0, acquire(wait(request).with(terms)));
+        }
+        owner.step(0, charged(cost));
+        assert_eq!(owner.grants[&1].start_report, expected, "{limit}: {cost}, then {next}");
     }
-    assert_eq!(
-        [5, 6].map(|request| report(&owner, request)),
-        [StartReport::Unneeded, StartReport::AtEnd]
-    );
 }

@@ -248,6 +248,8 @@ impl Session {
             // The grant expired on its way to the client. The owner reclaims the slot when it gets
             // the same call again. A new owner could not, and the place would stay taken.
             self.slots.end_hold_later(&permit);
+            // After a long stall the owner has forgotten the grant, and with it the queue position.
+            parsed.ticket.get_or_insert_with(|| Box::new(permit.ticket()));
             permit.discard();
         }
         if self.requests.get(id).is_some() {

@@ -10,6 +10,7 @@ use futures_util::future::OptionFuture;
 use super::Call;
 use crate::client::{AcquireError, PermitRef};
 use crate::clock;
+use crate::engine::scope::{Scope, Scoping};
 use crate::engine::ticket::Ticket;
 use crate::gateway::client::{Origin, PROXY_CREDENTIALS, PooledConnection, SendError, Unprocessed};
 use crate::gateway::request::body::BodyError;
@@ -58,7 +59,8 @@ impl Call {
             }
         });
         let sent = match permit {
-            Some(permit) => permit.run(sending).await,
+            Some(permit) if self.states_guard() => permit.run(sending).await,
+            Some(permit) => permit.run_timed(sending, |sent| matches!(sent, Ok(Ok(_)))).await,
             None => sending.await,
         };
         let response = match sent? {
@@ -83,6 +85,14 @@ impl Call {
         let mut answer = Answer::new(&self.method, head, body, connection);
         answer.hold = hold;
         Ok(Some(Sent { answer, began_after }))
+    }
+
+    /// Whether a limit of the upstream has a guard of its own, which counts in full for each call.
+    fn states_guard(&self) -> bool {
+        let scopes = Scoping::scopes_of(self.wanted.scoping.as_ref());
+        let mut limits =
+            self.wanted.connection.limits().iter().chain(scopes.iter().flat_map(Scope::limits));
+        limits.any(|limit| limit.configured_guard().is_some_and(|guard| !guard.is_zero()))
     }
 
     /// Returns the slot of a request that was not processed, and gives it its former place.
@@ -147,7 +157,12 @@ pub(in crate::gateway) async fn reserve(
             return Ok((connecting.await?, slot));
         };
         if let Ok(connection) = clock::timeout(within, connecting.as_mut()).await {
-            return Ok((connection?, slot));
+            // A process that was stalled finds the connection open before it sees the timeout.
+            if slot.0.as_ref().and_then(HeldPermit::start_within) != Some(Duration::ZERO) {
+                return Ok((connection?, slot));
+            }
+            opened = Some(connection?);
+            continue;
         }
         // The slot goes to another request, and this one comes back when it can start.
         drop(slot);

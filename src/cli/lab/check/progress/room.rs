@@ -202,6 +202,7 @@ impl Ends {
 /// How long after the start of its call a slot may begin to count, by the default margins.
 fn default_margin(limit: &Limit) -> Duration {
     RateLimit::new(limit.requests.get(), limit.window).map_or(Duration::ZERO, |limit| {
-        limit.charge_ahead_time() + limit.delivery_bound() + limit.longest_guard()
+        let steady = limit.charge_ahead_time() + limit.longest_guard();
+        limit.delivery_bound() + steady.max(limit.delayed_guard())
     })
 }

@@ -8,7 +8,6 @@ use crate::api::acquire::AcquireMode;
 use crate::api::grpc::to_grant;
 use crate::engine::grant::{CallReport, NodeId, RequestId, StartReport};
 use crate::engine::terms::JobCall;
-use crate::engine::ticket::Ticket;
 use crate::serving::{HeldPermit, Problem, Throttled};
 use crate::wire::blocker::to_blocker;
 use crate::wire::fields::{self, BadField};
@@ -26,11 +25,7 @@ pub(super) fn granted(
     stamp_nanos: Option<u64>,
     job_call: JobCall,
 ) -> v1::Granted {
-    let ticket = (job_call == JobCall::First).then(|| {
-        let mut ticket = Ticket::of_grant(permit.grant());
-        ticket.bind(&permit.permit_ref().key);
-        ticket
-    });
+    let ticket = (job_call == JobCall::First).then(|| permit.ticket());
     let age: Duration = permit.age();
     v1::Granted {
         grant: Some(to_grant(permit, Some(request_id), permit.start_within_at(age))),

@@ -122,7 +122,7 @@ export type RateLimit = Message<"turnstile.v1.RateLimit"> & {
 
   /**
    * Maximum age of a grant when its request starts, 0 s to 60 s; 0 s means no bound. Default: 5 %
-   * of the window, at least 100 ms and at most 5 s.
+   * of the window, at least 100 ms and at most 5 s. Late grants widen the default.
    *
    * @generated from field: google.protobuf.Duration delivery_bound = 4;
    */
@@ -133,7 +133,7 @@ export type RateLimit = Message<"turnstile.v1.RateLimit"> & {
    * window, at least 10 ms and at most 100 ms, plus 1/2000 of the window for clock drift.
    *
    * If a caller reports the duration of its call, a sliding window of units counts that instead: at
-   * least the default above, and at most this guard, or else a sixth of the window up to 1 s.
+   * least the default above, and at most this guard, or else half of the window up to 30 s.
    *
    * @generated from field: google.protobuf.Duration guard = 5;
    */
@@ -1768,7 +1768,7 @@ export type Granted = Message<"turnstile.v1.Granted"> & {
   age?: Duration | undefined;
 
   /**
-   * True if other requests wait for room: send `started` as soon as the request has started.
+   * True if others may need the capacity: send `started` as soon as the request has started.
    *
    * @generated from field: bool report_start = 4;
    */

@@ -1,0 +1,77 @@
+//! Tells calls that may have been delayed on their way from calls whose answers are always slow.
+//!
+//! A caller sees only how long its call took. As in delay-based congestion control, the fastest
+//! recent call is the baseline, and the excess over the baseline is taken for a delay. In the first
+//! window after a break all calls may be cold, so their whole duration is excess.
+
+use std::time::Duration;
+
+use crate::grant::CallReport;
+use crate::limiter::GuardTimes;
+use crate::time::{LedgerTime, Nanos};
+
+/// The most excess that counts after the first window. This covers the refresh of a token, and
+/// keeps the cost of widely varying answers below a tenth of a limit per minute.
+const LONGEST_STEADY_EXCESS: Duration = Duration::from_secs(5);
+
+/// The baseline is the minimum over two periods of at least this length, so that a slow phase of a
+/// few seconds does not become the baseline.
+const SHORTEST_PERIOD: Duration = Duration::from_secs(10);
+
+/// The recent durations of one connection's calls.
+#[derive(Debug)]
+pub(super) struct Durations {
+    /// The stamps of the first and the latest charge since the last break.
+    first_stamp: LedgerTime,
+    latest_stamp: LedgerTime,
+    period_began_at: LedgerTime,
+    fastest: Nanos,
+    previous_fastest: Nanos,
+}
+
+impl Durations {
+    pub(super) fn starting(stamp: LedgerTime) -> Self {
+        Self {
+            first_stamp: stamp,
+            latest_stamp: stamp,
+            period_began_at: stamp,
+            fastest: CallReport::UNFINISHED.into(),
+            previous_fastest: CallReport::UNFINISHED.into(),
+        }
+    }
+
+    /// Notes a charge. A backlog has a charge at least every one and a half windows, so two
+    /// windows without a charge are a break.
+    pub(super) fn charged(&mut self, stamp: LedgerTime, window: Duration) {
+        let two_windows = window.saturating_mul(2);
+        if stamp > self.latest_stamp + two_windows {
+            *self = Self::starting(stamp);
+        } else if stamp > self.period_began_at + two_windows.max(SHORTEST_PERIOD) {
+            self.previous_fastest = self.fastest;
+            (self.fastest, self.period_began_at) = (CallReport::UNFINISHED.into(), stamp);
+        }
+        self.latest_stamp = stamp;
+    }
+
+    /// Records the duration of a call that was charged at `stamp`, and returns its excess.
+    #[inline]
+    pub(super) fn excess(
+        &mut self,
+        stamp: LedgerTime,
+        duration: Duration,
+        times: &GuardTimes,
+    ) -> Duration {
+        // Only some callers wait longer for the end of a call, and equal calls must compare equal.
+        let duration =
+            if duration < times.report_within { duration } else { CallReport::UNFINISHED };
+        self.fastest = self.fastest.min(duration.into());
+        if duration <= times.covered {
+            return Duration::ZERO;
+        }
+        if stamp < self.first_stamp + times.window {
+            return duration;
+        }
+        let baseline = self.fastest.min(self.previous_fastest).get();
+        duration.saturating_sub(baseline).min(LONGEST_STEADY_EXCESS)
+    }
+}
