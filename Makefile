@@ -474,9 +474,10 @@ holders: $(if $(TURNSTILE_BIN),,binary) clients/python/.venv/installed ## Share 
 	@export TURNSTILE_TEST_LONG=1 && $(PLATFORM_TESTS) -q test_holders.py
 
 .PHONY: margins
-margins: toolchain ## Measure what guards and headroom cost, for five minutes
-	@cargo test -q $(ENGINE_ONLY) --test engine -- --nocapture --test-threads 1 sim::backlog::
-	@cargo test -q $(CARGO_FLAGS) --test surfaces -- --ignored --nocapture node::margins::
+margins: test-program typescript-client tests/sdks/node_modules/installed ## Measure what guards cover, and what they and headroom cost, for six minutes
+	@cargo test -q $(CARGO_FLAGS) --test engine -- --nocapture --test-threads 1 sim::backlog:: sim::workers::slow_answers
+	@TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" node tests/sdks/js/octokit_margins.js
+	@cargo test -q $(CARGO_FLAGS) --test surfaces -- --ignored --nocapture --test-threads 3 node::margins:: node::delays::
 
 .PHONY: model
 model: toolchain ## Explore every order of events in a small cluster, and show how each rule left out breaks it
