@@ -4,12 +4,21 @@
 //! up to 83,333 ppm faster or slower, by default after each boot, and limits would be violated by
 //! as much. So durations are measured with the clock that is never adjusted, plus the time that the
 //! machine was suspended.
+//!
+//! The runtime's timers stand still during a suspend. So a wait for a [`Timestamp`] must use the
+//! methods of [`Clock`]. [`sleep`] and [`timeout`] are for retries and for the time limits of I/O.
 
 use std::future::Future;
+use std::pin::pin;
+use std::sync::LazyLock;
+#[cfg(target_os = "linux")]
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::time::{Duration, Instant};
 
 use futures_util::FutureExt as _;
+use futures_util::future::{Either, select};
 use rustix::time::{ClockId, clock_gettime};
+use tokio::sync::Notify;
 
 #[cfg(feature = "node")]
 use crate::engine::calendar::{Reading, SteadyClock};
@@ -21,6 +30,13 @@ const BEFORE_START: Duration = Duration::from_secs(365 * 24 * 3600);
 
 /// The longest sleep that is not divided. Timers run on the clock that is slewed.
 const SHORT_SLEEP: Duration = Duration::from_millis(100);
+
+/// How soon a sleep notices that the machine has resumed.
+const RESUME_CHECK_INTERVAL: Duration = Duration::from_secs(1);
+
+/// For how long the machine was suspended, in nanoseconds.
+#[cfg(target_os = "linux")]
+static SUSPENDED: AtomicU64 = AtomicU64::new(0);
 
 /// This process's monotonic clock.
 #[derive(Debug, Clone, Copy)]
@@ -53,27 +69,72 @@ impl Clock {
         }
     }
 
-    /// Sleeps until `at`. Timers have a resolution of one millisecond. Cancel-safe.
+    /// Sleeps until `at`. Timers have a resolution of one millisecond. If `at` passes while the
+    /// machine is suspended, the sleep ends within a second of the resume. Cancel-safe.
     pub async fn sleep_until(&self, at: Timestamp) {
         loop {
             let left = at.saturating_since(self.now());
             if left <= SHORT_SLEEP {
                 return sleep(left).await;
             }
-            sleep(left - left / 10).await;
+            // Most sleeps end or are cancelled in this first part, and take no process-wide lock.
+            sleep((left - left / 10).min(RESUME_CHECK_INTERVAL)).await;
+            if at.saturating_since(self.now()) > RESUME_CHECK_INTERVAL {
+                Box::pin(self.approach(at)).await;
+            }
         }
     }
+
+    /// Sleeps for most of the time until `at`, or until the machine resumes.
+    async fn approach(&self, at: Timestamp) {
+        // The subscription comes before the reading of the clock, so that no resume is missed.
+        let Some(resumed) = resumes().map(Notify::notified) else { return };
+        let left = at.saturating_since(self.now());
+        timeout(left - left / 10, resumed).await.ok();
+    }
+
+    /// Runs `future` until `at`. Returns `None` if it has not completed by then.
+    pub async fn timeout_at<F: Future>(&self, at: Timestamp, future: F) -> Option<F::Output> {
+        match select(pin!(future), pin!(self.sleep_until(at))).await {
+            Either::Left((output, _)) => Some(output),
+            Either::Right(_) => None,
+        }
+    }
+}
+
+/// Notifies when the machine may have resumed. One thread polls for all sleeps, because each waiting
+/// request can have one. `None` if the thread cannot be started; each sleep then polls by itself.
+fn resumes() -> Option<&'static Notify> {
+    static RESUMED: Notify = Notify::const_new();
+    static IS_WATCHED: LazyLock<bool> = LazyLock::new(|| {
+        let mut checked_at = machine_now();
+        let watch = move || loop {
+            block(RESUME_CHECK_INTERVAL);
+            let now = machine_now();
+            // The margin is more than slewing or a busy scheduler usually add.
+            if now.saturating_sub(checked_at) > RESUME_CHECK_INTERVAL * 3 / 2 {
+                RESUMED.notify_waiters();
+            }
+            checked_at = now;
+        };
+        std::thread::Builder::new().name("turnstile-clock".to_owned()).spawn(watch).is_ok()
+    });
+    IS_WATCHED.then_some(&RESUMED)
+}
+
+/// Advances every [`Clock`] of this process but no timer, as a suspend does. Only for tests.
+#[cfg(target_os = "linux")]
+#[doc(hidden)]
+pub fn simulate_suspend(span: Duration) {
+    SUSPENDED.fetch_add(span.as_nanos().try_into().unwrap_or(0), Relaxed);
 }
 
 /// How long the machine has been up, including suspended times. All processes read the same clock.
 #[cfg(target_os = "linux")]
 pub fn machine_now() -> Duration {
-    use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
-
     /// How often suspended times are measured, in nanoseconds. A measurement reads two more clocks.
     const SUSPEND_CHECK_INTERVAL: u64 = 1_000_000;
     static CHECKED_AT: AtomicU64 = AtomicU64::new(0);
-    static SUSPENDED: AtomicU64 = AtomicU64::new(0);
 
     let steady = read(ClockId::MonotonicRaw);
     if steady.saturating_sub(CHECKED_AT.load(Relaxed)) >= SUSPEND_CHECK_INTERVAL {
@@ -131,7 +192,7 @@ pub async fn sleep(span: Duration) {
 #[cfg(feature = "node")]
 #[expect(clippy::disallowed_methods, reason = "timers run on this clock")]
 pub fn until_tick(period: Duration) -> Duration {
-    static ORIGIN: std::sync::LazyLock<Instant> = std::sync::LazyLock::new(Instant::now);
+    static ORIGIN: LazyLock<Instant> = LazyLock::new(Instant::now);
     let passed = ORIGIN.elapsed().as_nanos().checked_rem(period.as_nanos());
     period - Duration::from_nanos_u128(passed.unwrap_or_default())
 }

@@ -175,7 +175,7 @@ impl Allocations {
             if !is_joining || now >= ends_at {
                 return allocations.map(|allocations| Some(allocations).filter(|_| !is_joining));
             }
-            drop(clock::timeout(ends_at.saturating_since(now), rounds.changed()).await);
+            self.shared.clock.timeout_at(ends_at, rounds.changed()).await;
         }
     }
 }

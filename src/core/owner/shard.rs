@@ -7,6 +7,7 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::time::Duration;
 
 use metrics::Counter;
 use ractor::{Actor, ActorProcessingErr, ActorRef};
@@ -324,7 +325,7 @@ impl Actor for Shard {
             Message::Survey(request) => request.run(engine, now),
         }
         state.apply_effects(now);
-        state.arm_timer();
+        state.arm_timer(now);
         Ok(())
     }
 }
@@ -400,9 +401,12 @@ impl ShardState {
     }
 
     /// Keeps one timer, set to the engine's next wake-up time.
-    fn arm_timer(&mut self) {
-        let Some(at) = self.engine.next_wake() else { return };
-        if self.timer.as_ref().is_some_and(|&(armed, _)| armed <= at) {
+    fn arm_timer(&mut self, now: Timestamp) {
+        /// A timer that is this late has probably stood still while the machine was suspended.
+        const OVERDUE: Duration = Duration::from_millis(100);
+
+        let Some(at) = self.engine.next_wake().map(|at| at.max(now)) else { return };
+        if self.timer.as_ref().is_some_and(|&(armed, _)| armed <= at && now < armed + OVERDUE) {
             return;
         }
         let (clock, myself) = (self.shared.clock, self.myself.clone());

@@ -8,7 +8,7 @@ use tokio::sync::Notify;
 
 use super::AllocationMetrics;
 use super::error::AllocationError;
-use crate::clock::{self, Clock};
+use crate::clock::Clock;
 use crate::engine::allocation::TokenBucket;
 use crate::engine::limiter::{MILLION, Share};
 use crate::engine::time::Timestamp;
@@ -108,7 +108,7 @@ impl Bucket {
                 return Err(AllocationError::TooManyAtOnce { calls, burst: share.burst / MILLION });
             }
             // The share may change before.
-            clock::timeout(wait.unwrap_or(LONGEST_SLEEP), changed).await.ok();
+            self.clock.timeout_at(now + wait.unwrap_or(LONGEST_SLEEP), changed).await;
         }
     }
 

@@ -89,7 +89,7 @@ impl HeartbeatTask {
             let is_stopped = tokio::select! {
                 () = async { drop(stop.wait_for(|stop| *stop).await) } => true,
                 () = shared.added.notified() => false,
-                () = clock::sleep(pause) => false,
+                () = shared.clock.sleep_until(shared.clock.now() + pause) => false,
             };
             if is_stopped {
                 break AllocationError::Stopped;

@@ -63,7 +63,8 @@ impl Call {
     pub(super) async fn wait_alone(&mut self, pause: Duration) -> Result<(), GatewayError> {
         let _waiting = self.gateway.queue.room.enter(&self.wanted)?;
         let mut draining = self.gateway.queue.draining();
-        if clock::timeout(pause, wait_for_drain(&mut draining)).await.is_ok() {
+        let clock = self.gateway.clock;
+        if clock.timeout_at(clock.now() + pause, wait_for_drain(&mut draining)).await.is_some() {
             return Err(GatewayError::Stopping);
         }
         self.turns.waited += pause;
