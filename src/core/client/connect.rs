@@ -10,7 +10,7 @@ use thiserror::Error;
 use tokio::runtime::Handle;
 
 use super::backend::Backend;
-use super::remote::{NodeAddress, Remote};
+use super::remote::{DEFAULT_MAX_WAITING, NodeAddress, Remote};
 use super::{Credentials, Throttler};
 
 /// How long [`Throttler::connect`] waits for a node by default. A node needs less for a restart.
@@ -68,6 +68,7 @@ pub struct Connect {
     credentials: Option<Credentials>,
     timeout: Duration,
     is_in_order: bool,
+    max_waiting: usize,
 }
 
 impl Throttler {
@@ -104,7 +105,13 @@ impl Throttler {
         I::Item: AsRef<str>,
     {
         let nodes = nodes.into_iter().map(|node| node.as_ref().to_owned()).collect();
-        Connect { nodes, credentials: None, timeout: CONNECT_TIMEOUT, is_in_order: false }
+        Connect {
+            nodes,
+            credentials: None,
+            timeout: CONNECT_TIMEOUT,
+            is_in_order: false,
+            max_waiting: DEFAULT_MAX_WAITING,
+        }
     }
 }
 
@@ -125,6 +132,13 @@ impl Connect {
     /// the first one is random, which spreads the clients over the nodes.
     pub const fn in_order(mut self) -> Self {
         self.is_in_order = true;
+        self
+    }
+
+    /// How many calls of this throttler and its clones may wait together. By default 1,000,000, and
+    /// at least 1. Further calls fail with [`Bound::MaxWaiting`](super::Bound::MaxWaiting).
+    pub fn max_waiting(mut self, calls: usize) -> Self {
+        self.max_waiting = calls.max(1);
         self
     }
 
@@ -153,7 +167,7 @@ impl Connect {
             nodes.rotate_left(first);
         }
         let runtime = Handle::try_current().map_err(|_| ConnectError::OutsideRuntime)?;
-        Ok(Remote::start(nodes, runtime))
+        Ok(Remote::start(nodes, runtime, self.max_waiting))
     }
 }
 

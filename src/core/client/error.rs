@@ -60,7 +60,7 @@ pub enum AcquireError {
         /// The time that the request spent in the queue.
         waited: Duration,
     },
-    /// A bound of the node or the connection is reached.
+    /// A bound of the client, the node or the connection is reached.
     #[error("{bound} is reached: {max}")]
     BoundReached {
         /// The bound.
@@ -231,7 +231,7 @@ impl AcquireError {
     }
 }
 
-/// A bound that refuses requests, so that a node does not run out of memory.
+/// A bound that refuses requests, so that a process does not run out of memory.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Bound {
@@ -245,6 +245,8 @@ pub enum Bound {
     LimitsPerConnection,
     /// The open requests of one session with a node in another process, waiting or granted.
     MaxSessionRequests,
+    /// The waiting calls of a throttler for nodes in other processes: `Connect::max_waiting`.
+    MaxWaiting,
 }
 
 impl Bound {
@@ -270,6 +272,7 @@ impl Bound {
             Self::MaxInFlight => "max_in_flight",
             Self::LimitsPerConnection => "limits per connection",
             Self::MaxSessionRequests => "max_session_requests",
+            Self::MaxWaiting => "max_waiting",
         }
     }
 }

@@ -14,12 +14,11 @@ pub(super) const MIN_DESCRIPTORS: u64 = 128;
 ///
 /// # Errors
 /// If the process may open fewer than [`MIN_DESCRIPTORS`].
-pub(super) fn bounds() -> Result<Bounds, ServerError> {
+pub(super) fn bounds(mut bounds: Bounds) -> Result<Bounds, ServerError> {
     let allowed = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
     if allowed < MIN_DESCRIPTORS {
         return Err(ServerError::TooFewDescriptors { allowed });
     }
-    let mut bounds = Bounds::default();
     bounds.max_connections =
         bounds.max_connections.min(usize::try_from(allowed - allowed / 4).unwrap_or(usize::MAX));
     Ok(bounds)

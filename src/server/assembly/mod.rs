@@ -109,7 +109,7 @@ impl Server {
             let checkpoints = checkpoints(&values);
             let Security { tls, access_file, origins } = values.security;
             let gate = Gate { access: access_file.map(Access::from_file).transpose()?, origins };
-            let (listen, bounds) = (values.listen, descriptors::bounds()?);
+            let (listen, bounds) = (values.listen, descriptors::bounds(values.bounds)?);
             let mut port =
                 PublicApi::bind(listen, &values.listen_source, bounds, tls.as_ref()).await?;
             if is_for_own_user && !port.reserve_for_own_user() {

@@ -45,6 +45,7 @@ use std::path::PathBuf;
 use toml::Value;
 use tracing::level_filters::LevelFilter;
 
+use crate::api::Bounds;
 use crate::checkpoint::CheckpointPlace;
 use crate::config::{NodeConfig, Storage};
 use crate::gateway::GatewayConfig;
@@ -99,6 +100,7 @@ pub struct Values {
     /// The source of `listen`, for errors.
     pub(crate) listen_source: SettingSource,
     pub node: NodeConfig,
+    pub(crate) bounds: Bounds,
     pub(crate) checkpoint: Option<CheckpointPlace>,
     pub gateway: GatewayConfig,
     pub otlp_endpoint: Option<String>,
@@ -111,6 +113,7 @@ pub struct Values {
 /// The configurations whose fields a row of the table can set.
 struct LibraryConfig {
     node: NodeConfig,
+    bounds: Bounds,
     gateway: GatewayConfig,
     otlp_endpoint: Option<String>,
 }
@@ -191,11 +194,12 @@ impl Reader {
         let security = self.security(listen, cluster.as_mut().and_then(Option::as_mut));
         let mut library = LibraryConfig {
             node: NodeConfig::in_memory(),
+            bounds: Bounds::default(),
             gateway: GatewayConfig::default(),
             otlp_endpoint: None,
         };
         let process = table::read(self, &mut library);
-        let LibraryConfig { mut node, mut gateway, otlp_endpoint } = library;
+        let LibraryConfig { mut node, bounds, mut gateway, otlp_endpoint } = library;
         gateway.proxy = self.proxy();
         let declared = self.declaration(&gateway);
         // The default of the hold depends on whether there are peers.
@@ -210,6 +214,7 @@ impl Reader {
             listen,
             listen_source,
             node,
+            bounds,
             checkpoint,
             gateway,
             otlp_endpoint,

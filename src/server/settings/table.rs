@@ -18,7 +18,7 @@ use std::time::Duration;
 use super::DEFAULT_NODE;
 use super::key::{Key, Row, Setting};
 use super::{LibraryConfig, LogFilter, LogFormat, Reader, rule};
-use crate::api::{AllowedOrigins, FaultInjection};
+use crate::api::{AllowedOrigins, Bounds, FaultInjection};
 use crate::checkpoint::CheckpointPlace;
 use crate::config::{DEFAULT_COLD_START_HOLD, NodeConfig};
 use crate::engine::grant::NodeId;
@@ -250,6 +250,13 @@ settings! {
             name: "max_in_flight",
             help: "Maximum number of waiting requests and permits in use, on all connections",
             default: || value(NodeConfig::in_memory().max_in_flight),
+        }
+        /// The client libraries stay within the default, and let further calls wait in the client.
+        /// So raise it only for older clients or your own. With a lower value, calls can fail.
+        MAX_SESSION_REQUESTS: NonZeroUsize = COUNT => bounds.max_session_requests {
+            name: "max_session_requests",
+            help: "Maximum number of waiting requests and permits in use, in one client's session",
+            default: || value(Bounds::default().max_session_requests),
         }
         /// It applies to allocations, whose clients send a heartbeat in a third of this time.
         CLIENT_TIMEOUT: Duration = CLIENT_TIMEOUT => node.client_timeout {

@@ -10,7 +10,7 @@ use crate::client::permit::GrantSummary;
 use crate::client::{AcquireError, PermitMargin};
 use crate::engine::acquire_request::AcquireRequest;
 use crate::engine::grant::{
-    ArrivalNumber, Attempt, GrantNumber, NodeId, OwnerGeneration, RequestId,
+    ArrivalNumber, Attempt, CallReport, GrantNumber, NodeId, OwnerGeneration, RequestId,
 };
 use crate::engine::label::Label;
 use crate::engine::terms::Terms;
@@ -92,6 +92,13 @@ impl Answer {
 }
 
 impl ReceivedGrant {
+    /// A report that is safe whatever the call does: it starts as late as it may, and still runs.
+    /// `None` if the grant has no delivery bound.
+    pub(super) fn latest_start(&self) -> Option<CallReport> {
+        let age = self.grant.margin.delivery;
+        (!age.is_zero()).then_some(CallReport { age, duration: Some(CallReport::UNFINISHED) })
+    }
+
     /// Parses the grant of a waiting request.
     ///
     /// # Errors

@@ -12,8 +12,9 @@
 //! used; its request is queued again at its former position. If the nodes answer with errors of
 //! protocol or input, the answer is that error.
 //!
-//! Must not: decide the order of requests.
+//! Must not: decide the order of requests, except of those beyond the bound of the session.
 
+mod admission;
 mod calls;
 mod chosen_ids;
 mod failure;
@@ -36,7 +37,7 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use tokio::runtime::Handle;
-use tokio::sync::{mpsc, oneshot, watch};
+use tokio::sync::{Semaphore, mpsc, oneshot, watch};
 
 pub(super) use self::calls::NodeCalls;
 pub(super) use self::failure::{NodeFailure, Refusals};
@@ -50,16 +51,23 @@ use self::owner_sessions::OwnerSessions;
 pub use self::scope_probe::{probe_scopes, without_scopes};
 use self::session::SessionClient;
 pub(super) use self::slot::RemoteSlot;
-use self::waiting::WaitingAcquire;
+use self::waiting::{ParkedUntil, WaitingAcquire};
 use super::backend::Slot;
 use super::log::ClientLog;
-use super::{AcquireError, Permit};
+use super::nesting::Inner;
+use super::{AcquireError, Bound, Permit};
 use crate::clock::{self, Clock};
 use crate::engine::acquire_request::AcquireRequest;
 use crate::engine::attempts::DEFERRAL_TIMEOUT;
 use crate::engine::grant::{CallReport, RequestId};
-use crate::engine::throttle::Patience;
+use crate::engine::throttle::{Blocker, Patience};
 use crate::engine::time::Timestamp;
+
+/// The default of [`Connect::max_waiting`](super::Connect::max_waiting).
+pub(super) const DEFAULT_MAX_WAITING: usize = 1_000_000;
+
+/// When a call that gave up while it was parked should try again. Only a node could estimate it.
+const RETRY_PARKED_AFTER: Duration = Duration::from_secs(1);
 
 /// How long a `try` waits for an answer.
 const TRY_TIMEOUT: Duration = Duration::from_secs(1);
@@ -99,6 +107,9 @@ pub(super) struct Remote {
     /// Faster ways to owners, if several nodes are known.
     owners: Option<Arc<OwnerSessions>>,
     last_number: AtomicU64,
+    max_waiting: usize,
+    /// One permit for each further call that may wait. The first session counts for all.
+    capacity: Semaphore,
     clock: Clock,
     runtime: Handle,
 }
@@ -106,13 +117,15 @@ pub(super) struct Remote {
 impl Remote {
     /// Starts a session with the first of these nodes that answers. If the client is busy, others
     /// follow.
-    pub(super) fn start(nodes: Vec<NodeAddress>, runtime: Handle) -> Arc<Self> {
+    pub(super) fn start(nodes: Vec<NodeAddress>, runtime: Handle, max_waiting: usize) -> Arc<Self> {
         let others = (nodes.len() > 1).then(|| nodes.clone());
         let log = ClientLog::default();
         let mut first = Self::new(nodes, Clock::start(), runtime, log.sibling());
         first.owners = others.map(|nodes| {
             OwnerSessions::new(nodes, first.calls.clone(), first.clock, first.runtime.clone(), log)
         });
+        first.max_waiting = max_waiting.min(Semaphore::MAX_PERMITS);
+        first.capacity.add_permits(first.max_waiting);
         Arc::new(first)
     }
 
@@ -125,7 +138,8 @@ impl Remote {
         // The task ends with the last handle.
         runtime.spawn(SessionClient::new(clock, incoming, calls.clone(), state, log).run(nodes));
         let last_number = AtomicU64::new(0);
-        Self { commands, calls, owners: None, last_number, clock, runtime }
+        let (max_waiting, capacity) = (0, Semaphore::new(0));
+        Self { commands, calls, owners: None, last_number, max_waiting, capacity, clock, runtime }
     }
 
     pub(super) const fn clock(&self) -> Clock {
@@ -149,6 +163,12 @@ impl Remote {
         self: &Arc<Self>,
         request: &AcquireRequest,
     ) -> Result<Permit, AcquireError> {
+        let Ok(_counted) = self.capacity.try_acquire() else {
+            return Err(AcquireError::BoundReached {
+                bound: Bound::MaxWaiting,
+                max: self.max_waiting,
+            });
+        };
         // All messages with one id use one session, so that a retry can't overtake the end of the
         // attempt before it.
         let owners = self.owners.as_ref().filter(|_| !request.terms.retryable);
@@ -163,12 +183,17 @@ impl Remote {
     ) -> Result<Permit, AcquireError> {
         let (patience, queued_at) =
             (request.patience, self.clock.now().saturating_sub(request.waited));
-        let mut pending = PendingAcquire::send(self, request, queued_at);
+        let waits_for_turn = matches!(patience, Patience::Endless | Patience::Deadline(_));
+        let parked = (!waits_for_turn).then(ParkedUntil::default);
+        let parked = parked.as_ref();
+        let mut pending = PendingAcquire::send(self, request, queued_at, parked);
         tokio::select! {
             // Prefer the node's answer, even if it arrives late.
             biased;
             permit = pending.permit(owners) => permit,
-            () = self.patience_ended(patience) => Err(self.timeout_error(patience, queued_at)),
+            () = self.patience_ended(patience, parked) => {
+                Err(self.timeout_error(patience, queued_at, parked))
+            }
         }
     }
 
@@ -179,10 +204,21 @@ impl Remote {
         request: AcquireRequest,
         queued_at: Timestamp,
         times_sent: u32,
+        parked: Option<&ParkedUntil>,
     ) -> oneshot::Receiver<Result<ReceivedGrant, AcquireError>> {
         let (reply, answer) = oneshot::channel();
         let refusals = Refusals::default();
-        let waiting = WaitingAcquire { number, request, queued_at, times_sent, refusals, reply };
+        let (is_nested, parked_until) = (Inner::of(&request).is_some(), parked.cloned());
+        let waiting = WaitingAcquire {
+            number,
+            request,
+            queued_at,
+            times_sent,
+            is_nested,
+            parked_until,
+            refusals,
+            reply,
+        };
         // If the session has ended, the reply channel is dropped with the command.
         drop(self.commands.send(Command::Acquire(Box::new(waiting))));
         answer
@@ -190,7 +226,7 @@ impl Remote {
 
     /// Returns when no answer is expected any more. A node refuses requests itself when their
     /// patience ends, and needs some time for that.
-    async fn patience_ended(&self, patience: Patience) {
+    async fn patience_ended(&self, patience: Patience, parked: Option<&ParkedUntil>) {
         // Timers are boxed, because they are large, and many requests have none.
         match (patience, patience.ends_at()) {
             (Patience::Never, _) => {
@@ -199,7 +235,13 @@ impl Remote {
                 }
             }
             (Patience::Defer(at), _) => {
-                Box::pin(self.clock.sleep_until(at + DEFERRAL_TIMEOUT + ANSWER_GRACE)).await;
+                // Only a node can issue a ticket, so the time counts from the sending of the call.
+                let mut from = Some(at);
+                while let Some(at) = from {
+                    Box::pin(self.clock.sleep_until(at + DEFERRAL_TIMEOUT + ANSWER_GRACE)).await;
+                    let later = self.parked_until(parked).filter(|until| *until > at);
+                    from = later.map(|until| until.min(self.clock.now()));
+                }
             }
             (_, Some(at)) => {
                 Box::pin(self.clock.sleep_until(at)).await;
@@ -211,10 +253,23 @@ impl Remote {
         }
     }
 
-    fn timeout_error(&self, patience: Patience, queued_at: Timestamp) -> AcquireError {
+    /// `None` also without a session, because the call then waits for a node.
+    fn parked_until(&self, parked: Option<&ParkedUntil>) -> Option<Timestamp> {
+        *parked.filter(|_| self.calls.is_connected())?.lock()
+    }
+
+    fn timeout_error(
+        &self,
+        patience: Patience,
+        queued_at: Timestamp,
+        parked: Option<&ParkedUntil>,
+    ) -> AcquireError {
         let waited = self.clock.now().saturating_since(queued_at);
         match patience {
             Patience::Deadline(_) => AcquireError::DeadlineExceeded { waited },
+            Patience::MaxWait(_) | Patience::Never if self.parked_until(parked).is_some() => {
+                AcquireError::NotNow { retry_after: RETRY_PARKED_AFTER, blocked_by: Blocker::Queue }
+            }
             Patience::Endless | Patience::MaxWait(_) | Patience::Defer(_) | Patience::Never => {
                 self.calls.no_answer(waited)
             }
@@ -228,14 +283,20 @@ struct PendingAcquire<'a> {
     number: u64,
     request: &'a AcquireRequest,
     answer: oneshot::Receiver<Result<ReceivedGrant, AcquireError>>,
+    parked: Option<&'a ParkedUntil>,
     is_answered: bool,
 }
 
 impl<'a> PendingAcquire<'a> {
-    fn send(remote: &'a Arc<Remote>, request: &'a AcquireRequest, queued_at: Timestamp) -> Self {
+    fn send(
+        remote: &'a Arc<Remote>,
+        request: &'a AcquireRequest,
+        queued_at: Timestamp,
+        parked: Option<&'a ParkedUntil>,
+    ) -> Self {
         let number = remote.last_number.fetch_add(1, Ordering::Relaxed);
-        let answer = remote.enqueue(number, request.clone(), queued_at, 0);
-        Self { remote, number, request, answer, is_answered: false }
+        let answer = remote.enqueue(number, request.clone(), queued_at, 0, parked);
+        Self { remote, number, request, answer, parked, is_answered: false }
     }
 
     async fn permit(
@@ -257,7 +318,8 @@ impl<'a> PendingAcquire<'a> {
             // The node takes the slot back when it gets the same request again.
             let (id, attempt) = (granted.grant.request, granted.attempt);
             let request = AcquireRequest { id, attempt, ..self.request.clone() };
-            self.answer = self.remote.enqueue(self.number, request, granted.queued_at, 1);
+            self.answer =
+                self.remote.enqueue(self.number, request, granted.queued_at, 1, self.parked);
             self.is_answered = false;
             // After a failover, the request reaches an owner that does not know this grant.
             if let Some(lease) = granted.grant.lease {

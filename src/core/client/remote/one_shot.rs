@@ -60,7 +60,7 @@ impl OneShot {
             Ok(node)
         };
         let nodes = addresses.iter().map(parse).collect::<Result<_, ConnectError>>()?;
-        let remote = Remote::start(nodes, Handle::current());
+        let remote = Remote::start(nodes, Handle::current(), super::DEFAULT_MAX_WAITING);
         Ok(Self { remote, addresses: addresses.to_vec(), bounds })
     }
 

@@ -17,6 +17,7 @@ use foldhash::fast::RandomState;
 use parking_lot::Mutex;
 use tokio::runtime::Handle;
 
+use super::admission::OPEN_FOR_ALL;
 use super::{NodeAddress, NodeCalls, Remote};
 use crate::client::log::ClientLog;
 use crate::clock::{self, Clock};
@@ -127,7 +128,10 @@ impl OwnerSessions {
             clock::sleep(CHECK_INTERVAL).await;
             let Some(this) = sessions.upgrade() else { return };
             let mut state = this.state.lock();
-            if !std::mem::take(&mut state.is_used) {
+            // Each call has a handle of its session. Later calls must not bypass parked ones.
+            let may_have_parked =
+                state.sessions.iter().any(|it| Arc::strong_count(it) > OPEN_FOR_ALL);
+            if !std::mem::take(&mut state.is_used) && !may_have_parked {
                 *state = State::default();
                 return;
             }
@@ -146,7 +150,7 @@ mod tests {
         let address =
             |port| NodeAddress::parse(&format!("http://127.0.0.1:{port}"), &Credentials::default());
         let nodes = vec![address(1).unwrap(), address(2).unwrap()];
-        let first = Remote::start(nodes, Handle::current());
+        let first = Remote::start(nodes, Handle::current(), 1);
         let others = first.owners.as_ref().unwrap().open(&[]);
         assert!(!others.is_empty());
         for other in others {

@@ -1,6 +1,7 @@
 //! The task behind a [`Remote`](super::Remote). It has a session with one node at a time.
 
 mod commands;
+mod sending;
 
 use std::pin::pin;
 use std::time::Duration;
@@ -9,9 +10,10 @@ use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 use tonic::{Code, Streaming};
 
+use super::admission::{Admission, Stage};
 use super::chosen_ids::ChosenIds;
 use super::failure::{NodeFailure, Refusals};
-use super::messages::{Answer, ReceivedGrant, to_acquire};
+use super::messages::{Answer, ReceivedGrant};
 use super::node::{NodeAddress, NodeState, OpenSession, REPLY_TIMEOUT};
 use super::refusal::{is_out_of_service, scoping_ignored, to_acquire_error};
 use super::stall::StallWatch;
@@ -39,6 +41,8 @@ pub(super) struct SessionClient {
     clock: Clock,
     commands: mpsc::UnboundedReceiver<Command>,
     waiting: WaitingAcquires,
+    /// Empty while there is no session.
+    admission: Admission,
     /// The number of the current session.
     session: u64,
     /// When the current session was opened.
@@ -72,6 +76,7 @@ impl SessionClient {
             clock,
             commands,
             waiting: WaitingAcquires::default(),
+            admission: Admission::default(),
             session: 0,
             opened_at: Timestamp::ZERO,
             outgoing: None,
@@ -163,7 +168,7 @@ impl SessionClient {
         // All ages refer to the same time, and the oldest request is sent first. So the requests
         // keep their order.
         for number in self.waiting.numbers_by_age() {
-            self.send_acquire(number, now);
+            self.send_or_park(number, now, false);
         }
         self.state.send_modify(|state| {
             (state.channel, state.node) = (Some(channel.clone()), id);
@@ -175,6 +180,7 @@ impl SessionClient {
         // One timer serves many messages. Setting a timer may cost a system call.
         let mut stamp_due = pin!(clock.sleep_until(now));
         loop {
+            self.send_parked();
             tokio::select! {
                 // Cancel-safe: a command is received or stays in the channel.
                 command = self.commands.recv() => match command {
@@ -219,6 +225,7 @@ impl SessionClient {
     fn close_session(&mut self, node: &NodeAddress, failure: &NodeFailure, nodes: usize) {
         self.outgoing = None;
         self.unconfirmed_ends = UnconfirmedEnds::default();
+        self.admission = Admission::default();
         self.chosen_ids.held.clear();
         self.failures = self.failures.saturating_add(1);
         events::debug!(node = node.text(), %failure, "the node cannot be used");
@@ -295,22 +302,6 @@ impl SessionClient {
         }
     }
 
-    /// Sends a waiting request, if there is a session.
-    fn send_acquire(&mut self, number: u64, now: Timestamp) {
-        if self.outgoing.is_none() {
-            return;
-        }
-        let Some(waiting) = self.waiting.get_mut(number) else { return };
-        // A request that has waited at a node, or for a lost one, keeps its position by its age.
-        // Others go to the end of the queue.
-        let has_waited = waiting.times_sent > 0
-            || !waiting.request.waited.is_zero()
-            || (self.session > 1 && waiting.queued_at < self.opened_at);
-        waiting.times_sent = waiting.times_sent.saturating_add(1);
-        let message = to_acquire(waiting, has_waited, now);
-        self.send(Some(Message::Acquire(message)));
-    }
-
     /// Sends a message that ends a request, and that the node confirms.
     fn send_end(&mut self, id: RequestId, message: Message) {
         if self.outgoing.is_some() {
@@ -359,6 +350,9 @@ impl SessionClient {
         if matches!(answer, Answer::Granted(_) | Answer::NotNow(_)) {
             self.stall.on_served();
         }
+        if !matches!(answer, Answer::Granted(_)) {
+            self.admission.remove(id);
+        }
         match answer {
             Answer::Granted(granted) => {
                 match ReceivedGrant::parse(*granted, &waiting, self.session, now) {
@@ -383,7 +377,7 @@ impl SessionClient {
                 waiting.times_sent = 0;
                 let number = waiting.number;
                 self.waiting.insert(waiting);
-                self.send_acquire(number, now);
+                self.send_or_park(number, now, true);
             }
             Answer::Failed(status) => {
                 let waited = now.saturating_since(waiting.queued_at);
@@ -399,11 +393,15 @@ impl SessionClient {
     }
 
     /// Passes a grant to its caller. Gives it back if the caller is gone or must not use it.
-    fn on_grant(&mut self, waiting: WaitingAcquire, granted: ReceivedGrant) {
+    fn on_grant(&mut self, waiting: WaitingAcquire, mut granted: ReceivedGrant) {
         let WaitingAcquire { request, reply, .. } = waiting;
+        // Later calls would overtake the parked ones through a session with the owner.
+        granted.owner = granted.owner.filter(|_| !self.admission.has_parked());
+        self.admission.set_stage(request.id, Stage::Held(granted.latest_start()));
         let is_usable = !granted.ignores_scoping;
         let answer = if is_usable { Ok(granted) } else { Err(scoping_ignored()) };
         if reply.send(answer).is_err() || !is_usable {
+            self.admission.remove(request.id);
             let request_id = request.id.to_text();
             self.send_end(request.id, Message::GiveBack(v1::GiveBack { request_id }));
         } else if request.terms.retryable {

@@ -1,9 +1,11 @@
 //! The requests of a session that have no answer yet.
 
 use std::collections::HashMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use foldhash::fast::RandomState;
+use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
 use super::failure::Refusals;
@@ -16,6 +18,10 @@ use crate::engine::rate::RateLimit;
 use crate::engine::time::Timestamp;
 use crate::wire::throttle::all_limits;
 
+/// Until when a call was parked in the client: [`Timestamp::END`] while it is, and `None` if it
+/// never was. Its caller must not mistake that time for the silence of a node.
+pub(super) type ParkedUntil = Arc<Mutex<Option<Timestamp>>>;
+
 /// An acquire without an answer.
 #[derive(Debug)]
 pub(super) struct WaitingAcquire {
@@ -25,6 +31,10 @@ pub(super) struct WaitingAcquire {
     pub(super) queued_at: Timestamp,
     /// How often it was sent to a node.
     pub(super) times_sent: u32,
+    /// Whether it was made inside a call that has a hold.
+    pub(super) is_nested: bool,
+    /// Only present if the caller expects an answer before its turn has come.
+    pub(super) parked_until: Option<ParkedUntil>,
     pub(super) refusals: Refusals,
     pub(super) reply: oneshot::Sender<Result<ReceivedGrant, AcquireError>>,
 }
@@ -35,6 +45,21 @@ impl WaitingAcquire {
         let (new, old) = (&self.request, &other.request);
         (&new.key, new.terms.niceness, new.terms.cost, &new.terms.limits, &new.terms.scoping)
             == (&old.key, old.terms.niceness, old.terms.cost, &old.terms.limits, &old.terms.scoping)
+    }
+
+    pub(super) fn mark_parked(&self) {
+        if let Some(until) = &self.parked_until {
+            *until.lock() = Some(Timestamp::END);
+        }
+    }
+
+    pub(super) fn mark_sent(&mut self, now: Timestamp) {
+        self.times_sent = self.times_sent.saturating_add(1);
+        if let Some(until) = &self.parked_until
+            && let Some(until) = until.lock().as_mut()
+        {
+            *until = now.min(*until);
+        }
     }
 
     /// Ends the wait with an error.

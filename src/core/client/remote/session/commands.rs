@@ -3,6 +3,7 @@
 use super::SessionClient;
 use crate::client::AcquireError;
 use crate::client::remote::Command;
+use crate::client::remote::admission::Stage;
 use crate::client::remote::waiting::WaitingAcquire;
 use crate::engine::acquire_request::AcquireRequest;
 use crate::wire::fields::to_call_report;
@@ -36,7 +37,8 @@ impl SessionClient {
                 }
             }
             Command::Started { session, id, report } => {
-                if session == self.session {
+                if session == self.session && self.admission.is_held(id) {
+                    self.admission.set_stage(id, Stage::Held(None));
                     let (age, duration) = to_call_report(Some(report));
                     let call = v1::StartedCall { request_id: id.to_text(), age, duration };
                     self.send(Some(Message::Started(v1::Started { calls: vec![call] })));
@@ -46,19 +48,18 @@ impl SessionClient {
             Command::Done { session, id, report, keeps_hold } => {
                 if session == self.session {
                     self.chosen_ids.held.remove(&id);
-                    let (request_id, (started_age, duration)) =
-                        (id.to_text(), to_call_report(report));
-                    self.send(Some(Message::Done(v1::Done {
-                        request_id,
-                        started_age,
-                        duration,
-                        keeps_hold,
-                    })));
+                    if self.admission.is_held(id) {
+                        self.admission.remove(id);
+                        self.send_done(id, report, keeps_hold);
+                    }
                 }
             }
             Command::GiveBack { session, id, token } => {
-                if session == self.session && self.outgoing.is_some() {
+                if session == self.session {
                     self.chosen_ids.held.remove(&id);
+                }
+                if session == self.session && self.admission.is_held(id) {
+                    self.admission.remove(id);
                     let request_id = id.to_text();
                     self.send_end(id, Message::GiveBack(v1::GiveBack { request_id }));
                 } else {
@@ -80,7 +81,9 @@ impl SessionClient {
     fn cancel(&mut self, request: &AcquireRequest) {
         let id = request.id;
         self.chosen_ids.on_unanswered(request);
-        self.send_end(id, Message::Cancel(v1::Cancel { request_id: id.to_text() }));
+        if self.admission.remove(id) != Some(Stage::Parked) {
+            self.send_end(id, Message::Cancel(v1::Cancel { request_id: id.to_text() }));
+        }
     }
 
     fn acquire(&mut self, mut waiting: Box<WaitingAcquire>) {
@@ -109,8 +112,8 @@ impl SessionClient {
         if waiting.request.terms.retryable {
             self.chosen_ids.continue_attempt(&mut waiting.request);
         }
-        let number = waiting.number;
+        let (number, is_resend) = (waiting.number, waiting.times_sent > 0);
         self.waiting.insert(waiting);
-        self.send_acquire(number, self.clock.now());
+        self.send_or_park(number, self.clock.now(), is_resend);
     }
 }
