@@ -22,6 +22,7 @@ import type { Sender } from "./jobs/waiting_room.js";
 import type { Permit } from "./permit.js";
 import { parseRequest, type ParsedRequest } from "./request.js";
 import type { ParsedJobScoping } from "./scoping.js";
+import { snapshot, snapshotConnection } from "./snapshot.js";
 import { cutToText } from "./values.js";
 
 const JOB_HAS_ENDED = "its job has ended without ending it or handing it on";
@@ -251,6 +252,9 @@ export class Job<P = unknown> {
     sender: Sender,
   ): Promise<Awaited<T>> {
     const asked = parseRequest(connection, options, this.scoping);
+    // The call may have to ask again after its wait.
+    connection = snapshotConnection(connection);
+    options = snapshot(options);
     const key = keyOf(asked);
     const refusal = this.#refuse() ?? this.#interruptions.echo(key);
     if (refusal !== undefined) return await failSoon(refusal, asked);

@@ -10,13 +10,24 @@ const NICENESS = "niceness";
 const SYNONYMS = new Set(["nice", "priority"]);
 
 const SCOPING = ["scopes", "fairnessKey", "fairnessWeight"];
-const KNOWN = ["platform", "connection", "rateLimit", "rateLimits", NICENESS, ...SCOPING];
+
+/** The properties of a connection that the client reads. */
+export const CONNECTION_FIELDS = [
+  "platform",
+  "connection",
+  "rateLimit",
+  "rateLimits",
+  NICENESS,
+  ...SCOPING,
+];
 
 /**
  * The field that each name resembles, or `undefined` if it resembles none or was reported. The
  * bound is for programs whose names are data.
  */
-const seen = new Map<string, string | undefined>(KNOWN.map((name) => [name, undefined]));
+const seen = new Map<string, string | undefined>(
+  CONNECTION_FIELDS.map((name) => [name, undefined]),
+);
 const MAX_SEEN = 1000;
 
 let hasWarnedOfScopes = false;

@@ -46,6 +46,19 @@ test("a job runs again with its ticket, however its code treats the deferral", a
   }
 });
 
+test("a call that asks again has its own connection, although its object is reused", async () => {
+  const { fake, busy, idle } = await setUp();
+  const reused = { ...busy };
+  // The job ends before its call is deferred, so the call asks again and waits.
+  await settle(() => {
+    fake.acquire(reused).catch(() => undefined);
+    Object.assign(reused, idle);
+  });
+  await setImmediate();
+  assert.equal(fake.waiting.length, 1);
+  await fake.close();
+});
+
 test("a deferral that the call has asked for counts only if it ends the job", async () => {
   const { fake, busy } = await setUp();
   for (const options of [{ deferAfterSeconds: 0 }, { maxWaitSeconds: 0 }]) {

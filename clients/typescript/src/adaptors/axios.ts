@@ -6,6 +6,7 @@ import type { AnyConnection } from "../connection.js";
 import { bindToCaller } from "../context.js";
 import { DeadlineExceededError } from "../errors.js";
 import { MAX_WAIT_SECONDS, parseFunction, parseOptions } from "../request.js";
+import { snapshotOf } from "../snapshot.js";
 import type { Throttler } from "../throttler.js";
 import { boolean } from "../values.js";
 import { holdRedirect, type RedirectOptions } from "./axios_redirects.js";
@@ -22,6 +23,9 @@ import { either, forwardAbort } from "./signal.js";
 
 /** Tells the client that a call has failed, so that its slot counts for longer. */
 const UNANSWERED = new Error("the request got no response");
+
+/** The options in which axios can pass on the program's own objects. It copies the headers. */
+const SHARED_OPTIONS = ["url", "baseURL", "params", "data", "auth", "proxy"];
 
 /** The options of `throttledAdapter`. */
 export interface AxiosOptions extends AdaptorOptions {
@@ -83,6 +87,8 @@ export function throttledAdapter<C extends { signal?: unknown }, R extends Axios
 class AxiosCall {
   readonly #settings: Settings;
   readonly #config: Config;
+  /** The shared options, as they were when the inner adapter would have read them. */
+  readonly #copies: Config;
   readonly #first: AnyConnection | null;
   readonly #beganAt = performance.now();
   readonly #waits = new AbortController();
@@ -98,6 +104,7 @@ class AxiosCall {
     this.#settings = settings;
     this.#config = config;
     this.#first = connectionFor(settings.connectionOf, config);
+    this.#copies = snapshotOf({ ...config }, SHARED_OPTIONS);
     this.#attempt = new Attempt(settings.limit, this.#first);
   }
 
@@ -164,7 +171,7 @@ class AxiosCall {
     const left = this.#millisecondsLeft();
     const timeoutSeconds = left === undefined ? undefined : Math.min(left / 1e3, MAX_WAIT_SECONDS);
     const { signal } = this.#waits;
-    const outgoing = { method, url, body: () => this.#config.data, signal, timeoutSeconds };
+    const outgoing = { method, url, body: () => this.#copies.data, signal, timeoutSeconds };
     try {
       await this.#attempt.send(outgoing, async (lost) => {
         const ended = new Promise<boolean>((resolve) => (this.#endAttempt = resolve));
@@ -188,7 +195,11 @@ class AxiosCall {
     this.#config.beforeRedirect?.(options, ...details);
     const [method, url] = [options.method.toLowerCase(), options.href];
     const { connectionOf, limit, timeoutEndsWait } = this.#settings;
-    const connection = connectionFor(connectionOf, { ...this.#config, method, url }, this.#first);
+    const connection = connectionFor(
+      connectionOf,
+      { ...this.#config, ...this.#copies, method, url },
+      this.#first,
+    );
     this.#attempt = new Attempt(limit, connection);
     const wait = async (send: () => void) => {
       await this.#inTurn(method, url, send).catch((error: unknown) => {
@@ -210,7 +221,8 @@ class AxiosCall {
     const [signal, detach] = lost === undefined ? [] : either(this.#config.signal, lost);
     this.#detachSignal = detach;
     const hook = this.#settings.limit.throttlesRedirects && { beforeRedirect };
-    return Object.assign(copy, this.#config, { ...hook, ...(signal && { signal }) }, rest);
+    const own = { ...this.#copies, ...hook, ...(signal && { signal }) };
+    return Object.assign(copy, this.#config, own, rest);
   }
 
   /** Interceptors repeat a request with the configuration in its response or error. */

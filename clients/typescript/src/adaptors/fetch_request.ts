@@ -2,6 +2,9 @@
  * The arguments of a call of `fetch`, and its redirects by the rules of the Fetch standard
  * ("HTTP-redirect fetch"). `fetch` itself would follow them without waiting.
  */
+import { isDeepStrictEqual } from "node:util";
+
+import { snapshot, snapshotOf } from "../snapshot.js";
 
 type Fetch = typeof globalThis.fetch;
 type Input = Parameters<Fetch>[0];
@@ -13,14 +16,32 @@ const BODY_HEADERS = ["encoding", "language", "length", "location", "type"].map(
 );
 /** Headers that must not reach another origin. */
 const ORIGIN_HEADERS = ["authorization", "cookie", "host", "proxy-authorization"];
+/** The options that `fetch` reads as data when it is called. */
+const DATA_OPTIONS = [
+  "body",
+  "cache",
+  "credentials",
+  "duplex",
+  "headers",
+  "integrity",
+  "keepalive",
+  "method",
+  "mode",
+  "priority",
+  "redirect",
+  "referrer",
+  "referrerPolicy",
+];
 
 export class FetchRequest {
   readonly url: string;
   readonly method: string;
   readonly signal: unknown;
   readonly #input: Input;
-  readonly #init: RequestInit | undefined;
+  #init: RequestInit | undefined;
   readonly #request: Request | undefined;
+  /** The headers that the `Request` had at the call. Its other properties cannot change. */
+  readonly #requestHeaders: Headers | undefined;
   readonly #followsRedirects: boolean;
   /** Keeps the body of a `Request` for a redirect, because sending consumes it. */
   #spare: Request | undefined;
@@ -38,8 +59,8 @@ export class FetchRequest {
     this.method = (init?.method ?? request?.method ?? "GET").toUpperCase();
     this.signal = init?.signal === undefined ? request?.signal : init.signal;
     // The caller may change its objects while the request waits.
-    this.#input = input instanceof URL ? new URL(input) : input;
-    this.#init = init instanceof Request ? init : init && { ...init };
+    this.#input = request ?? (input instanceof URL ? new URL(input) : this.url);
+    this.#init = init instanceof Request ? init : init && copyInit(init);
     this.#request = request;
     // `fetch` would compare the hash with the body of the redirect.
     const hasHash = Boolean(init?.integrity ?? request?.integrity);
@@ -49,6 +70,9 @@ export class FetchRequest {
     if (init instanceof Request) {
       this.#input = this.#request = new Request(this.#input, init);
       this.#init = undefined;
+    } else if (init?.headers === undefined) {
+      // A copy of the whole `Request` would lose its class, and follow its signal only weakly.
+      this.#requestHeaders = snapshot(request?.headers);
     }
   }
 
@@ -60,7 +84,11 @@ export class FetchRequest {
 
   /** `signal` replaces that of the request. */
   async send(send: Fetch, signal?: AbortSignal): Promise<Response> {
-    if (!this.#followsRedirects && signal === undefined) return await send(this.#input, this.#init);
+    const headers = this.#requestHeaders;
+    const hasChanged = headers !== undefined && !isSame(headers, this.#request?.headers);
+    if (hasChanged) this.#init = { ...this.#init, headers };
+    if (!this.#followsRedirects && signal === undefined && !hasChanged)
+      return await send(this.#input, this.#init);
     if (this.#followsRedirects && this.#hasBodyOfRequest()) this.#spare = this.#request?.clone();
     // Any option resets the referrer of a `Request`.
     const { referrer = "about:client", referrerPolicy = "" } = this.#request ?? {};
@@ -90,7 +118,9 @@ export class FetchRequest {
       status === 303
         ? this.method !== "GET" && this.method !== "HEAD"
         : status < 303 && this.method === "POST";
-    const headers = new Headers(this.#init?.headers ?? this.#request?.headers);
+    const headers = new Headers(
+      this.#init?.headers ?? this.#requestHeaders ?? this.#request?.headers,
+    );
     for (const name of becomesGet ? BODY_HEADERS : []) headers.delete(name);
     const isSameOrigin = target.origin === new URL(this.url).origin;
     for (const name of isSameOrigin ? [] : ORIGIN_HEADERS) headers.delete(name);
@@ -119,6 +149,21 @@ export class FetchRequest {
   #hasBodyOfRequest(): boolean {
     return (this.#init?.body ?? null) === null && Boolean(this.#request?.body);
   }
+}
+
+/** Copies the options. Other ones than data, such as a dispatcher, keep their identity. */
+function copyInit(init: RequestInit): RequestInit {
+  const { signal, dispatcher, headers } = init;
+  const copy = { ...init, ...snapshotOf(init, DATA_OPTIONS) };
+  if (signal !== undefined) copy.signal = signal;
+  if (dispatcher !== undefined) copy.dispatcher = dispatcher;
+  // `fetch` takes any iterable as headers, and an object of any class.
+  if (headers && copy.headers === headers) copy.headers = Object.fromEntries(new Headers(headers));
+  return copy;
+}
+
+function isSame(one: Headers, other: Headers | undefined): boolean {
+  return isDeepStrictEqual(Array.from(one), Array.from(other ?? []));
 }
 
 function failed(cause: string): TypeError {

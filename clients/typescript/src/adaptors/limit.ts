@@ -19,6 +19,7 @@ import {
   parseLabel,
   parseRequest,
 } from "../request.js";
+import { snapshotConnection } from "../snapshot.js";
 import type { Throttler } from "../throttler.js";
 import { boolean, duration, oneOf, optional } from "../values.js";
 import { readAhead, watched, type Source } from "./body.js";
@@ -72,14 +73,14 @@ export function connectionFor<R>(
   request: R,
   first?: AnyConnection | null,
 ): AnyConnection | null {
-  if (typeof connectionOf !== "function") return connectionOf;
+  if (typeof connectionOf !== "function") return first ?? snapshotConnection(connectionOf);
   const connection = connectionOf(request) as AnyConnection | null | undefined;
   // A function that looks up its own hosts finds nothing for the target of a redirect.
   if (connection === undefined && first !== undefined) return first;
   if (connection === undefined) {
     throw new TypeError("connection is undefined: it must be an object, or null for no limit");
   }
-  return connection;
+  return snapshotConnection(connection);
 }
 
 /** What an adaptor knows about a request. */
