@@ -65,5 +65,5 @@ typescript:
     with: (now - queuedAt) / 100n
   reordering after a reconnect:
     file: dist/session/session_client.js
-    text: "a.queuedAt < b.queuedAt ? -1 : a.queuedAt > b.queuedAt ? 1 : 0"
-    with: "a.queuedAt < b.queuedAt ? 1 : -1"
+    text: a.arrival - b.arrival
+    with: b.arrival - a.arrival

@@ -107,7 +107,7 @@ export class DeferredError extends NotNowError {
 /** `timeoutSeconds` passed before a slot was free. Nothing was charged. */
 export class DeadlineExceededError extends ThrottleError {}
 
-/** A bound of the node was reached. Shed load, or raise the bound. */
+/** A bound of the node or the client was reached. Shed load, or raise the bound. */
 export class BoundReachedError extends ThrottleError {
   /** Name of the bound, such as `max_waiters_per_connection`. */
   readonly bound: string | undefined;

@@ -10,6 +10,7 @@ import {
   PROTOCOL_ERROR,
   UNAVAILABLE_HTTP_STATUSES,
 } from "./faults.js";
+import { startAnswerTimer } from "./timers.js";
 
 /** The answer to a call of the HTTP API. */
 export interface JsonAnswer {
@@ -54,7 +55,6 @@ export async function callHttp(
     const options = {
       method,
       headers: { "content-type": "application/json", ...identity.headers },
-      signal: AbortSignal.timeout(withinMs),
     };
     const url = `${scheme}://${authority}${path}`;
     // The socket stays open for the next call.
@@ -63,6 +63,10 @@ export async function callHttp(
         ? requestHttps(url, { ...options, ...identity.tls })
         : requestHttp(url, options),
     );
+    const stopTimer = startAnswerTimer(withinMs, () => {
+      request.destroy(new Error(`no answer within ${withinMs} ms`));
+    });
+    request.on("close", stopTimer);
     request.on("error", (error) => {
       reject(faultOfConnection(error) ?? error);
     });

@@ -24,8 +24,10 @@ import { addEmbedded, removeEmbedded } from "./started/embedded_nodes.js";
 import { LOCAL, OwnNode } from "./started/started_nodes.js";
 import { Throttler, type NoSlot } from "./throttler.js";
 import { timeouts } from "./timeouts.js";
+import { startAnswerTimer, startTimer } from "./timers.js";
 import { lookUpCause } from "./tracing/causes.js";
 import { WaitSpan } from "./tracing/wait_span.js";
+import { integer } from "./values.js";
 
 /** The options of a client. */
 export interface TurnstileOptions {
@@ -42,25 +44,32 @@ export interface TurnstileOptions {
   credentials?: Credentials;
   /** Gets reports of long waits, failovers and a lost cluster. Default: process warnings. */
   logger?: Logger | undefined;
+  /**
+   * Maximum number of calls that wait in this client, from 1. A further call rejects with
+   * `BoundReachedError`. Default: 1,000,000.
+   */
+  maxWaiting?: number | undefined;
 }
 
 /** The settings of `turnstile node`, such as `expect: 3` and `peerListen: "10.0.0.1:7978"`. */
 export type NodeSettings = Readonly<Record<string, string | number | boolean | readonly string[]>>;
 
-/**
- * Number of successive timers that measure the timeout of a try. A process reads no answers while
- * it is busy. With several timers, this costs it at most one part of the timeout.
- */
-const TRY_TIMERS = 4;
+const DEFAULT_MAX_WAITING = 1_000_000;
+
+/** The answer to a request whose time has run out in this client, although its node is sound. */
+const DELAYED: Refusal = {
+  retryAfterNanos: 1_000_000_000n,
+  blockedBy: "the backlog of this client",
+  scope: undefined,
+  ticket: "",
+  lookAfterNanos: undefined,
+};
 
 /** How long a node waits for an owner before it defers a request. */
-const OWNER_WAIT_NANOS = 5_000_000_000n;
+const OWNER_WAIT_MS = 5000;
 
 /** How long a node may take to report what blocks a nested call. */
 const EXPLAIN_TIMEOUT_MS = 1000;
-
-/** The longest delay that `setTimeout` accepts. */
-const MAX_TIMER_MS = 0x7fff_ffff;
 
 /**
  * The result of a wait: the result of the started call, the refusal of a node, or `"unreachable"`
@@ -79,10 +88,11 @@ export class Turnstile extends Throttler {
   /** @throws RangeError or TypeError if an option is not valid. */
   constructor(options: TurnstileOptions) {
     super();
-    const { nodes, credentials, logger } = parseOptions(options, [
+    const { nodes, credentials, logger, maxWaiting } = parseOptions(options, [
       "nodes",
       "credentials",
       "logger",
+      "maxWaiting",
     ]);
     if (!Array.isArray(nodes) || !nodes.every((node) => typeof node === "string")) {
       throw new TypeError("nodes must be an array of strings, each HOST:PORT");
@@ -90,7 +100,12 @@ export class Turnstile extends Throttler {
     this.#addresses = parseAddresses("nodes", nodes);
     this.#identity = new Identity(credentials, this.#addresses);
     this.#nestedWaits = nestedWaitsAt(this.#addresses);
-    this.#sessions = new OwnerSessions(this.#addresses, this.#identity, new ClientLog(logger));
+    this.#sessions = new OwnerSessions(
+      this.#addresses,
+      this.#identity,
+      new ClientLog(logger),
+      parseMaxWaiting(maxWaiting),
+    );
   }
 
   /**
@@ -104,11 +119,16 @@ export class Turnstile extends Throttler {
   static local({
     data,
     logger,
-  }: { readonly data?: string | undefined } & Pick<TurnstileOptions, "logger"> = {}): Turnstile {
+    maxWaiting,
+  }: { readonly data?: string | undefined } & Pick<
+    TurnstileOptions,
+    "logger" | "maxWaiting"
+  > = {}): Turnstile {
     findBinary();
     return new Turnstile({
       nodes: [data === undefined ? LOCAL : `${LOCAL}:${resolve(expandHome(data))}`],
       logger,
+      maxWaiting,
     });
   }
 
@@ -129,8 +149,10 @@ export class Turnstile extends Throttler {
    */
   static async embedded(
     settings: NodeSettings = {},
-    { logger }: Pick<TurnstileOptions, "logger"> = {},
+    { logger, maxWaiting }: Pick<TurnstileOptions, "logger" | "maxWaiting"> = {},
   ): Promise<Turnstile> {
+    // A wrong option must not leave a node running.
+    parseMaxWaiting(maxWaiting);
     const flags = { ...defaults(settings), ...settings };
     const options = {
       binary: findBinary(),
@@ -142,7 +164,7 @@ export class Turnstile extends Throttler {
     };
     const listen = String(flags["listen"] ?? variable("TURNSTILE_LISTEN")).trim();
     const node = await OwnNode.start(options, listen);
-    const turnstile = new Turnstile({ nodes: [node.name], logger });
+    const turnstile = new Turnstile({ nodes: [node.name], logger, maxWaiting });
     turnstile.#ownNode = node;
     addEmbedded(node.name);
     return turnstile;
@@ -238,10 +260,11 @@ export class Turnstile extends Throttler {
         const onTimeout = () => {
           const fault = session.fault();
           cancel();
-          if (fault === undefined) wait.unreachable();
-          else wait.failed(fault);
+          if (fault !== undefined) wait.failed(fault);
+          else if (session.isDelaying(pending)) wait.throttled(DELAYED);
+          else wait.unreachable();
         };
-        wait.addCleanup(startTimer(answerNanos(), onTimeout, TRY_TIMERS));
+        wait.addCleanup(startAnswerTimer(timeouts.answerMs, onTimeout));
       }
       if (timeoutNanos !== undefined) {
         const onTimeout = () => {
@@ -253,13 +276,27 @@ export class Turnstile extends Throttler {
       const patience = maxWaitNanos ?? deferAfterNanos;
       if (patience !== undefined) {
         // The node refuses the request itself. This timer is for the case that no node answers.
-        const grace = answerNanos() + (maxWaitNanos === undefined ? OWNER_WAIT_NANOS : 0n);
-        const onTimeout = () => {
-          const within = patienceOption(request) + causeSuffix(session.lastError);
-          cancel();
-          wait.failed(session.fault() ?? noNode(`no node answered within ${within}`));
+        const graceMs = timeouts.answerMs + (maxWaitNanos === undefined ? OWNER_WAIT_MS : 0);
+        const awaitAnswer = () => {
+          stopTimer = startAnswerTimer(graceMs, onTimeout);
         };
-        wait.addCleanup(startTimer(patience + grace, onTimeout));
+        const onTimeout = () => {
+          if (!session.isDelaying(pending)) {
+            const within = patienceOption(request) + causeSuffix(session.lastError);
+            cancel();
+            wait.failed(session.fault() ?? noNode(`no node answered within ${within}`));
+          } else if (maxWaitNanos === undefined) {
+            // A deferral needs a ticket, which only a node can issue.
+            awaitAnswer();
+          } else {
+            cancel();
+            wait.throttled(DELAYED);
+          }
+        };
+        let stopTimer = startTimer(patience, awaitAnswer);
+        wait.addCleanup(() => {
+          stopTimer();
+        });
       }
     });
     try {
@@ -284,8 +321,8 @@ function defaults(settings: NodeSettings): NodeSettings {
   };
 }
 
-function answerNanos(): bigint {
-  return BigInt(timeouts.answerMs) * 1_000_000n;
+function parseMaxWaiting(value: unknown): number {
+  return integer("maxWaiting", value ?? DEFAULT_MAX_WAITING, 1);
 }
 
 function kebabCase(name: string): string {
@@ -346,31 +383,6 @@ class Wait<T> implements AcquireListener {
   #cleanUp(): void {
     for (const cleanup of this.#cleanups ?? []) cleanup();
   }
-}
-
-/**
- * Calls `callback` after `nanos`, measured by `parts` successive timers. The returned function
- * stops them.
- */
-function startTimer(nanos: bigint, callback: () => void, parts = 1): () => void {
-  const part = nanos / BigInt(parts);
-  let timer: NodeJS.Timeout | undefined;
-  let stopNext: (() => void) | undefined;
-  const sleep = (left: bigint) => {
-    const until = process.hrtime.bigint() + left;
-    const ms = Math.min(Math.ceil(Number(left) / 1e6), MAX_TIMER_MS);
-    timer = setTimeout(() => {
-      const left = until - process.hrtime.bigint();
-      if (left > 0n) sleep(left);
-      else if (parts > 1) stopNext = startTimer(nanos - part, callback, parts - 1);
-      else callback();
-    }, ms);
-  };
-  sleep(part);
-  return () => {
-    clearTimeout(timer);
-    stopNext?.();
-  };
 }
 
 function notNow(request: ParsedRequest, refusal: Refusal): ThrottleError {

@@ -8,7 +8,7 @@ import type { ConnectionWithLimit } from "../src/index.js";
 import { AcquireSender } from "../src/session/acquire_sender.js";
 import type { PendingAcquire } from "../src/session/pending_acquire.js";
 import type { Burst, BurstResult } from "./support/burst_process.js";
-import { connection, withLongDeliveryBound } from "./support/client.js";
+import { connection } from "./support/client.js";
 import { IS_LONG, grantsOf, start, startNode, type Child } from "./support/processes.js";
 
 const BURST_PROCESS = fileURLToPath(new URL("./support/burst_process.js", import.meta.url));
@@ -17,24 +17,21 @@ const HOUR = 3600;
 
 // In these tests, a call that lost its slot would wait for an hour.
 test("2,700 calls that fit into a window start in order, with one grant each", async (t) => {
-  const { result, grants } = await burst(t, withLongDeliveryBound(connection(2700, HOUR)));
+  const { result, grants } = await burst(t, connection(2700, HOUR));
   assert.ok(result.isInOrder);
   // One more call has opened the session.
   assert.equal(grants, 2700 + 1);
 });
 
 test("500 calls that fit into a window all start on a quarter of a core", async (t) => {
-  const one = connection(500, HOUR);
-  // It is the default bound of a minute.
-  const rateLimit = { ...one.rateLimit, deliveryBoundSeconds: 3 };
-  await burst(t, { ...one, rateLimit }, limitToQuarterCore);
+  await burst(t, connection(500, HOUR), limitToQuarterCore);
 });
 
 test("acquires leave in batches, which shrink after a grant has expired", async (t) => {
   t.mock.timers.enable({ apis: ["setTimeout"] });
-  const [sender, send] = [new AcquireSender(), t.mock.fn()];
+  const [sender, send] = [new AcquireSender(), t.mock.fn(() => true)];
   for (let call = 0; call < 5000; call++)
-    sender.push({ request: { niceness: 0 } } as PendingAcquire, send);
+    sender.push({ request: { niceness: 0 }, arrival: call } as PendingAcquire, send);
   await setImmediate();
   const sentAfter = (answers: number) => {
     const before = send.mock.callCount();
@@ -44,6 +41,21 @@ test("acquires leave in batches, which shrink after a grant has expired", async 
   assert.deepEqual([send.mock.callCount(), sentAfter(63), sentAfter(1)], [128, 0, 128]);
   sender.onExpiredGrant();
   assert.deepEqual([sentAfter(127), sentAfter(1)], [0, 64]);
+});
+
+test("the next batch has a resent acquire first, and includes other connections", async (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const sender = new AcquireSender();
+  const sent: number[] = [];
+  const push = (connection: string, niceness: number, arrival: number) => {
+    const pending = { request: { connection, niceness }, arrival } as PendingAcquire;
+    sender.push(pending, () => sent.push(arrival) > 0);
+  };
+  for (let call = 1; call < 5000; call++) push("backlog", 0, call);
+  push("other", 5, 5000);
+  push("backlog", 0, 0);
+  await setImmediate();
+  assert.deepEqual(sent, [...Array(127).keys(), 5000]);
 });
 
 // These bounds hold only on a machine that is otherwise idle.

@@ -4,9 +4,9 @@ import { test, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { fromDuration, secondsOf } from "../src/duration.js";
-import { NodeLink } from "../src/session/node_link.js";
 import { grant } from "./support/answers.js";
-import { client, connection } from "./support/client.js";
+import { client, connection, keepSessionsOpen } from "./support/client.js";
+import { stall } from "./support/clock.js";
 import { until } from "./support/processes.js";
 import { startScriptedNode } from "./support/scripted_node.js";
 
@@ -21,11 +21,6 @@ interface Report {
 
 /** Starts a node that grants every request. Returns its client, and the reports that it gets. */
 async function reporting(t: TestContext, reportStart: boolean, reportWithinMs?: bigint) {
-  // The client notes a start in the next turn. After a stall, the session would end before that.
-  const disconnect = Reflect.get(NodeLink.prototype, "disconnectWhenIdle");
-  t.mock.method(NodeLink.prototype, "disconnectWhenIdle", function (this: NodeLink) {
-    setImmediate(() => setImmediate(disconnect.bind(this)));
-  });
   const reports: Report[] = [];
   const address = await startScriptedNode(t, (request, respond) => {
     const { message } = request;
@@ -65,6 +60,22 @@ for (const [name, reportStart, reportWithinMs] of [
   });
 }
 
+test("the session stays open for as long as the node wants a call's duration", async (t) => {
+  const { turnstile, first } = await reporting(t, false, 30_000n);
+  await turnstile.throttle(connection(1, 0.1), () => sleep(SLOW_CALL_MS));
+  const { kind, seconds = 60 } = (await first()) ?? {};
+  assert.deepEqual([kind, seconds < 60], ["done", true]);
+});
+
+test("a call that computes for longer than an idle session lasts has its duration", async (t) => {
+  const { turnstile, first } = await reporting(t, true, 30_000n);
+  await turnstile.throttle(connection(1, 60), async () => {
+    stall(SLOW_CALL_MS);
+    await sleep(1);
+  });
+  assert.equal((await first())?.kind, "done");
+});
+
 test("a call that throws may still be on its way", async (t) => {
   const { turnstile, first } = await reporting(t, true, 30_000n);
   await assert.rejects(turnstile.throttle(connection(1, 60), () => Promise.reject(new Error())));
@@ -72,9 +83,12 @@ test("a call that throws may still be on its way", async (t) => {
 });
 
 test("a call that outlasts the time for its report is reported as running", async (t) => {
-  const { turnstile, first } = await reporting(t, true, 20n);
-  const report = await turnstile.throttle(connection(1, 60), first);
-  assert.deepEqual(report, { kind: "started", hasAge: true, seconds: 60 });
+  keepSessionsOpen(t);
+  for (const reportStart of [true, false]) {
+    const { turnstile, first } = await reporting(t, reportStart, 20n);
+    const report = await turnstile.throttle(connection(1, 60), first);
+    assert.deepEqual(report, { kind: "started", hasAge: true, seconds: 60 });
+  }
 });
 
 test("a call that outlasts its guard and its session is reported as running", async (t) => {

@@ -17,14 +17,11 @@ function spin(ms: bigint): void {
   while (process.hrtime.bigint() < end);
 }
 
-test("a grant that expires while the process is busy is returned", async (t) => {
+test("a grant that expires while the process is busy is requested again, in one message", async (t) => {
   const advance = stopClocks(t);
-  let returns = 0;
+  const sent: unknown[] = [];
   const address = await startScriptedNode(t, (request, respond) => {
-    if (request.message.case === "giveBack") {
-      returns += 1;
-      confirmEnd(respond, request);
-    }
+    if (request.message.case !== "done") sent.push(request.message.case);
     if (request.message.case === "acquire") grant(respond, request, { deliveryMs: 20n });
   });
   const turnstile = client(t, address);
@@ -38,7 +35,7 @@ test("a grant that expires while the process is busy is returned", async (t) => 
     }),
     turnstile.throttle(one, (permit) => left.push(permit.startWithinSeconds)),
   ]);
-  assert.deepEqual([returns, left], [1, [0.02]]);
+  assert.deepEqual([sent, left], [Array(4).fill("acquire"), [0.02]]);
 });
 
 test("starts are reported together, with ages that include synchronous work", async (t) => {

@@ -47,6 +47,8 @@ function encodeAcquire(request: PendingAcquire["request"], more: Partial<Pending
     listener: { granted: () => 0, throttled: () => 0, failed: () => 0 },
     id,
     attempt: Uint8Array.from([1, 2, 3, 4, 5, 6, 7, 8]),
+    arrival: 0,
+    isDelayed: false,
     deliveryBound: 0n,
     isSent: false,
     keepsPlace: false,

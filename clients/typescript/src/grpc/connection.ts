@@ -22,6 +22,7 @@ import {
   UNAVAILABLE_HTTP_STATUSES,
 } from "../faults.js";
 import { timeouts } from "../timeouts.js";
+import { SILENCE_STEPS, startAnswerTimer } from "../timers.js";
 import { FrameReader, frame } from "./frames.js";
 import { GrpcError, statusIn } from "./status.js";
 
@@ -29,13 +30,13 @@ import { GrpcError, statusIn } from "./status.js";
 const WINDOW_BYTES = 1024 * 1024;
 
 /** Number of silent intervals after which the client sends a ping. */
-const PING_AFTER_INTERVALS = 2;
+const PING_AFTER_INTERVALS = 8;
 
 /**
  * Number of silent intervals after which the connection is closed. Intervals are counted instead of
  * clock time: a process that was stopped could not receive anything, and counts one for it.
  */
-const CLOSE_AFTER_INTERVALS = 5;
+const CLOSE_AFTER_INTERVALS = SILENCE_STEPS;
 
 const HTTP2_FRAME_HEADER_BYTES = 9;
 
@@ -138,16 +139,16 @@ export class GrpcConnection {
         opened: () => undefined,
         received: (messages) => answers.push(...messages),
         ended: (error) => {
-          clearTimeout(timer);
+          stopTimer();
           const [answer] = answers;
           if (answer !== undefined && error === undefined) resolve(answer);
           else reject(error ?? new NodeFault("the call ended without an answer"));
         },
       });
-      const timer = setTimeout(() => {
+      const stopTimer = startAnswerTimer(withinMs, () => {
         stream.cancel();
         reject(GrpcError.deadlineExceeded(withinMs));
-      }, withinMs);
+      });
       stream.write(frame(request), (error) => {
         if (!error) onSent?.();
       });

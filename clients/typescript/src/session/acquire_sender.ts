@@ -1,13 +1,19 @@
+import { Heap } from "./heap.js";
 import { isInboxEmpty } from "./inbox.js";
-import type { PendingAcquire } from "./pending_acquire.js";
+import { byTurn, type PendingAcquire } from "./pending_acquire.js";
 
 const MAX_BATCH = 128;
 
 /** Delay before the next batch if no answers arrive. */
 const PAUSE_MS = 5;
 
-/** Sends an acquire in one session. */
-export type SendAcquire = (pending: PendingAcquire) => void;
+/** Sends an acquire in one session. Returns `false` if it is parked, or has ended. */
+export type SendAcquire = (pending: PendingAcquire) => boolean;
+
+interface Queued {
+  readonly pending: PendingAcquire;
+  readonly send: SendAcquire;
+}
 
 /**
  * Sends acquires in batches that are small enough for the process to start their calls in time.
@@ -16,12 +22,11 @@ export type SendAcquire = (pending: PendingAcquire) => void;
  * If thousands of acquires were sent together, they would be granted together, and the last grants
  * would be too old before their calls could start. So the next batch follows when at most half a
  * batch is unanswered. If no answer arrives for a moment, the limit has no room, and the next batch
- * follows as well.
+ * follows as well. Connections share the batches round-robin, so one backlog delays no other.
  */
 export class AcquireSender {
-  #queue: { pending: PendingAcquire; send: SendAcquire }[] = [];
-  /** Whether the queue is sorted by niceness. */
-  #isSorted = true;
+  /** The acquires of each connection that has any. The first connection has the next turn. */
+  readonly #queues = new Map<string, Heap<Queued>>();
   #batchSize = MAX_BATCH;
   /** Set while the next batch waits. */
   #timer: NodeJS.Timeout | undefined;
@@ -33,11 +38,12 @@ export class AcquireSender {
 
   /** Queues an acquire. Those with lower niceness are sent first. */
   push(pending: PendingAcquire, send: SendAcquire): void {
-    const last = this.#queue.at(-1)?.pending;
-    if (last !== undefined && last.request.niceness > pending.request.niceness)
-      this.#isSorted = false;
-    this.#queue.push({ pending, send });
-    if (this.#queue.length > 1 || this.#timer !== undefined) return;
+    const wasEmpty = this.#queues.size === 0;
+    const key = `${pending.request.platform}\0${pending.request.connection}`;
+    const queue = this.#queues.get(key) ?? new Heap(inTurn);
+    this.#queues.set(key, queue);
+    queue.push({ pending, send });
+    if (!wasEmpty || this.#timer !== undefined) return;
     process.nextTick(() => {
       if (this.#timer === undefined) this.#sendBatch();
     });
@@ -45,8 +51,11 @@ export class AcquireSender {
 
   /** Drops the acquires of a session that is lost. */
   drop(send: SendAcquire): void {
-    this.#queue = this.#queue.filter((queued) => queued.send !== send);
-    if (this.#queue.length > 0) return;
+    for (const [key, queue] of this.#queues) {
+      queue.retain((queued) => queued.send !== send);
+      if (queue.size === 0) this.#queues.delete(key);
+    }
+    if (this.#queues.size > 0) return;
     clearTimeout(this.#timer);
     this.#timer = undefined;
     this.#inFlight = 0;
@@ -73,21 +82,33 @@ export class AcquireSender {
     this.#sendBatch();
   }
 
+  /** Removes up to `count` acquires, and returns them in the order in which they must leave. */
+  #take(count: number): Queued[] {
+    const taken: Queued[] = [];
+    // The iterator also visits the connections that move to the end.
+    for (const [key, queue] of this.#queues) {
+      const queued = queue.pop();
+      this.#queues.delete(key);
+      if (queue.size > 0) this.#queues.set(key, queue);
+      if (queued !== undefined && taken.push(queued) === count) break;
+    }
+    return taken.sort(inTurn);
+  }
+
   #sendBatch(): void {
-    if (this.#queue.length === 0) return;
+    if (this.#queues.size === 0) return;
     this.#batchSize = this.#hasExpiredGrant
       ? Math.max(1, Math.floor(this.#answered / 2))
       : Math.min(MAX_BATCH, this.#batchSize * 2);
     this.#hasExpiredGrant = false;
     this.#answered = 0;
-    if (!this.#isSorted) {
-      this.#queue.sort((a, b) => a.pending.request.niceness - b.pending.request.niceness);
-      this.#isSorted = true;
+    let sent = 0;
+    while (sent < this.#batchSize) {
+      if (this.#queues.size === 0) return;
+      for (const { pending, send } of this.#take(this.#batchSize - sent))
+        if (send(pending)) sent += 1;
     }
-    const batch = this.#queue.splice(0, this.#batchSize);
-    for (const { pending, send } of batch) send(pending);
-    if (batch.length < this.#batchSize) return;
-    this.#inFlight += batch.length;
+    this.#inFlight += sent;
     const timer = setTimeout(() => {
       // If the process was paused, the answers may have arrived without being read.
       setImmediate(() => {
@@ -102,4 +123,8 @@ export class AcquireSender {
     }, PAUSE_MS);
     this.#timer = timer;
   }
+}
+
+function inTurn(one: Queued, other: Queued): number {
+  return byTurn(one.pending, other.pending);
 }

@@ -4,9 +4,10 @@ import { NotOpenError } from "../errors.js";
 import type { TokenCount as WireTokenCount } from "../gen/turnstile/v1/throttle_pb.js";
 import type { Report } from "../observation.js";
 import type { Reconciled, TokenCount } from "../permit.js";
+import type { Admission } from "./admission.js";
 import type { NodeCalls } from "./node_calls.js";
 import type { NodeLink } from "./node_link.js";
-import { writeDone, writeObserve, writeStarted } from "./session_codec.js";
+import { writeDone, writeObserve, writeStarted, type StartedCall } from "./session_codec.js";
 import type { PermitListener, SessionPermit } from "./session_permit.js";
 import { StartReports } from "./start_reports.js";
 
@@ -17,6 +18,7 @@ import { StartReports } from "./start_reports.js";
 export class HeldPermits implements PermitListener {
   readonly #link: NodeLink;
   readonly #calls: NodeCalls;
+  readonly #admission: Admission;
   readonly #sendGiveBack: (requestId: string) => void;
   /** The ids that callers have chosen, of the permits that are open in the current session. */
   readonly #ids = new Set<string>();
@@ -26,9 +28,15 @@ export class HeldPermits implements PermitListener {
     });
   });
 
-  constructor(link: NodeLink, calls: NodeCalls, sendGiveBack: (requestId: string) => void) {
+  constructor(
+    link: NodeLink,
+    calls: NodeCalls,
+    admission: Admission,
+    sendGiveBack: (requestId: string) => void,
+  ) {
     this.#link = link;
     this.#calls = calls;
+    this.#admission = admission;
     this.#sendGiveBack = sendGiveBack;
   }
 
@@ -50,9 +58,18 @@ export class HeldPermits implements PermitListener {
   }
 
   done(permit: SessionPermit): void {
-    if (!this.#isOfCurrentSession(permit)) return;
+    if (this.#isOfCurrentSession(permit)) this.#sendDone(permit, this.#starts.end(permit));
+  }
+
+  /** Ends a request in the session only. Its permit goes on like one of a lost session. */
+  detach(permit: SessionPermit): void {
+    this.#sendDone(permit, this.#starts.interrupt(permit));
+    permit.session = undefined;
+  }
+
+  #sendDone(permit: SessionPermit, started: StartedCall | undefined): void {
     this.#ids.delete(permit.id);
-    const started = this.#starts.end(permit);
+    this.#admission.release(permit);
     this.#link.send((writer) => {
       writeDone(writer, permit.id, started, { keepsHold: permit.hold !== undefined });
     });
@@ -63,6 +80,7 @@ export class HeldPermits implements PermitListener {
       if (!permit.isStartReported) {
         this.#ids.delete(permit.id);
         this.#starts.end(permit);
+        this.#admission.release(permit);
         this.#sendGiveBack(permit.id);
         // This message also ends the hold.
         if (permit.hold !== undefined) await this.#link.flush();

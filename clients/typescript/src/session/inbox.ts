@@ -5,6 +5,9 @@
  * them have started. So each turn of the event loop starts a limited number of calls. The number
  * doubles while calls need little time, and shrinks when they need more. Thousands of quick calls
  * take about ten turns. Calls that compute for long before their requests leave start one by one.
+ *
+ * A turn can also be slow because the program computes something else. Turns that start no calls
+ * measure that background work, so that a busy worker does not start only one call in each turn.
  */
 
 /** Handles one message. Returns a function that starts the granted call, if there is one. */
@@ -12,6 +15,12 @@ export type MessageHandler = () => (() => void) | undefined;
 
 /** Time budget of a turn, and of the work that its calls do until the next turn. */
 const TURN_MS = 2;
+
+/** Number of empty turns that measure the background work. One alone may be slow by chance. */
+const PROBES = 2;
+
+/** Factor by which the number of calls may grow after a turn with background work. */
+const GROWTH_WHEN_BUSY = 8;
 
 /** The unhandled messages of all clients, because a process has only one event loop. */
 let queue: MessageHandler[] = [];
@@ -21,6 +30,8 @@ let next = 0;
 let maxStarts = 0;
 /** Time that this package itself has used since the current turn began. */
 let ownMs = 0;
+/** Time that the program needs in each turn, even if no call starts. */
+let backgroundMs = 0;
 
 /** Whether all messages are handled. */
 export function isInboxEmpty(): boolean {
@@ -49,7 +60,7 @@ function takeTurn(): void {
   const beganMs = performance.now();
   ownMs = 0;
   let started = 0;
-  while (next < queue.length && started < maxStarts && performance.now() - beganMs < TURN_MS) {
+  while (next < queue.length && started < maxStarts && performance.now() - beganMs < budgetMs()) {
     const handle = queue[next];
     next += 1;
     const start = handle === undefined ? undefined : asOwnWork(handle);
@@ -64,9 +75,31 @@ function takeTurn(): void {
     return;
   }
   setImmediate(() => {
-    const callsMs = performance.now() - beganMs - ownMs;
-    const affordable = Math.floor((started * TURN_MS) / callsMs);
-    maxStarts = Math.max(1, Math.min(affordable, maxStarts * 2));
-    takeTurn();
+    const turnMs = performance.now() - beganMs - ownMs;
+    const proceed = () => {
+      const callsMs = Math.max(turnMs - backgroundMs, Number.EPSILON);
+      const affordable = Math.floor((started * budgetMs()) / callsMs);
+      const growth = backgroundMs > 0 ? GROWTH_WHEN_BUSY : 2;
+      maxStarts = Math.max(1, Math.min(affordable, maxStarts * growth));
+      takeTurn();
+    };
+    if (turnMs < backgroundMs / 2) backgroundMs = 0;
+    if (turnMs - backgroundMs > budgetMs()) measureBackground(PROBES, turnMs, proceed);
+    else proceed();
+  });
+}
+
+/** Calls may take half as long as the background work, which delays their requests anyway. */
+function budgetMs(): number {
+  return Math.max(TURN_MS, backgroundMs / 2);
+}
+
+function measureBackground(probes: number, atMostMs: number, then: () => void): void {
+  const beganMs = performance.now();
+  setImmediate(() => {
+    const shortestMs = Math.min(atMostMs, performance.now() - beganMs);
+    backgroundMs = shortestMs > TURN_MS ? shortestMs : 0;
+    if (backgroundMs > 0 && probes > 1) measureBackground(probes - 1, shortestMs, then);
+    else then();
   });
 }

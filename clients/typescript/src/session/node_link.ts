@@ -8,6 +8,7 @@
 import { NodeFault } from "../faults.js";
 import type { GrpcStream } from "../grpc/connection.js";
 import { timeouts } from "../timeouts.js";
+import { startAnswerTimer } from "../timers.js";
 import type { NodeList } from "./node_list.js";
 import { Outbox } from "./outbox.js";
 import type { WriteMessage } from "./session_codec.js";
@@ -41,7 +42,7 @@ export interface LinkListener {
 type LinkState =
   | { readonly is: "idle" | "closed" }
   | { readonly is: "finding" }
-  | { readonly is: "opening"; readonly stream: GrpcStream; readonly timer: NodeJS.Timeout }
+  | { readonly is: "opening"; readonly stream: GrpcStream; readonly stopTimer: () => void }
   | { readonly is: "open"; readonly stream: GrpcStream; readonly outbox: Outbox }
   | { readonly is: "pausing"; readonly timer: NodeJS.Timeout };
 
@@ -171,10 +172,10 @@ export class NodeLink {
         if (this.#isCurrent(stream)) this.failOver(failureOfSession(error));
       },
     });
-    const timer = setTimeout(() => {
+    const stopTimer = startAnswerTimer(timeouts.answerMs, () => {
       this.failOver(new Error(`no answer within ${timeouts.answerMs} ms`));
-    }, timeouts.answerMs);
-    this.#state = { is: "opening", stream, timer };
+    });
+    this.#state = { is: "opening", stream, stopTimer };
   }
 
   /** The stream of an ended session can still report events, which must be ignored. */
@@ -189,7 +190,7 @@ export class NodeLink {
       return;
     }
     this.#node = typeof node === "string" ? BigInt(`0x${node}`) : undefined;
-    if (this.#state.is === "opening") clearTimeout(this.#state.timer);
+    if (this.#state.is === "opening") this.#state.stopTimer();
     const outbox = new Outbox((frames, done) => {
       stream.write(frames, done);
     });
@@ -217,6 +218,7 @@ export class NodeLink {
     this.#session += 1;
     clearTimeout(this.#idleTimer);
     const state = this.#state;
-    if (state.is === "opening" || state.is === "pausing") clearTimeout(state.timer);
+    if (state.is === "opening") state.stopTimer();
+    if (state.is === "pausing") clearTimeout(state.timer);
   }
 }

@@ -42,7 +42,12 @@ export class OwnerSessions {
   #countedSince = 0;
   #openedAt = 0;
 
-  constructor(addresses: readonly string[], identity: Identity, log: ClientLog) {
+  constructor(
+    addresses: readonly string[],
+    identity: Identity,
+    log: ClientLog,
+    maxWaiting: number,
+  ) {
     this.#context = {
       addresses,
       identity,
@@ -61,6 +66,12 @@ export class OwnerSessions {
       holds: new Holds(new HoldNodes(addresses, identity, () => this.#first.address)),
       sender: new AcquireSender(),
       unconfirmed: new UnconfirmedSends(),
+      maxWaiting,
+      countWaiting: () => {
+        let count = 0;
+        for (const session of this.#all) count += session.waitingCount;
+        return count;
+      },
       onDetour: (request, owner) => {
         this.#learn(request, owner);
       },

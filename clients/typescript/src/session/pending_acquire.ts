@@ -35,6 +35,8 @@ export interface PendingAcquire {
   readonly beganAt: bigint;
   /** The time by which it has its place: `beganAt`, or that of the call that it has replaced. */
   readonly queuedAt: bigint;
+  /** Its number in the order of `queuedAt`. Unlike a time, the number is unique. */
+  readonly arrival: number;
   readonly listener: AcquireListener;
   /** Request id that is sent to the nodes. */
   id: string;
@@ -49,10 +51,19 @@ export interface PendingAcquire {
   isSent: boolean;
   /** Whether it is queued by its age, because it has already waited at a node or for one. */
   keepsPlace: boolean;
+  /** Whether this client has delayed it in the current session: by parking, or by a late grant. */
+  isDelayed: boolean;
+  /** Its age when it left the parked acquires. The node knows nothing of that wait. */
+  parkedNanos?: bigint;
   /** Number of nodes that have failed since it began. */
   failures: number;
   /** Whether it got a new id since the last failure of a node. */
   isRenamed: boolean;
+}
+
+/** Orders acquires by niceness, and then by arrival. */
+export function byTurn(one: PendingAcquire, other: PendingAcquire): number {
+  return one.request.niceness - other.request.niceness || one.arrival - other.arrival;
 }
 
 /** Returns the smallest delivery bound of a request's limits; 0 if there is no bound. */

@@ -8,7 +8,7 @@
 import { randomUUID } from "node:crypto";
 
 import type { Identity } from "../credentials.js";
-import { ClosedError, upgradeNeeded, type ThrottleError } from "../errors.js";
+import { ClosedError, throttleError, upgradeNeeded, type ThrottleError } from "../errors.js";
 import { NodeFault } from "../faults.js";
 import {
   SessionResponseSchema,
@@ -25,6 +25,7 @@ import type { ReadinessWatch } from "../readiness.js";
 import { allLimits, type ParsedRequest } from "../request.js";
 import { timeouts } from "../timeouts.js";
 import type { AcquireSender, SendAcquire } from "./acquire_sender.js";
+import { Admission } from "./admission.js";
 import { describeBlocker } from "./blocker.js";
 import { decode } from "./decode.js";
 import { EndedRequests } from "./ended_requests.js";
@@ -46,6 +47,8 @@ import { errorOfStatus } from "./wire_error.js";
 /** Time after which a request that waits for a node is queued by its age at the next node. */
 const KEEPS_PLACE_AFTER_NANOS = 1_000_000_000n;
 
+let arrivals = 0;
+
 /** What all sessions of a client share. */
 export interface SessionContext {
   readonly addresses: readonly string[];
@@ -55,6 +58,9 @@ export interface SessionContext {
   readonly holds: Holds;
   readonly sender: AcquireSender;
   readonly unconfirmed: UnconfirmedSends;
+  readonly maxWaiting: number;
+  /** Returns the number of unanswered acquires of all sessions. */
+  readonly countWaiting: () => number;
   /** Called with each grant of another node than that of its session. */
   readonly onDetour: (request: ParsedRequest, owner: bigint) => void;
 }
@@ -65,7 +71,16 @@ export class SessionClient implements LinkListener {
   readonly #pending = new Map<string, PendingAcquire>();
   readonly #ended = new EndedRequests();
   readonly #unanswered = new UnansweredAttempts();
-  readonly #stamps = new StampTimer(this.#pending, () => {
+  readonly #admission = new Admission({
+    send: (pending) => {
+      pending.parkedNanos = process.hrtime.bigint() - pending.queuedAt;
+      this.#write(pending);
+    },
+    detach: (permit) => {
+      this.#permits.detach(permit);
+    },
+  });
+  readonly #stamps = new StampTimer(this.#admission, () => {
     this.#link.send(() => undefined);
   });
   readonly #calls: NodeCalls;
@@ -80,7 +95,7 @@ export class SessionClient implements LinkListener {
     this.#nodes = new NodeList(addresses, identity, first, context.log);
     this.#link = new NodeLink(this.#nodes, this, unconfirmed);
     this.#calls = new NodeCalls(this.#nodes, () => !this.#link.isIdle, unconfirmed);
-    this.#permits = new HeldPermits(this.#link, this.#calls, (requestId) => {
+    this.#permits = new HeldPermits(this.#link, this.#calls, this.#admission, (requestId) => {
       this.#sendEnd("giveBack", requestId);
     });
   }
@@ -90,6 +105,7 @@ export class SessionClient implements LinkListener {
    * the place of the earlier call.
    *
    * @throws ClosedError if the client is closed.
+   * @throws BoundReachedError if `maxWaiting` calls wait.
    * @throws ThrottleError if the id belongs to a held permit, or to another request.
    */
   acquire(
@@ -105,18 +121,22 @@ export class SessionClient implements LinkListener {
       this.cancel(earlier);
       earlier.listener.failed(superseded());
     }
+    const { maxWaiting, countWaiting } = this.#context;
+    if (countWaiting() >= maxWaiting) throw tooManyWaiting(maxWaiting);
     const beganAt = process.hrtime.bigint();
     const pending: PendingAcquire = {
       request,
       mode,
       beganAt,
       queuedAt: earlier?.queuedAt ?? beganAt,
+      arrival: earlier?.arrival ?? arrivals++,
       listener,
       id: request.requestId,
       attempt: this.#unanswered.take(request.requestId),
       deliveryBound: minDeliveryBound(request),
       isSent: false,
       keepsPlace: earlier !== undefined,
+      isDelayed: false,
       failures: 0,
       isRenamed: false,
     };
@@ -131,6 +151,11 @@ export class SessionClient implements LinkListener {
     if (this.#link.isOpen && pending.isSent) this.#sendEnd("cancel", pending.id);
     this.#unanswered.add(pending);
     this.#forget(pending);
+  }
+
+  /** Whether an acquire lacks its answer because of this client, and not because of an outage. */
+  isDelaying(pending: PendingAcquire): boolean {
+    return this.#link.isOpen && (pending.isDelayed || !pending.isSent);
   }
 
   /** Gets the cause of a wait, without a retry. Returns `undefined` if no node has the request. */
@@ -186,6 +211,10 @@ export class SessionClient implements LinkListener {
     return this.#pending.size > 0;
   }
 
+  get waitingCount(): number {
+    return this.#pending.size;
+  }
+
   get waiting(): Iterable<PendingAcquire> {
     return this.#pending.values();
   }
@@ -215,13 +244,11 @@ export class SessionClient implements LinkListener {
 
   opened(): void {
     // Requests that wait longest are sent first, so that they keep their order.
-    const byAge = [...this.#pending.values()].sort((a, b) =>
-      a.queuedAt < b.queuedAt ? -1 : a.queuedAt > b.queuedAt ? 1 : 0,
-    );
+    const byAge = [...this.#pending.values()].sort((a, b) => a.arrival - b.arrival);
+    const fresh = byAge.filter((pending) => !pending.keepsPlace);
     // Returning requests need no batches: the owner delays its grants until no more of them arrive.
     for (const pending of byAge) if (pending.keepsPlace) this.#send(pending);
-    for (const pending of byAge)
-      if (!pending.keepsPlace) this.#context.sender.push(pending, this.#send);
+    for (const pending of fresh) this.#context.sender.push(pending, this.#send);
     if (!this.isWaiting) this.#link.disconnectWhenIdle();
   }
 
@@ -231,12 +258,14 @@ export class SessionClient implements LinkListener {
 
   lost(wasOpen: boolean): void {
     this.#permits.onSessionLost();
+    this.#admission.clear();
     this.#ended.clear();
     this.#stamps.stop();
     this.#context.sender.drop(this.#send);
     const now = process.hrtime.bigint();
     for (const pending of this.#pending.values()) {
       pending.isSent = false;
+      pending.isDelayed = false;
       // A request that has just begun is queued as a new one. It loses almost nothing, and the
       // owner does not delay its grants to wait for other returning requests.
       pending.keepsPlace ||= wasOpen || now - pending.beganAt > KEEPS_PLACE_AFTER_NANOS;
@@ -343,13 +372,27 @@ export class SessionClient implements LinkListener {
   }
 
   readonly #send: SendAcquire = (pending) => {
-    if (this.#pending.get(pending.id) !== pending) return;
+    if (this.#pending.get(pending.id) !== pending) return false;
+    if (this.#admission.admit(pending)) {
+      this.#write(pending);
+      return true;
+    }
+    // The node still holds the late grant of an acquire that was sent before.
+    if (pending.isSent) this.#sendEnd("giveBack", pending.id);
+    // With its age, a parked acquire would overtake earlier ones, which rank by their arrival.
+    else pending.keepsPlace = false;
+    pending.isSent = false;
+    pending.isDelayed = true;
+    return false;
+  };
+
+  #write(pending: PendingAcquire): void {
     pending.isSent = true;
     this.#link.send((writer, now) => {
       writeAcquire(writer, pending, now);
     });
     this.#stamps.startFor(pending);
-  };
+  }
 
   /** Sends the end of a request, which the node confirms. */
   #sendEnd(end: "cancel" | "giveBack", requestId: string): void {
@@ -362,12 +405,13 @@ export class SessionClient implements LinkListener {
   /** A node granted or refused an acquire. */
   #onAnswer(pending: PendingAcquire): void {
     this.#nodes.onServed();
-    this.#context.sender.onAnswer();
     this.#forget(pending);
+    this.#context.sender.onAnswer();
   }
 
   #forget(pending: PendingAcquire): void {
     this.#pending.delete(pending.id);
+    this.#admission.remove(pending);
     if (this.isWaiting) return;
     this.#stamps.stop();
     this.#link.disconnectWhenIdle();
@@ -392,7 +436,6 @@ export class SessionClient implements LinkListener {
       if (grant.lease) this.#context.holds.endUnused(grant.token, grant.lease);
       return undefined;
     }
-    this.#onAnswer(pending);
     if (grant.ownerNode !== 0n) this.#context.onDetour(pending.request, grant.ownerNode);
     const { id, request } = pending;
     const hold = grant.lease && this.#context.holds.add(grant.token, grant.lease);
@@ -405,6 +448,10 @@ export class SessionClient implements LinkListener {
       hold,
       request.chosenId,
     );
+    if (pending.parkedNanos !== undefined && !pending.keepsPlace)
+      permit.waitedNanos = grant.waitedNanos + pending.parkedNanos;
+    this.#admission.hold(pending, permit);
+    this.#onAnswer(pending);
     if (request.hasCallerId) this.#permits.hold(id);
     return () => {
       pending.listener.granted(permit);
@@ -412,14 +459,13 @@ export class SessionClient implements LinkListener {
   }
 
   /**
-   * Returns the slot of an expired grant and sends its request again. The request gets its former
-   * place in the queue.
+   * Sends the request of an expired grant again. The node takes the slot back and queues the
+   * request in one step. After a `giveBack`, a later request would get the slot first.
    */
   #requeue(pending: PendingAcquire, deliveryBound: bigint): void {
     this.#nodes.onServed();
     this.#context.sender.onExpiredGrant();
-    this.#sendEnd("giveBack", pending.id);
-    pending.isSent = false;
+    pending.isDelayed = true;
     pending.keepsPlace = true;
     // Limits set by an operator can have a smaller bound than the caller's.
     pending.deliveryBound = deliveryBound;
@@ -452,4 +498,12 @@ export class SessionClient implements LinkListener {
         : explainRefusal(error, pending.request),
     );
   }
+}
+
+function tooManyWaiting(max: number): ThrottleError {
+  const message =
+    `maxWaiting is reached: ${max} calls of this client already wait. ` +
+    "Start fewer calls together, or raise the client's option maxWaiting";
+  const details = { code: "RESOURCE_EXHAUSTED", reason: "BOUND_REACHED" } as const;
+  return throttleError(message, { ...details, bound: "max_waiting", max });
 }

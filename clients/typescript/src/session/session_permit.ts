@@ -9,7 +9,7 @@ import type { ParsedLimit } from "../rate_limits.js";
 import { parseUsage } from "../request.js";
 import { timeToStart, type ParsedGrant } from "./grant.js";
 
-/** The longest guard that a node counts for a limit without a guard of its own. */
+/** The longest default guard of a node that does not state `report_within`. */
 const MAX_DEFAULT_GUARD_NANOS = 1_000_000_000n;
 
 /** Receives the actions of a permit's holder. */
@@ -45,8 +45,8 @@ export class SessionPermit extends OwnPermit implements Permit {
 
   constructor(
     listener: PermitListener,
-    /** Number of the session in which it was granted. */
-    readonly session: number,
+    /** Number of the session in which it was granted, unless it was detached from that session. */
+    public session: number | undefined,
     /** The id by which the node knows the request. */
     readonly id: string,
     readonly grant: ParsedGrant,
@@ -84,6 +84,7 @@ export class SessionPermit extends OwnPermit implements Permit {
   /**
    * The longest duration of the call that is worth a report: a longer one counts as the whole
    * guard. It is at most half a window, so that the report arrives while the slot still counts.
+   * It applies only to a grant without `report_within`.
    */
   get usefulWithin(): bigint {
     const limits = this.#limits.filter(({ concurrency }) => concurrency === undefined);

@@ -17,14 +17,14 @@ const STAMPS_PER_BOUND = 5n;
  * of a grant from the newest timestamp, so the smallest delivery bound sets the interval.
  */
 export class StampTimer {
-  readonly #pending: ReadonlyMap<string, PendingAcquire>;
+  readonly #session: { readonly waiting: Iterable<PendingAcquire> };
   readonly #send: () => void;
   #timer: NodeJS.Timeout | undefined;
   #intervalMs = Infinity;
   #scannedAtMs = 0;
 
-  constructor(pending: ReadonlyMap<string, PendingAcquire>, send: () => void) {
-    this.#pending = pending;
+  constructor(session: { readonly waiting: Iterable<PendingAcquire> }, send: () => void) {
+    this.#session = session;
     this.#send = send;
   }
 
@@ -52,7 +52,7 @@ export class StampTimer {
 
   #findInterval(): number {
     let intervalMs = MAX_INTERVAL_MS;
-    for (const pending of this.#pending.values())
+    for (const pending of this.#session.waiting)
       intervalMs = Math.min(intervalMs, intervalOf(pending));
     return intervalMs;
   }

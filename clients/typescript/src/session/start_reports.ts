@@ -30,7 +30,7 @@ interface Unreported {
 export class StartReports {
   readonly #send: (calls: readonly StartedCall[]) => void;
   /** The calls that have started in this turn of the event loop. */
-  #started: SessionPermit[] = [];
+  readonly #started = new Set<SessionPermit>();
   readonly #unreported = new Map<SessionPermit, Unreported>();
 
   constructor(send: (calls: readonly StartedCall[]) => void) {
@@ -39,6 +39,7 @@ export class StartReports {
 
   /** Whether a call is running whose duration can still shorten its guard. */
   get isTiming(): boolean {
+    if (this.#started.size > 0) return true;
     const now = process.hrtime.bigint();
     for (const [{ timedFrom, usefulWithin }, { timer }] of this.#unreported) {
       if (timer !== undefined) return true;
@@ -52,8 +53,8 @@ export class StartReports {
    * loop, because the requests to the platform leave after the synchronous part of all calls.
    */
   add(permit: SessionPermit): void {
-    this.#started.push(permit);
-    if (this.#started.length > 1) return;
+    this.#started.add(permit);
+    if (this.#started.size > 1) return;
     detached(() =>
       setImmediate(() => {
         this.#measureAges();
@@ -69,14 +70,23 @@ export class StartReports {
     return { id: permit.id, age, duration: durationOf(permit, now) };
   }
 
+  /** Removes a call that goes on. Returns its report, if it has started and is not reported. */
+  interrupt(permit: SessionPermit): StartedCall | undefined {
+    const age = this.#started.delete(permit)
+      ? ageAt(permit.grant, process.hrtime.bigint())
+      : this.#remove(permit);
+    return age === undefined ? undefined : running(permit, age);
+  }
+
   /** Reports all running calls, because the session ends before them. */
   flush(): void {
+    this.#measureAges();
     this.#report([...this.#unreported].map(([permit, { age }]) => running(permit, age)));
   }
 
   /** Drops all calls, because the session has ended. */
   clear(): void {
-    this.#started = [];
+    this.#started.clear();
     for (const { timer } of this.#unreported.values()) clearTimeout(timer);
     this.#unreported.clear();
   }
@@ -88,16 +98,16 @@ export class StartReports {
       if (!permit.isHeld) continue;
       const { grant, timedFrom } = permit;
       const age = ageAt(grant, now);
-      if (!grant.reportsStart) {
-        this.#unreported.set(permit, { age, timer: undefined });
-      } else if (timedFrom !== undefined && grant.reportWithin !== undefined) {
+      if (timedFrom !== undefined && grant.reportWithin !== undefined) {
         this.#reportLater(permit, age, timedFrom + grant.reportWithin - now);
+      } else if (!grant.reportsStart) {
+        this.#unreported.set(permit, { age, timer: undefined });
       } else {
         permit.isStartReported = true;
         calls.push({ id: permit.id, age });
       }
     }
-    this.#started = [];
+    this.#started.clear();
     this.#report(calls);
   }
 

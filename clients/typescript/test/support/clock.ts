@@ -67,3 +67,8 @@ function replaceTimers(t: TestContext): () => void {
       if (timers.has(timer) && dueAt <= performance.now()) fire();
   };
 }
+
+/** Blocks the event loop as a computation would, but without using a core. */
+export function stall(ms: number): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+}
