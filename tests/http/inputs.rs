@@ -1,4 +1,4 @@
-//! Each route obeys or refuses a body and a query.
+//! Each route obeys or refuses a field or a parameter that is meant to have an effect.
 
 use serde_json::json;
 use turnstile::api::ACCESS_RULES;
@@ -11,7 +11,7 @@ const IGNORING_QUERIES: [&str; 6] =
     ["/livez", "/startz", "/readyz", "/metrics", "/openapi.json", "/ui"];
 
 #[tokio::test]
-async fn no_route_ignores_a_body_or_a_parameter() {
+async fn no_route_ignores_a_field_or_a_parameter_that_suggests_an_effect() {
     let server = Server::start().await;
     // The gateway passes both on to the platform.
     let is_forwarded = |path: &str| path.starts_with("/proxy/") || path.starts_with("/*/");
@@ -25,12 +25,12 @@ async fn no_route_ignores_a_body_or_a_parameter() {
             assert!([400, 422].contains(&answer.status), "{method} {path} {body}: {answer:?}");
             answer.body
         };
-        let refusal = send(&path, r#"{"surprise":1}"#).await;
-        let reason = if ["GET", "DELETE"].contains(&method) { "has no body" } else { "surprise" };
+        let refusal = send(&path, r#"{"dryRun":1}"#).await;
+        let reason = if ["GET", "DELETE"].contains(&method) { "has no body" } else { "dryRun" };
         assert!(refusal.contains(reason), "{method} {path}: {refusal}");
         if !IGNORING_QUERIES.iter().any(|start| path.starts_with(start)) {
-            let refusal = send(&format!("{path}?surprise=1"), "{}").await;
-            assert!(refusal.contains("surprise"), "{method} {path}: {refusal}");
+            let refusal = send(&format!("{path}?dryRun=1"), "{}").await;
+            assert!(refusal.contains("dryRun"), "{method} {path}: {refusal}");
         }
         tried += 1;
     }

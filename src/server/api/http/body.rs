@@ -1,16 +1,18 @@
-//! Reads request bodies: JSON objects of bounded size, within a timeout, without unknown fields.
+//! Reads request bodies: JSON objects of bounded size, within a timeout.
 
 use std::time::Duration;
 
 use axum::body::{Body, Bytes, HttpBody as _};
 use axum::extract::{FromRequest, Request};
+use axum::http::request::Parts;
 use axum::http::{HeaderMap, header};
 use axum::middleware::Next;
 use axum::response::Response;
 use http_body_util::{BodyExt as _, LengthLimitError, Limited};
 use serde::de::DeserializeOwned;
 
-use super::query::refuse_unread_query;
+use super::extras::{self, Fields};
+use super::query::unread_query;
 use crate::api::MAX_MESSAGE_BYTES;
 use crate::clock;
 use crate::serving::HttpError;
@@ -21,6 +23,10 @@ use crate::wire::json::value::JsonObject;
 /// Time that a client has to send the body.
 pub(super) const BODY_TIMEOUT: Duration = Duration::from_secs(10);
 
+/// The parameters by which routes without a body select what they return.
+const SELECTORS: &[&str] =
+    &["requestId", "top", "offset", "count", "pageSize", "pageToken", "search", "sort", "after"];
+
 /// The deserialized body of a request.
 #[derive(Debug)]
 pub(super) struct JsonBody<T>(pub(super) T);
@@ -29,13 +35,16 @@ impl<S: Sync, T: DeserializeOwned> FromRequest<S> for JsonBody<T> {
     type Rejection = HttpError;
 
     async fn from_request(request: Request, _: &S) -> Result<Self, HttpError> {
-        refuse_unread_query(&request)?;
-        wrong_type(request.headers()).map_or(Ok(()), Err)?;
-        Ok(Self(parse(&read(request.into_body()).await?)?))
+        let (head, body) = request.into_parts();
+        wrong_type(&head.headers).map_or(Ok(()), Err)?;
+        let bytes = read(body).await?;
+        check_unread_query::<T>(&head, &bytes)?;
+        Ok(Self(parse(&bytes)?))
     }
 }
 
-/// A body that may be left out, which stands for its default.
+/// A body that may be left out, which stands for its default. It may have harmless extras, so `T`
+/// must allow unknown fields.
 #[derive(Debug)]
 pub(super) struct OptionalBody<T>(pub(super) T);
 
@@ -43,10 +52,16 @@ impl<S: Sync, T: DeserializeOwned + Default> FromRequest<S> for OptionalBody<T> 
     type Rejection = HttpError;
 
     async fn from_request(request: Request, _: &S) -> Result<Self, HttpError> {
-        refuse_unread_query(&request)?;
         let (head, body) = request.into_parts();
         let bytes = read(body).await?;
-        if says_nothing(&bytes) {
+        check_unread_query::<T>(&head, &bytes)?;
+        let known = extras::field_names::<T>();
+        let (own, others): (Fields, Fields) = fields_of(&head, &bytes)?
+            .into_iter()
+            .partition(|(name, _)| known.contains(&name.as_str()));
+        let remedy = format!("this body has only {}", known.join(" and "));
+        extras::check(&others, known, &extras::stated_by(&head.uri), &remedy)?;
+        if own.is_empty() {
             return Ok(Self(T::default()));
         }
         wrong_type(&head.headers).map_or(Ok(()), Err)?;
@@ -54,14 +69,35 @@ impl<S: Sync, T: DeserializeOwned + Default> FromRequest<S> for OptionalBody<T> 
     }
 }
 
-/// A layer for routes without a body. Who sends one expects an effect of it.
-pub(super) async fn refuse_body(request: Request, next: Next) -> Result<Response, HttpError> {
+/// A layer for routes without a body. It refuses a body that is meant to have an effect.
+pub(super) async fn discard_body(request: Request, next: Next) -> Result<Response, HttpError> {
     let (head, body) = request.into_parts();
-    if !body.is_end_stream() && !says_nothing(&read(body).await?) {
-        let rule = format!("is not empty: {} has no body; use the path and the query", head.method);
-        return Err(BadField::new("body", rule).into());
+    if !body.is_end_stream() {
+        let bytes = read(body).await?;
+        let remedy = format!("{} has no body; use the path and the query", head.method);
+        let stated = extras::stated_by(&head.uri);
+        extras::check(&fields_of(&head, &bytes)?, SELECTORS, &stated, &remedy)?;
     }
     Ok(next.run(Request::from_parts(head, Body::empty())).await)
+}
+
+/// Refuses a parameter that belongs into the body `T`, if the handler reads no query.
+fn check_unread_query<T: DeserializeOwned>(head: &Parts, body: &[u8]) -> Result<(), BadField> {
+    let Some(query) = unread_query(head) else { return Ok(()) };
+    // The caller reports an invalid body.
+    let stated: Fields = parse(body).unwrap_or_default();
+    let remedy = "this path has no parameters; use the fields of its body";
+    extras::check(&extras::of_form(query.as_bytes()), extras::field_names::<T>(), &stated, remedy)
+}
+
+/// The fields of a body that is a JSON object, or a form as `curl -d reason=incident` sends it.
+fn fields_of(head: &Parts, bytes: &[u8]) -> Result<Fields, BadField> {
+    if says_nothing(bytes) {
+        return Ok(Fields::new());
+    }
+    let is_form =
+        wrong_type(&head.headers).is_some() && bytes.first().is_some_and(u8::is_ascii_alphabetic);
+    if is_form { Ok(extras::of_form(bytes)) } else { parse(bytes) }
 }
 
 /// Whether these bytes are what HTTP clients send for no body.

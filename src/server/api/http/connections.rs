@@ -123,7 +123,6 @@ struct PenaltyBody {
 
 /// What to pause, and for how long.
 #[derive(Debug, Default, Deserialize)]
-#[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "PauseOptions"))]
 struct PauseBody {
     /// Length of the pause from now on. Never shortens a longer one. Default: until it is resumed.
@@ -138,7 +137,6 @@ struct PauseBody {
 
 /// The scope that a call concerns.
 #[derive(Debug, Default, Deserialize)]
-#[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "ScopeOption"))]
 struct ScopeBody {
     /// Name of the scope, in place of the parameter `scope`.

@@ -3,8 +3,8 @@
 //!
 //! Promises:
 //! - Every error is a problem document (RFC 9457). An invalid field is named.
-//! - A body or a parameter is obeyed or refused. Only health checks, metrics and files ignore a
-//!   query, which monitors and caches add.
+//! - A field or a parameter is obeyed or refused, apart from harmless [`extras`]. Health checks,
+//!   metrics and files ignore any query, which monitors and caches add.
 //! - If a client disconnects, its request leaves the queue.
 
 mod acquire;
@@ -13,6 +13,7 @@ mod batching_proxy;
 mod body;
 mod cluster;
 mod connections;
+mod extras;
 mod gateway;
 mod holds;
 mod limits;

@@ -1,6 +1,6 @@
 //! Reads the percent-encoded path and query of a request.
 
-use axum::extract::{FromRequestParts, Request};
+use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use percent_encoding::percent_decode_str;
 
@@ -26,13 +26,9 @@ impl<S: Sync> FromRequestParts<S> for Query {
 #[derive(Debug, Clone, Copy)]
 struct IsRead;
 
-/// Refuses the query of a request if its handler reads none.
-///
-/// # Errors
-/// Names the first parameter.
-pub(super) fn refuse_unread_query(request: &Request) -> Result<(), BadField> {
-    let unread = request.uri().query().filter(|_| request.extensions().get::<IsRead>().is_none());
-    unread.map_or(Ok(()), |query| Query::parse(query)?.allow_only(&[]).map(drop))
+/// The query of a request, if its handler reads none.
+pub(super) fn unread_query(parts: &Parts) -> Option<&str> {
+    parts.uri.query().filter(|_| parts.extensions.get::<IsRead>().is_none())
 }
 
 impl Query {

@@ -9,7 +9,7 @@ use axum::Router;
 use axum::middleware::from_fn;
 use axum::routing::MethodRouter;
 
-use super::body::refuse_body;
+use super::body::discard_body;
 #[cfg(all(test, feature = "openapi"))]
 use super::openapi::Operation;
 use super::{HttpState, ROUTES};
@@ -98,7 +98,7 @@ pub(super) fn router(gate: &Arc<Gate>, is_served: fn(&AccessRule) -> bool) -> Ro
     served.fold(Router::new(), |router, route| {
         let mut handler = (route.handler)();
         if !route.is_forwarded && ["GET", "DELETE"].contains(&route.rule.method) {
-            handler = handler.layer(from_fn(refuse_body));
+            handler = handler.layer(from_fn(discard_body));
         }
         let guarded = gate.guard(handler, route.rule.needs, route.is_forwarded);
         router.route(&pattern(route.rule.path), guarded)

@@ -23,8 +23,8 @@ use serde_json::{Value, json};
 use self::registration::{Registration, field_name};
 use super::HttpState;
 use super::body::JsonBody;
+use super::extras::{self, Fields};
 use super::gateway::forward;
-use super::query::Query;
 use super::routes::{Route, route};
 use crate::admin::AdminError;
 use crate::clock;
@@ -119,9 +119,10 @@ async fn register(
 async fn unregister(
     State(proxy): State<HttpState>,
     Name(name): Name,
-    parameters: Query,
+    request: Request,
 ) -> Result<Json<Value>, HttpError> {
-    parameters.allow_only(&[])?;
+    let parameters = extras::of_form(request.uri().query().unwrap_or_default().as_bytes());
+    extras::check(&parameters, &[], &Fields::new(), "this path has no parameters")?;
     let name = UpstreamName::new(&name).map_err(|_| unknown(&name))?;
     let deleted = proxy.admin.delete_upstream(name.clone()).await;
     if deleted.map_err(|error| Problem::from_admin_error(&error))? {
