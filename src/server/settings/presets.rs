@@ -2,8 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use serde::Deserialize;
+
 use super::UpstreamFields;
 use super::following::Reported;
+use crate::engine::scope::MAX_SCOPES;
+use crate::wire::v1;
 
 const PRESETS: &str = include_str!("presets.toml");
 
@@ -17,14 +21,69 @@ pub struct Preset {
     pub reported: Vec<Reported>,
     /// Whether the routes have all limits, so that stated limits would not apply with them.
     routes_yield_to_limits: bool,
+    scope_of_stated_routes: Option<CommonScope>,
 }
 
 impl Preset {
     /// The `stated` fields, and those of the preset that they do not override.
     pub fn with(self, stated: UpstreamFields) -> UpstreamFields {
         let is_replaced = self.routes_yield_to_limits && stated.has_limits();
-        stated.or(if is_replaced { self.fields.without_routes() } else { self.fields })
+        let stated_routes = stated.0.routes.len();
+        let mut fields =
+            stated.or(if is_replaced { self.fields.without_routes() } else { self.fields });
+        if let Some(scope) = self.scope_of_stated_routes.filter(|_| stated_routes > 0) {
+            scope.add_to(&mut fields.0.routes, stated_routes);
+        }
+        fields
     }
+}
+
+/// A scope for nearly all calls. Because of the exceptions, a preset lists it in each route, and
+/// not for the whole upstream. A user's route precedes those routes, so it needs the scope too.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct CommonScope {
+    name: String,
+    /// The platform exempts paths with this text.
+    unless_path_has: String,
+}
+
+impl CommonScope {
+    /// Adds the scope to the first `stated` routes. The other routes are the preset's.
+    fn add_to(&self, routes: &mut [v1::UpstreamRoute], stated: usize) {
+        let mut of_preset = routes.iter().skip(stated).flat_map(|route| &route.scopes);
+        let defines = |scope: &&v1::UpstreamScope| {
+            scope.name == self.name && !scope.by.is_empty() && !scope.rate_limits.is_empty()
+        };
+        let Some(common) = of_preset.find(defines).cloned() else { return };
+        for route in routes.iter_mut().take(stated) {
+            if !route.path.contains(&self.unless_path_has) && can_take(route, &common) {
+                route.scopes.push(v1::UpstreamScope { by: Vec::new(), ..common.clone() });
+            }
+        }
+        // A stated path may lack a variable by which the scope is divided. Every route gets its
+        // own `by`, because it would otherwise inherit that of the first route.
+        for v1::UpstreamRoute { path, scopes, .. } in routes {
+            for scope in scopes.iter_mut().filter(|it| it.name == self.name && it.by.is_empty()) {
+                scope.by = common.by.iter().filter(|part| has_part(path, part)).cloned().collect();
+            }
+        }
+    }
+}
+
+/// Whether a route lacks this scope, and stays valid with it.
+fn can_take(route: &v1::UpstreamRoute, scope: &v1::UpstreamScope) -> bool {
+    let cost = scope.cost.or(route.cost).unwrap_or(1);
+    route.scopes.len() < MAX_SCOPES
+        && route.scopes.iter().all(|own| own.name != scope.name)
+        && scope.rate_limits.iter().all(|limit| !(1..cost).contains(&limit.request_count))
+}
+
+/// Whether the requests of a route with this path have a part such as `path:id` or `method`.
+fn has_part(path: &str, part: &str) -> bool {
+    let Some(name) = part.strip_prefix("path:") else { return true };
+    let mut variables = path.split('/').filter_map(|it| it.strip_prefix(['{', ':', '<']));
+    variables.any(|variable| variable.split([':', '}', '>']).next() == Some(name))
 }
 
 /// The names of all presets, in the order of the file.
@@ -52,7 +111,10 @@ pub fn preset(name: &str) -> Option<Preset> {
     let source = format!("{}, {}{doubts}", source.as_str()?, read.as_str()?);
     let routes_yield_to_limits = preset.remove("routes_yield_to_limits") == Some(true.into());
     let reported = preset.remove("reported").map_or(Ok(Vec::new()), |it| it.try_into()).ok()?;
-    Some(Preset { fields: preset.try_into().ok()?, source, reported, routes_yield_to_limits })
+    let scope_of_stated_routes =
+        preset.remove("scope_of_stated_routes").map(toml::Value::try_into).transpose().ok()?;
+    let fields = preset.try_into().ok()?;
+    Some(Preset { fields, source, reported, routes_yield_to_limits, scope_of_stated_routes })
 }
 
 #[cfg(test)]

@@ -1,0 +1,67 @@
+"""A user's route keeps the limit of each endpoint that the preset `stripe` had in 0.2.0."""
+
+from __future__ import annotations
+
+import threading
+from collections.abc import Iterator
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+import pytest
+
+from nodes import Processes, run
+from releases import TODAY
+
+
+class Platform(BaseHTTPRequestHandler):
+    def do_POST(self) -> None:
+        self.send_response(204)
+        self.end_headers()
+
+
+@pytest.fixture
+def url() -> Iterator[str]:
+    with ThreadingHTTPServer(("127.0.0.1", 0), Platform) as server:
+        threading.Thread(target=server.serve_forever, args=[0.01]).start()
+        yield f"http://127.0.0.1:{server.server_port}"
+        server.shutdown()
+
+
+def test_a_stated_route_counts_for_its_endpoint(url: str, processes: Processes) -> None:
+    flags = ["--memory", "--cold-start-hold", "0s", "--gateway-allow-hosts", "127.0.0.1"]
+    node = processes.node(TODAY, *flags).ready()
+    routes = [
+        "/v1/refunds cost=2",
+        "/v1/prices queue=prices limit=50/1s",
+        "/v1/topups cost=5",
+        "/v1/billing/meter_events queue=meter-events limit=500/1s",
+        "POST /v1/{resource} cost=2",
+        "/v2/:resource cost=4",
+        "/v3/{resource} cost=4 scope=endpoint cost=2",
+    ]
+    # With a window of an hour, the result does not depend on the machine's speed.
+    flags = ["--preset", "stripe", "--url", url, "--scope", "endpoint=4/1h"]
+    flags += [f"--route={route}" for route in routes]
+    ran = run(TODAY, "upstreams", "set", "u", *flags, "--node", node.address)
+    assert ran.returncode == 0, ran.stderr
+
+    def passed(path: str) -> int:
+        request = ("POST", f"/proxy/u{path}", None, {"Turnstile-Max-Wait": "60s"})
+        return [node.request(*request)[0] for _ in range(5)].count(204)
+
+    expected = {
+        "/v1/refunds": 2,
+        "/v1/prices": 4,
+        "/v1/customers": 2,
+        "/v1/charges": 2,
+        "/v2/accounts": 1,
+        "/v2/events": 1,
+        "/v3/accounts": 2,
+        # The preset's own routes still tell resources apart.
+        "/v1/customers/1": 4,
+        "/v1/charges/1": 4,
+        # Stripe exempts meter events.
+        "/v1/billing/meter_events": 5,
+        # This cost never fits into the scope, but 0.3.0 accepted the route.
+        "/v1/topups": 5,
+    }
+    assert {path: passed(path) for path in expected} == expected
