@@ -16,6 +16,7 @@ from manifests import (
     kustomize,
     named,
     node,
+    overlay,
     own_deployment,
     parse,
     pod,
@@ -101,3 +102,13 @@ def test_two_kustomizations_with_a_component_can_be_combined(tmp_path: Path) -> 
     (tmp_path / "kustomization.yaml").write_text("resources: [first, second]")
     rendered = parse(run("kubectl", "kustomize", tmp_path))
     assert [node(each)["name"] for each in rendered] == ["turnstile", "turnstile"]
+
+
+def test_only_a_rust_worker_with_a_public_port_is_probed() -> None:
+    # `Node::start` opens no public port, so a probe would keep its pod unready for ever.
+    library = node(workload(overlay("connectors-worker-library")))
+    assert [field for field in library if field.endswith("Probe")] == []
+    server = node(workload(overlay("connectors-worker-server")))
+    assert server["readinessProbe"]["httpGet"]["path"] == "/readyz"
+    # Workers with `Server::start` have used the library overlay too, and need its settings.
+    assert library["env"] == server["env"]

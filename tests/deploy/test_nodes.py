@@ -114,12 +114,14 @@ def test_a_node_that_waits_for_its_cluster_is_not_restarted(rendered: list[Resou
 
 
 def test_a_rollout_waits_for_each_new_node(
-    rendered: list[Resource], settings: dict[str, str]
+    rendered: list[Resource], settings: dict[str, str], request: pytest.FixtureRequest
 ) -> None:
     nodes = workload(rendered)
     if nodes["kind"] == "Deployment":
         assert nodes["spec"]["strategy"]["rollingUpdate"] == {"maxSurge": 1, "maxUnavailable": 0}
-    if settings["listen"] == "0.0.0.0:7878":
+    # `Node::start` ignores `listen`, and serves no probe.
+    is_library = request.node.callspec.params["rendered"] == "connectors-worker-library"
+    if settings["listen"] == "0.0.0.0:7878" and not is_library:
         probe = node(nodes)["readinessProbe"]["httpGet"]
         assert probe["path"] == "/readyz"
         assert (probe.get("scheme") == "HTTPS") == (settings["tls_cert"] != "-")

@@ -1,14 +1,14 @@
-# The same workers, if they are written in Rust and call `Server::start`, as
-# examples/connectors_worker.rs does. They need the variables and the probe of `embedded()`:
+# The same workers, if they are written in Rust and call `Node::start`, which serves no probe:
 # kubectl apply -k deploy/kubernetes/overlays/connectors-worker-library
 #
-# A worker that calls `Node::start` serves no probe. It needs only the component `in-process`.
+# A worker that calls `Server::start` finds its settings here too. Prefer `connectors-worker-server`
+# for such a worker, because a rollout then waits for each new node.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
-  - ../connectors-worker-embedded
-configMapGenerator:
-  - name: turnstile-settings
-    behavior: replace
-    files: [turnstile.toml]
-    options: {disableNameSuffixHash: true}
+  - ../connectors-worker-server
+patches:
+  - target: {kind: Deployment, name: connectors-worker}
+    patch: |-
+      - op: remove
+        path: /spec/template/spec/containers/0/readinessProbe
