@@ -6,8 +6,8 @@ Run it once for a new release, at its commit:
     PYTHONPATH=../python python3 record_rust_names.py ../releases/COMMIT/names.rs
 
 Each line uses one name with its types, and ends with that name as a comment. The hidden modules
-`engine` and `cli` are left out. So is each line that the release itself does not compile, such as
-one that sends a future to another thread; the script prints those.
+`engine` and `cli` are left out, as are hidden members of types. So is each line that the release
+itself does not compile, such as one that sends a future to another thread; the script prints those.
 """
 
 from __future__ import annotations
@@ -18,6 +18,7 @@ import re
 import sys
 import tempfile
 from collections.abc import Iterator
+from itertools import filterfalse
 from pathlib import Path
 from typing import Any
 
@@ -280,11 +281,17 @@ def calls(
         yield name, f"{head} {{ let _: {output} = {value}; }}"
 
 
+def is_hidden(item: Json) -> bool:
+    """Whether a member of a type is public only for the other crates of the workspace."""
+    return {"other": "#[doc(hidden)]"} in item["attrs"]
+
+
 def fields_of(crate: Crate, kind: Json) -> tuple[list[Json], bool]:
     """The public fields of a struct or a variant, and whether it has no others."""
     shape = {} if isinstance(kind, str) else kind
     named = shape.get("plain") or shape.get("struct") or {}
     numbers = named.get("fields", shape.get("tuple", []))
+    numbers = [None if it is None or is_hidden(crate.item(it)) else it for it in numbers]
     is_whole = None not in numbers and not named.get("has_stripped_fields")
     return [crate.item(number) for number in numbers if number is not None], is_whole
 
@@ -363,7 +370,8 @@ def implementations(crate: Crate, name: str, item: Json) -> Iterator[tuple[str, 
     """Uses the methods, constants and traits of a type."""
     (inner,) = item["inner"].values()
     traits = []
-    for block in (crate.item(number)["inner"]["impl"] for number in inner["impls"]):
+    blocks = filterfalse(is_hidden, map(crate.item, inner["impls"]))
+    for block in (each["inner"]["impl"] for each in blocks):
         trait = block["trait"]
         if block["blanket_impl"] or block["is_negative"]:
             continue
@@ -379,7 +387,7 @@ def implementations(crate: Crate, name: str, item: Json) -> Iterator[tuple[str, 
                 continue
         except UnnameableError:
             continue
-        for member in map(crate.item, block["items"]):
+        for member in filterfalse(is_hidden, map(crate.item, block["items"])):
             label, path = f"{name}::{member['name']}", f"<{crate.self_type}>::{member['name']}"
             if function := member["inner"].get("function"):
                 yield from calls(crate, label, path, function, block["generics"])

@@ -31,20 +31,24 @@ if [ "$wanted" = program ] && [ ! -x "$home/turnstile" ]; then
     source=$(tests/upgrade/release.sh source "$commit")
     echo "Compiling release $commit. This takes a few minutes, once." >&2
     # With today's profile and the features of today's tests, the dependencies are already compiled.
-    # An example adds the features that they have in tests.
+    # An example and the whole workspace add the features that they have in tests. The release's
+    # own crates get neither optimisation nor debug assertions, which is their quickest build.
     rm -rf "$home/build" && mkdir "$home/build" && cp -R "$source" "$home/build/source"
     manifest=$home/build/source/Cargo.toml
     awk '/^\[/ { kept = !/^\[profile/ } kept' "$source/Cargo.toml" >"$manifest"
     awk '/^\[/ { kept = /^\[profile.dev/ } kept && !/^turnstile/' Cargo.toml >>"$manifest"
-    echo '[workspace]' >>"$manifest"
+    for crate in $(sed -n 's/^name = "\(turnstile.*\)"/\1/p' "$source/Cargo.lock"); do
+        printf '[profile.dev.package.%s]\ndebug-assertions = false\n' "$crate" >>"$manifest"
+    done
+    # A release of one crate would otherwise look for a workspace in the folders above it.
+    grep -qxF '[workspace]' "$manifest" || echo '[workspace]' >>"$manifest"
     features=$(sed -n 's/^CARGO_FLAGS := .*--features //p' Makefile | tr , '\n' |
         grep -xFf <(sed -n 's/ = \[.*//p' "$manifest") | paste -sd , -)
     mkdir -p "${CARGO_TARGET_DIR:-target}"
     CARGO_BUILD_BUILD_DIR=$(cd "${CARGO_TARGET_DIR:-target}" && pwd -P) CARGO_INCREMENTAL=0 \
         cargo build --quiet --locked --manifest-path "$manifest" --target-dir "$home/build" \
         --config profile.dev.debug=false \
-        --config profile.dev.package.turnstile.debug-assertions=false \
-        --features "$features" --bin turnstile --example quickstart
+        --workspace --features "$features" --bin turnstile --example quickstart
     mv "$home/build/debug/turnstile" "$home/turnstile"
     rm -rf "$home/build"
 fi

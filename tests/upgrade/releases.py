@@ -57,7 +57,7 @@ class Release:
 
 
 # Oldest first.
-RELEASES = (Release("ed96f4a"), Release("758cafa"), Release("1dad690"))
+RELEASES = (Release("ed96f4a"), Release("758cafa"), Release("1dad690"), Release("6b3807a"))
 
 # The newest release. The short form compiles only its program.
 FORMER = RELEASES[-1]
@@ -70,6 +70,12 @@ LEVEL_1 = RELEASES[1]
 
 # The last release whose limits cannot follow their platform.
 WITHOUT_BUDGETS = RELEASES[2]
+
+# The releases with holds, tickets and calendar quotas.
+WITH_HOLDS = RELEASES[2:]
+
+# The releases that save and restore checkpoints.
+WITH_CHECKPOINTS = RELEASES[3:]
 
 # The releases whose nodes form one cluster with today's.
 JOINING = RELEASES[1:]

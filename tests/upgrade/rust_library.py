@@ -62,6 +62,7 @@ LIBRARIES = {
     "tower",
     "tower_layer",
     "tower_service",
+    "tracing_subscriber",
     "turnstile",
 }
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import tarfile
+import time
 from functools import cache
 from typing import Any
 
@@ -16,6 +17,11 @@ from releases import TODAY, Release
 def expectations(release: Release) -> Any:
     """The release's `expected.json`."""
     return json.loads((release.stored / "expected.json").read_text())
+
+
+def avoid_end_of_period() -> None:
+    """An imported quota counts in the period of its import. Periods end at full and half hours."""
+    wait_until(lambda: time.time() % 1800 < 1800 - 20, what="the next half hour")
 
 
 class Stored:

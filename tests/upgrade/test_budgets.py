@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from concurrent.futures import ThreadPoolExecutor
 
+import pytest
 from harness import wait_until
 
 from fleet import Fleet
@@ -16,6 +17,7 @@ PLAIN = {"rateLimits": [{"requestCount": 9, "windowSeconds": 3600}]}
 URL = "https://crm.example.com"
 
 
+@pytest.mark.long
 def test_follow_is_refused_until_the_last_former_node_is_gone(processes, tmp_path):
     fleet = Fleet(processes, tmp_path, 3)
     fleet.start(WITHOUT_BUDGETS.program, 0, 1)

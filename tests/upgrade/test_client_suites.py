@@ -34,11 +34,13 @@ SHORT_PYTHON = (
     "test_numbers.py",
     "test_schedules.py",
     "test_testing.py",
+    "test_testing_budgets.py",
     "test_testing_holds.py",
 )
 SHORT_TYPESCRIPT = (
     "test/deprecated.test.ts",
     "test/fake.test.ts",
+    "test/fake_budgets.test.ts",
     "test/fake_headroom_tickets.test.ts",
     "test/fake_holds.test.ts",
     "test/limit_kinds.test.ts",

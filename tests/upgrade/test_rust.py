@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import select
 import subprocess
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -23,6 +24,7 @@ STRIP = "-Cstrip=debuginfo"
 # The names that need more than the default features: `server`, an adaptor, `local-async`, `client`.
 NOT_BY_DEFAULT = re.compile(
     r"(api|adaptors)\b|.*_async$|client::(Allocation|Connect(Error)?\b|Credentials)|.*::connect$"
+    r"|(InvalidSettings|Server|ServerError|Settings|SettingsBuilder)\b"
 )
 
 
@@ -58,13 +60,13 @@ def assert_compiles(library: Library, source: Path, output: Path, *options: str)
 
 
 def as_one_program(files: list[Path], folder: Path) -> Path:
-    """The source of a program that runs the example in its argument, so that it is linked once."""
+    """The source of a program that runs the example in `EXAMPLE`, so that it is linked once."""
     for file in files:
         source = file.read_text().replace("\nasync fn main", "\npub async fn main")
         (folder / file.name).write_text(source)
     modules = "".join(f'#[path = "{file.name}"] mod of_{file.stem};\n' for file in files)
     arms = "".join(f'"{file.stem}" => of_{file.stem}::main().unwrap(),\n' for file in files)
-    main = f"fn main() {{ match &*std::env::args().nth(1).unwrap() {{ {arms} _ => panic!() }} }}"
+    main = f'fn main() {{ match &*std::env::var("EXAMPLE").unwrap() {{ {arms} _ => panic!() }} }}'
     (folder / "all.rs").write_text(modules + main)
     return folder / "all.rs"
 
@@ -127,6 +129,18 @@ def test_all_examples_compile(release, library, tmp_path):
     assert_compiles(library, program, tmp_path / "out", "--emit=metadata")
 
 
+def run_until_first_call(program: Path, variables: dict[str, str]) -> None:
+    """Runs a worker that prints each call, and ends only on SIGTERM."""
+    with subprocess.Popen([program], env=variables, stdout=subprocess.PIPE) as worker:
+        try:
+            assert select.select([worker.stdout], [], [], PATIENCE)[0]
+            worker.terminate()
+            printed, _ = worker.communicate(timeout=PATIENCE)
+            assert (worker.returncode, bool(printed)) == (0, True)
+        finally:
+            worker.kill()
+
+
 @newest_or_long()
 @pytest.mark.fixed_deadlines
 def test_examples_run_unchanged(release, library, tmp_path):
@@ -138,8 +152,12 @@ def test_examples_run_unchanged(release, library, tmp_path):
 
     def run(file: Path) -> None:
         variables = {**environment(), "TURNSTILE_NODES": node.address, "NO_PROXY": "127.0.0.1"}
-        command = [program, file.stem]
-        subprocess.run(command, env=variables, check=True, timeout=PATIENCE)
+        variables["EXAMPLE"] = file.stem
+        if file.stem == "connectors_worker":
+            run_until_first_call(program, variables)
+        else:
+            arguments = ["import", "2", "0"] if file.stem == "tutorial" else []
+            subprocess.run([program, *arguments], env=variables, check=True, timeout=PATIENCE)
 
     # Most of the time of an example is spent waiting for its limit.
     with NodeProcess(["--memory"]) as node, ThreadPoolExecutor(4) as pool:

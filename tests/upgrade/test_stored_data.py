@@ -7,7 +7,6 @@ import os
 import shutil
 import struct
 import subprocess
-import time
 import zlib
 
 import pytest
@@ -16,7 +15,7 @@ from harness import wait_until
 from fleet import may_starve, save_snapshots
 from nodes import Processes, files_in, run, version_of
 from releases import FORMAT_3, FORMER, LEVEL_1, RELEASES, TODAY, each_release
-from stored import Stored, expectations, verify
+from stored import Stored, avoid_end_of_period, expectations, verify
 
 ARCHIVES = [(release, name) for release in RELEASES for name in expectations(release)["archives"]]
 EXPORTS = [(it, name) for it in RELEASES for name in expectations(it).get("exports", {})]
@@ -58,7 +57,11 @@ def test_a_stored_directory_shows_everything_also_after_a_second_start(release, 
     ("release", "archive"),
     [
         # The nodes take up to 45 s to forget a declaration.
-        pytest.param(release, name, marks=() if name.startswith("single-s") else pytest.mark.long)
+        pytest.param(
+            release,
+            name,
+            marks=() if (release, name) == (FORMER, "single-snapshot.tar.gz") else pytest.mark.long,
+        )
         for release, name in ARCHIVES
         if expectations(release)["archives"][name].get("undeclared")
     ],
@@ -76,8 +79,7 @@ def test_what_a_former_settings_file_declared_ends_with_its_entry(
 @pytest.mark.parametrize(("release", "name"), EXPORTS, ids=str)
 @pytest.mark.fixed_deadlines
 def test_an_export_is_imported_whole(release, name, processes):
-    # An imported quota counts in the period of the import, and periods end at full and half hours.
-    wait_until(lambda: time.time() % 1800 < 1800 - 20, what="the next half hour")
+    avoid_end_of_period()
     flags = ["--memory", "--cold-start-hold", "0s", *expectations(release)["flags"]]
     node = processes.node(TODAY, *flags).ready()
     imported = run(TODAY, "import", release.stored / name, "--node", node.address)

@@ -12,7 +12,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use turnstile::admin::{ConnectionReport, LimitPattern, Limits, PauseStatus};
 use turnstile::client::{ConnectionKey, Cost};
-use turnstile::{Algorithm, Dimension, Headroom, Niceness, Period, RateLimit, TimeZone};
+use turnstile::{Algorithm, Dimension, Follow, Headroom, Niceness, Period, RateLimit, TimeZone};
 
 const MINUTE: Duration = Duration::from_secs(60);
 
@@ -83,6 +83,7 @@ fn samples() -> Result<Vec<(&'static str, Box<dyn Sample>)>, Box<dyn std::error:
         ("headroom", Box::new(plain.with_headroom(headroom)?)),
         ("quota", Box::new(RateLimit::per(9, Period::Day, TimeZone::named("Asia/Tokyo")?)?)),
         ("places", Box::new(RateLimit::concurrent(2)?.with_lease(MINUTE)?)),
+        ("following", Box::new(plain.following(Follow::new().leaving_percent(5).up_to(90))?)),
     ])
 }
 
