@@ -146,8 +146,8 @@ fn a_checkpoint_that_cannot_be_read_stays_untouched() {
     let first = start(&checkpoint, &[]);
     wait_until("the first checkpoint", || checkpoint.exists());
     stop(first);
-    let (whole, release) = (fs::read(&checkpoint).unwrap(), env!("CARGO_PKG_VERSION"));
-    let newer = compressed(&text(&checkpoint).replace(release, "999.0.0"));
+    let whole = fs::read(&checkpoint).unwrap();
+    let newer = compressed(&text(&checkpoint).replace(r#""release":""#, r#""release":"99"#));
     for (bytes, problem) in [(whole[..whole.len() - 3].to_vec(), "is damaged"), (newer, "is newer")]
     {
         fs::write(&checkpoint, &bytes).unwrap();

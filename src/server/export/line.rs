@@ -33,6 +33,13 @@ use crate::wire::v1::state_entry::Entry;
 /// The version of the file's layout.
 pub const VERSION: u32 = 1;
 
+/// The oldest release that reads every line that this release writes.
+///
+/// A reader refuses a header that names a newer release than its own, and a cluster that refuses
+/// its checkpoint grants its quotas again. So when lines get a new field, only a file that uses the
+/// field may name a newer release.
+const OLDEST_READER: &str = "0.3.0";
+
 /// The longest pause with an end. Ledger time can count to 584 years.
 const MAX_PAUSE: Duration = Duration::from_secs(600 * 365 * 24 * 3600);
 
@@ -54,7 +61,11 @@ pub enum Line {
 pub struct Header {
     #[serde(deserialize_with = "positive")]
     pub version: u32,
+    /// The oldest release that can read the file.
     pub release: String,
+    /// The release that wrote the file, for people. Empty before 0.4.0.
+    #[serde(default)]
+    pub written_by: String,
     /// Random. The cluster recognizes a repeated import by it.
     #[serde(default)]
     pub id: String,
@@ -70,8 +81,15 @@ pub struct Header {
 impl Header {
     /// The header of a new export of this cluster.
     pub fn new(cluster: String, exported_at: String) -> Self {
-        let (release, id) = (RELEASE.to_owned(), format!("{:032x}", rand::random::<u128>()));
-        Self { version: VERSION, release, id, cluster, exported_at, checkpoint: None }
+        Self {
+            version: VERSION,
+            release: OLDEST_READER.to_owned(),
+            written_by: RELEASE.to_owned(),
+            id: format!("{:032x}", rand::random::<u128>()),
+            cluster,
+            exported_at,
+            checkpoint: None,
+        }
     }
 }
 
