@@ -67,7 +67,7 @@ test("a budget shows our share, that of others and the rest", async (t, open) =>
 
 test("a reading that is too old has no bar, and its count stays", async (t, open) => {
   const node = await startNode(t);
-  const request = { ...ACME, rateLimit: { ...FOLLOWING, guardSeconds: 0 } };
+  const request = { ...ACME, rateLimit: FOLLOWING };
   await observe(node, await acquire(node, request), { limit: 50, remaining: 0, resetSeconds: 1 });
   const page = await open(connectionUrl(node, ACME));
   const limits = page.getByRole("region", { name: "Limits" });

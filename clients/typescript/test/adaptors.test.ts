@@ -70,8 +70,7 @@ test("adaptors of HTTP libraries", async (t) => {
   for (const [name, library] of LIBRARIES.slice(0, 2)) {
     await t.test(`${name} waits for the limit`, async (t) => {
       const platform = await startPlatform(t);
-      // On a busy machine, the way to the platform may take longer than the default guard.
-      const rateLimit = { requestCount: 2, windowSeconds: 0.5, guardSeconds: 30 };
+      const rateLimit = { requestCount: 2, windowSeconds: 0.5 };
       const call = library(turnstile, { ...hourly(), rateLimit });
       await Promise.all([1, 2, 3, 4].map(() => call(platform.url)));
       const [first = 0, second = 0, third = 0, fourth = 0] = platform.seen.map(({ at }) => at);

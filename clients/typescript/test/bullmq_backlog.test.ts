@@ -18,8 +18,7 @@ const { count, requestCount, windowSeconds, pauseSeconds, deferAfterSeconds } = 
 const WORKERS = IS_LONG ? 4 : 2;
 const WORKER = fileURLToPath(new URL("support/bullmq_worker.js", import.meta.url));
 
-// On a busy machine, expired grants would change the order of the calls.
-const limit = { requestCount, windowSeconds, deliveryBoundSeconds: 1 };
+const limit = { requestCount, windowSeconds };
 
 for (const pace of IS_LONG ? [false, true] : [false]) {
   const name = `deferred jobs keep their turns when the owner is killed, pace: ${String(pace)}`;

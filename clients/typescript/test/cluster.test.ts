@@ -8,7 +8,7 @@ import { test, type TestContext } from "node:test";
 import { fileURLToPath } from "node:url";
 
 import { NotNowError, UnavailableError, type ConnectionWithLimit } from "../src/index.js";
-import { client, connection, keepSessionsOpen, withLongDeliveryBound } from "./support/client.js";
+import { client, connection, keepSessionsOpen } from "./support/client.js";
 import { impatiently } from "./support/patience.js";
 import { startPlatform } from "./support/platform.js";
 import { startProxy } from "./support/proxy.js";
@@ -62,7 +62,7 @@ test("killing the owner delays calls and fails none", async (t) => {
 
 test("requests keep their order and run once when their node is killed", async (t) => {
   const nodes = await startCluster(t);
-  const one = withLongDeliveryBound(connection(100, 3600));
+  const one = connection(100, 3600);
   const owner = await ownerOf(nodes, one.platform, one.connection);
   // The session is with a node that does not own the connection. Killing that node ends the
   // session, but not the queue at the owner.
@@ -162,14 +162,9 @@ test("tries and bounded waits end without a majority", async (t) => {
   );
 });
 
-/**
- * Creates a connection for more calls than its limit allows, with a long guard. Nine processes
- * share one machine. If it is overloaded, a process can be suspended between the check of a grant
- * and its call for seconds. A call that returns sooner counts only its duration.
- */
+/** Creates a connection for more calls than its limit allows. */
 function saturatedConnection(): ConnectionWithLimit {
-  const one = connection(30, 1);
-  return { ...one, rateLimit: { ...one.rateLimit, guardSeconds: IS_LONG ? 0.2 : 5 } };
+  return connection(30, 1);
 }
 
 /** Runs four worker processes. Fails if the platform refuses a call. */

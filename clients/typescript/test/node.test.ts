@@ -13,7 +13,7 @@ import {
   RequestIdReusedError,
 } from "../src/index.js";
 import { FakeTurnstile } from "../src/testing/index.js";
-import { client, connection, withLongDeliveryBound } from "./support/client.js";
+import { client, connection } from "./support/client.js";
 import {
   freePorts,
   kill,
@@ -74,7 +74,7 @@ test("a single node", async (t) => {
 
   await t.test("urgent requests go first", async () => {
     const order: string[] = [];
-    const urgent = withLongDeliveryBound(connection(4, 3600));
+    const urgent = connection(4, 3600);
     const patient = { ...urgent, niceness: 7 };
     await operate(node.address, "pause", urgent);
     const calls = Promise.all([

@@ -611,8 +611,7 @@ function textOf(value: unknown): string {
 }
 
 function connection(requestCount: number, windowSeconds: number): ConnectionWithLimit {
-  // On a busy machine, expired grants would change the order of the calls.
-  const rateLimit = { requestCount, windowSeconds, deliveryBoundSeconds: 60 };
+  const rateLimit = { requestCount, windowSeconds };
   return { platform: "slack", connection: randomUUID(), rateLimit };
 }
 

@@ -5,7 +5,6 @@ export function crm(customer: string): ConnectionWithLimit {
   return {
     platform: "crm",
     connection: customer,
-    // A busy pod starts its calls late, and they arrive late. Quick calls do not use these margins.
-    rateLimit: { requestCount: 10, windowSeconds: 3, deliveryBoundSeconds: 3, guardSeconds: 3 },
+    rateLimit: { requestCount: 10, windowSeconds: 3 },
   };
 }

@@ -3,6 +3,7 @@
 // It needs the built TypeScript client, and TURNSTILE_BIN. It fails if too many calls are refused.
 import { once } from "node:events";
 import { createServer } from "node:http";
+import { setTimeout } from "node:timers";
 
 import { Octokit } from "octokit";
 

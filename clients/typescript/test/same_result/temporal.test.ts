@@ -253,8 +253,7 @@ test("programs on Temporal", { skip, concurrency: true }, async (suite) => {
 });
 
 function limit(requestCount: number, windowSeconds: number): AnyConnection {
-  // On a busy machine, grants with the default bound would expire again and again.
-  const rateLimit = { requestCount, windowSeconds, deliveryBoundSeconds: 5 };
+  const rateLimit = { requestCount, windowSeconds };
   return { platform: "crm", connection: randomUUID(), rateLimit };
 }
 

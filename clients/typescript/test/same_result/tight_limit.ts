@@ -13,8 +13,7 @@ export function tightLimit(calls: number, windowSeconds: number) {
   const requestCount = Math.max(5, Math.floor(calls / 5));
   const rateLimits = [
     { maxConcurrent, leaseSeconds: 3600 },
-    // On a busy machine, grants with the default bound would expire again and again.
-    { requestCount, windowSeconds, deliveryBoundSeconds: 5 },
+    { requestCount, windowSeconds },
   ];
   const connection: AnyConnection = { platform: "crm", connection: randomUUID(), rateLimits };
   return { connection, maxConcurrent, requestCount };

@@ -14,9 +14,9 @@ import { operate, run, TURNSTILE, until, waitersOf } from "./processes.js";
 
 export const HOUR = 3600;
 
-/** Returns a new connection. On a busy machine, expired grants would change the order of calls. */
+/** Returns a new connection. */
 export function limited(requestCount: number, windowSeconds = HOUR): ConnectionWithLimit {
-  const rateLimit = { requestCount, windowSeconds, deliveryBoundSeconds: 60 };
+  const rateLimit = { requestCount, windowSeconds };
   return { platform: "slack", connection: randomUUID(), rateLimit };
 }
 

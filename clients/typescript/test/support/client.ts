@@ -21,14 +21,6 @@ export function connection(
   };
 }
 
-/**
- * Returns the connection with the longest delivery bound. On a busy machine, expired grants would
- * change the order of the calls.
- */
-export function withLongDeliveryBound(connection: ConnectionWithLimit): ConnectionWithLimit {
-  return { ...connection, rateLimit: { ...connection.rateLimit, deliveryBoundSeconds: 60 } };
-}
-
 /** Creates a client that is closed after the test. It uses the first node first. */
 export function client(t: TestContext, ...nodes: string[]): Turnstile {
   // A client begins with a random node.

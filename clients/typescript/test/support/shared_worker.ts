@@ -14,7 +14,7 @@ export interface Report {
 }
 
 async function work(): Promise<void> {
-  const rateLimit = { requestCount: 3, windowSeconds: 3600, deliveryBoundSeconds: 5 };
+  const rateLimit = { requestCount: 3, windowSeconds: 3600 };
   const hourly = { platform: "test", connection: "hourly", rateLimit };
   let calls = 0;
   for (let left = 2; left > 0; left -= 1) calls += (await tryThrottle(hourly, () => 1)) ?? 0;
