@@ -17,7 +17,7 @@ function spin(ms: bigint): void {
   while (process.hrtime.bigint() < end);
 }
 
-test("a grant that expires while the process is busy is requested again, in one message", async (t) => {
+test("a grant that expires while the process is busy is requested again", async (t) => {
   const advance = stopClocks(t);
   const sent: unknown[] = [];
   const address = await startScriptedNode(t, (request, respond) => {
