@@ -104,15 +104,15 @@ class SessionSlot:
 
     def postpone(self) -> Callable[[], bool]:
         """Ends the request, whose call has not started after all."""
-        grant = self.grant
-        self._held.is_whole_call = False
-        if grant.report_start:
+        grant, held = self.grant, self._held
+        held.is_whole_call = False
+        if grant.report_start and held.report_at is None:
             # The node counts the slot from the start that was reported.
             self.done()
             return lambda: False
-        self._held.started_age = None
+        held.started_age = None
         self.hand_on()
-        if self._held.report_at is not None and time.monotonic() >= self._held.report_at:
+        if held.report_at is not None and time.monotonic() >= held.report_at:
             # The session's thread may have reported the start.
             return lambda: False
         return lambda: grant.age_nanos() < (grant.delivery_nanos or _FRESH_NANOS)
