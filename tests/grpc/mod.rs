@@ -13,6 +13,8 @@ mod operators;
 mod permits;
 mod relay;
 mod request_ids;
+mod rust_backlog;
+mod rust_busy_worker;
 mod rust_client;
 mod rust_holds;
 mod rust_nesting;
@@ -23,4 +25,6 @@ mod scripted_node;
 mod session;
 mod standard;
 mod support;
+#[cfg(target_os = "linux")]
+mod suspend;
 mod unary;

@@ -101,3 +101,22 @@ async fn the_bound_of_a_session_is_a_setting_of_the_node() {
     let error = soon(throttler.acquire(&api)).await.unwrap_err();
     assert_eq!(error, AcquireError::BoundReached { bound: Bound::MaxSessionRequests, max: 1 });
 }
+
+#[tokio::test]
+async fn a_long_list_is_served_if_each_call_has_its_own_connection_or_scope() {
+    let server = Server::start().await;
+    let throttler = Throttler::connect([server.address.to_string()]).lazy().unwrap();
+    let in_scope = |name: &str| {
+        let scope = Scope::new(name, [RateLimit::new(9, HOUR).unwrap()]).unwrap();
+        per_hour("scopes", 1_000_000).and_scope(scope).unwrap()
+    };
+    // Only the long form exceeds what a session allows to many connections.
+    let names = (0..short_or_long(100, 2 * BEYOND_SESSION)).map(|number| number.to_string());
+    let (connections, scopes): (Vec<_>, Vec<_>) =
+        names.map(|name| (per_hour(&name, 9), in_scope(&name))).unzip();
+    for list in [connections, scopes] {
+        let permits: Vec<_> = soon(start(&throttler, list.iter()).collect()).await;
+        assert_eq!(permits.len(), list.len());
+    }
+    server.stop().await;
+}
