@@ -367,9 +367,9 @@ impl CallReport {
 pub enum StartReport {
     /// Never: no limit counts from the start.
     Unneeded,
-    /// Together with the end of the call, if that is reported.
+    /// With the end of the call, or after `report_within` if the caller sees that the call still runs.
     AtEnd,
-    /// At once or after `report_within`, because other requests may need the capacity.
+    /// At once or after `report_within`, because other requests wait for capacity.
     AtStart,
 }
 

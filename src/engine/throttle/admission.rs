@@ -104,8 +104,9 @@ impl<T> Admission<'_, T> {
         if self.line.grace_ends_at().is_some() {
             return;
         }
+        let since = self.now.ledger.saturating_sub(waited);
         if waiter.since.is_none()
-            && let Some(arrival) = self.line.queue().arrival_by_age(waiter)
+            && let Some(arrival) = self.line.queue().arrival_by_age(waiter, since)
         {
             waiter.arrival = arrival;
         }

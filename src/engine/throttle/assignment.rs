@@ -50,9 +50,8 @@ impl<T> Assignment<'_, T> {
             }
         }
         if self.effects.len() > first_effect {
-            let pressure =
-                if slots.spare_until.is_some() { Pressure::Light } else { self.pressure() };
-            self.request_reports(charge, first_effect, pressure);
+            let others_wait = slots.spare_until.is_none() && self.others_wait();
+            self.request_reports(charge, first_effect, start_report(others_wait));
         }
         self.supply.keep_or_return(self.now, slots);
     }
@@ -91,12 +90,8 @@ impl<T> Assignment<'_, T> {
         self.supply.track(now, &slots, margins.times);
         let others_wait =
             self.line.lanes().is_some_and(Lanes::has_deferred) || !self.line.queue().is_empty();
-        let pressure = match (margins.is_busy || !self.supply.is_lightly_used(), others_wait) {
-            (false, _) => Pressure::Light,
-            (true, false) => Pressure::Busy,
-            (true, true) => Pressure::OthersWait,
-        };
-        self.request_reports(charge, first_effect, pressure);
+        let is_busy = margins.is_busy || !self.supply.is_lightly_used();
+        self.request_reports(charge, first_effect, start_report(is_busy && others_wait));
         self.supply.keep_or_return(now, slots);
         if self.supply.starts().pending(charge).is_some()
             && let Some(lanes) = self.line.lanes_mut()
@@ -197,31 +192,18 @@ impl<T> Assignment<'_, T> {
         Effect::Grant { reply, request, grant, scoping, label }
     }
 
-    /// The pressure on a connection without lanes.
-    fn pressure(&mut self) -> Pressure {
+    /// Whether requests wait for capacity, at a connection without lanes.
+    fn others_wait(&mut self) -> bool {
         let (now, queue) = (self.now.ledger, self.line.queue());
         let next = queue.first().map(|first| first.terms.niceness).unwrap_or_default();
-        if !queue.is_empty()
+        !queue.is_empty()
             && !queue.load().fits_in(self.supply.mirror_mut().available_for(now, next))
-        {
-            Pressure::OthersWait
-        } else if self.supply.is_lightly_used() {
-            Pressure::Light
-        } else {
-            Pressure::Busy
-        }
     }
 
     /// Requests reports of the calls of the grants from `first_effect` on.
-    fn request_reports(&mut self, charge: Charge, first_effect: usize, pressure: Pressure) {
+    fn request_reports(&mut self, charge: Charge, first_effect: usize, start_report: StartReport) {
         let Some(pending) = self.supply.pending_mut(charge) else { return };
         let report_within = pending.times.report_within;
-        let start_report = match pressure {
-            Pressure::OthersWait => StartReport::AtStart,
-            // A call that outlasts the window must report that it runs while its slot still counts.
-            Pressure::Busy if !report_within.is_zero() => StartReport::AtStart,
-            Pressure::Busy | Pressure::Light => StartReport::AtEnd,
-        };
         for effect in self.effects.get_mut(first_effect..).unwrap_or_default() {
             if let Effect::Grant { grant, scoping, .. } = effect {
                 let scopes = Scoping::scopes_of(scoping.as_ref()).iter();
@@ -233,10 +215,6 @@ impl<T> Assignment<'_, T> {
     }
 }
 
-/// How soon the capacity that a grant takes may be needed again.
-#[derive(Debug, Clone, Copy)]
-enum Pressure {
-    Light,
-    Busy,
-    OthersWait,
+const fn start_report(others_wait: bool) -> StartReport {
+    if others_wait { StartReport::AtStart } else { StartReport::AtEnd }
 }

@@ -154,6 +154,8 @@ impl Spares {
         let missing = spares - left;
         match demand {
             Some(demand) => (demand.delivery, demand.most) = (delivery, demand.most + missing),
+            // The traffic has stopped, although the last period expects more.
+            None if now.local > self.recent_use.last_at + LONGEST_TIME => return None,
             None => {
                 let limits = self.recent_use.limits.clone()?;
                 *demand = Some(Demand {
@@ -177,6 +179,7 @@ impl Spares {
 #[derive(Debug, Default)]
 struct RecentUse {
     period_began_at: Timestamp,
+    last_at: Timestamp,
     current: Cost,
     previous: Cost,
     /// The limits that the last request has stated.
@@ -186,7 +189,7 @@ struct RecentUse {
 impl RecentUse {
     fn add(&mut self, now: Timestamp, period: Duration, cost: Cost, limits: &Limits) {
         self.rotate(now, period);
-        self.current = self.current + cost;
+        (self.current, self.last_at) = (self.current + cost, now);
         if self.limits.as_ref().is_none_or(|last| !last.is_same(limits)) {
             self.limits = Some(limits.clone());
         }

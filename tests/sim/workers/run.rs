@@ -192,7 +192,9 @@ impl Run {
         }
         let mut at = call.worker.next_turn(arrival + call.answer);
         let mut duration = at - now;
-        if grant.start_report == StartReport::AtStart && duration > grant.report_within {
+        let waits_for_end =
+            grant.start_report == StartReport::AtEnd && grant.report_within.is_zero();
+        if !waits_for_end && duration > grant.report_within {
             (at, duration) =
                 (call.worker.next_turn(now + grant.report_within), CallReport::UNFINISHED);
         }

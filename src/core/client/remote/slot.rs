@@ -73,7 +73,8 @@ impl RemoteSlot {
             return;
         }
         let has_returned = report.duration.is_some_and(|it| it < CallReport::UNFINISHED);
-        if self.others_wait && !has_returned {
+        // A call that still runs may outlast its window, and must report while its slot counts.
+        if (self.others_wait || report.duration.is_some()) && !has_returned {
             self.start = StartReport::Sent;
             self.send(Command::Started { session: self.session, id: self.id, report });
         } else {

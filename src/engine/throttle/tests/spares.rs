@@ -47,7 +47,12 @@ fn a_steadily_used_connection_grants_at_once() {
     assert_eq!((second.charge, second.proposed_at), (first.charge, local(5_002)));
     // All but 100 ms of the usual bound is left for the delivery of the last grant.
     assert_eq!(second.charge.delivery.as_millis(), 498 + 500);
-    owner.expect(&[(5_600, acquire(light(13)), &[Release(13)]), (5_601, In::Wake, &[Returns(7)])]);
+    owner.expect(&[
+        (5_600, acquire(light(13)), &[Release(13)]),
+        (5_601, In::Wake, &[Returns(7), demands(10)]),
+        (5_603, charged(10), &[]),
+        (6_200, In::Wake, &[Returns(10)]),
+    ]);
 }
 
 #[test]
@@ -120,7 +125,7 @@ fn nothing_is_charged_ahead_by_the_size_of_a_deleted_policy() {
 
 #[test]
 fn spares_are_returned_if_the_first_waiter_needs_their_room() {
-    let stricter = with_limits(light(11), &[(5, 1)]);
+    let stricter = with_limits(light(11), &[(15, 1)]);
     busy_owner().expect(&[(5_500, acquire(stricter), &[Returns(10), demands(1)])]);
     for patience in [Patience::Endless, Patience::Never, Patience::MaxWait(local(5_600))] {
         let large = Acquire { patience, ..light(11).with(|it| it.cost = Cost::of(494)) };

@@ -120,7 +120,7 @@ fn grants_request_early_reports_only_where_they_help() {
     for (limit, cost, next, expected) in [
         (window, 5, 1, AtEnd),
         (window, 5, 100, AtStart),
-        (window, 6, 1, AtStart),
+        (window, 6, 1, AtEnd),
         (bucket, 6, 1, AtEnd),
         (bucket, 6, 100, AtStart),
         (bare(100, 10), 6, 100, Unneeded),

@@ -233,3 +233,18 @@ fn a_job_that_may_wait_until_it_would_return_waits_through_a_pause_without_an_en
     owner.expect(&[(0, waiting(2, 60_000), &[])]);
     assert_eq!(owner.throttle.queue().len(), 1);
 }
+
+#[test]
+fn a_resent_request_ranks_by_its_age_among_the_first_arrivals_of_holders() {
+    let (mut owner, [first, ..]) = with_three_holders();
+    let resent = |request, waited| acquire(Acquire { waited: ms(waited), ..wait(request) });
+    owner.expect(&[
+        (5_000, acquire(wait(4)), &[]),
+        (9_500, holding(first, 1, 9_500), &[]),
+        (9_600, resent(5, 9_000), &[]),
+        (9_600, resent(6, 9_600), &[]),
+        (9_600, resent(7, 1_000), &[]),
+    ]);
+    let order: Vec<_> = owner.throttle.queue().iter().map(|waiter| waiter.reply).collect();
+    assert_eq!(order, [6, 1, 5, 4, 7]);
+}
