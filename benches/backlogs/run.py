@@ -23,7 +23,7 @@ import scenario
 from harness import PATIENCE, NodeProcess, free_ports, until, wait_until
 from ideal import Events, ideal_seconds
 from result import Record, Result, evaluate
-from scenario import BUSY, CUSTOMERS, PAUSED, RAISED, Customer, Job
+from scenario import BUSY, CUSTOMERS, PAUSED, RAISED, Job
 from systems import PROGRAMS, SYSTEMS, WORKERS, Options
 from tests.celery_support import _process as running_process
 from usage import Usage
@@ -131,8 +131,6 @@ class _Run:
         events.raised = self._now()
         await _ask(f"127.0.0.1:{self._port}", "GET", "/raise")
         limit = {"requestCount": RAISED.count, "windowSeconds": RAISED.window_seconds}
-        if guard := self._guard_seconds(RAISED):
-            limit["guardSeconds"] = guard
         raised, body = f"/v1/limits/{PLATFORM}/{RAISED.name}", json.dumps({"rateLimit": limit})
         await (_ask(node, "PUT", raised, body) if node else system.limit(RAISED))
 
@@ -187,7 +185,6 @@ class _Run:
                 "kind": customer.kind,
                 "count": customer.count,
                 "windowSeconds": customer.window_seconds,
-                "guardSeconds": self._guard_seconds(customer),
             }
             for name, customer in CUSTOMERS.items()
         }
@@ -213,16 +210,6 @@ class _Run:
             "customers": customers,
             "customerQueues": queues if options.mode == "framework" else {},
         }
-
-    def _guard_seconds(self, customer: Customer) -> float | None:
-        """Follows the advice of docs/guard.md. Calls with tokens hold their permits themselves."""
-        if customer.kind == "places":
-            return None
-        if self._options.is_patient:
-            return 3
-        if customer.kind == "tokens":
-            return 0.1
-        return 0.5 if customer.window_seconds == 1 else None
 
     def _now(self) -> float:
         return time.monotonic() - self._record.began

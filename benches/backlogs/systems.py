@@ -43,7 +43,7 @@ class Options:
     return_queue: str | None = None
     typescript: Path = ROOT / "clients/typescript"
     is_patient: bool = False
-    """Whether the margins and the cut-off allow for a busy machine, which spoils the times."""
+    """Whether the cut-off and the timeouts allow for a busy machine."""
 
 
 class System(ABC):

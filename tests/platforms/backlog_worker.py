@@ -7,9 +7,7 @@ from collections.abc import Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass
 
-from harness import IS_LONG
 from turnstile import Connection, Turnstile
-from vendors.margins import WIDE_MARGINS
 
 from backlogs import BACKLOGS, Backlog, Job
 from emulator import Link
@@ -41,8 +39,6 @@ class Assignment:
         scale = self.backlog.scale(is_control=self.is_control)
         for limit in limits_of(statement):
             limit.update(scale.limit(limit, excess=2 if self.is_control else 1))
-            if not IS_LONG and "maxConcurrent" not in limit:
-                limit.update(WIDE_MARGINS)
         return Connection.of(statement)
 
 

@@ -21,7 +21,6 @@ from pathlib import Path
 import pytest
 from harness import MEASUREMENTS, PATIENCE, Cluster, NodeProcess
 from vendors.http.shared import SharedPlatform
-from vendors.margins import WIDE_MARGINS
 from vendors.rules import DAY
 
 from plan_callers import Caller, HttpLink, Target
@@ -61,12 +60,10 @@ class Stage:
     def survivors(self) -> list[str]:
         return [node.address for node in self.cluster.nodes if node is not self.leader]
 
-    async def add(
-        self, plan: Plan, platform: SharedPlatform, max_wait: float, **margins: int
-    ) -> Run:
+    async def add(self, plan: Plan, platform: SharedPlatform, max_wait: float) -> Run:
         """Starts a platform, and registers it if its callers use the gateway."""
         url, window = self.stack.enter_context(platform).emulator.url, platform.meter.rule.span
-        limit = {**plan.limit(window), **margins}
+        limit = plan.limit(window)
         target = Target(next(self.names), url, limit, max_wait, plan.uses_gateway)
         upstream = {"url": url, "rateLimits": [limit], "maxWaitSeconds": max_wait}
         if platform.is_daily:
@@ -112,7 +109,7 @@ async def spend_one_budget(stage: Stage) -> dict[Plan, SharedPlatform]:
         leave = SHORT_LEAVE_PERCENT if plan.is_shared else 0
         lasting = replace(plan, is_paced=False, leave_percent=leave)
         platform = SharedPlatform(plan.vendor, plan.count, DAY)
-        return await stage.add(lasting, platform, SHORT_WAIT, **WIDE_MARGINS)
+        return await stage.add(lasting, platform, SHORT_WAIT)
 
     async def spend(run: Run, share: float, *, takes_rest: bool) -> None:
         def goes_on(has_passed: bool) -> bool:

@@ -6,9 +6,8 @@ its platform. Its control has another account, and states twice the limit that b
 Periods end at different moments in UTC and in Pacific time, so there are two clusters of three
 nodes. The clocks of each, and of its platforms, begin shortly before the end of its period.
 
-The short form kills the leaders once, has wide margins, and waits until each budget is spent again.
-With ``TURNSTILE_TEST_LONG=1`` the margins are those of the page, every node is killed once, and
-90 % of each budget must be used.
+The short form kills the leaders once, and waits until each budget is spent again. With
+``TURNSTILE_TEST_LONG=1`` every node is killed once, and 90 % of each budget must be used.
 """
 
 from __future__ import annotations
@@ -24,7 +23,6 @@ from pathlib import Path
 import pytest
 from harness import IS_LONG, MEASUREMENTS, PATIENCE, Cluster, NodeProcess, wait_until
 from vendors.limits import LIMITS, PACIFIC
-from vendors.margins import DELIVERY_BOUND_SECONDS, GUARD_SECONDS
 from vendors.meters import Meter, Quota
 
 import backlog_worker
@@ -43,8 +41,8 @@ BOUNDARIES = {
 SECONDS_BEFORE, SECONDS_AFTER = (30, 120) if IS_LONG else (25, 0)
 """How long the nodes run before and after their boundary."""
 LEAST_USED = 0.9
-OVERLAP_SECONDS = GUARD_SECONDS + DELIVERY_BOUND_SECONDS + 3
-"""In the short form, a call counts in both periods if it comes so shortly before the boundary."""
+OVERLAP_SECONDS = 11
+"""A call may count in both periods if it comes so shortly before the boundary."""
 LIBFAKETIME = next(Path("/usr/lib").glob("*/faketime/libfaketime.so.1"), None)
 
 pytestmark = pytest.mark.skipif(not LIBFAKETIME, reason="libfaketime is not installed")

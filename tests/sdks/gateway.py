@@ -13,9 +13,6 @@ from typing import Any
 from harness import BINARY, IS_LONG, PATIENCE, environment, wait_until
 from vendors.http.emulator import Emulator, EmulatorProcess
 from vendors.http.vendor import Scale
-from vendors.margins import WIDE_MARGINS
-
-MARGINS = {} if IS_LONG else WIDE_MARGINS
 
 
 @dataclass(frozen=True)
@@ -77,7 +74,7 @@ class Gateway:
 
 def limit(count: int, seconds: float, **fields: object) -> dict[str, object]:
     """The fields of an upstream with one limit."""
-    return {"rateLimits": [{"requestCount": count, "windowSeconds": seconds, **MARGINS}], **fields}
+    return {"rateLimits": [{"requestCount": count, "windowSeconds": seconds}], **fields}
 
 
 def _is_accepted(request: urllib.request.Request) -> bool:
@@ -96,5 +93,4 @@ def _scaled(part: dict[str, Any], scale: Scale) -> dict[str, Any]:
         part["requestCount"] = scale.count(part["requestCount"])
     if "windowSeconds" in part:
         part["windowSeconds"] = scale.seconds(part["windowSeconds"])
-        part.update(MARGINS)
     return part

@@ -14,7 +14,6 @@ from itertools import cycle
 
 from turnstile import Closed, Connection, RateLimit, Scope, Turnstile
 from vendors.http.vendor import Scale
-from vendors.margins import DELIVERY_BOUND_SECONDS, GUARD_SECONDS
 from vendors.rules import MINUTE
 
 from scoped_workloads import BACKLOGS, Backlog, Job, Limit, Step
@@ -60,16 +59,7 @@ class Assignment:
     def limit(self, limit: Limit) -> RateLimit:
         count, seconds = limit
         scale = scale_of(self.backlog, self.is_short, self.is_control)
-        if self.is_short:
-            # The machine may be busy with other tests. Quick calls pay nothing for these margins.
-            margins = {
-                "guard_seconds": GUARD_SECONDS,
-                "delivery_bound_seconds": DELIVERY_BOUND_SECONDS,
-            }
-        else:
-            # The manual advises this guard for a window of a second.
-            margins = {"guard_seconds": 0.5} if seconds == 1 else {}
-        return RateLimit(scale.count(count), scale.seconds(seconds), **margins)
+        return RateLimit(scale.count(count), scale.seconds(seconds))
 
     def state(self, job: Job, step: Step) -> Connection:
         """The connection and the scopes of a call."""

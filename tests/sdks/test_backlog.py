@@ -5,8 +5,8 @@ Calls that arrive within ``FLIGHT_SECONDS`` of the refusal may have been sent be
 could read it, and are counted apart. A block begins three calls before the end of a budget and
 outlasts a window, so a gateway that ignores it sends the waiting calls into it.
 
-The short form shrinks the limits of both the platform and the preset, to windows of 6 s with wide
-margins. With ``TURNSTILE_TEST_LONG=1`` they are unchanged, and 90 % of the limit must be used.
+The short form shrinks the limits of both the platform and the preset, to windows of 6 s. With
+``TURNSTILE_TEST_LONG=1`` they are unchanged, and 90 % of the limit must be used.
 """
 
 from __future__ import annotations
@@ -27,7 +27,6 @@ from vendors.http.models import anthropic_overload
 from vendors.http.platform import Interruption
 from vendors.http.services import github_primary_refusal, notion_overload
 from vendors.http.vendor import ITEMS, Refusal, Scale
-from vendors.margins import GUARD_SECONDS
 
 from gateway import Gateway
 from selection import selected
@@ -37,7 +36,7 @@ NODE = ["node", str(Path(__file__).parent / "js" / "jobs.js")]
 CALLERS = 8
 BUDGETS = 4
 """The size of the backlog."""
-FLIGHT_SECONDS = 0.5 if IS_LONG else GUARD_SECONDS
+FLIGHT_SECONDS = 0.5 if IS_LONG else 5
 
 
 @dataclass(frozen=True, eq=False)
@@ -75,7 +74,7 @@ def start(stack: ExitStack, gateway: Gateway, sdk: Sdk) -> tuple[Platform, Popen
     vendor = VENDORS[sdk.preset].scaled(scale)
     rule = vendor.rule(sdk.rule)
     calls = rule.count // sdk.call_cost
-    block = 1.25 * (rule.span if IS_LONG else rule.span + GUARD_SECONDS)
+    block = 1.25 * (rule.span if IS_LONG else rule.span + FLIGHT_SECONDS)
     interruptions = [
         Interruption(sdk.rule, block, 2 * calls - 3),
         Interruption(sdk.rule, block, 3 * calls - 6, sdk.second_refusal),

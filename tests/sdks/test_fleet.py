@@ -1,8 +1,8 @@
 """Many clients of one platform through three nodes, while the owner of its limit is killed.
 
-The short form has wide margins, and runs until the clients have spent a budget and are served after
-a kill. With ``TURNSTILE_TEST_LONG=1`` 200 clients run for a minute with the default margins and two
-kills. Only that form bounds the utilisation and the waits.
+The short form runs until the clients have spent a budget and are served after a kill. With
+``TURNSTILE_TEST_LONG=1`` 200 clients run for a minute with two kills. Only that form bounds the
+utilisation and the waits.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from harness import IS_LONG, Cluster, NodeProcess, until
 from openai import AsyncOpenAI, DefaultAsyncHttpxClient
 from vendors.http.emulator import EmulatorProcess
 
-from gateway import MARGINS, Gateway
+from gateway import Gateway
 
 SECONDS = 60
 CLIENTS, COUNT, WINDOW = (200, 50, 5.0) if IS_LONG else (20, 10, 2.0)
@@ -26,8 +26,8 @@ TOKENS = COUNT * 6 // 5 * TOKENS_OF_ONE
 LIMITS = {
     "tokens": "openai",
     "rateLimits": [
-        {"requestCount": COUNT, "windowSeconds": WINDOW, **MARGINS},
-        {"requestCount": TOKENS, "windowSeconds": WINDOW, "dimension": "tokens", **MARGINS},
+        {"requestCount": COUNT, "windowSeconds": WINDOW},
+        {"requestCount": TOKENS, "windowSeconds": WINDOW, "dimension": "tokens"},
     ],
 }
 

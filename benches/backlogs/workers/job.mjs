@@ -55,13 +55,12 @@ async function throttledCall(job, index) {
   await permit.reconcile({ tokens });
 }
 
-function limitOf({ kind, count, windowSeconds, guardSeconds }) {
+function limitOf({ kind, count, windowSeconds }) {
   if (kind === "places") return { maxConcurrent: count };
   return {
     requestCount: count,
     windowSeconds,
     dimension: kind === "tokens" ? "tokens" : "units",
-    ...(guardSeconds === null ? {} : { guardSeconds }),
   };
 }
 

@@ -81,7 +81,6 @@ def _connection(job: Message) -> Connection:
             customer["count"],
             customer["windowSeconds"],
             dimension="tokens" if _has_tokens(job) else "units",
-            guard_seconds=customer["guardSeconds"],
         )
     # An integration knows the job's niceness by itself.
     niceness = job["niceness"] if MODE == "plain" else 0

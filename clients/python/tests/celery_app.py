@@ -14,8 +14,7 @@ from celery.signals import worker_init, worker_process_init, worker_ready
 from turnstile import Connection, RateLimit, Turnstile, throttle
 
 WINDOW = float(os.environ["WINDOW"])
-MARGIN = float(os.environ["MARGIN"]) if "MARGIN" in os.environ else None
-LIMIT = RateLimit(1, WINDOW, delivery_bound_seconds=MARGIN, guard_seconds=MARGIN)
+LIMIT = RateLimit(1, WINDOW)
 BUSY = Connection("test", "celery-parent", rate_limit=RateLimit(1_000_000, 1))
 
 client = Turnstile()

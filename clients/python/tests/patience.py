@@ -11,7 +11,6 @@ import re
 import pytest
 from harness import PATIENCE
 
-from turnstile import RateLimit
 from turnstile._link import ANSWER_TIMEOUT_SECONDS
 
 _ANSWER_TIMEOUTS = [f"{it}.ANSWER_TIMEOUT_SECONDS" for it in ("_link", "_pending", "_session")]
@@ -27,11 +26,6 @@ _TIMEOUTS = [
 
 PATIENT = "import turnstile\n" + "".join(f"turnstile.{it} = {PATIENCE}\n" for it in _TIMEOUTS)
 """The first lines of a program that lengthens the timeouts in a process of its own."""
-
-MARGIN = 4
-"""A delivery bound and a guard that cover a stall, in seconds. They delay a later call only if the
-client has not reported the end of a call in time.
-"""
 
 _SLOWNESS = re.compile(
     r"^(a call has waited|failed over|no node is available|requests get no slots"
@@ -49,11 +43,6 @@ def restore_answer_timeout(monkeypatch: pytest.MonkeyPatch) -> None:
     """Lets clients give up on a silent node, and so also on a slow one."""
     for timeout in _ANSWER_TIMEOUTS:
         monkeypatch.setattr(f"turnstile.{timeout}", ANSWER_TIMEOUT_SECONDS)
-
-
-def with_margins(count: int, window: float) -> RateLimit:
-    """A limit whose calls are a window apart even if their process stalls after a grant."""
-    return RateLimit(count, window, delivery_bound_seconds=MARGIN, guard_seconds=MARGIN)
 
 
 def without_slowness(errors: str) -> str:

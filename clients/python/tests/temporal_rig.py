@@ -23,7 +23,6 @@ from temporalio.client import Client
 from turnstile import Connection, RateLimit, Turnstile
 from turnstile.temporal import TurnstilePlugin
 
-from .patience import with_margins
 from .temporal_workflows import RunAll, RunInChild, Work
 
 
@@ -34,7 +33,7 @@ class Rig:
     temporal: client.Client
     turnstile: Turnstile
     is_threaded: bool
-    limit: RateLimit = field(default_factory=lambda: with_margins(1, 0.1))
+    limit: RateLimit = field(default_factory=lambda: RateLimit(1, 0.1))
     queue: str = field(default_factory=lambda: uuid.uuid4().hex)
     on_start: Callable[[str, int], dict[str, Any] | None] = lambda _name, _attempt: None
     """Called in a thread when an attempt begins. It may return arguments for ``throttle``."""

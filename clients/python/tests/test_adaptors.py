@@ -21,7 +21,6 @@ from turnstile.testing import FakeTurnstile
 
 from .http_answers import Answer
 from .http_platform import HTTPX, LIBRARIES, Requests, check_used, hourly, pause_of
-from .patience import with_margins
 
 each_library = pytest.mark.parametrize("library", LIBRARIES.values(), ids=LIBRARIES)
 each_httpx = pytest.mark.parametrize("library", HTTPX.values(), ids=HTTPX)
@@ -30,7 +29,7 @@ ASYNC = {name: library for name, library in HTTPX.items() if library.is_async}
 
 @each_library
 def test_requests_wait_for_the_limit(library, client, platform, name):
-    limited = Connection("test", name, rate_limit=with_margins(2, 0.5))
+    limited = Connection("test", name, rate_limit=RateLimit(2, 0.5))
     for _ in range(4):
         assert library.call(client, lambda _: limited, platform.url).status_code == 200
     first, second, third, fourth = (seen.at for seen in platform.seen)

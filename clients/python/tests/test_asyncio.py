@@ -29,8 +29,6 @@ from turnstile import (
     throttle,
 )
 
-from .patience import with_margins
-
 SPACING = 0.3
 
 
@@ -53,7 +51,7 @@ def test_calls_are_a_window_apart(shared_node: NodeProcess, name: str) -> None:
             starts.append(time.monotonic())
 
         async with AsyncTurnstile([shared_node.address]) as client:
-            spaced = Connection("test", name, rate_limit=with_margins(1, SPACING))
+            spaced = Connection("test", name, rate_limit=RateLimit(1, SPACING))
             await asyncio.gather(*(client.throttle(spaced, call) for _ in range(3)))
         return starts
 
@@ -158,8 +156,8 @@ def test_a_thousand_requests_of_one_session_are_served_in_order(
     async def main() -> None:
         grants: list[tuple[int, int]] = []
         async with AsyncTurnstile([node.address]) as client:
-            # Without a delivery bound, because a grant that arrived too late would lose its
-            # position in the queue.
+            # Without a delivery bound, because later requests get their grants while a late grant
+            # is on its way back.
             connection = Connection(
                 "test", name, rate_limit=RateLimit(500, 0.5, delivery_bound_seconds=0)
             )

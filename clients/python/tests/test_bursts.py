@@ -26,7 +26,7 @@ def call():
     client.throttle(connection, lambda: calls.append(1), timeout={PATIENCE})
 
 with Turnstile([sys.argv[1]]) as client:
-    limit = RateLimit({STARVED}, 3600, delivery_bound_seconds=3)
+    limit = RateLimit({STARVED}, 3600)
     connection = Connection("test", sys.argv[2], rate_limit=limit)
     client.acquire(connection).give_back()
     go, calls = threading.Event(), []

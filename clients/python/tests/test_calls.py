@@ -32,8 +32,6 @@ from turnstile import (
 )
 from turnstile._pending import HeldSlot
 
-from .patience import with_margins
-
 SPACING = 0.3
 
 
@@ -48,7 +46,7 @@ def test_calls_are_a_window_apart_and_return_their_results(client: Turnstile, na
         starts.append(time.monotonic())
         return len(starts)
 
-    spaced = Connection("test", name, rate_limit=with_margins(1, SPACING))
+    spaced = Connection("test", name, rate_limit=RateLimit(1, SPACING))
     assert [client.throttle(spaced, call) for _ in range(3)] == [1, 2, 3]
     assert all(later - earlier >= SPACING for earlier, later in itertools.pairwise(starts))
 

@@ -14,7 +14,7 @@ from pathlib import Path
 
 from harness import IS_LONG, MEASUREMENTS, NodeProcess, environment, wait_until
 
-from .patience import MARGIN, PATIENT
+from .patience import PATIENT
 
 CHILDREN = 4
 TASKS = 200 if IS_LONG else 50
@@ -35,8 +35,6 @@ def worker(folder: Path, node: NodeProcess) -> Iterator[subprocess.Popen[bytes]]
     ]
     command = [sys.executable, "-m", "celery", "-A", "celery_app", "worker", *flags]
     settings = {"TURNSTILE_NODES": node.address, "WINDOW": str(WINDOW)}
-    if not IS_LONG:
-        settings["MARGIN"] = str(MARGIN)
     with (folder / "output").open("wb") as output:
         process = subprocess.Popen(
             command,

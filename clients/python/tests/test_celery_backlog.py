@@ -11,7 +11,6 @@ from harness import IS_LONG, MEASUREMENTS, Cluster, wait_until
 from turnstile import Turnstile
 
 from .celery_support import running_jobs
-from .patience import MARGIN
 from .test_cluster import owner_of
 
 JOBS, COUNT, WINDOW = (2000, 100, 10) if IS_LONG else (40, 10, 1)
@@ -25,8 +24,6 @@ def test_deferred_tasks_survive_the_death_of_their_owner(
     cluster: Cluster, tmp_path: Path, pace: bool
 ) -> None:
     limit = {"requestCount": COUNT, "windowSeconds": WINDOW, "headroom": {"pace": pace}}
-    if not IS_LONG:
-        limit["deliveryBoundSeconds"] = MARGIN
     connection = {"platform": "celery", "connection": "backlog", "rateLimit": limit, "niceness": 1}
     with running_jobs(tmp_path, cluster.addresses, CHILDREN) as jobs:
 

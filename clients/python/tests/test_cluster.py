@@ -36,7 +36,7 @@ from turnstile import (
 )
 from turnstile._link import Link
 
-from .patience import restore_answer_timeout, with_margins
+from .patience import restore_answer_timeout
 from .test_tickets import is_granted
 
 
@@ -57,7 +57,7 @@ def test_waiting_requests_keep_order_and_limit_after_the_owner_is_killed(
     # On a busy machine, a late grant is requested again, and other requests can overtake it. So the
     # order is checked without a delivery bound, and the spacing with one.
     ordered = Connection("test", "ordered", rate_limit=RateLimit(1, 0.5, delivery_bound_seconds=0))
-    spaced = Connection("test", same, rate_limit=with_margins(1, 0.5))
+    spaced = Connection("test", same, rate_limit=RateLimit(1, 0.5))
     starts: dict[Connection, list[tuple[float, int]]] = {ordered: [], spaced: []}
 
     async def main() -> None:

@@ -27,7 +27,6 @@ from turnstile._log import ClientLog
 from turnstile._pending import PendingAcquire, UnaryCall
 from turnstile._session import Session
 
-from .patience import with_margins
 from .test_asyncio import wait_until_queued
 
 FORKS = 20 if IS_LONG else 6
@@ -65,7 +64,7 @@ def exit_code(pid: int) -> int:
 
 
 def test_forks_during_calls_disturb_neither_parent_nor_child(node: NodeProcess, name: str) -> None:
-    busy = Connection("test", name, rate_limit=with_margins(1_000_000, 1))
+    busy = Connection("test", name, rate_limit=RateLimit(1_000_000, 1))
     with Turnstile([node.address]) as client:
         is_over = threading.Event()
         made: list[int] = []

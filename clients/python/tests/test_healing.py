@@ -32,7 +32,7 @@ with Turnstile.embedded() as client:
     print("ready", flush=True)
     for line in sys.stdin:
         verb, name, count, seconds = line.split()
-        limit = RateLimit(int(count), int(seconds), delivery_bound_seconds=2)
+        limit = RateLimit(int(count), int(seconds))
         # Unlike a try, a longest wait outlasts an election.
         max_wait = 600 if verb == "try" else None
         try:

@@ -72,7 +72,7 @@ class StayingJob(Job):
 def test_a_deferred_call_stays_if_a_slow_grant_of_another_call_begins_its_job(
     client: Turnstile, name: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    limit = RateLimit(1, 3600, delivery_bound_seconds=60)
+    limit = RateLimit(1, 3600)
     connection, sleep, sleeps = Connection("job", name, rate_limit=limit), Alarm.sleep_async, []
     monkeypatch.setattr("turnstile._wait._SLOW_COMMIT_SECONDS", 600)
     monkeypatch.setattr(Alarm, "sleep_async", lambda alarm: sleeps.append(alarm) or sleep(alarm))

@@ -10,10 +10,8 @@ from harness import PATIENCE, Cluster, metric, wait_until
 from turnstile import AlreadyGranted, Connection, RateLimit, Turnstile
 from turnstile._session import Session
 
-from .patience import with_margins
-
 CONNECTIONS = [
-    Connection("owners", str(number), rate_limit=with_margins(1_000_000, 1)) for number in range(30)
+    Connection("owners", str(number), rate_limit=RateLimit(1_000_000, 1)) for number in range(30)
 ]
 
 

@@ -15,7 +15,7 @@ from harness import BINARY, IS_LONG, environment
 import turnstile.dev
 from turnstile import Connection, RateLimit, Unavailable
 
-from .patience import MARGIN, PATIENT, without_slowness
+from .patience import PATIENT, without_slowness
 
 PROJECT = Path(__file__).parents[1]
 
@@ -167,7 +167,7 @@ print(distribution("turnstile-client").read_text("METADATA").partition("\\n\\n")
 
 def test_the_example_needs_only_the_binary(path: str) -> None:
     (command,) = (command for command in commands(README) if "task_queue.py" in command)
-    output = run("bash", "-c", f"{command} --margin {MARGIN}", cwd=PROJECT, PATH=path)
+    output = run("bash", "-c", command, cwd=PROJECT, PATH=path)
     assert "all starts were at least one window apart" in output
 
 

@@ -1,7 +1,7 @@
 """The example of a task queue: four processes start a function once per window.
 
-The short form has margins that cover a stall, and checks the shortest gap between two starts. The
-long form has the default margins, and also bounds the longest gap and the latency.
+The short form checks the shortest gap between two starts. The long form also bounds the longest gap
+and the latency.
 """
 
 from __future__ import annotations
@@ -33,7 +33,6 @@ from harness import (
     wait_until,
 )
 
-from .patience import MARGIN
 from .test_cluster import owner_of
 
 EXAMPLE = Path(__file__).parents[1] / "examples/task_queue.py"
@@ -93,7 +92,6 @@ def start(nodes: list[str]) -> Iterator[subprocess.Popen[str]]:
         "--workers",
         "4",
         "--json",
-        *([] if IS_LONG else ["--margin", str(MARGIN)]),
     ]
     command = [sys.executable, "-u", str(EXAMPLE), *flags]
     # A process group of their own, so that the test can kill the workers, too.

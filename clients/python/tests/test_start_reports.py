@@ -261,3 +261,12 @@ def test_a_long_call_is_reported_even_if_no_request_waited_at_its_grant() -> Non
         report_start(permit)
         protocol.poll(time.monotonic() + 30)
         assert [call.duration.ToSeconds() for call in link.sent[-1].started.calls] == [60]
+
+
+@pytest.mark.parametrize(("seconds", "may_start"), [(0, True), (31, False)])
+def test_a_postponed_call_keeps_its_grant_until_its_start_is_reported(
+    seconds: float, may_start: bool
+) -> None:
+    permit = start_call(connected_protocol()[0], report_within=30)
+    time.sleep(seconds)
+    assert permit._postpone()() == may_start

@@ -39,7 +39,7 @@ AT_ONCE = 10
 KEPT = RateLimit(1, HOUR, delivery_bound_seconds=60)
 """An activity without a slot keeps a grant of this limit for half a minute."""
 
-GIVEN_BACK = RateLimit(1, 40, delivery_bound_seconds=4)
+GIVEN_BACK = RateLimit(1, 40)
 """It gives a grant of this one back after a second."""
 
 
@@ -196,7 +196,7 @@ async def test_looks_use_none_of_a_limited_number_of_attempts(rig: Rig) -> None:
 async def test_paginating_activities_end_one_after_another_despite_free_slots(rig: Rig) -> None:
     jobs, pages, limit = 8, 3, 2
     # A grant that is on offer delays the test by a fortieth of the window.
-    rig.limit = RateLimit(limit, 20, delivery_bound_seconds=4)
+    rig.limit = RateLimit(limit, 20)
     rig.pause(60)
 
     def unfinished(calls: list[str]) -> int:
@@ -377,7 +377,7 @@ async def test_activities_of_two_calls_leave_room_for_another_customer(
 async def test_many_short_waits_leave_room_for_another_customer(rig: Rig) -> None:
     count = 16
     # No activity waits for long if the worker takes only two at a time.
-    rig.limit = RateLimit(1, 0.9, delivery_bound_seconds=1)
+    rig.limit = RateLimit(1, 0.9)
     async with rig.worker(TurnstilePlugin(max_waiting_activities=1), max_concurrent_activities=1):
         await rig.start(*[Work("backlog")] * count)
         await until(lambda: len(rig.attempts) >= count)

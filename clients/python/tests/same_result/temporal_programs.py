@@ -46,7 +46,7 @@ class Account:
     calls_per_window: int = 2
 
     def connection(self, suffix: str = "") -> Connection:
-        limit = RateLimit(self.calls_per_window, 0.1, delivery_bound_seconds=30)
+        limit = RateLimit(self.calls_per_window, 0.1)
         return Connection("crm", self.connection_name + suffix, rate_limit=limit)
 
     def get(self, path: str) -> Any:

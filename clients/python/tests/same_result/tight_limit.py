@@ -45,8 +45,7 @@ def run(
 def tight(name: str, without: Run, window_seconds: float) -> Connection:
     """A connection with few places, whose rate spreads the calls of a run over several windows."""
     count = math.ceil(len(without.called_at) / WINDOWS)
-    # On a busy machine, the default bound of a short window would make many grants stale.
-    rate = RateLimit(count, window_seconds, delivery_bound_seconds=1)
+    rate = RateLimit(count, window_seconds)
     places = RateLimit(max_concurrent=max(count // 15, 2), lease_seconds=600)
     return Connection("test", name, rate_limit=[rate, places])
 
