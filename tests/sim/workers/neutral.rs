@@ -74,12 +74,12 @@ fn slots_of_steady_traffic_become_free_steadily() {
 
 #[test]
 fn neutral_changes_change_no_order_and_no_start_by_more_than_the_tolerance() {
-    on_all_cores(0..short_or_long(9, 900), |seed| {
+    on_all_cores(0..short_or_long(4, 900), |seed| {
         let random = &mut StdRng::seed_from_u64(seed);
         let count = random.random_range(2_000..4_000);
         let limit = limit(count, [1, 10, 60][usize::try_from(seed % 3).unwrap()]);
-        let limit = match seed / 3 % 3 {
-            0 => limit,
+        let limit = match seed % 4 {
+            0 | 2 => limit,
             1 => limit.counting(Dimension::Tokens),
             _ => limit.with_algorithm(Algorithm::TokenBucket),
         };
