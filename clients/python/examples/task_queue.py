@@ -62,7 +62,8 @@ def work(seed: int, seconds: float, rate: RateLimit, nodes: Sequence[str]) -> Wo
 
 def run(arguments: argparse.Namespace, nodes: Sequence[str]) -> list[WorkerResult]:
     """Runs the workers, each in its own process. If a call raises, the error ends the program."""
-    rate = RateLimit(1, arguments.window)
+    margin = arguments.margin
+    rate = RateLimit(1, arguments.window, delivery_bound_seconds=margin, guard_seconds=margin)
     with ProcessPoolExecutor(arguments.workers) as pool:
         # Each worker has another order of the nodes.
         orders = [
@@ -115,6 +116,11 @@ def main() -> int:
         type=float,
         default=3,
         help="window in seconds, in which the function starts at most once (default: 3)",
+    )
+    parser.add_argument(
+        "--margin",
+        type=float,
+        help="delivery bound and guard in seconds (default: those of the node)",
     )
     parser.add_argument(
         "--nodes",
