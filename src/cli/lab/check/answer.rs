@@ -128,7 +128,7 @@ fn reused_numbers(connection: &ConnectionHistory) -> Option<Finding> {
     for (grant, attempt) in connection.grants() {
         let Some((owner_generation, stay)) = grant.order else { continue };
         // Requests with one ticket share its number.
-        let arrival = Some(stay.arrival).filter(|_| !attempt.has_ticket);
+        let arrival = Some(stay.arrival).filter(|_| !attempt.has_ticket && stay.has_own_arrival());
         for number in arrival.into_iter().chain([stay.grant_number]) {
             *uses.entry((owner_generation, number)).or_default() += 1;
         }
@@ -191,6 +191,18 @@ mod tests {
         assert_eq!(forgotten(&[dropped(5, 2_000), grant(1, 5, 4_000, 5_001, None)]), 0);
         // A fault does not excuse it.
         assert_eq!(forgotten(&[dropped(5, 2_000), later, vec![fault(4_200)]]), 1);
+    }
+
+    #[test]
+    fn only_requests_that_were_sent_again_may_share_an_arrival_number() {
+        let is_reused = |arrival: u64, requeued_at: u64| {
+            let field = format!(r#""event":"grant","requeued_at":{requeued_at}"#);
+            let second = grant(2, 0, 1, 11, Some((7, arrival, 4))).into_iter();
+            let mut lines = grant(1, 0, 0, 10, Some((7, arrival, 3)));
+            lines.extend(second.map(|line| line.replace(r#""event":"grant""#, &field)));
+            reused_numbers(&history(&lines).connections[0]).is_some()
+        };
+        assert_eq!([is_reused(1, 1), is_reused(1, 2), is_reused(0, 2)], [true, false, false]);
     }
 
     #[test]

@@ -26,6 +26,14 @@ pub(crate) struct Stay {
     pub(crate) may_be_blocked: bool,
 }
 
+impl Stay {
+    /// Whether the arrival number was certainly drawn for this request. A request that was sent again
+    /// ranks by its age, with the number of the request before it, or with 0.
+    pub(crate) fn has_own_arrival(&self) -> bool {
+        self.arrival == self.requeued_at && self.arrival != Sequence(0)
+    }
+}
+
 /// Counts the pairs in which a request left while one of a lower niceness waited.
 pub(crate) fn priority_inversions(stays: &[Stay]) -> u64 {
     let mut grants = Tree::over(stays);
@@ -47,7 +55,7 @@ pub(crate) fn priority_inversions(stays: &[Stay]) -> u64 {
 /// Counts the pairs of equal niceness in which the later arrival left while the other one waited.
 pub(crate) fn fifo_inversions(stays: &[Stay]) -> u64 {
     let mut queues = stays.to_vec();
-    // Equal arrivals are an error of another kind. Sorted by grant, they are not an inversion.
+    // Sorted by grant, equal arrivals are not an inversion.
     queues.sort_unstable_by_key(|stay| (stay.niceness, stay.arrival, stay.grant_number));
     queues.reverse();
     let mut pairs = 0;

@@ -21,7 +21,10 @@ pub(super) fn lost_places(connection: &ConnectionHistory) -> Vec<Finding> {
         if let Some(End::Deferred { at, .. }) = attempt.end {
             deferred_at.entry(&attempt.request).or_insert(at);
         }
-        if let Some((queue, arrival)) = number_of(attempt) {
+        let order = attempt.grant().and_then(|grant| grant.order);
+        if order.is_some_and(|(_, stay)| stay.has_own_arrival())
+            && let Some((queue, arrival)) = number_of(attempt)
+        {
             let later = newcomers.entry(queue).or_default();
             let lowest = later.last().map_or(arrival, |(_, lowest)| arrival.min(*lowest));
             later.push((attempt.enqueued, lowest));
