@@ -1,5 +1,4 @@
 /** Uses the names and forms of this release's TypeScript client, at the node `argv[2]`. */
-import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 
 import { Turnstile, type Observation, type Throttler } from "@turnstile/client";

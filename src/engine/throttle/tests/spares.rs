@@ -125,7 +125,7 @@ fn nothing_is_charged_ahead_by_the_size_of_a_deleted_policy() {
 
 #[test]
 fn spares_are_returned_if_the_first_waiter_needs_their_room() {
-    let stricter = with_limits(light(11), &[(15, 1)]);
+    let stricter = with_limits(light(11), &[(25, 1)]);
     busy_owner().expect(&[(5_500, acquire(stricter), &[Returns(10), demands(1)])]);
     for patience in [Patience::Endless, Patience::Never, Patience::MaxWait(local(5_600))] {
         let large = Acquire { patience, ..light(11).with(|it| it.cost = Cost::of(494)) };
@@ -158,8 +158,10 @@ fn slots_of_a_cancelled_request_do_not_become_spares() {
     steadily_used(light).expect(&[
         (5_002, acquire(light(10).with(|it| it.cost = Cost::of(150))), &[Demands(150, 160)]),
         (5_003, In::Cancel(10), &[]),
+        (5_004, charged(160), &[Returns(160)]),
+        (5_005, In::Done, &[]),
         // The usual number of spares is demanded again.
-        (5_004, charged(160), &[Returns(160), demands(10)]),
+        (5_006, acquire(light(11)), &[demands(11)]),
     ]);
 }
 
