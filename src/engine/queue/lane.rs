@@ -86,6 +86,13 @@ impl Lane {
         }
     }
 
+    /// The first waiter that has this place.
+    pub(crate) fn first_at(&self, place: Place) -> Option<SlabIndex> {
+        let first = self.entries.partition_point(|entry| entry.place < place);
+        let mut same = self.entries.range(first..).take_while(|entry| entry.place == place);
+        same.find_map(|entry| entry.waiter)
+    }
+
     /// Whether a waiter that has this place is in this lane.
     pub(crate) fn contains(&self, place: Place, index: SlabIndex) -> bool {
         let first = self.entries.partition_point(|entry| entry.place < place);

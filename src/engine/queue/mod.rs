@@ -17,6 +17,7 @@ mod lane;
 mod place;
 mod renumbering;
 mod requests;
+mod returning;
 mod suspended;
 mod waiter;
 
@@ -28,14 +29,15 @@ pub(crate) use self::lane::Lane;
 pub use self::place::Place;
 pub use self::renumbering::Renumbering;
 use self::requests::Requests;
+pub(crate) use self::returning::Age;
 pub use self::waiter::{Patience, Waiter};
 use crate::cost::Cost;
 use crate::fault::Fault;
 use crate::grant::{ArrivalNumber, Attempt, RequestId, Sequence};
 use crate::pages::PagedSlab;
 use crate::rate::Niceness;
-use crate::terms::{JobCall, Terms};
-use crate::time::{LedgerTime, Timestamp};
+use crate::terms::Terms;
+use crate::time::Timestamp;
 
 /// How many empty lanes are kept, so that a queue that empties and fills again allocates nothing.
 const MAX_EMPTY_LANES: usize = 4;
@@ -147,28 +149,6 @@ impl<T> Queue<T> {
         self.lanes.entry(niceness).or_default().insert(place, index, cost);
         self.changes.note(index);
         self.track_patience(request, patience);
-    }
-
-    /// The arrival number that puts a returning request behind all older waiters of its niceness.
-    /// `None` if no waiter is younger. `since` is the request's first arrival in ledger time, by which
-    /// tickets state their age.
-    #[must_use]
-    pub fn arrival_by_age(
-        &self,
-        returning: &Waiter<T>,
-        since: LedgerTime,
-    ) -> Option<ArrivalNumber> {
-        let lane = self.lanes.get(&returning.terms.niceness)?;
-        let is_older = |index| {
-            self.waiter(index).is_some_and(|other| {
-                other.arrived_at <= returning.arrived_at
-                    || other.terms.job_call == JobCall::Later
-                    || other.ticket_since().is_some_and(|at| at <= since)
-            })
-        };
-        lane.iter().next_back().filter(|last| !is_older(*last))?;
-        let predecessor = lane.last_where(is_older).and_then(|index| self.waiter(index));
-        Some(predecessor.map_or(ArrivalNumber::NONE, |waiter| waiter.arrival))
     }
 
     /// Removes a waiter, suspended or not.

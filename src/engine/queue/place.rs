@@ -1,10 +1,13 @@
 //! The place of a request among those of its niceness.
 
 use crate::grant::ArrivalNumber;
-use crate::time::LedgerTime;
+use crate::time::{LedgerTime, Timestamp};
 
 /// The first place behind those of jobs that have begun. Ledger time needs 146 years to reach it.
 const FIRST_NOT_BEGUN: u64 = 1 << 62;
+
+/// The first place behind those of former owners' tickets, whose times need 73 years to reach it.
+const FIRST_BY_AGE: u64 = 3 << 61;
 
 /// The first place that is an owner's own arrival number.
 const FIRST_NUMBERED: u64 = 1 << 63;
@@ -35,6 +38,12 @@ impl Place {
     #[must_use]
     pub fn of_begun_job(since: LedgerTime) -> Self {
         Self(since.as_nanos().min(FIRST_NOT_BEGUN - 1))
+    }
+
+    /// The place of a returning request that is older than all numbered requests.
+    #[must_use]
+    pub fn by_age(arrived_at: Timestamp) -> Self {
+        Self(FIRST_BY_AGE.saturating_add(arrived_at.as_nanos()).min(FIRST_NUMBERED - 1))
     }
 
     /// The place of a request with this number, which first arrived at `since`.

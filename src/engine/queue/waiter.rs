@@ -58,9 +58,8 @@ impl<T> Waiter<T> {
     pub fn place(&self) -> Place {
         match self.ticket_since() {
             Some(since) if self.terms.job_call == JobCall::Later => Place::of_begun_job(since),
-            Some(since) => Place::of(self.arrival, since),
-            // Requests with neither a number nor a ticket are ordered by age.
-            None => Place::of(self.arrival, LedgerTime::from_nanos(self.arrived_at.as_nanos())),
+            None if self.arrival == ArrivalNumber::NONE => Place::by_age(self.arrived_at),
+            since => Place::of(self.arrival, since.unwrap_or_default()),
         }
     }
 }

@@ -16,7 +16,7 @@ use super::{Acquire, Effect, Now, Patience, Refusal, ThrottleConfig};
 use crate::fault::Fault;
 use crate::grant::{ArrivalNumber, Charge, Grant, Sequence};
 use crate::ledger::SlotReturn;
-use crate::queue::{Place, Waiter};
+use crate::queue::{Age, Place, Waiter};
 use crate::rate::RateLimit;
 use crate::terms::JobCall;
 use crate::time::{LedgerTime, Timestamp};
@@ -75,6 +75,9 @@ impl<T> Admission<'_, T> {
         let (arrival, arrived_at) =
             old_position.unwrap_or((requeued_at, now.local.saturating_sub(waited)));
         let mut waiter = acquire.into_waiter(arrived_at, arrival, requeued_at, self.sequence);
+        if !waited.is_zero() && (old_position.is_some() || waiter.since.is_some()) {
+            self.line.queue().precede_sharers(&mut waiter);
+        }
         if !waited.is_zero() && old_position.is_none() {
             self.return_after_pause(&mut waiter, waited);
             self.return_after_stall(&mut waiter, waited);
@@ -104,9 +107,9 @@ impl<T> Admission<'_, T> {
         if self.line.grace_ends_at().is_some() {
             return;
         }
-        let since = self.now.ledger.saturating_sub(waited);
         if waiter.since.is_none()
-            && let Some(arrival) = self.line.queue().arrival_by_age(waiter, since)
+            && let Some(arrival) =
+                self.line.queue().arrival_by_age(waiter.terms.niceness, self.age(waited))
         {
             waiter.arrival = arrival;
         }
@@ -139,11 +142,13 @@ impl<T> Admission<'_, T> {
         }
         let requeued_at = self.sequence.next_arrival();
         let &Grant { arrived_at, arrival, .. } = grant;
-        self.line.insert(acquire.into_waiter(arrived_at, arrival, requeued_at, self.sequence));
+        let mut waiter = acquire.into_waiter(arrived_at, arrival, requeued_at, self.sequence);
+        self.line.queue().precede_sharers(&mut waiter);
+        self.line.insert(waiter);
     }
 
     /// Takes back the slot of a call that sends its request again, unless the slot was returned
-    /// before. Returns the call's arrival number and time of arrival, which it keeps.
+    /// before. Returns the call's arrival number and time of arrival, if it keeps them.
     ///
     /// # Errors
     /// If a request with this id must not be granted again.
@@ -166,7 +171,20 @@ impl<T> Admission<'_, T> {
                 acquire.terms.scoping.as_ref(),
             );
         }
-        Ok(Some((arrival, arrived_at)))
+        if acquire.waited.is_zero() {
+            return Ok(Some((arrival, arrived_at)));
+        }
+        // A new session sends all its requests again, and the forgotten ones get new numbers. The
+        // remembered ones must then rank by the same measure of age.
+        let age = self.age(acquire.waited);
+        let older = self.line.queue().predecessor(acquire.terms.niceness, age);
+        let is_outdated = older.is_some_and(|older| older.arrival.get() > grant_number.get());
+        Ok((!is_outdated).then_some((arrival, arrived_at.min(age.arrived_at))))
+    }
+
+    fn age(&self, waited: Duration) -> Age {
+        let Now { local, ledger } = self.now;
+        Age { arrived_at: local.saturating_sub(waited), since: ledger.saturating_sub(waited) }
     }
 
     /// Checks whether a request may wait here. If it adds a limit, waiters that cost more than this

@@ -9,6 +9,7 @@ mod patience;
 mod policy;
 mod proposal;
 mod requests;
+mod resends;
 mod spares;
 mod starts;
 mod suspension;
