@@ -18,6 +18,10 @@ const LONGEST_STEADY_EXCESS: Duration = Duration::from_secs(5);
 /// few seconds does not become the baseline.
 const SHORTEST_PERIOD: Duration = Duration::from_secs(10);
 
+/// A period also lasts for this many calls, and there is no baseline before. Under a small limit,
+/// the few calls of some windows may all be delayed, or all come from a busy worker.
+const FEWEST_CALLS: u8 = 16;
+
 /// The recent durations of one connection's calls.
 #[derive(Debug)]
 pub(super) struct Durations {
@@ -27,6 +31,9 @@ pub(super) struct Durations {
     period_began_at: LedgerTime,
     fastest: Nanos,
     previous_fastest: Nanos,
+    /// How many reported calls the period still needs.
+    missing_calls: u8,
+    has_baseline: bool,
 }
 
 impl Durations {
@@ -37,6 +44,8 @@ impl Durations {
             period_began_at: stamp,
             fastest: CallReport::UNFINISHED.into(),
             previous_fastest: CallReport::UNFINISHED.into(),
+            missing_calls: FEWEST_CALLS,
+            has_baseline: false,
         }
     }
 
@@ -46,7 +55,10 @@ impl Durations {
         let two_windows = window.saturating_mul(2);
         if stamp > self.latest_stamp + two_windows {
             *self = Self::starting(stamp);
-        } else if stamp > self.period_began_at + two_windows.max(SHORTEST_PERIOD) {
+        } else if self.missing_calls == 0
+            && stamp > self.period_began_at + two_windows.max(SHORTEST_PERIOD)
+        {
+            self.missing_calls = FEWEST_CALLS;
             self.previous_fastest = self.fastest;
             (self.fastest, self.period_began_at) = (CallReport::UNFINISHED.into(), stamp);
         }
@@ -65,13 +77,16 @@ impl Durations {
         let duration =
             if duration < times.report_within { duration } else { CallReport::UNFINISHED };
         self.fastest = self.fastest.min(duration.into());
+        self.missing_calls = self.missing_calls.saturating_sub(1);
+        self.has_baseline |= self.missing_calls == 0;
         if duration <= times.covered {
             return Duration::ZERO;
         }
         if stamp < self.first_stamp + times.window {
             return duration;
         }
-        let baseline = self.fastest.min(self.previous_fastest).get();
+        let fastest = self.fastest.min(self.previous_fastest).get();
+        let baseline = if self.has_baseline { fastest } else { Duration::ZERO };
         duration.saturating_sub(baseline).min(LONGEST_STEADY_EXCESS)
     }
 }

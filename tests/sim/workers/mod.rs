@@ -162,34 +162,43 @@ fn slow_answers_cost_a_bounded_part_of_the_limit() {
     assert_eq!(are_bounded, [true; 8]);
 }
 
-/// Every call starts, and none is refused. A worker that stalls reports too late for its calls to
-/// be delayed as well.
 #[test]
 fn no_seed_breaks_a_promise_to_slow_workers() {
     let first = env_number("TURNSTILE_TEST_FIRST").unwrap_or(1);
     let all = first..first + env_number("TURNSTILE_TEST_SEEDS").unwrap_or(300);
-    on_all_cores(env_number("TURNSTILE_TEST_SEED").map_or(all, |it| it..it + 1), |seed| {
-        let random = &mut StdRng::seed_from_u64(seed);
-        let (count, window) =
-            (random.random_range(1..40), [1, 3, 10, 60][random.random_range(0..4)]);
-        let (limit, window) = (limit(count, window), window * 1_000);
-        let stalls_at = ms(random.random_range(0..3 * window));
-        let stall = stalls_at..stalls_at + ms(random.random_range(0..5 * window));
-        let workers = [
-            Worker::default(),
-            Worker { slice: ms(random.random_range(1..200)), ..Worker::default() },
-            Worker { slice: ms(random.random_range(0..3_000)), stall },
-        ];
-        let (answer, spread) = (random.random_range(1..100), random.random_range(1..8 * window));
-        let change = Neutral::ALL[random.random_range(0..Neutral::ALL.len())];
-        let calls = (0..8 * u64::from(count)).map(|n| {
-            let worker = random.random_range(0..workers.len());
-            let is_delayed = worker < 2 && random.random_ratio(1, 10);
-            let delay = random.random_range(0..if is_delayed { 5_000.min(window / 3) } else { 9 });
-            let made_at = ms(random.random_range(0..spread));
-            Call { made_at, worker: workers[worker].clone(), ..call(n, delay, answer) }
-        });
-        let run = change.apply(Run::new(limit, calls)).finish();
-        assert_eq!(run.refused(limit), 0, "seed {seed}: {limit}, {change:?}, {workers:?}");
+    on_all_cores(env_number("TURNSTILE_TEST_SEED").map_or(all, |it| it..it + 1), run_seed);
+}
+
+/// These seeds have limits of one to three calls, and several slow calls in a row.
+#[test]
+fn a_few_slow_calls_are_no_baseline() {
+    for seed in [1_049, 1_091, 1_523, 2_026, 2_624] {
+        run_seed(seed);
+    }
+}
+
+/// Every call starts, and none is refused. A worker that stalls reports too late for its calls to
+/// be delayed as well.
+fn run_seed(seed: u64) {
+    let random = &mut StdRng::seed_from_u64(seed);
+    let (count, window) = (random.random_range(1..40), [1, 3, 10, 60][random.random_range(0..4)]);
+    let (limit, window) = (limit(count, window), window * 1_000);
+    let stalls_at = ms(random.random_range(0..3 * window));
+    let stall = stalls_at..stalls_at + ms(random.random_range(0..5 * window));
+    let workers = [
+        Worker::default(),
+        Worker { slice: ms(random.random_range(1..200)), ..Worker::default() },
+        Worker { slice: ms(random.random_range(0..3_000)), stall },
+    ];
+    let (answer, spread) = (random.random_range(1..100), random.random_range(1..8 * window));
+    let change = Neutral::ALL[random.random_range(0..Neutral::ALL.len())];
+    let calls = (0..8 * u64::from(count)).map(|n| {
+        let worker = random.random_range(0..workers.len());
+        let is_delayed = worker < 2 && random.random_ratio(1, 10);
+        let delay = random.random_range(0..if is_delayed { 5_000.min(window / 3) } else { 9 });
+        let made_at = ms(random.random_range(0..spread));
+        Call { made_at, worker: workers[worker].clone(), ..call(n, delay, answer) }
     });
+    let run = change.apply(Run::new(limit, calls)).finish();
+    assert_eq!(run.refused(limit), 0, "seed {seed}: {limit}, {change:?}, {workers:?}");
 }
