@@ -49,6 +49,9 @@ pub mod local;
 pub mod node;
 #[cfg(feature = "node")]
 #[doc(hidden)]
+pub mod opaque;
+#[cfg(feature = "node")]
+#[doc(hidden)]
 pub mod owner;
 #[cfg(feature = "node")]
 #[doc(hidden)]

@@ -24,7 +24,6 @@ mod route_error;
 #[cfg(test)]
 mod tests;
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::FutureExt as _;
@@ -44,6 +43,7 @@ use crate::engine::attempts::Attempts;
 use crate::engine::throttle::{Patience, Refusal};
 use crate::engine::time::Timestamp;
 use crate::events;
+use crate::opaque::OpaqueArc;
 use crate::owner::{Admission, Admitted, GrantedSlot, OwnersHandle};
 use crate::peers::Interregnum;
 use crate::stop_reason::StopReason;
@@ -57,7 +57,7 @@ pub(crate) type StopReceiver = watch::Receiver<Option<StopReason>>;
 /// Routes the acquires of one node.
 #[derive(Debug)]
 pub struct Router {
-    routes: watch::Sender<Arc<Route>>,
+    routes: watch::Sender<OpaqueArc<Route>>,
     stopped: StopReceiver,
     /// One wait for all requests. A wait of its own would take each of them 120 bytes.
     until_stopped: Shared<BoxFuture<'static, ()>>,
@@ -90,7 +90,7 @@ impl Router {
         // The channel may also close without a reason.
         let until_stopped = async move { drop(reason.wait_for(Option::is_some).await) };
         Self {
-            routes: watch::Sender::new(Arc::new(route)),
+            routes: watch::Sender::new(OpaqueArc::new(route)),
             stopped,
             // A task without cooperative budget would wake all others that share the wait.
             until_stopped: coop::unconstrained(until_stopped).boxed().shared(),

@@ -47,6 +47,7 @@ pub use crate::engine::pattern::LimitPattern;
 pub use crate::engine::rate::Limits;
 pub use crate::engine::scope::ScopeName;
 pub use crate::engine::shard::{ConnectionReport, PauseStatus, ScopeReport, ScopesReport};
+use crate::opaque::OpaqueArc;
 pub use crate::owner::ShardReport;
 use crate::owner::{AdminResponder, OwnersHandle};
 pub use crate::peers::PeerReport;
@@ -198,7 +199,7 @@ pub struct NoPeers;
 /// A handle to inspect and operate a node and its cluster. It is cheap to clone.
 #[derive(Debug, Clone)]
 pub struct Admin {
-    parts: watch::Sender<Arc<Parts>>,
+    parts: watch::Sender<OpaqueArc<Parts>>,
     recovery: Recovery,
     /// Those of the cluster that the node is in now.
     #[cfg_attr(not(feature = "server"), expect(dead_code, reason = "only the gateway has any"))]
@@ -235,7 +236,7 @@ impl Admin {
         Self {
             #[cfg(feature = "server")]
             relay: Relay::new(parts.peers.clone(), parts.consensus.ledger().ring()),
-            parts: watch::Sender::new(Arc::new(parts)),
+            parts: watch::Sender::new(OpaqueArc::new(parts)),
             recovery,
             upstreams,
             router,
@@ -245,8 +246,8 @@ impl Admin {
     }
 
     /// The parts that served last. While the node changes its cluster, they have ended.
-    pub(crate) fn parts(&self) -> Arc<Parts> {
-        Arc::clone(&self.parts.borrow())
+    pub(crate) fn parts(&self) -> OpaqueArc<Parts> {
+        OpaqueArc::clone(&self.parts.borrow())
     }
 
     /// Continues in the node's next cluster.
@@ -254,7 +255,7 @@ impl Admin {
         #[cfg(feature = "server")]
         self.relay.switch_to(parts.peers.clone(), parts.consensus.ledger().ring());
         parts.names.inherit(&self.parts().names);
-        self.parts.send_replace(Arc::new(parts));
+        self.parts.send_replace(OpaqueArc::new(parts));
     }
 
     #[cfg(feature = "server")]

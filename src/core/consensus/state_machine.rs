@@ -103,7 +103,7 @@ impl StateMachine {
     pub(crate) fn reader(&self) -> LedgerReader {
         let (ring, policies) = (self.ring.subscribe(), self.policies.subscribe());
         LedgerReader {
-            applied: Arc::clone(&self.applied),
+            applied: Arc::clone(&self.applied).into(),
             ring,
             level: self.level.subscribe(),
             policies,

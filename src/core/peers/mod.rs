@@ -111,6 +111,7 @@ use crate::engine::membership::{
     ping_interval,
 };
 use crate::engine::time::Timestamp;
+use crate::opaque::OpaqueArc;
 use crate::owner::UnusedHolds;
 use crate::security::TlsClient;
 use crate::wire::node_status::NodeStatus;
@@ -168,7 +169,7 @@ struct Shared {
 /// The other nodes, as this node knows them.
 #[derive(Debug, Clone)]
 pub(crate) struct Peers {
-    shared: Arc<Shared>,
+    shared: OpaqueArc<Shared>,
 }
 
 /// What this node knows about another node, or about an address where no node has answered yet.
@@ -204,7 +205,7 @@ impl Peers {
         let newcomer_until = (!identity.is_bound()).then(|| clock.now() + NEWCOMER_TIMEOUT);
         let restarted_at = identity.is_bound().then(|| clock.now());
         Self {
-            shared: Arc::new(Shared {
+            shared: OpaqueArc::new(Shared {
                 own,
                 identity,
                 clock,

@@ -11,6 +11,7 @@ use crate::consensus::proposer::Proposer;
 use crate::engine::grant::{Epoch, ShardId};
 use crate::engine::key::ConnectionKey;
 use crate::engine::ring::Ring;
+use crate::opaque::OpaqueArc;
 use crate::owner::OwnersHandle;
 use crate::peers::PeerSessions;
 
@@ -71,27 +72,31 @@ impl Route {
 
 impl Router {
     /// The current route.
-    pub(super) fn route(&self) -> Arc<Route> {
-        Arc::clone(&self.routes.borrow())
+    pub(super) fn route(&self) -> OpaqueArc<Route> {
+        OpaqueArc::clone(&self.routes.borrow())
     }
 
     /// Continues in the node's next cluster. Waiting requests move there with their age.
     pub(crate) fn switch_to(&self, route: Route) {
-        self.routes.send_replace(Arc::new(route));
+        self.routes.send_replace(OpaqueArc::new(route));
     }
 
     /// Replaces a route that has ended by the next one. Waits for ever if the node has stopped
     /// instead, so callers must also wait for [`Self::stopped`].
-    pub(super) async fn replace_ended(&self, route: &mut Arc<Route>) {
+    pub(super) async fn replace_ended(&self, route: &mut OpaqueArc<Route>) {
         let mut routes = self.routes.subscribe();
         // The channel cannot close, because `self` has its sender.
-        drop(routes.wait_for(|next| !Arc::ptr_eq(next, route)).await);
+        drop(routes.wait_for(|next| !OpaqueArc::ptr_eq(next, route)).await);
         *route = self.route();
     }
 
     /// Returns the connection's owner according to the newest ring, and sets `route` to the one that
     /// leads there.
-    pub(super) async fn await_owner(&self, route: &mut Arc<Route>, key: &ConnectionKey) -> Owner {
+    pub(super) async fn await_owner(
+        &self,
+        route: &mut OpaqueArc<Route>,
+        key: &ConnectionKey,
+    ) -> Owner {
         loop {
             if let Some(owner) = route.await_owner(key).await {
                 return owner;
@@ -103,7 +108,7 @@ impl Router {
     /// Returns the owner after one that has not answered.
     pub(super) async fn next_owner(
         &self,
-        route: &mut Arc<Route>,
+        route: &mut OpaqueArc<Route>,
         key: &ConnectionKey,
         former: OwnerRef,
         unanswered: Unanswered,

@@ -22,6 +22,7 @@ use self::finding::{Check, Severity};
 use super::{Admin, NotReady};
 use crate::clock::machine_now;
 use crate::engine::grant::NodeId;
+use crate::opaque::OpaqueArc;
 use crate::peers::Examiner;
 use crate::security::TlsServer;
 use crate::wire::v1;
@@ -41,7 +42,7 @@ pub struct Doctor(Arc<Mutex<State>>);
 #[derive(Debug, Default)]
 struct State {
     /// `None` until the log is open.
-    examiner: Option<Arc<Examiner>>,
+    examiner: Option<OpaqueArc<Examiner>>,
     public_tls: Option<TlsServer>,
     /// The problems of the last examination for the page, which all its viewers share.
     shown: Vec<Finding>,
@@ -59,7 +60,7 @@ impl Doctor {
     pub(crate) fn attach(&self, examiner: &Arc<Examiner>) {
         let mut state = self.0.lock();
         examiner.watch_certificates(state.public_tls.clone());
-        state.examiner = Some(Arc::clone(examiner));
+        state.examiner = Some(Arc::clone(examiner).into());
     }
 
     /// Runs all checks at a node that does not serve yet.
@@ -68,7 +69,7 @@ impl Doctor {
         diagnosis(&fleet, &Condition::Starting)
     }
 
-    fn examiner(&self) -> Option<Arc<Examiner>> {
+    fn examiner(&self) -> Option<OpaqueArc<Examiner>> {
         self.0.lock().examiner.clone()
     }
 

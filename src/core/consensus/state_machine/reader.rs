@@ -18,11 +18,12 @@ use crate::engine::ledger::{
 use crate::engine::limiter::Limiter;
 use crate::engine::ring::Ring;
 use crate::engine::time::{LedgerTime, Timestamp};
+use crate::opaque::OpaqueArc;
 
 /// Read access to the ledger that this node has applied.
 #[derive(Debug, Clone)]
 pub(crate) struct LedgerReader {
-    pub(super) applied: Arc<Mutex<AppliedState>>,
+    pub(super) applied: OpaqueArc<Mutex<AppliedState>>,
     pub(super) ring: watch::Receiver<Arc<Ring>>,
     pub(super) level: watch::Receiver<Level>,
     pub(super) policies: watch::Receiver<Arc<Policies>>,

@@ -50,6 +50,7 @@ use super::{ApiServices, Bounds, MetricsRenderer};
 use crate::admin::Admin;
 use crate::gateway::{Gateway, GatewayConfig, Upstreams};
 use crate::listener::Services;
+use crate::opaque::OpaqueArc;
 use crate::serving::{HttpError, Problem, Slots};
 
 /// The routes of each topic. Of two routes that fit a path, the one that serves it comes first.
@@ -72,7 +73,7 @@ pub(super) const ROUTES: &[&[Route]] = &[
 
 /// The state that the handlers share. It is cloned for each request.
 #[derive(Debug, Clone)]
-pub(super) struct HttpState(Arc<Shared>);
+pub(super) struct HttpState(OpaqueArc<Shared>);
 
 #[derive(Debug)]
 pub(super) struct Shared {
@@ -102,7 +103,7 @@ pub(super) fn services(
     grpc: Router,
     bounds: Bounds,
 ) -> Services {
-    let state = HttpState(Arc::new(Shared {
+    let state = HttpState(OpaqueArc::new(Shared {
         slots: api.slots.clone(),
         admin: api.admin.clone(),
         allocations: Allocations::new(api.admin.clone()),
