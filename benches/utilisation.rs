@@ -78,7 +78,7 @@ fn main() {
     let this = env!("CARGO_BIN_EXE_turnstile").to_owned();
     let baseline = std::env::var("BASELINE").ok().map(|path| ("baseline", path));
     let builds: Vec<_> = baseline.into_iter().chain([("this build", this)]).collect();
-    // As in `cargo bench --bench utilisation -- "10 per"`. Cargo adds flags.
+    // As in `cargo bench --features benchmarks --bench utilisation -- "10 per"`. Cargo adds flags.
     let wanted = std::env::args().skip(1).find(|argument| !argument.starts_with("--"));
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let titles =

@@ -1,5 +1,7 @@
 #!/usr/bin/env bash
-# Prints the path of a `turnstile` program that is as new as its sources, and builds it if needed.
+# Prints the path of a `turnstile` binary that is as new as its sources, the optimised one if possible.
+#
+# usage: program.sh COMMAND…, which builds target/debug/turnstile
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -7,20 +9,17 @@ is_current() { # PROGRAM
     [ -x "$1" ] && [ -z "$(find Cargo.toml Cargo.lock src -newer "$1")" ]
 }
 
-for program in target/{release,debug,demo}/turnstile; do
+for program in target/{release,debug}/turnstile; do
     if is_current "$program"; then
         echo "$program"
         exit
     fi
 done
 
-program=target/demo/turnstile
 if [ ! -e "$program" ]; then
     cores=$(getconf _NPROCESSORS_ONLN)
-    echo "Compiling the program. The first time, this takes about $((2 + 3 / cores)) minutes" \
+    echo "Compiling the program. The first time, this takes about $((2 + 4 / cores)) minutes" \
         "on $cores cores." >&2
 fi
-cargo build --locked --features cli --profile demo --bin turnstile >&2
-# Cargo keeps the old time if only a comment has changed.
-touch "$program"
+"$@" >&2
 echo "$program"

@@ -1,5 +1,4 @@
-//! The tests that need only the engine: the simulator, the model checker, and the oracles of
-//! limits.
+//! The tests that need only the engine: the simulator and the oracles of limits.
 //!
 //! This program belongs to the engine's crate, so it is optimised as the engine is, and a change in
 //! another crate does not build it again.
@@ -17,7 +16,6 @@
 )]
 
 mod limits;
-mod model;
 mod sim;
 mod support {
     pub(crate) mod owner;

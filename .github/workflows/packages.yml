@@ -10,6 +10,7 @@ on:
       - .github/workflows/packages.yml
       - Cargo.lock
       - Makefile
+      - .config/make/**
       - deploy/*.sh
       - deploy/packages/**
       - tests/packages/**

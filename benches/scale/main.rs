@@ -2,8 +2,7 @@
 //! than the size.
 //!
 //! Prints the results next to their targets and asserts nothing. To run one part:
-//! `cargo bench --bench scale -- keys`. `TURNSTILE_BIN=target/dist/turnstile` measures the program
-//! of a release.
+//! `make scale PART=keys`. `TURNSTILE_BIN=target/dist/turnstile` measures the program of a release.
 
 #![allow(
     clippy::disallowed_methods,

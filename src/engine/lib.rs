@@ -29,6 +29,8 @@
 //! - [`founding`] forms a cluster from nodes that have none.
 //! - [`healing`] replaces a cluster that has lost its majority.
 
+#![cfg_attr(not(test), deny(clippy::float_arithmetic))]
+
 pub mod acquire_request;
 pub mod algorithm;
 pub mod allocation;

@@ -63,7 +63,7 @@ def install(folder: Path, refusals: Path) -> None:
     checks = {name: CHECK_OPTIONS.format(options=options) for name, options in OPTIONS.items()}
     for name, check in (checks | {"find": CHECK_PRIMARIES}).items():
         write_script(folder / name, f"""{refuse}{check}exec '{find(name)}' "$@" """)
-    for name in ("bash", "make"):
+    for name in ("bash", "env", "make"):
         (folder / name).symlink_to(find(name))
     write_script(folder / "uname", "echo Darwin")
     write_script(folder / "cc", "")

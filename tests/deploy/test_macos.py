@@ -18,7 +18,7 @@ import pytest
 from harness import BINARY, ROOT, free_ports
 
 import bsd_tools
-from programs import VERSION, ProgramError, find, run
+from programs import MAKEFILES, VERSION, ProgramError, find, run
 
 NEWER_BASH = re.compile(
     r"\b(declare|local|readonly) -[a-z]*[Agnlu]|\b(mapfile|readarray|coproc|globstar|lastpipe)\b"
@@ -54,11 +54,11 @@ def lines_with(pattern: re.Pattern[str], names: list[str]) -> list[str]:
 
 
 def test_nothing_needs_a_newer_bash_or_make() -> None:
-    folders = ("deploy", "deploy/*", "clients/*", "tests/*")
+    folders = ("deploy", "deploy/*", "clients/*", "tests/*", ".config/make")
     scripts = [str(path) for folder in folders for path in ROOT.glob(f"{folder}/*.sh")]
     assert str(ROOT / "deploy/cluster.sh") in scripts
-    assert lines_with(NEWER_BASH, ["Makefile", *scripts]) == []
-    assert lines_with(NEWER_MAKE, ["Makefile"]) == []
+    assert lines_with(NEWER_BASH, [*MAKEFILES, *scripts]) == []
+    assert lines_with(NEWER_MAKE, MAKEFILES) == []
 
 
 def test_the_makefile_is_read(variables: dict[str, str]) -> None:
@@ -69,14 +69,14 @@ def test_the_makefile_is_read(variables: dict[str, str]) -> None:
 
 def test_the_demo_is_built_once(variables: dict[str, str], tmp_path: Path) -> None:
     checkout = tmp_path / "checkout"
-    for folder in ("deploy", "src", "target/demo"):
+    for folder in ("deploy", "src", "target/debug"):
         (checkout / folder).mkdir(parents=True)
     for name in ("Makefile", "Cargo.toml", "Cargo.lock", "deploy/program.sh"):
         shutil.copy(ROOT / name, checkout / name)
-    for name in ("clients", "examples"):
+    for name in ("clients", "examples", ".config"):
         (checkout / name).symlink_to(ROOT / name)
     bsd_tools.write_script(tmp_path / "program", 'echo "runs $*"')
-    build = f"echo built >>builds; '{find('cp')}' ../program target/demo/turnstile"
+    build = f"echo built >>builds; '{find('cp')}' ../program target/debug/turnstile"
     bsd_tools.write_script(tmp_path / "tools/cargo", build)
     for _ in range(2):
         assert run("make", "demo", cwd=checkout, variables=variables) == "runs demo\n"

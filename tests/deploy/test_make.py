@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 from harness import BINARY, ROOT, NodeProcess, wait_until
 
-from programs import ProgramError, run
+from programs import MAKEFILES, ProgramError, run
 
 
 def make(cluster: Path, *words: str) -> list[str]:
@@ -36,8 +36,26 @@ def test_help_all_lists_each_target_in_a_group_and_the_cluster_first() -> None:
     assert all(re.match(r"\w.*\n  make ", group) for group in groups)
     listed = [re.findall(r"^  make (\S+)", group, re.MULTILINE) for group in groups]
     assert listed[0][:4] == ["cluster", "status", "top", "logs"]
-    described = re.findall(r"^([\w-]+):.*## ", (ROOT / "Makefile").read_text(), re.MULTILINE)
+    text = "".join((ROOT / name).read_text() for name in MAKEFILES)
+    described = re.findall(r"^([\w-]+):.*## ", text, re.MULTILINE)
     assert [target for group in listed for target in group] == described
+
+
+def test_a_tier_prints_its_budget_and_keeps_its_status() -> None:
+    budget = str(ROOT / ".config/make/budget.sh")
+    printed = run(budget, "tier", "90", "true")
+    assert re.fullmatch(r"tier has a budget of 90 .*\ntier passed in .* within .*\n", printed)
+    failed = subprocess.run([budget, "tier", "90", "sh", "-c", "exit 3"], stdout=subprocess.PIPE)
+    assert failed.returncode == 3
+    assert b"tier FAILED" in failed.stdout
+
+
+def test_the_long_forms_in_contributing_are_targets() -> None:
+    page = (ROOT / "docs/internals/contributing.md").read_text()
+    rows = page.partition("| folder | long forms |\n")[2].partition("\n\n")[0].splitlines()
+    forms = {form for row in rows for form in re.findall(r"`(.*?)`", row.split("|")[2])}
+    assert "sim" in forms
+    assert forms <= set(re.findall(r"^  make (\S+)", run("make", "help-all"), re.MULTILINE))
 
 
 def test_logs_are_merged_by_time(tmp_path: Path) -> None:

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Takes a former release out of git history, and prints the path of its source or of its program.
-# Both are kept in target/releases, so only the first call takes time.
+# The source is kept in target/releases and the program in the cache, so only the first call takes time.
 #
 #   tests/upgrade/release.sh source 758cafa
 #   tests/upgrade/release.sh program 758cafa
@@ -27,7 +27,13 @@ if [ "$wanted" = source ] && [ ! -d "$home/source" ]; then
     mv "$home/unpacking" "$home/source"
 fi
 
-if [ "$wanted" = program ] && [ ! -x "$home/turnstile" ]; then
+if [ "$wanted" = source ]; then
+    echo "$home/source"
+    exit
+fi
+
+cached=$(.config/make/cache_folder.sh)/releases/$commit-$(rustc -vV | git hash-object --stdin | cut -c -12)
+if [ ! -x "$cached/turnstile" ]; then
     source=$(tests/upgrade/release.sh source "$commit")
     echo "Compiling release $commit. This takes a few minutes, once." >&2
     # With today's profile and the features of today's tests, the dependencies are already compiled.
@@ -36,21 +42,22 @@ if [ "$wanted" = program ] && [ ! -x "$home/turnstile" ]; then
     rm -rf "$home/build" && mkdir "$home/build" && cp -R "$source" "$home/build/source"
     manifest=$home/build/source/Cargo.toml
     awk '/^\[/ { kept = !/^\[profile/ } kept' "$source/Cargo.toml" >"$manifest"
-    awk '/^\[/ { kept = /^\[profile.dev/ } kept && !/^turnstile/' Cargo.toml >>"$manifest"
+    awk '/^\[/ { kept = /^\[profile.dev/ } kept' Cargo.toml >>"$manifest"
     for crate in $(sed -n 's/^name = "\(turnstile.*\)"/\1/p' "$source/Cargo.lock"); do
         printf '[profile.dev.package.%s]\ndebug-assertions = false\n' "$crate" >>"$manifest"
     done
     # A release of one crate would otherwise look for a workspace in the folders above it.
     grep -qxF '[workspace]' "$manifest" || echo '[workspace]' >>"$manifest"
-    features=$(sed -n 's/^CARGO_FLAGS := .*--features //p' Makefile | tr , '\n' |
+    features=$(make --no-print-directory cargo-flags | sed 's/.*--features //' | tr , '\n' |
         grep -xFf <(sed -n 's/ = \[.*//p' "$manifest") | paste -sd , -)
     mkdir -p "${CARGO_TARGET_DIR:-target}"
     CARGO_BUILD_BUILD_DIR=$(cd "${CARGO_TARGET_DIR:-target}" && pwd -P) CARGO_INCREMENTAL=0 \
         cargo build --quiet --locked --manifest-path "$manifest" --target-dir "$home/build" \
-        --config profile.dev.debug=false \
         --workspace --features "$features" --bin turnstile --example quickstart
-    mv "$home/build/debug/turnstile" "$home/turnstile"
+    # The cache may be on another file system, where a move is not atomic.
+    mkdir -p "$cached" && mv "$home/build/debug/turnstile" "$cached/partial.$$"
+    mv "$cached/partial.$$" "$cached/turnstile"
     rm -rf "$home/build"
 fi
 
-[ "$wanted" = source ] && echo "$home/source" || echo "$home/turnstile"
+echo "$cached/turnstile"

@@ -6,7 +6,6 @@ It asks cargo for the files that `make test` has built, so nothing is built twic
 from __future__ import annotations
 
 import json
-import re
 import subprocess
 from dataclasses import dataclass
 from pathlib import Path
@@ -34,8 +33,8 @@ def enabled(features: dict[str, list[str]], *chosen: str) -> set[str]:
 
 def flags_of_tests() -> list[str]:
     """The flags with which `make test` calls cargo."""
-    (flags,) = re.findall(r"^CARGO_FLAGS :?= (.*)", (ROOT / "Makefile").read_text(), re.MULTILINE)
-    return flags.split()
+    command = ["make", "--no-print-directory", "cargo-flags"]
+    return subprocess.check_output(command, cwd=ROOT, text=True).split()
 
 
 def name_of(line: str) -> str:

@@ -91,6 +91,7 @@ def test_an_old_checkpoint_keeps_what_operators_have_set(
 
 @newest_or_long(WITH_CHECKPOINTS)
 @pytest.mark.parametrize("way", ["checkpoint", "export"])
+@pytest.mark.released_binary
 def test_a_rollback_keeps_everything_and_grants_no_quota_again(
     release: Release, way: str, processes: Processes, tmp_path: Path
 ) -> None:

@@ -57,11 +57,13 @@ def test_a_former_typescript_client_works_with_todays_node(release, tmp_path):
 
 
 @newest_or_long(JOINING)
+@pytest.mark.released_binary
 def test_todays_python_client_runs_former_programs_with_a_former_node(release, tmp_path):
     run_python_programs(python_package(), up_to(release), release.program, tmp_path)
 
 
 @newest_or_long(JOINING)
+@pytest.mark.released_binary
 def test_todays_typescript_client_runs_former_programs_with_a_former_node(release, tmp_path):
     run_typescript_programs(typescript_package(), up_to(release), release.program, tmp_path)
 

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import pytest
 from harness import wait_until
 
 from fleet import Fleet, may_starve
 from releases import TODAY, WITH_HOLDS, newest_or_long
 
-pytestmark = [may_starve, newest_or_long(WITH_HOLDS)]
+pytestmark = [may_starve, newest_or_long(WITH_HOLDS), pytest.mark.released_binary]
 
 PLACE = {"maxConcurrent": 1, "leaseSeconds": 3600}
 

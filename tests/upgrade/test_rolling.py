@@ -19,6 +19,7 @@ pytestmark = may_starve
 
 
 @newest_or_long(JOINING)
+@pytest.mark.released_binary
 def test_four_nodes_without_volumes_are_upgraded_one_by_one_under_load(
     release, processes, tmp_path
 ):
@@ -50,6 +51,7 @@ def test_four_nodes_without_volumes_are_upgraded_one_by_one_under_load(
 
 
 @newest_or_long(JOINING)
+@pytest.mark.released_binary
 def test_nodes_are_rolled_back_with_their_directories_until_the_level_is_raised(
     release, processes, tmp_path
 ):

@@ -89,7 +89,12 @@ def test_an_export_is_imported_whole(release, name, processes):
 
 
 @pytest.mark.parametrize("archive", ["single-snapshot.tar.gz", "quotas.tar.gz"])
-def test_a_directory_of_the_newest_release_stays_whole_at_todays_level(archive, tmp_path):
+@pytest.mark.parametrize(
+    "rolls_back", [False, pytest.param(True, marks=pytest.mark.released_binary)]
+)
+def test_a_directory_of_the_newest_release_stays_whole_at_todays_level(
+    rolls_back, archive, tmp_path
+):
     stored = Stored(FORMER, archive, tmp_path)
     with Processes() as processes:
         [node] = stored.start(processes)
@@ -97,7 +102,8 @@ def test_a_directory_of_the_newest_release_stays_whole_at_todays_level(archive, 
         assert node.request("DELETE", "/v1/upstreams/long")[0] in {200, 204}
         node.stop()
     with Processes() as processes:
-        assert "start that release" in refusal(stored, processes, FORMER.program)
+        if rolls_back:
+            assert "start that release" in refusal(stored, processes, FORMER.program)
         nodes = stored.start(processes)
         stored.verify(nodes)
         stored.verify(nodes, "changes")

@@ -126,6 +126,7 @@ def assert_each_route_and_json_command_has_a_step(steps, openapi):
 @newest_or_long(JOINING)
 @pytest.mark.parametrize("former", ["nodes", "commands"])
 @pytest.mark.fixed_deadlines
+@pytest.mark.released_binary
 def test_commands_work_with_nodes_of_the_other_release(release, former, tmp_path):
     """During a rolling upgrade, an operator has either program and meets both kinds of node."""
     programs = [TODAY, release.program]

@@ -121,8 +121,17 @@ mod tests {
         };
         assert_eq!(parse_node_status(Some(to_node_status(&node_status))), node_status);
         assert_eq!(parse_node_status(None), NodeStatus::default());
-        let whole =
-            Ring::new(epoch(5), [(node(1), ShardCount::MIN), (node(9), ShardCount::MAX)].into());
+        assert_round_trip(ShardCount::new(300).unwrap());
+    }
+
+    #[test]
+    fn a_ring_with_the_most_shards_survives_a_round_trip() {
+        assert_round_trip(ShardCount::MAX);
+    }
+
+    fn assert_round_trip(shards: ShardCount) {
+        let node = NodeId::new;
+        let whole = Ring::new(epoch(5), [(node(1), ShardCount::MIN), (node(9), shards)].into());
         assert_eq!(parse_ring(&to_ring(&whole)), Ok(whole));
     }
 

@@ -15,6 +15,9 @@ use crate::rate::RateLimit;
 
 const SECOND: Duration = Duration::from_secs(1);
 
+/// These must find the planted faults. `make test-slow` runs more.
+const SEEDS: u64 = 24;
+
 fn window(count: u32, seconds: u64) -> RateLimit {
     RateLimit::new(count, Duration::from_secs(seconds)).unwrap()
 }
@@ -23,7 +26,7 @@ fn window(count: u32, seconds: u64) -> RateLimit {
 fn the_sum_never_exceeds_the_limit_whatever_fails() {
     let number = |name, usual| std::env::var(name).map_or(usual, |text| text.parse().unwrap());
     let first: u64 = number("TURNSTILE_TEST_FIRST", 0);
-    (first..first + number("TURNSTILE_TEST_SEEDS", 150)).for_each(run_with_failures);
+    (first..first + number("TURNSTILE_TEST_SEEDS", SEEDS)).for_each(run_with_failures);
 }
 
 fn run_with_failures(seed: u64) {
@@ -49,7 +52,7 @@ fn planted_faults_are_found() {
     for fault in [Fault::LeaseShrunkEarly, Fault::EndedLeaseForgotten] {
         fault.plant();
         let breaks = |seed: &u64| std::panic::catch_unwind(|| run_with_failures(*seed)).is_err();
-        let found = (0..150).find(breaks);
+        let found = (0..SEEDS).find(breaks);
         println!("{fault:?} found by seed {found:?}");
         assert!(found.is_some(), "{fault:?} is not found");
     }

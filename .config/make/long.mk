@@ -1,0 +1,23 @@
+# What `make test-long` runs. docs/internals/contributing.md says which of these a change needs.
+
+# These take a few minutes each.
+WHOLE_SUITES := lint test-slow test-timed instructions test-clients test-upgrade deploy-check test-kubernetes
+
+# These have larger sizes, more seeds, other versions, or bounds on time.
+LONG_FORMS := test-large model sim limits progress days mutants failover chaos fleet time-bounds \
+	margins platforms budgets holders connectors-worker same-result conformance-mutants \
+	kubernetes upgrades test-install backlogs batching fuzz
+
+.PHONY: test-large
+test-large: binary
+	TURNSTILE_TEST_LONG=1 $(MAKE) --keep-going CI_TESTS= test-untimed test-slow instructions \
+		test-clients-python test-clients-typescript test-sdks test-page
+
+# Each form has a make of its own, because some leave another binary in target/debug.
+.PHONY: long-forms
+long-forms:
+	@failed=; for form in $(or $(FORMS),$(WHOLE_SUITES) $(LONG_FORMS)); do \
+		echo "=== make $$form"; \
+		$(MAKE) -j1 binary $$form || failed="$$failed $$form"; \
+	done; \
+	[ -z "$$failed" ] || { echo "make: these long forms failed:$$failed" >&2; exit 1; }

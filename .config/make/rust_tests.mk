@@ -1,0 +1,49 @@
+##@ Tests in Rust
+
+# A test is part of `make test` unless its path contains one of the texts below.
+# docs/internals/testing.md says what covers the subject of each long test in the faster tiers.
+
+# These wait for long, but check faults that users have met. .ci/run adds them: `make test CI_TESTS=`.
+CI_TESTS := \
+	fleet::days:: \
+	fleet::doctor:: \
+	fleet::healing::a_hold_outlasts \
+	fleet::replacement::a_cluster_that_ends \
+	slow_disks::
+
+LONG_TESTS := \
+	check::tests::servers::a_correct_server \
+	cli::admin::limits_are_listed_beyond_the_first_page \
+	demo::clients_with_shares \
+	fleet::faults:: \
+	fleet::healing::a_fleet_of_workers_in_rust \
+	fleet::healing::a_survivor_continues \
+	http::openapi::the_server_conforms \
+	node::memory::idle_connections \
+	node::snapshots:: \
+	node_status::tests::a_ring_with_the_most_shards \
+	rolling_deploy:: \
+	sim::wrong_quorum_rules
+
+SKIPS := $(addprefix --skip ,timed:: $(CI_TESTS) $(LONG_TESTS))
+
+# nextest runs the tests of all programs side by side. It is not required. Most tests wait, so they
+# need the same number of threads on any machine.
+run_tests = if cargo nextest --version >/dev/null 2>&1; \
+	then cargo nextest run $(CARGO_FLAGS) -- $(1); \
+	else cargo test $(CARGO_FLAGS) --tests --no-fail-fast -- --test-threads 4 $(1); fi
+
+.PHONY: test-untimed
+test-untimed: proto-check test-build simulator-build
+	@$(TEST_OPTIMISED) --test engine -- $(SKIPS)
+	@$(call run_tests,$(SKIPS))
+	@$(CARGO) test -q $(CARGO_FLAGS) --doc
+
+.PHONY: test-timed
+test-timed: test-build ## Run the few tests that bound real time (needs an idle machine)
+	cargo test $(CARGO_FLAGS) --test cluster --test surfaces -- --test-threads 1 timed::
+
+.PHONY: test-slow
+test-slow: test-build schemathesis ## Run the tests that .ci/run leaves out, such as schemathesis
+	@$(TEST_OPTIMISED) --test engine -- $(LONG_TESTS)
+	@export TURNSTILE_TEST_SEEDS=150; $(call run_tests,--skip timed:: $(LONG_TESTS) allocation::tests::the_sum)

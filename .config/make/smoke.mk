@@ -1,0 +1,57 @@
+# The part of each suite that .ci/run has: the path of a new user, and the faults
+# that users have met. The whole suites are long forms.
+
+SMOKE := test-clients-binary clients/python/.venv/installed
+
+# Of the clients' tests, only installations and large backlogs are left out.
+.PHONY: smoke-python
+smoke-python: $(SMOKE) $(TEMPORAL)
+	cd clients/python && TEMPORAL_CLI="$(TEMPORAL_CLI)" $(PYTEST) \
+		$(patsubst %,--ignore tests/test_%.py,celery_backlog healing temporal_backlog) \
+		-k "not test_package.py or generated_code or development_node"
+
+.PHONY: smoke-typescript
+smoke-typescript: test-clients-binary typescript-tests-build $(TEMPORAL)
+	cd $(TYPESCRIPT) && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" TEMPORAL_CLI="$(TEMPORAL_CLI)" \
+		node --disable-warning=TurnstileWarning build/test/support/run.js \
+		$$(ls build/test/*.test.js | grep -Ev '/(bullmq_backlog|package)\.')
+
+.PHONY: smoke-timed
+smoke-timed: test-build
+	cargo test $(CARGO_FLAGS) --test cluster --test surfaces -- --test-threads 1 \
+		chaos::timed:: demo::timed::the_demo_survives many_clients::timed::
+
+.PHONY: smoke-deploy
+smoke-deploy: $(KUBERNETES_BINARY) clients/python/.venv/installed $(PROMETHEUS) kubernetes-programs
+	$(DEPLOY_TESTS) -k "not test_api_server.py or an_own_deployment or helm_installs"
+
+.PHONY: smoke-sdks
+smoke-sdks: $(SMOKE) sdks
+	cd tests/sdks && $(PYTEST) -n 2 --dist loadfile test_openai.py test_anthropic.py test_javascript.py \
+		test_presets.py::test_one_call_meets_a_block_of_the_platform \
+		test_presets.py::test_every_preset_has_an_emulator_and_a_workload
+
+.PHONY: smoke-platforms
+smoke-platforms: $(SMOKE)
+	$(PLATFORM_TESTS) test_statements.py test_budgets.py
+
+.PHONY: smoke-page
+smoke-page: test-clients-binary tests/ui/node_modules/installed $(TYPESCRIPT_TESTS)
+	$(PAGE_TESTS) tests/ui/{demo,files}.test.js
+
+.PHONY: smoke-packages
+smoke-packages: $(SMOKE) $(TYPESCRIPT)/node_modules/installed
+	cd tests/packages && $(PYTEST) test_lock_files.py test_other_systems.py \
+		"test_without_unix.py::test_python[win32]" test_without_unix.py::test_javascript \
+		test_bundles.py::test_a_bundle_needs_no_installed_package \
+		test_bundles.py::test_require_and_import_load_one_copy_of_each_entry
+
+.PHONY: smoke-kubernetes
+smoke-kubernetes: $(KUBERNETES_BINARY) clients/python/.venv/installed kubernetes-programs
+	$(KUBERNETES_TESTS) -n 4 test_days.py test_embedded.py test_targets.py
+
+# All stored data and names, and the previous clients with today's node. No release is compiled.
+.PHONY: smoke-upgrade
+smoke-upgrade: $(SMOKE) toolchain typescript-client
+	$(UPGRADE_TESTS) -n 3 -m "not released_binary" --ignore test_client_suites.py \
+		-k "not (readme or mypy or examples_run)"
