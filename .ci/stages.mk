@@ -54,7 +54,7 @@ save: build-tests
 # The suites that wait most come first, while the compiler has work for the rest of the machine.
 
 conformance: program lint-others lint-peers
-	$(TEST) $(SUITE) test-harness test-conformance
+	$(TEST) $(SUITE) test-harness $(addprefix test-conformance-,rust python typescript)
 
 deploy: conformance
 	$(TEST) $(SUITE) smoke-deploy

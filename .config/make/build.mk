@@ -14,7 +14,7 @@ CARGO := $(COMPILE) cargo
 # features that they have in tests, so the tests compile none of them again.
 BUILD_BINARY := $(CARGO) build $(CARGO_FLAGS) --bin turnstile --benches
 
-TEST_OPTIMISED := $(CARGO) test -q $(CARGO_FLAGS) --config .config/optimised_engine.toml
+TEST_OPTIMISED := $(CARGO) test -q $(CARGO_FLAGS),turnstile-engine/optimised --config .config/optimised_engine.toml
 
 # Prerequisites of the targets that take another binary from TURNSTILE_BIN.
 BINARY := $(if $(TURNSTILE_BIN),test-clients-binary,binary)

@@ -1,6 +1,6 @@
 ##@ Lints
 
-LINT_FLAGS := $(CARGO_FLAGS),benchmarks,kubernetes
+LINT_FLAGS := $(CARGO_FLAGS),benchmarks,kubernetes,turnstile-engine/optimised
 # CI has a command of its own.
 clippy = $(if $(CLIPPY),$(COMPILE) $(CLIPPY) $(1),$(CARGO) clippy $(1) -- -D warnings)
 
@@ -20,11 +20,9 @@ lint: lint-format lint-all-features lint-peers lint-rustdoc lint-small-builds ##
 lint-format: toolchain
 	cargo fmt --all --check
 
-# --all-targets leaves out the tests that run only by name.
 .PHONY: lint-all-features
 lint-all-features: toolchain
 	$(call clippy,$(LINT_FLAGS) --all-targets)
-	$(call clippy,$(LINT_FLAGS) --test engine --test models --test instructions)
 
 # The comparison with other limiters is a workspace of its own.
 .PHONY: lint-peers

@@ -35,9 +35,17 @@ run_tests = if cargo nextest --version >/dev/null 2>&1; \
 
 .PHONY: test-untimed
 test-untimed: proto-check test-build simulator-build
-	@$(TEST_OPTIMISED) --test engine -- $(SKIPS)
+	@$(MAKE) --no-print-directory --keep-going -j2 run-nodes run-simulator
+
+.PHONY: run-nodes
+run-nodes:
 	@$(call run_tests,$(SKIPS))
-	@$(CARGO) test -q $(CARGO_FLAGS) --doc
+
+# These only compute, so they take the CPU time that the tests of nodes leave.
+.PHONY: run-simulator
+run-simulator:
+	@nice -n 7 $(TEST_OPTIMISED) --test engine -- $(SKIPS)
+	@nice -n 7 $(CARGO) test -q $(CARGO_FLAGS) --doc
 
 .PHONY: test-timed
 test-timed: test-build ## Run the few tests that bound real time (needs an idle machine)

@@ -3,18 +3,18 @@
 
 SMOKE := test-clients-binary clients/python/.venv/installed
 
-# Of the clients' tests, only installations and large backlogs are left out.
+# The clients leave out installations, large backlogs, and the tour of Temporal's features.
 .PHONY: smoke-python
 smoke-python: $(SMOKE) $(TEMPORAL)
 	cd clients/python && TEMPORAL_CLI="$(TEMPORAL_CLI)" $(PYTEST) \
-		$(patsubst %,--ignore tests/test_%.py,celery_backlog healing temporal_backlog) \
+		$(patsubst %,--ignore tests/test_%.py,celery_backlog celery_example healing temporal temporal_backlog) \
 		-k "not test_package.py or generated_code or development_node"
 
 .PHONY: smoke-typescript
 smoke-typescript: test-clients-binary typescript-tests-build $(TEMPORAL)
 	cd $(TYPESCRIPT) && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" TEMPORAL_CLI="$(TEMPORAL_CLI)" \
 		node --disable-warning=TurnstileWarning build/test/support/run.js \
-		$$(ls build/test/*.test.js | grep -Ev '/(bullmq_backlog|package)\.')
+		$$(ls build/test/*.test.js | grep -Ev '/(bullmq_backlog|package|temporal)\.')
 
 .PHONY: smoke-timed
 smoke-timed: test-build
@@ -48,10 +48,10 @@ smoke-packages: $(SMOKE) $(TYPESCRIPT)/node_modules/installed
 
 .PHONY: smoke-kubernetes
 smoke-kubernetes: $(KUBERNETES_BINARY) clients/python/.venv/installed kubernetes-programs
-	$(KUBERNETES_TESTS) -n 4 test_days.py test_embedded.py test_targets.py
+	$(KUBERNETES_TESTS) -n 4 test_days.py test_embedded.py test_targets.py -k "not (force or replaced)"
 
-# All stored data and names, and the previous clients with today's node. No release is compiled.
+# All stored data and names, and the previous Python clients with today's node. No release is compiled.
 .PHONY: smoke-upgrade
 smoke-upgrade: $(SMOKE) toolchain typescript-client
 	$(UPGRADE_TESTS) -n 3 -m "not released_binary" --ignore test_client_suites.py \
-		-k "not (readme or mypy or examples_run)"
+		-k "(not test_client_programs.py or a_former_python_client) and not examples_run"

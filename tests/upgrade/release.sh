@@ -42,7 +42,7 @@ if [ ! -x "$cached/turnstile" ]; then
     rm -rf "$home/build" && mkdir "$home/build" && cp -R "$source" "$home/build/source"
     manifest=$home/build/source/Cargo.toml
     awk '/^\[/ { kept = !/^\[profile/ } kept' "$source/Cargo.toml" >"$manifest"
-    awk '/^\[/ { kept = /^\[profile.dev/ } kept' Cargo.toml >>"$manifest"
+    awk '/^\[/ { kept = /^\[profile.dev/ } kept && !/^turnstile/' Cargo.toml >>"$manifest"
     for crate in $(sed -n 's/^name = "\(turnstile.*\)"/\1/p' "$source/Cargo.lock"); do
         printf '[profile.dev.package.%s]\ndebug-assertions = false\n' "$crate" >>"$manifest"
     done
