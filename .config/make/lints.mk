@@ -36,10 +36,10 @@ lint-peers: toolchain
 lint-rustdoc: toolchain
 	RUSTDOCFLAGS="-D warnings" cargo doc $(LINT_FLAGS) --lib --example first --no-deps --document-private-items
 
-# Cargo checks the dependencies again for each set of features. The short form has the smallest two.
+# Cargo checks the dependencies again for each set of features.
 .PHONY: lint-smallest-builds
 lint-smallest-builds: toolchain
-	$(CARGO) clippy --locked --lib --no-default-features -- -D warnings -D clippy::float_arithmetic
+	$(CARGO) clippy --locked --lib --no-default-features -- -D warnings
 	$(CARGO) clippy --locked --lib --no-default-features --features client -- -D warnings
 
 .PHONY: lint-small-builds

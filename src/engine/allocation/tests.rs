@@ -16,7 +16,7 @@ use crate::rate::RateLimit;
 const SECOND: Duration = Duration::from_secs(1);
 
 /// These must find the planted faults. `make test-slow` runs more.
-const SEEDS: u64 = 24;
+const SEEDS: u64 = 60;
 
 fn window(count: u32, seconds: u64) -> RateLimit {
     RateLimit::new(count, Duration::from_secs(seconds)).unwrap()
