@@ -23,6 +23,7 @@ from turnstile import (
     current_hold,
     throttle,
 )
+from turnstile._fake_holds import FakeHolds
 from turnstile._job import Job
 from turnstile.testing import FakeTurnstile, ManualClock
 
@@ -45,6 +46,18 @@ def test_a_living_holder_keeps_its_place(fake):
         assert (fake.try_acquire(ONE), fake.in_flight, permit.hold.is_lost) == (None, 1, False)
     assert fake.try_throttle(ONE, lambda: "free") == "free"
     assert fake.in_flight == 0
+
+
+def test_a_wait_that_times_out_notices_a_change_while_it_takes_the_lock_again():
+    class ContendedLock(threading._PyRLock):
+        def _acquire_restore(self, state):
+            holds.lose_all()
+            super()._acquire_restore(state)
+
+    lock = ContendedLock()
+    holds = FakeHolds(lock, lambda: None)
+    with lock:
+        assert holds.wait(0)
 
 
 def test_a_wait_for_a_place_ends_by_the_clock(fake):

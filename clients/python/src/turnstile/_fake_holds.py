@@ -65,6 +65,7 @@ class FakeHolds:
     def __init__(self, lock: threading.RLock, on_change: Callable[[], None]) -> None:
         """``on_change`` is called when a place may be free earlier than was known."""
         self._changed = threading.Condition(lock)
+        self._changes = 0
         self._on_change = on_change
         self._places: dict[bytes, Place] = {}
 
@@ -120,7 +121,9 @@ class FakeHolds:
 
     def wait(self, seconds: float | None) -> bool:
         """Blocks in real time, and returns whether a hold has changed. The lock must be held."""
-        return self._changed.wait(seconds)
+        # `Condition.wait` misses a change between its timeout and its return to the lock.
+        seen = self._changes
+        return self._changed.wait_for(lambda: self._changes != seen, seconds)
 
     def _end(self, place: Place) -> None:
         place.has_ended = True
@@ -129,6 +132,7 @@ class FakeHolds:
 
     def notify(self) -> None:
         """Wakes all that wait for a place. The lock must be held."""
+        self._changes += 1
         self._changed.notify_all()
         self._on_change()
 
