@@ -15,7 +15,7 @@ SUITE := make --keep-going --old-file=test-program --old-file=kubernetes-binary
 NEWEST_RELEASE := $(shell sed -n 's/^RELEASES = .*"\(.*\)".*/\1/p' tests/upgrade/releases.py)
 
 # The tests that bound real time run last, on an idle machine.
-timed: kubernetes save
+timed: rust save
 	$(TEST) $(SUITE) smoke-timed test-upgrade-timed
 
 format:
@@ -24,7 +24,7 @@ format:
 restore: format
 	$(STAGE) .ci/cache restore
 
-tools: format
+tools: restore
 	$(STAGE) sh -c '.ci/packages && make test-tools'
 
 lint-others: tools
@@ -48,7 +48,7 @@ program: generated
 build-tests: program
 	$(STAGE) nice -n 10 make one-build-check simulator-build
 
-save: build-tests
+save: build-tests tools
 	$(STAGE) nice -n 10 .ci/cache save
 
 # The suites that wait most come first, while the compiler has work for the rest of the machine.
@@ -59,7 +59,10 @@ conformance: program lint-others lint-peers
 deploy: conformance
 	$(TEST) $(SUITE) smoke-deploy
 
-integrations: deploy
+kubernetes: deploy
+	$(TEST) $(SUITE) smoke-kubernetes
+
+integrations: kubernetes
 	$(TEST) $(SUITE) smoke-platforms smoke-page smoke-sdks smoke-packages
 
 python: integrations
@@ -69,15 +72,12 @@ typescript: python
 	$(TEST) $(SUITE) smoke-typescript
 
 same-result: typescript
-	$(TEST) $(SUITE) test-same-result
+	$(TEST) $(SUITE) smoke-same-result
 
 upgrade: same-result build-tests
 	$(TEST) $(SUITE) smoke-upgrade
 
 rust: upgrade
 	$(TEST) $(SUITE) test CI_TESTS=
-
-kubernetes: rust
-	$(TEST) $(SUITE) smoke-kubernetes
 
 .PHONY: $(shell sed -n 's/^\([a-z-]*\):.*/\1/p' $(MAKEFILE_LIST))

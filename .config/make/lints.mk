@@ -55,10 +55,11 @@ JAVASCRIPT := $(call scripts,js mjs cjs ts mts cts)
 NODE_TOOLS := clients/typescript/node_modules/.bin
 
 .PHONY: lint-scripts
-lint-scripts: clients/python/.venv/installed connectors-worker-build ## Check the formatting and lints of all Python, JavaScript and TypeScript outside the clients
+lint-scripts: clients/python/.venv/installed $(TYPESCRIPT_DIST) $(TYPESCRIPT_TESTS) $(CONNECTORS_WORKER)/node_modules/installed ## Check the formatting and lints of all Python, JavaScript and TypeScript outside the clients
 	$(PYTHON_TOOLS)/ruff format --no-cache --config tests/ruff.toml --check $(call scripts,py)
 	$(PYTHON_TOOLS)/ruff check --no-cache --config tests/ruff.toml $(call scripts,py)
 	$(NODE_TOOLS)/prettier --config clients/typescript/.prettierrc.json --check $(JAVASCRIPT)
+	$(NODE_TOOLS)/tsc --noEmit -p $(CONNECTORS_WORKER)
 	$(NODE_TOOLS)/eslint --config clients/typescript/eslint.scripts.config.js $(JAVASCRIPT)
 
 .PHONY: lint-workflows

@@ -3,23 +3,28 @@
 
 SMOKE := test-clients-binary clients/python/.venv/installed
 
-# The clients leave out installations, large backlogs, and the tour of Temporal's features.
+# The clients leave out installations, large backlogs, and what the other client's tests show of the nodes.
 .PHONY: smoke-python
 smoke-python: $(SMOKE) $(TEMPORAL)
 	cd clients/python && TEMPORAL_CLI="$(TEMPORAL_CLI)" $(PYTEST) \
-		$(patsubst %,--ignore tests/test_%.py,celery_backlog celery_example healing temporal temporal_backlog) \
-		-k "not test_package.py or generated_code or development_node"
+		$(patsubst %,--ignore tests/test_%.py,celery_backlog celery_example healing temporal_backlog) \
+		-k "(not test_package.py or generated_code or development_node) and \
+			(not test_temporal.py or grace or priority_key_1 or default_niceness or is_deferred)"
 
 .PHONY: smoke-typescript
 smoke-typescript: test-clients-binary typescript-tests-build $(TEMPORAL)
 	cd $(TYPESCRIPT) && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" TEMPORAL_CLI="$(TEMPORAL_CLI)" \
 		node --disable-warning=TurnstileWarning build/test/support/run.js \
-		$$(ls build/test/*.test.js | grep -Ev '/(bullmq_backlog|package|temporal)\.')
+		$$(ls build/test/*.test.js | grep -Ev '/(bullmq_backlog|cluster|package)\.')
+
+# The clients' own tests have the faults that these programs have found with Temporal.
+.PHONY: smoke-same-result
+smoke-same-result: $(SMOKE) same-result-build
+	$(SAME_RESULT) tests/same_result/run.sh clients/python/.venv clients/typescript temporal
 
 .PHONY: smoke-timed
 smoke-timed: test-build
-	cargo test $(CARGO_FLAGS) --test cluster --test surfaces -- --test-threads 1 \
-		chaos::timed:: demo::timed::the_demo_survives many_clients::timed::
+	cargo test $(CARGO_FLAGS) --test cluster --test surfaces -- --test-threads 1 chaos::timed:: many_clients::timed::
 
 .PHONY: smoke-deploy
 smoke-deploy: $(KUBERNETES_BINARY) clients/python/.venv/installed $(PROMETHEUS) kubernetes-programs
@@ -40,8 +45,8 @@ smoke-page: test-clients-binary tests/ui/node_modules/installed $(TYPESCRIPT_TES
 	$(PAGE_TESTS) tests/ui/{demo,files}.test.js
 
 .PHONY: smoke-packages
-smoke-packages: $(SMOKE) $(TYPESCRIPT)/node_modules/installed
-	cd tests/packages && $(PYTEST) test_lock_files.py test_other_systems.py \
+smoke-packages: $(SMOKE) typescript-client
+	cd tests/packages && NPM_CLIENT_IS_BUILT=1 $(PYTEST) test_lock_files.py test_other_systems.py \
 		"test_without_unix.py::test_python[win32]" test_without_unix.py::test_javascript \
 		test_bundles.py::test_a_bundle_needs_no_installed_package \
 		test_bundles.py::test_require_and_import_load_one_copy_of_each_entry

@@ -85,9 +85,14 @@ TYPESCRIPT_SOURCES := $(shell find $(TYPESCRIPT)/src) $(TYPESCRIPT)/tsconfig.jso
 TYPESCRIPT_DIST := $(TYPESCRIPT)/dist/package.json
 TYPESCRIPT_TESTS := $(TYPESCRIPT)/build/built
 TYPESCRIPT_EXAMPLES := $(TYPESCRIPT)/examples/build/built
-NODE_PROJECTS := $(TYPESCRIPT) $(TYPESCRIPT)/examples examples/connectors-worker tests/ui
+NODE_PROJECTS := $(TYPESCRIPT) $(TYPESCRIPT)/examples examples/connectors-worker tests/sdks tests/ui
 
-# npm shows errors only: the tests use OpenAI's client, which asks for Node 22 but runs on Node 20.
+# For .ci/cache.
+.PHONY: node-projects
+node-projects:
+	@echo $(NODE_PROJECTS)
+
+# npm shows errors only: OpenAI's client and a dependency of Octokit ask for Node 22, but run on Node 20.
 $(NODE_PROJECTS:=/node_modules/installed): %/node_modules/installed: %/package.json %/package-lock.json
 	@node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)' || { echo "make: Node 20 or later is needed, with npm; here is: $$(node --version || echo none)" >&2; exit 1; }
 	cd $* && $(NPM_CI) --loglevel=error
@@ -120,14 +125,9 @@ $(CONNECTORS_WORKER)/build/built: $(TYPESCRIPT_DIST) $(TYPESCRIPT_TESTS) $(CONNE
 	cd $(CONNECTORS_WORKER) && npm run --silent build
 	@touch $@
 
-# The clients of platforms, which know nothing of Turnstile. npm shows errors only: a dependency of
-# Octokit asks for Node 22, although Octokit supports Node 20.
+# The clients of platforms, which know nothing of Turnstile.
 .PHONY: sdks
 sdks: clients/python/.venv/installed tests/sdks/node_modules/installed
 
-tests/sdks/node_modules/installed: tests/sdks/package-lock.json
-	cd tests/sdks && $(NPM_CI) --loglevel=error
-	@touch $@
-
 .PHONY: test-tools
-test-tools: sdks typescript-tests-build connectors-worker-build tests/ui/node_modules/installed $(PROMETHEUS) kubernetes-programs
+test-tools: sdks typescript-tests-build $(NODE_PROJECTS:=/node_modules/installed) $(TEMPORAL) $(PROMETHEUS) kubernetes-programs

@@ -34,17 +34,22 @@ EOF
     (cd "$work/platform" && npm pack --loglevel=error --pack-destination "$target" >/dev/null)
 fi
 
-# A copy, so that the checkout stays as it is for whatever else uses it.
-mkdir "$work/build"
-cp -R "$client"/{src,package.json,package-lock.json,tsconfig*.json} "$work/build/"
-cd "$work/build"
-if [ -d "$client/node_modules" ]; then
-    ln -s "$client/node_modules" .
+# The smoke test of the packages takes the build that make has kept current.
+if [ -n "${NPM_CLIENT_IS_BUILT:-}" ]; then
+    cd "$client"
 else
-    # The compiler is a development dependency, which NODE_ENV=production would leave out.
-    npm ci --include=dev --ignore-scripts --no-audit --no-fund --loglevel=error
+    # A copy, so that the checkout stays as it is for whatever else uses it.
+    mkdir "$work/build"
+    cp -R "$client"/{src,package.json,package-lock.json,tsconfig*.json} "$work/build/"
+    cd "$work/build"
+    if [ -d "$client/node_modules" ]; then
+        ln -s "$client/node_modules" .
+    else
+        # The compiler is a development dependency, which NODE_ENV=production would leave out.
+        npm ci --include=dev --ignore-scripts --no-audit --no-fund --loglevel=error
+    fi
+    npm run --silent build
 fi
-npm run --silent build
 mkdir "$work/client"
 cp -R dist package.json "$client"/{README.md,LICENSE} "$work/client/"
 cd "$work/client"

@@ -31,7 +31,12 @@ const TOLERANCE: Duration = Duration::from_micros(200);
 
 /// Runs a check on the scenario of each seed. Shrinks and prints the first one that fails.
 fn check_all<T: Send>(check: impl Fn(&Script) -> T + Sync) -> Vec<T> {
-    let count = env_number("TURNSTILE_TEST_SEEDS").unwrap_or(short_or_long(600, 100_000));
+    check_seeds(600, check)
+}
+
+/// Like [`check_all`], with `short` seeds in the short form.
+fn check_seeds<T: Send>(short: u64, check: impl Fn(&Script) -> T + Sync) -> Vec<T> {
+    let count = env_number("TURNSTILE_TEST_SEEDS").unwrap_or(short_or_long(short, 100_000));
     let first = env_number("TURNSTILE_TEST_FIRST").unwrap_or(1);
     let attempt = |script: &Script| catch_unwind(AssertUnwindSafe(|| check(script))).ok();
     let results =
@@ -81,7 +86,8 @@ fn neutral_changes_change_no_grant_no_order_and_no_estimate() {
         LimitsInAScope, MillionPlaces, OneFairnessKey, ScopeWithoutLimits, ScopesInReverse,
     };
 
-    check_all(|script| {
+    // Each seed is played up to eight times.
+    check_seeds(150, |script| {
         check_neutral(&exact(script), &[OneFairnessKey, ScopeWithoutLimits, ScopesInReverse]);
         let has_buckets = script.limits[CONNECTION].iter().any(|it| it.algorithm().is_bucket());
         if !has_buckets {

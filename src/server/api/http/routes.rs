@@ -64,7 +64,10 @@ macro_rules! route {
                 needs: crate::api::Needed::$needs,
             },
             is_forwarded: false,
-            handler: || axum::routing::$method($handler),
+            // Unit tests only read the declarations, and would compile the whole server again.
+            handler: || {
+                if cfg!(test) { Default::default() } else { axum::routing::$method($handler) }
+            },
             #[cfg(all(test, feature = "openapi"))]
             comment: concat!($($comment, "\n"),+),
             #[cfg(all(test, feature = "openapi"))]
