@@ -85,8 +85,13 @@ fn a_backlog_uses_what_the_platform_has_and_leaves_others_theirs() {
 fn every_planted_fault_of_budgets_is_found() {
     use turnstile_engine::fault::Fault;
 
+    // A backlog reaches its targets even with this fault.
+    Fault::StaleReadingUsed.plant();
+    let case = cases::a_reading_counts_only_for_a_grant_of_this_owner_that_is_newer_than_the_last;
+    let result = crate::support::seeds::silently(|| std::panic::catch_unwind(case));
+    assert!(result.is_err(), "StaleReadingUsed is not found");
+
     for (fault, scenario, used) in [
-        (Fault::StaleReadingUsed, SLOW, 900),
         (Fault::LaterCallsForgotten, SLOW, 900),
         (Fault::OvertakingIgnored, CROWD, 800),
         (Fault::NoProbe, CROWD, 800),

@@ -128,7 +128,7 @@ fn no_request_is_turned_away_by_a_count_that_the_first_reading_replaces() {
 }
 
 #[test]
-fn a_reading_counts_only_for_a_grant_of_this_owner_that_is_newer_than_the_last() {
+pub(super) fn a_reading_counts_only_for_a_grant_of_this_owner_that_is_newer_than_the_last() {
     let mut callers = Callers::new("100/1m:follow");
     callers.ask(3);
     callers.answer(0, left(99, 100));
