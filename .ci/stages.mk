@@ -46,7 +46,7 @@ program: generated
 	$(STAGE) make test-program
 
 build-tests: program
-	$(STAGE) nice -n 10 make one-build-check simulator-build
+	$(STAGE) nice -n 19 make one-build-check simulator-build
 
 save: build-tests tools
 	$(STAGE) nice -n 10 .ci/cache save
@@ -71,10 +71,7 @@ python: integrations
 typescript: python
 	$(TEST) $(SUITE) smoke-typescript
 
-same-result: typescript
-	$(TEST) $(SUITE) smoke-same-result
-
-upgrade: same-result build-tests
+upgrade: typescript build-tests
 	$(TEST) $(SUITE) smoke-upgrade
 
 rust: upgrade

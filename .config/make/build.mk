@@ -39,9 +39,14 @@ test-clients-binary:
 test-program: toolchain
 	$(BUILD_BINARY) --example conformance --example tutorial
 
+# Each example links a whole node, so only the long forms build them all.
 .PHONY: test-build
 test-build: toolchain
-	$(CARGO) test $(CARGO_FLAGS) --no-run
+	$(CARGO) build $(CARGO_FLAGS) --tests $(addprefix --example ,client connectors_worker embedded first)
+
+.PHONY: examples-build
+examples-build: toolchain
+	$(CARGO) build $(CARGO_FLAGS) --examples
 
 .PHONY: simulator-build
 simulator-build: toolchain

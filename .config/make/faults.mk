@@ -5,8 +5,7 @@ failover: toolchain ## Kill owners, leading or not, and show how long nobody is 
 	@TURNSTILE_TEST_RUNS="$(or $(RUNS),10)" cargo test -q $(CARGO_FLAGS) --test cluster kills::owners -- --ignored --nocapture
 
 .PHONY: time-bounds
-time-bounds: toolchain schemathesis ## Run the tests of nodes one at a time, and enforce all their bounds on time (needs an idle machine)
-	@cargo build -q $(CARGO_FLAGS) --examples
+time-bounds: examples-build schemathesis ## Run the tests of nodes one at a time, and enforce all their bounds on time (needs an idle machine)
 	TURNSTILE_TEST_TIMED=1 cargo test $(CARGO_FLAGS) --test cluster --test surfaces -- --test-threads 1
 
 .PHONY: chaos

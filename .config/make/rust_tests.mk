@@ -15,6 +15,7 @@ LONG_TESTS := \
 	check::tests::servers::a_correct_server \
 	cli::admin::limits_are_listed_beyond_the_first_page \
 	demo::clients_with_shares \
+	demo::the_demo_heals \
 	fleet::faults:: \
 	fleet::healing::a_fleet_of_workers_in_rust \
 	fleet::healing::a_survivor_continues \
@@ -22,6 +23,8 @@ LONG_TESTS := \
 	node::memory::idle_connections \
 	node::snapshots:: \
 	node_status::tests::a_ring_with_the_most_shards \
+	observers::killing_an_observer_of_a_large \
+	pages::every_example_runs \
 	rolling_deploy:: \
 	sim::wrong_quorum_rules
 
@@ -30,7 +33,7 @@ SKIPS := $(addprefix --skip ,timed:: $(CI_TESTS) $(LONG_TESTS))
 # nextest runs the tests of all programs side by side. It is not required. Most tests wait, so they
 # need the same number of threads on any machine.
 run_tests = if cargo nextest --version >/dev/null 2>&1; \
-	then cargo nextest run $(CARGO_FLAGS) -- $(1); \
+	then cargo nextest run $(CARGO_FLAGS) --tests -- $(1); \
 	else cargo test $(CARGO_FLAGS) --tests --no-fail-fast -- --test-threads 4 $(1); fi
 
 .PHONY: test-untimed
@@ -41,17 +44,17 @@ test-untimed: proto-check test-build simulator-build
 run-nodes:
 	@$(call run_tests,$(SKIPS))
 
-# These only compute, so they take the CPU time that the tests of nodes leave.
+# The simulator only computes, so it takes the CPU time that the tests of nodes leave.
 .PHONY: run-simulator
 run-simulator:
 	@nice -n 7 $(TEST_OPTIMISED) --test engine -- $(SKIPS)
-	@nice -n 7 $(CARGO) test -q $(CARGO_FLAGS) --doc
 
 .PHONY: test-timed
 test-timed: test-build ## Run the few tests that bound real time (needs an idle machine)
 	cargo test $(CARGO_FLAGS) --test cluster --test surfaces -- --test-threads 1 timed::
 
 .PHONY: test-slow
-test-slow: test-build schemathesis ## Run the tests that .ci/run leaves out, such as schemathesis
+test-slow: test-build examples-build schemathesis ## Run the tests that .ci/run leaves out, such as schemathesis
+	@$(CARGO) test -q $(CARGO_FLAGS) --doc
 	@$(TEST_OPTIMISED) --test engine -- $(LONG_TESTS)
 	@export TURNSTILE_TEST_SEEDS=150; $(call run_tests,--skip timed:: $(LONG_TESTS) allocation::tests::the_sum)

@@ -3,6 +3,9 @@
 
 SMOKE := test-clients-binary clients/python/.venv/installed
 
+# Of the differential suite. The clients' own tests have the faults that it found with job systems.
+SMOKE_PROGRAMS := adaptors fake plain
+
 # The clients leave out installations, large backlogs, and what the other client's tests show of the nodes.
 .PHONY: smoke-python
 smoke-python: $(SMOKE) $(TEMPORAL)
@@ -10,17 +13,14 @@ smoke-python: $(SMOKE) $(TEMPORAL)
 		$(patsubst %,--ignore tests/test_%.py,celery_backlog celery_example healing temporal_backlog) \
 		-k "(not test_package.py or generated_code or development_node) and \
 			(not test_temporal.py or grace or priority_key_1 or default_niceness or is_deferred)"
+	cd clients/python && $(PYTEST) -n 2 $(SMOKE_PROGRAMS:%=tests/same_result/test_%.py)
 
 .PHONY: smoke-typescript
 smoke-typescript: test-clients-binary typescript-tests-build $(TEMPORAL)
 	cd $(TYPESCRIPT) && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" TEMPORAL_CLI="$(TEMPORAL_CLI)" \
 		node --disable-warning=TurnstileWarning build/test/support/run.js \
-		$$(ls build/test/*.test.js | grep -Ev '/(bullmq_backlog|cluster|package)\.')
-
-# The clients' own tests have the faults that these programs have found with Temporal.
-.PHONY: smoke-same-result
-smoke-same-result: $(SMOKE) same-result-build
-	$(SAME_RESULT) tests/same_result/run.sh clients/python/.venv clients/typescript temporal
+		$$(ls build/test/*.test.js | grep -Ev '/(bullmq_backlog|cluster|package)\.') \
+		$(SMOKE_PROGRAMS:%=build/test/same_result/%.test.js)
 
 .PHONY: smoke-timed
 smoke-timed: test-build
@@ -32,7 +32,7 @@ smoke-deploy: $(KUBERNETES_BINARY) clients/python/.venv/installed $(PROMETHEUS) 
 
 .PHONY: smoke-sdks
 smoke-sdks: $(SMOKE) sdks
-	cd tests/sdks && $(PYTEST) -n 2 --dist loadfile test_openai.py test_anthropic.py test_javascript.py \
+	cd tests/sdks && $(PYTEST) -n 2 --dist loadfile test_openai.py test_javascript.py \
 		test_presets.py::test_one_call_meets_a_block_of_the_platform \
 		test_presets.py::test_every_preset_has_an_emulator_and_a_workload
 

@@ -95,16 +95,19 @@ fn blocks<'a>(page: &'a str, language: &str) -> Vec<Vec<&'a str>> {
     blocks
 }
 
-#[test]
-fn rust_blocks_are_parts_of_examples_and_every_example_runs() {
-    let files: Vec<PathBuf> = std::fs::read_dir(root().join("examples"))
+fn examples() -> Vec<PathBuf> {
+    std::fs::read_dir(root().join("examples"))
         .unwrap()
         .map(|entry| entry.unwrap().path())
         .filter(|path| path.extension().is_some_and(|extension| extension == "rs"))
-        .collect();
+        .collect()
+}
+
+#[test]
+fn rust_blocks_are_parts_of_examples() {
     let lines = |text: &str| text.lines().map(|line| line.trim().to_owned()).collect::<Vec<_>>();
     let sources: Vec<Vec<String>> =
-        files.iter().map(|file| lines(&std::fs::read_to_string(file).unwrap())).collect();
+        examples().iter().map(|file| lines(&std::fs::read_to_string(file).unwrap())).collect();
     let mut count = 0;
     for (page, text) in pages() {
         for block in blocks(&text, "rust") {
@@ -116,10 +119,24 @@ fn rust_blocks_are_parts_of_examples_and_every_example_runs() {
         }
     }
     assert!(count >= 4, "only {count}");
-    let node = ServerProcess::start(&mut memory_node());
+}
+
+#[test]
+fn the_first_examples_run() {
+    run_examples(["first.rs", "client.rs"].map(PathBuf::from));
+}
+
+#[test]
+fn every_example_runs() {
     // These need arguments or a signal. The tests of the tutorial and of fleets start them.
     let run_elsewhere = ["tutorial.rs", "connectors_worker.rs"];
-    for file in files.iter().filter(|file| !run_elsewhere.iter().any(|name| file.ends_with(name))) {
+    let runs_here = |file: &PathBuf| !run_elsewhere.iter().any(|name| file.ends_with(name));
+    run_examples(examples().into_iter().filter(runs_here));
+}
+
+fn run_examples(files: impl IntoIterator<Item = PathBuf>) {
+    let node = ServerProcess::start(&mut memory_node());
+    for file in files {
         let example = binary().parent().unwrap().join("examples").join(file.file_stem().unwrap());
         assert!(example.exists(), "{example:?} is missing; build it with cargo test");
         let nodes = node.address().to_string();

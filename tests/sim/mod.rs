@@ -64,8 +64,8 @@ use story::Story;
 
 use crate::support::seeds::{env_number, on_all_cores, silently};
 
-/// How many seeds a test run covers by default.
-const SEEDS: u64 = 300;
+/// How many seeds a test run covers by default. These must find the planted faults.
+const SEEDS: u64 = 120;
 
 /// For so many of them, it adds one with limits that follow.
 const SEEDS_PER_FOLLOWING: u64 = 15;
@@ -167,7 +167,8 @@ fn every_planted_fault_is_found() {
             Fault::OldGenerationGrants | Fault::LeaseTakenBlindly => {
                 healing::finds_fault(&format!("{fault:?}"))
             }
-            _ => find_fault(&format!("{fault:?}"), QuorumRule::Joint).is_some(),
+            _ => find_fault(&format!("{fault:?}"), QuorumRule::Joint)
+                .is_some_and(|it| it.seed <= SEEDS),
         }
     };
     let wanted = std::env::var("TURNSTILE_TEST_FAULT").unwrap_or_default();

@@ -78,7 +78,7 @@ class Library:
     @staticmethod
     def of_tests() -> Library:
         """The library with the features of `make test`."""
-        return Library._built("test", *flags_of_tests(), "--no-run")
+        return Library._built("test", *flags_of_tests(), "--tests", "--no-run")
 
     @staticmethod
     def checked(*flags: str, source: Path = ROOT) -> Library:

@@ -160,12 +160,16 @@ fn is_found(fault: Fault, guarantee: &str) -> bool {
     })
 }
 
-#[test]
-fn a_correct_server_is_never_accused() {
-    for seed in 0..200 {
+fn assert_correct_servers_pass(seeds: u64) {
+    for seed in 0..seeds {
         let verdict = verdict(&Server::history(Fault::Nothing, seed));
         assert_eq!(verdict.outcome(), Outcome::Holds, "seed {seed}: {verdict}");
     }
+}
+
+#[test]
+fn a_correct_server_is_never_accused() {
+    assert_correct_servers_pass(200);
 }
 
 #[test]
@@ -181,8 +185,8 @@ fn a_bug_is_found_as_a_violation_of_its_guarantee() {
         (Fault::Sleeps, "no waste"),
     ] {
         assert!(is_found(fault, guarantee), "{fault:?} does not violate {guarantee}");
-        assert!(!is_found(Fault::Nothing, guarantee));
     }
+    assert_correct_servers_pass(20);
 }
 
 #[test]
