@@ -15,7 +15,7 @@ SUITE := make --keep-going --old-file=test-program --old-file=kubernetes-binary
 NEWEST_RELEASE := $(shell sed -n 's/^RELEASES = .*"\(.*\)".*/\1/p' tests/upgrade/releases.py)
 
 # The tests that bound real time run last, on an idle machine.
-timed: rust save
+timed: rust
 	$(TEST) $(SUITE) smoke-timed test-upgrade-timed
 
 format:
@@ -42,14 +42,15 @@ lint-peers: format
 generated: lint-rust
 	$(STAGE) make generated-check
 
-program: generated
+program: generated save
 	$(STAGE) make test-program
 
 build-tests: program
 	$(STAGE) nice -n 19 make one-build-check simulator-build
 
-save: build-tests tools
-	$(STAGE) nice -n 10 .ci/cache save
+# Before any test, whose nodes would wait for the disk.
+save: lint-rust tools
+	$(STAGE) .ci/cache save
 
 # The suites that wait most come first, while the compiler has work for the rest of the machine.
 
