@@ -200,17 +200,29 @@ def test_a_queue_that_is_full_during_the_delay_fails_no_retry(platform, sleeps):
 
 TASKS = """
 import os
+import time
 
 import requests
 from celery import Celery
 from urllib3 import Retry
 
-from turnstile import Connection, RateLimit, Turnstile
+from turnstile import Connection, RateLimit, Turnstile, _celery_pool
 from turnstile.adaptors.requests import ThrottlingAdapter
 from turnstile.celery import TurnstileTask
 
 URL = os.environ["REDIS_URL"]
 app, client = Celery("tests", broker=URL, backend=URL, task_cls=TurnstileTask), Turnstile()
+keeps = _celery_pool.Pool.keeps
+
+
+def keeps_on_a_busy_machine(*arguments):
+    "The process loses the CPU after it has counted the waiting tasks."
+    has_capacity = keeps(*arguments)
+    time.sleep(0.3)
+    return has_capacity
+
+
+_celery_pool.Pool.keeps = keeps_on_a_busy_machine
 
 
 @app.task(name="echo")

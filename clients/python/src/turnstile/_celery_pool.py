@@ -13,10 +13,13 @@ import struct
 import threading
 import time
 import weakref
-from typing import NamedTuple, Protocol
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from typing import Any, NamedTuple, Protocol
 
+import billiard  # type: ignore[import-untyped]
 from billiard.process import current_process  # type: ignore[import-untyped]
-from celery.signals import worker_process_init, worker_shutting_down
+from celery.signals import worker_init, worker_process_init, worker_shutting_down
 
 from ._lanes import Member
 from ._locks import new_lock
@@ -31,6 +34,9 @@ _CLOSING_SECONDS = 20.0
 
 _CHECK_SECONDS = 0.5
 """How often a process with such a task looks whether its worker stops."""
+
+_LOCK_SECONDS = 2.0
+"""A process that holds the pool's lock for this long counts as killed, and loses the lock."""
 
 _MAX_PROCESSES = 1024
 
@@ -65,6 +71,7 @@ _shared = mmap.mmap(-1, _CLOSING_AT.size + _MAX_PROCESSES * _RECORD.size)
 _staying: weakref.WeakSet[Reconsiders] = weakref.WeakSet()
 _watcher: threading.Thread | None = None
 _lock = new_lock()
+_between_processes: Any = None
 
 
 class Pool:
@@ -126,6 +133,21 @@ class Pool:
         return list(map(_Record._make, _RECORD.iter_unpack(table)))
 
 
+@contextmanager
+def pool_lock() -> Iterator[None]:
+    """Excludes the other processes of a prefork pool. Does nothing in other pools."""
+    if _between_processes is None or _index() is None:
+        yield
+        return
+    _between_processes.acquire(True, _LOCK_SECONDS)
+    try:
+        yield
+    finally:
+        # After a timeout, the previous holder may have released the lock, too.
+        with suppress(ValueError):
+            _between_processes.release()
+
+
 def seconds_to_stay(run: Reconsiders) -> float:
     """How long a run may still wait here. If that changes, it is told to reconsider."""
     global _watcher
@@ -161,6 +183,13 @@ def _offset(index: int) -> int:
     return _CLOSING_AT.size + index * _RECORD.size
 
 
+def _create_pool_lock(**_: object) -> None:
+    global _between_processes
+    # A system without semaphores cannot run a prefork pool either.
+    with suppress(ImportError, OSError):
+        _between_processes = billiard.Lock()
+
+
 def _clear_record(**_: object) -> None:
     """The process that had this number may have been killed during a wait."""
     Pool(1).publish(None)
@@ -171,5 +200,6 @@ def _note_closing(**_: object) -> None:
         _CLOSING_AT.pack_into(_shared, 0, time.monotonic())
 
 
+worker_init.connect(_create_pool_lock)
 worker_process_init.connect(_clear_record)
 worker_shutting_down.connect(_note_closing)

@@ -18,7 +18,7 @@ from kombu.exceptions import OperationalError
 from ._celery_delay import send_later
 from ._celery_inheritance import niceness_of
 from ._celery_message import Message
-from ._celery_pool import ROOM, Pool, seconds_to_stay
+from ._celery_pool import ROOM, Pool, pool_lock, seconds_to_stay
 from ._celery_state import store_retry
 from ._deferrals import Deferral
 from ._job import Job, current_job, to_label
@@ -111,6 +111,11 @@ class TaskRun(Job):
         finally:
             if self._pool is not None and self.is_running:
                 self._pool.publish(None)
+
+    @contextmanager
+    def deciding(self) -> Iterator[None]:
+        with super().deciding(), pool_lock():
+            yield
 
     def look_again(self) -> None:
         super().look_again()

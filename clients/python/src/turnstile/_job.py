@@ -182,6 +182,12 @@ class Job:
         """See :func:`niceness_for`."""
         return niceness if niceness is not None or connection.niceness else self.niceness
 
+    def deciding(self) -> AbstractContextManager[object]:
+        """Surrounds :meth:`defer_after` and :meth:`on_wait`, so that two jobs never both take the
+        last waiting capacity of their worker.
+        """
+        return self.room.lock()
+
     def defer_after(self, member: Member) -> float | None:
         """How long a request that begins now may wait, in seconds; ``None`` means without end."""
         return None

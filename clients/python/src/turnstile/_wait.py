@@ -22,7 +22,7 @@ import dataclasses
 import math
 import time
 from collections.abc import Callable, Generator, Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from typing import Any, Literal, Protocol, TypeAlias, TypeVar
 
 from ._alarm import Alarm
@@ -87,6 +87,9 @@ class Policy(Protocol):
     saves_runs: bool
     brief_seconds: float
     calls: int
+
+    def deciding(self) -> AbstractContextManager[object]:
+        """Excludes the other jobs of the worker from deciding whether they wait."""
 
     def defer_after(self, member: Member) -> float | None:
         """How long a request that is sent now may wait."""
@@ -222,6 +225,13 @@ class Wait:
         self.pending = pending
         pending.message.ticket = member.ticket or self._ticket
         pending.message.job_call = v1.JOB_CALL_LATER if member.ticket else v1.JOB_CALL_FIRST
+        with self._job.deciding():
+            self._decide_patience(pending)
+        return pending
+
+    def _decide_patience(self, pending: PendingAcquire) -> None:
+        """Sets how long a request may wait, and counts the job as waiting if it may."""
+        first, member = self._first, self.member
         if self._may_defer:
             self.is_held_back = self._job.holds_back(member)
             pending.defer_after_seconds = 0.0 if self.is_held_back else self._patience()
@@ -233,7 +243,6 @@ class Wait:
         if pending.defer_after_seconds != 0:
             self.room.stay(member)
             self._job.on_wait(member)
-        return pending
 
     def _patience(self) -> float | None:
         seconds = self._job.defer_after(self.member)
