@@ -12,6 +12,7 @@ use super::transport::CallKind;
 use super::types::Metrics;
 use crate::clock;
 use crate::engine::grant::NodeId;
+use crate::engine::healing::Electorate;
 use crate::engine::leadership::{LeadershipTransfer, TransferStep};
 use crate::engine::membership::{self, KnownReplicas, MembershipChange, Replicas};
 use crate::events;
@@ -59,6 +60,14 @@ impl Consensus {
         let known = known_replicas_in(&metrics.membership_config)?;
         let is_applied = metrics.last_applied.is_some_and(|applied| applied.index >= known.at.1);
         Some((known, is_applied))
+    }
+
+    /// The voters according to this node's log.
+    pub(crate) fn electorate(&self) -> Electorate {
+        let metrics = self.raft.metrics();
+        let metrics = metrics.borrow();
+        let sets = metrics.membership_config.membership().get_joint_config().iter();
+        Electorate(sets.map(|set| set.iter().copied().map(NodeId::new).collect()).collect())
     }
 
     /// On the leader: whether a replica has caught up with the log.

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use super::node_status::NodeStatus;
 use super::v1;
-use crate::engine::grant::ClusterId;
-use crate::engine::healing::{HealingStatus, LogPosition, MandateState};
+use crate::engine::grant::{ClusterId, NodeId};
+use crate::engine::healing::{HealingStatus, LogPosition, MandateState, PreviousRun};
 
 pub(crate) fn to_healing(status: HealingStatus, takes_lease: bool) -> v1::Healing {
     let HealingStatus { heals, gathers, is_lost, log, replaces, .. } = status;
@@ -30,7 +30,19 @@ pub(crate) fn to_healing(status: HealingStatus, takes_lease: bool) -> v1::Healin
         keeps_log: status.keeps_log,
         is_in_memory: status.is_in_memory,
         takes_lease,
+        is_electable: status.is_electable,
+        previous: status.previous.map(|PreviousRun { cluster, node, log }| v1::PreviousRun {
+            cluster: cluster.0.to_be_bytes().to_vec(),
+            node: node.get(),
+            log: Some(v1::LogPosition { term: log.term, index: log.index }),
+        }),
     }
+}
+
+fn parse_previous_run(message: v1::PreviousRun) -> Option<PreviousRun> {
+    let v1::LogPosition { term, index } = message.log?;
+    let cluster = ClusterId(u128::from_be_bytes(message.cluster.try_into().ok()?));
+    Some(PreviousRun { cluster, node: NodeId::new(message.node), log: LogPosition { term, index } })
 }
 
 /// Parses a node's part in healing. A node of release 0.1.0 states none.
@@ -63,6 +75,8 @@ pub(crate) fn parse_healing(message: Option<v1::Healing>, status: &NodeStatus) -
         knows_all: message.knows_all,
         keeps_log: message.keeps_log,
         is_in_memory: message.is_in_memory,
+        is_electable: message.is_electable,
+        previous: message.previous.and_then(parse_previous_run),
     }
 }
 
@@ -87,6 +101,12 @@ mod tests {
                 knows_all: true,
                 keeps_log: true,
                 is_in_memory: true,
+                is_electable: true,
+                previous: Some(PreviousRun {
+                    cluster: ClusterId(5),
+                    node: NodeId::new(6),
+                    log: LogPosition { term: 2, index: 7 },
+                }),
             };
             assert_eq!(
                 parse_healing(Some(to_healing(status, true)), &NodeStatus::default()),

@@ -23,6 +23,17 @@ impl LogPosition {
     pub const EMPTY: Self = Self { term: 0, index: 0 };
 }
 
+/// What a node was in the cluster that it has left for a successor.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub struct PreviousRun {
+    /// The cluster that the node has left.
+    pub cluster: ClusterId,
+    /// The node's id in that cluster.
+    pub node: NodeId,
+    /// The end of the node's log when it left.
+    pub log: LogPosition,
+}
+
 /// The part of a node's status that healing needs.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub struct HealingStatus {
@@ -50,6 +61,10 @@ pub struct HealingStatus {
     pub gathers: bool,
     /// Whether the node has given its cluster up, and would join a new one.
     pub is_lost: bool,
+    /// Whether the node is a voter that could win an election and then grant.
+    pub is_electable: bool,
+    /// Set if the node has followed a successor with its log.
+    pub previous: Option<PreviousRun>,
     /// The end of the node's log. `None` if it has no entries; see also [`LogPosition::EMPTY`].
     pub log: Option<LogPosition>,
     /// The cluster that an operator has replaced by this node's.
@@ -202,6 +217,12 @@ impl<'a, A: Ord> Census<'a, A> {
     /// The reports of the listed nodes that answer now, including this one.
     pub(super) fn listed_reports(&self) -> impl Iterator<Item = Report> {
         self.listed().filter_map(|address| self.report(address))
+    }
+
+    /// What this node is, for a run that follows this one. `None` if the node has no log.
+    pub(super) fn own_run(&self) -> Option<PreviousRun> {
+        let Report { incarnation, cluster, healing, .. } = self.own;
+        Some(PreviousRun { cluster: cluster?, node: incarnation.node, log: healing.log? })
     }
 
     pub(super) fn is_member(&self, report: &Report) -> bool {

@@ -25,6 +25,7 @@ mod acquisition;
 mod census;
 mod delay;
 mod duty;
+mod electorate;
 mod hand_over;
 mod lapse;
 mod mandate;
@@ -41,8 +42,11 @@ mod witness;
 
 use std::time::Duration;
 
-pub use self::census::{Answer, Census, Contact, HealingStatus, LogPosition, Records, Report};
+pub use self::census::{
+    Answer, Census, Contact, HealingStatus, LogPosition, PreviousRun, Records, Report,
+};
 pub use self::duty::Duty;
+pub use self::electorate::Electorate;
 pub use self::mandate::{Mandate, MandateState};
 pub use self::predecessor::Predecessor;
 pub use self::roster::{Lease, Roster};

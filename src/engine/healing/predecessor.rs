@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use super::{Census, Report};
-use crate::grant::ClusterId;
+use super::{Census, PreviousRun, Report};
+use crate::grant::{ClusterId, NodeId};
 
 /// What a node knew about its former cluster when it left it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
@@ -13,6 +13,18 @@ pub enum Predecessor<A> {
     Unknown,
     /// Some of its nodes may be running unseen.
     MayRun,
+    /// Like `MayRun`, until all of its nodes have joined the successor.
+    ///
+    /// The cluster can only have replaced its voters by an entry that one of them has stored. So it
+    /// has ended when each voter has left with a log that is no longer than the successor's.
+    Scattered {
+        /// What the successor's founder was in the cluster.
+        founder: PreviousRun,
+        /// The voters that have not joined yet.
+        voters: BTreeSet<NodeId>,
+        /// The addresses of all nodes that have not joined yet.
+        rest: BTreeSet<A>,
+    },
     /// Each of its nodes has ended, or has left it.
     AccountedFor,
     /// The same, apart from the nodes at these addresses. They may go on until they have left it.
@@ -42,6 +54,26 @@ impl<A: Ord + Clone> Predecessor<A> {
                 if census.others().any(lives) =>
             {
                 *self = Self::MayRun;
+            }
+            // A node that wakes from a pause may still report that the previous cluster serves.
+            Self::Scattered { founder, .. }
+                if census
+                    .others()
+                    .any(|other| lives(other) && other.cluster != Some(founder.cluster)) =>
+            {
+                *self = Self::MayRun;
+            }
+            Self::Scattered { founder, voters, rest } => {
+                let joined = census.others().filter(|other| census.is_member(other));
+                for previous in joined.filter_map(|member| member.healing.previous) {
+                    if previous.cluster == founder.cluster && previous.log <= founder.log {
+                        voters.remove(&previous.node);
+                    }
+                }
+                rest.retain(|address| census.last_member(address).is_none());
+                if voters.is_empty() && rest.is_empty() {
+                    *self = Self::AccountedFor;
+                }
             }
             Self::Remains(rest) => {
                 rest.retain(|address| census.is_in_doubt(address));
@@ -83,8 +115,10 @@ impl<A: Ord> Predecessor<A> {
 
     /// Whether the node knows of a former cluster that may still grant.
     pub(super) fn may_grant(&self) -> bool {
-        matches!(self, Self::MayRun | Self::Remains(_) | Self::Witnessed { .. })
-            && !self.is_accounted_for()
+        matches!(
+            self,
+            Self::MayRun | Self::Scattered { .. } | Self::Remains(_) | Self::Witnessed { .. }
+        ) && !self.is_accounted_for()
     }
 
     /// Whether no node of it runs, and no cluster has come after it.

@@ -1,6 +1,6 @@
 //! How a run of a node begins and ends, and why it waits.
 
-use super::Predecessor;
+use super::{Predecessor, PreviousRun};
 use crate::grant::NodeId;
 
 /// How a node came to its cluster.
@@ -14,10 +14,12 @@ pub enum Origin {
     Following {
         /// Whether all nodes of the former cluster were accounted for.
         knows_all: bool,
+        /// What the node was in that cluster.
+        previous: Option<PreviousRun>,
     },
     /// It has founded the cluster as an heir.
     Heir {
-        /// The same.
+        /// Whether all nodes of the former cluster were accounted for.
         knows_all: bool,
     },
 }
@@ -60,6 +62,8 @@ pub enum Obstacle {
         /// How many are listed.
         listed: usize,
     },
+    /// A majority of the voters answers, so the cluster can still elect a leader.
+    Electing,
     /// Missing nodes may be restarting.
     Restarting,
     /// A new cluster is being formed.

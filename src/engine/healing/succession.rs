@@ -13,8 +13,8 @@ use std::time::Duration;
 use super::hand_over::HandOver;
 use super::witness::Witness;
 use super::{
-    Census, HealingStatus, LEFT_LASTS, LOST_AFTER, LogPosition, Obstacle, Origin, RECENT,
-    RESTARTING_FOR, Report, STARTING_FOR, Step,
+    Census, Electorate, HealingStatus, LEFT_LASTS, LOST_AFTER, LogPosition, Obstacle, Origin,
+    PreviousRun, RECENT, RESTARTING_FOR, Report, STARTING_FOR, Step,
 };
 use crate::grant::NodeId;
 use crate::membership::VOTERS;
@@ -45,6 +45,11 @@ pub struct Succession {
     /// When the node took its last step.
     stepped_at: Timestamp,
     witness: Witness,
+    electorate: Electorate,
+    is_electable: bool,
+    /// Until when the cluster counts as able to elect a leader.
+    elects_until: Timestamp,
+    previous: Option<PreviousRun>,
     is_lost: bool,
     /// While the node keeps the log of its former cluster: when it last saw a successor.
     successor_seen_at: Option<Timestamp>,
@@ -67,6 +72,10 @@ impl Succession {
             possible_since: None,
             stepped_at: now,
             witness: Witness::new(origin),
+            electorate: Electorate::default(),
+            is_electable: false,
+            elects_until: Timestamp::ZERO,
+            previous: if let Origin::Following { previous, .. } = origin { previous } else { None },
             successor_seen_at: matches!(origin, Origin::Following { .. }).then_some(now),
             is_lost: false,
             hand_over: (origin == Origin::New).then(HandOver::default),
@@ -79,11 +88,17 @@ impl Succession {
         self.has_served = true;
     }
 
+    /// Records the voters by the node's own log. Call it before each step.
+    pub fn set_electorate(&mut self, electorate: Electorate) {
+        self.electorate = electorate;
+    }
+
     /// Adds to a node's status what its last step has found.
     #[must_use]
     pub const fn status(&self, status: HealingStatus) -> HealingStatus {
         let (keeps_log, knows_all) = (self.keeps_log(), self.witness.knows_all());
-        HealingStatus { is_lost: self.is_lost, keeps_log, knows_all, ..status }
+        let Self { is_lost, is_electable, previous, .. } = *self;
+        HealingStatus { is_lost, is_electable, previous, keeps_log, knows_all, ..status }
     }
 
     /// The origin of the node's next run, after a step that ends this one. That run knows only the
@@ -92,7 +107,10 @@ impl Succession {
     pub fn origin_after<A: Ord + Clone>(&self, step: &Step<A>, census: &Census<'_, A>) -> Origin {
         let knows_all = self.witness.passes_on(census);
         match step {
-            Step::Follow => Origin::Following { knows_all },
+            Step::Follow => {
+                let previous = if self.keeps_log() { self.previous } else { census.own_run() };
+                Origin::Following { knows_all, previous }
+            }
             Step::Inherit(_) => Origin::Heir { knows_all },
             Step::Stay | Step::Wait(_) | Step::StartAsNewNode | Step::StartEmpty(_) => Origin::New,
         }
@@ -130,11 +148,15 @@ impl Succession {
         let down_for = now.saturating_since(self.worked_at);
         // Others count the address of a node that has announced its end as vacant.
         let has_left = self.leaving_at.is_some_and(|at| now < at + LEFT_LASTS + RECENT);
-        self.is_lost = own.cluster.is_some() && !has_left && down_for >= self.patience(LOST_AFTER);
+        let may_elect = now < self.elects_until && census.rival().is_none();
+        self.is_lost = own.cluster.is_some()
+            && !has_left
+            && !may_elect
+            && down_for >= self.patience(LOST_AFTER);
         let possible_since = self.possible_since.take();
         if let Some(seen_at) = self.successor_seen_at.filter(|_| !own.is_leaving) {
             if now >= seen_at + LOST_AFTER {
-                return Step::Inherit(self.witness.predecessor(census));
+                return Step::Inherit(self.witness.predecessor(census, &self.electorate));
             }
             // The cluster that it has joined may have given way to the one that it sees.
             let has_given_way = down_for >= LOST_AFTER && has_successor(census);
@@ -153,6 +175,9 @@ impl Succession {
         if !has_left && (is_replaced_by_force(census) || self.has_hand_over_broken_off(census)) {
             return Step::StartAsNewNode;
         }
+        if may_elect {
+            return Step::Wait(Obstacle::Electing);
+        }
         if !has_left && has_successor(census) {
             return if has_ledger { Step::Follow } else { Step::StartAsNewNode };
         }
@@ -165,14 +190,14 @@ impl Succession {
         match heir(census) {
             // Nodes without a cluster found one as usual.
             None if ready_nodes(census) >= self.expect.get() => {
-                Step::StartEmpty(self.witness.predecessor(census))
+                Step::StartEmpty(self.witness.predecessor(census, &self.electorate))
             }
             None => {
                 let (ready, listed) = (ready_nodes(census), census.listed().count());
                 Step::Wait(Obstacle::TooFew { ready, needed: self.expect.get(), listed })
             }
             Some(heir) if heir == own.incarnation.node => {
-                Step::Inherit(self.witness.predecessor(census))
+                Step::Inherit(self.witness.predecessor(census, &self.electorate))
             }
             Some(_) => Step::Wait(Obstacle::InProgress),
         }
@@ -193,6 +218,12 @@ impl Succession {
         let was_paused = now >= self.stepped_at + RECENT;
         self.witness.observe(census, was_paused);
         self.stepped_at = now;
+        self.is_electable = self.electorate.can_elect(census);
+        self.elects_until = self.elects_until.max(elects_until(census));
+        // After a pause, the voters only seem to be silent.
+        if self.is_electable || (was_paused && own.healing.heals) {
+            self.elects_until = now + RECENT;
+        }
         if self.keeps_log() && (was_paused || census.others().any(|it| is_working(&it))) {
             self.successor_seen_at = Some(now);
         }
@@ -257,6 +288,14 @@ impl Succession {
         let needed = ((listed - starting) / 2 + 1).max(listed.div_ceil(2));
         (ready < needed).then_some(Obstacle::TooFew { ready, needed, listed })
     }
+}
+
+/// Until when the reports of the other voters show that the cluster can elect a leader.
+fn elects_until<A: Ord>(census: &Census<'_, A>) -> Timestamp {
+    let answers = census.contacts.values().filter_map(|contact| contact.answer);
+    let of_members = answers.filter(|answer| census.is_member(&answer.report));
+    let electable = of_members.filter(|answer| answer.report.healing.is_electable);
+    electable.map(|answer| answer.asked_at + RECENT).max().unwrap_or(Timestamp::ZERO)
 }
 
 /// How many listed nodes would join a new cluster.

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{Census, Origin, Predecessor, Report, STALL};
+use super::{Census, Electorate, MandateState, Origin, Predecessor, Report, STALL};
 use crate::time::Timestamp;
 
 /// What a node has seen of its cluster since that last granted.
@@ -24,7 +24,7 @@ impl Witness {
     pub(super) const fn new(origin: Origin) -> Self {
         let knows_all = matches!(
             origin,
-            Origin::Following { knows_all: true } | Origin::Heir { knows_all: true }
+            Origin::Following { knows_all: true, .. } | Origin::Heir { knows_all: true }
         );
         Self { knows_all, has_watched: false, vanished_at: None }
     }
@@ -62,7 +62,11 @@ impl Witness {
     }
 
     /// What the node knows about its cluster if it leaves it now.
-    pub(super) fn predecessor<A: Ord + Clone>(&self, census: &Census<'_, A>) -> Predecessor<A> {
+    pub(super) fn predecessor<A: Ord + Clone>(
+        &self,
+        census: &Census<'_, A>,
+        electorate: &Electorate,
+    ) -> Predecessor<A> {
         let has_only_announced = |address: &A| {
             census.has_left(address)
                 && !census.has_refused(address)
@@ -82,9 +86,24 @@ impl Witness {
                 Predecessor::Witnessed { cluster, rest, bound }
             }
             _ if self.knows_all => Predecessor::Remains(remaining(census)),
-            _ => Predecessor::MayRun,
+            _ => scattered(census, electorate).unwrap_or(Predecessor::MayRun),
         }
     }
+}
+
+/// The nodes that must join a successor to prove that this node's cluster has ended. `None` without
+/// a mandate, because a third cluster may have begun to grant then.
+fn scattered<A: Ord + Clone>(
+    census: &Census<'_, A>,
+    electorate: &Electorate,
+) -> Option<Predecessor<A>> {
+    let founder = census.own_run().filter(|_| census.own.healing.mandate == MandateState::Held)?;
+    let voters: BTreeSet<_> = electorate.voters().filter(|voter| *voter != founder.node).collect();
+    (!voters.is_empty()).then(|| Predecessor::Scattered {
+        founder,
+        voters,
+        rest: remaining(census),
+    })
 }
 
 /// Where other nodes of any cluster may run. An address that has refused a connection needs no

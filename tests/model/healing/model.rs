@@ -17,8 +17,14 @@ use super::node::{EXPECT, Run};
 use super::variant::{Variant, properties};
 
 pub const PODS: usize = 5;
-pub const FIRST_CLUSTER: Cluster =
-    Cluster { number: 1, voters: Pods(0b111), log: 10, is_inherited: false, began_untried: false };
+pub const FIRST_CLUSTER: Cluster = Cluster {
+    number: 1,
+    voters: Pods(0b111),
+    ids: [0; PODS],
+    log: 10,
+    is_inherited: false,
+    began_untried: false,
+};
 
 /// The delay of healing. Longer ones only add states.
 const DELAY: Duration = Duration::from_secs(8);
@@ -90,6 +96,8 @@ pub enum Action {
 pub struct Cluster {
     pub number: u8,
     pub voters: Pods,
+    /// How many ids each pod had used when the cluster was founded.
+    pub ids: [u8; PODS],
     /// The length of its log.
     pub log: u8,
     pub is_inherited: bool,
@@ -249,6 +257,7 @@ impl Fleet {
         let keeps_log = self.run(node).keeps_log();
         let former = self.pods[node].kept.filter(|_| keeps_log).or(self.pods[node].cluster);
         let began_untried = former.is_some_and(|it| self.is_untried(it));
+        let ids = self.pods.each_ref().map(|pod| pod.ids);
         let pod = &mut self.pods[node];
         pod.kept = pod.kept.filter(|_| keeps_log);
         match (step, former) {
@@ -271,6 +280,7 @@ impl Fleet {
                 pod.cluster = Some(Cluster {
                     number,
                     voters,
+                    ids,
                     log: former.log + 2,
                     is_inherited: true,
                     began_untried,
@@ -304,6 +314,7 @@ impl Fleet {
             let cluster = Cluster {
                 number: self.clusters,
                 voters,
+                ids: self.pods.each_ref().map(|pod| pod.ids),
                 log: 0,
                 is_inherited: false,
                 began_untried: true,
@@ -323,6 +334,8 @@ impl Fleet {
             let is_hasty = model.variant == Variant::HeirSkipsDelay && duty.is_heir;
             let delay = if is_hasty { Duration::ZERO } else { own.healing.delay };
             let own = Report { healing: HealingStatus { delay, ..own.healing }, ..own };
+            let electorate = self.electorate(node);
+            self.run_mut(node).succession.set_electorate(electorate);
             let step = self.run_mut(node).decide(now, own, duty);
             self.perform(node, step);
             if own.cluster.is_none() {

@@ -6,13 +6,13 @@ use std::time::Duration;
 
 use turnstile_engine::grant::{ClusterId, Incarnation, NodeId};
 use turnstile_engine::healing::{
-    Answer, Census, Contact, Duty, HealingStatus, LogPosition, Mandate, Origin, Predecessor,
-    Records, Report, Step, Succession,
+    Answer, Census, Contact, Duty, Electorate, HealingStatus, LogPosition, Mandate, Origin,
+    Predecessor, Records, Report, Step, Succession,
 };
 use turnstile_engine::time::Timestamp;
 
 use super::api::Api;
-use super::model::{Fleet, HealingModel, PODS, Pods};
+use super::model::{Cluster, Fleet, HealingModel, PODS, Pods};
 use super::variant::Variant;
 
 /// How many nodes a new cluster needs.
@@ -21,7 +21,7 @@ pub const EXPECT: NonZeroUsize = NonZeroUsize::new(2).unwrap();
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Run {
     pub mandate: Mandate<usize>,
-    succession: Succession,
+    pub succession: Succession,
     contacts: BTreeMap<usize, Contact>,
     records: Option<Records<usize>>,
     /// The answers that are on their way, or wait in the sockets of a paused process.
@@ -95,10 +95,14 @@ impl Run {
     }
 }
 
+fn node_id(pod: usize, ids: u8) -> NodeId {
+    NodeId::new(pod as u64 + PODS as u64 * u64::from(ids))
+}
+
 impl Fleet {
     pub fn report(&self, node: usize) -> Report {
         let (pod, run) = (&self.pods[node], self.run(node));
-        let id = NodeId::new(node as u64 + PODS as u64 * u64::from(pod.ids));
+        let id = node_id(node, pod.ids);
         Report {
             incarnation: Incarnation {
                 node: id,
@@ -118,6 +122,13 @@ impl Fleet {
                 },
             ),
         }
+    }
+
+    pub fn electorate(&self, node: usize) -> Electorate {
+        let ids_of = |cluster: Cluster| {
+            cluster.voters.iter().map(|voter| node_id(voter, cluster.ids[voter])).collect()
+        };
+        Electorate(self.pods[node].cluster.map(ids_of).into_iter().collect())
     }
 
     pub fn duty(&self, node: usize, variant: Variant) -> Duty {

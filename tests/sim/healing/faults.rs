@@ -29,6 +29,8 @@ pub enum Fault {
     Eviction,
     DnsOutage,
     Pause,
+    /// All disks or CPUs are too slow for an election.
+    SlowVoters,
     ScaleUp,
     ScaleDown,
     ReplaceAll,
@@ -43,7 +45,7 @@ pub enum Fault {
 }
 
 impl Fault {
-    pub const ALL: [Self; 14] = [
+    pub const ALL: [Self; 15] = [
         Self::KillPods,
         Self::KillVoters,
         Self::KillMachine,
@@ -55,6 +57,7 @@ impl Fault {
         Self::Eviction,
         Self::DnsOutage,
         Self::Pause,
+        Self::SlowVoters,
         Self::ScaleUp,
         Self::ScaleDown,
         Self::ReplaceAll,
@@ -125,6 +128,7 @@ impl Fleet {
             }
             Fault::Eviction => self.cut_off([machine].into_iter().collect(), true, until),
             Fault::DnsOutage => self.stop_dns(until),
+            Fault::SlowVoters => self.stall_elections(until),
             Fault::ScaleUp => self.scale_up(),
             _ => {}
         }
@@ -216,6 +220,9 @@ impl Fleet {
         let ends = self.cut_until.iter_mut().flatten().chain(&mut self.names.down_until);
         ends.for_each(|until| *until = now.min(*until));
         self.planned.iter_mut().for_each(|(at, _)| *at = now);
+        for cluster in &mut self.clusters {
+            cluster.elects_at = cluster.elects_at.min(now + SECOND);
+        }
         for pod in &mut self.pods {
             pod.starts_at = pod.starts_at.map(|_| now);
             pod.node.iter_mut().for_each(|node| node.paused_until = node.paused_until.min(now));

@@ -309,7 +309,9 @@ impl Fleet {
     /// The next step, and the origin of the run after it.
     fn decide(&mut self, address: usize) -> (Step<usize>, Origin) {
         let (now, own, duty) = (self.now, self.report(address), self.duty(address));
+        let electorate = self.electorate(address);
         let node = self.node_mut(address);
+        node.succession.set_electorate(electorate);
         let (local, records) = (node.clock.at(now), node.records.as_ref());
         if records.is_none_or(|records| records.asked_at + RECORDS_LAST <= local) {
             node.blind_at = now;

@@ -1,13 +1,13 @@
 //! A model of Raft. An entry is committed at once if the leader reaches a majority of the voters.
 //! Replicas that it does not reach fall behind, and learners always lag a little.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
 use rand::RngExt as _;
 use turnstile_engine::grant::{Incarnation, LogIndex, NodeId};
-use turnstile_engine::healing::{Duty, LogPosition, MandateState, Report};
+use turnstile_engine::healing::{Duty, Electorate, LogPosition, MandateState, Report};
 use turnstile_engine::ledger::{Command, CommandOutcome, LeaderClock, Ledger, LedgerEntry};
 use turnstile_engine::membership::{
     MembershipChange, NodeObservation, Replicas, Role, VOTERS, plan,
@@ -29,6 +29,7 @@ pub struct Entry {
     content: Option<Rc<LedgerEntry>>,
     /// How many limits an operator has set up to here.
     pub policies: usize,
+    voters: BTreeSet<NodeId>,
 }
 
 #[derive(Debug)]
@@ -39,7 +40,7 @@ pub struct Cluster {
     pub replicas: Replicas,
     term: u64,
     leader: Option<(usize, Incarnation)>,
-    elects_at: Moment,
+    pub elects_at: Moment,
     /// The number of the last batch.
     pub batches: u64,
 }
@@ -56,7 +57,8 @@ impl Cluster {
         let index = LogIndex(self.log.len() as u64 + 1);
         let outcomes = entry.as_ref().map(|entry| self.ledger.apply(index, entry));
         let policies = self.ledger.policies().iter().count();
-        self.log.push(Entry { term: self.term, cluster, content: entry.map(Rc::new), policies });
+        let (content, voters) = (entry.map(Rc::new), self.replicas.voters.clone());
+        self.log.push(Entry { term: self.term, cluster, content, policies, voters });
         outcomes.unwrap_or_default()
     }
 
@@ -141,6 +143,19 @@ impl Fleet {
 
     pub fn is_voter(&self, storage: &Storage) -> bool {
         storage.cluster.is_some_and(|id| self.clusters[id].replicas.voters.contains(&storage.id))
+    }
+
+    pub fn electorate(&self, address: usize) -> Electorate {
+        let Storage { cluster, log, .. } = self.pods[address].storage;
+        let last = cluster.and_then(|id| self.clusters[id].log[..log].last());
+        Electorate(last.map(|entry| entry.voters.clone()).into_iter().collect())
+    }
+
+    /// The nodes answer pings, but are too slow to keep or elect a leader.
+    pub fn stall_elections(&mut self, until: Moment) {
+        for cluster in &mut self.clusters {
+            (cluster.leader, cluster.elects_at) = (None, until);
+        }
     }
 
     pub fn duty(&self, address: usize) -> Duty {

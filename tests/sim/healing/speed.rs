@@ -92,3 +92,27 @@ fn a_survivor_continues_with_its_own_log_if_the_heir_dies_before_copying_it() {
         assert!(healing_time(&mut fleet) <= 30 * SECOND, "{}", fleet.story.join("\n"));
     }
 }
+
+#[test]
+fn a_cluster_whose_voters_are_slow_resumes_with_them() {
+    for seed in 1..=10 {
+        let mut fleet = steady(seed, 3 + (seed % 5) as usize, 5 * SECOND);
+        fleet.stall_elections(fleet.now + 40 * SECOND);
+        fleet.pass(40 * SECOND).unwrap();
+        assert!(healing_time(&mut fleet) <= 2 * SECOND, "{}", fleet.story.join("\n"));
+        assert_eq!(fleet.clusters.len(), 1, "{}", fleet.story.join("\n"));
+    }
+}
+
+#[test]
+fn a_successor_that_all_previous_members_have_joined_skips_the_delay() {
+    for seed in 1..=10 {
+        let mut fleet = steady(seed, 5, 30 * SECOND);
+        for (voter, seconds) in fleet.voters().iter().zip([12, 20]) {
+            fleet.strike(Fault::Pause, voter, fleet.now + seconds * SECOND, true);
+        }
+        fleet.pass(20 * SECOND).unwrap();
+        assert!(healing_time(&mut fleet) <= 12 * SECOND, "{}", fleet.story.join("\n"));
+        assert_eq!(fleet.clusters.len(), 2, "{}", fleet.story.join("\n"));
+    }
+}

@@ -30,8 +30,8 @@ use crate::clock;
 use crate::consensus::{Consensus, Estate};
 use crate::engine::grant::ClusterId;
 use crate::engine::healing::{
-    Census, Duty, HealingStatus, LogPosition, Mandate, Origin, Predecessor, Records, Step,
-    Succession,
+    Census, Duty, Electorate, HealingStatus, LogPosition, Mandate, Origin, Predecessor, Records,
+    Step, Succession,
 };
 use crate::engine::ledger::{LeaderClock, Level};
 use crate::engine::membership::Role;
@@ -257,6 +257,7 @@ impl Healer {
         if self.config.keeps_id || state.serves_since.lock().is_some() {
             self.succession.on_serving();
         }
+        self.succession.set_electorate(self.electorate());
         let step = self.succession.next(census);
         let lineage = &self.config.inheritance.lineage;
         if !self.succession.keeps_log() {
@@ -336,6 +337,13 @@ impl Healer {
         let origin = Some(self.succession.origin_after(step, census));
         let inheritance = Inheritance { predecessor, origin, ..Inheritance::default() };
         Some(Restart { role, inheritance })
+    }
+
+    /// Empty if other nodes have reported newer voters than this node's log has.
+    fn electorate(&self) -> Electorate {
+        let by_log = self.consensus.known_replicas().map(|(known, _)| known.at);
+        let is_current = by_log >= self.peers.status().known.map(|known| known.at);
+        if is_current { self.consensus.electorate() } else { Electorate::default() }
     }
 
     fn duty(&self) -> Duty {

@@ -165,6 +165,11 @@ impl Peers {
                 "it heals when {needed} nodes are ready for it, and {ready} of the {listed} listed \
                  ones are: start more nodes, or remove the dead ones from the records, or, {FORCE}"
             ),
+            Obstacle::Electing => {
+                "a majority of its voters answers, so it resumes when their disks and \
+                                   CPUs are fast enough for an election"
+                    .to_owned()
+            }
             Obstacle::Restarting => "it heals by itself unless they return soon".to_owned(),
             Obstacle::InProgress => "it is healing, and needs no action".to_owned(),
         }

@@ -7100,6 +7100,25 @@ pub struct Healing {
     /// Whether its records come from Kubernetes, and so have no time to live.
     #[prost(bool, tag = "14")]
     pub takes_lease: bool,
+    /// True if the node is a voter that could win an election and then grant.
+    #[prost(bool, tag = "15")]
+    pub is_electable: bool,
+    /// Set if the node has followed a successor with its log.
+    #[prost(message, optional, tag = "16")]
+    pub previous: ::core::option::Option<PreviousRun>,
+}
+/// What a node was in the cluster that it has left for a successor.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PreviousRun {
+    /// Id of that cluster; 16 bytes.
+    #[prost(bytes = "vec", tag = "1")]
+    pub cluster: ::prost::alloc::vec::Vec<u8>,
+    /// The node's id in that cluster.
+    #[prost(fixed64, tag = "2")]
+    pub node: u64,
+    /// The last entry of the node's log when it left.
+    #[prost(message, optional, tag = "3")]
+    pub log: ::core::option::Option<LogPosition>,
 }
 /// The position of a log entry.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
