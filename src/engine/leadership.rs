@@ -1,4 +1,4 @@
-//! The timeouts of elections, and the transfer of leadership.
+//! The timeouts of elections, and their backoff.
 //!
 //! Candidates and voters save each vote, and followers save each entry, before they reply. With
 //! timeouts shorter than that, no leader could ever be elected.
@@ -15,15 +15,9 @@ const ELECTION_TIMEOUT: Duration = Duration::from_millis(200);
 /// How long a leader waits for a reply, with a fast disk.
 const REPLY_TIMEOUT: Duration = Duration::from_millis(66);
 
-/// How long the next leader may take to receive the whole log.
-const CATCH_UP_TIMEOUT: Duration = Duration::from_millis(500);
-
-/// How long the next leader must have had the whole log. An entry may still be on its way to this
-/// leader's own log.
-const SETTLED_AFTER: Duration = Duration::from_millis(20);
-
-/// How long the next leader may take to be elected.
-const TAKEOVER_TIMEOUT: Duration = Duration::from_secs(1);
+/// How often the wait between failed elections doubles. With a fast disk, the longest wait is then
+/// 1.6 s, so a cluster resumes within 2 s even if the votes of its last election were lost.
+const MAX_DOUBLINGS: u64 = 3;
 
 /// The timeouts of elections, scaled to the speed of a node's disk.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -49,12 +43,6 @@ impl ElectionTimeouts {
     #[must_use]
     pub fn are_extended(self) -> bool {
         self.election > ELECTION_TIMEOUT
-    }
-
-    /// How long a leader waits for a reply.
-    #[must_use]
-    pub const fn reply(self) -> Duration {
-        self.reply
     }
 
     /// The longest time between two messages of a leader to a follower: at least two before the
@@ -84,78 +72,41 @@ impl ElectionTimeouts {
     pub fn quorum(self) -> Duration {
         2 * self.election
     }
+
+    /// How long a leader that hands over waits for the next one. That covers a lease and an
+    /// election that has to be repeated.
+    #[must_use]
+    pub fn takeover(self) -> Duration {
+        5 * self.election
+    }
 }
 
-/// A transfer of leadership to another voter.
-///
-/// The leader writes nothing until the other voter has the whole log, because its own vote may be
-/// needed, and it rejects candidates with a shorter log. Then it sends nothing until its followers
-/// accept another leader, and asks the other voter to start an election.
+/// Exponential backoff between elections. On slow nodes, each new election would otherwise cancel
+/// the previous one before its votes are saved and counted.
 #[derive(Debug, Clone, Copy)]
-pub struct LeadershipTransfer {
-    phase: Phase,
-    /// When the phase ends.
-    until: Timestamp,
-    /// Since when the other voter has had the whole log.
-    complete_since: Option<Timestamp>,
-    lease: Duration,
+pub struct ElectionBackoff {
+    timeouts: ElectionTimeouts,
+    /// The term for which the node wants to campaign, and since when.
+    term: u64,
+    wanted_at: Timestamp,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Phase {
-    CatchingUp,
-    Silent,
-    Requested,
-}
-
-/// What the leader does next for a transfer.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum TransferStep {
-    /// Wait for the other voter.
-    Wait,
-    /// Ask the other voter to start an election.
-    RequestElection,
-    /// The transfer has ended: either another node leads, or this one continues.
-    End,
-}
-
-impl LeadershipTransfer {
-    /// Begins a transfer.
+impl ElectionBackoff {
+    /// The backoff of a node that has not campaigned yet.
     #[must_use]
-    pub fn begin(now: Timestamp, timeouts: ElectionTimeouts) -> Self {
-        Self {
-            phase: Phase::CatchingUp,
-            until: now + CATCH_UP_TIMEOUT,
-            complete_since: None,
-            lease: timeouts.lease(),
-        }
+    pub const fn new(timeouts: ElectionTimeouts) -> Self {
+        Self { timeouts, term: 0, wanted_at: Timestamp::ZERO }
     }
 
-    /// Whether the leader must send nothing to its followers.
-    #[must_use]
-    pub fn is_silent(&self) -> bool {
-        self.phase != Phase::CatchingUp
-    }
-
-    /// The next step. `leads` tells whether this node still leads, and `lag` how many entries the
-    /// other voter lacks, if that is known.
-    pub fn next(&mut self, now: Timestamp, leads: bool, lag: Option<u64>) -> TransferStep {
-        let is_over = now >= self.until;
-        self.complete_since = if lag == Some(0) { self.complete_since.or(Some(now)) } else { None };
-        let is_settled = self.complete_since.is_some_and(|since| now >= since + SETTLED_AFTER);
-        match self.phase {
-            _ if !leads => return TransferStep::End,
-            Phase::CatchingUp if is_settled => {
-                (self.phase, self.until) = (Phase::Silent, now + self.lease);
-            }
-            Phase::Silent if is_over => {
-                (self.phase, self.until) = (Phase::Requested, now + TAKEOVER_TIMEOUT);
-                return TransferStep::RequestElection;
-            }
-            Phase::CatchingUp | Phase::Requested if is_over => return TransferStep::End,
-            Phase::CatchingUp | Phase::Silent | Phase::Requested => {}
+    /// Whether a node whose election timeout has passed may campaign for `term`. `log_term` is the
+    /// term of its last entry. Every leader writes an entry, so the elections in between have failed.
+    pub fn allows(&mut self, now: Timestamp, term: u64, log_term: u64) -> bool {
+        if term != self.term {
+            (self.term, self.wanted_at) = (term, now);
         }
-        TransferStep::Wait
+        let failed = term.saturating_sub(log_term).saturating_sub(1);
+        let further_timeouts: u32 = (1 << failed.min(MAX_DOUBLINGS)) - 1;
+        now >= self.wanted_at + self.timeouts.election * further_timeouts
     }
 }
 
@@ -163,30 +114,16 @@ impl LeadershipTransfer {
 mod tests {
     use super::*;
 
-    /// A leader that keeps writing during a transfer gets a longer log than its successor, which
-    /// then cannot win its vote (chaos, `RollingRestart`).
     #[test]
-    fn a_transfer_waits_for_the_log_and_for_the_followers() {
-        let at = |millis| Timestamp::ZERO + Duration::from_millis(millis);
-        let begin = || LeadershipTransfer::begin(at(0), ElectionTimeouts::for_disk(Duration::ZERO));
-        let mut transfer = begin();
-        for (now, leads, lag, step, is_silent) in [
-            (0, true, None, TransferStep::Wait, false),
-            (100, true, Some(2), TransferStep::Wait, false),
-            (110, true, Some(0), TransferStep::Wait, false),
-            // An entry that was on its way.
-            (120, true, Some(1), TransferStep::Wait, false),
-            (180, true, Some(0), TransferStep::Wait, false),
-            (200, true, Some(0), TransferStep::Wait, true),
-            (439, true, Some(0), TransferStep::Wait, true),
-            (440, true, Some(0), TransferStep::RequestElection, true),
-            (1_439, true, Some(0), TransferStep::Wait, true),
-            (1_440, true, Some(0), TransferStep::End, true),
-        ] {
-            let found = (transfer.next(at(now), leads, lag), transfer.is_silent());
-            assert_eq!(found, (step, is_silent), "at {now} ms");
+    fn each_failed_election_doubles_the_wait_until_one_succeeds() {
+        let mut backoff = ElectionBackoff::new(ElectionTimeouts::for_disk(Duration::ZERO));
+        // the next term, the term of the log -> milliseconds after the election timeout
+        for (term, log_term, wait) in
+            [(5, 4, 0), (6, 4, 200), (7, 4, 600), (8, 4, 1400), (90, 4, 1400), (91, 90, 0)]
+        {
+            let at = |millis| Timestamp::ZERO + Duration::from_millis(term * 10_000 + millis);
+            let found = (0..5000).find(|millis| backoff.allows(at(*millis), term, log_term));
+            assert_eq!(found, Some(wait), "term {term}");
         }
-        assert_eq!(begin().next(at(500), true, Some(1)), TransferStep::End, "it never catches up");
-        assert_eq!(begin().next(at(1), false, None), TransferStep::End, "another node leads");
     }
 }

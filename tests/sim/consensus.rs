@@ -26,7 +26,7 @@ impl World {
         match body {
             Datagram::Ping(sent_at, status) => self.on_ping(to, from, sent_at, status),
             Datagram::Ring(ring) => self.on_ring(to, from, &ring),
-            Datagram::TimeoutNow => self.elect(to, false),
+            Datagram::TimeoutNow => self.elect(to, true),
             Datagram::Append(append) => {
                 if append.term >= self.nodes[to].log.term {
                     self.nodes[to].leader_seen_at = self.now;

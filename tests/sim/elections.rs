@@ -5,11 +5,18 @@ use std::time::Duration;
 
 use rand::RngExt as _;
 use turnstile_engine::grant::NodeId;
-use turnstile_engine::leadership::{LeadershipTransfer, TransferStep};
 use turnstile_engine::ledger::Command;
 
 use crate::sim::clock::{Moment, nanos};
 use crate::sim::world::{Datagram, World};
+
+/// The leader writes nothing, and lets the other voter campaign when that has the whole log.
+#[derive(Debug)]
+pub struct LeadershipTransfer {
+    to: usize,
+    until: Moment,
+    pub is_requested: bool,
+}
 
 impl World {
     /// Makes node `n` the leader if enough voters are reachable and vote for it. If
@@ -64,23 +71,24 @@ impl World {
 
     /// Begins to transfer leadership from this node to another voter.
     pub fn transfer_leadership(&mut self, n: usize, to: NodeId) {
-        let transfer = LeadershipTransfer::begin(self.local(n), self.scenario.timeouts());
-        self.nodes[n].leadership_transfer = Some((self.index_of(to), transfer));
+        let (to, until) =
+            (self.index_of(to), self.now + nanos(self.scenario.timeouts().takeover()));
+        self.nodes[n].leadership_transfer =
+            Some(LeadershipTransfer { to, until, is_requested: false });
     }
 
     /// Advances the transfer.
     pub fn run_leadership_transfer(&mut self, n: usize) {
-        let (local, node) = (self.local(n), &mut self.nodes[n]);
-        let Some((to, transfer)) = &mut node.leadership_transfer else { return };
-        let (to, leads) = (*to, node.log.leads());
-        match transfer.next(local, leads, node.log.lag_of(to)) {
-            TransferStep::Wait => {}
-            TransferStep::RequestElection => self.send(n, to, Datagram::TimeoutNow),
-            TransferStep::End => {
-                let has_succeeded = transfer.is_silent() && !leads;
-                self.recorder.coverage.leadership_transfers += u64::from(has_succeeded);
-                node.leadership_transfer = None;
-            }
+        let node = &mut self.nodes[n];
+        let Some(transfer) = &mut node.leadership_transfer else { return };
+        let (to, leads) = (transfer.to, node.log.leads());
+        if !leads || self.now >= transfer.until {
+            self.recorder.coverage.leadership_transfers +=
+                u64::from(transfer.is_requested && !leads);
+            node.leadership_transfer = None;
+        } else if !transfer.is_requested && node.log.lag_of(to) == Some(0) {
+            transfer.is_requested = true;
+            self.send(n, to, Datagram::TimeoutNow);
         }
     }
 

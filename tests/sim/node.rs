@@ -8,7 +8,6 @@ use turnstile_engine::allocation::Allocator;
 use turnstile_engine::calendar::Timekeeper;
 use turnstile_engine::failure_detector::FailureDetector;
 use turnstile_engine::grant::NodeId;
-use turnstile_engine::leadership::LeadershipTransfer;
 use turnstile_engine::ledger::{Command, LeaderClock, Ledger};
 use turnstile_engine::membership::{FollowTurn, KnownReplicas, Role};
 use turnstile_engine::ring::Ring;
@@ -17,6 +16,7 @@ use turnstile_engine::time::Timestamp;
 
 use crate::sim::clock::{Clock, Moment};
 use crate::sim::drain::Drain;
+use crate::sim::elections::LeadershipTransfer;
 use crate::sim::log::Log;
 use crate::sim::node_status::{NodeStatus, PeerObservation};
 use crate::sim::observers::FollowedReplica;
@@ -86,8 +86,8 @@ pub struct Node {
     /// Whether the node is to be drained, and the progress of the drain.
     pub drain_requested: bool,
     pub drain: Option<Drain>,
-    /// The transfer of leadership to this node.
-    pub leadership_transfer: Option<(usize, LeadershipTransfer)>,
+    /// The transfer of leadership from this node.
+    pub leadership_transfer: Option<LeadershipTransfer>,
     pub next_drain: Moment,
     pub is_disk_slow: bool,
     /// The next disk write fails and crashes the node.
@@ -144,7 +144,7 @@ impl Node {
 
     /// Whether it sends nothing to its followers, so that they elect another leader.
     pub fn is_silent(&self) -> bool {
-        self.leadership_transfer.as_ref().is_some_and(|(_, transfer)| transfer.is_silent())
+        self.leadership_transfer.as_ref().is_some_and(|transfer| transfer.is_requested)
     }
 
     /// The number of connections that its owners have in memory.

@@ -100,6 +100,11 @@ impl Drop for ServerProcess {
             let lines: Vec<&str> = log.lines().collect();
             let last = lines[lines.len().saturating_sub(SHOWN_LINES)..].join("\n");
             println!("--- the log of process {}\n{last}", self.pid());
+        } else {
+            // A task of Raft can die without any effect on a short test.
+            let log = self.log();
+            let is_of_raft = |line: &str| line.contains("panicked at") && line.contains("openraft");
+            assert!(!log.lines().any(is_of_raft), "{log}");
         }
     }
 }

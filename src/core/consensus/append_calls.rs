@@ -1,210 +1,112 @@
-//! Append calls that continue after openraft has stopped waiting for them.
-//!
-//! openraft waits for one heartbeat interval and then sends the same entries again. Between distant
-//! nodes no reply would ever arrive in time, and nothing would be committed. So a call continues
-//! when openraft gives up, and its reply answers the next attempt:
-//!
-//! ```text
-//!   openraft   attempt ──66 ms──► attempt ──66 ms──► attempt ◄── reply
-//!   here       call ────────── 150 ms, both ways ────────────► reply
-//! ```
-//!
-//! After a commit, openraft calls each follower once more, only to report it. For charges this call
-//! is left out: followers learn of the commit with the next entries or the next heartbeat.
-//!
-//! Promises: the follower receives a message for each attempt, whatever the latency. A reply never
-//! acknowledges more than its own call has sent. At most one call in a row is left out.
+//! The append calls from a leader to one follower: its replication, and its heartbeats.
 
-#![expect(clippy::result_large_err, reason = "the error is openraft's")]
-
-use std::sync::Arc;
 use std::time::Duration;
 
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse};
-use openraft::{Entry, EntryPayload, LogId, Vote};
-use tokio::task::JoinHandle;
+use openraft::EntryPayload;
+use openraft::raft::{AppendEntriesRequest, AppendResult};
+use tokio::task::JoinSet;
 
-use super::network::{CallError, RaftPeer};
-use super::types::TypeConfig;
-use crate::clock::Clock;
+use super::network::{CALL_TIMEOUT, CallError, RaftPeer};
+use super::types::{Entry, LogId, TypeConfig};
+use crate::clock;
 use crate::engine::ledger::{Action, Command, Proposal};
 use crate::engine::time::Timestamp;
 use crate::events;
 
-/// Timeout of the first call.
-const INITIAL_TIMEOUT: Duration = Duration::from_secs(1);
-
-/// Bounds of the timeout.
-const MIN_TIMEOUT: Duration = Duration::from_millis(200);
-const MAX_TIMEOUT: Duration = Duration::from_secs(10);
-
-/// The timeout of a call, as a multiple of how long the last reply took.
-const TIMEOUT_FACTOR: u32 = 4;
+/// How long after a heartbeat its reply counts. A peer that is slower also fails its keepalive.
+const HEARTBEAT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// After how many slow replies in a row the network is considered slow, and a warning is logged.
 const WARN_AFTER: u32 = 16;
 
-/// A call is left out only this soon after the entries were sent, as a part of a heartbeat
-/// interval. So the follower starts no election, and openraft, which takes the call for answered,
-/// sees a quorum for only this much longer.
-const RECENT_DIVISOR: u32 = 4;
+type Request = AppendEntriesRequest<TypeConfig>;
+type Reply = Result<AppendResult<TypeConfig>, CallError>;
 
-type AppendResult = Result<AppendEntriesResponse<u64>, CallError>;
-
-/// The entries that a call has sent.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-struct EntryRange {
-    vote: Vote<u64>,
-    previous: Option<LogId<u64>>,
-    last: Option<LogId<u64>>,
+/// Sends entries to a follower.
+///
+/// After a commit, openraft calls each follower once more, only to report it. For charges this call
+/// is left out: followers learn of the commit with the next entries or the next heartbeat.
+#[derive(Debug, Default)]
+pub(super) struct Replication {
+    /// The last entry that the follower has acknowledged.
+    stored: Option<LogId>,
+    /// The last entry other than charges whose commit the follower does not know yet.
+    urgent: Option<LogId>,
+    /// How many replies in a row took longer than a heartbeat interval.
+    slow_replies: u32,
 }
 
-impl EntryRange {
-    fn of(request: &AppendEntriesRequest<TypeConfig>) -> Self {
-        let last = request.entries.last().map(|entry| entry.log_id).or(request.prev_log_id);
-        Self { vote: request.vote, previous: request.prev_log_id, last }
+impl Replication {
+    pub(super) async fn send(
+        &mut self,
+        peer: &RaftPeer,
+        request: Request,
+        interval: Duration,
+    ) -> Reply {
+        let is_stored = self.stored.is_some() && request.prev_log_id == self.stored;
+        if request.entries.is_empty() && is_stored && self.urgent.is_none() {
+            return Ok(Ok(self.stored));
+        }
+        let urgent = request.entries.iter().rfind(|entry| !has_only_charges(entry));
+        let urgent = urgent.map(|entry| entry.log_id).max(self.urgent);
+        self.urgent = urgent.filter(|_| urgent > request.leader_commit);
+        let sent_at = peer.network.clock.now();
+        let reply = peer.append(request, CALL_TIMEOUT).await;
+        let took = peer.network.clock.now().saturating_since(sent_at);
+        self.stored = if let Ok(Ok(stored)) = reply { stored } else { None };
+        self.slow_replies =
+            if reply.is_ok() && took > interval { self.slow_replies.saturating_add(1) } else { 0 };
+        if self.slow_replies == WARN_AFTER {
+            events::warn!(
+                node = %peer.target,
+                ?took,
+                "a follower replies slowly: commits wait for it unless enough others are faster"
+            );
+        }
+        reply
     }
 }
 
-/// Charges that the follower has acknowledged, and the commit index that it knows.
-#[derive(Debug)]
-struct AcknowledgedCharges {
-    range: EntryRange,
-    known_commit: Option<LogId<u64>>,
-    sent_at: Timestamp,
-}
-
-/// Whether only the owner of a connection and the leader need to know when these were committed.
-fn are_charges(entries: &[Entry<TypeConfig>]) -> bool {
+/// Whether only the owner of a connection and the leader need to know when an entry is committed.
+fn has_only_charges(entry: &Entry) -> bool {
     let is_for_slots = |proposal: &Proposal| matches!(proposal.action, Action::Slots { .. });
     let is_charge = |command: &Command| {
         let Command::Propose(batch) = command else { return false };
         batch.proposals.iter().all(is_for_slots)
     };
-    !entries.is_empty()
-        && entries.iter().all(|entry| match &entry.payload {
-            EntryPayload::Normal(normal) => normal.commands.iter().all(is_charge),
-            EntryPayload::Blank | EntryPayload::Membership(_) => false,
-        })
+    matches!(&entry.payload, EntryPayload::Normal(normal) if normal.commands.iter().all(is_charge))
 }
 
-#[derive(Debug)]
-struct PendingCall {
-    range: EntryRange,
-    began_at: Timestamp,
-    answer: JoinHandle<AppendResult>,
-}
+/// Sends pipelined heartbeats to a follower. The reply to an earlier heartbeat answers a later one.
+///
+/// openraft accepts writes only during a lease, which it counts from the sending of the last
+/// answered heartbeat. Between distant or busy nodes, each lease would end before the reply. A
+/// longer lease is safe, because nothing is granted without a commit.
+#[derive(Debug, Default)]
+pub(super) struct Heartbeats(JoinSet<(Timestamp, Reply)>);
 
-impl Drop for PendingCall {
-    fn drop(&mut self) {
-        self.answer.abort();
-    }
-}
-
-/// The append calls from a leader to one follower.
-#[derive(Debug)]
-pub(super) struct AppendCalls {
-    peer: Arc<RaftPeer>,
-    clock: Clock,
-    entries: Option<PendingCall>,
-    /// Kept apart from `entries`, because a reply to a heartbeat does not acknowledge entries.
-    heartbeat: Option<PendingCall>,
-    /// Set if the last call has sent charges.
-    acknowledged: Option<AcknowledgedCharges>,
-    timeout: Duration,
-    /// How many replies in a row took longer than a heartbeat interval.
-    slow_replies: u32,
-}
-
-impl AppendCalls {
-    pub(super) const fn new(peer: Arc<RaftPeer>, clock: Clock) -> Self {
-        Self {
-            peer,
-            clock,
-            entries: None,
-            heartbeat: None,
-            acknowledged: None,
-            timeout: INITIAL_TIMEOUT,
-            slow_replies: 0,
-        }
-    }
-
-    /// Sends the request, or continues to wait if the same one is in flight. Cancel-safe: the next
-    /// call resumes the wait.
-    pub(super) async fn append(
+impl Heartbeats {
+    pub(super) async fn send(
         &mut self,
-        request: AppendEntriesRequest<TypeConfig>,
+        peer: &RaftPeer,
+        request: Request,
         interval: Duration,
-    ) -> AppendResult {
-        let range = EntryRange::of(&request);
-        if self.only_reports_charges(&request, range, interval) {
-            return Ok(AppendEntriesResponse::Success);
-        }
-        let are_charges = are_charges(&request.entries);
-        let known_commit = request.leader_commit;
-        let slot = if request.entries.is_empty() { &mut self.heartbeat } else { &mut self.entries };
-        let is_same = |call: &mut PendingCall| {
-            (call.range.vote, call.range.previous) == (range.vote, range.previous)
-        };
-        let (peer, timeout) = (Arc::clone(&self.peer), self.timeout);
-        let call = match slot.take_if(|call| is_same(call)) {
-            Some(call) => {
-                // Without a heartbeat the follower would start an election while the call is in
-                // flight.
-                let heartbeat = AppendEntriesRequest { entries: Vec::new(), ..request };
-                tokio::spawn(async move { peer.append(heartbeat, timeout).await.ok() });
-                call
-            }
-            None => {
-                let answer = tokio::spawn(async move { peer.append(request, timeout).await });
-                PendingCall { range, began_at: self.clock.now(), answer }
+    ) -> Reply {
+        // A heartbeat names an entry that the follower has acknowledged before.
+        let (peer, clock, stored) = (peer.clone(), peer.network.clock, request.prev_log_id);
+        self.0.spawn(async move { (clock.now(), peer.append(request, HEARTBEAT_TIMEOUT).await) });
+        let mut newest = None;
+        let all_replies = async {
+            while let Some(call) = self.0.join_next().await {
+                if let Ok((sent_at, Ok(result))) = call
+                    && clock.now() < sent_at + HEARTBEAT_TIMEOUT
+                {
+                    newest = Some(result.map(|_| stored));
+                }
             }
         };
-        let call = slot.insert(call);
-        let answer = (&mut call.answer).await;
-        let (sent, sent_at) = (call.range, call.began_at);
-        let took = self.clock.now().saturating_since(sent_at);
-        *slot = None;
-        let answer = answer.unwrap_or_else(|error| Err(super::network::unreachable(&error)));
-        self.timeout = match &answer {
-            Ok(_) => (took * TIMEOUT_FACTOR).clamp(MIN_TIMEOUT, MAX_TIMEOUT).max(self.timeout / 2),
-            Err(_) => (self.timeout * 2).min(MAX_TIMEOUT),
-        };
-        self.slow_replies =
-            if answer.is_ok() && took > interval { self.slow_replies.saturating_add(1) } else { 0 };
-        if self.slow_replies == WARN_AFTER {
-            events::warn!(
-                node = %self.peer.target(),
-                ?took,
-                "a follower replies slowly: commits wait for it unless enough others are faster"
-            );
-        }
-        match answer {
-            Ok(AppendEntriesResponse::Success) if sent.last < range.last => {
-                Ok(AppendEntriesResponse::PartialSuccess(sent.last))
-            }
-            Ok(AppendEntriesResponse::Success) if are_charges => {
-                self.acknowledged = Some(AcknowledgedCharges { range, known_commit, sent_at });
-                Ok(AppendEntriesResponse::Success)
-            }
-            answer => answer,
-        }
-    }
-
-    /// Whether the request only reports the commit of charges that the follower has just
-    /// acknowledged.
-    fn only_reports_charges(
-        &mut self,
-        request: &AppendEntriesRequest<TypeConfig>,
-        range: EntryRange,
-        interval: Duration,
-    ) -> bool {
-        let now = self.clock.now();
-        self.acknowledged.take().is_some_and(|charges| {
-            request.entries.is_empty()
-                && (range.vote, range.last) == (charges.range.vote, charges.range.last)
-                && request.leader_commit > charges.known_commit
-                && now.saturating_since(charges.sent_at) < interval / RECENT_DIVISOR
-        })
+        // The next heartbeat must be sent in time.
+        clock::timeout(interval / 2, all_replies).await.ok();
+        newest.ok_or_else(|| CallError::from_string("the follower has not replied"))
     }
 }

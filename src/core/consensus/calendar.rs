@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use jiff::{Timestamp, ToSpan as _, ZonedDateTime, tz};
+use openraft::async_runtime::WatchReceiver as _;
 use tokio::sync::watch;
 
 use super::transport::Transport;
@@ -67,7 +68,7 @@ impl CalendarWriter {
 fn voters(raft: &Raft, transport: Option<&dyn Transport>) -> Voters {
     let (own, ids): (_, Vec<_>) = {
         let metrics = raft.metrics();
-        let metrics = metrics.borrow();
+        let metrics = metrics.borrow_watched();
         (metrics.id, metrics.membership_config.membership().voter_ids().collect())
     };
     let reading = |id: &u64| {

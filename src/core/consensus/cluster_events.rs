@@ -28,10 +28,9 @@ impl Consensus {
         timeline: Timeline,
         name_of: impl Fn(NodeId) -> Option<String> + Send + 'static,
     ) -> impl Future<Output = ()> + Send + 'static {
-        // Server metrics change with elections and members only, not with every entry.
-        let (mut raft, mut rings) = (self.raft.server_metrics(), self.ledger.ring());
+        let (mut raft, mut rings) = (self.roles.clone(), self.ledger.ring());
         let elections = telemetry::ELECTIONS.counter();
-        let first = raft.borrow().vote.leader_id().get_term();
+        let first = raft.borrow().term;
         let (leader, voters, learners, members) = Default::default();
         let mut last = LastLogged { name_of, term: first, leader, voters, learners, members };
         raft.mark_changed();
@@ -48,12 +47,15 @@ impl Consensus {
                 }
                 {
                     let server = raft.borrow_and_update();
-                    let term = server.vote.leader_id().get_term();
+                    let term = server.term;
                     elections.increment(term.saturating_sub(last.term));
-                    last.log_leader(term, server.current_leader.map(NodeId::new), &timeline);
-                    let membership = server.membership_config.membership();
+                    last.log_leader(term, server.leader, &timeline);
+                    let membership = server.membership.membership();
                     let voters = membership.voter_ids().map(NodeId::new).collect();
-                    last.log_replicas(voters, membership.learner_ids().map(NodeId::new).collect());
+                    last.log_replicas(
+                        voters,
+                        membership.non_write_voter_ids().map(NodeId::new).collect(),
+                    );
                 }
                 last.log_members(&rings.borrow_and_update(), &timeline);
             }

@@ -11,14 +11,15 @@
 
 use std::sync::Arc;
 
-use openraft::error::{ClientWriteError, RaftError};
+use openraft::async_runtime::WatchReceiver as _;
+use openraft::errors::{ClientWriteError, RaftError};
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::{mpsc, oneshot, watch};
 
 use super::calendar::CalendarWriter;
-use super::check_quorum::CheckQuorum;
 use super::mandate_gate::MandateGate;
+use super::raft_status::Roles;
 use super::state_machine::LedgerReader;
 use super::storage_failure::StorageFailure;
 use super::types::Raft;
@@ -83,7 +84,7 @@ impl Committer {
     pub(super) fn new(
         raft: Raft,
         ledger: LedgerReader,
-        check_quorum: Arc<CheckQuorum>,
+        roles: watch::Receiver<Roles>,
         mandate: Arc<MandateGate>,
         failure: StorageFailure,
         calendar: CalendarWriter,
@@ -92,7 +93,7 @@ impl Committer {
         let (submissions, inbox) = mpsc::channel(QUEUE_LENGTH);
         let leader_clock = LeaderClock::default();
         let writer =
-            Writer { raft, ledger, check_quorum, mandate, failure, calendar, clock, leader_clock };
+            Writer { raft, ledger, roles, mandate, failure, calendar, clock, leader_clock };
         (Self { submissions }, writer.run(inbox))
     }
 
@@ -112,7 +113,7 @@ impl Committer {
 struct Writer {
     raft: Raft,
     ledger: LedgerReader,
-    check_quorum: Arc<CheckQuorum>,
+    roles: watch::Receiver<Roles>,
     mandate: Arc<MandateGate>,
     failure: StorageFailure,
     calendar: CalendarWriter,
@@ -150,9 +151,7 @@ impl Writer {
         let calendar = self.calendar.command_before(&commands, (stamp, term), &self.raft);
         let own = usize::from(calendar.is_some());
         commands.splice(..0, calendar);
-        let mut metrics = self.raft.metrics();
-        let another_term = metrics
-            .wait_for(|metrics| metrics.current_term != term || metrics.running_state.is_err());
+        let another_term = self.roles.wait_for(|roles| roles.term > term);
         let written = tokio::select! {
             biased;
             written = self.raft.client_write(LedgerEntry { stamp, commands }) => written,
@@ -164,10 +163,11 @@ impl Writer {
                 response.data.drain(..own);
                 Ok(response.data)
             }
-            Err(RaftError::APIError(ClientWriteError::ForwardToLeader(forward))) => {
-                Err(CommitError::NotLeader { leader: forward.leader_id.map(NodeId::new) })
-            }
-            Err(RaftError::APIError(error @ ClientWriteError::ChangeMembershipError(_))) => {
+            Err(RaftError::APIError(
+                ClientWriteError::ForwardToLeader(forward)
+                | ClientWriteError::LogEntryDiscarded(forward),
+            )) => Err(CommitError::NotLeader { leader: forward.leader_id.map(NodeId::new) }),
+            Err(RaftError::APIError(error)) => {
                 Err(CommitError::Stopped { reason: StopReason::internal(error.to_string()) })
             }
             Err(RaftError::Fatal(fatal)) => {
@@ -178,13 +178,10 @@ impl Writer {
 
     /// The next ledger timestamp, and the term in which this node may write it.
     fn stamp(&mut self) -> Result<(LedgerTime, u64), CommitError> {
-        if self.check_quorum.is_transferring() {
-            return Err(CommitError::NotLeader { leader: None });
-        }
         let now = self.clock.now();
         let (term, leader, last_applied_term) = {
             let metrics = self.raft.metrics();
-            let metrics = metrics.borrow();
+            let metrics = metrics.borrow_watched();
             if let Err(fatal) = &metrics.running_state {
                 return Err(CommitError::Stopped { reason: self.failure.reason_of(fatal) });
             }
@@ -214,10 +211,14 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
+    use crate::consensus::elections::Elections;
     use crate::consensus::network::Network;
+    use crate::consensus::raft_status::watch_roles;
     use crate::consensus::state_machine::StateMachine;
     use crate::consensus::storage::{LogStore, SnapshotStore};
     use crate::consensus::transport::{NoTransport, Transport};
+    use crate::consensus::types::TypeConfig;
+    use crate::engine::leadership::ElectionTimeouts;
 
     #[tokio::test]
     async fn a_leader_stamps_after_applying_an_entry_of_its_own_term() {
@@ -225,17 +226,17 @@ mod tests {
         let machine = StateMachine::load(SnapshotStore::in_memory(), clock).unwrap();
         let ledger = machine.reader();
         let config = Arc::new(openraft::Config::default().validate().unwrap());
-        let check_quorum = Arc::new(CheckQuorum::new(Duration::from_millis(200)));
+        let elections = Arc::new(Elections::new(ElectionTimeouts::for_disk(Duration::ZERO)));
         let transport: Arc<dyn Transport> = Arc::new(NoTransport);
         let calendar = CalendarWriter::new(ledger.policies(), &transport);
-        let network = Network { transport, check_quorum: Arc::clone(&check_quorum), clock };
+        let network = Network { transport, elections, clock };
         let log = LogStore::in_memory();
         let failure = StorageFailure([log.failure(), machine.failure()]);
         let raft = Raft::new(1, config, network, log, machine).await.unwrap();
         let mut writer = Writer {
             raft: raft.clone(),
             ledger,
-            check_quorum,
+            roles: watch_roles(&raft).0,
             mandate: Arc::default(),
             failure,
             calendar,
@@ -248,12 +249,10 @@ mod tests {
         );
         raft.initialize(std::collections::BTreeSet::from([1])).await.unwrap();
         let mut metrics = raft.metrics();
-        let applied = |metrics: &openraft::RaftMetrics<_, _>| {
-            metrics.last_applied.is_some_and(|last: openraft::LogId<u64>| {
-                last.leader_id.term == metrics.current_term
-            })
+        let applied = |metrics: &openraft::RaftMetrics<TypeConfig>| {
+            metrics.last_applied.is_some_and(|last| last.leader_id.term == metrics.current_term)
         };
-        metrics.wait_for(applied).await.unwrap();
+        metrics.wait_until(applied).await.unwrap();
         let stamps: Vec<LedgerTime> = (0..100).map(|_| writer.stamp().unwrap().0).collect();
         assert!(stamps.is_sorted_by(|earlier, later| earlier < later), "{stamps:?}");
         raft.shutdown().await.unwrap();

@@ -18,6 +18,8 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use openraft::async_runtime::WatchReceiver as _;
+
 use super::Consensus;
 use super::state_machine::LedgerReader;
 use crate::clock::{self, Clock};
@@ -138,7 +140,7 @@ impl Consensus {
     /// Waits until the whole log is applied. Returns `false` if Raft has ended before.
     async fn replayed(&self) -> bool {
         let mut metrics = self.raft.metrics();
-        let ended = metrics.wait_for(|metrics| {
+        let ended = metrics.wait_until(|metrics| {
             let applied = metrics.last_applied.map(|last| last.index);
             let is_replayed = metrics.state.is_leader() && applied == metrics.last_log_index;
             is_replayed || metrics.running_state.is_err()

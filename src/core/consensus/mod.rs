@@ -7,15 +7,16 @@
 
 mod append_calls;
 mod calendar;
-mod check_quorum;
 mod cluster_events;
 mod cluster_identity;
 pub(crate) mod cluster_level;
 pub(crate) mod committer;
 mod downtime;
+mod elections;
 pub mod exits;
 mod joining;
 mod mandate_gate;
+mod messages;
 mod network;
 mod open;
 pub(crate) mod proposer;
@@ -45,13 +46,14 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use openraft::error::{Fatal, InitializeError, RaftError};
+use openraft::async_runtime::WatchReceiver as _;
+use openraft::errors::{Fatal, InitializeError, RaftError};
 use thiserror::Error;
 use tokio::sync::watch;
 
-use self::check_quorum::CheckQuorum;
 pub(crate) use self::cluster_identity::{ClusterIdentity, ClusterIdentityError, FoundingAnswer};
 use self::committer::{CommitError, Committer};
+use self::elections::Elections;
 #[cfg(test)]
 pub(crate) use self::joining::join_ring;
 pub(crate) use self::joining::{hold_connections, log_raised_level, raise_level};
@@ -61,6 +63,7 @@ use self::network::Network;
 pub(crate) use self::network::decode_raft_message;
 pub(crate) use self::open::{OpenedNode, open};
 use self::raft_config::raft_config;
+use self::raft_status::{Roles, watch_roles};
 use self::snapshot_schedule::{Sizes, SnapshotSchedule};
 use self::snapshot_transfer::IncomingSnapshot;
 use self::state_machine::LedgerReader;
@@ -74,7 +77,6 @@ use self::types::{Raft, TypeConfig};
 use crate::clock::{self, Clock};
 use crate::engine::founding::Founding;
 use crate::engine::grant::{ClusterId, NodeId};
-use crate::engine::leadership::ElectionTimeouts;
 use crate::engine::ledger::{Command, UnknownLevel};
 use crate::events;
 use crate::stop_reason::StopReason;
@@ -87,9 +89,9 @@ const RELEASE_TIMEOUT: Duration = Duration::from_secs(60);
 /// The values of this folder's own types that are stored or sent, for the test of their formats.
 #[cfg(test)]
 pub(crate) type PrivateValues = (
-    (storage::Identity, cluster_identity::AcceptorState, storage::PurgePoint, openraft::Vote<u64>),
-    (openraft::Entry<TypeConfig>, snapshots::Meta),
-    (network::RaftMessage, network::RaftReply),
+    (storage::Identity, cluster_identity::AcceptorState, storage::PurgePoint, types::Vote),
+    (types::Entry, storage::EncodedMeta),
+    (messages::RaftMessage, messages::RaftReply),
 );
 
 /// Why consensus could not start.
@@ -139,8 +141,8 @@ pub(crate) struct Consensus {
     log: LogReader<TypeConfig>,
     log_bytes: Arc<AtomicU64>,
     mandate: Arc<MandateGate>,
-    timeouts: ElectionTimeouts,
-    check_quorum: Arc<CheckQuorum>,
+    roles: watch::Receiver<Roles>,
+    elections: Arc<Elections>,
     failure: StorageFailure,
     /// Closed when no task of this node uses the data directory any more.
     in_use: watch::Receiver<()>,
@@ -169,17 +171,17 @@ impl Consensus {
         let (log_bytes, ledger) = (log.log_bytes(), state_machine.reader());
         let (level_raised, log_reader) = (state_machine.level_raised(), log.reader());
         let failure = StorageFailure([log.failure(), state_machine.failure()]);
-        let check_quorum = Arc::new(CheckQuorum::new(timeouts.election().start));
-        let network = Network {
-            transport: Arc::clone(&transport),
-            check_quorum: Arc::clone(&check_quorum),
-            clock,
-        };
+        let elections = Arc::new(Elections::new(timeouts));
+        let network =
+            Network { transport: Arc::clone(&transport), elections: Arc::clone(&elections), clock };
         let config = raft_config(timeouts).map_err(|error| raft_error(&error))?;
-        let raft = Raft::new(node.get(), config, network, log, state_machine)
-            .await
-            .map_err(|fatal| ConsensusError::Stopped(failure.reason_of(&fatal)))?;
-        check_quorum.watch(&raft);
+        let raft =
+            Raft::new(node.get(), config, network, log, state_machine).await.map_err(|error| {
+                failure.reason().map_or(raft_error(&error), ConsensusError::Stopped)
+            })?;
+        elections.watch(&raft);
+        let (roles, publishing) = watch_roles(&raft);
+        tokio::spawn(publishing);
         let incoming = IncomingSnapshot::default();
         let consensus = Self {
             raft,
@@ -191,8 +193,8 @@ impl Consensus {
             log: log_reader,
             log_bytes,
             mandate: Arc::default(),
-            timeouts,
-            check_quorum,
+            roles,
+            elections,
             failure,
             in_use,
             clock,
@@ -286,7 +288,7 @@ impl Consensus {
         let (committer, commits) = Committer::new(
             self.raft.clone(),
             self.ledger.clone(),
-            Arc::clone(&self.check_quorum),
+            self.roles.clone(),
             Arc::clone(&self.mandate),
             self.failure.clone(),
             calendar::CalendarWriter::new(self.ledger.policies(), &self.transport),
@@ -295,7 +297,7 @@ impl Consensus {
         (
             Submitter::new(
                 self.node,
-                self.raft.clone(),
+                self.roles.clone(),
                 committer,
                 Arc::clone(&self.transport),
                 self.ledger.levels(),
@@ -306,11 +308,9 @@ impl Consensus {
 
     /// Returns the reason when Raft has ended. Cancel-safe.
     pub(crate) async fn ended(&self) -> StopReason {
-        // Server metrics change rarely, so this loop does not wake up at every commit. Their sender
-        // belongs to the Raft core and is dropped with it.
-        let mut core = self.raft.server_metrics();
-        while core.changed().await.is_ok() {}
-        let end = self.raft.metrics().borrow().running_state.clone();
+        let mut roles = self.roles.clone();
+        while roles.changed().await.is_ok() {}
+        let end = self.raft.metrics().borrow_watched().running_state.clone();
         self.failure.reason_of(&end.err().unwrap_or(Fatal::Stopped))
     }
 
@@ -328,7 +328,7 @@ impl Consensus {
         async move {
             loop {
                 clock::sleep(clock::until_tick(ledger.tick_interval())).await;
-                let leads = raft.metrics().borrow().state.is_leader();
+                let leads = raft.metrics().borrow_watched().state.is_leader();
                 let needs_tick = leads && ledger.tracked() > 0;
                 if needs_tick
                     && matches!(

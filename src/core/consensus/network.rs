@@ -1,47 +1,36 @@
 //! Sends Raft's messages between nodes, encoded as bodies of a [`Transport`].
 
-#![expect(clippy::result_large_err, reason = "the error is openraft's")]
-
 use std::sync::Arc;
 use std::time::Duration;
 
-use openraft::error::{NetworkError, RPCError, RaftError, ReplicationClosed, Unreachable};
-use openraft::network::{Backoff, RPCOption, RaftNetwork, RaftNetworkFactory};
+use openraft::errors::{RPCError, ReplicationClosed, Unreachable};
+use openraft::network::{Backoff, RPCOption, RaftNetworkFactory};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendResult, SnapshotResponse, TransferLeaderRequest,
+    TransferLeaderResponse, VoteRequest, VoteResponse,
 };
-use openraft::{AnyError, EmptyNode, Snapshot, Vote};
-use serde::{Deserialize, Serialize};
+use openraft::{EmptyNode, RaftNetworkV2};
 
-use super::append_calls::AppendCalls;
-use super::check_quorum::CheckQuorum;
-use super::snapshot_transfer::{
-    self, IncomingSnapshot, SnapshotPart, TransferError, TransferStatus,
-};
+use super::append_calls::{Heartbeats, Replication};
+use super::elections::Elections;
+use super::messages::{PRE_VOTE_FORMAT, RaftError, RaftMessage, RaftReply};
+use super::snapshot_transfer::{self, IncomingSnapshot, TransferError};
 use super::transport::{CallKind, Transport};
-use super::types::{Raft, TypeConfig};
-use crate::clock::Clock;
+use super::types::{Raft, Snapshot, TypeConfig, Vote};
+use crate::clock::{self, Clock};
 use crate::engine::grant::NodeId;
+use crate::engine::ledger::LedgerSnapshot;
 use crate::wire::codec::{self, CodecError};
 
 /// How long Raft waits before it calls an unreachable peer again.
 const RETRY_DELAY: Duration = Duration::from_millis(50);
 
-/// A request from one node's Raft to another's.
-#[derive(Debug, Serialize, Deserialize)]
-pub(crate) enum RaftMessage {
-    Append(AppendEntriesRequest<TypeConfig>),
-    Vote(VoteRequest<u64>),
-    Snapshot(SnapshotPart),
-}
+/// The timeout of a call that waits for the peer's disk. A late reply is worth more than a retry,
+/// and the keepalive of the connection detects a peer that is gone.
+pub(super) const CALL_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The reply to a [`RaftMessage`].
-#[derive(Debug, Serialize, Deserialize)]
-pub(crate) enum RaftReply {
-    Append(Result<AppendEntriesResponse<u64>, RaftError<u64>>),
-    Vote(Result<VoteResponse<u64>, RaftError<u64>>),
-    Snapshot(TransferStatus),
-}
+pub(super) type CallError = Unreachable<TypeConfig>;
+type RpcResult<T> = Result<T, RPCError<TypeConfig>>;
 
 /// Whether this is a message of a peer's Raft.
 #[cfg(fuzzing)]
@@ -63,63 +52,82 @@ pub(super) async fn answer(
             if !request.entries.is_empty() {
                 incoming.forget();
             }
-            RaftReply::Append(raft.append_entries(request).await)
+            let result = raft.append_entries(request).await;
+            RaftReply::Append(result.map(Into::into).map_err(|_| RaftError::STOPPED))
         }
-        RaftMessage::Vote(request) => RaftReply::Vote(raft.vote(request).await),
+        RaftMessage::Vote(request) => {
+            RaftReply::Vote(raft.vote(request.into()).await.map_err(|_| RaftError::STOPPED))
+        }
+        RaftMessage::PreVote(request) => {
+            RaftReply::Vote(raft.pre_vote(request.into()).await.map_err(|_| RaftError::STOPPED))
+        }
         RaftMessage::Snapshot(part) => RaftReply::Snapshot(incoming.receive(raft, part).await),
+        RaftMessage::TransferLeader(request) => {
+            // An ordinary election follows a transfer that fails.
+            drop(raft.handle_transfer_leader(request).await);
+            RaftReply::TransferLeader(())
+        }
     })
 }
 
-/// Creates a [`RaftClient`] for each peer.
-#[derive(Debug)]
+/// Creates the clients for each peer.
+#[derive(Debug, Clone)]
 pub(super) struct Network {
     pub(super) transport: Arc<dyn Transport>,
-    pub(super) check_quorum: Arc<CheckQuorum>,
+    pub(super) elections: Arc<Elections>,
     pub(super) clock: Clock,
 }
 
 /// Raft's client for one peer.
 #[derive(Debug)]
 pub(super) struct RaftClient {
-    peer: Arc<RaftPeer>,
-    appends: AppendCalls,
+    peer: RaftPeer,
+    appends: Appends,
+}
+
+#[derive(Debug)]
+enum Appends {
+    Replication(Replication),
+    Heartbeats(Heartbeats),
 }
 
 /// A peer's id, and what is needed to call it.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct RaftPeer {
-    target: NodeId,
-    transport: Arc<dyn Transport>,
-    check_quorum: Arc<CheckQuorum>,
+    pub(super) target: NodeId,
+    pub(super) network: Network,
 }
 
 impl RaftNetworkFactory<TypeConfig> for Network {
     type Network = RaftClient;
 
-    async fn new_client(&mut self, target: u64, _node: &EmptyNode) -> RaftClient {
-        let (transport, check_quorum) =
-            (Arc::clone(&self.transport), Arc::clone(&self.check_quorum));
-        let peer = Arc::new(RaftPeer { target: NodeId::new(target), transport, check_quorum });
-        RaftClient { appends: AppendCalls::new(Arc::clone(&peer), self.clock), peer }
+    async fn new_client(&mut self, target: u64, _: &EmptyNode) -> RaftClient {
+        let peer = RaftPeer { target: NodeId::new(target), network: self.clone() };
+        RaftClient { peer, appends: Appends::Replication(Replication::default()) }
+    }
+
+    async fn new_heartbeat_client(&mut self, target: u64, _: &EmptyNode) -> RaftClient {
+        let peer = RaftPeer { target: NodeId::new(target), network: self.clone() };
+        RaftClient { peer, appends: Appends::Heartbeats(Heartbeats::default()) }
     }
 }
 
-pub(super) type CallError = RPCError<u64, EmptyNode, RaftError<u64>>;
-
 impl RaftPeer {
-    pub(super) const fn target(&self) -> NodeId {
-        self.target
-    }
-
     pub(super) async fn append(
         &self,
         request: AppendEntriesRequest<TypeConfig>,
         within: Duration,
-    ) -> Result<AppendEntriesResponse<u64>, CallError> {
-        match self.call_as_leader(RaftMessage::Append(request), within).await? {
-            RaftReply::Append(answer) => self.remote(answer),
-            RaftReply::Vote(_) | RaftReply::Snapshot(_) => Err(mismatch()),
-        }
+    ) -> Result<AppendResult<TypeConfig>, CallError> {
+        let (previous, last) = (request.prev_log_id, request.last_log_id());
+        let reply = self.call_as_leader(RaftMessage::Append(request), within).await?;
+        let RaftReply::Append(Ok(response)) = reply else { return Err(unusable_reply()) };
+        response.into_result(previous, last).ok_or_else(unusable_reply)
+    }
+
+    async fn request_vote(&self, message: RaftMessage) -> RpcResult<VoteResponse<TypeConfig>> {
+        let reply = self.call(message, CALL_TIMEOUT).await?;
+        let RaftReply::Vote(Ok(response)) = reply else { return Err(unusable_reply().into()) };
+        Ok(response)
     }
 
     /// Sends a message that only a leader sends.
@@ -128,80 +136,108 @@ impl RaftPeer {
         message: RaftMessage,
         within: Duration,
     ) -> Result<RaftReply, CallError> {
-        if self.check_quorum.is_silent() {
-            return Err(unreachable(&AnyError::error(
-                "this leader sends nothing so that another can be elected",
-            )));
+        if self.network.elections.is_silent() {
+            return Err(CallError::from_string(
+                "this leader is silent, so that another is elected",
+            ));
         }
         self.call(message, within).await
     }
 
     async fn call(&self, message: RaftMessage, within: Duration) -> Result<RaftReply, CallError> {
-        let body = codec::encode(&message)
-            .map_err(|error| RPCError::Network(NetworkError::new(&error)))?;
-        let called = self.transport.call(self.target, CallKind::Raft, body, within).await;
-        let body = called.map_err(|error| RPCError::Unreachable(Unreachable::new(&error)))?;
-        codec::decode(&body).map_err(|error| RPCError::Network(NetworkError::new(&error)))
+        let body = codec::encode(&message).map_err(|error| CallError::new(&error))?;
+        let called = self.network.transport.call(self.target, CallKind::Raft, body, within).await;
+        let body = called.map_err(|error| CallError::new(&error))?;
+        codec::decode(&body).map_err(|error| CallError::new(&error))
     }
 
-    fn remote<T>(&self, answer: Result<T, RaftError<u64>>) -> Result<T, CallError> {
-        answer.map_err(|error| {
-            RPCError::RemoteError(openraft::error::RemoteError::new(self.target.get(), error))
-        })
+    /// Whether the peer's release has neither pre-votes nor leader transfers.
+    fn lacks_pre_vote(&self) -> bool {
+        let newest = self.network.transport.newest_level_of(self.target);
+        newest.is_some_and(|level| level.format() < PRE_VOTE_FORMAT)
     }
 }
 
-pub(super) fn unreachable(reason: &(impl std::error::Error + 'static)) -> CallError {
-    RPCError::Unreachable(Unreachable::new(reason))
+fn unusable_reply() -> CallError {
+    CallError::from_string("the peer's Raft has ended, or its reply does not match the request")
 }
 
-fn mismatch() -> CallError {
-    RPCError::Network(NetworkError::new(&AnyError::error(
-        "the reply does not match the kind of the request",
-    )))
-}
+impl RaftNetworkV2<TypeConfig> for RaftClient {
+    type SnapshotData = Box<LedgerSnapshot>;
 
-impl RaftNetwork<TypeConfig> for RaftClient {
     async fn append_entries(
         &mut self,
         request: AppendEntriesRequest<TypeConfig>,
         option: RPCOption,
-    ) -> Result<AppendEntriesResponse<u64>, CallError> {
-        self.appends.append(request, option.hard_ttl()).await
+    ) -> RpcResult<AppendResult<TypeConfig>> {
+        let (peer, interval) = (&self.peer, option.hard_ttl());
+        Ok(match &mut self.appends {
+            Appends::Replication(replication) => replication.send(peer, request, interval).await?,
+            Appends::Heartbeats(heartbeats) => heartbeats.send(peer, request, interval).await?,
+        })
     }
 
     async fn full_snapshot(
         &mut self,
-        vote: Vote<u64>,
-        snapshot: Snapshot<TypeConfig>,
+        vote: Vote,
+        snapshot: Snapshot,
         cancel: impl Future<Output = ReplicationClosed> + Send + 'static,
         option: RPCOption,
-    ) -> Result<SnapshotResponse<u64>, TransferError> {
-        let peer = &*self.peer;
-        let within = option.hard_ttl();
+    ) -> Result<SnapshotResponse<TypeConfig>, TransferError> {
+        let (peer, within) = (&self.peer, option.hard_ttl());
         let call = |part| async move {
-            match peer.call_as_leader(RaftMessage::Snapshot(part), within).await {
-                Ok(RaftReply::Snapshot(received)) => Ok(received),
-                Ok(RaftReply::Append(_) | RaftReply::Vote(_)) => Err(Unreachable::new(&mismatch())),
-                Err(error) => Err(Unreachable::new(&error)),
-            }
+            let reply = peer.call_as_leader(RaftMessage::Snapshot(part), within).await?;
+            if let RaftReply::Snapshot(status) = reply { Ok(status) } else { Err(unusable_reply()) }
         };
         snapshot_transfer::send(vote, snapshot, cancel, call).await
     }
 
     async fn vote(
         &mut self,
-        request: VoteRequest<u64>,
-        option: RPCOption,
-    ) -> Result<VoteResponse<u64>, CallError> {
-        match self.peer.call(RaftMessage::Vote(request), option.hard_ttl()).await? {
-            RaftReply::Vote(answer) => self.peer.remote(answer),
-            RaftReply::Append(_) | RaftReply::Snapshot(_) => Err(mismatch()),
+        mut request: VoteRequest<TypeConfig>,
+        _: RPCOption,
+    ) -> RpcResult<VoteResponse<TypeConfig>> {
+        if self.peer.lacks_pre_vote() {
+            request.leadership_transfer_from = None;
         }
+        self.peer.request_vote(RaftMessage::Vote(request.into())).await
     }
 
-    fn backoff(&self) -> Backoff {
-        Backoff::new(std::iter::repeat(RETRY_DELAY))
+    async fn pre_vote(
+        &mut self,
+        request: VoteRequest<TypeConfig>,
+        _: RPCOption,
+    ) -> RpcResult<VoteResponse<TypeConfig>> {
+        let Network { elections, clock, .. } = &self.peer.network;
+        if !elections.may_campaign(clock.now(), &request) {
+            return Err(CallError::from_string("another election may still succeed").into());
+        }
+        if self.peer.lacks_pre_vote() {
+            return Ok(VoteResponse::new(request.vote, None, true));
+        }
+        self.peer.request_vote(RaftMessage::PreVote(request.into())).await
+    }
+
+    async fn transfer_leader(
+        &mut self,
+        request: TransferLeaderRequest<TypeConfig>,
+        _: RPCOption,
+    ) -> RpcResult<TransferLeaderResponse<TypeConfig>> {
+        let RaftPeer { target, network } = &self.peer;
+        if !self.peer.lacks_pre_vote() {
+            self.peer.call(RaftMessage::TransferLeader(request), CALL_TIMEOUT).await?;
+        } else if *request.to_node_id() == target.get() {
+            // The voters refuse an ordinary election until this leader's lease has expired.
+            clock::sleep(network.elections.timeouts().lease()).await;
+            let kind = CallKind::TriggerElection;
+            let called = network.transport.call(*target, kind, Vec::new(), CALL_TIMEOUT).await;
+            called.map_err(|error| CallError::new(&error))?;
+        }
+        Ok(Ok(()))
+    }
+
+    fn backoff(&self) -> Option<Backoff> {
+        Some(Backoff::new(std::iter::repeat(RETRY_DELAY)))
     }
 }
 
@@ -210,12 +246,16 @@ mod tests {
     use std::num::NonZeroU64;
     use std::sync::atomic::{AtomicU32, Ordering};
 
-    use openraft::{CommittedLeaderId, Entry, EntryPayload, LogId};
+    use openraft::EntryPayload;
+    use openraft::vote::RaftLeaderId as _;
 
     use super::*;
+    use crate::consensus::messages::AppendEntriesResponse;
     use crate::consensus::transport::CallFuture;
+    use crate::consensus::types::{Entry, LeaderId, LogId};
     use crate::engine::grant::{Epoch, Incarnation};
     use crate::engine::key::ConnectionKey;
+    use crate::engine::leadership::ElectionTimeouts;
     use crate::engine::ledger::{
         Action, Adjustment, Batch, BatchNumber, Command, LedgerEntry, Proposal,
     };
@@ -237,11 +277,11 @@ mod tests {
     async fn only_commits_of_charges_are_not_reported_at_once() {
         let follower = Arc::new(Follower::default());
         let transport: Arc<dyn Transport> = Arc::<Follower>::clone(&follower);
-        let check_quorum = Arc::new(CheckQuorum::new(Duration::from_secs(1)));
-        let mut network = Network { transport, check_quorum, clock: Clock::start() };
+        let elections = Arc::new(Elections::new(ElectionTimeouts::for_disk(Duration::ZERO)));
+        let mut network = Network { transport, elections, clock: Clock::start() };
         let mut client = network.new_client(2, &EmptyNode {}).await;
 
-        let at = |index| Some(LogId::new(CommittedLeaderId::new(1, 1), index));
+        let at = |index| Some(LogId::new(LeaderId::new(1, 1), index));
         let run = NonZeroU64::MIN;
         let owner = Incarnation { node: NodeId::new(2), run };
         let propose = |action| {
@@ -254,9 +294,7 @@ mod tests {
         // The last entry that the follower has, what it gets, the commit index, and the calls.
         let steps = [
             (4, Some(charges), 4, 1),
-            // The commit of the charges, and then a heartbeat.
             (5, None, 5, 0),
-            (5, None, 5, 1),
             (5, Some(Command::Tick), 5, 1),
             (6, None, 6, 1),
             (6, Some(propose(Action::Adjust(Adjustment::Pause))), 6, 1),
@@ -276,11 +314,11 @@ mod tests {
                 entries: command.map(entry).into_iter().collect(),
                 leader_commit: at(commit),
             };
-            let summary = format!("{request:?}");
+            let (summary, last) = (format!("{request:?}"), request.last_log_id());
             // Long enough for a machine that stalls.
             let option = RPCOption::new(Duration::from_secs(60));
             let answer = client.append_entries(request, option).await.unwrap();
-            assert_eq!(answer, AppendEntriesResponse::Success);
+            assert_eq!(answer, Ok(last));
             assert_eq!(follower.0.swap(0, Ordering::Relaxed), calls, "{summary}");
         }
     }

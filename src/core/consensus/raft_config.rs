@@ -22,9 +22,12 @@ pub(super) fn raft_config(timeouts: ElectionTimeouts) -> Result<Arc<Config>, Box
         cluster_name: "turnstile".to_owned(),
         election_timeout_min: millis(election.start),
         election_timeout_max: millis(election.end),
-        // openraft takes this for the timeout of a reply, and sends heartbeats in intervals of one
-        // and a half times as long.
-        heartbeat_interval: millis(timeouts.reply()),
+        heartbeat_interval: millis(timeouts.heartbeat_interval()),
+        // Under load, entries take the place of heartbeats.
+        heartbeat_min_interval: Some(millis(timeouts.heartbeat_interval() / 4)),
+        enable_pre_vote: Some(true),
+        // A restarted leader must pass a pre-vote, too, or it would depose its successor.
+        enable_leader_restore: Some(false),
         install_snapshot_timeout: millis(SNAPSHOT_PART_TIMEOUT),
         // `Consensus::upkeep` triggers snapshots by bytes, which bound memory. Entries differ in
         // size by a factor of a thousand.
@@ -44,7 +47,7 @@ mod tests {
     fn only_a_slow_disk_makes_the_timeouts_longer() {
         // milliseconds: disk latency -> heartbeat, shortest and longest election timeout
         for (disk, heartbeat, shortest, longest) in
-            [(0, 66, 200, 240), (50, 66, 200, 240), (100, 100, 400, 480), (400, 400, 1600, 1920)]
+            [(0, 99, 200, 240), (50, 99, 200, 240), (100, 150, 400, 480), (400, 600, 1600, 1920)]
         {
             let timeouts = ElectionTimeouts::for_disk(Duration::from_millis(disk));
             let config = raft_config(timeouts).unwrap();

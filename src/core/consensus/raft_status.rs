@@ -1,14 +1,16 @@
 //! The state of Raft, as this node sees it.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::Duration;
 
-use openraft::EmptyNode;
-use openraft::metrics::RaftServerMetrics;
+use openraft::Instant as _;
+use openraft::async_runtime::WatchReceiver as _;
 use tokio::sync::watch;
 
 use super::Consensus;
 use super::mandate_gate::MandateGate;
+use super::types::{Metrics, Raft, StoredMembership};
 use crate::clock;
 use crate::engine::grant::NodeId;
 use crate::engine::healing::LogPosition;
@@ -31,9 +33,53 @@ pub(crate) struct RaftStatus {
     pub since_quorum_ack: Option<Duration>,
 }
 
+/// The part of Raft's state that changes only with elections and members.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Roles {
+    pub(super) term: u64,
+    pub(super) leader: Option<NodeId>,
+    pub(super) membership: Arc<StoredMembership>,
+}
+
+/// Returns a channel of the roles, and the task that feeds it until Raft ends. openraft's own
+/// channels would wake each of their readers with every entry.
+pub(super) fn watch_roles(
+    raft: &Raft,
+) -> (watch::Receiver<Roles>, impl Future<Output = ()> + use<>) {
+    let mut changes = raft.server_metrics();
+    let metrics = changes.clone();
+    let read = move || {
+        let metrics = metrics.borrow_watched();
+        Roles {
+            term: metrics.vote.leader_id.term,
+            leader: metrics.current_leader.map(NodeId::new),
+            membership: Arc::clone(&metrics.membership_config),
+        }
+    };
+    let (sender, roles) = watch::channel(read());
+    let task = async move {
+        while changes.changed().await.is_ok() {
+            let newest = read();
+            if *sender.borrow() != newest {
+                sender.send_replace(newest);
+            }
+        }
+    };
+    (roles, task)
+}
+
+/// On a leader: the time since a quorum last acknowledged it.
+pub(super) fn since_quorum_ack(metrics: &Metrics) -> Option<Duration> {
+    let sets = metrics.membership_config.get_joint_config();
+    if metrics.state.is_leader() && sets.iter().flatten().all(|voter| *voter == metrics.id) {
+        return Some(Duration::ZERO);
+    }
+    metrics.last_quorum_acked.map(|at| at.elapsed())
+}
+
 /// Changes of the leader, the term and the replicas.
 #[derive(Debug)]
-pub(crate) struct RaftChanges(watch::Receiver<RaftServerMetrics<u64, EmptyNode>>);
+pub(crate) struct RaftChanges(watch::Receiver<Roles>);
 
 impl RaftChanges {
     /// Returns after the next change, and at the latest after `longest`. Cancel-safe.
@@ -46,19 +92,20 @@ impl RaftChanges {
 
 impl Consensus {
     pub(crate) fn raft_changes(&self) -> RaftChanges {
-        RaftChanges(self.raft.server_metrics())
+        RaftChanges(self.roles.clone())
     }
 
     /// Returns when this node has applied the entry at `index`, or Raft has stopped.
     pub(crate) async fn until_applied(&self, index: u64) {
         let mut metrics = self.raft.metrics();
-        let applied = metrics.wait_for(|it| it.last_applied.map_or(0, |last| last.index) >= index);
+        let applied =
+            metrics.wait_until(|it| it.last_applied.map_or(0, |last| last.index) >= index);
         drop(applied.await);
     }
 
     pub(crate) fn raft_status(&self) -> RaftStatus {
         let metrics = self.raft.metrics();
-        let metrics = metrics.borrow();
+        let metrics = metrics.borrow_watched();
         RaftStatus {
             term: metrics.current_term,
             leader: metrics.current_leader.map(NodeId::new),
@@ -66,7 +113,7 @@ impl Consensus {
             voters: metrics.membership_config.membership().voter_ids().map(NodeId::new).collect(),
             last_log_index: metrics.last_log_index,
             applied_index: metrics.last_applied.map(|last| last.index),
-            since_quorum_ack: metrics.millis_since_quorum_ack.map(Duration::from_millis),
+            since_quorum_ack: since_quorum_ack(&metrics),
         }
     }
 
@@ -93,6 +140,7 @@ impl Consensus {
     /// Whether this node is the leader and a quorum has recently acknowledged it.
     pub(crate) fn leads(&self) -> bool {
         let RaftStatus { is_leader, since_quorum_ack, .. } = self.raft_status();
-        is_leader && since_quorum_ack.is_some_and(|since| since < self.timeouts.quorum())
+        is_leader
+            && since_quorum_ack.is_some_and(|since| since < self.elections.timeouts().quorum())
     }
 }

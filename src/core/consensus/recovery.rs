@@ -25,12 +25,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use openraft::storage::{RaftLogStorage, RaftStateMachine};
-use openraft::{CommittedLeaderId, Entry, EntryPayload, LogId, Membership, RaftLogReader, Vote};
+use openraft::vote::RaftLeaderId as _;
+use openraft::{EntryPayload, RaftLogReader};
 use thiserror::Error;
 
 use super::state_machine::StateMachine;
 use super::storage::{DataDir, Identity, LogStore, SnapshotStore, StorageError};
-use super::types::TypeConfig;
+use super::types::{Entry, LeaderId, LogId, Membership, TypeConfig, Vote};
 use crate::clock::Clock;
 use crate::engine::grant::{ClusterId, NodeId};
 
@@ -122,10 +123,10 @@ impl RecoverableNode {
     ) -> Result<Self, RecoveryError> {
         let opened =
             tokio::task::spawn_blocking(move || open_blocking(path, expected, clock)).await;
-        let (directory, mut log, mut state_machine) = opened.map_err(failed)??;
+        let (directory, log, mut state_machine) = opened.map_err(failed)??;
         let next = state_machine.snapshot_covers().map_or(0, |last| last.index.saturating_add(1));
-        let entries = log.try_get_log_entries(next..).await.map_err(failed)?;
-        state_machine.apply(entries).await.map_err(failed)?;
+        let entries = log.reader().try_get_log_entries(next..).await.map_err(failed)?;
+        state_machine.apply_all(entries).await.map_err(failed)?;
         let (last, membership) = state_machine.applied_state().await.map_err(failed)?;
         let (ledger, Identity { node, cluster, .. }) =
             (state_machine.reader(), directory.identity());
@@ -186,7 +187,7 @@ impl RecoverableNode {
         tokio::task::spawn_blocking(move || directory.write_identity(identity))
             .await
             .map_err(failed)??;
-        let vote = self.log.read_vote().await.map_err(failed)?;
+        let vote = self.log.reader().read_vote().await.map_err(failed)?;
         let (node, term) = (self.summary.node, vote.map_or(0, |vote| vote.leader_id().term));
         begin_new_cluster(&mut self.log, &mut self.state_machine, node, term, hold).await?;
         Ok(cluster)
@@ -207,17 +208,17 @@ pub(super) async fn begin_new_cluster(
     let term = former_term.saturating_add(1);
     log.save_vote(&Vote::new(term, node.get())).await.map_err(failed)?;
     let last = state_machine.snapshot_covers().ok_or(RecoveryError::NoLog { node })?;
-    let leader = CommittedLeaderId::new(term, node.get());
+    let leader = LeaderId::new(term, node.get());
     let entry = |after, payload| Entry {
         log_id: LogId::new(leader, last.index.saturating_add(after)),
         payload,
     };
-    let alone = Membership::new(vec![BTreeSet::from([node.get()])], ());
+    let alone = Membership::from(BTreeSet::from([node.get()]));
     let last_entries = [
         entry(1, EntryPayload::Normal(state_machine.reader().inheritance(hold))),
         entry(2, EntryPayload::Membership(alone)),
     ];
-    state_machine.apply(last_entries).await.map_err(failed)?;
+    state_machine.apply_all(last_entries).await.map_err(failed)?;
     let saved = state_machine.get_snapshot_builder().await.save().await.map_err(failed)?;
     if let Some(last) = saved.last_log_id {
         log.purge(last).await.map_err(failed)?;

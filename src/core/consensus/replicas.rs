@@ -3,29 +3,21 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use openraft::error::{ClientWriteError, RaftError};
-use openraft::{ChangeMembers, EmptyNode, StoredMembership};
+use openraft::async_runtime::WatchReceiver as _;
+use openraft::{ChangeMembers, EmptyNode};
 use thiserror::Error;
 
 use super::Consensus;
-use super::transport::CallKind;
-use super::types::Metrics;
+use super::types::{Metrics, StoredMembership};
 use crate::clock;
 use crate::engine::grant::NodeId;
 use crate::engine::healing::Electorate;
-use crate::engine::leadership::{LeadershipTransfer, TransferStep};
 use crate::engine::membership::{self, KnownReplicas, MembershipChange, Replicas};
 use crate::events;
 
 /// How long a membership change may take. Without a quorum it would wait for one, and be outdated
 /// by the time it was committed.
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// How often the progress of a leadership transfer is checked.
-const POLL_INTERVAL: Duration = Duration::from_millis(5);
-
-/// How long the next leader may take to answer the request for an election.
-const ELECTION_REQUEST_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Why a membership change has failed, as far as this node knows.
 #[derive(Debug, Error)]
@@ -39,10 +31,10 @@ pub(crate) enum MembershipChangeError {
 }
 
 /// Converts Raft's membership.
-fn known_replicas_in(stored: &StoredMembership<u64, EmptyNode>) -> Option<KnownReplicas> {
+fn known_replicas_in(stored: &StoredMembership) -> Option<KnownReplicas> {
     let at = stored.log_id().map(|log_id| (log_id.leader_id.term, log_id.index))?;
     let voters = stored.membership().voter_ids().map(NodeId::new).collect();
-    let learners = stored.membership().learner_ids().map(NodeId::new).collect();
+    let learners = stored.membership().non_write_voter_ids().map(NodeId::new).collect();
     Some(KnownReplicas { at, replicas: Replicas { voters, learners } })
 }
 
@@ -56,7 +48,7 @@ impl Consensus {
     /// them was applied.
     pub(crate) fn known_replicas(&self) -> Option<(KnownReplicas, bool)> {
         let metrics = self.raft.metrics();
-        let metrics = metrics.borrow();
+        let metrics = metrics.borrow_watched();
         let known = known_replicas_in(&metrics.membership_config)?;
         let is_applied = metrics.last_applied.is_some_and(|applied| applied.index >= known.at.1);
         Some((known, is_applied))
@@ -65,7 +57,7 @@ impl Consensus {
     /// The voters according to this node's log.
     pub(crate) fn electorate(&self) -> Electorate {
         let metrics = self.raft.metrics();
-        let metrics = metrics.borrow();
+        let metrics = metrics.borrow_watched();
         let sets = metrics.membership_config.membership().get_joint_config().iter();
         Electorate(sets.map(|set| set.iter().copied().map(NodeId::new).collect()).collect())
     }
@@ -78,27 +70,27 @@ impl Consensus {
     /// On the leader: whether a replica has stored the entry with the newest replicas.
     pub(crate) fn has_newest_replicas(&self, node: NodeId) -> bool {
         let metrics = self.raft.metrics();
-        let metrics = metrics.borrow();
+        let metrics = metrics.borrow_watched();
         stored_index(&metrics, node) >= metrics.membership_config.log_id().map(|id| id.index)
     }
 
     /// On the leader: how many entries a replica is known to lag.
     fn replication_lag(&self, node: NodeId) -> Option<u64> {
         let metrics = self.raft.metrics();
-        let metrics = metrics.borrow();
+        let metrics = metrics.borrow_watched();
         let stored = stored_index(&metrics, node)?;
         Some(metrics.last_log_index.unwrap_or_default().saturating_sub(stored))
     }
 
     /// Whether this node is transferring its leadership. The membership must not change meanwhile.
     pub(crate) fn is_transferring_leadership(&self) -> bool {
-        self.check_quorum.is_transferring()
+        self.elections.is_transferring(self.clock.now())
     }
 
     /// The change that completes an unfinished (joint) membership change of an earlier leader.
     pub(crate) fn unfinished_change(&self) -> Option<MembershipChange> {
         let metrics = self.raft.metrics();
-        let metrics = metrics.borrow();
+        let metrics = metrics.borrow_watched();
         match metrics.membership_config.membership().get_joint_config().as_slice() {
             [_, .., last] => {
                 Some(MembershipChange::SetVoters(last.iter().copied().map(NodeId::new).collect()))
@@ -142,51 +134,39 @@ impl Consensus {
         let changed = clock::timeout(CHANGE_TIMEOUT, changed)
             .await
             .map_err(|_| MembershipChangeError::TimedOut)?;
-        changed.map(drop).map_err(|error: RaftError<u64, ClientWriteError<u64, EmptyNode>>| {
-            MembershipChangeError::Refused(error.to_string())
-        })
+        changed.map(drop).map_err(|error| MembershipChangeError::Refused(error.to_string()))
     }
 
     /// Allows or forbids this node to start elections. A node that is no longer a voter may not
     /// know that from its own log.
     pub(crate) fn allow_elections(&self, allowed: bool) {
-        self.raft.runtime_config().elect(allowed);
+        let config = self.raft.runtime_config();
+        // Each change wakes Raft.
+        if config.is_elect_enabled() != allowed {
+            config.elect(allowed);
+        }
     }
 
-    /// Starts an election, because the leader has requested one to transfer its leadership.
+    /// Starts an election, because a leader of a previous release transfers its leadership.
     pub(crate) async fn trigger_election(&self) {
-        if let Err(error) = self.raft.trigger().elect().await {
+        if let Err(error) = self.raft.trigger().elect(false).await {
             events::debug!(%error, "cannot start an election");
         }
     }
 
-    /// Transfers leadership from this node to another voter, as [`LeadershipTransfer`] describes.
-    /// Returns when this node is no longer the leader, or when no other leader was elected in time.
-    /// Cancel-safe: this node then continues to lead.
+    /// Transfers leadership from this node to another voter. Returns when another node leads, or
+    /// when none was elected in time. An ordinary election follows then. Cancel-safe.
     pub(crate) async fn transfer_leadership(&self, node: NodeId) {
-        let guard = self.check_quorum.begin_transfer();
-        let mut transfer = LeadershipTransfer::begin(self.clock.now(), self.timeouts);
-        loop {
-            let leads = self.raft_status().is_leader;
-            let step = transfer.next(self.clock.now(), leads, self.replication_lag(node));
-            if transfer.is_silent() {
-                guard.fall_silent();
-            }
-            match step {
-                TransferStep::Wait => clock::sleep(POLL_INTERVAL).await,
-                TransferStep::RequestElection => {
-                    let (kind, longest) = (CallKind::TriggerElection, ELECTION_REQUEST_TIMEOUT);
-                    if let Err(error) = self.transport.call(node, kind, Vec::new(), longest).await {
-                        events::debug!(%error, "the next leader did not answer the call");
-                    }
-                }
-                TransferStep::End => {
-                    if leads {
-                        events::warn!(%node, "leadership was not transferred in time");
-                    }
-                    return;
-                }
-            }
+        let until = self.clock.now() + self.elections.timeouts().takeover();
+        self.elections.transfer_until(until);
+        if self.raft.trigger().transfer_leader(node.get()).await.is_err() {
+            return;
         }
+        let mut roles = self.roles.clone();
+        let deposed = roles.wait_for(|roles| roles.leader.is_some_and(|it| it != self.node));
+        if self.clock.timeout_at(until, deposed).await.is_none() {
+            events::warn!(%node, "leadership was not transferred in time");
+        }
+        self.elections.transfer_until(self.clock.now());
     }
 }

@@ -12,15 +12,17 @@
 
 use std::time::Duration;
 
-use openraft::error::{Fatal, NetworkError, ReplicationClosed, StreamingError, Unreachable};
+use openraft::async_runtime::WatchReceiver as _;
+use openraft::errors::{NetworkError, ReplicationClosed, StreamingError};
 use openraft::raft::SnapshotResponse;
-use openraft::{AnyError, EmptyNode, Snapshot, SnapshotMeta, Vote};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 
+use super::network::CallError;
 use super::snapshot_codec;
-use super::types::{Raft, TypeConfig};
+use super::storage::EncodedMeta;
+use super::types::{Raft, Snapshot, TypeConfig, Vote};
 use crate::clock;
 use crate::engine::ledger::LedgerSnapshot;
 use crate::wire::codec::CodecError;
@@ -37,8 +39,8 @@ const RETRY_DELAY: Duration = Duration::from_millis(200);
 /// One message of a transfer.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct SnapshotPart {
-    vote: Vote<u64>,
-    meta: SnapshotMeta<u64, EmptyNode>,
+    vote: Vote,
+    meta: EncodedMeta,
     /// Position in the transfer, counted from 0.
     index: u32,
     /// An encoded chunk. `None` ends the transfer.
@@ -51,7 +53,7 @@ pub(crate) enum TransferStatus {
     /// The part was added. Send the next one.
     Next,
     /// The snapshot was installed, unless this vote is newer than the sender's.
-    Done(Vote<u64>),
+    Done(Vote),
     /// The follower expected another part. The transfer must restart.
     Restart,
     /// The chunk cannot be decoded, or Raft has ended.
@@ -59,20 +61,20 @@ pub(crate) enum TransferStatus {
 }
 
 /// Why a transfer has failed.
-pub(super) type TransferError = StreamingError<TypeConfig, Fatal<u64>>;
+pub(super) type TransferError = StreamingError<TypeConfig>;
 
 /// Sends a snapshot. Each call carries one part.
 ///
 /// # Errors
 /// When the receiver is unreachable or has lost the transfer, or when Raft cancels it.
 pub(super) async fn send<C>(
-    vote: Vote<u64>,
-    snapshot: Snapshot<TypeConfig>,
+    vote: Vote,
+    snapshot: Snapshot,
     cancel: impl Future<Output = ReplicationClosed>,
     call: impl Fn(SnapshotPart) -> C,
-) -> Result<SnapshotResponse<u64>, TransferError>
+) -> Result<SnapshotResponse<TypeConfig>, TransferError>
 where
-    C: Future<Output = Result<TransferStatus, Unreachable>>,
+    C: Future<Output = Result<TransferStatus, CallError>>,
 {
     let Snapshot { meta, snapshot } = snapshot;
     let mut chunks = encode_ahead(snapshot);
@@ -80,9 +82,11 @@ where
         for index in 0.. {
             let chunk =
                 chunks.recv().await.transpose().map_err(|error| NetworkError::new(&error))?;
-            let received =
-                call_with_retries(&call, SnapshotPart { vote, meta: meta.clone(), index, chunk })
-                    .await?;
+            let received = call_with_retries(
+                &call,
+                SnapshotPart { vote, meta: meta.clone().into(), index, chunk },
+            )
+            .await?;
             match received {
                 TransferStatus::Next => {}
                 TransferStatus::Done(vote) => return Ok(SnapshotResponse::new(vote)),
@@ -103,7 +107,7 @@ where
 }
 
 fn failed(reason: &str) -> TransferError {
-    NetworkError::new(&AnyError::error(reason)).into()
+    NetworkError::from_string(reason).into()
 }
 
 /// Encodes a snapshot on a thread that may block.
@@ -119,9 +123,9 @@ fn encode_ahead(snapshot: Box<LedgerSnapshot>) -> mpsc::Receiver<Result<Vec<u8>,
 async fn call_with_retries<C>(
     call: impl Fn(SnapshotPart) -> C,
     part: SnapshotPart,
-) -> Result<TransferStatus, Unreachable>
+) -> Result<TransferStatus, CallError>
 where
-    C: Future<Output = Result<TransferStatus, Unreachable>>,
+    C: Future<Output = Result<TransferStatus, CallError>>,
 {
     for _ in 1..MAX_ATTEMPTS {
         match call(part.clone()).await {
@@ -138,7 +142,7 @@ pub(super) struct IncomingSnapshot(Mutex<Option<PartialSnapshot>>);
 
 #[derive(Debug)]
 struct PartialSnapshot {
-    vote: Vote<u64>,
+    vote: Vote,
     snapshot_id: String,
     next: u32,
     ledger: Box<LedgerSnapshot>,
@@ -148,7 +152,7 @@ impl IncomingSnapshot {
     /// Adds a part. The last part makes `raft` install the snapshot.
     pub(super) async fn receive(&self, raft: &Raft, part: SnapshotPart) -> TransferStatus {
         let SnapshotPart { vote, meta, index, chunk } = part;
-        let newest = raft.metrics().borrow().vote;
+        let newest = raft.metrics().borrow_watched().vote;
         if vote < newest {
             return TransferStatus::Done(newest);
         }
@@ -176,8 +180,12 @@ impl IncomingSnapshot {
             return TransferStatus::Restart;
         }
         let Some(chunk) = chunk else {
-            let installed =
-                raft.install_full_snapshot(vote, Snapshot { meta, snapshot: partial.ledger }).await;
+            let installed = raft
+                .install_full_snapshot(
+                    vote,
+                    Snapshot { meta: meta.into(), snapshot: partial.ledger },
+                )
+                .await;
             return installed.map_or_else(
                 |fatal| TransferStatus::Failed(fatal.to_string()),
                 |response| TransferStatus::Done(response.vote),

@@ -1,20 +1,16 @@
 //! Saves the ledger's snapshots to disk while the ledger keeps changing, and reads the newest one.
 
-#![expect(clippy::result_large_err, reason = "the error is openraft's")]
-
+use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use openraft::{
-    EmptyNode, LogId, RaftSnapshotBuilder, Snapshot, SnapshotMeta, StorageError, StorageIOError,
-    StoredMembership,
-};
+use openraft::RaftSnapshotBuilder;
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
 use super::snapshot_codec::{self, ChunkError};
 use super::storage::{self, SnapshotStore};
-use super::types::TypeConfig;
+use super::types::{Meta, Snapshot, TypeConfig};
 use crate::clock;
 use crate::engine::ledger::{LedgerSnapshot, Level};
 use crate::events;
@@ -27,22 +23,6 @@ const BACKGROUND_NICENESS: i32 = 10;
 /// The longest pause after a chunk of a snapshot. Without it, a machine that was suspended would
 /// pause for as long again.
 const MAX_PAUSE: Duration = Duration::from_secs(1);
-
-pub(super) type Meta = SnapshotMeta<u64, EmptyNode>;
-
-/// The metadata of a snapshot that covers the log up to `last_log_id`.
-pub(super) fn meta_of(
-    last_log_id: Option<LogId<u64>>,
-    last_membership: StoredMembership<u64, EmptyNode>,
-) -> Meta {
-    // Replicas that applied the same entries have equal snapshots, so the last entry identifies
-    // one.
-    let snapshot_id = last_log_id.map_or_else(
-        || "empty".to_owned(),
-        |last| format!("{}-{}", last.leader_id.term, last.index),
-    );
-    Meta { last_log_id, last_membership, snapshot_id }
-}
 
 #[derive(Debug)]
 pub(super) struct Snapshots {
@@ -110,15 +90,14 @@ impl SnapshotBuilder {
     ///
     /// # Errors
     /// When the disk write fails. The former snapshot remains.
-    pub(super) async fn save(&mut self) -> Result<Meta, StorageError<u64>> {
+    pub(super) async fn save(&mut self) -> io::Result<Meta> {
         let (meta, ledger, snapshots) =
             (self.meta.clone(), std::mem::take(&mut self.ledger), Arc::clone(&self.snapshots));
         in_background(move || {
-            let error = |error| StorageIOError::write_snapshot(Some(meta.signature()), &error);
             let level = ledger.level();
             snapshots
                 .save(&meta, level, at_half_speed(snapshot_codec::encode(ledger)))
-                .map_err(error)?;
+                .map_err(io::Error::other)?;
             Ok(meta)
         })
         .await
@@ -126,9 +105,11 @@ impl SnapshotBuilder {
 }
 
 impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
+    type SnapshotData = Box<LedgerSnapshot>;
+
     /// A failed snapshot does no harm while the log is complete, but openraft would stop on an
     /// error. So this returns the former snapshot's metadata, and openraft keeps the log.
-    async fn build_snapshot(&mut self) -> Result<Snapshot<TypeConfig>, StorageError<u64>> {
+    async fn build_snapshot(&mut self) -> io::Result<Snapshot> {
         let meta = self.save().await.unwrap_or_else(|error| {
             events::warn!(
                 %error,
@@ -143,10 +124,9 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
 /// Runs `work` on a thread of its own. It yields to the threads that serve, because a large ledger
 /// takes seconds of processor time to encode.
 async fn in_background<T: Send + 'static>(
-    work: impl FnOnce() -> Result<T, StorageError<u64>> + Send + 'static,
-) -> Result<T, StorageError<u64>> {
+    work: impl FnOnce() -> io::Result<T> + Send + 'static,
+) -> io::Result<T> {
     let (sender, receiver) = oneshot::channel();
-    let error = |error: std::io::Error| StorageIOError::write_snapshot(None, &error).into();
     let run = move || {
         // On Linux this changes the priority of the calling thread only.
         #[cfg(target_os = "linux")]
@@ -155,8 +135,8 @@ async fn in_background<T: Send + 'static>(
         }
         drop(sender.send(work()));
     };
-    std::thread::Builder::new().name("snapshot".to_owned()).spawn(run).map_err(error)?;
-    receiver.await.unwrap_or_else(|_| Err(error(std::io::Error::other("the snapshot panicked"))))
+    std::thread::Builder::new().name("snapshot".to_owned()).spawn(run)?;
+    receiver.await.unwrap_or_else(|_| Err(io::Error::other("the snapshot panicked")))
 }
 
 /// Pauses after each chunk for as long as it took to encode and to write. Otherwise, the log would
@@ -171,10 +151,7 @@ fn at_half_speed<T>(chunks: impl Iterator<Item = T>) -> impl Iterator<Item = T> 
 
 /// Runs `work` on a thread that may block.
 pub(super) async fn blocking<T: Send + 'static>(
-    work: impl FnOnce() -> Result<T, StorageError<u64>> + Send + 'static,
-) -> Result<T, StorageError<u64>> {
-    match tokio::task::spawn_blocking(work).await {
-        Ok(result) => result,
-        Err(error) => Err(StorageIOError::read_state_machine(&error).into()),
-    }
+    work: impl FnOnce() -> io::Result<T> + Send + 'static,
+) -> io::Result<T> {
+    tokio::task::spawn_blocking(work).await?
 }

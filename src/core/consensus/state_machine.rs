@@ -1,28 +1,25 @@
 //! The replicated state machine: applies committed entries to the ledger, and creates and installs
 //! snapshots.
 
-#![expect(clippy::result_large_err, reason = "the error is openraft's")]
-
 mod reader;
 
 use std::any::Any;
+use std::io;
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::FutureExt as _;
-use openraft::storage::RaftStateMachine;
-use openraft::{
-    EmptyNode, Entry, EntryPayload, LogId, Snapshot, StorageError, StorageIOError, StoredMembership,
-};
+use futures_util::{FutureExt as _, Stream, TryStreamExt as _};
+use openraft::EntryPayload;
+use openraft::storage::{EntryResponder, RaftStateMachine};
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::watch;
 
 pub(crate) use self::reader::LedgerReader;
 use super::snapshot_codec;
-use super::snapshots::{self, Meta, SnapshotBuilder, Snapshots, blocking};
+use super::snapshots::{self, SnapshotBuilder, Snapshots, blocking};
 use super::storage::{self, ENTRIES_PER_TURN, SnapshotStore};
-use super::types::TypeConfig;
+use super::types::{Entry, LogId, Meta, Snapshot, StoredMembership, TypeConfig};
 use crate::clock::Clock;
 use crate::engine::grant::LogIndex;
 use crate::engine::ledger::{
@@ -35,8 +32,8 @@ use crate::engine::time::Timestamp;
 #[derive(Debug)]
 struct AppliedState {
     ledger: Ledger,
-    last: Option<LogId<u64>>,
-    membership: StoredMembership<u64, EmptyNode>,
+    last: Option<LogId>,
+    membership: StoredMembership,
     /// Local time at which the newest stamp was applied.
     applied_at: Timestamp,
     /// For how much longer ledger time stands still, because the cluster is on probation.
@@ -113,7 +110,48 @@ impl StateMachine {
         }
     }
 
-    fn apply_entry(&self, entry: Entry<TypeConfig>, now: Timestamp) -> Vec<CommandOutcome> {
+    /// Applies entries, and returns the answers to their commands.
+    ///
+    /// # Errors
+    /// When an entry needs a later release, or the ledger panics.
+    pub(super) async fn apply_all(
+        &self,
+        entries: impl IntoIterator<Item = Entry>,
+    ) -> io::Result<Vec<Vec<CommandOutcome>>> {
+        let now = self.clock.now();
+        let mut unknown = None;
+        let known = entries.into_iter().map_while(|entry| {
+            let check =
+                if let EntryPayload::Normal(body) = &entry.payload { body.check() } else { Ok(()) };
+            check.map_err(|level| unknown = Some(level)).is_ok().then_some(entry)
+        });
+        let apply_all = async {
+            let mut answers = Vec::new();
+            for entry in known {
+                answers.push(self.apply_entry(entry, now));
+                if answers.len().is_multiple_of(ENTRIES_PER_TURN) {
+                    tokio::task::yield_now().await;
+                }
+            }
+            answers
+        };
+        // openraft would wait for ever if this task panicked, so a panic becomes an error. The
+        // half-applied ledger is not used after that.
+        let answers = AssertUnwindSafe(apply_all).catch_unwind().await;
+        let answers = answers.map_err(|panic| io::Error::other(LedgerPanicked::of(&*panic)))?;
+        let former_level = *self.level.borrow();
+        self.publish_changes();
+        if *self.level.borrow() > former_level {
+            self.level_raised.send_replace(());
+        }
+        if let Some(level) = unknown {
+            self.failure.send_replace(Some(Arc::new(level.into())));
+            return Err(io::Error::other(level));
+        }
+        Ok(answers)
+    }
+
+    fn apply_entry(&self, entry: Entry, now: Timestamp) -> Vec<CommandOutcome> {
         let mut applied = self.applied.lock();
         applied.last = Some(entry.log_id);
         let body = match entry.payload {
@@ -169,7 +207,7 @@ impl StateMachine {
         }
     }
 
-    pub(crate) fn snapshot_covers(&self) -> Option<LogId<u64>> {
+    pub(crate) fn snapshot_covers(&self) -> Option<LogId> {
         self.applied.lock().last
     }
 }
@@ -202,57 +240,34 @@ fn publish_upstreams(
 impl AppliedState {
     /// A copy of the ledger and the metadata of what it covers.
     fn snapshot(&self) -> (Meta, LedgerSnapshot) {
-        (snapshots::meta_of(self.last, self.membership.clone()), self.ledger.snapshot())
+        (
+            Meta { last_log_id: self.last, last_membership: self.membership.clone() },
+            self.ledger.snapshot(),
+        )
     }
 }
 
 impl RaftStateMachine<TypeConfig> for StateMachine {
+    type SnapshotData = Box<LedgerSnapshot>;
     type SnapshotBuilder = SnapshotBuilder;
 
-    async fn applied_state(
-        &mut self,
-    ) -> Result<(Option<LogId<u64>>, StoredMembership<u64, EmptyNode>), StorageError<u64>> {
+    async fn applied_state(&mut self) -> io::Result<(Option<LogId>, StoredMembership)> {
         let applied = self.applied.lock();
         Ok((applied.last, applied.membership.clone()))
     }
 
-    async fn apply<I>(&mut self, entries: I) -> Result<Vec<Vec<CommandOutcome>>, StorageError<u64>>
+    async fn apply<S>(&mut self, entries: S) -> io::Result<()>
     where
-        I: IntoIterator<Item = Entry<TypeConfig>> + Send,
-        I::IntoIter: Send,
+        S: Stream<Item = io::Result<EntryResponder<TypeConfig>>> + Unpin + Send,
     {
-        let now = self.clock.now();
-        let mut unknown = None;
-        let known = entries.into_iter().map_while(|entry| {
-            let check =
-                if let EntryPayload::Normal(body) = &entry.payload { body.check() } else { Ok(()) };
-            check.map_err(|level| unknown = Some(level)).is_ok().then_some(entry)
-        });
-        let apply_all = async {
-            let mut answers = Vec::new();
-            for entry in known {
-                answers.push(self.apply_entry(entry, now));
-                if answers.len().is_multiple_of(ENTRIES_PER_TURN) {
-                    tokio::task::yield_now().await;
-                }
+        let (entries, responders): (Vec<_>, Vec<_>) = entries.try_collect().await?;
+        // A writer gets its answer only after the changes are published.
+        for (answer, responder) in self.apply_all(entries).await?.into_iter().zip(responders) {
+            if let Some(responder) = responder {
+                responder.send(answer);
             }
-            answers
-        };
-        // openraft would wait for ever if this task panicked, so a panic becomes an error. The
-        // half-applied ledger is not used after that.
-        let answers = AssertUnwindSafe(apply_all).catch_unwind().await;
-        let answers = answers
-            .map_err(|panic| StorageIOError::write_state_machine(&LedgerPanicked::of(&*panic)))?;
-        let former_level = *self.level.borrow();
-        self.publish_changes();
-        if *self.level.borrow() > former_level {
-            self.level_raised.send_replace(());
         }
-        if let Some(level) = unknown {
-            self.failure.send_replace(Some(Arc::new(level.into())));
-            return Err(StorageIOError::write_state_machine(&level).into());
-        }
-        Ok(answers)
+        Ok(())
     }
 
     async fn get_snapshot_builder(&mut self) -> SnapshotBuilder {
@@ -260,22 +275,18 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         SnapshotBuilder::new(meta, ledger, Arc::clone(&self.snapshots))
     }
 
-    async fn begin_receiving_snapshot(&mut self) -> Result<Box<LedgerSnapshot>, StorageError<u64>> {
-        Ok(Box::default())
-    }
-
     async fn install_snapshot(
         &mut self,
         meta: &Meta,
         snapshot: Box<LedgerSnapshot>,
-    ) -> Result<(), StorageError<u64>> {
+    ) -> io::Result<()> {
         let (snapshots, saved) = (Arc::clone(&self.snapshots), meta.clone());
         let failure = self.failure.clone();
         let installed = blocking(move || {
             snapshots
                 .save(&saved, snapshot.level(), snapshot_codec::encode((*snapshot).clone()))
                 .map_err(|error| {
-                let text = StorageIOError::write_snapshot(Some(saved.signature()), &error);
+                let text = io::Error::other(error.to_string());
                 failure.send_replace(Some(Arc::new(error)));
                 text
             })?;
@@ -294,9 +305,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
 
     /// Returns the current ledger instead of the last snapshot on disk, so that the receiver has
     /// less of the log to apply.
-    async fn get_current_snapshot(
-        &mut self,
-    ) -> Result<Option<Snapshot<TypeConfig>>, StorageError<u64>> {
+    async fn get_current_snapshot(&mut self) -> io::Result<Option<Snapshot>> {
         let (meta, ledger) = self.applied.lock().snapshot();
         Ok(meta.last_log_id.map(|_| Snapshot { meta, snapshot: Box::new(ledger) }))
     }

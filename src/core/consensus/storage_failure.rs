@@ -3,10 +3,11 @@
 use std::io;
 use std::sync::Arc;
 
-use openraft::error::Fatal;
+use openraft::errors::Fatal;
 use tokio::sync::watch;
 
 use super::storage::StorageError;
+use super::types::TypeConfig;
 use crate::stop_reason::StopReason;
 
 /// The first failure of the log, and that of the state machine. openraft ends with an error that
@@ -21,7 +22,7 @@ impl StorageFailure {
     }
 
     /// The reason of a fatal error: that of the storage, if it has failed.
-    pub(super) fn reason_of(&self, fatal: &Fatal<u64>) -> StopReason {
+    pub(super) fn reason_of(&self, fatal: &Fatal<TypeConfig>) -> StopReason {
         self.reason()
             .unwrap_or_else(|| StopReason::internal(format!("consensus has ended: {fatal}")))
     }

@@ -7,8 +7,8 @@ use tokio::sync::watch;
 
 use super::cluster_level::ClusterLevel;
 use super::committer::{CommitError, Committer};
+use super::raft_status::Roles;
 use super::transport::{CallKind, Transport};
-use super::types::Raft;
 use crate::engine::grant::NodeId;
 use crate::engine::ledger::{Command, CommandOutcome, Level};
 use crate::events;
@@ -23,7 +23,7 @@ const COMMIT_TIMEOUT: Duration = Duration::from_secs(5);
 #[derive(Clone)]
 pub(crate) struct Submitter {
     node: NodeId,
-    raft: Raft,
+    roles: watch::Receiver<Roles>,
     committer: Committer,
     transport: Arc<dyn Transport>,
     level: ClusterLevel,
@@ -38,13 +38,13 @@ impl std::fmt::Debug for Submitter {
 impl Submitter {
     pub(super) fn new(
         node: NodeId,
-        raft: Raft,
+        roles: watch::Receiver<Roles>,
         committer: Committer,
         transport: Arc<dyn Transport>,
         levels: watch::Receiver<Level>,
     ) -> Self {
         let level = ClusterLevel::new(levels, &transport);
-        Self { node, raft, committer, transport, level }
+        Self { node, roles, committer, transport, level }
     }
 
     /// The level that the cluster has at least.
@@ -74,7 +74,7 @@ impl Submitter {
     /// stopped: the command may still be committed then.
     pub(crate) async fn submit(&self, command: &Command) -> Result<CommandOutcome, CommitError> {
         self.check_level(command)?;
-        let leader = self.raft.metrics().borrow().current_leader.map(NodeId::new);
+        let leader = self.roles.borrow().leader;
         // A node without a log learns the leader from its peers.
         let leader = leader.or_else(|| self.transport.leader());
         match leader {
@@ -92,9 +92,9 @@ impl Submitter {
         let body = codec::encode(command).map_err(|error| CommitError::Stopped {
             reason: StopReason::internal(error.to_string()),
         })?;
-        let mut metrics = self.raft.server_metrics();
-        let known = metrics.borrow().current_leader;
-        let new_leader = metrics.wait_for(|server| server.current_leader != known);
+        let mut roles = self.roles.clone();
+        let known = roles.borrow().leader;
+        let new_leader = roles.wait_for(|roles| roles.leader != known);
         let answer = tokio::select! {
             answer = self.transport.call(leader, CallKind::Commit, body, COMMIT_TIMEOUT) => answer,
             // A stopped leader does not answer. Give up as soon as another leader is elected.

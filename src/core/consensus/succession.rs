@@ -102,7 +102,7 @@ impl Consensus {
         machine.install_snapshot(&meta, Box::new(ledger)).await.map_err(recovery::failed)?;
         let next = meta.last_log_id.map_or(0, |last| last.index.saturating_add(1));
         let entries = self.log.clone().try_get_log_entries(next..).await;
-        machine.apply(entries.map_err(recovery::failed)?).await.map_err(recovery::failed)?;
+        machine.apply_all(entries.map_err(recovery::failed)?).await.map_err(recovery::failed)?;
         Ok(Estate { machine, term: self.raft_status().term })
     }
 }

@@ -220,7 +220,7 @@ async fn a_removed_member_without_a_leader_redirects_its_proposals() {
     let work = tokio::spawn(work);
     let joined = *proposer.joined().wait_for(Option::is_some).await.unwrap();
     // From now on this node writes nothing, as if another node were the leader.
-    let no_leader = running.consensus.check_quorum.begin_transfer();
+    running.consensus.mandate().require();
     let (sender, mut verdicts) = tokio::sync::mpsc::unbounded_channel();
     let inbox: Inbox = Arc::new(move |results| drop(sender.send(results)));
     let action = Action::Slots { returns: Vec::new(), starts: Vec::new(), demand: None };
@@ -241,7 +241,7 @@ async fn a_removed_member_without_a_leader_redirects_its_proposals() {
     let results = clock::timeout(Duration::from_secs(10), verdicts.recv()).await.unwrap().unwrap();
     assert!(matches!(results[..], [ref one] if one.verdict == Verdict::Moved { epoch }));
     work.abort();
-    drop((work.await, proposer, no_leader));
+    drop((work.await, proposer));
     running.end().await;
 }
 

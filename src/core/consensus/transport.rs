@@ -58,6 +58,11 @@ pub(crate) trait Transport: Debug + Send + Sync + 'static {
         Level::FIRST
     }
 
+    /// The newest level of a peer's release, if the peer has ever answered.
+    fn newest_level_of(&self, _node: NodeId) -> Option<Level> {
+        None
+    }
+
     /// What the wall clock of a peer shows now, if it has answered lately.
     fn wall_clock(&self, _node: NodeId) -> Option<Reading> {
         None

@@ -1,5 +1,9 @@
 //! The types that openraft is instantiated with.
 
+use openraft::type_config::alias;
+use openraft::{EmptyNode, RaftTypeConfig};
+
+use super::state_machine::StateMachine;
 use crate::engine::ledger::{CommandOutcome, LedgerEntry, LedgerSnapshot};
 
 openraft::declare_raft_types!(
@@ -8,15 +12,25 @@ openraft::declare_raft_types!(
     pub TypeConfig:
         D = LedgerEntry,
         R = Vec<CommandOutcome>,
-        NodeId = u64,
-        Node = openraft::EmptyNode,
-        Entry = openraft::Entry<TypeConfig>,
-        SnapshotData = LedgerSnapshot,
-        AsyncRuntime = openraft::TokioRuntime,
+        Node = EmptyNode,
 );
 
-/// The Raft instance of this node.
-pub(super) type Raft = openraft::Raft<TypeConfig>;
+/// The types that the log store can keep. Its tests have other commands than the ledger's.
+pub(crate) trait LogTypes:
+    RaftTypeConfig<NodeId = u64, Term = u64, LeaderId = LeaderId, Vote = Vote, Entry: Clone>
+{
+}
 
-/// The metrics that Raft publishes.
-pub(super) type Metrics = openraft::RaftMetrics<u64, openraft::EmptyNode>;
+impl LogTypes for TypeConfig {}
+
+pub(super) type Raft = openraft::Raft<TypeConfig, StateMachine>;
+pub(super) type Metrics = openraft::RaftMetrics<TypeConfig>;
+pub(super) type MetricsReceiver = alias::WatchReceiverOf<TypeConfig, Metrics>;
+pub(super) type LeaderId = openraft::impls::leader_id_adv::LeaderId<u64, u64>;
+pub(super) type LogId = openraft::LogId<LeaderId>;
+pub(super) type Vote = openraft::Vote<LeaderId>;
+pub(super) type Membership = openraft::Membership<u64, EmptyNode>;
+pub(super) type StoredMembership = openraft::StoredMembership<LeaderId, Membership>;
+pub(super) type Entry = alias::DefaultEntryOf<TypeConfig>;
+pub(super) type Meta = openraft::SnapshotMeta<LeaderId, Membership>;
+pub(super) type Snapshot = openraft::Snapshot<LeaderId, Membership, Box<LedgerSnapshot>>;

@@ -88,6 +88,10 @@ impl Transport for Peers {
         members.map(|peer| peer.status.level).max().unwrap_or_default()
     }
 
+    fn newest_level_of(&self, node: NodeId) -> Option<Level> {
+        Some(self.link_to(node)?.observation()?.status.newest_level)
+    }
+
     fn wall_clock(&self, node: NodeId) -> Option<Reading> {
         let of_node = self.observations().filter(|peer| peer.incarnation.node == node);
         let (at, reading) = of_node.filter_map(|peer| peer.wall_clock).max_by_key(|(at, _)| *at)?;

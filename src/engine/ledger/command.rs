@@ -37,6 +37,12 @@ pub struct LedgerEntry {
     pub commands: Vec<Command>,
 }
 
+impl std::fmt::Display for LedgerEntry {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{} commands at {} ns", self.commands.len(), self.stamp.as_nanos())
+    }
+}
+
 impl LedgerEntry {
     /// Checks that this version of Turnstile knows the ledger level that holds after this entry. If
     /// not, the node must apply neither this entry nor any later one.

@@ -55,11 +55,11 @@ fn batch(owner: Incarnation, number: u64, epoch: Epoch, name: u64) -> Command {
 }
 
 /// The log of a three-node cluster in which one slot of each connection was charged.
-fn log_of_three(node: u64) -> Vec<Entry<TypeConfig>> {
+fn log_of_three(node: u64) -> Vec<Entry> {
     let nodes = [node, OTHERS[0], OTHERS[1]];
     let mut ledger = Ledger::new();
-    let log_id = |index| LogId::new(CommittedLeaderId::new(TERM, OTHERS[0]), index);
-    let voters = Membership::new(vec![BTreeSet::from(nodes)], ());
+    let log_id = |index| LogId::new(LeaderId::new(TERM, OTHERS[0]), index);
+    let voters = Membership::from(BTreeSet::from(nodes));
     let mut entries = vec![Entry { log_id: log_id(0), payload: EntryPayload::Membership(voters) }];
     let mut add = |ledger: &mut Ledger, commands: Vec<Command>| {
         let index = u64::try_from(entries.len()).unwrap();

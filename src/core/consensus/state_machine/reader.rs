@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 
 use super::{AppliedState, publish, publish_upstreams};
-use crate::consensus::snapshots::Meta;
+use crate::consensus::types::Meta;
 use crate::engine::allocation::{ClientId, Token};
 use crate::engine::grant::{Incarnation, NodeId};
 use crate::engine::key::ConnectionKey;

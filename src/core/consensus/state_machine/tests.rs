@@ -3,10 +3,12 @@
 use std::num::NonZeroU64;
 use std::time::Duration;
 
-use openraft::{CommittedLeaderId, RaftSnapshotBuilder as _};
+use openraft::RaftSnapshotBuilder as _;
+use openraft::vote::RaftLeaderId as _;
 
 use super::*;
 use crate::consensus::snapshot_codec;
+use crate::consensus::types::{LeaderId, Membership};
 use crate::engine::cost::Cost;
 use crate::engine::grant::{Charge, Incarnation, NodeId, ShardCount};
 use crate::engine::key::ConnectionKey;
@@ -16,8 +18,8 @@ use crate::engine::ledger::{
 use crate::engine::rate::{Limits, RateLimit};
 use crate::engine::time::LedgerTime;
 
-fn entry(index: u64, payload: EntryPayload<TypeConfig>) -> Entry<TypeConfig> {
-    Entry { log_id: LogId::new(CommittedLeaderId::new(1, 0), index), payload }
+fn entry(index: u64, payload: EntryPayload<LedgerEntry, Membership>) -> Entry {
+    Entry { log_id: LogId::new(LeaderId::new(1, 0), index), payload }
 }
 
 fn owner() -> Incarnation {
@@ -26,7 +28,7 @@ fn owner() -> Incarnation {
 
 /// A log that changes everything a ledger stores: members, different limits, charges, returned
 /// slots, pauses and answers.
-fn log() -> Vec<Entry<TypeConfig>> {
+fn log() -> Vec<Entry> {
     let stamp = |index: u64| LedgerTime::from_nanos(index * 1_000_000);
     let join = Command::Join {
         incarnation: owner(),
@@ -69,11 +71,9 @@ fn log() -> Vec<Entry<TypeConfig>> {
     log
 }
 
-async fn machine(
-    entries: impl IntoIterator<Item = Entry<TypeConfig>, IntoIter: Send> + Send,
-) -> StateMachine {
-    let mut machine = StateMachine::load(SnapshotStore::in_memory(), Clock::start()).unwrap();
-    machine.apply(entries).await.unwrap();
+async fn machine(entries: impl IntoIterator<Item = Entry, IntoIter: Send> + Send) -> StateMachine {
+    let machine = StateMachine::load(SnapshotStore::in_memory(), Clock::start()).unwrap();
+    machine.apply_all(entries).await.unwrap();
     machine
 }
 
@@ -110,7 +110,7 @@ async fn replicas_have_equal_snapshots_even_after_installing_one() {
             [first.reader().bytes(); 2],
             "cut at {cut}"
         );
-        restarted.apply(log[cut..].to_vec()).await.unwrap();
+        restarted.apply_all(log[cut..].to_vec()).await.unwrap();
         assert_eq!(restarted.applied.lock().ledger, straight.applied.lock().ledger, "cut at {cut}");
         assert_eq!(snapshot(&mut restarted).await, (meta.clone(), bytes.clone()), "cut at {cut}");
     }
@@ -122,7 +122,7 @@ async fn a_snapshot_that_was_being_built_does_not_replace_a_newer_installed_one(
     let store =
         || SnapshotStore::on_disk(Arc::new(storage::DataDir::open(home.path(), None).unwrap()));
     let mut follower = StateMachine::load(store(), Clock::start()).unwrap();
-    follower.apply(log[..10].to_vec()).await.unwrap();
+    follower.apply_all(log[..10].to_vec()).await.unwrap();
     let mut older = follower.get_snapshot_builder().await;
     let newer = machine(log).await.get_current_snapshot().await.unwrap().unwrap();
     follower.install_snapshot(&newer.meta, newer.snapshot).await.unwrap();
@@ -138,7 +138,7 @@ async fn a_failed_snapshot_keeps_the_log_and_can_be_repeated() {
     let store =
         SnapshotStore::on_disk(Arc::new(storage::DataDir::open(home.path(), None).unwrap()));
     let mut machine = StateMachine::load(store, Clock::start()).unwrap();
-    machine.apply(log()).await.unwrap();
+    machine.apply_all(log()).await.unwrap();
     // A directory with the temporary file's name makes the write fail.
     std::fs::create_dir(home.path().join("snapshot.tmp")).unwrap();
     let failed = machine.get_snapshot_builder().await.build_snapshot().await.unwrap();
@@ -150,9 +150,9 @@ async fn a_failed_snapshot_keeps_the_log_and_can_be_repeated() {
 
 #[tokio::test]
 async fn a_panic_in_the_ledger_is_reported_as_an_error() {
-    let mut machine = machine(log()).await;
+    let machine = machine(log()).await;
     let broken = std::iter::once_with(|| panic!("an index out of bounds"));
-    let error = machine.apply(broken).await.unwrap_err().to_string();
+    let error = machine.apply_all(broken).await.unwrap_err().to_string();
     assert!(error.contains("the ledger panicked: an index out of bounds"), "{error}");
     assert!(machine.reader().tracked() > 10, "the ledger can still be read");
 }
@@ -178,14 +178,15 @@ async fn a_snapshot_that_cannot_be_saved_is_reported_with_its_path() {
 /// for the next, and a restarted node never serves (chaos, `RollingRestart`).
 #[tokio::test]
 async fn the_ledger_can_be_read_while_a_ring_waits_to_be_published() {
-    let mut machine = StateMachine::load(SnapshotStore::in_memory(), Clock::start()).unwrap();
+    let machine = StateMachine::load(SnapshotStore::in_memory(), Clock::start()).unwrap();
     let reader = machine.reader();
     let rings = reader.ring();
     let (sender, read) = std::sync::mpsc::channel();
     // As long as this is held, no other ring can be published.
     let held = rings.borrow();
     let runtime = tokio::runtime::Handle::current();
-    let publishing = std::thread::spawn(move || runtime.block_on(machine.apply(log())).unwrap());
+    let publishing =
+        std::thread::spawn(move || runtime.block_on(machine.apply_all(log())).unwrap());
     std::thread::spawn(move || {
         while reader.members().is_empty() {}
         // Meanwhile the other thread applies the rest and begins to publish.

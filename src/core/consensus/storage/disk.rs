@@ -6,7 +6,6 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use openraft::{LogId, Vote};
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
@@ -15,6 +14,7 @@ use super::error::StorageError;
 use super::record::Record;
 use super::small_file::SmallFile;
 use super::wal::{Wal, WalResult};
+use crate::consensus::types::{LogId, Vote};
 use crate::wire::codec;
 
 /// The first failure, if there was one.
@@ -34,8 +34,8 @@ pub(super) struct Disk {
 #[derive(Debug)]
 pub(super) struct Contents {
     pub(super) records: Vec<Record>,
-    pub(super) purged: Option<LogId<u64>>,
-    pub(super) vote: Option<Vote<u64>>,
+    pub(super) purged: Option<LogId>,
+    pub(super) vote: Option<Vote>,
 }
 
 /// The position up to which the log is purged.
@@ -44,7 +44,7 @@ pub(crate) struct PurgePoint {
     /// The first index that the log may hold. It follows `last`, except in a log that started at an
     /// index above zero without a purge.
     pub(super) begin: u64,
-    pub(super) last: Option<LogId<u64>>,
+    pub(super) last: Option<LogId>,
 }
 
 /// Checks that the snapshot covers all purged entries. Both arguments are the last entry.
@@ -52,8 +52,8 @@ pub(crate) struct PurgePoint {
 /// openraft does not check this: if the snapshot were lost, it would continue with an empty state
 /// machine.
 pub(super) fn require_snapshot(
-    purged: Option<LogId<u64>>,
-    snapshot: Option<LogId<u64>>,
+    purged: Option<LogId>,
+    snapshot: Option<LogId>,
 ) -> Result<(), StorageError> {
     match purged {
         Some(purged) if snapshot < Some(purged) => Err(StorageError::PurgedPastSnapshot {
@@ -124,14 +124,14 @@ impl Disk {
     }
 
     /// Removes the entries up to and including `last`.
-    pub(super) fn purge_to(&mut self, last: LogId<u64>) -> WalResult {
+    pub(super) fn purge_to(&mut self, last: LogId) -> WalResult {
         self.guarded(|disk| {
             let begin = disk.purge_point.begin.max(last.index.saturating_add(1));
             disk.begin_at(PurgePoint { begin, last: Some(last) })
         })
     }
 
-    pub(super) fn save_vote(&mut self, vote: &Vote<u64>) -> WalResult {
+    pub(super) fn save_vote(&mut self, vote: &Vote) -> WalResult {
         self.guarded(|disk| write(&disk.directory, SmallFile::Vote, vote).map_err(Arc::new))
     }
 

@@ -7,16 +7,14 @@ use std::ops::RangeBounds;
 use std::sync::Arc;
 use std::time::Duration;
 
-use openraft::{
-    Entry, ErrorSubject, ErrorVerb, LogId, OptionalSend, RaftLogReader, RaftTypeConfig,
-    StorageError as RaftError,
-};
+use openraft::{OptionalSend, RaftLogReader, RaftTypeConfig};
 use parking_lot::Mutex;
 
 use super::error::StorageError;
 use super::memory::{MemoryLog, Selection};
 use super::writer::DiskReader;
 use crate::clock;
+use crate::consensus::types::{LogId, LogTypes, Vote};
 use crate::wire::codec;
 
 /// The limit of one read for replication, in encoded bytes. A read returns at least one entry.
@@ -36,22 +34,18 @@ pub(crate) struct LogReader<C: RaftTypeConfig> {
     disk: Option<DiskReader>,
 }
 
-impl<C> LogReader<C>
-where
-    C: RaftTypeConfig<NodeId = u64, Entry = Entry<C>>,
-    C::D: Clone,
-{
+impl<C: LogTypes> LogReader<C> {
     pub(super) fn new(memory: MemoryLog<C>, disk: Option<DiskReader>) -> Self {
         Self { memory: Arc::new(Mutex::new(memory)), disk }
     }
 
     /// The last entry of the log, or of the snapshot that has replaced it.
-    pub(crate) fn last(&self) -> Option<LogId<u64>> {
+    pub(crate) fn last(&self) -> Option<LogId> {
         self.memory.lock().state().last_log_id
     }
 
     /// Reads entries until they reach `limit` encoded bytes, at least one.
-    async fn read(&self, range: impl RangeBounds<u64>, limit: u64) -> io::Result<Vec<Entry<C>>> {
+    async fn read(&self, range: impl RangeBounds<u64>, limit: u64) -> io::Result<Vec<C::Entry>> {
         let (Selection { mut encoded, decoded, .. }, reading) = loop {
             {
                 // Queued under the lock, so that no truncation or purge gets ahead of the read.
@@ -84,24 +78,20 @@ where
     }
 }
 
-impl<C> RaftLogReader<C> for LogReader<C>
-where
-    C: RaftTypeConfig<NodeId = u64, Entry = Entry<C>>,
-    C::D: Clone,
-{
+impl<C: LogTypes> RaftLogReader<C> for LogReader<C> {
     async fn try_get_log_entries<RB: RangeBounds<u64> + Clone + Debug + OptionalSend>(
         &mut self,
         range: RB,
-    ) -> Result<Vec<Entry<C>>, RaftError<u64>> {
-        self.read(range, u64::MAX).await.map_err(unreadable)
+    ) -> io::Result<Vec<C::Entry>> {
+        self.read(range, u64::MAX).await
     }
 
-    async fn limited_get_log_entries(
-        &mut self,
-        start: u64,
-        end: u64,
-    ) -> Result<Vec<Entry<C>>, RaftError<u64>> {
-        self.read(start..end, READ_BYTES).await.map_err(unreadable)
+    async fn read_vote(&mut self) -> io::Result<Option<Vote>> {
+        Ok(self.memory.lock().vote)
+    }
+
+    async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> io::Result<Vec<C::Entry>> {
+        self.read(start..end, READ_BYTES).await
     }
 }
 
@@ -109,8 +99,4 @@ impl<C: RaftTypeConfig> Debug for LogReader<C> {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.debug_struct("LogReader").finish_non_exhaustive()
     }
-}
-
-fn unreadable(error: io::Error) -> RaftError<u64> {
-    RaftError::from_io_error(ErrorSubject::Logs, ErrorVerb::Read, error)
 }

@@ -9,15 +9,12 @@
 
 use std::fmt::{self, Debug};
 use std::io;
-use std::ops::RangeBounds;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
-use openraft::storage::{LogFlushed, RaftLogStorage};
-use openraft::{
-    Entry, ErrorSubject, ErrorVerb, LogId, LogState, OptionalSend, RaftLogReader, RaftTypeConfig,
-    StorageError as RaftError, Vote,
-};
+use openraft::entry::RaftEntry as _;
+use openraft::storage::{IOFlushed, RaftLogStorage};
+use openraft::{LogIdOptionExt as _, LogState, OptionalSend, RaftTypeConfig};
 use tokio::sync::{oneshot, watch};
 
 use super::data_dir::DataDir;
@@ -28,6 +25,7 @@ use super::memory::{MemoryLog, Payload};
 use super::record::Record;
 use super::wal::WalResult;
 use super::writer::{DiskChange, Writer};
+use crate::consensus::types::{LogId, LogTypes, Vote};
 use crate::wire::codec::{self, CodecError};
 
 /// The Raft log of one node.
@@ -49,11 +47,7 @@ enum Medium {
     Disk(Writer),
 }
 
-impl<C> LogStore<C>
-where
-    C: RaftTypeConfig<NodeId = u64, Entry = Entry<C>>,
-    C::D: Clone,
-{
+impl<C: LogTypes> LogStore<C> {
     /// Creates a log that is lost when the process ends, for tests and demonstrations.
     pub(crate) fn in_memory() -> Self {
         let (sender, failure) = watch::channel(None);
@@ -90,10 +84,7 @@ where
     ///
     /// # Errors
     /// Fails when an entry was purged that the snapshot does not cover.
-    pub(crate) fn require_snapshot(
-        &self,
-        snapshot: Option<LogId<u64>>,
-    ) -> Result<(), StorageError> {
+    pub(crate) fn require_snapshot(&self, snapshot: Option<LogId>) -> Result<(), StorageError> {
         require_snapshot(self.reader.memory.lock().purged(), snapshot)
     }
 
@@ -112,34 +103,24 @@ where
     }
 
     /// Applies a change to the disk, if there is one, and waits until it is durable.
-    async fn durably(
-        &self,
-        change: DiskChange,
-        subject: ErrorSubject<u64>,
-        verb: ErrorVerb,
-    ) -> Result<(), RaftError<u64>> {
+    async fn durably(&self, change: DiskChange) -> io::Result<()> {
         let Medium::Disk(writer) = &self.medium else {
             return Ok(());
         };
         let (sender, finished) = oneshot::channel();
         // The receiver is gone if this future was dropped. The change is completed anyway.
         let callback = Box::new(move |result: WalResult| drop(sender.send(result)));
-        let failed = |error| RaftError::from_io_error(subject.clone(), verb, error);
-        writer.reserve().await.map_err(io::Error::other).map_err(&failed)?.send(change, callback);
+        writer.reserve().await.map_err(io::Error::other)?.send(change, callback);
         let result =
             finished.await.unwrap_or_else(|_closed| Err(Arc::new(StorageError::WriterGone)));
-        result.map_err(io::Error::other).map_err(failed)
+        result.map_err(io::Error::other)
     }
 }
 
-impl<C> RaftLogStorage<C> for LogStore<C>
-where
-    C: RaftTypeConfig<NodeId = u64, Entry = Entry<C>>,
-    C::D: Clone,
-{
+impl<C: LogTypes> RaftLogStorage<C> for LogStore<C> {
     type LogReader = LogReader<C>;
 
-    async fn get_log_state(&mut self) -> Result<LogState<C>, RaftError<u64>> {
+    async fn get_log_state(&mut self) -> io::Result<LogState<C>> {
         Ok(self.reader.memory.lock().state())
     }
 
@@ -147,25 +128,25 @@ where
         self.reader.clone()
     }
 
-    async fn save_vote(&mut self, vote: &Vote<u64>) -> Result<(), RaftError<u64>> {
-        self.durably(DiskChange::SaveVote(*vote), ErrorSubject::Vote, ErrorVerb::Write).await?;
+    /// That a candidate has won is not stored, which halves the syncs of an election. Raft is safe
+    /// without it, and after a rollback the previous release must not resume this node's term: its
+    /// followers may have entries that never reached this disk.
+    async fn save_vote(&mut self, vote: &Vote) -> io::Result<()> {
+        let candidate = self.reader.memory.lock().vote.map(|stored| stored.leader_id);
+        if candidate != Some(vote.leader_id) {
+            self.durably(DiskChange::SaveVote(*vote)).await?;
+        }
         self.reader.memory.lock().vote = Some(*vote);
         Ok(())
     }
 
-    async fn read_vote(&mut self) -> Result<Option<Vote<u64>>, RaftError<u64>> {
-        Ok(self.reader.memory.lock().vote)
-    }
-
-    async fn append<I>(&mut self, entries: I, callback: LogFlushed<C>) -> Result<(), RaftError<u64>>
+    async fn append<I>(&mut self, entries: I, callback: IOFlushed<C>) -> io::Result<()>
     where
-        I: IntoIterator<Item = Entry<C>> + OptionalSend,
+        I: IntoIterator<Item = C::Entry> + OptionalSend,
         I::IntoIter: OptionalSend,
     {
-        let refused = |error| {
-            RaftError::from_io_error(ErrorSubject::Logs, ErrorVerb::Write, io::Error::other(error))
-        };
-        let entries = encode_all(entries).map_err(StorageError::Encode).map_err(refused)?;
+        let entries =
+            encode_all(entries).map_err(StorageError::Encode).map_err(io::Error::other)?;
         match &self.medium {
             Medium::Memory(_) => {
                 for (entry, bytes) in entries {
@@ -173,64 +154,37 @@ where
                         .memory
                         .lock()
                         .append(entry, Payload::InMemory(bytes))
-                        .map_err(refused)?;
+                        .map_err(io::Error::other)?;
                 }
-                callback.log_io_completed(Ok(()));
+                callback.io_completed(Ok(()));
             }
             Medium::Disk(writer) => {
                 // Reserve first: if this future is dropped while it waits, nothing has changed yet.
-                let reservation = writer.reserve().await.map_err(refused)?;
+                let reservation = writer.reserve().await.map_err(io::Error::other)?;
                 // Locked until the records are queued, so that no read gets ahead of them.
                 let (mut memory, mut records) = (self.reader.memory.lock(), Vec::new());
                 for (entry, payload) in entries {
-                    let (index, length) = (entry.log_id.index, payload.len());
-                    memory.append(entry, Payload::OnDisk { length }).map_err(refused)?;
+                    let (index, length) = (entry.index(), payload.len());
+                    memory.append(entry, Payload::OnDisk { length }).map_err(io::Error::other)?;
                     records.push(Record { index, payload });
                 }
                 let done =
-                    |result: WalResult| callback.log_io_completed(result.map_err(io::Error::other));
+                    |result: WalResult| callback.io_completed(result.map_err(io::Error::other));
                 reservation.send(DiskChange::Append(records), Box::new(done));
             }
         }
         Ok(())
     }
 
-    async fn truncate(&mut self, log_id: LogId<u64>) -> Result<(), RaftError<u64>> {
-        self.reader.memory.lock().truncate_from(log_id.index);
-        self.durably(
-            DiskChange::TruncateFrom(log_id.index),
-            ErrorSubject::Log(log_id),
-            ErrorVerb::Delete,
-        )
-        .await
+    async fn truncate_after(&mut self, last: Option<LogId>) -> io::Result<()> {
+        self.reader.memory.lock().truncate_from(last.next_index());
+        self.durably(DiskChange::TruncateFrom(last.next_index())).await
     }
 
-    async fn purge(&mut self, log_id: LogId<u64>) -> Result<(), RaftError<u64>> {
+    async fn purge(&mut self, log_id: LogId) -> io::Result<()> {
         let purged = self.reader.memory.lock().purge_to(log_id);
         tokio::task::spawn_blocking(move || drop(purged));
-        self.durably(DiskChange::PurgeTo(log_id), ErrorSubject::Log(log_id), ErrorVerb::Delete)
-            .await
-    }
-}
-
-impl<C> RaftLogReader<C> for LogStore<C>
-where
-    C: RaftTypeConfig<NodeId = u64, Entry = Entry<C>>,
-    C::D: Clone,
-{
-    async fn try_get_log_entries<RB: RangeBounds<u64> + Clone + Debug + OptionalSend>(
-        &mut self,
-        range: RB,
-    ) -> Result<Vec<Entry<C>>, RaftError<u64>> {
-        self.reader.try_get_log_entries(range).await
-    }
-
-    async fn limited_get_log_entries(
-        &mut self,
-        start: u64,
-        end: u64,
-    ) -> Result<Vec<Entry<C>>, RaftError<u64>> {
-        self.reader.limited_get_log_entries(start, end).await
+        self.durably(DiskChange::PurgeTo(log_id)).await
     }
 }
 
@@ -241,12 +195,11 @@ impl<C: RaftTypeConfig> Debug for LogStore<C> {
 }
 
 /// Each entry with its encoding.
-type Encoded<C> = Vec<(Entry<C>, Arc<[u8]>)>;
+type Encoded<E> = Vec<(E, Arc<[u8]>)>;
 
-fn encode_all<C>(entries: impl IntoIterator<Item = Entry<C>>) -> Result<Encoded<C>, CodecError>
-where
-    C: RaftTypeConfig<NodeId = u64, Entry = Entry<C>>,
-{
+fn encode_all<E: serde::Serialize>(
+    entries: impl IntoIterator<Item = E>,
+) -> Result<Encoded<E>, CodecError> {
     entries
         .into_iter()
         .map(|entry| codec::encode(&entry).map(|bytes| (entry, bytes.into())))

@@ -8,10 +8,12 @@ use std::ops::{Bound, Range, RangeBounds};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use openraft::{Entry, LogId, LogState, RaftTypeConfig, Vote};
+use openraft::entry::RaftEntry as _;
+use openraft::{LogState, RaftTypeConfig};
 
 use super::disk_length;
 use super::error::StorageError;
+use crate::consensus::types::{LogId, LogTypes, Vote};
 
 /// The encoded size up to which the newest entries are also kept decoded, in bytes.
 const DECODED_BYTES: u64 = 512 * 1024;
@@ -20,17 +22,17 @@ const DECODED_BYTES: u64 = 512 * 1024;
 pub(super) struct MemoryLog<C: RaftTypeConfig> {
     encoded: VecDeque<EncodedEntry>,
     /// The last entries of `encoded`.
-    decoded: VecDeque<Entry<C>>,
+    decoded: VecDeque<C::Entry>,
     /// The encoded size of `decoded`.
     decoded_bytes: u64,
-    purged: Option<LogId<u64>>,
-    pub(super) vote: Option<Vote<u64>>,
+    purged: Option<LogId>,
+    pub(super) vote: Option<Vote>,
     /// The size of `encoded`.
     bytes: Arc<AtomicU64>,
 }
 
 struct EncodedEntry {
-    log_id: LogId<u64>,
+    log_id: LogId,
     payload: Payload,
 }
 
@@ -62,15 +64,11 @@ pub(super) struct Selection<C: RaftTypeConfig> {
     pub(super) older: Range<u64>,
     /// The older part, still encoded. Empty if it is on disk.
     pub(super) encoded: Vec<Arc<[u8]>>,
-    pub(super) decoded: Vec<Entry<C>>,
+    pub(super) decoded: Vec<C::Entry>,
 }
 
-impl<C> MemoryLog<C>
-where
-    C: RaftTypeConfig<NodeId = u64, Entry = Entry<C>>,
-    C::D: Clone,
-{
-    pub(super) fn new(purged: Option<LogId<u64>>, vote: Option<Vote<u64>>) -> Self {
+impl<C: LogTypes> MemoryLog<C> {
+    pub(super) fn new(purged: Option<LogId>, vote: Option<Vote>) -> Self {
         Self {
             encoded: VecDeque::new(),
             decoded: VecDeque::new(),
@@ -85,7 +83,7 @@ where
         Arc::clone(&self.bytes)
     }
 
-    pub(super) fn purged(&self) -> Option<LogId<u64>> {
+    pub(super) fn purged(&self) -> Option<LogId> {
         self.purged
     }
 
@@ -96,8 +94,8 @@ where
 
     /// Appends an entry. Refuses one that does not follow the last, because reads rely on
     /// consecutive indices.
-    pub(super) fn append(&mut self, entry: Entry<C>, payload: Payload) -> Result<(), StorageError> {
-        let (log_id, found) = (entry.log_id, entry.log_id.index);
+    pub(super) fn append(&mut self, entry: C::Entry, payload: Payload) -> Result<(), StorageError> {
+        let (log_id, found) = (entry.log_id(), entry.index());
         let expected =
             self.encoded.back().map_or(found, |last| last.log_id.index.saturating_add(1));
         if found != expected {
@@ -132,7 +130,7 @@ where
 
     /// Removes and returns the entries up to and including `last`. Freeing many entries takes long,
     /// so the caller decides where they are dropped.
-    pub(super) fn purge_to(&mut self, last: LogId<u64>) -> impl Send + use<C> {
+    pub(super) fn purge_to(&mut self, last: LogId) -> impl Send + use<C> {
         let purged = self.encoded.partition_point(|entry| entry.log_id.index <= last.index);
         let purged_decoded = purged.saturating_sub(self.first_decoded());
         let decoded: Vec<_> = self.decoded.drain(..purged_decoded).collect();

@@ -41,7 +41,7 @@ pub(super) use disk::PurgePoint;
 pub use error::{LogDamage, StorageError};
 pub(crate) use log_reader::{ENTRIES_PER_TURN, LogReader};
 pub(crate) use log_store::LogStore;
-pub(crate) use snapshot_store::SnapshotStore;
+pub(crate) use snapshot_store::{EncodedMeta, SnapshotStore};
 
 /// Converts a length in memory to a length on disk.
 pub(super) fn disk_length(length: usize) -> u64 {

@@ -15,14 +15,15 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use openraft::{Node, SnapshotMeta};
 use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
 
 use super::data_dir::DataDir;
 use super::deletion::{Deletion, STEP_BYTES};
 use super::error::StorageError;
 use super::files;
 use super::small_file::{self, SmallFile};
+use crate::consensus::types::{LogId, Meta, StoredMembership};
 use crate::engine::format::Format;
 use crate::wire::codec::{self, CodecError};
 
@@ -51,9 +52,9 @@ impl SnapshotStore {
     ///
     /// # Errors
     /// Fails when a chunk cannot be encoded or written. The previous snapshot then remains.
-    pub(crate) fn save<N: Node>(
+    pub(crate) fn save(
         &self,
-        meta: &SnapshotMeta<u64, N>,
+        meta: &Meta,
         chunks: impl Iterator<Item = Result<Vec<u8>, CodecError>>,
     ) -> Result<(), StorageError> {
         let Some(directory) = &self.directory else { return Ok(()) };
@@ -76,14 +77,15 @@ impl SnapshotStore {
     ///
     /// # Errors
     /// Fails when the snapshot is damaged or cannot be read.
-    pub(crate) fn load<N: Node>(&self) -> Result<Option<SavedSnapshot<N>>, StorageError> {
+    pub(crate) fn load(&self) -> Result<Option<SavedSnapshot>, StorageError> {
         let Some(directory) = &self.directory else { return Ok(None) };
         let Some((body, left)) = small_file::open(directory.path(), SmallFile::Snapshot)? else {
             return Ok(None);
         };
         let mut chunks = Chunks { body, left, path: self.path() };
         let meta = chunks.next().unwrap_or_else(|| Err(chunks.corrupt()))?;
-        Ok(Some((codec::decode(&meta).map_err(StorageError::codec(&chunks.path))?, chunks)))
+        let meta: EncodedMeta = codec::decode(&meta).map_err(StorageError::codec(&chunks.path))?;
+        Ok(Some((meta.into(), chunks)))
     }
 
     /// Converts the error of a chunk that is undamaged but cannot be decoded.
@@ -100,13 +102,14 @@ impl SnapshotStore {
 }
 
 /// Writes the snapshot file of a directory, durably and atomically.
-pub(super) fn write<N: Node>(
+pub(super) fn write(
     directory: &Path,
-    meta: &SnapshotMeta<u64, N>,
+    meta: &Meta,
     chunks: impl Iterator<Item = Result<Vec<u8>, CodecError>>,
 ) -> Result<(), StorageError> {
     let path = directory.join(SmallFile::Snapshot.name());
-    let parts = std::iter::once_with(|| codec::encode(meta)).chain(chunks).flat_map(|part| {
+    let meta = codec::encode(&EncodedMeta::from(meta.clone()));
+    let parts = std::iter::once(meta).chain(chunks).flat_map(|part| {
         let length = part.as_ref().map_or(0, Vec::len);
         let length = u32::try_from(length)
             .map_err(|_| CodecError::TooLong { length })
@@ -127,7 +130,31 @@ fn truncate(file: File, path: PathBuf) -> impl Iterator<Item = Result<(), Storag
 }
 
 /// The metadata and the chunks of a snapshot on disk.
-pub(crate) type SavedSnapshot<N> = (SnapshotMeta<u64, N>, Chunks);
+pub(crate) type SavedSnapshot = (Meta, Chunks);
+
+/// The metadata of a snapshot as nodes store and send it.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(rename = "SnapshotMeta")]
+pub(crate) struct EncodedMeta {
+    last_log_id: Option<LogId>,
+    last_membership: StoredMembership,
+    /// Replicas that applied the same entries have equal snapshots, so the last entry is the id.
+    pub(crate) snapshot_id: String,
+}
+
+impl From<Meta> for EncodedMeta {
+    fn from(Meta { last_log_id, last_membership }: Meta) -> Self {
+        let id_of = |last: LogId| format!("{}-{}", last.leader_id.term, last.index);
+        let snapshot_id = last_log_id.map_or_else(|| "empty".to_owned(), id_of);
+        Self { last_log_id, last_membership, snapshot_id }
+    }
+}
+
+impl From<EncodedMeta> for Meta {
+    fn from(EncodedMeta { last_log_id, last_membership, .. }: EncodedMeta) -> Self {
+        Self { last_log_id, last_membership }
+    }
+}
 
 /// Reads the chunks of a snapshot one by one.
 #[derive(Debug)]

@@ -15,7 +15,6 @@ use std::thread::{self, JoinHandle};
 use std::{fmt, iter};
 
 use metrics::Histogram;
-use openraft::{LogId, Vote};
 use tokio::sync::mpsc::error::TrySendError;
 use tokio::sync::{mpsc, oneshot};
 
@@ -24,10 +23,11 @@ use super::error::StorageError;
 use super::record::Record;
 use super::wal::WalResult;
 use crate::clock::Clock;
+use crate::consensus::types::{LogId, Vote};
 use crate::events;
 use crate::telemetry;
 
-/// The capacity of the queue. openraft has one change in progress at a time, but tests have more.
+/// The capacity of the queue. A leader whose disk is that many entries behind stops sending.
 const QUEUE: usize = 256;
 
 /// A change to the files on disk.
@@ -35,8 +35,8 @@ const QUEUE: usize = 256;
 pub(super) enum DiskChange {
     Append(Vec<Record>),
     TruncateFrom(u64),
-    PurgeTo(LogId<u64>),
-    SaveVote(Vote<u64>),
+    PurgeTo(LogId),
+    SaveVote(Vote),
 }
 
 /// Receives the result of a change.

@@ -15,6 +15,21 @@ use crate::owner::{AdminQuery, AdminReply};
 use crate::peers::FoundingMessage;
 use crate::wire::codec;
 
+/// The details of a storage error, which nodes up to release 0.3.0 send when their Raft ends. They
+/// are never stored, and a reply with them fails its call whether it decodes or not.
+const NOT_DECODED: [&str; 10] = [
+    "enum Bound ",
+    "enum ErrorSubject ",
+    "enum ErrorVerb ",
+    "enum Fatal  0 ",
+    "enum StorageError ",
+    "enum Violation ",
+    "struct AnyError(",
+    "struct DefensiveError(",
+    "struct SnapshotSignature(",
+    "struct StorageIOError(",
+];
+
 /// The layout of every value that is passed to the codec.
 fn layout_in(format: Format) -> String {
     let mut layout = Layout::default();
@@ -44,6 +59,8 @@ fn every_format_has_the_layout_of_its_golden_file() {
             fs::write(&path, found).unwrap();
             panic!("format {number} is new: review and commit {}", path.display());
         };
+        let is_decoded = |line: &&str| !NOT_DECODED.iter().any(|name| line.starts_with(name));
+        let golden: String = golden.split_inclusive('\n').filter(is_decoded).collect();
         let only_in = |one: &str, other: &str| -> Vec<String> {
             let is_missing = |line: &&str| other.lines().all(|other| other != *line);
             one.lines().filter(is_missing).map(str::to_owned).collect()

@@ -100,7 +100,7 @@ async fn a_full_disk_stops_the_log_but_keeps_acknowledged_entries() {
     let failure = store.failure().borrow().clone().expect("kept");
     assert!(refused.contains(&failure.to_string()), "{failure}");
     drop(store);
-    let entries = open(&path).try_get_log_entries(..).await.expect("read");
+    let entries = open(&path).reader().try_get_log_entries(..).await.expect("read");
     assert_eq!(u64::try_from(entries.len()), Ok(acknowledged));
 }
 
@@ -117,7 +117,7 @@ async fn nothing_is_acknowledged_after_a_failed_sync() {
                 "nothing_is_acknowledged_after_a_failed_sync",
                 home.path(),
             ));
-            let entries = open(home.path()).try_get_log_entries(..).await.expect("read");
+            let entries = open(home.path()).reader().try_get_log_entries(..).await.expect("read");
             assert_eq!(
                 entries.len(),
                 2,
@@ -142,7 +142,7 @@ async fn nothing_is_acknowledged_after_a_failed_sync() {
     assert!(failure.has_changed().expect("the store lives"));
     store.blocking_append([entry(3, vec![7])]).await.expect_err("the log has stopped");
     store.save_vote(&Vote::new(1, 1)).await.expect_err("the log has stopped");
-    store.truncate(id(1, 1)).await.expect_err("the log has stopped");
+    store.truncate_after(Some(id(1, 0))).await.expect_err("the log has stopped");
     assert!(!path.join("vote").exists());
 }
 
@@ -186,7 +186,7 @@ async fn queued_appends_share_a_sync_and_complete_in_order() {
             let trace = std::fs::read_to_string(trace).expect("traced");
             let syncs = trace.lines().filter(|line| line.contains("fdatasync(")).count();
             assert!((1..20).contains(&syncs), "{syncs} syncs for {APPENDS} appends");
-            let entries = open(&directory).try_get_log_entries(..).await.expect("read");
+            let entries = open(&directory).reader().try_get_log_entries(..).await.expect("read");
             assert_eq!(u64::try_from(entries.len()), Ok(APPENDS));
         }
         return;

@@ -5,48 +5,45 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use openraft::storage::{RaftLogStorage, RaftLogStorageExt};
-use openraft::testing::{StoreBuilder, Suite};
-use openraft::{
-    BasicNode, CommittedLeaderId, Entry, EntryPayload, LogId, Membership, RaftLogReader,
-    StorageError as RaftError, Vote,
-};
+use openraft::testing::log::{StoreBuilder, Suite};
+use openraft::vote::RaftLeaderId as _;
+use openraft::{EntryPayload, RaftLogReader, StorageError as RaftError};
 use tempfile::TempDir;
 
-use super::raft::{TestConfig, TestMachine, raft_error};
+use super::raft::{Bytes, TestConfig, TestMachine};
 use crate::consensus::storage::{DataDir, LogStore, SnapshotStore, StorageError};
+use crate::consensus::types::{LeaderId, LogId, Membership, Vote};
 
 type Store = LogStore<TestConfig>;
+type Entry = openraft::Entry<LeaderId, EntryPayload<Bytes, Membership>>;
 
-struct InMemory;
-
-impl StoreBuilder<TestConfig, Store, TestMachine> for InMemory {
-    async fn build(&self) -> Result<((), Store, TestMachine), RaftError<u64>> {
-        Ok(((), Store::in_memory(), TestMachine::new(SnapshotStore::in_memory())))
-    }
+/// One type for both, so that the suite is compiled once.
+enum Medium {
+    Memory,
+    Disk,
 }
 
-struct OnDisk;
-
-impl StoreBuilder<TestConfig, Store, TestMachine, TempDir> for OnDisk {
-    async fn build(&self) -> Result<(TempDir, Store, TestMachine), RaftError<u64>> {
+impl StoreBuilder<TestConfig, Store, TestMachine, TempDir> for Medium {
+    async fn build(&self) -> Result<(TempDir, Store, TestMachine), RaftError<TestConfig>> {
         let home = tempfile::tempdir().expect("a temporary directory");
-        let directory = Arc::new(DataDir::open(home.path(), None).map_err(raft_error)?);
-        let store = Store::open(&directory).map_err(raft_error)?;
+        if matches!(self, Self::Memory) {
+            return Ok((home, Store::in_memory(), TestMachine::new(SnapshotStore::in_memory())));
+        }
+        let (directory, store) = open(&home);
         Ok((home, store, TestMachine::new(SnapshotStore::on_disk(directory))))
     }
 }
 
-pub(super) fn id(term: u64, index: u64) -> LogId<u64> {
-    LogId::new(CommittedLeaderId::new(term, 1), index)
+pub(super) fn id(term: u64, index: u64) -> LogId {
+    LogId::new(LeaderId::new(term, 1), index)
 }
 
-pub(super) fn entry(index: u64, command: Vec<u8>) -> Entry<TestConfig> {
-    Entry { log_id: id(1, index), payload: EntryPayload::Normal(command) }
+pub(super) fn entry(index: u64, command: Vec<u8>) -> Entry {
+    Entry { log_id: id(1, index), payload: EntryPayload::Normal(Bytes(command)) }
 }
 
-fn membership(index: u64) -> Entry<TestConfig> {
-    let nodes = [(1, BasicNode::new("first:1")), (2, BasicNode::new("second:2"))];
-    let membership = Membership::new(vec![[1, 2].into()], std::collections::BTreeMap::from(nodes));
+fn membership(index: u64) -> Entry {
+    let membership = Membership::from(std::collections::BTreeSet::from([1, 2]));
     Entry { log_id: id(1, index), payload: EntryPayload::Membership(membership) }
 }
 
@@ -56,14 +53,14 @@ fn open(home: &TempDir) -> (Arc<DataDir>, Store) {
     (directory, store)
 }
 
-#[test]
-fn openraft_test_suite_passes_in_memory() {
-    Suite::test_all(InMemory).expect("the suite passes");
+#[tokio::test]
+async fn openraft_test_suite_passes_in_memory() {
+    Suite::test_all(Medium::Memory).await.expect("the suite passes");
 }
 
-#[test]
-fn openraft_test_suite_passes_on_disk() {
-    Suite::test_all(OnDisk).expect("the suite passes");
+#[tokio::test]
+async fn openraft_test_suite_passes_on_disk() {
+    Suite::test_all(Medium::Disk).await.expect("the suite passes");
 }
 
 #[tokio::test]
@@ -79,22 +76,33 @@ async fn a_restarted_store_holds_all_acknowledged_changes() {
             .expect("appended");
         store.save_vote(&vote).await.expect("saved");
         store.purge(id(1, 4)).await.expect("purged");
-        store.truncate(id(1, 18)).await.expect("truncated");
+        store.truncate_after(Some(id(1, 17))).await.expect("truncated");
         store.blocking_append([membership(18)]).await.expect("appended");
         (
-            store.get_log_state().await,
-            format!("{:?}", store.try_get_log_entries(..).await),
+            store.get_log_state().await.unwrap(),
+            format!("{:?}", store.reader().try_get_log_entries(..).await),
             store.log_bytes(),
         )
     };
     let (_directory, mut store) = open(&home);
-    assert_eq!(store.get_log_state().await, expected.0);
-    assert_eq!(format!("{:?}", store.try_get_log_entries(..).await), expected.1);
-    assert_eq!(store.read_vote().await.expect("read"), Some(vote));
+    assert_eq!(store.get_log_state().await.unwrap(), expected.0);
+    assert_eq!(format!("{:?}", store.reader().try_get_log_entries(..).await), expected.1);
+    assert_eq!(store.reader().read_vote().await.expect("read"), Some(vote));
     assert_eq!(store.log_bytes().load(Ordering::Relaxed), expected.2.load(Ordering::Relaxed));
-    let entries = store.try_get_log_entries(..).await.expect("read");
+    let entries = store.reader().try_get_log_entries(..).await.expect("read");
     assert_eq!(entries.first().map(|entry| entry.log_id), Some(id(1, 5)));
     assert_eq!(entries.last().map(|entry| entry.payload.clone()), Some(membership(18).payload));
+}
+
+/// A previous release would resume the term, and write other entries with the same ids.
+#[tokio::test]
+async fn a_leader_restarts_with_the_vote_of_a_candidate() {
+    let home = tempfile::tempdir().unwrap();
+    let mut store = open(&home).1;
+    store.save_vote(&Vote::new(3, 7)).await.unwrap();
+    store.save_vote(&Vote::new_committed(3, 7)).await.unwrap();
+    drop(store);
+    assert_eq!(open(&home).1.reader().read_vote().await.unwrap(), Some(Vote::new(3, 7)));
 }
 
 #[tokio::test]
@@ -109,7 +117,7 @@ async fn a_log_continues_after_a_snapshot_has_replaced_it() {
     let (_directory, mut store) = open(&home);
     let state = store.get_log_state().await.expect("read");
     assert_eq!((state.last_purged_log_id, state.last_log_id), (Some(id(2, 100)), Some(id(1, 101))));
-    assert_eq!(store.try_get_log_entries(..).await.expect("read").len(), 1);
+    assert_eq!(store.reader().try_get_log_entries(..).await.expect("read").len(), 1);
 }
 
 #[tokio::test]
@@ -119,7 +127,7 @@ async fn log_bytes_follow_appends_truncations_and_purges() {
     store.blocking_append((0..10).map(|index| entry(index, vec![7; 100]))).await.expect("appended");
     let all = bytes.load(Ordering::Relaxed);
     assert!((1_000..2_000).contains(&all), "{all}");
-    store.truncate(id(1, 5)).await.expect("truncated");
+    store.truncate_after(Some(id(1, 4))).await.expect("truncated");
     assert_eq!(bytes.load(Ordering::Relaxed), all / 2);
     store.purge(id(1, 9)).await.expect("purged");
     assert_eq!(bytes.load(Ordering::Relaxed), 0);
@@ -132,9 +140,9 @@ async fn replication_reads_are_limited_in_bytes_and_never_empty() {
         .blocking_append((0..10).map(|index| entry(index, vec![7; 600 << 10])))
         .await
         .expect("appended");
-    assert_eq!(store.limited_get_log_entries(3, 10).await.expect("read").len(), 2);
-    assert_eq!(store.limited_get_log_entries(9, 10).await.expect("read").len(), 1);
-    assert_eq!(store.try_get_log_entries(3..10).await.expect("read").len(), 7);
+    assert_eq!(store.reader().limited_get_log_entries(3, 10).await.expect("read").len(), 2);
+    assert_eq!(store.reader().limited_get_log_entries(9, 10).await.expect("read").len(), 1);
+    assert_eq!(store.reader().try_get_log_entries(3..10).await.expect("read").len(), 7);
     let mut reader = store.get_log_reader().await;
     assert_eq!(reader.try_get_log_entries(2..=4).await.expect("read").len(), 3);
 }
@@ -196,8 +204,8 @@ async fn entries_purged_before_they_arrive_leave_no_hole() {
         let late = [entry(1, vec![1]), entry(2, vec![1]), entry(3, vec![1])];
         store.blocking_append(late).await.expect("appended");
     }
-    let (_directory, mut store) = open(&home);
-    let entries = store.try_get_log_entries(..).await.expect("read");
+    let (_directory, store) = open(&home);
+    let entries = store.reader().try_get_log_entries(..).await.expect("read");
     assert_eq!(entries.first().map(|entry| entry.log_id), Some(id(1, 3)));
 }
 
@@ -211,26 +219,25 @@ async fn old_and_new_entries_are_read_alike_after_truncations_and_purges() {
 
 async fn read_after_truncations_and_purges(mut store: Store) {
     let command = |index: u64, term: u8| vec![term ^ u8::try_from(index).unwrap(); 60 << 10];
-    let indices = |entries: &[Entry<TestConfig>]| {
-        entries.iter().map(|entry| entry.log_id.index).collect::<Vec<_>>()
-    };
+    let indices =
+        |entries: &[Entry]| entries.iter().map(|entry| entry.log_id.index).collect::<Vec<_>>();
     store.blocking_append((0..30).map(|index| entry(index, command(index, 1)))).await.unwrap();
     assert_eq!(
-        indices(&store.try_get_log_entries(18..24).await.unwrap()),
+        indices(&store.reader().try_get_log_entries(18..24).await.unwrap()),
         [18, 19, 20, 21, 22, 23]
     );
     // Into the older part, so that no decoded entry is left.
-    store.truncate(id(1, 15)).await.unwrap();
-    assert_eq!(indices(&store.try_get_log_entries(13..).await.unwrap()), [13, 14]);
+    store.truncate_after(Some(id(1, 14))).await.unwrap();
+    assert_eq!(indices(&store.reader().try_get_log_entries(13..).await.unwrap()), [13, 14]);
     store.blocking_append((15..40).map(|index| entry(index, command(index, 2)))).await.unwrap();
     // Once within the older part, once into the newer.
     for purged in [12, 36] {
         store.purge(id(1, purged)).await.unwrap();
-        let entries = store.try_get_log_entries(..).await.unwrap();
+        let entries = store.reader().try_get_log_entries(..).await.unwrap();
         assert_eq!(indices(&entries), (purged + 1..40).collect::<Vec<_>>());
         for Entry { log_id, payload } in entries {
             let term = if log_id.index < 15 { 1 } else { 2 };
-            assert_eq!(payload, EntryPayload::Normal(command(log_id.index, term)));
+            assert_eq!(payload, EntryPayload::Normal(Bytes(command(log_id.index, term))));
         }
     }
     store.purge(id(1, 39)).await.unwrap();
@@ -248,12 +255,12 @@ async fn old_entries_are_read_from_their_segments_and_verified() {
         store.blocking_append([entry.clone()]).await.unwrap();
     }
     drop(store);
-    let mut store = open(&home).1;
-    assert!(store.try_get_log_entries(6..).await.unwrap() == entries[6..]);
+    let store = open(&home).1;
+    assert!(store.reader().try_get_log_entries(6..).await.unwrap() == entries[6..]);
 
     let first = home.path().join("log-00000000000000000000.wal");
     std::fs::File::options().write(true).open(first).unwrap().write_all_at(&[9], 999).unwrap();
-    store.try_get_log_entries(0..1).await.expect_err("the entry is damaged");
+    store.reader().try_get_log_entries(0..1).await.expect_err("the entry is damaged");
     let failure = store.failure().borrow().clone().unwrap();
     assert!(matches!(*failure, StorageError::CorruptLog { expected_index: 0, .. }), "{failure}");
 }

@@ -1,36 +1,41 @@
 //! A minimal Raft configuration, with a state machine that stores only what openraft's suite
 //! checks.
 
-#![expect(clippy::result_large_err, reason = "the error is openraft's")]
-
-use std::io::{Cursor, Error};
+use std::io;
 use std::sync::Arc;
 
-use openraft::storage::{RaftStateMachine, Snapshot};
-use openraft::{
-    BasicNode, Entry, EntryPayload, ErrorSubject, ErrorVerb, LogId, OptionalSend,
-    RaftSnapshotBuilder, SnapshotMeta, StorageError as RaftError, StoredMembership,
-};
+use futures_util::{Stream, TryStreamExt as _};
+use openraft::storage::{EntryResponder, RaftStateMachine};
+use openraft::{EmptyNode, EntryPayload, RaftSnapshotBuilder};
 use parking_lot::Mutex;
 
-use crate::consensus::storage::{SnapshotStore, StorageError};
+use crate::consensus::storage::SnapshotStore;
+use crate::consensus::types::{LeaderId, LogId, LogTypes, Membership, Meta, StoredMembership};
 
 openraft::declare_raft_types!(
     /// Commands are bytes, and responses are empty.
     pub(super) TestConfig:
-        D = Vec<u8>,
+        D = Bytes,
         R = (),
-        NodeId = u64,
-        Node = BasicNode,
-        Entry = Entry<TestConfig>,
-        SnapshotData = Cursor<Vec<u8>>,
+        Node = EmptyNode,
 );
 
-type Meta = SnapshotMeta<u64, BasicNode>;
+impl LogTypes for TestConfig {}
+
+#[derive(Debug, Clone, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub(super) struct Bytes(pub(super) Vec<u8>);
+
+impl std::fmt::Display for Bytes {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{} bytes", self.0.len())
+    }
+}
+
+type Snapshot = openraft::Snapshot<LeaderId, Membership, Vec<u8>>;
 
 type Saved = Option<(Meta, Vec<u8>)>;
 
-pub(super) type Applied = (Option<LogId<u64>>, StoredMembership<u64, BasicNode>);
+pub(super) type Applied = (Option<LogId>, StoredMembership);
 
 #[derive(Debug, Clone)]
 pub(super) struct TestMachine {
@@ -49,76 +54,67 @@ impl TestMachine {
         }
     }
 
-    fn save(&self, meta: &Meta, data: Vec<u8>) -> Result<(), RaftError<u64>> {
-        self.snapshots.save(meta, std::iter::once(Ok(data.clone()))).map_err(raft_error)?;
+    fn save(&self, meta: &Meta, data: Vec<u8>) -> io::Result<()> {
+        self.snapshots.save(meta, std::iter::once(Ok(data.clone()))).map_err(io::Error::other)?;
         *self.in_memory.lock() = Some((meta.clone(), data));
         Ok(())
     }
 }
 
-pub(super) fn raft_error(error: StorageError) -> RaftError<u64> {
-    RaftError::from_io_error(ErrorSubject::Store, ErrorVerb::Read, Error::other(error))
-}
-
 impl RaftStateMachine<TestConfig> for TestMachine {
+    type SnapshotData = Vec<u8>;
     type SnapshotBuilder = Self;
 
-    async fn applied_state(&mut self) -> Result<Applied, RaftError<u64>> {
+    async fn applied_state(&mut self) -> io::Result<Applied> {
         Ok(self.applied.clone())
     }
 
-    async fn apply<I>(&mut self, entries: I) -> Result<Vec<()>, RaftError<u64>>
+    async fn apply<S>(&mut self, mut entries: S) -> io::Result<()>
     where
-        I: IntoIterator<Item = Entry<TestConfig>> + OptionalSend,
-        I::IntoIter: OptionalSend,
+        S: Stream<Item = io::Result<EntryResponder<TestConfig>>> + Unpin + Send,
     {
-        let applied = entries.into_iter().map(|entry| {
+        while let Some((entry, responder)) = entries.try_next().await? {
             self.applied.0 = Some(entry.log_id);
             if let EntryPayload::Membership(membership) = entry.payload {
                 self.applied.1 = StoredMembership::new(Some(entry.log_id), membership);
             }
-        });
-        Ok(applied.collect())
+            if let Some(responder) = responder {
+                responder.send(());
+            }
+        }
+        Ok(())
     }
 
     async fn get_snapshot_builder(&mut self) -> Self {
         self.clone()
     }
 
-    async fn begin_receiving_snapshot(&mut self) -> Result<Box<Cursor<Vec<u8>>>, RaftError<u64>> {
-        Ok(Box::default())
-    }
-
-    async fn install_snapshot(
-        &mut self,
-        meta: &SnapshotMeta<u64, BasicNode>,
-        snapshot: Box<Cursor<Vec<u8>>>,
-    ) -> Result<(), RaftError<u64>> {
+    async fn install_snapshot(&mut self, meta: &Meta, snapshot: Vec<u8>) -> io::Result<()> {
         self.applied = (meta.last_log_id, meta.last_membership.clone());
-        self.save(meta, snapshot.into_inner())
+        self.save(meta, snapshot)
     }
 
-    async fn get_current_snapshot(
-        &mut self,
-    ) -> Result<Option<Snapshot<TestConfig>>, RaftError<u64>> {
-        let on_disk = self.snapshots.load().map_err(raft_error)?;
+    async fn get_current_snapshot(&mut self) -> io::Result<Option<Snapshot>> {
+        let on_disk = self.snapshots.load().map_err(io::Error::other)?;
         let saved = match on_disk {
-            Some((meta, chunks)) => {
-                Some((meta, chunks.collect::<Result<Vec<_>, _>>().map_err(raft_error)?.concat()))
-            }
+            Some((meta, chunks)) => Some((
+                meta,
+                chunks.collect::<Result<Vec<_>, _>>().map_err(io::Error::other)?.concat(),
+            )),
             None => self.in_memory.lock().clone(),
         };
-        Ok(saved.map(|(meta, data)| Snapshot { meta, snapshot: Box::new(Cursor::new(data)) }))
+        Ok(saved.map(|(meta, data)| Snapshot { meta, snapshot: data }))
     }
 }
 
 impl RaftSnapshotBuilder<TestConfig> for TestMachine {
-    async fn build_snapshot(&mut self) -> Result<Snapshot<TestConfig>, RaftError<u64>> {
+    type SnapshotData = Vec<u8>;
+
+    async fn build_snapshot(&mut self) -> io::Result<Snapshot> {
         let (last_log_id, last_membership) = self.applied.clone();
-        let meta =
-            SnapshotMeta { last_log_id, last_membership, snapshot_id: format!("{last_log_id:?}") };
+        let meta = Meta { last_log_id, last_membership };
         let snapshot = b"state".to_vec();
         self.save(&meta, snapshot.clone())?;
-        Ok(Snapshot { meta, snapshot: Box::new(Cursor::new(snapshot)) })
+        Ok(Snapshot { meta, snapshot })
     }
 }

@@ -4,21 +4,18 @@ use std::fs;
 use std::sync::Arc;
 
 use openraft::storage::{RaftLogStorage, RaftLogStorageExt};
-use openraft::{BasicNode, SnapshotMeta, StoredMembership, Vote};
 
 use super::log_store::{entry, id};
 use super::raft::TestConfig;
 use crate::consensus::storage::{DataDir, LogStore, SnapshotStore, StorageError};
+use crate::consensus::types::{Meta, StoredMembership, Vote};
 use crate::wire::codec::CodecError;
 
-type Saved = (SnapshotMeta<u64, BasicNode>, Vec<Vec<u8>>);
+type Saved = (Meta, Vec<Vec<u8>>);
 
 fn snapshot(index: u64) -> Saved {
-    let meta = SnapshotMeta {
-        last_log_id: Some(id(1, index)),
-        last_membership: StoredMembership::default(),
-        snapshot_id: format!("until-{index}"),
-    };
+    let meta =
+        Meta { last_log_id: Some(id(1, index)), last_membership: StoredMembership::default() };
     (meta, vec![vec![0; 100], vec![], vec![7; 3]])
 }
 

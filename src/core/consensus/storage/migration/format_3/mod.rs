@@ -25,20 +25,19 @@ mod tests;
 use std::path::Path;
 use std::sync::Arc;
 
-use openraft::{EmptyNode, Entry, EntryPayload, LogId, Membership, StoredMembership, Vote};
+use openraft::EntryPayload;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
 use self::entry::LedgerEntry;
 use self::ledger::Ledger;
 use crate::consensus::snapshot_codec;
-use crate::consensus::snapshots::{Meta, meta_of};
 use crate::consensus::storage::disk::{PurgePoint, require_snapshot};
 use crate::consensus::storage::record::Record;
 use crate::consensus::storage::small_file::{self, SmallFile};
 use crate::consensus::storage::wal::Wal;
-use crate::consensus::storage::{Identity, StorageError, snapshot_store};
-use crate::consensus::types::TypeConfig;
+use crate::consensus::storage::{EncodedMeta, Identity, StorageError, snapshot_store};
+use crate::consensus::types::{Entry, LogId, Membership, Meta, StoredMembership, Vote};
 use crate::engine::format::Format;
 use crate::engine::founding::{Acceptor, Founding};
 use crate::engine::grant::LogIndex;
@@ -60,7 +59,7 @@ const UNCERTAIN_ENTRIES: usize = 8;
 
 #[derive(Deserialize)]
 struct FormerEntry {
-    log_id: LogId<u64>,
+    log_id: LogId,
     payload: FormerPayload,
 }
 
@@ -68,7 +67,7 @@ struct FormerEntry {
 enum FormerPayload {
     Blank,
     Normal(LedgerEntry),
-    Membership(Membership<u64, EmptyNode>),
+    Membership(Membership),
 }
 
 /// The node that a directory belongs to.
@@ -83,7 +82,7 @@ pub(super) fn node(directory: &Path) -> Result<Option<u64>, StorageError> {
 /// When a file is damaged, has another format, or cannot be read or written.
 pub(super) fn convert(from: &Path, to: &Path) -> Result<(), StorageError> {
     copy::<Identity>(from, to, SmallFile::Identity)?;
-    copy::<Vote<u64>>(from, to, SmallFile::Vote)?;
+    copy::<Vote>(from, to, SmallFile::Vote)?;
     copy::<(Acceptor, Option<Founding>)>(from, to, SmallFile::Founding)?;
     let mut purged: PurgePoint = read(from, SmallFile::Purged)?.unwrap_or_default();
     let (meta, mut ledger) = read_snapshot(from)?;
@@ -104,7 +103,8 @@ pub(super) fn convert(from: &Path, to: &Path) -> Result<(), StorageError> {
     if let Some(log_id) = last {
         let encode =
             |chunk: Result<_, _>| snapshot_codec::encode_chunk(Level::of(CONVERTED), &chunk?);
-        snapshot_store::write(to, &meta_of(last, membership), ledger.converted().map(encode))?;
+        let meta = Meta { last_log_id: last, last_membership: membership };
+        snapshot_store::write(to, &meta, ledger.converted().map(encode))?;
         purged = PurgePoint { begin: log_id.index + 1, last };
     }
     write(to, SmallFile::Purged, &purged)?;
@@ -137,7 +137,7 @@ fn converted_record(ledger: &mut Ledger, former: FormerEntry) -> Result<Record, 
         }
         FormerPayload::Membership(membership) => EntryPayload::Membership(membership),
     };
-    let payload = codec::encode(&Entry::<TypeConfig> { log_id, payload })?.into();
+    let payload = codec::encode(&Entry { log_id, payload })?.into();
     Ok(Record { index: log_id.index, payload })
 }
 
@@ -175,7 +175,8 @@ fn read_snapshot(directory: &Path) -> Result<(Meta, Ledger), StorageError> {
         Some((meta, rest.get(size_of::<u32>()..)?))
     });
     let Some((meta, ledger)) = parts else { return Err(StorageError::MixedFormats { path }) };
-    let decoded = decode(meta).and_then(|meta| Ok((meta, decode::<Ledger>(ledger)?)));
+    let decoded =
+        decode(meta).and_then(|meta| Ok((EncodedMeta::into(meta), decode::<Ledger>(ledger)?)));
     let (meta, ledger) = decoded.map_err(StorageError::codec(&path))?;
     Ok((meta, ledger.with_derived_fields()))
 }

@@ -126,9 +126,12 @@ fn a_permit_that_was_released_before_the_migration_is_not_refunded_again() {
 #[test]
 fn the_last_entries_of_serving_nodes_and_all_after_them_stay_in_the_log() {
     let entry = |kind| FormerEntry {
-        log_id: LogId::default(),
+        log_id: LogId::new(crate::consensus::types::LeaderId { term: 0, node_id: 0 }, 0),
         payload: match kind {
-            'm' => FormerPayload::Membership(Membership::new(vec![BTreeSet::from([1])], ())),
+            'm' => FormerPayload::Membership(Membership::new_with_defaults(
+                vec![BTreeSet::from([1])],
+                [],
+            )),
             _ => FormerPayload::Normal(LedgerEntry {
                 stamp: LedgerTime::ZERO,
                 commands: vec![match kind {
