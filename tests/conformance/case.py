@@ -13,7 +13,7 @@ from cluster import BEHAVIOURS
 from hold import OUTCOMES
 
 PARTS = {
-    *("errors", "deadlines", "tries", "tickets", "request-ids", "start-reports"),
+    *("errors", "deadlines", "tries", "tickets", "request-ids", "start-reports", "heartbeats"),
     *("tokens", "late-returns", "owners", "closing", "scopes", "holds", "calendar-quotas"),
     "readings",
 }

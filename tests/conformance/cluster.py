@@ -19,8 +19,9 @@ REFUSALS = {
     "draining": {"code": "UNAVAILABLE", "reason": "DRAINING"},
     "refusing": {"code": "UNAUTHENTICATED", "reason": "UNKNOWN_TOKEN", "message": "unknown token"},
 }
-BEHAVIOURS = {"serving", "nameless", "misnamed", "down", "silent", "stalling", "web", *REFUSALS}
-SERVING = {"serving", "nameless", "misnamed"}
+SERVING = {"serving", "nameless", "misnamed", "proxied"}
+BEHAVIOURS = {*SERVING, "down", "silent", "stalling", "web", *REFUSALS}
+HEARTBEATS = ("turnstile-heartbeats", "true")
 WEB_RESPONSE = b"HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"
 
 
@@ -95,7 +96,10 @@ class Node:
             session = self._sessions[stream] = Session(stream, self.id, self._records)
             self._records.sessions.append(session)
             name = "not-a-number" if self.behaviour == "misnamed" else f"{self.id:016x}"
-            stream.accept(*([] if self.behaviour == "nameless" else [("turnstile-node", name)]))
+            headers = [] if self.behaviour == "nameless" else [("turnstile-node", name)]
+            if self.behaviour == "proxied" and HEARTBEATS in stream.headers.items():
+                headers.append(HEARTBEATS)
+            stream.accept(*headers)
 
     def on_message(self, stream: Stream, message: bytes) -> None:
         try:

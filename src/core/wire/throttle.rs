@@ -37,6 +37,13 @@ pub const NODE_HEADER: &str = "turnstile-node";
 /// without contact with a majority then refuses or ends the session.
 pub const FAILOVER_HEADER: &str = "turnstile-failover";
 
+/// The header in which a client asks for heartbeats, and a node promises them, with the value
+/// `true`. A heartbeat is an empty response. Unlike an HTTP/2 ping, no proxy sends one for the node.
+pub const HEARTBEATS_HEADER: &str = "turnstile-heartbeats";
+
+/// The time between two heartbeats of a session.
+pub const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(1);
+
 /// A client's request id: the id within the cluster, and the text that the client has sent.
 ///
 /// `Display` writes that text. It is stored only if it differs from the usual text of a UUID.

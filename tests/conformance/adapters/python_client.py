@@ -14,7 +14,7 @@ import turnstile
 from turnstile.testing import FakeTurnstile
 
 PARTS = [
-    *("errors", "deadlines", "tries", "tickets", "request-ids", "start-reports"),
+    *("errors", "deadlines", "tries", "tickets", "request-ids", "start-reports", "heartbeats"),
     *("tokens", "late-returns", "owners", "closing", "scopes", "holds", "calendar-quotas"),
     "readings",
 ]

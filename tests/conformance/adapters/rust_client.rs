@@ -21,13 +21,14 @@ use turnstile::{
     Reading, Request, Scope, Throttler, TimeZone,
 };
 
-const PARTS: [&str; 14] = [
+const PARTS: [&str; 15] = [
     "errors",
     "deadlines",
     "tries",
     "tickets",
     "request-ids",
     "start-reports",
+    "heartbeats",
     "tokens",
     "late-returns",
     "owners",

@@ -12,7 +12,7 @@ const library = load(resolve(folder, "index.js"));
 const { FakeTurnstile } = load(resolve(folder, "testing/index.js"));
 
 const PARTS = [
-  ...["errors", "deadlines", "tries", "tickets", "request-ids", "start-reports"],
+  ...["errors", "deadlines", "tries", "tickets", "request-ids", "start-reports", "heartbeats"],
   ...["tokens", "late-returns", "owners", "closing", "scopes", "holds", "calendar-quotas"],
   "readings",
 ];

@@ -190,6 +190,18 @@
     - node: granted a
     - result: granted a
 
+- name: the client stays while heartbeats arrive, and leaves when only a proxy answers pings
+  needs: [heartbeats]
+  nodes: [proxied, serving]
+  steps:
+    - program: acquire a
+    - client: acquire a
+    - {time: passes, seconds: 3}
+    - {node: message, hex: ""}
+    - {time: passes, seconds: 3}
+    - {node: message, hex: ""}
+    - {client: acquire a, at: another node, waited: true}
+
 - name: the client skips nodes that are down or draining
   needs: required
   nodes: [down, draining, serving]

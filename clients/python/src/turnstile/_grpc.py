@@ -31,6 +31,9 @@ UNAVAILABLE_HTTP_STATUSES = frozenset({408, 429, 502, 503, 504})
 
 UNKNOWN = 2
 
+HEARTBEATS_HEADER = "turnstile-heartbeats"
+"""Asks for, and promises, an empty message each second. A proxy only answers pings."""
+
 PROTOCOL_ERROR = "PROTOCOL_ERROR"
 """The reason of an answer that this client can't use."""
 
@@ -69,6 +72,7 @@ class Opened:
     stream: int
     node_id: int = 0
     """The id that the node has stated; 0 if it has stated none."""
+    sends_heartbeats: bool = False
 
 
 # Not frozen, because that would double the time to create one.
@@ -278,7 +282,8 @@ class GrpcConnection:
         # h2 compares a stated length with the bytes that it has seen.
         self._streams[stream].is_past_h2 = "content-length" not in headers
         try:
-            return [Opened(stream, int(headers.get("turnstile-node", "0"), 16))]
+            node_id = int(headers.get("turnstile-node", "0"), 16)
+            return [Opened(stream, node_id, HEARTBEATS_HEADER in headers)]
         except ValueError as error:
             raise NodeFault(f"the node sent an invalid node id: {error}") from error
 

@@ -5,18 +5,22 @@ Promises: never blocks; detects a node that does not answer in time.
 
 from __future__ import annotations
 
+import math
 import selectors
 import socket
 import ssl
 import time
 
 from ._faults import to_failure
-from ._grpc import Event, GrpcConnection, NodeFailed
+from ._grpc import Event, GrpcConnection, Message, NodeFailed, Opened
 from ._started_nodes import find_address, is_started_here, known_address
 from .credentials import Credentials, has_tls, headers, tls_context
 
 ANSWER_TIMEOUT_SECONDS = 1.0
 """How long a node may take to answer. After the same time without data it gets a ping."""
+
+_MAX_MISSED_HEARTBEATS = 4
+"""Counting intervals instead of time keeps a stall of this process from counting against a node."""
 
 _START_TIMEOUT_SECONDS = 30.0
 """How long a node may take to start, if this package starts it."""
@@ -107,6 +111,9 @@ class Link:
         self._received_at = time.monotonic()
         self._pinged_at: float | None = None
         self._has_new_ping = False
+        self._heartbeat_stream: int | None = None
+        self._heartbeat_due_at = math.inf
+        self._missed_heartbeats = 0
 
     def interests(self) -> int:
         """The events for which a selector should watch the socket."""
@@ -130,7 +137,20 @@ class Link:
             raise NodeFailed("the node has closed the connection")
         self._received_at = time.monotonic()
         self._pinged_at = None
-        return self.grpc.receive(data)
+        return self._without_heartbeats(self.grpc.receive(data))
+
+    def _without_heartbeats(self, events: list[Event]) -> list[Event]:
+        others = []
+        for event in events:
+            if event.stream == self._heartbeat_stream:
+                self._missed_heartbeats = 0
+                if isinstance(event, Message) and not event.data:
+                    continue
+            elif isinstance(event, Opened) and event.sends_heartbeats:
+                self._heartbeat_stream = event.stream
+                self._heartbeat_due_at = self._received_at + ANSWER_TIMEOUT_SECONDS
+            others.append(event)
+        return others
 
     def write(self) -> bool:
         """Writes as much of the queued data as the socket accepts. Returns whether
@@ -162,8 +182,17 @@ class Link:
         """Pings a silent node, and returns the time of the next check. Call it after reading all
         data that has arrived.
 
-        Raises :class:`NodeFailed` if the node has not answered a ping in time.
+        Raises :class:`NodeFailed` if the node has not answered a ping in time, or its heartbeats
+        have ended.
         """
+        if now >= self._heartbeat_due_at:
+            self._heartbeat_due_at = now + ANSWER_TIMEOUT_SECONDS
+            self._missed_heartbeats += 1
+            if self._missed_heartbeats > _MAX_MISSED_HEARTBEATS:
+                raise NodeFailed("the node's heartbeats have ended")
+        return min(self._check_ping(now), self._heartbeat_due_at)
+
+    def _check_ping(self, now: float) -> float:
         if self._pinged_at is not None:
             if now >= self._pinged_at + ANSWER_TIMEOUT_SECONDS:
                 raise NodeFailed(f"the node has sent nothing for {now - self._received_at:.1f} s")

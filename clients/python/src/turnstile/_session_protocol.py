@@ -18,7 +18,7 @@ from ._calls import SERVICE, UnaryCalls
 from ._check import NANOS
 from ._expiries import Expiries
 from ._faults import NodeFaults
-from ._grpc import Ended, Event, Message, NodeFailed, NodeFault, Opened
+from ._grpc import HEARTBEATS_HEADER, Ended, Event, Message, NodeFailed, NodeFault, Opened
 from ._ids import new_ids
 from ._link import Link
 from ._messages import (
@@ -251,7 +251,7 @@ class SessionProtocol:
         self._session_number += 1
         # If there are other nodes, one that has lost its cluster ends the session.
         failover = ("turnstile-failover", "true" if self._nodes > 1 else "false")
-        self._stream = link.grpc.open(SERVICE + "Session", failover)
+        self._stream = link.grpc.open(SERVICE + "Session", failover, (HEARTBEATS_HEADER, "true"))
         self._ages_at = time.monotonic_ns()
         for pending in sorted(self._pending.values(), key=lambda pending: pending.queued_at):
             self._send_or_park(pending, with_age)

@@ -38,6 +38,11 @@ const PING_AFTER_INTERVALS = 8;
  */
 const CLOSE_AFTER_INTERVALS = SILENCE_STEPS;
 
+/** Asks for, and promises, an empty message each second. A proxy only answers pings. */
+export const HEARTBEATS_HEADER = "turnstile-heartbeats";
+
+const MAX_MISSED_HEARTBEATS = 4;
+
 const HTTP2_FRAME_HEADER_BYTES = 9;
 
 /** The events of a stream. */
@@ -117,6 +122,9 @@ export class GrpcConnection {
       this.#streams -= 1;
       if (this.#streams === 0) this.#onIdle();
     });
+    stream.once("response", (received) => {
+      if (HEARTBEATS_HEADER in received) this.#watchHeartbeats(stream);
+    });
     return new GrpcStream(stream, listener, {
       onActivity: () => {
         this.#silentIntervals = 0;
@@ -177,6 +185,21 @@ export class GrpcConnection {
     }, answerMs / CLOSE_AFTER_INTERVALS).unref();
   }
 
+  /** Closes the connection if a stream's heartbeats end. */
+  #watchHeartbeats(stream: ClientHttp2Stream): void {
+    let missed = 0;
+    const timer = setInterval(() => {
+      missed += 1;
+      if (missed <= MAX_MISSED_HEARTBEATS) return;
+      this.#failure ??= GrpcError.unavailable("the node's heartbeats have ended");
+      this.#session.destroy();
+    }, timeouts.answerMs).unref();
+    stream.on("data", () => (missed = 0));
+    stream.once("close", () => {
+      clearInterval(timer);
+    });
+  }
+
   /** Node detects another protocol only after a whole frame header. A TLS alert is shorter. */
   #shortAnswer(): NodeFault | undefined {
     const bytes = this.#socket?.bytesRead ?? 0;
@@ -219,7 +242,9 @@ export class GrpcStream {
     const frames = new FrameReader();
     let status: ReturnType<typeof statusIn> = "none";
     let error: GrpcError | NodeFault | undefined;
+    let sendsHeartbeats = false;
     stream.on("response", (headers) => {
+      sendsHeartbeats = HEARTBEATS_HEADER in headers;
       context.onActivity();
       status = statusIn(headers);
       if (status !== "none" || this.#isOver) return;
@@ -231,7 +256,8 @@ export class GrpcStream {
       context.onActivity();
       if (this.#isOver || error !== undefined) return;
       try {
-        listener.received(frames.read(chunk));
+        const messages = frames.read(chunk);
+        listener.received(sendsHeartbeats ? messages.filter((it) => it.length > 0) : messages);
       } catch (cause) {
         if (!(cause instanceof RangeError)) throw cause;
         error = new NodeFault(cause.message);

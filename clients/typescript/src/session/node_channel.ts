@@ -18,7 +18,12 @@ import {
   type Renewal,
   type Usage,
 } from "../gen/turnstile/v1/throttle_pb.js";
-import { GrpcConnection, type GrpcStream, type StreamListener } from "../grpc/connection.js";
+import {
+  GrpcConnection,
+  HEARTBEATS_HEADER,
+  type GrpcStream,
+  type StreamListener,
+} from "../grpc/connection.js";
 import { GrpcError, STATUS_NAMES } from "../grpc/status.js";
 import type { Report } from "../observation.js";
 import type { ConnectionKey } from "../request.js";
@@ -39,7 +44,7 @@ export class NodeChannel {
 
   /** Opens a session. If the client `canFailOver`, a node that has lost its cluster ends it. */
   session(canFailOver: boolean, listener: StreamListener): GrpcStream {
-    const headers = { "turnstile-failover": String(canFailOver) };
+    const headers = { "turnstile-failover": String(canFailOver), [HEARTBEATS_HEADER]: "true" };
     return this.#connect().stream(`${SERVICE}/Session`, listener, headers);
   }
 

@@ -16,7 +16,7 @@ use crate::client::target::{NodeChannel, Target};
 use crate::client::{ConnectError, Credentials};
 use crate::clock;
 use crate::engine::grant::NodeId;
-use crate::wire::throttle::{FAILOVER_HEADER, NODE_HEADER};
+use crate::wire::throttle::{FAILOVER_HEADER, HEARTBEATS_HEADER, NODE_HEADER};
 use crate::wire::v1;
 use crate::wire::v1::throttle_service_client::ThrottleServiceClient;
 
@@ -41,6 +41,8 @@ pub(super) struct OpenSession {
     pub(super) channel: NodeChannel,
     /// Its id. Older nodes do not state it.
     pub(super) node: Option<NodeId>,
+    /// Whether it has promised heartbeats. Older nodes send none.
+    pub(super) sends_heartbeats: bool,
     pub(super) responses: Streaming<v1::SessionResponse>,
 }
 
@@ -100,6 +102,7 @@ impl NodeAddress {
         can_fail_over: bool,
     ) -> Result<OpenSession, NodeFailure> {
         let mut request = Request::new(UnboundedReceiverStream::new(requests));
+        request.metadata_mut().insert(HEARTBEATS_HEADER, MetadataValue::from_static("true"));
         if can_fail_over && self.leaves_isolated {
             request.metadata_mut().insert(FAILOVER_HEADER, MetadataValue::from_static("true"));
         }
@@ -115,7 +118,8 @@ impl NodeAddress {
             };
             let node = responses.metadata().get(NODE_HEADER).and_then(|id| id.to_str().ok());
             let node = node.and_then(NodeId::from_digits);
-            Ok(OpenSession { channel, node, responses: responses.into_inner() })
+            let sends_heartbeats = responses.metadata().contains_key(HEARTBEATS_HEADER);
+            Ok(OpenSession { channel, node, sends_heartbeats, responses: responses.into_inner() })
         };
         let within = self.open_timeout;
         let opened = clock::timeout(within, opened).await;

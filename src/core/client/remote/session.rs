@@ -25,6 +25,7 @@ use crate::clock::{self, Clock};
 use crate::engine::grant::RequestId;
 use crate::engine::time::Timestamp;
 use crate::events;
+use crate::wire::throttle::HEARTBEAT_INTERVAL;
 use crate::wire::v1;
 use crate::wire::v1::session_request::Message;
 
@@ -35,6 +36,10 @@ const LONGEST_RECONNECT_PAUSE: Duration = Duration::from_millis(500);
 /// The interval between timestamps to the node. Short delivery bounds shorten it.
 const LONGEST_STAMP_INTERVAL: Duration = Duration::from_millis(250);
 const SHORTEST_STAMP_INTERVAL: Duration = Duration::from_millis(1);
+
+/// How many heartbeats in a row a node may miss. Counting intervals instead of time keeps a stall of
+/// this process from counting against the node.
+const MAX_MISSED_HEARTBEATS: u32 = 4;
 
 /// The waiting requests, and the session with the current node.
 pub(super) struct SessionClient {
@@ -160,7 +165,7 @@ impl SessionClient {
         node: &NodeAddress,
         session: OpenSession,
     ) -> Result<(), NodeFailure> {
-        let OpenSession { channel, node: id, mut responses } = session;
+        let OpenSession { channel, node: id, sends_heartbeats, mut responses } = session;
         let now = self.clock.now();
         (self.session, self.opened_at) = (self.session + 1, now);
         events::debug!(node = node.text(), waiting = self.waiting.len(), "session opened");
@@ -179,6 +184,7 @@ impl SessionClient {
         let clock = self.clock;
         // One timer serves many messages. Setting a timer may cost a system call.
         let mut stamp_due = pin!(clock.sleep_until(now));
+        let (mut heartbeat_due, mut missed) = (pin!(clock::sleep(HEARTBEAT_INTERVAL)), 0);
         loop {
             self.send_parked();
             tokio::select! {
@@ -192,10 +198,22 @@ impl SessionClient {
                 },
                 // Cancel-safe: a response is received or stays in the stream.
                 response = responses.message() => match response {
-                    Ok(Some(response)) => self.on_response(response)?,
+                    Ok(Some(response)) => {
+                        missed = 0;
+                        if response != v1::SessionResponse::default() {
+                            self.on_response(response)?;
+                        }
+                    }
                     Ok(None) => return Err(NodeFailure::invalid("it has ended the session")),
                     Err(status) => return Err(NodeFailure::of(&status)),
                 },
+                () = &mut heartbeat_due, if sends_heartbeats => {
+                    missed += 1;
+                    if missed > MAX_MISSED_HEARTBEATS {
+                        return Err(NodeFailure::Unreachable("its heartbeats have ended".into()));
+                    }
+                    heartbeat_due.set(clock::sleep(HEARTBEAT_INTERVAL));
+                }
                 () = &mut stamp_due, if !self.waiting.is_empty() => {
                     self.send(None);
                     self.log.check_wait(clock.now(), self.waiting.len(), || self.waiting.oldest());

@@ -5,6 +5,7 @@ mod allocation;
 mod decode_errors;
 mod deprecated;
 mod health;
+mod heartbeats;
 pub(super) mod recovery;
 mod reflection;
 mod session;

@@ -12,6 +12,7 @@ use tokio::sync::watch;
 use tonic::metadata::MetadataMap;
 use tonic::{Request, Response, Status, Streaming};
 
+use super::heartbeats::{Responses, with_heartbeats};
 use super::session::Session;
 use super::status::acquire_problem;
 use super::to_grant;
@@ -103,7 +104,7 @@ impl ThrottleApi {
 
 #[tonic::async_trait]
 impl ThrottleService for ThrottleApi {
-    type SessionStream = Session;
+    type SessionStream = Responses;
 
     async fn acquire(
         &self,
@@ -241,6 +242,8 @@ impl ThrottleService for ThrottleApi {
             let problem = Problem::no_quorum(&NotReady::NoQuorum);
             return Err(problem.with_outage(self.admin.outage()).into());
         }
+        let heartbeats =
+            request.metadata().get(wire::HEARTBEATS_HEADER).filter(|it| *it == "true").cloned();
         let session = Session::new(
             caller,
             self.slots.clone(),
@@ -248,7 +251,14 @@ impl ThrottleService for ThrottleApi {
             self.end_of_session(can_fail_over),
             self.bounds.max_session_requests,
         );
-        let mut response = Response::new(session);
+        let mut response = Response::new(if heartbeats.is_some() {
+            with_heartbeats(session)
+        } else {
+            Box::pin(session)
+        });
+        if let Some(promise) = heartbeats {
+            response.metadata_mut().insert(wire::HEARTBEATS_HEADER, promise);
+        }
         if let Ok(node) = self.slots.node().to_string().parse() {
             response.metadata_mut().insert(wire::NODE_HEADER, node);
         }
