@@ -11,7 +11,7 @@ quick: toolchain ## Check the formatting, and lint and test the engine, in two m
 	cargo test --locked --package turnstile-engine --lib --config profile.dev.incremental=true
 
 .PHONY: verify
-verify: lint test ## Check everything and change nothing
+verify: lint test ## Run the lints of Rust, and make test
 
 .PHONY: lint
 lint: lint-format lint-all-features lint-peers lint-rustdoc lint-small-builds ## Check the formatting, lints, the small builds and the docs

@@ -15,7 +15,12 @@ test-large: binary
 
 # Each form has a make of its own, because some leave another binary in target/debug.
 .PHONY: long-forms
+long-forms: export PATH := $(PATH):$(abspath target/programs/usr/sbin):$(abspath target/programs/usr/bin)
 long-forms:
+	@for form in $(FORMS); do \
+		grep -q "^$$form:" $(MAKEFILE_LIST) || \
+			{ echo "make: '$$form' is not a long form: choose from $(WHOLE_SUITES) $(LONG_FORMS)" >&2; exit 2; }; \
+	done
 	@failed=; for form in $(or $(FORMS),$(WHOLE_SUITES) $(LONG_FORMS)); do \
 		echo "=== make $$form"; \
 		$(MAKE) -j1 binary $$form || failed="$$failed $$form"; \
