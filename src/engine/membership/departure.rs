@@ -34,7 +34,7 @@ pub struct Departing {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DepartureStep {
     /// Ask the leader to mark this incarnation down, until the log says that it is. Do so between
-    /// two batches: the ledger forgets the last verdicts of a run that has ended, so a lost answer
+    /// two batches: a node that leaves does not ask again for its last verdicts, so a lost answer
     /// would leave slots and places charged that no request gets.
     MarkDown(Incarnation),
     /// Hand leadership over to this voter.
@@ -78,12 +78,12 @@ impl Departure {
             if node.is_in_ring || node.waiters > 0 {
                 return DepartureStep::Wait;
             }
-            return transfer.unwrap_or_else(|| {
-                let is_observer = node.role == Role::Observer;
-                let delay = if is_observer { OBSERVER_LEAVE_DELAY } else { Duration::ZERO };
-                self.leaving = Some(Leaving { delay, observer_since: now });
-                DepartureStep::Wait
-            });
+            // The others learn this first, or two leaving voters would pass the leadership back and
+            // forth.
+            let is_observer = node.role == Role::Observer;
+            let delay = if is_observer { OBSERVER_LEAVE_DELAY } else { Duration::ZERO };
+            self.leaving = Some(Leaving { delay, observer_since: now });
+            return DepartureStep::Wait;
         };
         if node.role != Role::Observer {
             leaving.observer_since = now;
@@ -126,13 +126,13 @@ mod tests {
             ),
             (Departing { is_in_ring: true, waiters: 3, ..leads }, DepartureStep::Wait),
             (Departing { waiters: 1, ..leads }, DepartureStep::Wait),
-            (leads, DepartureStep::TransferLeadership(other)),
         ] {
             assert_eq!(departure.next(at(0), node), step, "{node:?}");
             assert!(!departure.is_leaving());
         }
-        assert_eq!(departure.next(at(0), STAYING), DepartureStep::Wait);
+        assert_eq!(departure.next(at(0), leads), DepartureStep::Wait);
         assert!(departure.is_leaving());
+        assert_eq!(departure.next(at(0), leads), DepartureStep::TransferLeadership(other));
         assert_eq!(departure.next(at(900), STAYING), DepartureStep::Wait, "it is a replica");
         // It was elected again, because it was the only voter until now.
         assert_eq!(departure.next(at(901), leads), DepartureStep::TransferLeadership(other));
