@@ -9,6 +9,7 @@ CI_TESTS := \
 	fleet::doctor:: \
 	fleet::healing::a_hold_outlasts \
 	fleet::replacement::a_cluster_that_ends \
+	fleet::slow_pods:: \
 	slow_disks::
 
 LONG_TESTS := \

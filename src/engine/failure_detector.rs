@@ -18,11 +18,11 @@ pub const MAX_CHECK_INTERVAL: Duration = Duration::from_millis(250);
 const MIN_CHECK_INTERVAL: Duration = Duration::from_millis(20);
 
 /// How long a member may be silent.
-const SILENCE_TIMEOUT: Duration = Duration::from_millis(500);
+pub(crate) const SILENCE_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// How late a check may run. Later, this process was suspended or overloaded, and its observations
 /// of other nodes are out of date.
-const MAX_CHECK_DELAY: Duration = Duration::from_millis(150);
+pub(crate) const MAX_CHECK_DELAY: Duration = Duration::from_millis(150);
 
 /// Tracks how long each member has been silent.
 #[derive(Debug, Default)]

@@ -50,6 +50,7 @@ pub mod grant;
 mod growth;
 pub mod headroom;
 pub mod healing;
+pub mod health;
 pub mod hold;
 pub mod invalid;
 pub mod key;

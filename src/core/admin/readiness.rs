@@ -3,6 +3,7 @@
 use thiserror::Error;
 
 use super::Admin;
+use crate::consensus::Stall;
 use crate::peers::{Peers, QUORUM_TIMEOUT};
 use crate::stop_reason::StopReason;
 
@@ -34,12 +35,18 @@ pub enum NotReady {
     /// cluster could lose its majority. The node serves requests meanwhile.
     #[error("this node is new, and waits until a missing or leaving voter has been replaced")]
     ReplacingVoter,
+    /// The node's disk hangs. In a cluster, its connections move, and it serves requests meanwhile.
+    #[error("this node {}", Stall::Disk)]
+    DiskStalled,
+    /// The node has contact with a majority, but its charges are not committed.
+    #[error("this node {}", Stall::Commit)]
+    CommitStalled,
 }
 
 impl Admin {
     /// Whether callers should use this node. It must be running and not draining, and know the
     /// owners of connections. It must also have been in contact with a majority of the voters
-    /// recently, through the leader or another node.
+    /// recently, through the leader or another node, and neither its disk nor its commits may hang.
     ///
     /// # Errors
     /// When the node is not ready. The error tells why.
@@ -51,6 +58,10 @@ impl Admin {
         if parts.peers.as_ref().is_some_and(Peers::is_leaving) {
             return Err(NotReady::Draining);
         }
+        let stall = parts.consensus.stopwatches().stall();
+        if stall == Some(Stall::Disk) {
+            return Err(NotReady::DiskStalled);
+        }
         if parts.consensus.ledger().ring().borrow().members().is_empty() {
             return Err(NotReady::NoOwner);
         }
@@ -61,6 +72,9 @@ impl Admin {
         };
         if !is_in_touch {
             return Err(NotReady::NoQuorum);
+        }
+        if stall == Some(Stall::Commit) {
+            return Err(NotReady::CommitStalled);
         }
         if parts.peers.as_ref().is_some_and(Peers::awaits_voters) {
             return Err(NotReady::ReplacingVoter);

@@ -10,6 +10,7 @@
 //! then does it know the newest stamp. Nor may it stamp one without a mandate.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use openraft::async_runtime::WatchReceiver as _;
 use openraft::errors::{ClientWriteError, RaftError};
@@ -17,13 +18,15 @@ use serde::{Deserialize, Serialize};
 use thiserror::Error;
 use tokio::sync::{mpsc, oneshot, watch};
 
+use super::Consensus;
 use super::calendar::CalendarWriter;
 use super::mandate_gate::MandateGate;
-use super::raft_status::Roles;
+use super::raft_status::{Roles, since_quorum_ack};
 use super::state_machine::LedgerReader;
+use super::stopwatch::Stopwatch;
 use super::storage_failure::StorageFailure;
-use super::types::Raft;
-use crate::clock::Clock;
+use super::types::{Metrics, Raft};
+use crate::clock::{self, Clock};
 use crate::engine::grant::NodeId;
 use crate::engine::ledger::{Command, CommandOutcome, LeaderClock, LedgerEntry, UpgradeNeeded};
 use crate::engine::time::LedgerTime;
@@ -81,20 +84,9 @@ impl std::fmt::Debug for Submission {
 
 impl Committer {
     /// Creates a committer and its task. The task ends when all handles are dropped.
-    pub(super) fn new(
-        raft: Raft,
-        ledger: LedgerReader,
-        roles: watch::Receiver<Roles>,
-        mandate: Arc<MandateGate>,
-        failure: StorageFailure,
-        calendar: CalendarWriter,
-        clock: Clock,
-    ) -> (Self, impl Future<Output = ()> + Send + 'static) {
+    pub(super) fn new(consensus: &Consensus) -> (Self, impl Future<Output = ()> + Send + use<>) {
         let (submissions, inbox) = mpsc::channel(QUEUE_LENGTH);
-        let leader_clock = LeaderClock::default();
-        let writer =
-            Writer { raft, ledger, roles, mandate, failure, calendar, clock, leader_clock };
-        (Self { submissions }, writer.run(inbox))
+        (Self { submissions }, Writer::new(consensus).run(inbox))
     }
 
     /// Commits a command and returns its answer after it was applied.
@@ -119,9 +111,24 @@ struct Writer {
     calendar: CalendarWriter,
     clock: Clock,
     leader_clock: LeaderClock,
+    stopwatch: Stopwatch,
 }
 
 impl Writer {
+    fn new(consensus: &Consensus) -> Self {
+        Self {
+            raft: consensus.raft.clone(),
+            ledger: consensus.ledger.clone(),
+            roles: consensus.roles.clone(),
+            mandate: Arc::clone(&consensus.mandate),
+            failure: consensus.failure.clone(),
+            calendar: CalendarWriter::new(consensus.ledger.policies(), &consensus.transport),
+            clock: consensus.clock,
+            leader_clock: LeaderClock::default(),
+            stopwatch: consensus.stopwatches.commit.clone(),
+        }
+    }
+
     async fn run(mut self, mut inbox: mpsc::Receiver<Submission>) {
         let mut gathered = Vec::with_capacity(MAX_COMMANDS_PER_ENTRY);
         while inbox.recv_many(&mut gathered, MAX_COMMANDS_PER_ENTRY).await > 0 {
@@ -147,6 +154,9 @@ impl Writer {
         &mut self,
         mut commands: Vec<Command>,
     ) -> Result<Vec<CommandOutcome>, CommitError> {
+        let stopwatch = self.stopwatch.clone();
+        let _running = stopwatch.start();
+        self.await_lease().await;
         let (stamp, term) = self.stamp()?;
         let calendar = self.calendar.command_before(&commands, (stamp, term), &self.raft);
         let own = usize::from(calendar.is_some());
@@ -173,6 +183,17 @@ impl Writer {
             Err(RaftError::Fatal(fatal)) => {
                 Err(CommitError::Stopped { reason: self.failure.reason_of(&fatal) })
             }
+        }
+    }
+
+    /// openraft refuses a write while the leader's lease has expired. After a short stall, the next
+    /// heartbeat renews the lease, and a refusal would make the submitters suspect an election.
+    async fn await_lease(&self) {
+        let lease = Duration::from_millis(self.raft.config().election_timeout_max);
+        let has_expired = |it: &Metrics| since_quorum_ack(it).is_some_and(|since| since >= lease);
+        let mut metrics = self.raft.metrics();
+        if has_expired(&metrics.borrow_watched()) {
+            drop(clock::timeout(lease * 2, metrics.wait_until(|it| !has_expired(it))).await);
         }
     }
 
@@ -208,48 +229,24 @@ impl Writer {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use super::*;
-    use crate::consensus::elections::Elections;
-    use crate::consensus::network::Network;
-    use crate::consensus::raft_status::watch_roles;
-    use crate::consensus::state_machine::StateMachine;
-    use crate::consensus::storage::{LogStore, SnapshotStore};
-    use crate::consensus::transport::{NoTransport, Transport};
-    use crate::consensus::types::TypeConfig;
-    use crate::engine::leadership::ElectionTimeouts;
+    use crate::config::Storage;
+    use crate::consensus::open;
+    use crate::consensus::transport::NoTransport;
 
     #[tokio::test]
     async fn a_leader_stamps_after_applying_an_entry_of_its_own_term() {
         let clock = Clock::start();
-        let machine = StateMachine::load(SnapshotStore::in_memory(), clock).unwrap();
-        let ledger = machine.reader();
-        let config = Arc::new(openraft::Config::default().validate().unwrap());
-        let elections = Arc::new(Elections::new(ElectionTimeouts::for_disk(Duration::ZERO)));
-        let transport: Arc<dyn Transport> = Arc::new(NoTransport);
-        let calendar = CalendarWriter::new(ledger.policies(), &transport);
-        let network = Network { transport, elections, clock };
-        let log = LogStore::in_memory();
-        let failure = StorageFailure([log.failure(), machine.failure()]);
-        let raft = Raft::new(1, config, network, log, machine).await.unwrap();
-        let mut writer = Writer {
-            raft: raft.clone(),
-            ledger,
-            roles: watch_roles(&raft).0,
-            mandate: Arc::default(),
-            failure,
-            calendar,
-            clock,
-            leader_clock: LeaderClock::default(),
-        };
+        let opened = open(&Storage::Memory, Some(NodeId::new(1)), clock).await.unwrap();
+        let consensus = Consensus::start(opened, Arc::new(NoTransport), clock).await.unwrap();
+        let (raft, mut writer) = (&consensus.raft, Writer::new(&consensus));
         assert_eq!(
             writer.stamp().map(|(stamp, _)| stamp),
             Err(CommitError::NotLeader { leader: None })
         );
         raft.initialize(std::collections::BTreeSet::from([1])).await.unwrap();
         let mut metrics = raft.metrics();
-        let applied = |metrics: &openraft::RaftMetrics<TypeConfig>| {
+        let applied = |metrics: &Metrics| {
             metrics.last_applied.is_some_and(|last| last.leader_id.term == metrics.current_term)
         };
         metrics.wait_until(applied).await.unwrap();

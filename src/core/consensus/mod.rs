@@ -31,6 +31,7 @@ mod snapshot_schedule;
 mod snapshot_transfer;
 mod snapshots;
 pub(crate) mod state_machine;
+mod stopwatch;
 pub(crate) mod storage;
 mod storage_failure;
 pub(crate) mod submitter;
@@ -67,6 +68,7 @@ use self::raft_status::{Roles, watch_roles};
 use self::snapshot_schedule::{Sizes, SnapshotSchedule};
 use self::snapshot_transfer::IncomingSnapshot;
 use self::state_machine::LedgerReader;
+pub(crate) use self::stopwatch::{Stall, Stopwatches};
 pub use self::storage::{LogDamage, StorageError};
 use self::storage::{LogReader, disk_length};
 use self::storage_failure::StorageFailure;
@@ -143,6 +145,7 @@ pub(crate) struct Consensus {
     mandate: Arc<MandateGate>,
     roles: watch::Receiver<Roles>,
     elections: Arc<Elections>,
+    stopwatches: Stopwatches,
     failure: StorageFailure,
     /// Closed when no task of this node uses the data directory any more.
     in_use: watch::Receiver<()>,
@@ -174,6 +177,7 @@ impl Consensus {
         let elections = Arc::new(Elections::new(timeouts));
         let network =
             Network { transport: Arc::clone(&transport), elections: Arc::clone(&elections), clock };
+        let stopwatches = Stopwatches { disk: log.stopwatch(), ..Stopwatches::default() };
         let config = raft_config(timeouts).map_err(|error| raft_error(&error))?;
         let raft =
             Raft::new(node.get(), config, network, log, state_machine).await.map_err(|error| {
@@ -195,6 +199,7 @@ impl Consensus {
             mandate: Arc::default(),
             roles,
             elections,
+            stopwatches,
             failure,
             in_use,
             clock,
@@ -285,15 +290,7 @@ impl Consensus {
 
     /// A handle that submits commands to the leader, and the committer's task behind it.
     pub(crate) fn submitter(&self) -> (Submitter, impl Future<Output = ()> + Send + 'static) {
-        let (committer, commits) = Committer::new(
-            self.raft.clone(),
-            self.ledger.clone(),
-            self.roles.clone(),
-            Arc::clone(&self.mandate),
-            self.failure.clone(),
-            calendar::CalendarWriter::new(self.ledger.policies(), &self.transport),
-            self.clock,
-        );
+        let (committer, commits) = Committer::new(self);
         (
             Submitter::new(
                 self.node,
@@ -301,6 +298,7 @@ impl Consensus {
                 committer,
                 Arc::clone(&self.transport),
                 self.ledger.levels(),
+                self.stopwatches.clone(),
             ),
             commits,
         )

@@ -222,11 +222,14 @@ impl ProposerTask {
             };
             self.batches.begin(batch);
         }
-        // This node may have no log any more and never learn of a new leader. Then its batch can no
-        // longer be answered.
         let Some(command) = self.batches.batch() else { return Ok(None) };
         let _submitting = self.shared.submitting.lock().await;
-        self.submit(&command, || self.batches.is_removed_by(&rings.borrow())).await
+        let _running = self.submitter.stopwatches.batch.start();
+        // A replica that was marked down still needs the verdicts, to free their concurrency slots.
+        // A node that leaves, or has no log any more, may never learn of a new leader.
+        let gives_up =
+            || !*self.ownership.may_own.borrow() && self.batches.is_removed_by(&rings.borrow());
+        self.submit(&command, gives_up).await
     }
 
     /// Returns when a newer ring does not contain this node. Cancel-safe.

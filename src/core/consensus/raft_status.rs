@@ -8,12 +8,13 @@ use openraft::Instant as _;
 use openraft::async_runtime::WatchReceiver as _;
 use tokio::sync::watch;
 
-use super::Consensus;
 use super::mandate_gate::MandateGate;
 use super::types::{Metrics, Raft, StoredMembership};
+use super::{Consensus, Stopwatches};
 use crate::clock;
 use crate::engine::grant::NodeId;
 use crate::engine::healing::LogPosition;
+use crate::engine::health::Commits;
 
 /// The state of consensus as seen by one node.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -120,6 +121,22 @@ impl Consensus {
     /// The end of this node's log. `None` if it has no entries.
     pub(crate) fn log_position(&self) -> Option<LogPosition> {
         self.log.last().map(|last| LogPosition { term: last.leader_id.term, index: last.index })
+    }
+
+    pub(crate) const fn stopwatches(&self) -> &Stopwatches {
+        &self.stopwatches
+    }
+
+    /// On the leader: how far and how fast the cluster commits.
+    pub(crate) fn commits(&self) -> Commits {
+        let applied = self.raft.metrics().borrow_watched().last_applied;
+        let term = self.roles.borrow().term;
+        let accepts_commands = self.leads()
+            && self.has_mandate()
+            && !self.is_transferring_leadership()
+            && applied.is_some_and(|last| last.leader_id.term == term);
+        let latency = accepts_commands.then(|| self.stopwatches.commit.latency());
+        Commits { index: applied.map_or(0, |last| last.index), latency }
     }
 
     /// Until when this node may stamp entries.

@@ -74,6 +74,11 @@ impl Consensus {
         stored_index(&metrics, node) >= metrics.membership_config.log_id().map(|id| id.index)
     }
 
+    /// On the leader: the last entry that a replica has stored.
+    pub(crate) fn stored_by(&self, node: NodeId) -> Option<u64> {
+        stored_index(&self.raft.metrics().borrow_watched(), node)
+    }
+
     /// On the leader: how many entries a replica is known to lag.
     fn replication_lag(&self, node: NodeId) -> Option<u64> {
         let metrics = self.raft.metrics();

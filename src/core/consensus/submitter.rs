@@ -5,11 +5,14 @@ use std::time::Duration;
 
 use tokio::sync::watch;
 
+use super::Stopwatches;
 use super::cluster_level::ClusterLevel;
 use super::committer::{CommitError, Committer};
 use super::raft_status::Roles;
 use super::transport::{CallKind, Transport};
+use crate::clock;
 use crate::engine::grant::NodeId;
+use crate::engine::health::CHECK_INTERVAL;
 use crate::engine::ledger::{Command, CommandOutcome, Level};
 use crate::events;
 use crate::stop_reason::StopReason;
@@ -27,6 +30,7 @@ pub(crate) struct Submitter {
     committer: Committer,
     transport: Arc<dyn Transport>,
     level: ClusterLevel,
+    pub(super) stopwatches: Stopwatches,
 }
 
 impl std::fmt::Debug for Submitter {
@@ -42,9 +46,10 @@ impl Submitter {
         committer: Committer,
         transport: Arc<dyn Transport>,
         levels: watch::Receiver<Level>,
+        stopwatches: Stopwatches,
     ) -> Self {
         let level = ClusterLevel::new(levels, &transport);
-        Self { node, roles, committer, transport, level }
+        Self { node, roles, committer, transport, level, stopwatches }
     }
 
     /// The level that the cluster has at least.
@@ -74,13 +79,36 @@ impl Submitter {
     /// stopped: the command may still be committed then.
     pub(crate) async fn submit(&self, command: &Command) -> Result<CommandOutcome, CommitError> {
         self.check_level(command)?;
-        let leader = self.roles.borrow().leader;
-        // A node without a log learns the leader from its peers.
-        let leader = leader.or_else(|| self.transport.leader());
-        match leader {
-            Some(leader) if leader != self.node => self.forward(leader, command).await,
-            Some(_) | None => self.committer.submit(command.clone()).await,
+        let leader = self.leader();
+        let submitted = async {
+            match leader {
+                Some(leader) if leader != self.node => self.forward(leader, command).await,
+                Some(_) | None => self.committer.submit(command.clone()).await,
+            }
+        };
+        let replaced = async {
+            let mut roles = self.roles.clone();
+            // Peers report a new leader without a change of the roles.
+            while self.leader() == leader {
+                if let Ok(Err(_stopped)) = clock::timeout(CHECK_INTERVAL, roles.changed()).await {
+                    std::future::pending::<()>().await;
+                }
+            }
+        };
+        tokio::select! {
+            biased;
+            answer = submitted => answer,
+            // A leader that has stopped or hangs does not answer.
+            () = replaced => Err(CommitError::NotLeader { leader: None }),
         }
+    }
+
+    /// A node without a log, or with a stalled disk, learns the leader from its peers.
+    fn leader(&self) -> Option<NodeId> {
+        let by_log = self.roles.borrow().leader;
+        let is_stalled = self.stopwatches.is_disk_stalled();
+        let reported = is_stalled.then(|| self.transport.serving_leader()).flatten();
+        reported.or(by_log).or_else(|| self.transport.leader())
     }
 
     async fn forward(
@@ -92,15 +120,7 @@ impl Submitter {
         let body = codec::encode(command).map_err(|error| CommitError::Stopped {
             reason: StopReason::internal(error.to_string()),
         })?;
-        let mut roles = self.roles.clone();
-        let known = roles.borrow().leader;
-        let new_leader = roles.wait_for(|roles| roles.leader != known);
-        let answer = tokio::select! {
-            answer = self.transport.call(leader, CallKind::Commit, body, COMMIT_TIMEOUT) => answer,
-            // A stopped leader does not answer. Give up as soon as another leader is elected.
-            _ = new_leader => return Err(no_answer()),
-        };
-        match answer {
+        match self.transport.call(leader, CallKind::Commit, body, COMMIT_TIMEOUT).await {
             Ok(body) => codec::decode::<Result<CommandOutcome, CommitError>>(&body).unwrap_or_else(
                 |error| {
                     events::warn!(%leader, %error, "cannot decode the leader's answer");
@@ -115,11 +135,22 @@ impl Submitter {
     }
 
     /// Commits a command that another node has forwarded, and returns the encoded answer.
+    /// `may_join` tells whether that node may own connections.
     ///
     /// # Errors
     /// When the bytes cannot be decoded as a command.
-    pub(crate) async fn answer(&self, body: &[u8]) -> Result<Vec<u8>, codec::CodecError> {
+    pub(crate) async fn answer(
+        &self,
+        body: &[u8],
+        may_join: impl Fn() -> bool,
+    ) -> Result<Vec<u8>, codec::CodecError> {
         let command = codec::decode::<Command>(body)?;
+        if matches!(command, Command::Join { .. }) && !may_join() {
+            // The node repeats its join as soon as it has this answer.
+            clock::sleep(CHECK_INTERVAL).await;
+            let refusal = CommitError::NotLeader { leader: None };
+            return codec::encode(&Err::<CommandOutcome, _>(refusal));
+        }
         // Never forward it again. If two nodes each took the other for the leader, the command
         // would travel between them for ever.
         let answer = match self.committer.submit(command).await {

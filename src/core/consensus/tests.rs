@@ -314,7 +314,7 @@ async fn commit_at_a_distance(at_first: Duration) {
     }
     let leader = clock::timeout(Duration::from_secs(20), async {
         loop {
-            match nodes.iter().find(|node| node.leads()) {
+            match nodes.iter().find(|node| node.commits().latency.is_some()) {
                 Some(leader) => return Arc::clone(leader),
                 None => clock::sleep(Duration::from_millis(10)).await,
             }
@@ -331,6 +331,8 @@ async fn commit_at_a_distance(at_first: Duration) {
             .expect("the command is committed");
         assert!(matches!(committed, Ok(CommandOutcome::Ticked)), "{committed:?}");
     }
+    // Each reply to a heartbeat now answers a later heartbeat, which names a later entry.
+    clock::sleep(leader.elections.timeouts().takeover()).await;
     assert_eq!(leader.raft_status().term, term, "there was no other election");
     network.nodes.lock().clear();
     for node in &nodes {

@@ -53,6 +53,11 @@ pub(crate) trait Transport: Debug + Send + Sync + 'static {
         None
     }
 
+    /// A peer that reports that it leads and has a quorum, whatever this node's log says.
+    fn serving_leader(&self) -> Option<NodeId> {
+        None
+    }
+
     /// The highest ledger level that peers of this cluster have reported.
     fn level(&self) -> Level {
         Level::FIRST

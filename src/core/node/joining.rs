@@ -46,7 +46,11 @@ pub(super) async fn join_cluster(
     tasks.spawn({
         let (peers, consensus, submitter) =
             (peers.clone(), Arc::clone(consensus), submitter.clone());
-        async move { peers::mark_silent_members_down(&peers, &consensus, &submitter).await }
+        async move { peers::mark_unhealthy_members_down(&peers, &consensus, &submitter).await }
+    });
+    tasks.spawn({
+        let (peers, consensus) = (peers.clone(), Arc::clone(consensus));
+        async move { peers::check_own_health(&peers, &consensus).await }
     });
     tasks.spawn({
         let (peers, consensus, submitter) =
@@ -54,8 +58,8 @@ pub(super) async fn join_cluster(
         async move { peers::repair_replicas(&peers, &consensus, &submitter).await }
     });
     tasks.spawn({
-        let (peers, ledger) = (peers.clone(), consensus.ledger().clone());
-        async move { peers::follow(&peers, &ledger).await }
+        let (peers, consensus) = (peers.clone(), Arc::clone(consensus));
+        async move { peers::follow(&peers, &consensus).await }
     });
     Ok(())
 }

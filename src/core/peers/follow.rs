@@ -13,6 +13,7 @@ use tonic::Status;
 
 use super::Peers;
 use crate::clock::{self, TimedOut};
+use crate::consensus::Consensus;
 use crate::consensus::state_machine::LedgerReader;
 use crate::engine::grant::NodeId;
 use crate::engine::ledger::{Level, RegisteredUpstreams};
@@ -64,21 +65,25 @@ enum FollowError {
     InvalidUpstreams(#[from] CodecError),
 }
 
-/// Follows replicas while this node is an observer. Runs until it is dropped.
-pub(crate) async fn follow(peers: &Peers, ledger: &LedgerReader) {
+/// Whether this node cannot learn of new rings from its own log.
+fn lacks_log(peers: &Peers, consensus: &Consensus) -> bool {
+    peers.role_of(peers.node()) == Role::Observer || consensus.stopwatches().is_disk_stalled()
+}
+
+/// Follows replicas while this node is an observer, or its disk stalls. Runs until it is dropped.
+pub(crate) async fn follow(peers: &Peers, consensus: &Consensus) {
     let mut turn = FollowTurn::first(peers.node());
     let mut changed = peers.shared.changed.subscribe();
     loop {
-        let is_observer =
-            peers.shared.identity.is_bound() && peers.role_of(peers.node()) == Role::Observer;
-        if let Some(replica) = is_observer.then(|| choose_replica(peers, turn)).flatten() {
-            let result = follow_one(peers, ledger, replica).await;
+        let follows = peers.shared.identity.is_bound() && lacks_log(peers, consensus);
+        if let Some(replica) = follows.then(|| choose_replica(peers, turn)).flatten() {
+            let result = follow_one(peers, consensus, replica).await;
             if let Err(error) = result {
                 events::info!(%replica, %error, "stopped following a replica");
             }
             turn.advance();
         }
-        if is_observer {
+        if follows {
             clock::sleep(RETRY_DELAY).await;
         } else {
             drop(clock::timeout(clock::until_tick(ROLE_CHECK_INTERVAL), changed.changed()).await);
@@ -94,10 +99,10 @@ fn choose_replica(peers: &Peers, turn: FollowTurn) -> Option<NodeId> {
     turn.choose(serving.map(|peer| peer.incarnation.node).filter(is_replica))
 }
 
-/// Follows a replica until it is lost, or until this node becomes a replica itself.
+/// Follows a replica until it is lost, or until this node has a working log itself.
 async fn follow_one(
     peers: &Peers,
-    ledger: &LedgerReader,
+    consensus: &Consensus,
     replica: NodeId,
 ) -> Result<(), FollowError> {
     let Some(link) = peers.link_to(replica) else { return Ok(()) };
@@ -110,15 +115,15 @@ async fn follow_one(
     let mut upstreams = RegisteredUpstreams::default();
     while let Some(frame) = clock::timeout(REPLICA_TIMEOUT, frames.message()).await?? {
         peers.verify_member(frame.sender.as_ref())?;
-        if peers.role_of(peers.node()) != Role::Observer {
+        if !lacks_log(peers, consensus) {
             break;
         }
         if let Some(ring) = frame.ring {
-            ledger.follow_ring(peers.node(), node_status::parse_ring(&ring)?);
+            consensus.ledger().follow_ring(peers.node(), node_status::parse_ring(&ring)?);
         }
         if let Some(changes) = frame.upstream_changes {
             upstreams.apply(codec::decode(&changes)?);
-            ledger.follow_upstreams(upstreams.clone());
+            consensus.ledger().follow_upstreams(upstreams.clone());
         }
     }
     Ok(())

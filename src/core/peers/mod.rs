@@ -10,9 +10,10 @@
 //!      ──► Relay: requests of the gateway that the peer merges                     (relay)
 //! server ◄── the same calls from other nodes
 //! formation: joins or founds a cluster             status: what each node reports about itself
-//! mark_down: marks silent members down             replica_repair: replaces missing replicas
+//! mark_down: marks unhealthy members down          replica_repair: replaces missing replicas
 //! compatibility: the formats of other releases     raise_level: ends an upgrade
 //! healing: the mandate, and when a node leaves a cluster that has lost its majority
+//! vitals: the health that this node reports, and the transfer by a slow leader
 //! names: what people call the nodes                examination: the facts for `turnstile doctor`
 //! ```
 //!
@@ -54,6 +55,7 @@ mod router_session;
 mod server;
 mod status;
 mod transport;
+mod vitals;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -84,7 +86,7 @@ use self::links::{LinkList, Links};
 pub use self::listener::BindError;
 pub(crate) use self::listener::{PeerListener, serve};
 pub(crate) use self::local_node::LocalNode;
-pub(crate) use self::mark_down::mark_silent_members_down;
+pub(crate) use self::mark_down::mark_unhealthy_members_down;
 pub(crate) use self::names::NodeNames;
 #[cfg(feature = "server")]
 pub use self::names::node_name;
@@ -101,10 +103,12 @@ pub(crate) use self::replica_repair::{next_leader, repair_replicas};
 pub(crate) use self::router_session::RouterSession;
 pub(crate) use self::server::{NodeServices, PeerServer};
 pub(crate) use self::status::{QUORUM_TIMEOUT, run_status_loop};
+pub(crate) use self::vitals::check_own_health;
 use crate::clock::Clock;
 use crate::consensus::ClusterIdentity;
 use crate::consensus::exits::Exits;
 use crate::engine::grant::{Incarnation, NodeId};
+use crate::engine::health::Quarantine;
 use crate::engine::ledger::Level;
 use crate::engine::membership::{
     NEWCOMER_TIMEOUT, PING_INTERVAL_OBSERVER, PING_INTERVAL_SEARCHING, PRESENT_WITHIN, Site,
@@ -152,6 +156,8 @@ struct Shared {
     /// When this node started, if it already had a cluster then.
     restarted_at: Option<Timestamp>,
     healing: HealingState,
+    /// The nodes that this one has marked down as the leader.
+    quarantine: Mutex<Quarantine>,
     followers: Followers,
     unused_holds: UnusedHolds,
     /// When this node last had contact with a majority of the voters.
@@ -223,6 +229,7 @@ impl Peers {
                 newcomer_until: Mutex::new(newcomer_until),
                 restarted_at,
                 healing: HealingState::new(),
+                quarantine: Mutex::default(),
                 followers: Followers::default(),
                 unused_holds: UnusedHolds::default(),
                 quorum_seen_at,

@@ -21,7 +21,8 @@ use crate::engine::time::Timestamp;
 use crate::events;
 use crate::wire::{healing, node_status, v1};
 
-const PING_TIMEOUT: Duration = Duration::from_millis(300);
+/// A late answer still shows that a busy node runs, and another ping would wait behind this one.
+const PING_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// How many pings in a row a leader leaves out, because heartbeats and the pings of its follower
 /// report the same. Only its own pings measure the round trip and find new addresses.

@@ -150,8 +150,8 @@ impl PeerServer {
                 consensus.answer(&request.body).await
             }
             v1::CallKind::Commit => {
-                self.peers.verify_member(request.sender.as_ref())?;
-                submitter.answer(&request.body).await
+                let sender = self.peers.verify_member(request.sender.as_ref())?.incarnation;
+                submitter.answer(&request.body, || self.peers.may_join(sender, &consensus)).await
             }
             v1::CallKind::Found => {
                 self.peers.verify_sender(request.sender.as_ref())?;

@@ -232,7 +232,8 @@ pub(crate) async fn run_status_loop(
         });
         // An observer has no log. The replicas report to it whether they have a quorum.
         let is_observer = rights.role == Role::Observer;
-        if serves || (is_observer && peers.reachable().any(|peer| peer.status.serves)) {
+        let relies_on_peers = is_observer || consensus.stopwatches().is_disk_stalled();
+        if serves || (relies_on_peers && peers.reachable().any(|peer| peer.status.serves)) {
             peers.shared.quorum_seen_at.lock().replace(peers.shared.clock.now());
         }
         let is_isolated = peers.since_quorum_contact().is_none_or(|since| since >= QUORUM_TIMEOUT);
@@ -276,12 +277,34 @@ mod tests {
     use super::*;
     use crate::clock::Clock;
     use crate::config::Storage;
+    use crate::consensus;
     use crate::consensus::exits::Exits;
-    use crate::consensus::{self, transport::NoTransport};
+    use crate::consensus::transport::{CallFuture, CallKind, NoTransport, Transport};
     use crate::engine::founding::Founding;
     use crate::engine::grant::{ClusterId, Incarnation};
+    use crate::engine::ledger::Level;
 
     const OWN: NodeId = NodeId::new(1);
+
+    /// Peers that never answer. Their release has no pre-vote, so each campaign raises the term.
+    #[derive(Debug)]
+    struct OldPeers;
+
+    impl Transport for OldPeers {
+        fn call(
+            &self,
+            to: NodeId,
+            kind: CallKind,
+            body: Vec<u8>,
+            within: Duration,
+        ) -> CallFuture<'_> {
+            NoTransport.call(to, kind, body, within)
+        }
+
+        fn newest_level_of(&self, _: NodeId) -> Option<Level> {
+            Some(Level::FIRST)
+        }
+    }
 
     /// A node that has founded a cluster of these voters.
     async fn founded(voters: BTreeSet<NodeId>) -> (Peers, Consensus) {
@@ -290,7 +313,7 @@ mod tests {
         let run = Incarnation { node: OWN, run: NonZeroU64::MIN };
         let (identity, address) = (Arc::clone(opened.identity()), "127.0.0.1:1".to_owned());
         let peers = Peers::new(run, identity, clock, address, None, Exits::new(clock));
-        let consensus = Consensus::start(opened, Arc::new(NoTransport), clock).await.unwrap();
+        let consensus = Consensus::start(opened, Arc::new(OldPeers), clock).await.unwrap();
         consensus.found(&Founding { cluster: ClusterId(7), voters }).await.unwrap();
         (peers, consensus)
     }

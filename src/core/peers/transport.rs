@@ -82,6 +82,11 @@ impl Transport for Peers {
         Self::leader(self)
     }
 
+    fn serving_leader(&self) -> Option<NodeId> {
+        let mut serving = self.reachable().filter(|peer| peer.status.serves);
+        serving.find_map(|peer| peer.status.leader.filter(|it| *it == peer.incarnation.node))
+    }
+
     fn level(&self) -> Level {
         let cluster = Some(self.shared.identity.cluster());
         let members = self.observations().filter(|peer| peer.cluster == cluster);

@@ -4,11 +4,13 @@
 //! the field and the rule.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use super::fields::{BadField, epoch};
 use super::v1;
 use crate::engine::calendar::{Reading, WallTime};
 use crate::engine::grant::{NodeId, ShardCount};
+use crate::engine::health::Vitals;
 use crate::engine::ledger::Level;
 use crate::engine::membership::{KnownReplicas, Replicas};
 use crate::engine::ring::Ring;
@@ -32,6 +34,8 @@ pub(crate) struct NodeStatus {
     pub level: Level,
     /// Newest level that the node's release supports.
     pub newest_level: Level,
+    /// `None` for a node that is starting, and for releases up to 0.3.0.
+    pub vitals: Option<Vitals>,
 }
 
 pub(crate) fn to_node_status(status: &NodeStatus) -> v1::NodeStatus {
@@ -46,12 +50,17 @@ pub(crate) fn to_node_status(status: &NodeStatus) -> v1::NodeStatus {
         });
     let NodeStatus { leader, serves, is_leaving, level, newest_level, .. } = *status;
     let (leader, level, newest_level) = (leader.map(NodeId::get), level.get(), newest_level.get());
-    v1::NodeStatus { replicas, leader, serves, is_leaving, level, newest_level }
+    let vitals = status.vitals.as_ref().map(|vitals| v1::Vitals {
+        latency_nanos: nanos_of(vitals.latency),
+        commit_wait_nanos: nanos_of(vitals.commit_wait),
+        unreachable: ids(&vitals.unreachable),
+    });
+    v1::NodeStatus { replicas, leader, serves, is_leaving, level, newest_level, vitals }
 }
 
 /// Parses a status. A missing one is the status of a node without a cluster.
 pub(crate) fn parse_node_status(message: Option<v1::NodeStatus>) -> NodeStatus {
-    let v1::NodeStatus { replicas, leader, serves, is_leaving, level, newest_level } =
+    let v1::NodeStatus { replicas, leader, serves, is_leaving, level, newest_level, vitals } =
         message.unwrap_or_default();
     let known = replicas.map(|v1::Replicas { term, index, voters, learners }| {
         let nodes = |ids: Vec<u64>| ids.into_iter().map(NodeId::new).collect();
@@ -61,7 +70,20 @@ pub(crate) fn parse_node_status(message: Option<v1::NodeStatus>) -> NodeStatus {
         }
     });
     let (level, newest_level) = (Level::new(level), Level::new(newest_level));
-    NodeStatus { known, leader: leader.map(NodeId::new), serves, is_leaving, level, newest_level }
+    let vitals = vitals.map(|vitals| Vitals {
+        latency: Duration::from_nanos(vitals.latency_nanos),
+        commit_wait: Duration::from_nanos(vitals.commit_wait_nanos),
+        unreachable: vitals.unreachable.into_iter().take(MAX_MEMBERS).map(NodeId::new).collect(),
+    });
+    NodeStatus {
+        known,
+        leader: leader.map(NodeId::new),
+        serves,
+        is_leaving,
+        level,
+        newest_level,
+        vitals,
+    }
 }
 
 pub(crate) fn to_ring(ring: &Ring) -> v1::Ring {
@@ -118,6 +140,11 @@ mod tests {
             is_leaving: true,
             level: Level::new(3),
             newest_level: Level::new(4),
+            vitals: Some(Vitals {
+                latency: Duration::from_millis(5),
+                commit_wait: Duration::from_millis(6),
+                unreachable: [node(2)].into(),
+            }),
         };
         assert_eq!(parse_node_status(Some(to_node_status(&node_status))), node_status);
         assert_eq!(parse_node_status(None), NodeStatus::default());

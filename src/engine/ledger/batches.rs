@@ -18,7 +18,7 @@ impl Ledger {
         progress: &mut BatchProgress<'_>,
     ) -> Option<CommandOutcome> {
         let Some(member) = self.members.get(&batch.owner.node) else {
-            return Some(CommandOutcome::NotMember);
+            return Some(self.answer_departed(batch));
         };
         if member.incarnation != batch.owner && !Fault::IncarnationIgnored.is_planted() {
             return Some(CommandOutcome::Superseded);

@@ -169,6 +169,12 @@ impl Level {
         Self::of(Format::new(18))
     }
 
+    /// The level from which a member that was marked down still gets its last verdicts.
+    #[must_use]
+    pub fn of_departed_answers() -> Self {
+        Self::of(Format::new(18))
+    }
+
     /// The first level at which all nodes understand these limits.
     #[must_use]
     #[inline]

@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 
 use super::account::Account;
-use super::{BatchNumber, CommandOutcome, Ledger, Verdict};
+use super::{Batch, BatchNumber, CommandOutcome, Ledger, Level, Verdict};
 use crate::fault::Fault;
 use crate::grant::{Epoch, Incarnation, LogIndex, NodeId, ShardCount};
+use crate::membership::REPLICAS;
 use crate::ring::Ring;
 
 /// A run of a node that owns keys.
@@ -35,6 +36,7 @@ impl Ledger {
             if seen != self.epoch {
                 return CommandOutcome::Outdated { epoch: self.epoch };
             }
+            self.departed.retain(|member| member.incarnation.node != incarnation.node);
             if let Some(former) = self
                 .members
                 .insert(incarnation.node, Member { incarnation, shards, answered: None })
@@ -57,12 +59,35 @@ impl Ledger {
             .get(&incarnation.node)
             .is_some_and(|member| member.incarnation == incarnation)
         {
-            self.members.remove(&incarnation.node);
+            if let Some(member) = self.members.remove(&incarnation.node) {
+                self.keep_answer(member);
+            }
             self.on_run_ended(incarnation);
             self.epoch = Epoch(index);
             self.ring = build_ring(self.epoch, &self.members);
         }
         CommandOutcome::MarkedDown { epoch: self.epoch }
+    }
+
+    /// Keeps the last verdicts of a member that is marked down. If they were lost on the way, only
+    /// that member can tell that no call has their concurrency slots, and free them.
+    fn keep_answer(&mut self, member: Member) {
+        let mut verdicts = member.answered.iter().flat_map(|(_, verdicts)| verdicts);
+        if self.level >= Level::of_departed_answers() && verdicts.any(Verdict::has_charged) {
+            self.departed.push(member);
+            self.departed.drain(..self.departed.len().saturating_sub(REPLICAS));
+        }
+    }
+
+    /// Answers the batch of a node that is not a member. Changes nothing.
+    pub(super) fn answer_departed(&self, batch: &Batch) -> CommandOutcome {
+        let member = self.departed.iter().find(|member| member.incarnation == batch.owner);
+        match member.and_then(|member| member.answered.as_ref()) {
+            Some((number, verdicts)) if *number == batch.number => {
+                CommandOutcome::Verdicts(verdicts.clone())
+            }
+            _ => CommandOutcome::NotMember,
+        }
     }
 
     /// Handles the end of a run. Its charges stay until they leave their windows, because their

@@ -92,6 +92,8 @@ pub struct Ledger {
     now: LedgerTime,
     epoch: Epoch,
     members: BTreeMap<NodeId, Member>,
+    /// The last members that were marked down with charges in their last batch, oldest first.
+    departed: Vec<Member>,
     accounts: Accounts,
     /// Memory of the accounts beyond their own size. Derived from the accounts.
     heap_bytes: usize,

@@ -46,6 +46,8 @@ pub(super) struct Head {
     pub(super) declared: Arc<Declared>,
     #[cfg_attr(feature = "serde", serde(with = "Since::<10>"))]
     imported: Arc<Imported>,
+    #[cfg_attr(feature = "serde", serde(with = "Since::<18>"))]
+    departed: Vec<Member>,
 }
 
 /// One part of a snapshot.
@@ -82,6 +84,7 @@ impl Ledger {
             limit_violations,
             declared,
             imported,
+            departed: self.departed.clone(),
         };
         let (upstreams, accounts) = (self.upstreams.clone(), self.accounts.clone());
         LedgerSnapshot { head, upstreams, accounts }
@@ -99,6 +102,7 @@ impl Ledger {
             limit_violations: self.limit_violations,
             declared: self.declared,
             imported: self.imported,
+            departed: self.departed,
         } = head;
     }
 }
@@ -170,6 +174,7 @@ impl LedgerSnapshot {
             limit_violations,
             declared,
             imported,
+            departed,
         } = head;
         let mut heap_bytes = 0;
         let all = accounts.iter().inspect(|(_, account)| heap_bytes += account.heap_bytes());
@@ -186,6 +191,7 @@ impl LedgerSnapshot {
             upstreams,
             declared,
             imported,
+            departed,
             limit_violations,
             heap_bytes,
             expiries,

@@ -110,6 +110,13 @@ impl Run {
                 let leader = self.leader();
                 return self.cut_one_way(leader, nemesis == Nemesis::DeafLeader);
             }
+            Nemesis::OwnerCannotCall => {
+                let owner = self.owner();
+                self.setup.proxies.as_ref().unwrap().block_calls(owner, true);
+                self.wait(FAULT_DURATION);
+                self.setup.proxies.as_ref().unwrap().block_calls(owner, false);
+                self.expect_recovery(&[owner]);
+            }
             Nemesis::RollingRestart => {
                 for index in 0..3 {
                     self.leave(index);

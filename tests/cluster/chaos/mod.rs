@@ -32,6 +32,7 @@ use std::time::Duration;
 use nemesis::{ALL, Nemesis};
 use report::{RunOutcome, print_header, run_and_print};
 
+use crate::fleet::{faults, slow_pods};
 use crate::support::skip;
 
 /// How long callers make new calls. Faults that take long have durations of their own.
@@ -65,11 +66,10 @@ fn no_fault_breaks_a_promise() {
     let chosen: Vec<Nemesis> =
         ALL.into_iter().filter(|nemesis| format!("{nemesis:?}").contains(&name_part)).collect();
     if chosen.is_empty() {
-        let of_fleets = crate::fleet::faults::ALL;
-        let is_known = of_fleets.iter().any(|fault| format!("{fault:?}").contains(&name_part));
+        let others = format!("{:?}, {:?}, Holds", faults::ALL, slow_pods::ALL);
         assert!(
-            is_known || "Holds".contains(&name_part),
-            "no fault name contains {name_part:?}: choose from {ALL:?}, {of_fleets:?}, Holds"
+            others.contains(&name_part),
+            "no fault name contains {name_part:?}: choose from {ALL:?}, {others}"
         );
         return;
     }

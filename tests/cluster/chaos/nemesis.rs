@@ -35,6 +35,8 @@ pub(crate) enum Nemesis {
     /// Receives, but nothing that it sends arrives.
     MuteOwner,
     MuteLeader,
+    /// Answers the other nodes, but its own connections to them carry nothing.
+    OwnerCannotCall,
     RollingRestart,
     /// A fourth node joins and makes calls.
     Join,
@@ -78,7 +80,7 @@ pub(crate) enum Nemesis {
     Mixed,
 }
 
-pub(crate) const ALL: [Nemesis; 33] = [
+pub(crate) const ALL: [Nemesis; 34] = [
     Nemesis::Nothing,
     Nemesis::KillOwner,
     Nemesis::KillLeader,
@@ -92,6 +94,7 @@ pub(crate) const ALL: [Nemesis; 33] = [
     Nemesis::DeafLeader,
     Nemesis::MuteOwner,
     Nemesis::MuteLeader,
+    Nemesis::OwnerCannotCall,
     Nemesis::RollingRestart,
     Nemesis::Join,
     Nemesis::Drain,
@@ -126,6 +129,7 @@ impl Nemesis {
             | Self::DeafLeader
             | Self::MuteOwner
             | Self::MuteLeader
+            | Self::OwnerCannotCall
             | Self::FarNode
             | Self::VeryFarNode => {
                 let proxies = Proxies::start();
@@ -209,7 +213,8 @@ impl Nemesis {
             | Self::DeafOwner
             | Self::DeafLeader
             | Self::MuteOwner
-            | Self::MuteLeader => 3000,
+            | Self::MuteLeader
+            | Self::OwnerCannotCall => 3000,
             // Grants expire on the way until the owner has measured the new delay.
             Self::FarNode => 3500,
             Self::VeryFarNode => 6000,

@@ -28,6 +28,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(5);
 struct LinkFaults {
     /// Whether data is held back.
     is_cut: [[AtomicBool; 3]; 3],
+    /// Whether data is held back on the connections that a node has opened.
+    cannot_call: [AtomicBool; 3],
     /// Additional delay in milliseconds.
     delay: [[AtomicU64; 3]; 3],
     /// Number of reads that were held back or delayed.
@@ -57,8 +59,8 @@ impl Proxies {
                         continue;
                     };
                     let back = (outgoing.try_clone().unwrap(), incoming.try_clone().unwrap());
-                    forward(incoming, outgoing, &faults, (from, to));
-                    forward(back.0, back.1, &faults, (to, from));
+                    forward(incoming, outgoing, &faults, (from, to), from);
+                    forward(back.0, back.1, &faults, (to, from), from);
                 }
             });
             address
@@ -78,6 +80,10 @@ impl Proxies {
     /// Cuts or restores one direction of the link between two nodes.
     pub(crate) fn cut(&self, from: usize, to: usize, is_cut: bool) {
         self.faults.is_cut[from][to].store(is_cut, Ordering::Relaxed);
+    }
+
+    pub(crate) fn block_calls(&self, from: usize, is_blocked: bool) {
+        self.faults.cannot_call[from].store(is_blocked, Ordering::Relaxed);
     }
 
     /// Delays data between a node and the others, in both directions.
@@ -132,6 +138,7 @@ fn forward(
     mut to: TcpStream,
     faults: &Arc<LinkFaults>,
     (sender, receiver): (usize, usize),
+    caller: usize,
 ) {
     let faults = Arc::clone(faults);
     let mut buffer = vec![0; 1 << 16];
@@ -139,7 +146,10 @@ fn forward(
         drop((from.set_nodelay(true), to.set_nodelay(true)));
         loop {
             let read = from.read(&mut buffer).unwrap_or_default();
-            let is_cut = || faults.is_cut[sender][receiver].load(Ordering::Relaxed);
+            let is_cut = || {
+                faults.cannot_call[caller].load(Ordering::Relaxed)
+                    || faults.is_cut[sender][receiver].load(Ordering::Relaxed)
+            };
             if is_cut() {
                 faults.delayed_reads.fetch_add(1, Ordering::Relaxed);
             }

@@ -18,7 +18,7 @@ fn diagnose(node: SocketAddr) -> Diagnosis {
 }
 
 /// Waits until one diagnosis has problems of all these kinds.
-async fn until_named(node: SocketAddr, kinds: &[&str]) -> Diagnosis {
+pub(super) async fn until_named(node: SocketAddr, kinds: &[&str]) -> Diagnosis {
     let began = std::time::Instant::now();
     loop {
         let found = diagnose(node);

@@ -7,6 +7,7 @@ mod healing;
 mod operator;
 mod pods;
 mod replacement;
+pub(crate) mod slow_pods;
 
 use futures_util::{StreamExt as _, stream};
 

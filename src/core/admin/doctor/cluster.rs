@@ -104,6 +104,28 @@ pub(super) fn of_safety(nodes: &[v1::Examination]) -> Vec<Finding> {
     stop.into_iter().chain(rival).collect()
 }
 
+/// The nodes that answer, but make no progress or have lost their connections.
+pub(super) fn of_health(nodes: &[v1::Examination]) -> Vec<Finding> {
+    let stalled = nodes.iter().filter_map(|node| {
+        Some(Check::Cluster.finds(
+            "nodeStalled",
+            Severity::Problem,
+            &format!("Node {} {}.", node.description, node.stall.as_ref()?),
+            "The node continues by itself when the cause is gone.",
+        ))
+    });
+    let networks = nodes.iter().filter(|it| it.is_leader).filter_map(|it| it.network.as_ref());
+    let excluded = networks.flat_map(|network| &network.excluded).map(|node| {
+        Check::Cluster.finds(
+            "nodeUnhealthy",
+            Severity::problem_if(!node.was_silent),
+            &format!("Node {} owns no connections, because {}.", node.description, node.cause),
+            "It gets them back when it has been healthy for 1 to 32 s.",
+        )
+    });
+    stalled.chain(excluded).collect()
+}
+
 pub(super) fn summary(own: &v1::Examination) -> String {
     match own.network.as_ref().map(|network| network.voters) {
         None => "The node grants.".to_owned(),

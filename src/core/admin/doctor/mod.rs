@@ -135,7 +135,13 @@ impl Admin {
 
     fn condition(&self) -> Condition {
         match self.ready() {
-            Ok(()) | Err(NotReady::Draining | NotReady::ReplacingVoter) => Condition::Serving,
+            Ok(())
+            | Err(
+                NotReady::Draining
+                | NotReady::ReplacingVoter
+                | NotReady::DiskStalled
+                | NotReady::CommitStalled,
+            ) => Condition::Serving,
             Err(cause) => Condition::Outage(cause),
         }
     }
@@ -144,6 +150,7 @@ impl Admin {
 /// The findings that need the examinations of other nodes, or that of the ledger.
 fn of_fleet(fleet: &v1::ExamineResponse) -> Vec<Finding> {
     let mut findings = cluster::of_safety(&fleet.nodes);
+    findings.extend(cluster::of_health(&fleet.nodes));
     findings.extend(network::of_addresses(&fleet.nodes));
     findings.extend(network::of_records(&fleet.nodes));
     findings.extend(machines::of_clocks(&fleet.nodes));

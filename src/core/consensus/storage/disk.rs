@@ -14,6 +14,7 @@ use super::error::StorageError;
 use super::record::Record;
 use super::small_file::SmallFile;
 use super::wal::{Wal, WalResult};
+use crate::consensus::stopwatch::Stopwatch;
 use crate::consensus::types::{LogId, Vote};
 use crate::wire::codec;
 
@@ -28,6 +29,7 @@ pub(super) struct Disk {
     wal: Wal,
     purge_point: PurgePoint,
     failure: watch::Sender<Failure>,
+    pub(super) stopwatch: Stopwatch,
 }
 
 /// The data found on disk when it was opened.
@@ -83,7 +85,10 @@ impl Disk {
             return Err(StorageError::entry(directory.path(), index, source));
         }
         let contents = Contents { records, purged: purge_point.last, vote };
-        Ok((Self { directory, wal, purge_point, failure }, contents))
+        Ok((
+            Self { directory, wal, purge_point, failure, stopwatch: Stopwatch::default() },
+            contents,
+        ))
     }
 
     /// Removes what a crash has left in the log.
@@ -150,6 +155,8 @@ impl Disk {
         if let Some(failure) = self.failure.borrow().as_ref() {
             return Err(Arc::clone(failure));
         }
+        let stopwatch = self.stopwatch.clone();
+        let _running = stopwatch.start();
         change(self).inspect_err(|failure| {
             self.failure.send_replace(Some(Arc::clone(failure)));
         })

@@ -25,6 +25,7 @@ use super::memory::{MemoryLog, Payload};
 use super::record::Record;
 use super::wal::WalResult;
 use super::writer::{DiskChange, Writer};
+use crate::consensus::stopwatch::Stopwatch;
 use crate::consensus::types::{LogId, LogTypes, Vote};
 use crate::wire::codec::{self, CodecError};
 
@@ -35,6 +36,7 @@ use crate::wire::codec::{self, CodecError};
 pub(crate) struct LogStore<C: RaftTypeConfig> {
     reader: LogReader<C>,
     medium: Medium,
+    stopwatch: Stopwatch,
     failure: watch::Receiver<Failure>,
 }
 
@@ -54,6 +56,7 @@ impl<C: LogTypes> LogStore<C> {
         Self {
             reader: LogReader::new(MemoryLog::new(None, None), None),
             medium: Medium::Memory(sender),
+            stopwatch: Stopwatch::default(),
             failure,
         }
     }
@@ -72,10 +75,12 @@ impl<C: LogTypes> LogStore<C> {
             memory.append(entry, Payload::OnDisk { length: payload.len() })?;
         }
         disk.recover()?;
+        let stopwatch = disk.stopwatch.clone();
         let writer = Writer::spawn(disk, directory.path())?;
         Ok(Self {
             reader: LogReader::new(memory, writer.reader()),
             medium: Medium::Disk(writer),
+            stopwatch,
             failure,
         })
     }
@@ -90,6 +95,11 @@ impl<C: LogTypes> LogStore<C> {
 
     pub(crate) fn reader(&self) -> LogReader<C> {
         self.reader.clone()
+    }
+
+    /// Times the operations of the disk.
+    pub(crate) fn stopwatch(&self) -> Stopwatch {
+        self.stopwatch.clone()
     }
 
     /// The size of the log in encoded bytes. The value is updated with every change.

@@ -134,6 +134,7 @@ impl Examiner {
         let Some(consensus) = self.consensus.upgrade() else { return own };
         let (ledger, peers) = (consensus.ledger(), self.peers.as_ref());
         own.is_leader = consensus.raft_status().is_leader;
+        own.stall = consensus.stopwatches().stall().map(|stall| stall.to_string());
         own.is_replica = peers.is_none_or(|peers| peers.role_of(self.node) != Role::Observer);
         let level = ledger.level().max(peers.map_or(Level::FIRST, Transport::level));
         own.is_level_behind = level < Level::newest();

@@ -24,6 +24,7 @@ impl Peers {
             silent_replicas: silent.map(|node| self.silent_replica(node)).collect(),
             records: Some(self.examine_records()),
             outage: self.outage(),
+            excluded: self.excluded_nodes(),
             probation: self.probation(),
             stop_warning: self.stop_warning(),
             rival: self.rival().map(|(node, cluster)| format!("{node} of cluster {cluster}")),

@@ -7164,6 +7164,22 @@ pub struct NodeStatus {
     /// Newest level that the node's release supports. 0 is read as 1.
     #[prost(uint32, tag = "6")]
     pub newest_level: u32,
+    /// The node's health. Not set while it starts, and by releases up to 0.3.0.
+    #[prost(message, optional, tag = "7")]
+    pub vitals: ::core::option::Option<Vitals>,
+}
+/// What a node reports about its own health.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Vitals {
+    /// How long the node has recently waited for its CPU or its disk, on average.
+    #[prost(uint64, tag = "1")]
+    pub latency_nanos: u64,
+    /// Age of the node's unanswered batch.
+    #[prost(uint64, tag = "2")]
+    pub commit_wait_nanos: u64,
+    /// Ids of the replicas that do not answer the node.
+    #[prost(fixed64, repeated, tag = "3")]
+    pub unreachable: ::prost::alloc::vec::Vec<u64>,
 }
 /// The nodes that have the log, according to one log entry.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -7327,6 +7343,9 @@ pub struct Examination {
     /// Not set if it has no peers.
     #[prost(message, optional, tag = "15")]
     pub network: ::core::option::Option<NetworkExamination>,
+    /// What the node has been waiting for, if its disk or its commits hang. For people.
+    #[prost(string, optional, tag = "16")]
+    pub stall: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// The result of a node's last attempt to save the checkpoint.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -7390,6 +7409,22 @@ pub struct NetworkExamination {
     /// A peer that grants in another cluster while this node's cluster grants, for people.
     #[prost(string, optional, tag = "10")]
     pub rival: ::core::option::Option<::prost::alloc::string::String>,
+    /// The nodes that answer, but that this node keeps out of the ring while it leads.
+    #[prost(message, repeated, tag = "11")]
+    pub excluded: ::prost::alloc::vec::Vec<ExcludedNode>,
+}
+/// A node that was marked down, and has not been healthy for long enough.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ExcludedNode {
+    /// Its id and its name, for people.
+    #[prost(string, tag = "1")]
+    pub description: ::prost::alloc::string::String,
+    /// Its last trouble, for people.
+    #[prost(string, tag = "2")]
+    pub cause: ::prost::alloc::string::String,
+    /// True if that trouble was silence, which has ended.
+    #[prost(bool, tag = "3")]
+    pub was_silent: bool,
 }
 /// A replica that does not answer.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

@@ -138,3 +138,15 @@ fn a_repeated_join_changes_nothing() {
     assert!(matches!(log.batch(3, run(NODE, 1), 1, proposals), CommandOutcome::Verdicts(_)));
     assert_eq!(log.used("a"), 1, "the last batch is still remembered");
 }
+
+#[test]
+fn a_run_marked_down_gets_the_verdicts_of_its_last_batch_again() {
+    let (mut log, incarnation) = (Log::new(), run(NODE, 1));
+    log.entry(1, Command::RaiseLevel { to: Level::of_departed_answers() });
+    let charged = log.propose(2, incarnation, "a", demand(1, &per(5, 1000)));
+    log.entry(3, Command::MarkDown { incarnation });
+    log.ledger = through_a_snapshot(&log.ledger);
+    let repeated = log.batch(4, incarnation, log.number, Vec::new());
+    assert_eq!((repeated, log.used("a")), (CommandOutcome::Verdicts(vec![charged]), 1));
+    assert_eq!(log.batch(5, incarnation, log.number + 1, Vec::new()), CommandOutcome::NotMember);
+}

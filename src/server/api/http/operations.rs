@@ -116,6 +116,8 @@ fn not_ready(error: &NotReady) -> Problem {
         NotReady::Draining => Problem::unavailable("DRAINING", message),
         NotReady::NoOwner => Problem::unavailable("NO_OWNER", message),
         NotReady::ReplacingVoter => Problem::unavailable("REPLACING_VOTER", message),
+        NotReady::DiskStalled => Problem::unavailable("DISK_STALLED", message),
+        NotReady::CommitStalled => Problem::unavailable("COMMIT_STALLED", message),
         NotReady::NoQuorum => Problem::unavailable("NO_QUORUM", message),
         _ => Problem::unlisted(message),
     }
