@@ -81,3 +81,26 @@ async fn an_observer_sets_limits_and_lists_connections_of_the_whole_cluster() {
     }
     shut_down(nodes).await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_observer_that_was_a_replica_sets_limits_after_a_change_of_the_leader() {
+    let home = temporary_directory();
+    let mut nodes = start(home.path(), &free_addresses(5)).await;
+    let observer = nodes.pop().unwrap();
+    soon(observer.admin().drain(HOUR)).await.unwrap();
+    let mut leader = None;
+    eventually("another node leads", async || {
+        let status = observer.admin().status().await;
+        leader = nodes.iter().position(|node| Some(node.id()) == status.leader);
+        status.role == Role::Observer && leader.is_some()
+    })
+    .await;
+    shut_down(vec![nodes.remove(leader.unwrap())]).await;
+    let limits = Limits::from(RateLimit::new(2, HOUR).unwrap());
+    soon(observer.admin().set_limits(LimitPattern::new("test", "*").unwrap(), limits))
+        .await
+        .unwrap();
+    await_limit(&nodes[0], Some(2)).await;
+    nodes.push(observer);
+    shut_down(nodes).await;
+}

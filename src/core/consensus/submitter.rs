@@ -89,7 +89,7 @@ impl Submitter {
         let replaced = async {
             let mut roles = self.roles.clone();
             // Peers report a new leader without a change of the roles.
-            while self.leader() == leader {
+            while self.leader().is_none_or(|known| Some(known) == leader) {
                 if let Ok(Err(_stopped)) = clock::timeout(CHECK_INTERVAL, roles.changed()).await {
                     std::future::pending::<()>().await;
                 }
@@ -103,9 +103,11 @@ impl Submitter {
         }
     }
 
-    /// A node without a log, or with a stalled disk, learns the leader from its peers.
+    /// A node whose log does not advance learns the leader from its peers. The log of an observer
+    /// that was a replica names the leader of that time.
     fn leader(&self) -> Option<NodeId> {
         let by_log = self.roles.borrow().leader;
+        let by_log = by_log.filter(|_| !self.transport.is_observer());
         let is_stalled = self.stopwatches.is_disk_stalled();
         let reported = is_stalled.then(|| self.transport.serving_leader()).flatten();
         reported.or(by_log).or_else(|| self.transport.leader())

@@ -53,6 +53,11 @@ pub(crate) trait Transport: Debug + Send + Sync + 'static {
         None
     }
 
+    /// Whether the newest known replicas do not include this node.
+    fn is_observer(&self) -> bool {
+        false
+    }
+
     /// A peer that reports that it leads and has a quorum, whatever this node's log says.
     fn serving_leader(&self) -> Option<NodeId> {
         None

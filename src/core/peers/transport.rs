@@ -82,6 +82,10 @@ impl Transport for Peers {
         Self::leader(self)
     }
 
+    fn is_observer(&self) -> bool {
+        Self::is_observer(self)
+    }
+
     fn serving_leader(&self) -> Option<NodeId> {
         let mut serving = self.reachable().filter(|peer| peer.status.serves);
         serving.find_map(|peer| peer.status.leader.filter(|it| *it == peer.incarnation.node))
