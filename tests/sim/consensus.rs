@@ -76,7 +76,8 @@ impl World {
             let (shortest, longest) = self.scenario.sync_latency;
             let slowness = if self.nodes[n].is_disk_slow { 40 } else { 1 };
             let takes = self.random.random_range(shortest..=longest) * slowness;
-            self.schedule(takes, Event::Synced(n, self.nodes[n].run));
+            let hangs = self.nodes[n].health.disk_hangs_until.saturating_sub(self.now);
+            self.schedule(takes + hangs, Event::Synced(n, self.nodes[n].run));
         }
     }
 
@@ -105,7 +106,7 @@ impl World {
         } else if self.now - self.nodes[n].leader_seen_at > self.nodes[n].election_timeout {
             self.elect(n, false);
         }
-        self.mark_silent_members_down(n);
+        self.check_health(n);
         self.repair_replicas(n);
         self.tick(n);
         self.submit_pending(n);
@@ -127,6 +128,9 @@ impl World {
         let is_held = node.drain.as_ref().is_some_and(|drain| drain.holds_batches);
         let is_due = !is_held && !node.shards.is_empty() && !node.proposer.queue.is_empty();
         let has_new_batch = node.proposer.begin_batch(is_due);
+        if has_new_batch {
+            node.health.batch_began_at = self.now;
+        }
         let Some(leader) = node.log.leader else { return node.rejoin_if_removed() };
         let is_waiting = |&(_, node, since): &(u64, usize, Moment)| {
             node == leader && self.now - since < REPLY_TIMEOUT
@@ -148,13 +152,14 @@ impl World {
         self.nodes[n].proposer.request = Some((request, leader, self.now));
         if leader == n {
             self.on_submit(n, n, request, command);
-        } else {
+        } else if self.now >= self.nodes[n].health.cannot_call_until {
             self.send(n, leader, Datagram::Submit(request, command));
         }
     }
 
     pub fn on_submit(&mut self, n: usize, from: usize, request: u64, command: Command) {
-        if self.nodes[n].log.leads() && !self.nodes[n].is_transferring() {
+        let is_allowed = !matches!(command, Command::Join { .. }) || self.may_join(n, from);
+        if is_allowed && self.nodes[n].log.leads() && !self.nodes[n].is_transferring() {
             self.nodes[n].inbox.push_back((from, request, command));
             self.stamp(n);
         } else if from != n {
@@ -192,6 +197,7 @@ impl World {
             commands.insert(0, Command::RaiseLevel { to: Level::newest() });
         }
         let index = node.log.append(Body::Commands(Rc::new(LedgerEntry { stamp, commands })));
+        node.health.entry_began_at = self.now;
         node.writing = Some(PendingEntry { index, term, requests });
         self.broadcast(n);
         self.write_to_disk(n);

@@ -64,7 +64,9 @@ pub struct Coverage {
     /// Runs in which a quota was used up in both hours.
     pub full_hours: u64,
     /// Faults of each kind: see `faults`.
-    pub faults: [u64; 14],
+    pub faults: [u64; 16],
+    /// Mark-downs for each kind of trouble: see `health`.
+    pub troubles: [u64; 4],
     pub following: FollowingCoverage,
 }
 
@@ -103,7 +105,11 @@ impl Coverage {
             &mut self.clock_jumps,
             &mut self.full_hours,
         ];
-        events.into_iter().chain(&mut self.faults).chain(self.following.counts())
+        events
+            .into_iter()
+            .chain(&mut self.faults)
+            .chain(&mut self.troubles)
+            .chain(self.following.counts())
     }
 
     /// The sum of both.

@@ -1,11 +1,7 @@
-//! Elections, transfers of leadership, and members that the leader marks down. An election is a
-//! single event.
-
-use std::time::Duration;
+//! Elections and transfers of leadership. An election is a single event, as if after a pre-vote.
 
 use rand::RngExt as _;
 use turnstile_engine::grant::NodeId;
-use turnstile_engine::ledger::Command;
 
 use crate::sim::clock::{Moment, nanos};
 use crate::sim::world::{Datagram, World};
@@ -89,25 +85,6 @@ impl World {
         } else if !transfer.is_requested && node.log.lag_of(to) == Some(0) {
             transfer.is_requested = true;
             self.send(n, to, Datagram::TimeoutNow);
-        }
-    }
-
-    /// If this node leads, marks members down that have been silent for too long.
-    pub fn mark_silent_members_down(&mut self, n: usize) {
-        let (local, id) = (self.local(n), self.nodes[n].id);
-        if local < self.nodes[n].detector.next_check_at() {
-            return;
-        }
-        let others = self.nodes[n].ledger.members().filter(|member| member.node != id).collect();
-        let mut detector = std::mem::take(&mut self.nodes[n].detector);
-        let silent = detector.check(local, others, |member| {
-            let observation = self.nodes[n].observed.get(&self.index_of(member))?;
-            Some(Duration::from_nanos(self.now - observation.at))
-        });
-        self.nodes[n].detector = detector;
-        for (incarnation, _) in silent.into_iter().filter(|_| self.leads(n)).collect::<Vec<_>>() {
-            self.recorder.taken_for_dead.insert(incarnation);
-            self.on_submit(n, n, 0, Command::MarkDown { incarnation });
         }
     }
 }

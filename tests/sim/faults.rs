@@ -38,7 +38,7 @@ impl World {
         self.schedule(next, Event::InjectFault);
         let living: Vec<usize> = self.living().collect();
         let n = living[self.random.random_range(0..living.len())];
-        let kinds = if self.scenario.severity == Severity::Lossy { 2 } else { 14 };
+        let kinds = if self.scenario.severity == Severity::Lossy { 2 } else { 16 };
         let kind = self.random.random_range(0..kinds);
         self.recorder.coverage.faults[kind] += 1;
         match kind {
@@ -81,6 +81,17 @@ impl World {
             }
             11 => self.nodes[n].next_write_fails = true,
             12 => self.crash_shard(n),
+            13 | 14 => {
+                let until = self.now + self.random.random_range(SECOND..=MAX_PARTITION);
+                self.recorder.count_disruption();
+                if kind == 13 {
+                    self.tell(None, || format!("the disk of node {n} hangs"));
+                    self.nodes[n].health.disk_hangs_until = until;
+                } else {
+                    self.tell(None, || format!("node {n} cannot call the leader"));
+                    self.nodes[n].health.cannot_call_until = until;
+                }
+            }
             _ => {
                 // All callers at this node cancel.
                 let open: Vec<usize> =

@@ -6,7 +6,6 @@ use std::sync::Arc;
 
 use turnstile_engine::allocation::Allocator;
 use turnstile_engine::calendar::Timekeeper;
-use turnstile_engine::failure_detector::FailureDetector;
 use turnstile_engine::grant::NodeId;
 use turnstile_engine::ledger::{Command, LeaderClock, Ledger};
 use turnstile_engine::membership::{FollowTurn, KnownReplicas, Role};
@@ -17,6 +16,7 @@ use turnstile_engine::time::Timestamp;
 use crate::sim::clock::{Clock, Moment};
 use crate::sim::drain::Drain;
 use crate::sim::elections::LeadershipTransfer;
+use crate::sim::health::Health;
 use crate::sim::log::Log;
 use crate::sim::node_status::{NodeStatus, PeerObservation};
 use crate::sim::observers::FollowedReplica;
@@ -70,7 +70,7 @@ pub struct Node {
     /// Whether it may be an owner.
     pub may_own: bool,
     pub observed: BTreeMap<usize, PeerObservation>,
-    pub detector: FailureDetector,
+    pub health: Health,
     pub leader_seen_at: Moment,
     pub election_timeout: Moment,
     pub next_upkeep: Moment,
@@ -129,10 +129,10 @@ impl Node {
         self.proposer.batches.is_removed_by(&self.ring)
     }
 
-    /// If the ring does not contain the node, ends its membership without an answer from a leader.
-    /// It might never learn which node leads now.
+    /// If the node is outside the ring and may not own connections, ends its membership without an
+    /// answer from a leader. It might never learn which node leads now.
     pub fn rejoin_if_removed(&mut self) {
-        if self.is_removed_from_ring() {
+        if !self.may_own && self.is_removed_from_ring() {
             self.proposer.leave();
         }
     }

@@ -3,6 +3,7 @@
 use std::rc::Rc;
 use std::time::Duration;
 
+use turnstile_engine::health::Vitals;
 use turnstile_engine::membership::{
     KnownReplicas, Leader, NodeRights, PING_INTERVAL_SEARCHING, PRESENT_WITHIN, Replicas,
     ping_interval,
@@ -19,6 +20,7 @@ pub struct NodeStatus {
     /// Whether it is in contact with a quorum.
     pub serves: bool,
     pub is_leaving: bool,
+    pub vitals: Vitals,
 }
 
 /// The last status received from a node, and when.

@@ -8,7 +8,6 @@ use std::sync::Arc;
 use rand::RngExt as _;
 use rand::rngs::StdRng;
 use turnstile_engine::calendar::Timekeeper;
-use turnstile_engine::failure_detector::FailureDetector;
 use turnstile_engine::grant::{Epoch, Incarnation, NodeId, ShardCount};
 use turnstile_engine::ledger::{Command, CommandOutcome, LeaderClock, Ledger};
 use turnstile_engine::membership::FollowTurn;
@@ -22,6 +21,7 @@ use crate::sim::clock::{Clock, MILLISECOND, Moment, SECOND};
 use crate::sim::configuration::Configuration;
 use crate::sim::faults::Repair;
 use crate::sim::following::{Platform, PlatformEvent};
+use crate::sim::health::Health;
 use crate::sim::holders::{HoldEvent, Holders};
 use crate::sim::log::{Append, Appended, Log};
 use crate::sim::network::Network;
@@ -192,7 +192,7 @@ impl World {
             status: NodeStatus::default(),
             may_own: false,
             observed: BTreeMap::new(),
-            detector: FailureDetector::default(),
+            health: Health::default(),
             leader_seen_at: self.now,
             election_timeout: self.election_timeout(),
             next_upkeep: 0,

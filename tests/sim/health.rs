@@ -1,0 +1,122 @@
+//! The vitals of each node, and the members that the leader marks down.
+
+use std::collections::BTreeMap;
+use std::num::NonZeroU64;
+use std::time::Duration;
+
+use turnstile_engine::failure_detector::FailureDetector;
+use turnstile_engine::grant::{Incarnation, NodeId};
+use turnstile_engine::health::{
+    Commits, HealthCheck, NodeHealth, Quarantine, SelfCheck, Trouble, Vitals,
+};
+use turnstile_engine::ledger::Command;
+use turnstile_engine::membership::Role;
+
+use crate::sim::clock::Moment;
+use crate::sim::world::World;
+
+#[derive(Debug, Default)]
+pub struct Health {
+    detector: FailureDetector,
+    own: SelfCheck,
+    check: HealthCheck,
+    quarantine: Quarantine,
+    /// When the node began its last batch, and its last entry as the leader.
+    pub batch_began_at: Moment,
+    pub entry_began_at: Moment,
+    /// Until when its disk hangs, and until when its commands do not reach another leader.
+    pub disk_hangs_until: Moment,
+    pub cannot_call_until: Moment,
+}
+
+impl World {
+    /// Updates the node's vitals. If it leads, marks silent and unhealthy members down.
+    pub fn check_health(&mut self, n: usize) {
+        let (local, id) = (self.local(n), self.nodes[n].id);
+        if local < self.nodes[n].health.detector.next_check_at() {
+            return;
+        }
+        let mut health = std::mem::take(&mut self.nodes[n].health);
+        self.nodes[n].status.vitals = self.vitals(n, &mut health);
+        let node = &self.nodes[n];
+        let others: Vec<_> = node.ledger.members().filter(|member| member.node != id).collect();
+        let silent = health.detector.check(local, others.clone(), |member| {
+            Some(self.age(node.observed.get(&self.index_of(member))?.at))
+        });
+        let mut down = BTreeMap::new();
+        if self.leads(n) {
+            let troubles = self.troubles(n, &mut health);
+            health.quarantine.update(local, |process| troubles.get(&process.node).copied());
+            if health.check.is_conclusive() && node.ring.has(id) {
+                down.extend(others.iter().filter_map(|it| Some((*it, *troubles.get(&it.node)?))));
+                down.retain(|_, trouble| *trouble != Trouble::Silent);
+            }
+            down.extend(silent.into_iter().map(|(member, _)| (member, Trouble::Silent)));
+        }
+        self.nodes[n].health = health;
+        for (incarnation, trouble) in down {
+            let member = self.index_of(incarnation.node);
+            let process = self.process(member);
+            self.nodes[n].health.quarantine.add(local, process, trouble);
+            self.recorder.coverage.troubles[match trouble {
+                Trouble::Silent => 0,
+                Trouble::Lagging => 1,
+                Trouble::NotCommitting => 2,
+                Trouble::UnreachableFrom(_) => 3,
+            }] += 1;
+            self.recorder.taken_for_dead.insert(incarnation);
+            self.on_submit(n, n, 0, Command::MarkDown { incarnation });
+        }
+    }
+
+    /// Whether the leader `n` lets a node join the ring.
+    pub fn may_join(&self, n: usize, from: usize) -> bool {
+        let leader = &self.nodes[n];
+        let mut excluded = leader.health.quarantine.excluded(self.local(n));
+        !leader.ring.has(leader.id) || excluded.all(|(other, _)| other != self.process(from))
+    }
+
+    fn vitals(&self, n: usize, health: &mut Health) -> Vitals {
+        let (local, node) = (self.local(n), &self.nodes[n]);
+        let lateness = local.saturating_since(health.detector.next_check_at());
+        let replicas = node.status.known.iter().flat_map(|known| known.replicas.all()).collect();
+        let is_silent = |other| other != node.id && !self.is_alive(n, self.index_of(other));
+        let waits = node.proposer.batches.is_in_flight();
+        Vitals {
+            latency: health.own.latency(lateness, Duration::ZERO),
+            commit_wait: if waits { self.age(health.batch_began_at) } else { Duration::ZERO },
+            unreachable: health.own.unreachable(local, &replicas, is_silent),
+        }
+    }
+
+    fn troubles(&self, n: usize, health: &mut Health) -> BTreeMap<NodeId, Trouble> {
+        let node = &self.nodes[n];
+        let accepts_commands = node.applied_term == node.log.term && !node.is_transferring();
+        let latency =
+            node.writing.as_ref().map_or(Duration::ZERO, |_| self.age(health.entry_began_at));
+        let commits =
+            Commits { index: node.applied as u64, latency: accepts_commands.then_some(latency) };
+        let nodes = node.observed.iter().map(|(&other, observed)| {
+            let id = self.nodes[other].id;
+            let health = NodeHealth {
+                is_replica: node.role_of(id) != Role::Observer,
+                silent_for: self.age(observed.at),
+                stored: node.log.lag_of(other).map(|lag| node.log.last() as u64 - lag),
+                vitals: observed.status.vitals.clone(),
+            };
+            (id, health)
+        });
+        health.check.check(self.local(n), node.id, commits, &nodes.collect())
+    }
+
+    fn process(&self, n: usize) -> Incarnation {
+        Incarnation {
+            node: self.nodes[n].id,
+            run: NonZeroU64::MIN.saturating_add(self.nodes[n].run),
+        }
+    }
+
+    const fn age(&self, at: Moment) -> Duration {
+        Duration::from_nanos(self.now - at)
+    }
+}
