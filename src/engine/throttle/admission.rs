@@ -13,6 +13,7 @@ use super::line::Line;
 use super::recent_grants::{PriorGrant, RecentGrants, SlotState};
 use super::supply::Supply;
 use super::{Acquire, Effect, Now, Patience, Refusal, ThrottleConfig};
+use crate::attempts::TRY_TIMEOUT;
 use crate::fault::Fault;
 use crate::grant::{ArrivalNumber, Charge, Grant, Sequence};
 use crate::ledger::SlotReturn;
@@ -135,7 +136,10 @@ impl<T> Admission<'_, T> {
         if acquire.terms.scoping.is_some() {
             self.line.use_lanes(self.supply);
         }
-        if acquire.patience == Patience::Never {
+        // A try needs time for another round trip, or its caller would take this owner for dead.
+        if acquire.patience == Patience::Never
+            && self.now.local > grant.arrived_at + TRY_TIMEOUT / 3
+        {
             let wish = Wish::new(&acquire.terms, Place::LAST);
             let refusal = self.line.forecast(self.now, self.supply).not_now(wish);
             return self.refuse(acquire.reply, refusal);

@@ -70,12 +70,14 @@ fn a_verdict_exactly_at_the_delivery_bound_still_grants() {
 }
 
 #[test]
-fn a_try_whose_grant_expired_is_refused() {
+fn a_try_whose_grant_expired_gets_another_while_its_caller_has_time() {
     let mut owner = Owner::new();
     owner.expect(&[
         (0, acquire(with_margins(try_once(1))), &[demands(1)]),
         (1, charged(1), &[Release(1)]),
-        (120, In::Expired(1), &[Refuse(1, not_now(0)), Returns(1)]),
+        (120, In::Expired(1), &[Returns(1), demands(1)]),
+        (121, charged(1), &[Release(1)]),
+        (340, In::Expired(1), &[Refuse(1, not_now(0)), Returns(1)]),
     ]);
 }
 
