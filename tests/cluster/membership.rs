@@ -183,23 +183,20 @@ fn learners_replace_killed_voters() {
         let first = workers.remove(0);
         starts.extend(first.kill());
         // Two of three voters are a majority, so the next kill has to wait for a replacement.
-        let last = workers.len() - 1;
         let began = Instant::now();
-        wait_until("the killed voter is replaced", || {
-            workers[last].query("replicas", "replicas").contains(" 3 ") && is_replaced(&mut workers)
-        });
+        wait_until("the killed voter is replaced", || is_replaced(&mut workers));
         println!("replaced after {:?}", began.elapsed());
     }
     collect_all(&workers, &mut starts, 60);
     check_windows(&starts);
 }
 
-/// Whether all voters are among these workers.
+/// Whether all voters are among these workers. During a change, the previous voters count, too.
 fn is_replaced(workers: &mut [Worker]) -> bool {
     workers
         .iter_mut()
         .map(|worker| worker.query("replicas", "replicas"))
-        .filter(|role| role.starts_with("Voter"))
+        .filter(|role| role.starts_with("Voter 3 "))
         .count()
         == 3
 }

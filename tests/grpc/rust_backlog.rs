@@ -33,7 +33,7 @@ fn start<'a>(
     connections.enumerate().map(call).collect()
 }
 
-#[tokio::test]
+#[tokio::test(flavor = "multi_thread")]
 async fn a_long_list_waits_and_holds_up_no_other_connection_scope_or_urgent_call() {
     embedded_and_remote(NodeConfig::in_memory(), async |throttler, _| {
         let api = per_hour("list", 100).with_niceness(Niceness::new(5));
@@ -57,7 +57,7 @@ async fn a_long_list_waits_and_holds_up_no_other_connection_scope_or_urgent_call
     .await;
 }
 
-#[tokio::test]
+#[tokio::test(flavor = "multi_thread")]
 async fn parked_calls_outlast_a_failover_and_follow_in_order_while_all_permits_are_held() {
     let node = Node::start(NodeConfig::in_memory()).await.unwrap();
     let (local, first, second) = (node.throttler(), Front::of(&node).await, Front::of(&node).await);
