@@ -195,7 +195,7 @@ fn exit_line(exit: &NodeExit) -> String {
     let how = match exit.cause() {
         ExitCause::Drained => "was drained",
         ExitCause::Died => "died or was cut off",
-        ExitCause::Unspecified => "died or was drained",
+        ExitCause::Unspecified => "was drained or marked down",
     };
     let ago = match exit.ago.map_or(0, |ago| ago.seconds) {
         seconds @ ..120 => format!("{seconds} s"),

@@ -25,7 +25,13 @@ pub(crate) async fn check_own_health(peers: &Peers, consensus: &Consensus) {
         if slow_leader.hands_over(now, latency, others)
             && let Some(next) = next_leader(peers, consensus)
         {
-            events::warn!(?latency, %next, "this leader's disk or CPU is slow, so it hands over");
+            let name = peers.shared.names.of(next);
+            events::warn!(
+                ?latency,
+                %next,
+                name,
+                "this leader's disk or CPU is slow, so it hands over"
+            );
             consensus.transfer_leadership(next).await;
         }
     }

@@ -228,6 +228,22 @@ async fn both_ends_of_a_cut_link_are_served() {
     run.recover().await;
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_node_that_has_stalled_does_not_blame_the_others() {
+    let fleet = Fleet::of_four(&["--cold-start-hold=0s", "--heal-delay=120s"]).await;
+    // The others stay paused, because their first answer would end the outage.
+    eventually("the probe names the stall", async || {
+        fleet.signal(&PODS, "STOP");
+        sleep(2 * SECOND).await;
+        fleet.signal(&[0], "CONT");
+        sleep(SECOND / 4).await;
+        let probe = fleet.api(0).get("/readyz").await;
+        probe.is_some_and(|(_, it)| it.to_string().contains("this node has stalled"))
+    })
+    .await;
+    fleet.signal(&PODS, "CONT");
+}
+
 /// Runs a fault under load, and prints its row. Returns whether it has kept its bounds.
 async fn measure(fault: Fault) -> Option<bool> {
     let (mut run, is_over) = (Run::start().await, Arc::default());

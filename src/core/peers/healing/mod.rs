@@ -23,7 +23,7 @@ use parking_lot::Mutex;
 #[cfg(feature = "server")]
 pub use self::force::{ForceError, Survivor};
 pub(crate) use self::interregnum::Interregnum;
-use self::outage::OutageLog;
+use self::outage::{OWN_STALL, OutageLog};
 use self::waits::{DoubtLog, describe_probation};
 use super::{Peers, QUORUM_TIMEOUT};
 use crate::clock;
@@ -34,7 +34,7 @@ use crate::engine::healing::{
     Step, Succession,
 };
 use crate::engine::ledger::{LeaderClock, Level};
-use crate::engine::membership::Role;
+use crate::engine::membership::{PRESENT_WITHIN, Role};
 use crate::engine::time::Timestamp;
 use crate::events;
 use crate::kubernetes::Kubernetes;
@@ -208,6 +208,7 @@ pub(crate) fn heal(
         succession,
         outages: OutageLog::new(now),
         doubts: DoubtLog::default(),
+        catches_up_until: now,
     }
     .run()
 }
@@ -227,6 +228,8 @@ struct Healer {
     succession: Succession,
     outages: OutageLog,
     doubts: DoubtLog,
+    /// Until when the silence of peers may be due to a stall of this node.
+    catches_up_until: Timestamp,
 }
 
 impl Healer {
@@ -243,7 +246,11 @@ impl Healer {
             let interval = if is_steady { STEADY_INTERVAL } else { INTERVAL };
             // A new replica may be the leader within a moment, so a change of roles ends the wait.
             let mut changed = peers.shared.changed.subscribe();
+            let slept_at = peers.clock().now();
             drop(clock::timeout(clock::until_tick(interval), changed.changed()).await);
+            if peers.clock().now() >= slept_at + PRESENT_WITHIN {
+                self.catches_up_until = peers.clock().now() + PRESENT_WITHIN;
+            }
         }
     }
 
@@ -275,6 +282,8 @@ impl Healer {
         }
         let outage =
             self.peers.describe_outage(census, (&step, waits_until), &self.config, &self.consensus);
+        let has_stalled = lacks_quorum && census.now < self.catches_up_until;
+        let outage = outage.map(|text| if has_stalled { OWN_STALL.to_owned() } else { text });
         // A node that leaves reports no outage, although that has not ended.
         if !census.own.is_leaving {
             self.outages.log(census.now, outage.as_deref());

@@ -21,6 +21,9 @@ const MAX_NAMED: usize = 5;
 const FORCE: &str = "if they are gone for good, run `turnstile force-new-cluster --node ADDRESS` \
                      with the public address of the node that has the longest log";
 
+pub(super) const OWN_STALL: &str = "this node has stalled, and has not heard from a majority \
+                                    since: check its CPU limit and the load of its machine";
+
 impl Peers {
     /// The cause and the remedy. `None` while the cluster works.
     pub(super) fn describe_outage(

@@ -303,7 +303,7 @@ const fn how_it_left(cause: Option<ExitCause>) -> &'static str {
     match cause {
         Some(ExitCause::Drained) => "was drained",
         Some(ExitCause::Died) => "stopped answering: it died or was cut off",
-        None => "stopped answering or was drained",
+        None => "was drained or marked down",
     }
 }
 
