@@ -1,7 +1,7 @@
 ##@ Benchmarks
 
 .PHONY: scale
-scale: toolchain ## Measure a cluster at growing sizes (PART=scopes, holders, keys, locks, tracked, waiters, limits, clients, allocations, nodes, distance, clocks or idle)
+scale: toolchain ## Measure a cluster at growing sizes (PART=scopes, holders, keys, locks, tracked, waiters, limits, clients, allocations, nodes, commits, distance, clocks or idle)
 	cargo bench $(CARGO_FLAGS),benchmarks,jemalloc --bench scale -- $(PART)
 
 .PHONY: bench

@@ -18,6 +18,7 @@ mod allocations;
 mod clients;
 mod clocks;
 mod cluster;
+mod commits;
 mod distance;
 mod holders;
 mod idle;
@@ -79,6 +80,9 @@ fn main() {
         }
         if is_wanted("nodes") {
             nodes::measure().await;
+        }
+        if is_wanted("commits") {
+            commits::measure().await;
         }
         if is_wanted("distance") {
             distance::measure().await;

@@ -12,26 +12,6 @@ impl Tool {
         Self(Vec::new())
     }
 
-    /// Delays every `fsync` and `fdatasync` by `micros` microseconds.
-    pub(crate) fn slow_syncs(micros: u32) -> Option<Self> {
-        let inject = format!("inject=fsync,fdatasync:delay_exit={micros}");
-        // `-D` runs strace beside the process. As a child of strace, the process would outlive a
-        // kill. `--seccomp-bpf` keeps it from stopping the process at every other system call.
-        Self::probe(&[
-            "strace",
-            "-D",
-            "-f",
-            "--seccomp-bpf",
-            "-qq",
-            "-o",
-            "/dev/null",
-            "-e",
-            "trace=fsync,fdatasync",
-            "-e",
-            &inject,
-        ])
-    }
-
     /// Sets an environment variable.
     pub(crate) fn environment(name: &str, value: &str) -> Self {
         Self(vec!["env".to_owned(), format!("{name}={value}")])

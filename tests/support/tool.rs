@@ -24,6 +24,26 @@ impl Tool {
         Self::probe(&["unshare", "-rm", "sh", "-c", &mount, "sh"])
     }
 
+    /// Delays every `fsync` and `fdatasync` by `micros` microseconds.
+    pub(crate) fn slow_syncs(micros: u32) -> Option<Self> {
+        let inject = format!("inject=fsync,fdatasync:delay_exit={micros}");
+        // `-D` runs strace beside the process. As a child of strace, the process would outlive a
+        // kill. `--seccomp-bpf` keeps it from stopping the process at every other system call.
+        Self::probe(&[
+            "strace",
+            "-D",
+            "-f",
+            "--seccomp-bpf",
+            "-qq",
+            "-o",
+            "/dev/null",
+            "-e",
+            "trace=fsync,fdatasync",
+            "-e",
+            &inject,
+        ])
+    }
+
     /// Returns `None` if the tool does not work on this machine.
     pub(crate) fn probe(words: &[&str]) -> Option<Self> {
         let tool = Self(words.iter().map(|word| (*word).to_owned()).collect());
