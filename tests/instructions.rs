@@ -210,7 +210,7 @@ fn propose(number: u64) -> LedgerCommand {
     let action = Action::Slots { returns: Vec::new(), starts: Vec::new(), demand };
     let proposals = vec![Proposal { epoch: Epoch(JOINED_AT), key, action }];
     let number = BatchNumber(NonZeroU64::new(number).unwrap());
-    LedgerCommand::Propose(Batch { owner: owner(), number, proposals })
+    LedgerCommand::Propose(Batch { owner: owner(), number, proposals, unanswered: 0 })
 }
 
 /// Counts the instructions of one repetition. `None` without valgrind.

@@ -88,7 +88,8 @@ impl Replica {
                 Proposal { epoch, key, action: action.clone() }
             });
             let number = BatchNumber(NonZeroU64::new(self.index).unwrap());
-            let batch = Batch { owner: OWNER, number, proposals: proposals.collect() };
+            let batch =
+                Batch { owner: OWNER, number, proposals: proposals.collect(), unanswered: 0 };
             self.apply(Command::Propose(batch));
         }
     }

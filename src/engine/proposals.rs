@@ -1,5 +1,4 @@
-//! The proposals of one node: collected while a batch is in flight, and proposed in numbered
-//! batches.
+//! The proposals of one node, in numbered and pipelined batches.
 //!
 //! ```text
 //! proposals ──► queue ──► batch ──► command ──► ledger ──► outcome ──► verdicts
@@ -8,14 +7,16 @@
 //! ```
 //!
 //! Promises: every proposal gets one verdict, in the order of proposing. Until it is answered, a
-//! batch is proposed again with the same number, so it is charged once.
+//! batch is proposed again with the same number, so it is charged once. If one batch is lost, all
+//! later batches are sent again, too (go-back-N).
 
+use std::collections::VecDeque;
 use std::num::NonZeroU64;
 use std::time::Duration;
 
 use super::fault::Fault;
 use super::grant::{Epoch, Incarnation, ShardCount};
-use super::ledger::{Batch, BatchNumber, Command, CommandOutcome, Proposal, Verdict};
+use super::ledger::{Batch, BatchNumber, Command, CommandOutcome, Level, Proposal, Verdict};
 use super::ring::Ring;
 use super::shard::ProposalResult;
 use super::time::Timestamp;
@@ -26,6 +27,13 @@ pub const RETRY_AFTER: Duration = Duration::from_millis(20);
 /// The number of proposals that fills a batch, by their weight. It keeps a log entry well below a
 /// megabyte.
 const MAX_PROPOSALS_PER_BATCH: usize = 2048;
+
+/// How many batches of a node may wait for their answers.
+const MAX_BATCHES_IN_FLIGHT: usize = 8;
+
+/// With this many proposals in flight or just answered, the node is so busy that fuller batches
+/// gain more than earlier ones.
+const MAX_PIPELINED_PROPOSALS: usize = 32;
 
 /// The most adjustments of a connection and its scopes that are applied by one entry for certain.
 pub const MAX_TOGETHER: usize = 256;
@@ -99,22 +107,26 @@ pub struct Batches<I> {
     /// The newest epoch that has refused a join.
     seen: Epoch,
     joined: Option<Epoch>,
-    /// The number of the batch in flight, or of the next one.
+    /// The number of the oldest batch in flight, or of the next one.
     number: NonZeroU64,
-    in_flight: Option<Vec<PendingProposal<I>>>,
+    in_flight: VecDeque<Vec<PendingProposal<I>>>,
+    /// How many of the batches in flight have been submitted.
+    submitted: u8,
+    /// The number of proposals in the last answered batch.
+    last_answered: usize,
 }
 
 /// What follows from an outcome.
 #[derive(Debug)]
 pub enum Progress<I> {
-    /// The command is to be submitted again.
+    /// The join, or all batches in flight, are to be submitted again.
     Nothing,
     /// The node is a member from this epoch on.
     Joined(Epoch),
     /// The batch has one verdict for each proposal.
     Answered(Vec<PendingProposal<I>>, Vec<Verdict>),
-    /// The node is no longer a member. Its batch belongs back into the queue. The next incarnation
-    /// proposes it, or answers that the connections have moved.
+    /// The node is no longer a member. Its batches belong back into the queue. The next incarnation
+    /// proposes them, or answers that the connections have moved.
     Left(Vec<PendingProposal<I>>),
     /// A later process with this node's id is a member. This one must stop.
     Superseded,
@@ -124,8 +136,17 @@ impl<I> Batches<I> {
     /// Begins as no member. The node will own connections with `shards` owners.
     #[must_use]
     pub fn new(member: Incarnation, shards: ShardCount) -> Self {
-        let (seen, joined, in_flight) = (Epoch::default(), None, None);
-        Self { member, shards, seen, joined, number: NonZeroU64::MIN, in_flight }
+        let (seen, joined, in_flight) = (Epoch::default(), None, VecDeque::new());
+        Self {
+            member,
+            shards,
+            seen,
+            joined,
+            number: NonZeroU64::MIN,
+            in_flight,
+            submitted: 0,
+            last_answered: 0,
+        }
     }
 
     /// The incarnation with which the node joins next, or has joined.
@@ -142,8 +163,18 @@ impl<I> Batches<I> {
 
     /// Whether a batch has no answer yet.
     #[must_use]
-    pub const fn is_in_flight(&self) -> bool {
-        self.in_flight.is_some()
+    pub fn is_in_flight(&self) -> bool {
+        !self.in_flight.is_empty()
+    }
+
+    /// Whether another batch may begin, in a cluster at this level.
+    #[must_use]
+    pub fn has_room(&self, level: Level) -> bool {
+        let proposals = self.last_answered + self.in_flight.iter().map(Vec::len).sum::<usize>();
+        self.in_flight.is_empty()
+            || level >= Level::of_pipelining()
+                && self.in_flight.len() < MAX_BATCHES_IN_FLIGHT
+                && proposals < MAX_PIPELINED_PROPOSALS
     }
 
     /// Whether `ring` is newer than the node's join, and does not contain the node.
@@ -152,11 +183,11 @@ impl<I> Batches<I> {
         self.joined.is_some_and(|joined| ring.epoch() >= joined) && !ring.has(self.member.node)
     }
 
-    /// Begins the next batch. The last one must have been answered. An empty batch finds out
-    /// whether the node is still a member.
+    /// Begins the next batch, which needs [room](Self::has_room). An empty batch finds out whether
+    /// the node is still a member.
     pub fn begin(&mut self, batch: Vec<PendingProposal<I>>) {
-        debug_assert!(self.in_flight.is_none(), "one batch is in flight at a time");
-        self.in_flight = Some(batch);
+        debug_assert!(self.has_room(Level::newest()), "too many batches are in flight");
+        self.in_flight.push_back(batch);
     }
 
     /// The command by which the node joins. To be submitted until it is answered.
@@ -165,18 +196,25 @@ impl<I> Batches<I> {
         Command::Join { incarnation: self.member, shards: self.shards, seen: self.seen }
     }
 
-    /// The command with the batch in flight. To be submitted until it is answered.
-    pub fn batch(&mut self) -> Option<Command> {
-        let batch = self.in_flight.as_ref()?;
-        if Fault::BatchRenumbered.is_planted() {
-            self.number = self.number.saturating_add(1);
-        }
+    /// The command with the oldest batch that is not submitted yet.
+    pub fn next_command(&mut self) -> Option<Command> {
+        let unanswered = self.submitted;
+        let batch = self.in_flight.get(unanswered.into())?;
+        self.submitted += 1;
         let proposals = batch.iter().map(|pending| pending.proposal.clone()).collect();
-        let number = BatchNumber(self.number);
-        Some(Command::Propose(Batch { owner: self.member, number, proposals }))
+        let number = BatchNumber(self.number.saturating_add(unanswered.into()));
+        Some(Command::Propose(Batch { owner: self.member, number, proposals, unanswered }))
     }
 
-    /// Handles the answer to the last command.
+    /// Starts again with the oldest batch. The answers to all earlier commands must be dropped.
+    pub fn resubmit(&mut self) {
+        if Fault::BatchRenumbered.is_planted() {
+            self.number = self.number.saturating_add(self.submitted.into());
+        }
+        self.submitted = 0;
+    }
+
+    /// Handles the answer to the oldest command that has none.
     pub fn on_outcome(&mut self, outcome: CommandOutcome) -> Progress<I> {
         match (self.joined, outcome) {
             (None, CommandOutcome::Joined { epoch }) => {
@@ -191,18 +229,25 @@ impl<I> Batches<I> {
             (None, _) => Progress::Nothing,
             (Some(_), CommandOutcome::Verdicts(verdicts)) => {
                 self.number = self.number.saturating_add(1);
-                Progress::Answered(self.in_flight.take().unwrap_or_default(), verdicts)
+                self.submitted = self.submitted.saturating_sub(1);
+                self.last_answered = verdicts.len();
+                Progress::Answered(self.in_flight.pop_front().unwrap_or_default(), verdicts)
+            }
+            (Some(_), CommandOutcome::Outdated { .. }) => {
+                self.resubmit();
+                Progress::Nothing
             }
             (Some(_), CommandOutcome::NotMember) => Progress::Left(self.leave()),
             (Some(_), _) => Progress::Superseded,
         }
     }
 
-    /// Ends the membership, and returns the batch without an answer. If an earlier attempt was
+    /// Ends the membership, and returns the proposals without an answer. If an earlier attempt was
     /// charged, its slots expire with their windows.
     pub fn leave(&mut self) -> Vec<PendingProposal<I>> {
         (self.member, self.joined, self.number) = (self.member.next(), None, NonZeroU64::MIN);
-        self.in_flight.take().unwrap_or_default()
+        self.submitted = 0;
+        self.in_flight.drain(..).flatten().collect()
     }
 }
 
@@ -228,99 +273,4 @@ pub fn results_by_inbox<I>(
 }
 
 #[cfg(test)]
-mod tests {
-    use std::collections::BTreeMap;
-
-    use super::*;
-    use crate::grant::{LogIndex, NodeId};
-    use crate::key::ConnectionKey;
-    use crate::ledger::Action;
-
-    const MEMBER: Incarnation = Incarnation { node: NodeId::new(7), run: NonZeroU64::MIN };
-
-    fn epoch(index: u64) -> Epoch {
-        Epoch(LogIndex(index))
-    }
-
-    fn pending(key: &str, inbox: u8) -> PendingProposal<u8> {
-        let action = Action::Slots { returns: Vec::new(), starts: Vec::new(), demand: None };
-        let key = ConnectionKey::new("test", key).unwrap();
-        let proposal = Proposal { epoch: epoch(1), key, action };
-        PendingProposal { proposal, proposed_at: Timestamp::from_nanos(5), inbox }
-    }
-
-    /// Batches of a node that has joined in epoch 4.
-    fn joined() -> Batches<u8> {
-        let mut batches = Batches::new(MEMBER, ShardCount::MIN);
-        let refused = batches.on_outcome(CommandOutcome::Outdated { epoch: epoch(3) });
-        assert!(matches!(refused, Progress::Nothing));
-        let Command::Join { incarnation, seen, .. } = batches.join() else { panic!() };
-        assert_eq!((incarnation, seen), (MEMBER, epoch(3)));
-        let joined = batches.on_outcome(CommandOutcome::Joined { epoch: epoch(4) });
-        assert!(matches!(joined, Progress::Joined(at) if at == epoch(4)));
-        batches
-    }
-
-    fn number(batches: &mut Batches<u8>) -> (Incarnation, u64, usize) {
-        let Some(Command::Propose(batch)) = batches.batch() else { panic!("no batch") };
-        (batch.owner, batch.number.0.get(), batch.proposals.len())
-    }
-
-    #[test]
-    fn a_batch_keeps_its_number_until_it_is_answered() {
-        let mut batches = joined();
-        assert!(batches.batch().is_none());
-        for expected in 1..=3 {
-            batches.begin(vec![pending("a", 1), pending("b", 2), pending("c", 1)]);
-            for _attempt in 0..2 {
-                assert_eq!(number(&mut batches), (MEMBER, expected, 3));
-            }
-            let verdicts = [1, 2, 3].map(|index| Verdict::Moved { epoch: epoch(index) });
-            let answered = batches.on_outcome(CommandOutcome::Verdicts(verdicts.to_vec()));
-            let Progress::Answered(batch, verdicts) = answered else { panic!("{answered:?}") };
-            let results = results_by_inbox(batch, verdicts, |one, other| one == other);
-            let keys = |results: &[ProposalResult]| {
-                results.iter().map(|one| one.key.connection().to_owned()).collect::<Vec<_>>()
-            };
-            let keys: Vec<_> = results.iter().map(|(inbox, one)| (*inbox, keys(one))).collect();
-            assert_eq!(
-                keys,
-                [(1, vec!["a".to_owned(), "c".to_owned()]), (2, vec!["b".to_owned()])]
-            );
-        }
-    }
-
-    #[test]
-    fn a_removed_node_joins_again_with_its_batch() {
-        let (mut batches, mut queue) = (joined(), ProposalQueue::default());
-        queue.push(pending("later", 1));
-        batches.begin(vec![pending("first", 1)]);
-        let Progress::Left(batch) = batches.on_outcome(CommandOutcome::NotMember) else { panic!() };
-        queue.put_back(batch);
-        assert_eq!((batches.joined(), batches.member()), (None, MEMBER.next()));
-        drop(batches.on_outcome(CommandOutcome::Joined { epoch: epoch(9) }));
-        let batch = queue.take_batch();
-        assert_eq!(batch[0].proposal.key.connection(), "first");
-        batches.begin(batch);
-        assert_eq!(number(&mut batches), (MEMBER.next(), 1, 2));
-        assert!(matches!(batches.on_outcome(CommandOutcome::Superseded), Progress::Superseded));
-    }
-
-    #[test]
-    fn only_a_newer_ring_removes_a_node() {
-        let batches = joined();
-        let others = BTreeMap::from([(NodeId::new(8), ShardCount::MIN)]);
-        let all = BTreeMap::from([(MEMBER.node, ShardCount::MIN)]);
-        assert!(!batches.is_removed_by(&Ring::new(epoch(3), others.clone())));
-        assert!(!batches.is_removed_by(&Ring::new(epoch(9), all)));
-        assert!(batches.is_removed_by(&Ring::new(epoch(9), others)));
-    }
-
-    #[test]
-    fn a_long_queue_is_proposed_in_several_batches() {
-        let mut queue = ProposalQueue::default();
-        (0..=MAX_PROPOSALS_PER_BATCH).for_each(|_| queue.push(pending("a", 1)));
-        assert_eq!([queue.take_batch().len(), queue.take_batch().len()], [2048, 1]);
-        assert!(queue.is_empty());
-    }
-}
+mod tests;

@@ -312,7 +312,7 @@ impl World {
         let proposals =
             vec![Proposal { epoch: self.ledger.ring().epoch(), key: self.key.clone(), action }];
         let number = BatchNumber(NonZeroU64::new(self.number).expect("counted from 1"));
-        Batch { owner: self.owner, number, proposals }
+        Batch { owner: self.owner, number, proposals, unanswered: 0 }
     }
 
     fn schedule(&mut self, after: Duration, event: Event) {

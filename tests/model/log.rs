@@ -239,7 +239,12 @@ impl Log {
                     action: connection.action(give_back, started, demands_slot),
                 };
                 let (owner, number) = (variant.identity(run), BatchNumber(number));
-                let batch = Command::Propose(Batch { owner, number, proposals: vec![proposal] });
+                let batch = Command::Propose(Batch {
+                    owner,
+                    number,
+                    proposals: vec![proposal],
+                    unanswered: 0,
+                });
                 self.apply_commands(connection, now, vec![batch], give_back)
             }
         }
@@ -263,6 +268,7 @@ impl Log {
             owner: member,
             number: BatchNumber(NonZeroU64::MAX),
             proposals: vec![proposal],
+            unanswered: 0,
         };
         let given_back = give_back.map(|_| Command::Propose(in_its_name));
         let commands =

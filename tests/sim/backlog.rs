@@ -150,7 +150,8 @@ impl Run {
         let proposals =
             vec![Proposal { epoch: self.ledger.ring().epoch(), key: Self::key(), action }];
         let number = BatchNumber(NonZeroU64::new(self.entries).unwrap());
-        let outcome = self.commit(Command::Propose(Batch { owner: OWNER, number, proposals }));
+        let outcome =
+            self.commit(Command::Propose(Batch { owner: OWNER, number, proposals, unanswered: 0 }));
         let CommandOutcome::Verdicts(verdicts) = outcome else { panic!("{outcome:?}") };
         let now = self.time();
         self.throttle.verdict(now, &verdicts[0], &mut self.sequence, effects, |_, _| true);

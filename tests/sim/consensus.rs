@@ -14,7 +14,7 @@ use crate::sim::faults::Repair;
 use crate::sim::holders::ADJUSTER;
 use crate::sim::log::Body;
 use crate::sim::node::PendingEntry;
-use crate::sim::proposer::Inbox;
+use crate::sim::proposer::{Inbox, Request};
 use crate::sim::sharing::ALLOCATOR;
 use crate::sim::world::{Datagram, Event, World};
 
@@ -73,6 +73,7 @@ impl World {
 
     pub fn write_to_disk(&mut self, n: usize) {
         if self.nodes[n].log.begins_sync() {
+            self.nodes[n].health.sync_began_at = Some(self.now);
             let (shortest, longest) = self.scenario.sync_latency;
             let slowness = if self.nodes[n].is_disk_slow { 40 } else { 1 };
             let takes = self.random.random_range(shortest..=longest) * slowness;
@@ -87,6 +88,7 @@ impl World {
             return self.schedule(1_000 * MILLISECOND, Event::Repair(Repair::Restart(n)));
         }
         self.nodes[n].log.synced();
+        self.nodes[n].health.sync_began_at = None;
         let log = &self.nodes[n].log;
         if let Some(leader) = log.leader.filter(|&leader| leader != n) {
             let reply = log.acknowledges();
@@ -121,35 +123,37 @@ impl World {
         }
     }
 
-    /// Submits the proposer's command, again if the leader changed or did not answer in time.
+    /// Submits the proposer's commands, again if the leader changed or did not answer in time.
     pub fn submit_pending(&mut self, n: usize) {
         let node = &mut self.nodes[n];
         let may_own = node.may_own;
         let is_held = node.drain.as_ref().is_some_and(|drain| drain.holds_batches);
         let is_due = !is_held && !node.shards.is_empty() && !node.proposer.queue.is_empty();
-        let has_new_batch = node.proposer.begin_batch(is_due);
-        if has_new_batch {
-            node.health.batch_began_at = self.now;
+        if is_due && node.proposer.has_room(self.scenario.batch_level) {
+            node.proposer.begin_batch(self.now);
         }
         let Some(leader) = node.log.leader else { return node.rejoin_if_removed() };
-        let is_waiting = |&(_, node, since): &(u64, usize, Moment)| {
-            node == leader && self.now - since < REPLY_TIMEOUT
-        };
-        match &node.proposer.request {
-            Some(request) if !has_new_batch && is_waiting(request) => return,
-            Some(_) => node.rejoin_if_removed(),
-            None => {}
+        let is_lost = |it: &Request| it.leader != leader || self.now - it.sent_at >= REPLY_TIMEOUT;
+        if node.proposer.requests.front().is_some_and(is_lost) {
+            node.proposer.requests.clear();
+            node.proposer.batches.resubmit();
+            node.rejoin_if_removed();
         }
-        let batches = &mut node.proposer.batches;
-        let command = if batches.joined().is_some() {
-            batches.batch()
-        } else {
-            may_own.then(|| batches.join())
-        };
-        let Some(command) = command else { return };
+        if may_own && node.proposer.batches.joined().is_none() && node.proposer.requests.is_empty()
+        {
+            let join = node.proposer.batches.join();
+            self.submit_to(n, leader, join);
+        }
+        while let Some(command) = self.nodes[n].proposer.batches.next_command() {
+            self.submit_to(n, leader, command);
+        }
+    }
+
+    fn submit_to(&mut self, n: usize, leader: usize, command: Command) {
         self.last_request += 1;
         let request = self.last_request;
-        self.nodes[n].proposer.request = Some((request, leader, self.now));
+        let sent = Request { number: request, leader, sent_at: self.now, outcome: None };
+        self.nodes[n].proposer.requests.push_back(sent);
         if leader == n {
             self.on_submit(n, n, request, command);
         } else if self.now >= self.nodes[n].health.cannot_call_until {
@@ -262,16 +266,23 @@ impl World {
     }
 
     fn on_result(&mut self, n: usize, request: u64, outcome: Option<CommandOutcome>) {
-        if self.nodes[n].proposer.request.is_none_or(|(current, ..)| current != request) {
+        let node = &mut self.nodes[n];
+        let Some(sent) = node.proposer.requests.iter_mut().find(|it| it.number == request) else {
             return;
-        }
-        let Some(outcome) = outcome else {
-            // Sets the time of the request so that it is sent again soon.
-            let again = self.now.saturating_sub(REPLY_TIMEOUT - nanos(RETRY_AFTER));
-            self.nodes[n].proposer.request =
-                Some((request, self.nodes[n].log.leader.unwrap_or(n), again));
-            return self.nodes[n].rejoin_if_removed();
         };
+        if outcome.is_none() {
+            // Sets the time of the request so that it is sent again soon.
+            sent.sent_at = self.now.saturating_sub(REPLY_TIMEOUT - nanos(RETRY_AFTER));
+            sent.leader = node.log.leader.unwrap_or(n);
+            return node.rejoin_if_removed();
+        }
+        sent.outcome = outcome;
+        while let Some(outcome) = self.nodes[n].proposer.next_outcome() {
+            self.on_outcome(n, outcome);
+        }
+    }
+
+    fn on_outcome(&mut self, n: usize, outcome: CommandOutcome) {
         if matches!(outcome, CommandOutcome::Joined { .. })
             && self.recorder.membership.is_first_join(n)
             && n >= self.scenario.founders
@@ -280,11 +291,24 @@ impl World {
         }
         self.recorder.coverage.joined_again += u64::from(outcome == CommandOutcome::NotMember);
         let proposer = &mut self.nodes[n].proposer;
-        proposer.request = None;
-        match proposer.batches.on_outcome(outcome) {
+        let progress = proposer.batches.on_outcome(outcome);
+        if !matches!(progress, Progress::Answered(..)) {
+            proposer.requests.clear();
+        }
+        match progress {
+            Progress::Nothing if proposer.batches.is_in_flight() => {
+                self.recorder.coverage.overtaken_batches += 1;
+                self.submit_pending(n);
+            }
             Progress::Nothing | Progress::Joined(_) => {}
-            Progress::Answered(batch, verdicts) => self.deliver_verdicts(n, batch, verdicts),
-            Progress::Left(batch) => proposer.queue.put_back(batch),
+            Progress::Answered(batch, verdicts) => {
+                proposer.began_at.pop_front();
+                self.deliver_verdicts(n, batch, verdicts);
+            }
+            Progress::Left(batch) => {
+                proposer.began_at.clear();
+                proposer.queue.put_back(batch);
+            }
             Progress::Superseded => {
                 self.recorder.count_superseded();
                 self.crash(n);

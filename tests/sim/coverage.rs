@@ -7,6 +7,8 @@ use crate::sim::following::FollowingCoverage;
 pub struct Coverage {
     /// Batches that the ledger answered from memory because they had been sent twice.
     pub repeated_batches: u64,
+    /// Batches that the ledger refused because the previous batch had not arrived.
+    pub overtaken_batches: u64,
     /// Grants that arrived too late to start a call.
     pub expired_grants: u64,
     /// Members that were marked down and joined again.
@@ -59,6 +61,8 @@ pub struct Coverage {
     /// Renewals and ends in the log, of holds that were over.
     pub late_renewals: u64,
     pub repeated_ends: u64,
+    /// Leaders that handed over because their disks were slow.
+    pub slow_leaders: u64,
     /// Jumps of wall clocks.
     pub clock_jumps: u64,
     /// Runs in which a quota was used up in both hours.
@@ -74,6 +78,7 @@ impl Coverage {
     fn counts(&mut self) -> impl Iterator<Item = &mut u64> {
         let events = [
             &mut self.repeated_batches,
+            &mut self.overtaken_batches,
             &mut self.expired_grants,
             &mut self.joined_again,
             &mut self.cut_off,
@@ -102,6 +107,7 @@ impl Coverage {
             &mut self.crashed_holders,
             &mut self.late_renewals,
             &mut self.repeated_ends,
+            &mut self.slow_leaders,
             &mut self.clock_jumps,
             &mut self.full_hours,
         ];

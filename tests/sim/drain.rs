@@ -1,6 +1,6 @@
 //! Draining a node without lost calls. An operator begins again if it takes too long.
 
-use turnstile_engine::grant::Incarnation;
+use turnstile_engine::grant::{Incarnation, NodeId};
 use turnstile_engine::ledger::Command;
 use turnstile_engine::membership::{Departing, Departure, DepartureStep, Role, next_leader};
 
@@ -75,7 +75,6 @@ impl World {
     fn departing(&self, n: usize) -> Departing {
         let node = &self.nodes[n];
         let is_replica = node.role() != Role::Observer;
-        let known = node.status.known.as_ref().filter(|_| node.log.leads());
         Departing {
             role: node.role(),
             member: node
@@ -85,10 +84,15 @@ impl World {
                 .filter(|_| is_replica),
             is_in_ring: node.ring.has(node.id),
             waiters: node.waiters(),
-            next_leader: known.and_then(|known| {
-                next_leader(node.id, &known.replicas, &self.observations(n), |_| true)
-            }),
+            next_leader: self.next_leader(n),
         }
+    }
+
+    /// The voter that this node would hand over to, if this node leads.
+    pub fn next_leader(&self, n: usize) -> Option<NodeId> {
+        let node = &self.nodes[n];
+        let known = node.status.known.as_ref().filter(|_| node.log.leads())?;
+        next_leader(node.id, &known.replicas, &self.observations(n), |_| true)
     }
 
     fn ask_leader(&mut self, n: usize, command: Command) {

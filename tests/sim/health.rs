@@ -7,7 +7,7 @@ use std::time::Duration;
 use turnstile_engine::failure_detector::FailureDetector;
 use turnstile_engine::grant::{Incarnation, NodeId};
 use turnstile_engine::health::{
-    Commits, HealthCheck, NodeHealth, Quarantine, SelfCheck, Trouble, Vitals,
+    Commits, HealthCheck, NodeHealth, Quarantine, SelfCheck, SlowLeader, Trouble, Vitals,
 };
 use turnstile_engine::ledger::Command;
 use turnstile_engine::membership::Role;
@@ -21,8 +21,10 @@ pub struct Health {
     own: SelfCheck,
     check: HealthCheck,
     quarantine: Quarantine,
-    /// When the node began its last batch, and its last entry as the leader.
-    pub batch_began_at: Moment,
+    slow_leader: SlowLeader,
+    /// When the sync in progress began.
+    pub sync_began_at: Option<Moment>,
+    /// When the node began its last entry as the leader.
     pub entry_began_at: Moment,
     /// Until when its disk hangs, and until when its commands do not reach another leader.
     pub disk_hangs_until: Moment,
@@ -47,9 +49,9 @@ impl World {
         if self.leads(n) {
             let troubles = self.troubles(n, &mut health);
             health.quarantine.update(local, |process| troubles.get(&process.node).copied());
-            if health.check.is_conclusive() && node.ring.has(id) {
+            if node.ring.has(id) {
                 down.extend(others.iter().filter_map(|it| Some((*it, *troubles.get(&it.node)?))));
-                down.retain(|_, trouble| *trouble != Trouble::Silent);
+                down.retain(|_, trouble| health.check.marks_down(*trouble));
             }
             down.extend(silent.into_iter().map(|(member, _)| (member, Trouble::Silent)));
         }
@@ -67,6 +69,28 @@ impl World {
             self.recorder.taken_for_dead.insert(incarnation);
             self.on_submit(n, n, 0, Command::MarkDown { incarnation });
         }
+        self.hand_over_if_slow(n);
+    }
+
+    fn hand_over_if_slow(&mut self, n: usize) {
+        let (local, others) = (self.local(n), self.latency_of_followers(n));
+        let node = &mut self.nodes[n];
+        if node.health.slow_leader.hands_over(local, node.status.vitals.latency, others)
+            && let Some(next) = self.next_leader(n)
+        {
+            self.recorder.coverage.slow_leaders += 1;
+            self.transfer_leadership(n, next);
+        }
+    }
+
+    fn latency_of_followers(&self, n: usize) -> Option<Duration> {
+        let node = &self.nodes[n];
+        let (_, configuration) = node.log.configuration().filter(|_| node.log.leads())?;
+        let mut others = configuration.voters.iter().filter(|voter| **voter != n);
+        others.try_fold(Duration::ZERO, |highest, voter| {
+            let observed = node.observed.get(voter).filter(|_| self.is_alive(n, *voter))?;
+            Some(highest.max(observed.status.vitals.latency))
+        })
     }
 
     /// Whether the leader `n` lets a node join the ring.
@@ -81,10 +105,10 @@ impl World {
         let lateness = local.saturating_since(health.detector.next_check_at());
         let replicas = node.status.known.iter().flat_map(|known| known.replicas.all()).collect();
         let is_silent = |other| other != node.id && !self.is_alive(n, self.index_of(other));
-        let waits = node.proposer.batches.is_in_flight();
+        let disk = health.sync_began_at.map_or(Duration::ZERO, |at| self.age(at));
         Vitals {
-            latency: health.own.latency(lateness, Duration::ZERO),
-            commit_wait: if waits { self.age(health.batch_began_at) } else { Duration::ZERO },
+            latency: health.own.latency(lateness, disk),
+            commit_wait: node.proposer.began_at.front().map_or(Duration::ZERO, |at| self.age(*at)),
             unreachable: health.own.unreachable(local, &replicas, is_silent),
         }
     }

@@ -97,7 +97,9 @@ impl World {
             self.nodes[n].shards = shards;
             self.ring_changed(n, &ring);
         } else if node.is_removed_from_ring() {
-            node.proposer.begin_batch(true);
+            if !node.proposer.batches.is_in_flight() {
+                node.proposer.begin_batch(self.now);
+            }
             self.submit_pending(n);
         }
         self.redirect_proposals(n);
@@ -198,7 +200,7 @@ impl World {
                 self.perform(n, shard, effect);
             }
         }
-        self.submit_if_idle(n);
+        self.submit_if_room(n);
         let next = self.nodes[n].shards.iter().filter_map(Shard::next_wake).min();
         let Some(at) = next.map(|local| self.nodes[n].clock.moment_of(local).max(self.now)) else {
             return;
@@ -209,8 +211,10 @@ impl World {
         }
     }
 
-    fn submit_if_idle(&mut self, n: usize) {
-        if !self.nodes[n].proposer.queue.is_empty() && self.nodes[n].proposer.request.is_none() {
+    fn submit_if_room(&mut self, n: usize) {
+        let proposer = &self.nodes[n].proposer;
+        let has_room = proposer.requests.is_empty() || proposer.has_room(self.scenario.batch_level);
+        if has_room && !proposer.queue.is_empty() {
             self.submit_pending(n);
         }
     }

@@ -1,6 +1,9 @@
-//! The proposer of a node: the real queue and batches, and the request in flight.
+//! The proposer of a node: the real queue and batches, and the requests in flight.
+
+use std::collections::VecDeque;
 
 use turnstile_engine::grant::{Incarnation, ShardCount};
+use turnstile_engine::ledger::{CommandOutcome, Level};
 use turnstile_engine::proposals::{Batches, ProposalQueue};
 
 use crate::sim::clock::Moment;
@@ -12,34 +15,52 @@ pub type Inbox = (usize, u64);
 pub struct Proposer {
     pub queue: ProposalQueue<Inbox>,
     pub batches: Batches<Inbox>,
-    /// The request in flight: its number, the leader it was sent to, and when.
-    pub request: Option<(u64, usize, Moment)>,
+    /// When each batch in flight began.
+    pub began_at: VecDeque<Moment>,
+    pub requests: VecDeque<Request>,
+}
+
+/// A command that was sent to a leader.
+#[derive(Debug)]
+pub struct Request {
+    pub number: u64,
+    pub leader: usize,
+    pub sent_at: Moment,
+    /// An answer waits here for the answers to earlier requests.
+    pub outcome: Option<CommandOutcome>,
 }
 
 impl Proposer {
     pub fn new(incarnation: Incarnation, shards: ShardCount) -> Self {
         let (queue, batches) = (ProposalQueue::default(), Batches::new(incarnation, shards));
-        Self { queue, batches, request: None }
+        Self { queue, batches, began_at: VecDeque::new(), requests: VecDeque::new() }
     }
 
     pub fn is_idle(&self) -> bool {
         self.queue.is_empty() && !self.batches.is_in_flight()
     }
 
-    /// Begins a batch if none is in flight and `is_due`, even without proposals.
-    pub fn begin_batch(&mut self, is_due: bool) -> bool {
-        let begins = is_due && self.batches.joined().is_some() && !self.batches.is_in_flight();
-        if begins {
-            self.batches.begin(self.queue.take_batch());
-            self.request = None;
-        }
-        begins
+    pub fn has_room(&self, level: Level) -> bool {
+        self.batches.joined().is_some() && self.batches.has_room(level)
+    }
+
+    /// Begins a batch, even without proposals.
+    pub fn begin_batch(&mut self, now: Moment) {
+        self.batches.begin(self.queue.take_batch());
+        self.began_at.push_back(now);
     }
 
     /// Ends the membership without an answer.
     pub fn leave(&mut self) {
         let batch = self.batches.leave();
         self.queue.put_back(batch);
-        self.request = None;
+        self.began_at.clear();
+        self.requests.clear();
+    }
+
+    /// Takes the answer to the oldest request.
+    pub fn next_outcome(&mut self) -> Option<CommandOutcome> {
+        self.requests.front()?.outcome.as_ref()?;
+        self.requests.pop_front()?.outcome
     }
 }

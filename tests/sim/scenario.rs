@@ -8,6 +8,7 @@ use turnstile_engine::algorithm::Algorithm;
 use turnstile_engine::headroom::Headroom;
 use turnstile_engine::key::ConnectionKey;
 use turnstile_engine::leadership::ElectionTimeouts;
+use turnstile_engine::ledger::Level;
 use turnstile_engine::rate::{Limits, Niceness, RateLimit};
 
 use crate::sim::clock::{MILLISECOND, Moment, SECOND};
@@ -70,6 +71,8 @@ pub struct Scenario {
     pub has_jobs: bool,
     /// Whether limits follow the platform. Such a run has the newest level, and others the first.
     pub is_following: bool,
+    /// The level by which proposers work. During an upgrade, batches are not pipelined.
+    pub batch_level: Level,
     /// The shortest and the longest latency between two nodes.
     pub latency: (Moment, Moment),
     /// The shortest and the longest disk write.
@@ -106,6 +109,7 @@ impl Scenario {
                 .collect(),
             has_jobs: matches!(seed % 10, 2 | 7 | 8),
             is_following: seed >= FIRST_SEED,
+            batch_level: if seed % 3 == 1 { Level::FIRST } else { Level::of_pipelining() },
             latency: if is_slow {
                 (5 * MILLISECOND, 60 * MILLISECOND)
             } else {

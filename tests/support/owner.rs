@@ -193,7 +193,7 @@ impl Owner {
     pub(crate) fn commit_together(&mut self, proposals: Vec<Proposal>) -> Vec<Verdict> {
         let (number, count) =
             (BatchNumber(NonZeroU64::new(self.entries).unwrap()), proposals.len());
-        let batch = Batch { owner: NODE, number, proposals };
+        let batch = Batch { owner: NODE, number, proposals, unanswered: 0 };
         let outcome = self.apply(Command::Propose(batch));
         if outcome == CommandOutcome::NotMember {
             return vec![Verdict::Moved { epoch: self.replica.ring.epoch() }; count];

@@ -287,7 +287,7 @@ mod tests {
         let propose = |action| {
             let key = ConnectionKey::new("slack", "acme").unwrap();
             let proposals = vec![Proposal { epoch: Epoch::default(), key, action }];
-            Command::Propose(Batch { owner, number: BatchNumber(run), proposals })
+            Command::Propose(Batch { owner, number: BatchNumber(run), proposals, unanswered: 0 })
         };
         let charges =
             propose(Action::Slots { returns: Vec::new(), starts: Vec::new(), demand: None });

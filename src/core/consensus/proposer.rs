@@ -5,12 +5,15 @@
 //! while this run is a member. Its answer may still arrive, and the slots in it belong to waiting
 //! requests.
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::StreamExt as _;
+use futures_util::stream::FuturesOrdered;
 use metrics::{Counter, Histogram};
 use parking_lot::Mutex;
-use tokio::sync::{Notify, watch};
+use tokio::sync::{Notify, RwLock, RwLockWriteGuard, watch};
 
 use super::committer::CommitError;
 use super::hold_connections;
@@ -24,7 +27,6 @@ use crate::engine::ledger::{
 use crate::engine::proposals::{
     Batches, PendingProposal, Progress, ProposalQueue, RETRY_AFTER, results_by_inbox,
 };
-use crate::engine::ring::Ring;
 use crate::engine::shard::ProposalResult;
 use crate::engine::time::Timestamp;
 use crate::events;
@@ -45,10 +47,19 @@ pub(crate) struct Proposer {
 struct Shared {
     pending: Mutex<ProposalQueue<Inbox>>,
     arrived: Notify,
-    /// Locked while a batch waits for its answer.
-    submitting: tokio::sync::Mutex<()>,
+    /// Each batch in flight holds a read lock.
+    submitting: RwLock<()>,
     /// The epoch in which this node last became a member of the ring.
     joined: watch::Sender<Option<Epoch>>,
+}
+
+impl Shared {
+    /// Returns when the queue has a proposal. Cancel-safe.
+    async fn until_queued(&self) {
+        while self.pending.lock().is_empty() {
+            self.arrived.notified().await;
+        }
+    }
 }
 
 impl std::fmt::Debug for Proposer {
@@ -71,7 +82,7 @@ impl Proposer {
         let shared = Arc::new(Shared {
             pending: Mutex::default(),
             arrived: Notify::new(),
-            submitting: tokio::sync::Mutex::default(),
+            submitting: RwLock::default(),
             joined: watch::Sender::new(None),
         });
         let work = ProposerTask {
@@ -91,10 +102,10 @@ impl Proposer {
         self.shared.joined.subscribe()
     }
 
-    /// Waits for the answer to the batch in flight. No other is submitted until the result is
+    /// Waits for the answers to the batches in flight. No other is submitted until the result is
     /// dropped. Cancel-safe.
-    pub(crate) async fn between_batches(&self) -> tokio::sync::MutexGuard<'_, ()> {
-        self.shared.submitting.lock().await
+    pub(crate) async fn between_batches(&self) -> RwLockWriteGuard<'_, ()> {
+        self.shared.submitting.write().await
     }
 
     /// Queues a proposal. Its verdict is sent to `inbox`. Never blocks.
@@ -130,37 +141,29 @@ struct ProposerTask {
 impl ProposerTask {
     async fn run(mut self) -> StopReason {
         loop {
-            let outcome = if self.batches.joined().is_some() {
-                self.submit_batch().await
-            } else {
-                tokio::select! {
-                    outcome = self.join_when_allowed() => outcome.map(Some),
-                    () = self.redirect_proposals() => {
-                        return StopReason::internal("the ledger has ended");
-                    }
-                }
-            };
-            let progress = match outcome {
-                Ok(Some(outcome)) => self.batches.on_outcome(outcome),
-                Ok(None) => Progress::Left(self.batches.leave()),
-                Err(reason) => return reason,
-            };
-            match progress {
-                Progress::Nothing => {}
-                Progress::Joined(epoch) => drop(self.shared.joined.send_replace(Some(epoch))),
-                Progress::Answered(batch, verdicts) => {
-                    self.metrics.count(&batch, &verdicts);
-                    deliver(batch, verdicts);
-                }
-                Progress::Left(batch) => {
-                    let node = self.batches.member().node;
-                    events::info!(%node, "this node is no longer a member of the ring");
-                    self.shared.pending.lock().put_back(batch);
-                    self.shared.arrived.notify_one();
-                }
-                Progress::Superseded => return StopReason::Replaced,
+            if let Err(reason) = self.run_membership().await {
+                return reason;
             }
         }
+    }
+
+    /// Joins the ring, and returns when this node is no longer a member.
+    async fn run_membership(&mut self) -> Result<(), StopReason> {
+        while self.batches.joined().is_none() {
+            let outcome = tokio::select! {
+                outcome = self.join_when_allowed() => outcome?,
+                () = self.redirect_proposals() => {
+                    return Err(StopReason::internal("the ledger has ended"));
+                }
+            };
+            self.batches.on_outcome(outcome);
+        }
+        self.shared.joined.send_replace(self.batches.joined());
+        let unanswered = self.submit_batches().await?;
+        let node = self.batches.member().node;
+        events::info!(%node, "this node is no longer a member of the ring");
+        self.shared.pending.lock().put_back(unanswered);
+        Ok(())
     }
 
     /// Submits a join as soon as this node is allowed to own connections.
@@ -188,9 +191,11 @@ impl ProposerTask {
             // Each of the first members does this before any node can own a connection.
             hold_connections(&self.submitter, self.ownership.cold_start_hold).await?;
         }
-        match self.submit(&self.batches.join(), || false).await? {
-            Some(outcome) => Ok(outcome),
-            None => std::future::pending().await,
+        loop {
+            match submit(&self.submitter, self.batches.join()).await? {
+                Some(outcome) => return Ok(outcome),
+                None => clock::sleep(RETRY_AFTER).await,
+            }
         }
     }
 
@@ -205,59 +210,88 @@ impl ProposerTask {
             else {
                 return;
             };
-            let batch = gather(&self.shared).await;
+            self.shared.until_queued().await;
+            let batch = self.shared.pending.lock().take_batch();
             let moved = vec![Verdict::Moved { epoch }; batch.len()];
             deliver(batch, moved);
         }
     }
 
-    /// Submits the batch in flight, or the next one. Returns `None` when this node was removed from
-    /// the ring and there is no answer.
-    async fn submit_batch(&mut self) -> Result<Option<CommandOutcome>, StopReason> {
-        let mut rings = self.ledger.ring();
-        if !self.batches.is_in_flight() {
-            let batch = tokio::select! {
-                batch = gather(&self.shared) => batch,
-                () = self.wait_until_removed(&mut rings) => Vec::new(),
+    /// Submits batches while this node is a member. Returns the proposals without a verdict.
+    async fn submit_batches(&mut self) -> Result<Vec<PendingProposal<Inbox>>, StopReason> {
+        let (shared, submitter) = (&self.shared, &self.submitter);
+        // The level that peers report can be forgotten while a batch is in flight.
+        let levels = self.ledger.levels();
+        let (mut calls, mut guards) = (FuturesOrdered::new(), VecDeque::new());
+        loop {
+            while let Some(command) = self.batches.next_command() {
+                calls.push_back(submit(submitter, command));
+            }
+            let level = *levels.borrow();
+            let next_batch = async {
+                tokio::select! {
+                    () = shared.until_queued() => {}
+                    () = self.wait_until_removed(), if !self.batches.is_in_flight() => {}
+                }
+                shared.submitting.read().await
             };
-            self.batches.begin(batch);
+            // Both branches are cancel-safe. Without a call, there is room for a batch.
+            let outcome = tokio::select! {
+                biased;
+                Some(outcome) = calls.next() => outcome?,
+                lock = next_batch, if self.batches.has_room(level) => {
+                    self.batches.begin(shared.pending.lock().take_batch());
+                    guards.push_back((lock, submitter.stopwatches.batch.start()));
+                    continue;
+                }
+            };
+            match outcome.map(|outcome| self.batches.on_outcome(outcome)) {
+                Some(Progress::Answered(batch, verdicts)) => {
+                    guards.pop_front();
+                    self.metrics.count(&batch, &verdicts);
+                    deliver(batch, verdicts);
+                }
+                Some(Progress::Nothing | Progress::Joined(_)) => calls = FuturesOrdered::new(),
+                Some(Progress::Left(unanswered)) => return Ok(unanswered),
+                Some(Progress::Superseded) => return Err(StopReason::Replaced),
+                None if self.gives_up() => return Ok(self.batches.leave()),
+                None => {
+                    calls = FuturesOrdered::new();
+                    self.batches.resubmit();
+                    clock::sleep(RETRY_AFTER).await;
+                }
+            }
         }
-        let Some(command) = self.batches.batch() else { return Ok(None) };
-        let _submitting = self.shared.submitting.lock().await;
-        let _running = self.submitter.stopwatches.batch.start();
-        // A replica that was marked down still needs the verdicts, to free their concurrency slots.
-        // A node that leaves, or has no log any more, may never learn of a new leader.
-        let gives_up =
-            || !*self.ownership.may_own.borrow() && self.batches.is_removed_by(&rings.borrow());
-        self.submit(&command, gives_up).await
+    }
+
+    /// A replica that was marked down still needs the verdicts, to free their concurrency slots. A
+    /// node that leaves, or has no log any more, may never learn of a new leader.
+    fn gives_up(&self) -> bool {
+        !*self.ownership.may_own.borrow()
+            && self.batches.is_removed_by(&self.ledger.ring().borrow())
     }
 
     /// Returns when a newer ring does not contain this node. Cancel-safe.
-    async fn wait_until_removed(&self, rings: &mut watch::Receiver<Arc<Ring>>) {
-        if rings.wait_for(|ring| self.batches.is_removed_by(ring)).await.is_err() {
+    async fn wait_until_removed(&self) {
+        if self.ledger.ring().wait_for(|ring| self.batches.is_removed_by(ring)).await.is_err() {
             std::future::pending::<()>().await;
         }
     }
+}
 
-    /// Submits a command until a leader answers. Returns `None` if there is no leader and
-    /// `gives_up`.
-    async fn submit(
-        &self,
-        command: &Command,
-        gives_up: impl Fn() -> bool,
-    ) -> Result<Option<CommandOutcome>, StopReason> {
-        loop {
-            match self.submitter.submit(command).await {
-                Ok(outcome) => return Ok(Some(outcome)),
-                Err(CommitError::NotLeader { .. }) if gives_up() => return Ok(None),
-                Err(CommitError::NotLeader { .. }) => clock::sleep(RETRY_AFTER).await,
-                Err(CommitError::Stopped { reason }) => return Err(reason),
-                // A batch has the requests of many callers, so it is too late to refuse one here.
-                Err(CommitError::UpgradeNeeded(needed)) => {
-                    let message = format!("an owner has admitted a request too early: {needed}");
-                    return Err(StopReason::internal(message));
-                }
-            }
+/// Submits a command once. Returns `None` if no leader answers.
+async fn submit(
+    submitter: &Submitter,
+    command: Command,
+) -> Result<Option<CommandOutcome>, StopReason> {
+    match submitter.submit(&command).await {
+        Ok(outcome) => Ok(Some(outcome)),
+        Err(CommitError::NotLeader { .. }) => Ok(None),
+        Err(CommitError::Stopped { reason }) => Err(reason),
+        // A batch has the requests of many callers, so it is too late to refuse one here.
+        Err(CommitError::UpgradeNeeded(needed)) => {
+            let message = format!("an owner has admitted a request too early: {needed}");
+            Err(StopReason::internal(message))
         }
     }
 }
@@ -323,20 +357,12 @@ fn returned_units(action: &Action, verdict: &Verdict) -> u64 {
     }
 }
 
-/// Takes the queued proposals, up to a full batch. Cancel-safe: it takes them only when it returns.
-async fn gather(shared: &Shared) -> Vec<PendingProposal<Inbox>> {
-    loop {
-        let batch = shared.pending.lock().take_batch();
-        if !batch.is_empty() {
-            return batch;
-        }
-        shared.arrived.notified().await;
-    }
-}
-
 /// Sends each inbox its results of this batch.
 fn deliver(batch: Vec<PendingProposal<Inbox>>, verdicts: Vec<Verdict>) {
     for (inbox, results) in results_by_inbox(batch, verdicts, Arc::ptr_eq) {
         inbox(results);
     }
 }
+
+#[cfg(test)]
+mod tests;

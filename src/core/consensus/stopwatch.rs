@@ -1,5 +1,6 @@
 //! Times the operations of a task, so that other tasks see one that hangs.
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -9,13 +10,13 @@ use thiserror::Error;
 use crate::clock;
 use crate::engine::health::CHECK_INTERVAL;
 
-/// Times one operation after the other. Clones share the state.
+/// Times operations that end in the order in which they began. Clones share the state.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Stopwatch(Arc<Mutex<Times>>);
 
 #[derive(Debug, Default)]
 struct Times {
-    began_at: Option<Duration>,
+    began_at: VecDeque<Duration>,
     ended_at: Duration,
     last: Duration,
 }
@@ -25,13 +26,14 @@ pub(super) struct Running<'a>(&'a Stopwatch);
 
 impl Stopwatch {
     pub(super) fn start(&self) -> Running<'_> {
-        self.0.lock().began_at = Some(clock::machine_now());
+        self.0.lock().began_at.push_back(clock::machine_now());
         Running(self)
     }
 
-    /// The age of the operation in progress. Zero if there is none.
+    /// The age of the oldest operation in progress. Zero if there is none.
     pub(crate) fn pending(&self) -> Duration {
-        self.0.lock().began_at.map_or(Duration::ZERO, |at| clock::machine_now().saturating_sub(at))
+        let oldest = self.0.lock().began_at.front().copied();
+        oldest.map_or(Duration::ZERO, |at| clock::machine_now().saturating_sub(at))
     }
 
     /// The longer of the operation in progress and one that has just ended.
@@ -45,7 +47,9 @@ impl Stopwatch {
 impl Drop for Running<'_> {
     fn drop(&mut self) {
         let last = self.0.pending();
-        *self.0.0.lock() = Times { began_at: None, ended_at: clock::machine_now(), last };
+        let mut times = self.0.0.lock();
+        times.began_at.pop_front();
+        (times.ended_at, times.last) = (clock::machine_now(), last);
     }
 }
 

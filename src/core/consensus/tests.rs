@@ -58,7 +58,12 @@ impl Running {
             },
         });
         let number = BatchNumber(NonZeroU64::new(number).unwrap());
-        let batch = Batch { owner: self.incarnation, number, proposals: proposals.collect() };
+        let batch = Batch {
+            owner: self.incarnation,
+            number,
+            proposals: proposals.collect(),
+            unanswered: 0,
+        };
         let Ok(CommandOutcome::Verdicts(verdicts)) =
             self.submitter.submit(&Command::Propose(batch)).await
         else {
@@ -181,8 +186,12 @@ async fn a_hold_delays_grants_for_a_connection() {
     };
     let action = Action::Slots { returns: Vec::new(), starts: Vec::new(), demand: Some(demand) };
     let proposals = vec![Proposal { epoch: running.epoch, key: name, action }];
-    let batch =
-        Batch { owner: running.incarnation, number: BatchNumber(NonZeroU64::MIN), proposals };
+    let batch = Batch {
+        owner: running.incarnation,
+        number: BatchNumber(NonZeroU64::MIN),
+        proposals,
+        unanswered: 0,
+    };
     let answer = running.submitter.submit(&Command::Propose(batch)).await.unwrap();
     let CommandOutcome::Verdicts(verdicts) = answer else { unreachable!("it is a batch") };
     assert!(

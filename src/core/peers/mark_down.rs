@@ -54,8 +54,7 @@ pub(crate) async fn mark_unhealthy_members_down(
                 events::warn!(%node, name = name(), ?silent, "marking a silent member down");
                 mark_down(peers, consensus, submitter, member, Trouble::Silent).await;
             } else if let Some(&trouble) = troubles.get(&node)
-                && trouble != Trouble::Silent
-                && health.is_conclusive()
+                && health.marks_down(trouble)
                 && can_take_over(consensus)
             {
                 let cause = peers.describe(trouble);

@@ -111,11 +111,12 @@ impl HealthCheck {
         troubles
     }
 
-    /// Whether the cluster has been fast for so long that the troubles of the last check are those
-    /// of their nodes alone.
+    /// Whether a trouble of the last check is a reason to mark its node down. The cluster must have
+    /// been fast for so long that the trouble is the node's alone. Silence is judged by the
+    /// [failure detector](crate::failure_detector).
     #[must_use]
-    pub fn is_conclusive(&self) -> bool {
-        self.checked_at >= Some(self.slow_at + self.patience)
+    pub fn marks_down(&self, trouble: Trouble) -> bool {
+        trouble != Trouble::Silent && self.checked_at >= Some(self.slow_at + self.patience)
     }
 }
 

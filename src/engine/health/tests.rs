@@ -23,7 +23,7 @@ fn checks() -> impl Iterator<Item = u64> {
     (0..20_000).step_by(250)
 }
 
-/// The first conclusive trouble, and its time. `fault` changes what the leader sees of its commits
+/// The first mark-down, and its time. `fault` changes what the leader sees of its commits
 /// and of one node, from second 5 on.
 fn first_trouble(
     fault: impl Fn(u64, &mut Commits, &mut NodeHealth),
@@ -38,7 +38,7 @@ fn first_trouble(
         }
         let nodes = BTreeMap::from([(SICK, sick), (OTHER, well)]);
         let (node, trouble) = check.check(at(now), LEADER, commits, &nodes).pop_first()?;
-        check.is_conclusive().then(|| (now - 5000, node, trouble))
+        check.marks_down(trouble).then(|| (now - 5000, node, trouble))
     })
 }
 

@@ -10,8 +10,8 @@ use crate::grant::Incarnation;
 use crate::scope::MAX_SCOPES;
 
 impl Ledger {
-    /// Applies a batch. If it was the last one applied, returns its verdicts again. `None` if
-    /// proposals are left for the next step.
+    /// Applies a batch. If it was applied before, returns its verdicts again. `None` if proposals
+    /// are left for the next step.
     pub(super) fn apply_batch(
         &mut self,
         batch: &Batch,
@@ -23,18 +23,18 @@ impl Ledger {
         if member.incarnation != batch.owner && !Fault::IncarnationIgnored.is_planted() {
             return Some(CommandOutcome::Superseded);
         }
-        match &member.answered {
-            Some((number, verdicts))
-                if *number == batch.number && !Fault::NoDeduplication.is_planted() =>
-            {
-                return Some(CommandOutcome::Verdicts(verdicts.clone()));
+        if let Some(answer) = member.repeat_answer(batch) {
+            if !Fault::NoDeduplication.is_planted() {
+                return Some(answer);
             }
-            Some((number, _)) if *number > batch.number => return Some(CommandOutcome::Superseded),
-            Some(_) | None => {}
+        } else if batch.number.0.get() < member.last_number() {
+            return Some(CommandOutcome::Superseded);
+        } else if batch.unanswered > 0 && batch.number.0.get() - 1 > member.last_number() {
+            return Some(CommandOutcome::Outdated { epoch: self.epoch });
         }
         let verdicts = self.apply_proposals(batch, progress)?;
         if let Some(member) = self.members.get_mut(&batch.owner.node) {
-            member.answered = Some((batch.number, verdicts.clone()));
+            member.record_answer(batch, verdicts.clone());
         }
         Some(CommandOutcome::Verdicts(verdicts))
     }

@@ -215,10 +215,14 @@ pub struct BatchNumber(pub NonZeroU64);
 pub struct Batch {
     /// The run of the node that sends the batch.
     pub owner: Incarnation,
-    /// The number of the batch. The next batch is sent only after this one was answered.
+    /// The number of the batch.
     pub number: BatchNumber,
     /// The proposals, in order. Each gets its own verdict.
     pub proposals: Vec<Proposal>,
+    /// How many batches right before this one the sender has no answer to. The ledger applies those
+    /// first, and keeps their verdicts.
+    #[cfg_attr(feature = "serde", serde(with = "Since::<18>"))]
+    pub unanswered: u8,
 }
 
 /// A change that an owner proposes for one connection.

@@ -169,6 +169,12 @@ impl Level {
         Self::of(Format::new(18))
     }
 
+    /// The level from which a member may have several batches in flight.
+    #[must_use]
+    pub fn of_pipelining() -> Self {
+        Self::of(Format::new(18))
+    }
+
     /// The level from which a member that was marked down still gets its last verdicts.
     #[must_use]
     pub fn of_departed_answers() -> Self {

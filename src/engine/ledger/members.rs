@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use super::account::Account;
 use super::{Batch, BatchNumber, CommandOutcome, Ledger, Level, Verdict};
 use crate::fault::Fault;
+#[cfg(feature = "serde")]
+use crate::format::Since;
 use crate::grant::{Epoch, Incarnation, LogIndex, NodeId, ShardCount};
 use crate::membership::REPLICAS;
 use crate::ring::Ring;
@@ -16,7 +18,35 @@ pub(super) struct Member {
     pub(super) incarnation: Incarnation,
     pub(super) shards: ShardCount,
     /// The last batch and its verdicts. If they are lost on the way, the batch is sent again.
-    pub(super) answered: Option<(BatchNumber, Vec<Verdict>)>,
+    answered: Option<Answer>,
+    /// The batches that were still in flight when the last batch was sent.
+    #[cfg_attr(feature = "serde", serde(with = "Since::<18>"))]
+    earlier: Vec<Answer>,
+}
+
+type Answer = (BatchNumber, Vec<Verdict>);
+
+impl Member {
+    /// The number of the last applied batch, or 0.
+    pub(super) fn last_number(&self) -> u64 {
+        self.answered.as_ref().map_or(0, |(number, _)| number.0.get())
+    }
+
+    /// The outcome of a batch that was applied before.
+    pub(super) fn repeat_answer(&self, batch: &Batch) -> Option<CommandOutcome> {
+        let (_, verdicts) = self.answers().find(|(number, _)| *number == batch.number)?;
+        Some(CommandOutcome::Verdicts(verdicts.clone()))
+    }
+
+    /// Keeps the verdicts of a new batch, and forgets those that the member has received.
+    pub(super) fn record_answer(&mut self, batch: &Batch, verdicts: Vec<Verdict>) {
+        self.earlier.extend(self.answered.replace((batch.number, verdicts)));
+        self.earlier.drain(..self.earlier.len().saturating_sub(batch.unanswered.into()));
+    }
+
+    fn answers(&self) -> impl Iterator<Item = &Answer> {
+        self.earlier.iter().chain(&self.answered)
+    }
 }
 
 impl Ledger {
@@ -37,10 +67,8 @@ impl Ledger {
                 return CommandOutcome::Outdated { epoch: self.epoch };
             }
             self.departed.retain(|member| member.incarnation.node != incarnation.node);
-            if let Some(former) = self
-                .members
-                .insert(incarnation.node, Member { incarnation, shards, answered: None })
-            {
+            let member = Member { incarnation, shards, answered: None, earlier: Vec::new() };
+            if let Some(former) = self.members.insert(incarnation.node, member) {
                 self.on_run_ended(former.incarnation);
             }
             self.epoch = Epoch(index);
@@ -72,8 +100,8 @@ impl Ledger {
     /// Keeps the last verdicts of a member that is marked down. If they were lost on the way, only
     /// that member can tell that no call has their concurrency slots, and free them.
     fn keep_answer(&mut self, member: Member) {
-        let mut verdicts = member.answered.iter().flat_map(|(_, verdicts)| verdicts);
-        if self.level >= Level::of_departed_answers() && verdicts.any(Verdict::has_charged) {
+        let has_charged = member.answers().flat_map(|(_, all)| all).any(Verdict::has_charged);
+        if self.level >= Level::of_departed_answers() && has_charged {
             self.departed.push(member);
             self.departed.drain(..self.departed.len().saturating_sub(REPLICAS));
         }
@@ -82,12 +110,7 @@ impl Ledger {
     /// Answers the batch of a node that is not a member. Changes nothing.
     pub(super) fn answer_departed(&self, batch: &Batch) -> CommandOutcome {
         let member = self.departed.iter().find(|member| member.incarnation == batch.owner);
-        match member.and_then(|member| member.answered.as_ref()) {
-            Some((number, verdicts)) if *number == batch.number => {
-                CommandOutcome::Verdicts(verdicts.clone())
-            }
-            _ => CommandOutcome::NotMember,
-        }
+        member.and_then(|member| member.repeat_answer(batch)).unwrap_or(CommandOutcome::NotMember)
     }
 
     /// Handles the end of a run. Its charges stay until they leave their windows, because their

@@ -21,7 +21,8 @@ pub enum CommandOutcome {
         /// The epoch of the current ring.
         epoch: Epoch,
     },
-    /// The join was refused because the ring has moved.
+    /// Nothing changed, and the command is to be sent again: the ring has moved since a join was
+    /// sent, or a batch has overtaken the previous batch.
     Outdated {
         /// The epoch of the current ring.
         epoch: Epoch,

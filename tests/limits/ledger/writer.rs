@@ -78,7 +78,7 @@ impl Writer {
                     .into_iter()
                     .map(|proposal| self.proposal(proposal, current))
                     .collect();
-                let batch = Batch { owner, number, proposals };
+                let batch = Batch { owner, number, proposals, unanswered: 0 };
                 self.batches.push(batch.clone());
                 Command::Propose(batch)
             }

@@ -173,7 +173,7 @@ impl Cluster {
     fn proposing(&self, key: ConnectionKey, action: Action) -> Command {
         let proposals = vec![Proposal { epoch: self.ledger.ring().epoch(), key, action }];
         let number = BatchNumber(NonZeroU64::MIN.saturating_add(self.index));
-        Command::Propose(Batch { owner: self.owner, number, proposals })
+        Command::Propose(Batch { owner: self.owner, number, proposals, unanswered: 0 })
     }
 
     /// Lets a new run own all connections.

@@ -90,7 +90,8 @@ impl Fleet {
         let proposals = proposals.collect();
         self.clusters[id].batches += 1;
         let number = BatchNumber(NonZeroU64::new(self.clusters[id].batches).unwrap());
-        let mut commands = vec![Command::Propose(Batch { owner, number, proposals })];
+        let mut commands =
+            vec![Command::Propose(Batch { owner, number, proposals, unanswered: 0 })];
         if has_policy && self.random.random_ratio(1, 8) {
             commands.push(set_limits(&format!("other-{}", self.now)));
         }

@@ -51,6 +51,7 @@ fn batch(owner: Incarnation, number: u64, epoch: Epoch, name: u64) -> Command {
         owner,
         number,
         proposals: vec![Proposal { epoch, key: key(name), action }],
+        unanswered: 0,
     })
 }
 

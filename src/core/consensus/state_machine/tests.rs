@@ -63,8 +63,12 @@ fn log() -> Vec<Entry> {
             },
         };
         let number = BatchNumber(NonZeroU64::new(index).unwrap());
-        let batch =
-            Batch { owner: owner(), number, proposals: vec![Proposal { epoch, key, action }] };
+        let batch = Batch {
+            owner: owner(),
+            number,
+            proposals: vec![Proposal { epoch, key, action }],
+            unanswered: 0,
+        };
         let commands = vec![Command::Propose(batch), Command::Tick];
         log.push(entry(index, EntryPayload::Normal(LedgerEntry { stamp: stamp(index), commands })));
     }

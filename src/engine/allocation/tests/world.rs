@@ -368,7 +368,8 @@ impl World {
         let number = BatchNumber(NonZeroU64::new(self.batches).unwrap());
         let epoch = self.ledger.ring().epoch();
         let proposals = vec![Proposal { epoch, key: self.key.clone(), action }];
-        let outcome = self.commit(Command::Propose(Batch { owner: OWNER, number, proposals }));
+        let outcome =
+            self.commit(Command::Propose(Batch { owner: OWNER, number, proposals, unanswered: 0 }));
         let CommandOutcome::Verdicts(mut verdicts) = outcome else { panic!("{outcome:?}") };
         verdicts.pop().unwrap()
     }

@@ -150,3 +150,37 @@ fn a_run_marked_down_gets_the_verdicts_of_its_last_batch_again() {
     assert_eq!((repeated, log.used("a")), (CommandOutcome::Verdicts(vec![charged]), 1));
     assert_eq!(log.batch(5, incarnation, log.number + 1, Vec::new()), CommandOutcome::NotMember);
 }
+
+/// Applies a batch with one charge, of a connection that is named after the batch.
+fn pipelined(log: &mut Log, number: u64, unanswered: u8) -> CommandOutcome {
+    let (epoch, key) = (log.ledger.ring().epoch(), key(&number.to_string()));
+    let proposals = vec![Proposal { epoch, key, action: demand(1, &per(5, 1000)) }];
+    let number = BatchNumber(NonZeroU64::new(number).unwrap());
+    log.entry(1, Command::Propose(Batch { owner: run(NODE, 1), number, proposals, unanswered }))
+}
+
+#[test]
+fn a_batch_that_overtakes_another_is_refused() {
+    let mut log = Log::new();
+    let refused = CommandOutcome::Outdated { epoch: log.ledger.ring().epoch() };
+    assert_eq!(pipelined(&mut log, 2, 1), refused);
+    pipelined(&mut log, 1, 0);
+    assert_eq!(pipelined(&mut log, 3, 2), refused);
+    pipelined(&mut log, 2, 0);
+    assert_eq!(["1", "2", "3"].map(|name| log.used(name)), [1, 1, 0]);
+}
+
+#[test]
+fn the_verdicts_of_all_batches_in_flight_are_kept() {
+    let mut log = Log::new();
+    log.entry(1, Command::RaiseLevel { to: Level::of_pipelining() });
+    let [_, in_flight @ ..] = [(1, 0), (2, 1), (3, 2), (4, 2)]
+        .map(|(number, unanswered)| pipelined(&mut log, number, unanswered));
+    assert_eq!(pipelined(&mut log, 1, 0), CommandOutcome::Superseded);
+    for command in [Command::Tick, Command::MarkDown { incarnation: run(NODE, 1) }] {
+        log.entry(1, command);
+        log.ledger = through_a_snapshot(&log.ledger);
+        assert_eq!([2, 3, 4].map(|number| pipelined(&mut log, number, 0)), in_flight);
+    }
+    assert_eq!(["1", "2", "3", "4"].map(|name| log.used(name)), [1; 4]);
+}

@@ -106,7 +106,7 @@ impl Log {
         proposals: Vec<Proposal>,
     ) -> CommandOutcome {
         let number = BatchNumber(NonZeroU64::new(number).unwrap());
-        self.entry(millis, Command::Propose(Batch { owner, number, proposals }))
+        self.entry(millis, Command::Propose(Batch { owner, number, proposals, unanswered: 0 }))
     }
 
     /// Applies one proposal in a batch of its own, by the current ring.

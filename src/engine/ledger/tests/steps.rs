@@ -7,7 +7,12 @@ fn batch(log: &Log, number: u64, actions: impl Iterator<Item = (String, Action)>
     let epoch = log.ledger.ring().epoch();
     let proposals = actions.map(|(name, action)| Proposal { epoch, key: key(&name), action });
     let number = BatchNumber(NonZeroU64::new(number).unwrap());
-    Command::Propose(Batch { owner: run(NODE, 1), number, proposals: proposals.collect() })
+    Command::Propose(Batch {
+        owner: run(NODE, 1),
+        number,
+        proposals: proposals.collect(),
+        unanswered: 0,
+    })
 }
 
 fn charges(keys: std::ops::Range<usize>) -> impl Iterator<Item = (String, Action)> {

@@ -85,7 +85,7 @@ impl Owner {
 
     fn commit(&mut self, proposal: Proposal) -> Verdict {
         let number = BatchNumber(NonZeroU64::new(self.entries).unwrap());
-        let batch = Batch { owner: RUN, number, proposals: vec![proposal] };
+        let batch = Batch { owner: RUN, number, proposals: vec![proposal], unanswered: 0 };
         let CommandOutcome::Verdicts(mut verdicts) = self.apply(Command::Propose(batch)) else {
             panic!("a batch gets verdicts");
         };

@@ -111,7 +111,12 @@ fn a_permit_that_was_released_before_the_migration_is_not_refunded_again() {
         let owner = ledger.incarnation(ledger.ring().owner(&key).unwrap().node).unwrap();
         let action = today::Action::Adjust(today::Adjustment::Release(release));
         let proposals = vec![today::Proposal { epoch: ledger.ring().epoch(), key, action }];
-        let batch = Batch { owner, number: BatchNumber(number.try_into().unwrap()), proposals };
+        let batch = Batch {
+            owner,
+            number: BatchNumber(number.try_into().unwrap()),
+            proposals,
+            unanswered: 0,
+        };
         let entry =
             today::LedgerEntry { stamp: ledger.now(), commands: vec![Command::Propose(batch)] };
         let outcomes = ledger.apply(LogIndex(number), &entry);

@@ -1,0 +1,103 @@
+//! Tests of the proposer's pipeline, against a leader whose answers the test controls.
+
+use std::num::NonZeroU64;
+
+use openraft::EntryPayload;
+use openraft::vote::RaftLeaderId as _;
+use tokio::sync::{mpsc, oneshot};
+
+use super::*;
+use crate::config::Storage;
+use crate::consensus::state_machine::StateMachine;
+use crate::consensus::transport::{CallFuture, CallKind, Transport, Unreachable};
+use crate::consensus::types::{Entry, LeaderId, LogId};
+use crate::consensus::{Consensus, open};
+use crate::engine::grant::{LogIndex, NodeId};
+use crate::engine::key::ConnectionKey;
+use crate::engine::ledger::{LedgerEntry, Level};
+use crate::engine::time::LedgerTime;
+use crate::wire::codec;
+
+const EPOCH: Epoch = Epoch(LogIndex(1));
+
+/// Dropping it loses the answer.
+type Reply = oneshot::Sender<CommandOutcome>;
+
+#[derive(Debug)]
+struct Leader(mpsc::Sender<(Command, Reply)>);
+
+impl Transport for Leader {
+    fn call(&self, node: NodeId, _: CallKind, body: Vec<u8>, _: Duration) -> CallFuture<'_> {
+        let (reply, outcome) = oneshot::channel();
+        self.0.try_send((codec::decode(&body).unwrap(), reply)).unwrap();
+        Box::pin(async move {
+            let lost = |_| Unreachable { node, reason: "the answer is lost".to_owned() };
+            Ok(codec::encode(&Ok::<_, CommitError>(outcome.await.map_err(lost)?)).unwrap())
+        })
+    }
+
+    fn leader(&self) -> Option<NodeId> {
+        Some(NodeId::new(2))
+    }
+
+    fn level(&self) -> Level {
+        Level::of_pipelining()
+    }
+}
+
+async fn upgraded_ledger(clock: Clock) -> StateMachine {
+    let machine = open(&Storage::Memory, None, clock).await.unwrap().state_machine;
+    let commands = vec![Command::RaiseLevel { to: Level::of_pipelining() }];
+    let payload = EntryPayload::Normal(LedgerEntry { stamp: LedgerTime::ZERO, commands });
+    machine
+        .apply_all([Entry { log_id: LogId::new(LeaderId::new(1, 1), 1), payload }])
+        .await
+        .unwrap();
+    machine
+}
+
+#[tokio::test]
+async fn a_batch_does_not_wait_for_the_previous_answer() {
+    let (clock, node, (calls, mut received)) = (Clock::start(), NodeId::new(1), mpsc::channel(8));
+    let opened = open(&Storage::Memory, Some(node), clock).await.unwrap();
+    let consensus = Consensus::start(opened, Arc::new(Leader(calls)), clock).await.unwrap();
+    let ((submitter, _commits), (_owns, may_own)) = (consensus.submitter(), watch::channel(true));
+    let upgraded = upgraded_ledger(clock).await;
+    let ownership = Ownership { may_own, cold_start_hold: Duration::ZERO, is_opened: None };
+    let (member, ledger) = (Incarnation { node, run: NonZeroU64::MIN }, upgraded.reader());
+    let (proposer, task) =
+        Proposer::new(member, ShardCount::MIN, submitter, ledger, ownership, clock);
+    let task = tokio::spawn(task);
+    received.recv().await.unwrap().1.send(CommandOutcome::Joined { epoch: EPOCH }).unwrap();
+    proposer.joined().wait_for(Option::is_some).await.unwrap();
+
+    let answered = Arc::new(Mutex::new(Vec::new()));
+    let results = Arc::clone(&answered);
+    let inbox: Inbox = Arc::new(move |more| results.lock().extend(more));
+    let propose = |name| {
+        let key = ConnectionKey::new("test", name).unwrap();
+        let proposal = Proposal { epoch: EPOCH, key, action: Action::Adjust(Adjustment::Pause) };
+        proposer.propose(proposal, clock.now(), &inbox);
+    };
+    let mut expect = async |number, unanswered| {
+        let call = clock::timeout(Duration::from_secs(60), received.recv()).await;
+        let Ok(Some((Command::Propose(batch), reply))) = call else { panic!("no batch {number}") };
+        assert_eq!((batch.number.0.get(), batch.unanswered), (number, unanswered));
+        reply
+    };
+    let verdicts = || CommandOutcome::Verdicts(vec![Verdict::Moved { epoch: EPOCH }]);
+
+    propose("first");
+    let lost = expect(1, 0).await;
+    propose("second");
+    expect(2, 1).await.send(verdicts()).unwrap();
+    drop(lost);
+    let (first, overtaking) = (expect(1, 0).await, expect(2, 1).await);
+    overtaking.send(CommandOutcome::Outdated { epoch: EPOCH }).unwrap();
+    first.send(verdicts()).unwrap();
+    expect(2, 0).await.send(verdicts()).unwrap();
+    drop(proposer.between_batches().await);
+    assert!(answered.lock().iter().map(|it| it.key.connection()).eq(["first", "second"]));
+    task.abort();
+    consensus.shutdown().await;
+}
