@@ -23,6 +23,8 @@ use crate::support::{KillOnDrop, eventually, inject_into_syncs, soon};
 
 const PODS: [usize; 4] = [0, 1, 2, 3];
 const SECOND: Duration = Duration::from_secs(1);
+/// The calls that the full connection allows in a window.
+const FULL_COUNT: u32 = 4;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Fault {
@@ -165,7 +167,8 @@ impl Run {
 
     /// Calls until `is_over` is set. Each task returns its calls.
     fn load(&self, is_over: &Arc<Mutex<bool>>) -> JoinSet<Vec<Call>> {
-        let full = Connection::new("test", "full", RateLimit::new(4, SECOND / 2).unwrap()).unwrap();
+        let full = Connection::new("test", "full", RateLimit::new(FULL_COUNT, SECOND / 2).unwrap())
+            .unwrap();
         let mut callers = JoinSet::new();
         for (pod, client) in self.clients.iter().enumerate() {
             for connection in self.connections.iter().chain([&full]) {
@@ -244,6 +247,18 @@ async fn a_node_that_has_stalled_does_not_blame_the_others() {
     fleet.signal(&PODS, "CONT");
 }
 
+/// The calls per second in the whole windows that cover `span`. The calls of a window come
+/// together, so a count within `span` would be off by up to a tenth.
+fn rate_of_full_limit(calls: &[Call], span: Range<Instant>) -> f64 {
+    let mut starts: Vec<_> =
+        calls.iter().filter(|it| it.is_of_full_limit).map(|it| it.wait.end).collect();
+    starts.sort_unstable();
+    let last = starts.partition_point(|at| *at < span.end).min(starts.len() - 1);
+    let mut windows = (0..=last).rev().step_by(FULL_COUNT as usize);
+    let first = windows.find(|index| starts[*index] <= span.start).unwrap_or(0);
+    (last - first) as f64 / (starts[last] - starts[first]).as_secs_f64()
+}
+
 /// Runs a fault under load, and prints its row. Returns whether it has kept its bounds.
 async fn measure(fault: Fault) -> Option<bool> {
     let (mut run, is_over) = (Run::start().await, Arc::default());
@@ -262,11 +277,8 @@ async fn measure(fault: Fault) -> Option<bool> {
     let healthy = calls.iter().filter(|call| !call.is_of_full_limit && Some(call.pod) != paused);
     let since = if are_all_slow { ended } else { began };
     let longest = healthy.map(|call| call.wait.end - call.wait.start.max(since)).max().unwrap();
-    let rate = |span: Range<Instant>| {
-        let full = calls.iter().filter(|it| it.is_of_full_limit && span.contains(&it.wait.end));
-        full.count() as f64 / (span.end - span.start).as_secs_f64()
-    };
-    let share = 100.0 * rate(began + 10 * SECOND..ended) / rate(began - 6 * SECOND..began);
+    let usual = rate_of_full_limit(&calls, began - 6 * SECOND..began - SECOND);
+    let share = 100.0 * rate_of_full_limit(&calls, began + 10 * SECOND..ended) / usual;
     let name = format!("{fault:?}");
     if are_all_slow {
         println!("{name:<22}all calls are served {longest:.2?} after its end; {terms} elections");
