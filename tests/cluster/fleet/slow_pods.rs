@@ -247,16 +247,16 @@ async fn a_node_that_has_stalled_does_not_blame_the_others() {
     fleet.signal(&PODS, "CONT");
 }
 
-/// The calls per second in the whole windows that cover `span`. The calls of a window come
-/// together, so a count within `span` would be off by up to a tenth.
-fn rate_of_full_limit(calls: &[Call], span: Range<Instant>) -> f64 {
-    let mut starts: Vec<_> =
-        calls.iter().filter(|it| it.is_of_full_limit).map(|it| it.wait.end).collect();
-    starts.sort_unstable();
-    let last = starts.partition_point(|at| *at < span.end).min(starts.len() - 1);
+/// The calls per second of the pods that are not `paused`, in the whole windows that cover `span`.
+/// The calls of a window come together, so a count within `span` would be off by up to a tenth.
+fn rate_of_full_limit(calls: &[Call], paused: Option<usize>, span: Range<Instant>) -> f64 {
+    let mut full: Vec<_> = calls.iter().filter(|it| it.is_of_full_limit).collect();
+    full.sort_by_key(|it| it.wait.end);
+    let last = full.partition_point(|it| it.wait.end < span.end).min(full.len() - 1);
     let mut windows = (0..=last).rev().step_by(FULL_COUNT as usize);
-    let first = windows.find(|index| starts[*index] <= span.start).unwrap_or(0);
-    (last - first) as f64 / (starts[last] - starts[first]).as_secs_f64()
+    let first = windows.find(|index| full[*index].wait.end <= span.start).unwrap_or(0);
+    let healthy = full[first..last].iter().filter(|it| Some(it.pod) != paused);
+    healthy.count() as f64 / (full[last].wait.end - full[first].wait.end).as_secs_f64()
 }
 
 /// Runs a fault under load, and prints its row. Returns whether it has kept its bounds.
@@ -277,8 +277,8 @@ async fn measure(fault: Fault) -> Option<bool> {
     let healthy = calls.iter().filter(|call| !call.is_of_full_limit && Some(call.pod) != paused);
     let since = if are_all_slow { ended } else { began };
     let longest = healthy.map(|call| call.wait.end - call.wait.start.max(since)).max().unwrap();
-    let usual = rate_of_full_limit(&calls, began - 6 * SECOND..began - SECOND);
-    let share = 100.0 * rate_of_full_limit(&calls, began + 10 * SECOND..ended) / usual;
+    let usual = rate_of_full_limit(&calls, paused, began - 6 * SECOND..began - SECOND);
+    let share = 100.0 * rate_of_full_limit(&calls, paused, began + 10 * SECOND..ended) / usual;
     let name = format!("{fault:?}");
     if are_all_slow {
         println!("{name:<22}all calls are served {longest:.2?} after its end; {terms} elections");
