@@ -16,10 +16,12 @@ async fn a_timeout_ends_the_wait_and_costs_no_slot() {
     let throttler = node.throttler();
     let connection = connection("timeout", 1, HOUR);
     let held = throttler.acquire(&connection).await.unwrap();
-    let timeout = Duration::from_millis(100);
+    let (timeout, began) = (Duration::from_millis(100), Instant::now());
     let ended = throttler.request(&connection).timeout(timeout).acquire().await.map(drop);
+    // The timeout includes the way to the queue, and `waited` does not.
+    assert!(began.elapsed() >= timeout);
     assert!(
-        matches!(ended, Err(AcquireError::DeadlineExceeded { waited }) if waited >= timeout),
+        matches!(ended, Err(AcquireError::DeadlineExceeded { waited }) if waited <= began.elapsed()),
         "{ended:?}"
     );
     held.give_back();
