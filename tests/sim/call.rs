@@ -14,7 +14,7 @@ use turnstile_engine::rate::Niceness;
 use turnstile_engine::session::PatienceLeft;
 use turnstile_engine::terms::{JobCall, Terms};
 use turnstile_engine::throttle::{Patience, Refusal};
-use turnstile_engine::time::Timestamp;
+use turnstile_engine::time::{LedgerTime, Timestamp};
 
 use crate::sim::clock::{MILLISECOND, Moment, SECOND};
 use crate::sim::following::draw_tokens;
@@ -79,6 +79,8 @@ pub struct Call {
     pub ended: Moment,
     /// When its job was first deferred, if it has a ticket.
     pub deferred_at: Option<Moment>,
+    /// For a later call of a job: when the ledger charged the job's first call.
+    pub job_began: Option<LedgerTime>,
     /// Whether another call continues its job.
     pub has_run_again: bool,
     /// An owner on its node sees by this that the caller is still there.
@@ -144,12 +146,13 @@ impl World {
             _ => PatienceLeft::Endless,
         };
         let retryable = self.random.random_ratio(1, 10);
+        let is_job = matches!(patience, PatienceLeft::Defer(_));
         let request = AcquireRequest {
             key: described.key.clone(),
             id: RequestId::new(self.random.random()),
             terms: Terms {
                 retryable,
-                job_call: JobCall::None,
+                job_call: if is_job { JobCall::First } else { JobCall::None },
                 niceness: Niceness::new(self.random.random_range(0..4)),
                 cost: Cost::of(units).with_tokens(draw_tokens(&mut self.random, described)),
                 limits,
@@ -172,6 +175,7 @@ impl World {
             began: 0,
             ended: 0,
             deferred_at: None,
+            job_began: None,
             has_run_again: false,
             caller: Rc::default(),
             outcomes: Vec::new(),

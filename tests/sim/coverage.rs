@@ -44,6 +44,9 @@ pub struct Coverage {
     /// Calls that had their place by a ticket: of the same owner, and of a former one.
     pub by_own_ticket: u64,
     pub by_former_ticket: u64,
+    /// Polls of deferred jobs, and granted calls that followed the first call of their job.
+    pub polls: u64,
+    pub later_calls: u64,
     /// Runs of jobs that were lost to a crash or a timeout.
     pub lost_runs: u64,
     /// Places of unused slots that were ended apart from their slots.
@@ -97,6 +100,8 @@ impl Coverage {
             &mut self.bound_by_headroom,
             &mut self.by_own_ticket,
             &mut self.by_former_ticket,
+            &mut self.polls,
+            &mut self.later_calls,
             &mut self.lost_runs,
             &mut self.ended_unused,
             &mut self.in_several_scopes,

@@ -9,13 +9,14 @@ use rand::rngs::StdRng;
 use turnstile_engine::algorithm::Algorithm;
 use turnstile_engine::calendar::{Period, TimeZone};
 use turnstile_engine::cost::Cost;
-use turnstile_engine::grant::RequestId;
+use turnstile_engine::grant::{Grant, RequestId};
 use turnstile_engine::headroom::Headroom;
 use turnstile_engine::key::ConnectionKey;
 use turnstile_engine::limiter::BudgetReport;
 use turnstile_engine::rate::{Limits, Niceness, RateLimit};
 use turnstile_engine::scope::ScopeName;
 use turnstile_engine::session::PatienceLeft;
+use turnstile_engine::terms::JobCall;
 use turnstile_engine::throttle::Refusal;
 use turnstile_engine::ticket::Ticket;
 
@@ -101,8 +102,29 @@ impl World {
         if ticket.is_some() {
             call.deferred_at.get_or_insert(self.now);
             call.request.ticket = ticket;
+            let job_call = &mut call.request.terms.job_call;
+            let polls = *job_call != JobCall::Look && self.random.random_ratio(1, 4);
+            *job_call = if polls { JobCall::Look } else { JobCall::First };
+            self.recorder.coverage.polls += u64::from(polls);
         }
-        self.add_call(call, after);
+        // A job polls before its turn.
+        let polls = call.request.terms.job_call == JobCall::Look;
+        self.add_call(call, if polls { after / 2 } else { after });
+    }
+
+    /// Lets one job in four follow its first call with a later call, which is never deferred.
+    pub fn continue_job(&mut self, first: usize, grant: &Grant, after: Moment) {
+        let job_call = self.calls[first].request.terms.job_call;
+        assert_ne!(job_call, JobCall::Look, "a poll has taken a slot");
+        self.recorder.coverage.later_calls += u64::from(job_call == JobCall::Later);
+        if job_call == JobCall::First && self.random.random_ratio(1, 4) {
+            let mut call = self.another_call_like(first);
+            (call.patience, call.deferred_at) = (PatienceLeft::Endless, None);
+            call.request.terms.job_call = JobCall::Later;
+            call.job_began = Some(grant.charge.stamp);
+            call.request.ticket = Some(Box::new(Ticket::of_grant(grant)));
+            self.add_call(call, after);
+        }
     }
 
     fn another_call_like(&mut self, other: usize) -> Call {
@@ -151,6 +173,7 @@ impl World {
         let terms = &mut call.request.terms;
         (terms.niceness, terms.cost, terms.scoping, call.request.ticket) =
             (BLOCKING, Cost::ONE, None, None);
+        terms.job_call = JobCall::None;
         self.add_call(call, 0);
     }
 

@@ -293,6 +293,7 @@ impl World {
         self.recorder.record_start(call, grant, self.now + latency);
         self.begin_hold(number, grant);
         self.call_platform(number, grant, latency);
+        self.continue_job(number, grant, latency);
         Some(latency)
     }
 }

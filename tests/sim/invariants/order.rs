@@ -1,5 +1,7 @@
 //! I3: requests of one niceness and one tenant are granted in arrival order, by the owner's own
-//! numbers.
+//! numbers. Later calls of jobs go first, in the order in which their jobs have begun.
+
+use std::collections::BTreeMap;
 
 use turnstile_engine::scope::{Scoping, Tenant};
 
@@ -8,11 +10,17 @@ use crate::sim::recorder::RecordedGrant;
 use crate::sim::world::World;
 
 pub fn check(world: &World) -> Option<String> {
+    let begun: BTreeMap<_, _> =
+        world.calls.iter().filter_map(|call| Some((call.request.id, call.job_began?))).collect();
     world.recorder.connections.iter().find_map(|history| {
         let pair = passed_over(&history.grants, |waiter, other| {
             waiter.grant.niceness == other.grant.niceness
                 && tenant(waiter) == tenant(other)
-                && waiter.grant.arrival < other.grant.arrival
+                && match (begun.get(&waiter.request), begun.get(&other.request)) {
+                    (None, None) => waiter.grant.arrival < other.grant.arrival,
+                    (None, Some(_)) => false,
+                    (Some(since), other_since) => other_since.is_none_or(|it| since < it),
+                }
         })?;
         Some(describe(history, pair))
     })

@@ -16,7 +16,7 @@ pub fn check(world: &World) -> Option<String> {
         world
             .calls
             .iter()
-            .filter(|call| call.deferred_at.is_none() && !call.request.terms.retryable)
+            .filter(|call| call.request.ticket.is_none() && !call.request.terms.retryable)
     };
     world.calls.iter().find_map(|holder| {
         let (since, own) = (holder.deferred_at?, grant_of(holder)?);
