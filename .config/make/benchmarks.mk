@@ -11,7 +11,7 @@ bench: toolchain ## Measure decisions, acquires and grants per second
 backlogs_flag = $(if $($(1)),--$(2) "$($(1))")
 
 .PHONY: backlogs
-backlogs: $(if $(TURNSTILE_BIN),,target/dist/turnstile) clients/python/.venv/installed typescript-client $(TEMPORAL) ## Work off a backlog with each job system, with Turnstile and without (ONLY=bullmq,celery MODES=integration JOBS=20000; benches/backlogs/README.md has more)
+backlogs: $(if $(TURNSTILE_BIN),,target/dist/turnstile) clients/python/.venv/installed typescript-client $(TEMPORAL) ## Work off a backlog with each job system, with Turnstile and without (SETUP=few-slots ONLY=bullmq,celery MODES=integration JOBS=20000; benches/backlogs/README.md has more)
 	@TURNSTILE_BIN="$(abspath $(or $(TURNSTILE_BIN),target/dist/turnstile))" TEMPORAL_CLI="$(TEMPORAL_CLI)" \
 		PYTHONPATH=tests/python:clients/python $(PYTHON_TOOLS)/python benches/backlogs/main.py \
 		$(call backlogs_flag,ONLY,only) $(call backlogs_flag,MODES,modes) $(call backlogs_flag,JOBS,jobs) \

@@ -42,6 +42,16 @@ test-holders: test-clients-binary clients/python/.venv/installed ## Run the shor
 test-backlogs: test-clients-binary clients/python/.venv/installed typescript-client $(TEMPORAL) ## Run the short form of backlogs (ONLY=celery)
 	cd benches/backlogs && SLOWER=1 TEMPORAL_CLI="$(TEMPORAL_CLI)" $(PYTEST) -n 4 -k "$(ONLY)"
 
+JOB_TESTS = cd tests/jobs && TEMPORAL_CLI="$(TEMPORAL_CLI)" $(PYTEST) -n 4 -k "$(ONLY)"
+
+.PHONY: test-jobs
+test-jobs: test-clients-binary clients/python/.venv/installed typescript-client $(TEMPORAL) ## Run the short form of jobs
+	$(JOB_TESTS)
+
+.PHONY: jobs
+jobs: test-clients-binary clients/python/.venv/installed typescript-client $(TEMPORAL) ## Compare the four job integrations with plain throttle, over all pairs of settings (ONLY=celery)
+	export TURNSTILE_TEST_LONG=1 && $(JOB_TESTS) -rA
+
 .PHONY: test-packages
 test-packages: test-program test-clients-binary clients/python/.venv/installed $(TYPESCRIPT)/node_modules/installed ## Install the packages of a release, and from a git URL without compiling; run the first programs
 	cd tests/packages && $(PYTEST) $(call side_by_side,2)

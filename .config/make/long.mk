@@ -6,7 +6,7 @@ WHOLE_SUITES := lint test-slow test-timed instructions test-clients test-upgrade
 # These have larger sizes, more seeds, other versions, or bounds on time.
 LONG_FORMS := test-large model sim limits progress days mutants failover chaos fleet time-bounds \
 	margins platforms budgets holders connectors-worker same-result conformance-mutants \
-	kubernetes upgrades test-install backlogs batching fuzz
+	kubernetes upgrades test-install jobs backlogs batching fuzz
 
 .PHONY: test-large
 test-large: binary

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 from harness import ROOT
 from result import Result, markdown
-from scenario import FULL_JOBS
+from scenario import FULL_JOBS, SETUP, SETUPS
 from systems import MODES, SYSTEMS, Options
 
 from run import run
@@ -23,7 +23,7 @@ def main() -> int:
     arguments = _arguments()
     # The blocks that end the servers and workers must run.
     signal.signal(signal.SIGTERM, signal.default_int_handler)
-    output = arguments.output.resolve()
+    output = arguments.output.resolve() / SETUP
     folder = output / str(arguments.jobs)
     results, misses = [], []
     for system in arguments.only:
@@ -49,6 +49,7 @@ def main() -> int:
                 smaller = output / str(arguments.jobs // 10) / name / "result.json"
                 found = [*_misses(result), *_misses_of_growth(result, smaller)]
                 misses += [f"{system}: {miss}" for miss in found]
+    misses += _misses_beside_plain(results)
     table = markdown([_row(result) for result in results])
     (folder / "results.md").write_text(table)
     (folder / "results.json").write_text(json.dumps(list(map(asdict, results)), indent=1) + "\n")
@@ -64,11 +65,32 @@ def _misses(result: Result) -> Iterator[str]:
         ("jobs unfinished at the cut-off", result.unfinished, 0),
         ("calls refused", result.refused, 0),
         ("per cent of calls repeated", 100 * result.repeated_share, 5),
-        ("time over the ideal", result.over_ideal, 1.25),
-        ("seconds of urgent jobs beyond their window", result.urgent_beyond_window_p99_seconds, 2),
-        ("seconds of jobs of idle connections", result.idle_p99_seconds, 2),
     ]
+    # With few slots, the workers bound these figures, and not the limits.
+    bounds += (
+        []
+        if SETUP == "few-slots"
+        else [
+            ("time over the ideal", result.over_ideal, 1.25),
+            (
+                "seconds of urgent jobs beyond their window",
+                result.urgent_beyond_window_p99_seconds,
+                2,
+            ),
+            ("seconds of jobs of idle connections", result.idle_p99_seconds, 2),
+        ]
+    )
     return (f"{what}: {round(it, 3)}, above {bound}" for what, it, bound in bounds if it > bound)
+
+
+def _misses_beside_plain(results: list[Result]) -> Iterator[str]:
+    plain = {it.system: it.seconds for it in results if it.mode == "plain"}
+    for it in results:
+        if (
+            it.mode == "integration"
+            and (ratio := it.seconds / plain.get(it.system, it.seconds)) > 1.15
+        ):
+            yield f"{it.system}: time over that of plain `throttle`: {ratio:.2f}, above 1.15"
 
 
 def _misses_of_growth(result: Result, smaller: Path) -> Iterator[str]:
@@ -111,8 +133,8 @@ def _arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--only", type=_some_of(SYSTEMS), default=list(SYSTEMS))
     parser.add_argument("--modes", type=_some_of(MODES), default=MODES)
-    parser.add_argument("--jobs", type=_positive, default=FULL_JOBS)
-    parser.add_argument("--slots", type=_positive, default=Options.slots)
+    parser.add_argument("--jobs", type=_positive, default=SETUPS[SETUP][0])
+    parser.add_argument("--slots", type=_positive, default=SETUPS[SETUP][1])
     parser.add_argument("--pool", choices=["threads", "prefork"], default=Options.pool)
     parser.add_argument("--return-queue", help="Celery's queue for deferred tasks")
     parser.add_argument("--typescript", type=Path, default=Options.typescript, help="built client")

@@ -28,7 +28,7 @@ from systems import PROGRAMS, SYSTEMS, WORKERS, Options
 from tests.celery_support import _process as running_process
 from usage import Usage
 
-CUT_OFF = 3
+CUT_OFF = 10 if scenario.SETUP == "few-slots" else 3
 """A run ends after this multiple of the ideal time."""
 
 PLATFORM = "platform"

@@ -11,6 +11,12 @@ SEED = 1
 SLOWER = max(1, int(os.environ.get("SLOWER") or 2))
 """Divides the rates of the busy customers, for a machine on which the processor would bind."""
 
+SETUPS = {"mixed": (2000, 50), "few-slots": (400, 4), "one-backlog": (2000, 50)}
+"""The default number of jobs, and the slots of each worker."""
+SETUP = os.environ.get("SETUP") or "mixed"
+if SETUP not in SETUPS:
+    raise SystemExit(f"backlogs: SETUP is {SETUP!r}: must be one of {', '.join(SETUPS)}")
+
 FULL_JOBS = 2000
 FULL_SECONDS = 60 * SLOWER
 """The limits are chosen so that ``FULL_JOBS`` need about this time."""
@@ -72,6 +78,9 @@ BUSY = [
     *(Customer(f"places-{n}", "places", count) for n, count in enumerate([2, 2, 4])),
     *(Customer(f"tokens-{n}", "tokens", c, w * SLOWER) for n, (c, w) in enumerate(_TOKENS)),
 ]
+LARGE = [Customer("large", "window", 1700, 5 * SLOWER)] if SETUP == "one-backlog" else []
+"""The customer that has the whole backlog, if one has."""
+BUSY += LARGE
 IDLE = [Customer(f"idle-{n}", "window", 20, 1) for n in range(20)]
 CUSTOMERS = {customer.name: customer for customer in BUSY + IDLE}
 
@@ -133,11 +142,14 @@ def make_jobs(backlog: int) -> list[Job]:
     # An urgent job of the paused customer would only measure the pause.
     unpaused = [customer for customer in BUSY if customer != PAUSED]
     for number in range(max(1, backlog // 10)):
-        for kind, customer in ("urgent", rng.choice(unpaused)), ("idle", IDLE[number % len(IDLE)]):
+        for kind, customer in (
+            ("urgent", rng.choice(LARGE or unpaused)),
+            ("idle", IDLE[number % len(IDLE)]),
+        ):
             add(kind, customer, MOST_URGENT_CALLS, seconds * rng.uniform(*URGENT_BETWEEN))
     room = {customer: _room(customer, seconds) for customer in BUSY}
     for _ in range(backlog):
-        add("backlog", min(BUSY, key=lambda it: calls[it] / room[it]), MOST_CALLS, 0)
+        add("backlog", min(LARGE or BUSY, key=lambda it: calls[it] / room[it]), MOST_CALLS, 0)
     return jobs
 
 

@@ -11,6 +11,7 @@ from temporalio import activity, client, worker
 from temporalio.exceptions import ApplicationError, ApplicationErrorCategory
 from turnstile import AsyncTurnstile
 from turnstile.temporal import TurnstilePlugin
+
 from workflows import RunJobs
 
 turnstile = None if MODE == "framework" else AsyncTurnstile()

@@ -27,6 +27,8 @@ if kind := settings.pop("exchange_type", None):
         Queue("celery", Exchange("work", kind), "a.b", queue_arguments=arguments)
     ]
 app.conf.update(settings)
+# A worker with one slot defers its tasks only if this is set.
+app.Task.defer_after = 0
 client = Turnstile()
 log = Redis.from_url(URL)
 

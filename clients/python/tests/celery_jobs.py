@@ -21,6 +21,8 @@ URL = os.environ["REDIS_URL"]
 
 app = Celery("tests", broker=URL, backend=URL, task_cls=TurnstileTask)
 app.conf.broker_transport_options = {"visibility_timeout": 1200}
+# A worker with one slot defers its tasks only if this is set.
+app.Task.defer_after = 0
 client = Turnstile()
 log = Redis.from_url(URL)
 

@@ -10,10 +10,10 @@ from celery import current_task
 from celery_jobs import QUICK, app, client, log, note, note_run
 from urllib3 import Retry
 
-from turnstile import _celery_pool
+from turnstile import _celery_shutdown
 from turnstile.adaptors.requests import ThrottlingAdapter
 
-_celery_pool._CLOSING_SECONDS = 0.2
+_celery_shutdown._CLOSING_SECONDS = 0.2
 
 
 def steps(*steps):
@@ -28,6 +28,7 @@ def steps(*steps):
 
 
 app.task(name="steps", max_retries=0, **QUICK)(steps)
+app.task(name="eager_steps", max_retries=0, defer_eagerly=True, **QUICK)(steps)
 app.task(name="patient_steps", max_retries=0, defer_after=3000, **QUICK)(steps)
 
 

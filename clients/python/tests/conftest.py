@@ -19,7 +19,7 @@ from .recorder import install_manual_time
 
 # The search for doctests would import them.
 collect_ignore = ["celery_app.py", "celery_jobs.py", "celery_reruns.py", "forked_app.py"]
-collect_ignore += ["celery_lanes.py", "celery_brokers.py"]
+collect_ignore += ["celery_lanes.py", "celery_brokers.py", "celery_extensions.py"]
 # The differential suite is a stage of its own: `pytest tests/same_result`.
 collect_ignore += ["same_result"]
 
@@ -35,6 +35,7 @@ _GROUPS = {
     "test_temporal_lanes.py": "temporal",
     "test_celery_lanes.py": "lanes",
     "test_celery.py": "celery",
+    "test_celery_extensions.py": "extensions",
     "test_package.py": "package",
     "test_celery_reruns.py": "reruns",
     "test_celery_task.py": "tasks",

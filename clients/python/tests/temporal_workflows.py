@@ -24,7 +24,8 @@ class Work:
     """The first attempt sends them in a heartbeat."""
     timeout: float = 86_400
     total_timeout: float | None = None
-    heartbeat_timeout: float | None = None
+    heartbeat_timeout: float | None = 86_400
+    """Without one, the activity would keep its slot."""
     attempts: int = 0
     priority_key: int | None = None
     is_local: bool = False

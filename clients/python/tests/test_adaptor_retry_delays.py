@@ -212,7 +212,7 @@ from turnstile.celery import TurnstileTask
 
 URL = os.environ["REDIS_URL"]
 app, client = Celery("tests", broker=URL, backend=URL, task_cls=TurnstileTask), Turnstile()
-keeps = _celery_pool.Pool.keeps
+keeps = _celery_pool.Occupant.may_stay
 
 
 def keeps_on_a_busy_machine(*arguments):
@@ -222,7 +222,7 @@ def keeps_on_a_busy_machine(*arguments):
     return has_capacity
 
 
-_celery_pool.Pool.keeps = keeps_on_a_busy_machine
+_celery_pool.Occupant.may_stay = keeps_on_a_busy_machine
 
 
 @app.task(name="echo")
@@ -230,7 +230,7 @@ def echo(value):
     return value
 
 
-@app.task(name="get")
+@app.task(name="get", defer_eagerly=True)
 def get(url, name):
     connection = Connection("test", name, rate_limit=RateLimit(10, 3600))
     with requests.Session() as session:
@@ -239,7 +239,7 @@ def get(url, name):
 """
 
 
-def test_another_task_gets_a_worker_while_all_tasks_are_refused(
+def test_with_defer_eagerly_another_task_gets_a_worker_while_all_are_refused(
     shared_node, platform, name, tmp_path
 ):
     (tmp_path / "refused_jobs.py").write_text(TASKS)

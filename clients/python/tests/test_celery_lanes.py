@@ -168,27 +168,32 @@ def test_paginating_tasks_repeat_no_call_and_end_one_after_another(jobs, name):
     assert max(len(unfinished(made[:end])) for end in range(len(made))) <= limit
 
 
-def pause_between_calls(jobs, client, name, count, *later_steps):
-    """Lets tasks make a call, and then ask for another one during a pause. All but the last slot
-    keep their tasks.
-    """
+def pause_between_calls(jobs, client, name, count, *later_steps, kind="steps"):
+    """Lets tasks make a call, and then ask for another one during a pause."""
     connection = limited(name, 100)
     steps = [connection, "gate", connection, *later_steps]
-    tasks = [jobs.send("steps", *steps) for _ in range(count)]
+    tasks = [jobs.send(kind, *steps) for _ in range(count)]
     for task in tasks:
         jobs.until_calls(task, 1)
     client.penalize(connection, WINDOW)
     for index, task in enumerate(tasks):
         jobs.open_gate(task)
-        if index < SLOTS - 1:
+        if index < SLOTS - 1 or kind == "steps":
             jobs.until_waiting(name, task)
         else:
             jobs.deferrals(task)
     return tasks
 
 
-def test_tasks_of_two_calls_leave_a_slot_for_another_customer(jobs, client, name):
+def test_tasks_that_have_made_a_call_keep_even_the_last_slot(jobs, client, name):
     tasks = pause_between_calls(jobs, client, name, SLOTS)
+    jobs.operate("resume", f"celery/{name}")
+    jobs.finish(*tasks)
+    assert [len(jobs.events("run", task)) for task in tasks] == [1] * SLOTS
+
+
+def test_with_defer_eagerly_they_leave_a_slot_for_another_customer(jobs, client, name):
+    tasks = pause_between_calls(jobs, client, name, SLOTS, kind="eager_steps")
     assert jobs.serves(f"{name}-idle")
     jobs.open_gate(tasks[-1])
     jobs.operate("resume", f"celery/{name}")
@@ -196,18 +201,17 @@ def test_tasks_of_two_calls_leave_a_slot_for_another_customer(jobs, client, name
     assert [len(jobs.events("call", task)) for task in tasks] == [2, 2, 2, 3]
 
 
-def test_a_slow_lane_begins_no_more_tasks_than_can_stay(jobs, client, name):
-    *staying, deferred = pause_between_calls(jobs, client, name, SLOTS, "gate")
-    held_back = jobs.send("steps", limited(name, 100))
+def test_tasks_that_wait_between_their_calls_begin_in_only_half_of_the_slots(jobs, client, name):
+    staying, began = pause_between_calls(jobs, client, name, SLOTS // 2, "gate"), time.monotonic()
+    # The worker admits fewer tasks for twice the time of this wait.
+    wait_until(lambda: time.monotonic() > began + 4)
     jobs.operate("resume", f"celery/{name}")
-    for task in staying:
-        jobs.until_calls(task, 2)
-    wait_until(lambda: any(it["retry_after"] == 0 for it in jobs.events("deferred", held_back)))
+    held_back = jobs.send("steps", limited(name, 100))
+    jobs.deferrals(held_back)
     assert jobs.serves(f"{name}-idle")
-    assert jobs.events("call", held_back) == []
-    for task in [*staying, deferred]:
-        jobs.open_gate(task, 2)
-    jobs.finish(*staying, deferred, held_back)
+    for task in staying:
+        jobs.open_gate(task)
+    jobs.finish(*staying, held_back)
 
 
 def fill_room(jobs, client, name):
@@ -255,8 +259,7 @@ def test_endless_refusals_end_a_task_with_the_error_of_its_adaptor_in_a_full_wor
     platform.answers += [Answer(429, {"retry-after": "2"})] * 100
     task = jobs.send("retrying_adaptor", limited(f"{name}-refusing", 100), platform.url)
     assert jobs.result(task, "FAILURE")["exc_type"] == "RetryError"
-    # The first run has no room to wait for its retry, unless a stall has shortened the wait.
-    assert len(platform.seen) <= 3
+    assert len(platform.seen) == 2
     jobs.operate("resume", f"celery/{name}")
     jobs.finish(*waiting)
 

@@ -160,7 +160,7 @@ def test_the_programs_of_the_guide_work(shared_node: NodeProcess, tmp_path: Path
             file.write(code)
     with (
         running_redis(tmp_path) as url,
-        running_worker(tmp_path, url, [shared_node.address], 1, "tasks"),
+        running_worker(tmp_path, url, [shared_node.address], 2, "tasks"),
     ):
         output = subprocess.check_output(
             [sys.executable, "send.py"],
@@ -175,7 +175,7 @@ def test_the_programs_of_the_guide_work(shared_node: NodeProcess, tmp_path: Path
 ONE_AN_HOUR = Connection("celery", "fake", rate_limit=RateLimit(1, 3600))
 
 
-def blocked_task(**options: object) -> Any:
+def blocked_task(send: Any = None, **options: object) -> Any:
     """A task whose call waits for an hour of a fake's clock, which it returns."""
     fake = FakeTurnstile()
     fake.acquire(ONE_AN_HOUR).done()
@@ -184,7 +184,8 @@ def blocked_task(**options: object) -> Any:
         return fake.throttle(ONE_AN_HOUR, lambda: fake.clock.now)
 
     app = Celery(broker="memory://", set_as_current=False)
-    return app.task(base=TurnstileTask, shared=False, lazy=False, **options)(call)
+    app.send_task = send
+    return app.task(base=TurnstileTask, shared=False, lazy=False, defer_after=0, **options)(call)
 
 
 def test_a_task_without_a_worker_waits() -> None:
@@ -193,7 +194,7 @@ def test_a_task_without_a_worker_waits() -> None:
 
 
 def test_a_task_that_can_not_look_again_returns_within_the_visibility_timeout() -> None:
-    task = blocked_task(apply_async=lambda *_, **__: None)
+    task = blocked_task(send=lambda *_, **__: None)
     task.app.conf.broker_transport_options = {"visibility_timeout": 1200}
     task.push_request(id="one", called_directly=False, args=(), kwargs={}, delivery_info={})
     with pytest.raises(Retry) as raised:
@@ -208,7 +209,7 @@ def test_a_deferral_stores_its_state_only_before_the_next_run_can_begin() -> Non
         def store_result(self, _id: str, _result: object, state: str, **_: object) -> None:
             events.append(state)
 
-    task = blocked_task(apply_async=lambda *_, **__: events.append("sent"))
+    task = blocked_task(send=lambda *_, **__: events.append("sent"))
     task.backend = Backend(task.app, backend="memory")
     trace_task(task, "one", (), {}, {"id": "one", "delivery_info": {}}, app=task.app)
     assert events == ["RETRY", "sent"]
@@ -269,7 +270,7 @@ def test_a_task_that_can_not_be_sent_back_is_requeued_once_or_fails(
     def refuse(*_: object, **__: object) -> None:
         raise ConnectionError("the broker is away")
 
-    task = blocked_task(acks_late=acks_late, apply_async=refuse)
+    task = blocked_task(acks_late=acks_late, send=refuse)
     delivery = {"redelivered": redelivered}
     task.push_request(id="one", called_directly=False, args=(), kwargs={}, delivery_info=delivery)
     with pytest.raises(error) as raised:

@@ -23,7 +23,7 @@ class RecordingJob(Job):
         self.events: list[str] = []
 
     @contextmanager
-    def waiting(self) -> Iterator[None]:
+    def waiting(self, wait) -> Iterator[None]:
         self.events.append("begin")
         try:
             yield

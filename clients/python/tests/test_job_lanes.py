@@ -46,7 +46,7 @@ def test_the_grants_of_later_jobs_serve_an_older_one_or_return_to_the_limit(
             # A grant that comes within a round trip is not offered.
             await asyncio.sleep(0.06)
             blocker.give_back()
-            (lane,) = room.occupied
+            (lane,) = room._lanes.values()
             await until(lambda: len(lane._offers) == FREED or "later" in calls)
             if is_cancelled:
                 for other in others:
@@ -61,12 +61,12 @@ def test_the_grants_of_later_jobs_serve_an_older_one_or_return_to_the_limit(
     asyncio.run(asyncio.wait_for(main(), PATIENCE))
     assert calls == ["older"] * (2 + FREED)
     assert client.try_acquire(connection) is None
-    assert not room.occupied
+    assert not room._lanes.values()
 
 
 class StayingJob(Job):
     def defer_after(self, member):
-        return None if member.has_begun else 5400
+        return None if self.calls else 5400
 
 
 def test_a_deferred_call_stays_if_a_slow_grant_of_another_call_begins_its_job(
@@ -74,7 +74,6 @@ def test_a_deferred_call_stays_if_a_slow_grant_of_another_call_begins_its_job(
 ) -> None:
     limit = RateLimit(1, 3600)
     connection, sleep, sleeps = Connection("job", name, rate_limit=limit), Alarm.sleep_async, []
-    monkeypatch.setattr("turnstile._wait._SLOW_COMMIT_SECONDS", 600)
     monkeypatch.setattr(Alarm, "sleep_async", lambda alarm: sleeps.append(alarm) or sleep(alarm))
 
     async def call() -> None:

@@ -62,6 +62,12 @@ def test_a_deferral_that_the_call_asked_for_counts_only_uncaught(client, full) -
     assert job.reason_to_rerun(error).error is error
 
 
+def test_a_job_that_is_deferred_at_its_first_call_makes_no_other_call(client, full, name) -> None:
+    with ImpatientJob().running():
+        first = deferred(client, full)
+        assert deferred(client, ample(name)).ticket == first.ticket
+
+
 def test_later_calls_on_the_connection_repeat_the_deferral(client, full, name) -> None:
     job = ImpatientJob()
 
@@ -73,6 +79,7 @@ def test_later_calls_on_the_connection_repeat_the_deferral(client, full, name) -
         return has_yielded.is_set()
 
     with job.running():
+        client.acquire(ample(name)).done()
         first = deferred(client, full)
         assert client.throttle(ample(name), lambda: "cleaned up") == "cleaned up"
         # No node can answer now.

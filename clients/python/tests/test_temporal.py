@@ -108,7 +108,7 @@ async def test_activities_that_do_not_wait_are_bounded_by_the_slots(rig: Rig) ->
 @with_both_kinds
 async def test_activities_beyond_half_of_the_room_are_deferred(rig: Rig) -> None:
     rig.pause()
-    async with rig.worker(TurnstilePlugin(max_waiting_activities=4), max_concurrent_activities=1):
+    async with rig.worker(TurnstilePlugin(max_waiting_activities=4), max_concurrent_activities=2):
         handle = await rig.start(*[Work("garbage")] * 5)
         await until(lambda: len(rig.errors) == 3)
         await (await rig.start(Work("idle", ["idle"]))).result()
@@ -305,7 +305,9 @@ async def test_the_heartbeat_timeout_sets_the_rate_if_it_is_short(rig: Rig) -> N
     rig.pause()
     async with rig.worker(TurnstilePlugin(heartbeat_interval=60)):
         began = time.monotonic()
-        await rig.start(Work("short", heartbeat_timeout=6), Work("no timeout"))
+        await rig.start(
+            Work("short", heartbeat_timeout=6), Work("no timeout", heartbeat_timeout=None)
+        )
         await until(lambda: len(rig.heartbeats) >= 2)
         assert len(rig.heartbeats) <= (time.monotonic() - began) / 2
 

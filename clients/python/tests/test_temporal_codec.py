@@ -5,7 +5,10 @@ from __future__ import annotations
 import asyncio
 import base64
 import dataclasses
+import logging
 from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor
+from unittest.mock import patch
 
 import pytest
 from harness import PATIENCE, until
@@ -15,9 +18,11 @@ from temporalio.common import HeaderCodecBehavior
 from temporalio.converter import DataConverter, PayloadCodec
 from temporalio.worker import Replayer, UnsandboxedWorkflowRunner
 
-from turnstile import Turnstile
+from turnstile import InvalidInput, Turnstile
 from turnstile._job import scoped
 from turnstile.temporal import TurnstilePlugin
+from turnstile.temporal._attempt import _has_cancel_exception
+from turnstile.temporal._codec import HeaderCodec
 
 from .temporal_rig import Rig, with_rig
 from .temporal_workflows import RunAll, Work
@@ -112,3 +117,27 @@ async def test_a_failure_of_the_codec_repeats_the_task_of_the_workflow(rig: Rig)
     assert (codec.failures, rig.calls) == (0, ["once"])
     events = (await handle.fetch_history()).events
     assert not any(TENANT.encode() in event.SerializeToString() for event in events)
+
+
+@with_rig
+async def test_without_the_private_hook_the_plugin_warns_and_tenants_still_arrive(rig: Rig) -> None:
+    use_codec(rig)
+    seen, install = [], HeaderCodec.install
+    rig.on_start = lambda *_: seen.append(scoped(rig.connection()).fairness_key)
+    with (
+        patch.object(HeaderCodec, "install", lambda codec, _: install(codec, object())),
+        patch.object(logging.getLogger("turnstile"), "warning") as warning,
+    ):
+        async with rig.worker():
+            await (await rig.start(Work("a", []), memo=memo_of(rig))).result()
+    assert seen == [TENANT]
+    assert "header_codec_behavior" in str(warning.call_args_list)
+
+
+def test_the_other_private_attributes_have_defaults() -> None:
+    assert _has_cancel_exception(object())
+    pool = ThreadPoolExecutor(1)
+    with pytest.raises(InvalidInput):
+        TurnstilePlugin()._check_threads(pool, 2)
+    del pool._max_workers
+    TurnstilePlugin()._check_threads(pool, 2)

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import threading
+import time
 from collections import Counter
 from collections.abc import AsyncIterator, Awaitable, Callable
 from concurrent.futures import ThreadPoolExecutor
@@ -37,7 +38,7 @@ AT_ONCE = 10
 """An overloaded server loses tasks, and repeats them only after their timeout."""
 
 KEPT = RateLimit(1, HOUR, delivery_bound_seconds=60)
-"""An activity without a slot keeps a grant of this limit for half a minute."""
+"""An activity without a seat keeps a grant of this limit for half a minute."""
 
 GIVEN_BACK = RateLimit(1, 40)
 """It gives a grant of this one back after a second."""
@@ -181,15 +182,35 @@ async def test_deferred_activities_notice_a_raised_limit(rig: Rig) -> None:
 
 
 @concurrent
-async def test_looks_use_none_of_a_limited_number_of_attempts(rig: Rig) -> None:
+async def test_a_limited_attempt_waits_whatever_the_estimate_is(rig: Rig) -> None:
     rig.pause(HOUR)
     async with rig.worker():
         handle = await rig.start(Work("paused", timeout=600, attempts=2))
-        # Heartbeats show that the attempt stays, although the node has deferred its request.
-        await until(lambda: rig.errors or (len(rig.heartbeats) > 2 and not rig.waiting()))
+        await rig.until_waiting(1)
         await rig.resume()
         await finish(handle)
     assert (rig.calls, [info.attempt for _, info in rig.attempts]) == (["paused"], [1])
+
+
+@concurrent
+async def test_a_limited_attempt_that_would_time_out_sleeps_until_its_turn(rig: Rig) -> None:
+    rig.pause(HOUR)
+    async with rig.worker():
+        handle = await rig.start(Work("paused", timeout=10, attempts=9))
+        await until_pending(
+            handle, lambda it: it.next_attempt_schedule_time.seconds > time.time() + HOUR / 2
+        )
+
+
+@cases(limited_attempts={"attempts": 3}, no_heartbeat_timeout={"heartbeat_timeout": None})
+@partial(concurrent, kinds=("async",))
+async def test_with_defer_eagerly_any_activity_lends_its_slot(rig: Rig, options: Any) -> None:
+    rig.pause()
+    async with rig.worker(TurnstilePlugin(defer_eagerly=True), max_concurrent_activities=1):
+        handle = await rig.start(*[Work("lends", **options)] * 3)
+        await rig.until_waiting(3)
+        await rig.resume()
+        await finish(handle)
 
 
 @concurrent
@@ -261,26 +282,34 @@ async def test_a_worker_that_stops_begins_no_activity_that_would_outlast_it(rig:
 
 
 @asynccontextmanager
-async def slots_taken(rig: Rig, count: int) -> AsyncIterator[threading.Semaphore]:
-    """Runs activities that work until the end of the block, or until the semaphore lets them go."""
-    leave, on_start = threading.Semaphore(0), rig.on_start
+async def seats_taken(rig: Rig) -> AsyncIterator[Callable[[int], Awaitable[None]]]:
+    """Fills the seats of a worker with two slots. The function lets one of the activities end."""
+    on_start, names = rig.on_start, [f"seat-{number}" for number in range(4)]
 
     def work(name: str, attempt: int) -> Any:
-        if name == "works":
-            leave.acquire(timeout=2 * PATIENCE)
+        if name in names:
+            for connection in (f"first-{name}", name):
+                rig.turnstile.throttle(rig.connection(connection), lambda: None)
         return on_start(name, attempt)
 
+    async def leave(number: int) -> None:
+        await operate(rig, "resume", f"{rig.queue}/{names[number]}")
+
     rig.on_start = work
-    handle = await rig.start(*[Work("works", [])] * count)
+    for name in names:
+        rig.turnstile.penalize(rig.connection(name), 600)
+    handle = await rig.start(*[Work(name, []) for name in names])
     try:
-        await until(lambda: len(rig.attempts_of("works")) == count)
+        await until(
+            lambda: all(waiting(rig.turnstile.nodes[0], f"{rig.queue}/{it}") for it in names)
+        )
         yield leave
     finally:
-        leave.release(count)
+        await asyncio.gather(*map(leave, range(len(names))))
     await finish(handle)
 
 
-async def until_without_slot(rig: Rig, worker: Worker, count: int) -> None:
+async def until_without_seat(rig: Rig, worker: Worker, count: int) -> None:
     """Waits until so many activities have had their turn, and checks that none has gone on."""
     await until(lambda: rig.calls or len(settings_of(worker).seats.queue) == count)
     assert rig.calls == []
@@ -292,37 +321,37 @@ async def until_free(rig: Rig) -> None:
 
 
 @concurrent
-async def test_activities_whose_turn_has_come_take_free_slots_and_urgent_ones_first(
+async def test_activities_whose_turn_has_come_take_free_seats_and_urgent_ones_first(
     rig: Rig,
 ) -> None:
     rig.limit = RateLimit(100, HOUR, delivery_bound_seconds=60)
     rig.pause()
     rig.turnstile.penalize(rig.connection("other"), 600)
-    async with rig.worker(TurnstilePlugin(), max_concurrent_activities=4) as worker:
+    async with rig.worker(TurnstilePlugin(), max_concurrent_activities=2) as worker:
         garbage = await rig.start(*[Work("garbage")] * 6, memo={"niceness": 10})
         urgent = await rig.start(*[Work("urgent", ["other"])] * 2, memo={"niceness": 0})
         await until(lambda: len(rig.attempts) == 8)
-        async with slots_taken(rig, 4) as leave:
+        async with seats_taken(rig) as leave:
             await rig.resume()
-            await until_without_slot(rig, worker, 6)
+            await until_without_seat(rig, worker, 6)
             await operate(rig, "resume", f"{rig.queue}/other")
-            await until_without_slot(rig, worker, 8)
-            leave.release()
+            await until_without_seat(rig, worker, 8)
+            await leave(0)
             await asyncio.gather(finish(garbage), finish(urgent))
     assert rig.calls == ["urgent"] * 2 + ["garbage"] * 6
 
 
 @concurrent
-async def test_a_request_id_is_granted_again_after_a_grant_that_found_no_slot(rig: Rig) -> None:
+async def test_a_request_id_is_granted_again_after_a_grant_that_found_no_seat(rig: Rig) -> None:
     rig.limit = GIVEN_BACK
     rig.on_start = lambda _name, _attempt: {"request_id": rig.queue}
     rig.pause()
-    async with rig.worker(TurnstilePlugin(), max_concurrent_activities=1) as worker:
-        handle = await rig.start(Work("own id", attempts=1))
+    async with rig.worker(TurnstilePlugin(), max_concurrent_activities=2) as worker:
+        handle = await rig.start(Work("own id"))
         await rig.until_waiting(1)
-        async with slots_taken(rig, 1):
+        async with seats_taken(rig):
             await rig.resume()
-            await until_without_slot(rig, worker, 1)
+            await until_without_seat(rig, worker, 1)
             await until_free(rig)
         await until(lambda: rig.calls or rig.errors)
         assert (rig.calls, rig.errors) == (["own id"], [])
@@ -331,24 +360,24 @@ async def test_a_request_id_is_granted_again_after_a_grant_that_found_no_slot(ri
 
 @cases(grant_kept=KEPT, grant_given_back=GIVEN_BACK)
 @concurrent
-async def test_an_activity_that_is_cancelled_without_a_slot_keeps_nothing(
+async def test_an_activity_that_is_cancelled_without_a_seat_keeps_nothing(
     rig: Rig, limit: RateLimit
 ) -> None:
     rig.limit, rig.cleans_up = limit, True
     rig.pause()
-    async with rig.worker(max_concurrent_activities=1) as worker:
+    async with rig.worker(max_concurrent_activities=2) as worker:
         handle = await rig.start(Work("cancelled"))
         await rig.until_waiting(1)
-        async with slots_taken(rig, 1):
+        async with seats_taken(rig):
             await rig.resume()
-            await until_without_slot(rig, worker, 1)
+            await until_without_seat(rig, worker, 1)
             if limit is GIVEN_BACK:
                 await until_free(rig)
             await handle.cancel()
             with pytest.raises(WorkflowFailureError) as raised:
                 await finish(handle)
             assert isinstance(raised.value.cause, CancelledError)
-        # It needs the worker's only slot, and the only one of the limit.
+        # It needs the only slot of the limit.
         await finish(await rig.start(Work("next")))
     assert rig.calls == ["clean-up", "next"]
 
@@ -361,7 +390,7 @@ async def test_activities_of_two_calls_leave_room_for_another_customer(
     count = 12
     rig.limit = RateLimit(count, HOUR)
     await rig.turnstile.aio.throttle(rig.connection(), lambda: None, cost=count - 3)
-    async with rig.worker(TurnstilePlugin(max_waiting_activities=6), max_concurrent_activities=2):
+    async with rig.worker(TurnstilePlugin(max_waiting_activities=12), max_concurrent_activities=2):
         await rig.start(*[Work("backlog", connections)] * count)
         await until(lambda: len(rig.attempts) >= count)
         rig.turnstile.penalize(rig.connection("other"), 600)
@@ -378,7 +407,7 @@ async def test_many_short_waits_leave_room_for_another_customer(rig: Rig) -> Non
     count = 16
     # No activity waits for long if the worker takes only two at a time.
     rig.limit = RateLimit(1, 0.9)
-    async with rig.worker(TurnstilePlugin(max_waiting_activities=1), max_concurrent_activities=1):
+    async with rig.worker(TurnstilePlugin(max_waiting_activities=1), max_concurrent_activities=2):
         await rig.start(*[Work("backlog")] * count)
         await until(lambda: len(rig.attempts) >= count)
         await finish(await rig.start(Work("customer", ["idle"])))

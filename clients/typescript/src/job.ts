@@ -13,6 +13,7 @@ import { onAbort } from "./abort.js";
 import type { AcquireOptions, AnyConnection, TryOptions } from "./connection.js";
 import { ClosedError, InvalidRequestError, UnavailableError } from "./errors.js";
 import { OwnHold, type Hold } from "./hold.js";
+import type { CauseWatcher } from "./jobs/blocker.js";
 import { Deferral } from "./jobs/deferral.js";
 import { keyOf, parseHandover, type Handover, type UsedIds } from "./jobs/handover.js";
 import { ECHO_MS, Interruptions } from "./jobs/interruptions.js";
@@ -37,6 +38,9 @@ export interface JobOptions<P = unknown> extends WaitPolicy {
   readonly label?: string | undefined;
   /** Ends the present waits of the job with its reason. Later calls, which clean up, are served. */
   readonly cancellation?: AbortSignal | undefined;
+  /** Watches the calls that have the niceness of the job. */
+  readonly causeWatcher?: CauseWatcher | undefined;
+  readonly deferEagerly?: boolean | undefined;
   /** The handover of the former run, as it was stored. */
   readonly handover?: unknown;
   /** Returns the progress that the job has saved so far. It must not change afterwards. */
@@ -44,7 +48,7 @@ export interface JobOptions<P = unknown> extends WaitPolicy {
   /** Whether an error reports that the job has left this run by a means of its framework. */
   readonly hasMoved?: ((error: unknown) => boolean) | undefined;
   /** Called when the number of waiting requests rises from 0 to 1. */
-  readonly onWaitBegin?: (() => void) | undefined;
+  readonly onWaitBegin?: ((member: Member) => void) | undefined;
   /** Called when that number is 0 again, before the function of the last request runs. */
   readonly onWaitEnd?: (() => void) | undefined;
 }
@@ -61,11 +65,11 @@ export interface Interrupted<P> {
   readonly error: unknown;
   /** Time after which the job should run again: shortly before its turn, or to look again. */
   readonly delaySeconds: number;
+  /** The same for a job that does not look again. */
+  readonly turnSeconds: number;
   readonly handover: Handover;
   /** Set if the code went on after the interruption. The next run must start from this progress. */
   readonly rollback: Rollback<P> | undefined;
-  /** Whether other requests were still waiting. They have left their queues. */
-  readonly withdrewCalls: boolean;
 }
 
 /** The progress that a job had saved when it was interrupted. */
@@ -128,7 +132,7 @@ export class Job<P = unknown> {
     const run = {
       isRunning: () => this.#isRunning,
       mayDefer: () => this.#isRunning && !this.#interruptions.wasOutlasted,
-      isLastResort: mustWait || repeatsCalls,
+      hasOpenCall: () => [...this.#waiting.values()].some(({ wait }) => !wait.isDeferred),
     };
     this.#standing = new Standing(options, run, { tickets, look });
     this.#options = options;
@@ -149,17 +153,9 @@ export class Job<P = unknown> {
     return this.#options.scoping;
   }
 
-  /** Number of waiting requests that got their slot in this run. */
+  /** Number of requests that got their slot in this run. */
   get calls(): number {
     return this.#standing.calls;
-  }
-
-  /**
-   * Whether its code runs long before its turn, because this worker could not look for it. It must
-   * not wait in the worker then, whatever the former run has asked for.
-   */
-  get isEarly(): boolean {
-    return this.#standing.isEarly;
   }
 
   /** The lanes in which it has asked or looked. */
@@ -222,9 +218,7 @@ export class Job<P = unknown> {
     this.#endCalls(reason, () => reason);
   }
 
-  /**
-   * Lets the waiting calls of a job that has begun ask again, because their patience has changed.
-   */
+  /** Lets the waiting calls ask again, because their patience has changed. */
   reconsider(): void {
     for (const { wait } of this.#waiting.values()) wait.reconsider();
   }
@@ -256,11 +250,22 @@ export class Job<P = unknown> {
     connection = snapshotConnection(connection);
     options = snapshot(options);
     const key = keyOf(asked);
-    const refusal = this.#refuse() ?? this.#interruptions.echo(key);
+    const refusal =
+      this.#refuse() ?? this.#interruptions.echo(this.#defersAllCalls ? undefined : key);
     if (refusal !== undefined) return await failSoon(refusal, asked);
     const ticket = asked.ticket === undefined ? this.#standing.tickets.get(key) : undefined;
     const filled = this.#fill(connection, options, ticket);
-    const request = this.#usedIds.renew(parseRequest(connection, filled, this.scoping));
+    let request = this.#usedIds.renew(parseRequest(connection, filled, this.scoping));
+    const { causeWatcher } = this.#options;
+    if (causeWatcher && (options.niceness ?? connection.niceness) === undefined)
+      request = { ...request, causeWatcher };
+    const isPatient = asked.maxWaitNanos === undefined && asked.deferAfterNanos === undefined;
+    const holding = isPatient ? this.#standing.holdBack(request, sender) : undefined;
+    const held = holding && (await holding);
+    if (held !== undefined && this.#isRunning) {
+      this.#interruptions.addDeferral(key, held);
+      throw held.error;
+    }
     const call = this.#standing.call(request, options, sender);
     const end = this.#beginWait(asked, call);
     try {
@@ -281,7 +286,6 @@ export class Job<P = unknown> {
       if (options.signal?.aborted === true && call.hasStayed())
         this.#interruptions.addDeferral(key, Deferral.blind("the call was aborted in its wait"));
       const deferral = call.deferralOf(error);
-      const isPatient = asked.maxWaitNanos === undefined && asked.deferAfterNanos === undefined;
       if (deferral === undefined || !isPatient) throw error;
       // The job has ended without this call, so no later run would make it.
       if (!this.#isRunning && call.wait.patience !== undefined)
@@ -299,7 +303,8 @@ export class Job<P = unknown> {
     start: Start<T>,
     enter: Enter<T, R>,
   ): Promise<R> {
-    const refusal = this.#refuse();
+    const refusal =
+      this.#refuse() ?? (this.#defersAllCalls ? this.#interruptions.echo() : undefined);
     if (refusal !== undefined) return await failSoon(refusal, asked);
     const niceness = this.#nicenessOf(connection, options) ?? asked.niceness;
     const request = this.#usedIds.renew({
@@ -308,9 +313,15 @@ export class Job<P = unknown> {
       label: options.label ?? this.#label,
     });
     return await enter(request, (permit) => {
+      this.#standing.calls += 1;
       this.#usedIds.add(asked);
       return start(permit);
     });
+  }
+
+  /** Whether a deferral stops all calls. Before its first call, a job has nothing to clean up. */
+  get #defersAllCalls(): boolean {
+    return this.calls === 0 && this.#options.deferEagerly !== true;
   }
 
   #nicenessOf(connection: AnyConnection, options: TryOptions): number | undefined {
@@ -352,7 +363,7 @@ export class Job<P = unknown> {
   /** The result ends the wait. */
   #beginWait(request: ParsedRequest, call: Call): () => void {
     this.#waiting.set(request, call);
-    if (this.#waiting.size === 1 && this.#isRunning) this.#options.onWaitBegin?.();
+    if (this.#waiting.size === 1 && this.#isRunning) this.#options.onWaitBegin?.(call.member);
     return () => {
       this.#waiting.delete(request);
       call.end();
@@ -382,17 +393,16 @@ export class Job<P = unknown> {
     if (record.first === undefined && deferral === undefined) return undefined;
     const error = deferral?.error ?? record.abort?.error;
     const rollback = record.hasPropagated(thrown) ? undefined : this.rollback;
-    const withdrewCalls = this.#waiting.size > 0;
     this.#isHandedBack = true;
     this.#endCalls(error, () => deferral?.echo().error ?? error);
-    const { delaySeconds = 0, look } = deferral ? this.#standing.returnAfter(deferral) : {};
+    const { delaySeconds = 0, turnSeconds = 0, look } = deferral ?? {};
     return {
       kind: deferral === undefined ? "aborted" : "deferred",
       error,
       delaySeconds,
+      turnSeconds,
       handover: { ...this.handover, ...(look && { look }) },
       rollback,
-      withdrewCalls,
     };
   }
 }

@@ -6,6 +6,7 @@ import { Identity, type Credentials } from "./credentials.js";
 import { secondsOf } from "./duration.js";
 import { DeferredError, throttleError, UnavailableError, type ThrottleError } from "./errors.js";
 import type { Hold } from "./hold.js";
+import { blockingLimits } from "./jobs/blocker.js";
 import { ClientLog, type Logger } from "./log.js";
 import { fullLimitOf, nestedWaitsAt } from "./nesting/clusters.js";
 import type { NestedWait } from "./nesting/nested_wait.js";
@@ -224,10 +225,14 @@ export class Turnstile extends Throttler {
       const wait = new Wait(begin, resolve, reject, span);
       const session = this.#sessions.of(request);
       const pending = detached(() => session.acquire(request, mode, wait));
-      if (mode === "wait" && span?.isRecording === true) {
-        const causeOf = (withinMs: number) =>
-          session.explain(pending, withinMs)?.then((answer) => answer?.cause);
+      const causeOf = (withinMs: number) =>
+        session.explain(pending, withinMs)?.then((answer) => answer?.cause);
+      if (mode === "wait" && span?.isRecording === true)
         wait.addCleanup(lookUpCause(span, causeOf));
+      const { causeWatcher } = request;
+      if (causeWatcher !== undefined) {
+        const ifDue = (ms: number) => (causeWatcher.isDue() ? causeOf(ms) : undefined);
+        wait.addCleanup(lookUpCause(causeWatcher, ifDue));
       }
       const cancel = () => {
         detached(() => {
@@ -393,8 +398,16 @@ function notNow(request: ParsedRequest, refusal: Refusal): ThrottleError {
     `no slot within ${patienceOption(request)}: ${retry} after ${retryAfterSeconds} s` +
     (blockedBy === "" ? "" : ` (${blockedBy})`);
   const lookAfterSeconds = lookAfterNanos === undefined ? undefined : secondsOf(lookAfterNanos);
-  if (ticket !== "")
-    return new DeferredError(message, { ticket, retryAfterSeconds, lookAfterSeconds, scope });
+  if (ticket !== "") {
+    const error = new DeferredError(message, {
+      ticket,
+      retryAfterSeconds,
+      lookAfterSeconds,
+      scope,
+    });
+    if (refusal.limit !== undefined) blockingLimits.set(error, refusal.limit);
+    return error;
+  }
   const details = {
     code: "RESOURCE_EXHAUSTED",
     reason: "NOT_NOW",

@@ -165,7 +165,7 @@ test("a job that has begun waits in its worker, and repeats no call", WITH_REDIS
   assert.deepEqual([pages, (await stored(job)).attemptsStarted], [[1, 2], 1]);
 });
 
-test("a job whose calls never fit into one run repeats them only once", WITH_REDIS, async (t) => {
+test("with deferEagerly, a job repeats its calls only once", WITH_REDIS, async (t) => {
   const { fake, queue, work, reach } = await exhausted(t);
   const slack = { ...github, platform: "slack" };
   const pages: number[] = [];
@@ -173,30 +173,34 @@ test("a job whose calls never fit into one run repeats them only once", WITH_RED
     if (name === "other") await fake.acquire(github, { maxWaitSeconds: 9 * HOUR });
     else for (const page of [1, 2]) await fake.throttle(slack, () => pages.push(page));
   };
-  work(withTurnstile(processor), { concurrency: 2 });
+  work(withTurnstile(processor, { deferEagerly: true }), { concurrency: 2 });
   // It takes the worker's room for waiting jobs.
   await fake.penalize(github, 8 * HOUR);
   await queue.add("other", {});
   await until("the other job waits", () => fake.waiting.length === 1);
   const job = await queue.add("pages", {});
   await reach("delayed", 1);
+  await fake.advance(HOUR);
   await job.promote();
   await until("the job waits", () => fake.waiting.length === 2);
-  await fake.advance(2 * HOUR);
+  await fake.advance(HOUR);
   await reach("completed", 1);
   assert.deepEqual(pages, [1, 1, 2]);
 });
 
-test("a job that stores its progress is deferred before each call", WITH_REDIS, async (t) => {
+test("with deferEagerly, a job that stores its progress is deferred", WITH_REDIS, async (t) => {
   const { fake, queue, work, reach, stored } = await exhausted(t);
   const pages: number[] = [];
   work(
-    withTurnstile(async (job: Job<{ page: number }>) => {
-      for (let { page } = job.data; page <= 3; page++) {
-        await fake.throttle(github, () => pages.push(page));
-        await job.updateData({ page: page + 1 });
-      }
-    }),
+    withTurnstile(
+      async (job: Job<{ page: number }>) => {
+        for (let { page } = job.data; page <= 3; page++) {
+          await fake.throttle(github, () => pages.push(page));
+          await job.updateData({ page: page + 1 });
+        }
+      },
+      { deferEagerly: true },
+    ),
   );
   const job = await queue.add("pages", { page: 1 });
   for (let run = 0; run < 3; run++) {
@@ -212,7 +216,12 @@ test("the other calls of a deferred job leave their queues", WITH_REDIS, async (
   const { fake, queue, work, reach } = await exhausted(t);
   const slack = { ...github, platform: "slack", rateLimit: { requestCount: 1, windowSeconds: 1 } };
   await fake.acquire(slack);
-  work(withTurnstile(async () => await Promise.all([fake.acquire(slack), fake.acquire(github)])));
+  work(
+    withTurnstile(
+      async () =>
+        await Promise.all([fake.acquire(slack), fake.acquire(github, { deferAfterSeconds: 0 })]),
+    ),
+  );
   await queue.add("both", {});
   await reach("delayed", 1);
   assert.deepEqual(fake.waiting, []);
@@ -252,6 +261,17 @@ test("a sandboxed processor defers its job", WITH_REDIS, async (t) => {
   assert.deepEqual([attemptsMade, data, returnvalue], [1, { page: 1 }, { page: 1 }]);
 });
 
+test("a job that does not show its worker waits as with plain throttle", WITH_REDIS, async (t) => {
+  const { fake, queue, work, reach } = await exhausted(t);
+  const processor = withTurnstile(() => fake.throttle(github, () => 0));
+  const hidden = { queue: { value: undefined }, queueName: { value: "imports" } };
+  work((job) => processor(Object.create(job, hidden) as Job));
+  await queue.add("page", {});
+  await until("the job waits", () => fake.waiting.length === 1);
+  await fake.advance(HOUR);
+  await reach("completed", 1);
+});
+
 test("wrong arguments and an unsupported BullMQ are refused at the start", (t) => {
   const processor = () => Promise.resolve();
   const refused = (options: object, message: RegExp) => {
@@ -260,6 +280,7 @@ test("wrong arguments and an unsupported BullMQ are refused at the start", (t) =
   assert.throws(() => withTurnstile("processor.js" as never), /processor must be a function/);
   refused({ deferAfter: 1 }, /options.deferAfter is unknown/);
   refused({ deferAfterSeconds: -1 }, /deferAfterSeconds is -1: it must be 0 to/);
+  refused({ deferEagerly: "yes" }, /deferEagerly is "yes"/);
   refused({ niceness: 1 }, /niceness must be a function/);
   t.mock.method(bullmq, "installedVersion", () => "4.18.2");
   refused({}, /BullMQ 4.18.2 is not supported.*install bullmq 5 or later/);

@@ -144,16 +144,19 @@ test("progress past a swallowed deferral is never stored", WITH_REDIS, async (t)
   const called: number[] = [];
   const afterLoops: unknown[] = [];
   work(
-    withTurnstile(async (job: Cursor) => {
-      while (job.data.next <= 3) {
-        await fake.throttle(github, () => called.push(job.data.next)).catch(() => 0);
-        await job.updateProgress(job.data.next);
-        await job.updateData({ next: job.data.next + 1 });
-      }
-      // A worker that is killed here leaves this for the next run.
-      const { data, progress } = await stored(job);
-      afterLoops.push([data["next"], progress]);
-    }),
+    withTurnstile(
+      async (job: Cursor) => {
+        while (job.data.next <= 3) {
+          await fake.throttle(github, () => called.push(job.data.next)).catch(() => 0);
+          await job.updateProgress(job.data.next);
+          await job.updateData({ next: job.data.next + 1 });
+        }
+        // A worker that is killed here leaves this for the next run.
+        const { data, progress } = await stored(job);
+        afterLoops.push([data["next"], progress]);
+      },
+      { deferEagerly: true },
+    ),
   );
   const job = await queue.add("items", { next: 1 });
   await rerun(job);
@@ -170,15 +173,18 @@ test("progress that is saved while a deferral propagates counts", WITH_REDIS, as
   const { fake, queue, work, rest, rerun, waits } = await hourly(t);
   const [called, slack] = [[] as number[], { ...github, platform: "slack" }];
   work(
-    withTurnstile(async (job: Cursor) => {
-      if (job.name === "other") await fake.acquire(slack, { maxWaitSeconds: 9 * HOUR });
-      let { next } = job.data;
-      try {
-        for (; next <= 3; next++) await fake.throttle(github, () => called.push(next));
-      } finally {
-        await job.updateData({ next });
-      }
-    }),
+    withTurnstile(
+      async (job: Cursor) => {
+        if (job.name === "other") await fake.acquire(slack, { maxWaitSeconds: 9 * HOUR });
+        let { next } = job.data;
+        try {
+          for (; next <= 3; next++) await fake.throttle(github, () => called.push(next));
+        } finally {
+          await job.updateData({ next });
+        }
+      },
+      { deferEagerly: true },
+    ),
     { concurrency: 2 },
   );
   // Only a worker without room for waiting jobs defers one that has begun.
@@ -195,10 +201,13 @@ test("progress that is saved while a deferral propagates counts", WITH_REDIS, as
 test("a job that saves data but always begins anew comes to an end", WITH_REDIS, async (t) => {
   const { fake, queue, work, rest, rerun, waits } = await hourly(t);
   work(
-    withTurnstile(async (job) => {
-      for (const page of [1, 2])
-        await job.updateData(await fake.throttle(github, () => ({ page })));
-    }),
+    withTurnstile(
+      async (job) => {
+        for (const page of [1, 2])
+          await job.updateData(await fake.throttle(github, () => ({ page })));
+      },
+      { deferEagerly: true },
+    ),
   );
   const job = await queue.add("pages", {});
   await rerun(job);
@@ -324,10 +333,11 @@ test("the handovers of the former release are read, and it reads ours", WITH_RED
   const tickets = { '["github","acme"]': (deferred as { ticket: string }).ticket };
   void fake.acquire(github);
   await waits();
+  await fake.advance(HOUR - 1);
   work(withTurnstile(async (job: Job<unknown>) => await fake.throttle(github, () => job.data)));
   const job = await queue.add("old", { __turnstile: { tickets, repeatsCalls: true, data: [1] } });
   await until("the job waits too", () => fake.waiting.length === 2);
-  await fake.advance(HOUR);
+  await fake.advance(1);
   assert.equal(await rest(job), "completed");
   assert.deepEqual((await stored(job)).returnvalue, [1]);
 

@@ -14,6 +14,7 @@ import { startNode, until, waitersOf } from "./support/processes.js";
 
 /** With this option, all waits of the tests are short ones. */
 const PATIENT = { deferAfterSeconds: 100 * HOUR };
+const EAGER = { deferEagerly: true };
 
 test("the jobs of a backlog in BullMQ", { ...WITH_REDIS, concurrency: true }, async (suite) => {
   const operator = new Operator(suite, (await startNode(suite)).address);
@@ -75,7 +76,10 @@ test("the jobs of a backlog in BullMQ", { ...WITH_REDIS, concurrency: true }, as
   it("are woken, oldest first, when another one finds room", async ({ queue, work, reach }) => {
     const one = await operator.paused(limited(1000));
     const order: unknown[] = [];
-    work(withTurnstile(({ id }) => turnstile.throttle(one, () => order.push(id))));
+    work(
+      withTurnstile(({ id }) => turnstile.throttle(one, () => order.push(id)), EAGER),
+      { concurrency: 1 },
+    );
     const added = await add(queue, "page", 6);
     await until("no job returns by itself", async () => {
       await reach("delayed", added.length);
@@ -92,25 +96,9 @@ test("the jobs of a backlog in BullMQ", { ...WITH_REDIS, concurrency: true }, as
     );
   });
 
-  for (const callMs of [0, 5]) {
-    it(`finish their pages before others begin, with calls of ${callMs} ms`, async ({
-      queue,
-      work,
-      reach,
-    }) => {
-      const pagination = new Pagination(operator, callMs);
-      work(
-        withTurnstile(({ name }) => pagination.read(name), PATIENT),
-        { concurrency: 100 },
-      );
-      await pagination.check((names) => queue.addBulk(names.map((name) => ({ name, data: {} }))));
-      await reach("completed", Pagination.JOBS);
-    });
-  }
-
   for (const [kind, options] of [
     ["their waits are short", PATIENT],
-    ["they have called another connection", {}],
+    ["they have called another connection, with deferEagerly", EAGER],
   ] as const) {
     it(`leave slots to another customer if ${kind}`, async ({ queue, work, reach }) => {
       const [[busy], roomy, idle] = [await operator.blocked(), limited(1000), limited(1)];
@@ -129,31 +117,26 @@ test("the jobs of a backlog in BullMQ", { ...WITH_REDIS, concurrency: true }, as
     });
   }
 
-  it("are held back in a slow lane until begun ones end", async ({ queue, work, reach }) => {
-    const [one, idle, ends] = [limited(4), limited(1), gate()];
-    const calls: string[] = [];
-    const processor = async ({ name }: Job) => {
-      const call = () => turnstile.throttle(name === "urgent" ? idle : one, () => calls.push(name));
-      await call();
-      if (name !== "early") return;
-      await until("the window is used up", () => calls.length >= 4);
-      await call();
-      await ends.opened;
+  it("begin in only half of the slots while they wait for a second platform", async (jobs) => {
+    const { queue, work, reach } = jobs;
+    const [[chat], tracker] = [await operator.blocked(), limited(1000)];
+    const tickets: unknown[] = [];
+    const processor = async ({ name, id }: Job) => {
+      if (name !== "idle") await turnstile.throttle(tracker, () => tickets.push(id));
+      await turnstile.throttle(name === "idle" ? limited(1) : chat, () => undefined);
     };
-    work(withTurnstile(processor, { deferAfterSeconds: 60 }), { concurrency: 4 });
-    await add(queue, "early", 4);
-    // The fourth would take the last slot of the worker.
-    await reach("delayed", 1);
-    await operator.waiters(one, 3);
-    await operator.raise(one);
-    await until("the begun jobs have called again", () => calls.length >= 7);
-    await queue.add("late", {});
-    await queue.add("urgent", {});
-    await reach("completed", 1);
-    assert.deepEqual(calls.slice(7), ["urgent"]);
-    ends.open();
-    await reach("completed", 6);
-    assert.deepEqual(calls.slice(8).sort(), ["early", "early", "late"]);
+    work(withTurnstile(processor), { concurrency: 4 });
+    await add(queue, "early", 2);
+    await operator.waiters(chat, 2);
+    const since = performance.now();
+    await until("their wait counts as long", () => performance.now() > since + 1000);
+    await add(queue, "late", 4);
+    await queue.add("idle", {});
+    await Promise.all([reach("completed", 1), reach("delayed", 4)]);
+    assert.equal(tickets.length, 2);
+    await operator.raise(chat);
+    await reach("completed", 7);
+    assert.deepEqual([tickets.length, new Set(tickets).size], [6, 6]);
   });
 
   for (const where of ["the same", "another"]) {
@@ -189,11 +172,11 @@ test("the jobs of a backlog in BullMQ", { ...WITH_REDIS, concurrency: true }, as
       let hasBegun = false;
       const processor = async ({ attemptsStarted }: Job) => {
         const signal = attemptsStarted === 1 ? stop.signal : undefined;
-        const options = bound === "signal" ? { signal } : { timeoutSeconds: 1.5 * HOUR };
+        const options = bound === "signal" ? { signal } : { timeoutSeconds: HOUR / 2 };
         await turnstile.throttle(one, () => (hasBegun = true));
         return await turnstile.throttle(one, () => "called", options).catch(() => "skipped");
       };
-      work(withTurnstile(processor, { deferAfterSeconds: 0 }), { concurrency: 4 });
+      work(withTurnstile(processor, { deferAfterSeconds: 0, ...EAGER }), { concurrency: 4 });
       const job = await queue.add("pages", {});
       if (bound === "signal") {
         await until("the job has begun", () => hasBegun);
@@ -231,7 +214,7 @@ test("the jobs of a backlog in BullMQ", { ...WITH_REDIS, concurrency: true }, as
       await operator.waiters(one, 1);
       const tickets = { [JSON.stringify([one.platform, one.connection])]: deferral.ticket };
       const __turnstile = { tickets, repeatsCalls: true, jobId: "old", ...more };
-      work(withTurnstile(() => pass("job")));
+      work(withTurnstile(() => pass("job"), PATIENT));
       const job = await queue.add("page", { page: 1, __turnstile }, { jobId: "old" });
       await operator.waiters(one, 2);
       await permit.giveBack();
@@ -240,6 +223,24 @@ test("the jobs of a backlog in BullMQ", { ...WITH_REDIS, concurrency: true }, as
     });
   }
 
+  await Promise.all(subtests);
+
+  // These run alone, because a job that the other tests slow down cannot use the grants in time.
+  for (const callMs of [0, 5]) {
+    it(`finish their pages before others begin, with calls of ${callMs} ms`, async ({
+      queue,
+      work,
+      reach,
+    }) => {
+      const pagination = new Pagination(operator, callMs);
+      work(
+        withTurnstile(({ name }) => pagination.read(name), PATIENT),
+        { concurrency: 100 },
+      );
+      await pagination.check((names) => queue.addBulk(names.map((name) => ({ name, data: {} }))));
+      await reach("completed", Pagination.JOBS);
+    });
+  }
   await Promise.all(subtests);
 });
 

@@ -99,10 +99,18 @@ test("a job runs again unless it dismisses the deferral of each call", async () 
   assert.deepEqual(both, { kind: "returned", value: [true, true] });
 });
 
-test("after a deferral, only calls of other connections are made", async () => {
+test("a job that is deferred at its first call makes no call that it would repeat", async () => {
+  const { fake, idle, call } = await setUp();
+  const others = () => Promise.allSettled([fake.acquire(idle), fake.tryAcquire(idle)]);
+  deferred(await settle(() => call().catch(others)));
+  assert.equal(fake.grants.length, 1);
+});
+
+test("after a later deferral, only calls of other connections are made", async () => {
   const { fake, idle, call } = await setUp();
   const errors: unknown[] = [];
   const outcome = await settle(async () => {
+    await fake.acquire(idle);
     await call().catch((error: unknown) => errors.push(error));
     await fake.advance(2 * HOUR);
     await call().catch((error: unknown) => errors.push(error));
@@ -112,7 +120,7 @@ test("after a deferral, only calls of other connections are made", async () => {
   assert.ok(second instanceof DeferredError && second !== first && second.ticket === first?.ticket);
   assert.equal(deferred(outcome).error, first);
   assert.deepEqual(
-    fake.grants.slice(1).map((grant) => grant.connection),
+    fake.grants.slice(2).map((grant) => grant.connection),
     [idle.connection],
   );
 });
@@ -217,5 +225,5 @@ test("calls that are all deferred do not wait for each other", async (t) => {
   const { mock: sleeps } = t.mock.method(Alarm.prototype, "wait");
   const both = () => Promise.allSettled([call(), call()]);
   deferred(await settle(both, { deferAfterSeconds: () => 60 }));
-  assert.equal(sleeps.callCount(), 2);
+  assert.equal(sleeps.callCount(), 1);
 });

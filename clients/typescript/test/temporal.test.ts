@@ -168,7 +168,10 @@ test("activities of Temporal", { skip, concurrency: 6 }, async (suite) => {
     const [[busy], queue] = [await blocked(), taskQueue(t)];
     let calls = 0;
     await queue.work(() => pass(busy, () => calls++), {}, { heartbeatSeconds: 0.2 });
-    const activity = { cancellationType: "WAIT_CANCELLATION_COMPLETED" } as const;
+    const activity = {
+      cancellationType: "WAIT_CANCELLATION_COMPLETED",
+      heartbeatTimeout: 0,
+    } as const;
     const workflow = await queue.start(["a", "b"], { activity });
     await waiters(busy, 2);
     await workflow.cancel();
@@ -451,7 +454,7 @@ test("activities of Temporal", { skip, concurrency: 6 }, async (suite) => {
     const errors: unknown[] = [];
     const work = (name: string) =>
       pass(name === "idle" ? idle : busy, () => undefined).catch(noteIn(errors));
-    await queue.work(work, { maxConcurrentActivityTaskExecutions: 1 }, { maxWaitingActivities: 4 });
+    await queue.work(work, { maxConcurrentActivityTaskExecutions: 2 }, { maxWaitingActivities: 4 });
     await queue.start(Array<string>(5).fill("garbage"));
     // One connection may have half of the room.
     await until("three activities are deferred", () => errors.length === 3);
@@ -463,7 +466,7 @@ test("activities of Temporal", { skip, concurrency: 6 }, async (suite) => {
     );
   });
 
-  it("wait in their slots when the worker is full and their attempts are limited", async (t) => {
+  it("lend their slots with deferEagerly, but spend no limited attempt on room", async (t) => {
     const [[busy, permit], queue] = [await blocked(), taskQueue(t)];
     let [begun, most] = [0, 0];
     const work = async () => {
@@ -478,7 +481,7 @@ test("activities of Temporal", { skip, concurrency: 6 }, async (suite) => {
       workflowTaskSlotSupplier: { type: "fixed-size", numSlots: 4 },
       nexusTaskSlotSupplier: { type: "fixed-size", numSlots: 1 },
     } as const;
-    await queue.work(work, { tuner }, { maxWaitingActivities: 2 });
+    await queue.work(work, { tuner }, { maxWaitingActivities: 2, deferEagerly: true });
     const activity = { retry: { maximumAttempts: 2 } };
     const workflow = await queue.start(Array<string>(6).fill("garbage"), { activity });
     await waiters(busy, 3);
@@ -542,6 +545,7 @@ test("withTurnstile refuses what it cannot work with", (t) => {
     [worker, { maxWaitingActivities: -1 }, /maxWaitingActivities is -1: it must be an integer/],
     [worker, { heartbeatSeconds: "5s" }, /heartbeatSeconds is "5s": it must be a number/],
     [worker, { heartbeatSeconds: 0 }, /heartbeatSeconds is 0: it must be 0.1 to 60/],
+    [worker, { deferEagerly: 1 }, /deferEagerly is 1/],
     [worker, { defaultNiceness: -1 }, /defaultNiceness is -1: it must be an integer from 0/],
     [{ ...worker, maxConcurrentActivityTaskExecutions: 0 }, {}, /Executions is 0: it must be/],
     [{ ...worker, tuner }, {}, /tuner has no fixed number of activity slots/],

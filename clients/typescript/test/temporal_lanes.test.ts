@@ -38,6 +38,8 @@ test("the activities of a backlog", { skip, concurrency: 12 }, async (suite) => 
   };
   for (const group of [waiting, looking, finishing, seating, sharing]) group({ operator, it });
   await Promise.all(subtests);
+  paginating({ operator, it });
+  await Promise.all(subtests);
   // Its connection cannot close before.
   sharedWorker.shutdown();
   await until("the worker has stopped", () => sharedWorker.getState() === "STOPPED");
@@ -45,7 +47,31 @@ test("the activities of a backlog", { skip, concurrency: 12 }, async (suite) => 
 
 /** These tests need real time, so they begin first. */
 function waiting({ operator, it }: Stage): void {
-  it("go on without a slot if those at work await their result", async (queue, t) => {
+  it("go on without a seat if the seated activities may await their result", async (queue) => {
+    const [one, permit] = await operator.blocked();
+    const occupy = await withTwoSlots(queue, operator, () =>
+      operator.client.throttle(one, () => "token"),
+    );
+    const workflow = await queue.start(["a"]);
+    await operator.waiters(one, 1);
+    await occupy(async () => {
+      await permit.giveBack();
+      assert.deepEqual(await resultOf(workflow), ["token"]);
+    });
+  });
+
+  it("sleep until their turn if a limited attempt would time out", async (queue) => {
+    const [one] = await operator.blocked();
+    await queue.work(() => operator.client.throttle(one, () => undefined));
+    const activity = { startToCloseTimeout: "10s", retry: { maximumAttempts: 9 } } as const;
+    const workflow = await queue.start(["a"], { activity });
+    await until("the next attempt is far away", async () => {
+      const [pending] = await pendingOf(workflow);
+      return Number(pending?.nextAttemptScheduleTime?.seconds) > Date.now() / 1000 + 1800;
+    });
+  });
+
+  it("use their grant while the borrowers of their slot await their result", async (queue, t) => {
     const [[one, permit], turnstile] = [await operator.blocked(), observed(t, operator)];
     let token: Promise<string> | undefined;
     let begun = 0;
@@ -57,15 +83,9 @@ function waiting({ operator, it }: Stage): void {
     const workflow = await queue.start(names(3));
     await until("all have begun", () => begun === 3);
     await operator.waiters(one, 1);
-    // Another process takes the slot that the activity gives back, so that it must wait again.
-    const rival = operator.client.acquire(one, { niceness: 9, timeoutSeconds: PATIENCE_MS / 1000 });
     await permit.giveBack();
-    const taken = await rival;
-    await operator.waiters(one, 1);
-    await setTimeout(200);
-    await taken.giveBack();
     assert.deepEqual(await resultOf(workflow), ["token", "token", "token"]);
-    assert.ok(turnstile.grants.length <= 2, `it has taken ${turnstile.grants.length} grants`);
+    assert.equal(turnstile.grants.length, 1);
   });
 
   it("send heartbeats at the SDK's own rate", async (queue) => {
@@ -120,12 +140,12 @@ function looking({ operator, it }: Stage): void {
     assert.equal(runs, 1);
   });
 
-  it("look in their worker if their attempts are limited", async (queue, t) => {
+  it("wait whatever the estimate is if their attempts are limited", async (queue, t) => {
     const [one, own] = [await operator.paused(limited(1000)), observed(t, operator)];
     await queue.work(() => own.throttle(one, () => activityInfo().attempt));
     const activity = { ...SHORT, retry: { ...SHORT.retry, maximumAttempts: 2 } };
     const workflow = await queue.start(["a"], { activity });
-    await until("the activity has looked", () => own.requests.length >= 2);
+    await operator.waiters(one, 1);
     await operator.resume(one);
     assert.deepEqual(await resultOf(workflow), [1]);
   });
@@ -175,7 +195,8 @@ function looking({ operator, it }: Stage): void {
   });
 }
 
-function finishing({ operator, it }: Stage): void {
+/** These run alone, because an activity that other tests slow down cannot use grants in time. */
+function paginating({ operator, it }: Stage): void {
   for (const count of [4, 100]) {
     it(`finish their pages before others begin, with ${count} slots`, async (queue) => {
       const pagination = new Pagination(operator);
@@ -185,7 +206,9 @@ function finishing({ operator, it }: Stage): void {
       await Promise.all(workflows.map(resultOf));
     });
   }
+}
 
+function finishing({ operator, it }: Stage): void {
   it("repeat no call during a pause without an end", async (queue, t) => {
     const [one, turnstile] = [limited(1000), observed(t, operator)];
     const pages: number[] = [];
@@ -220,14 +243,14 @@ function finishing({ operator, it }: Stage): void {
 }
 
 function seating({ operator, it }: Stage): void {
-  /** Its window is short, so an activity without a slot keeps its grant only briefly. */
+  /** Its window is short, so an activity without a seat keeps its grant only briefly. */
   const paused = () => operator.paused(limited(1000, 10));
 
   for (const [where, delayMs] of [
     ["near", 0],
     ["far away", 120],
   ] as const) {
-    it(`work in the slots of their worker if the node is ${where}`, async (queue, t) => {
+    it(`work in at most twice the slots of their worker if the node is ${where}`, async (queue, t) => {
       const { address } = await startProxy(t, operator.address, delayMs);
       const [one, turnstile, ends] = [await paused(), new ObservedTurnstile(t, address), gate()];
       let [working, most] = [0, 0];
@@ -244,40 +267,42 @@ function seating({ operator, it }: Stage): void {
       const areSettled = () => turnstile.endedGrants >= 16 && working >= 4;
       await until("each grant is used or given back", areSettled).finally(ends.open);
       await resultOf(workflow);
-      assert.equal(most, 4);
+      assert.ok(most <= 8, `${most} have worked at the same time`);
       assert.ok(turnstile.grants.length <= 5 * 16, `they took ${turnstile.grants.length} grants`);
     });
   }
 
-  it("take a free slot in the order of their niceness", async (queue, t) => {
+  it("take a free seat in the order of their niceness", async (queue, t) => {
     const [slow, urgent, turnstile] = [await paused(), await paused(), observed(t, operator)];
     const order: string[] = [];
-    const occupy = await withOneSlot(queue, (name) =>
+    const occupy = await withTwoSlots(queue, operator, (name) =>
       turnstile.throttle(name === "urgent" ? urgent : slow, () => order.push(name)),
     );
     const garbage = await queue.start(names(3), { memo: { niceness: 10 } });
     await operator.waiters(slow, 3);
     const workflow = await queue.start(["urgent"]);
     await operator.waiters(urgent, 1);
-    await occupy(async () => {
+    await occupy(async (freeOne) => {
       await operator.resume(slow);
       await until("three grants are given back", () => turnstile.endedGrants >= 3);
       await operator.resume(urgent);
       await until("the fourth is given back", () => turnstile.endedGrants >= 4);
       assert.deepEqual(order, []);
+      await freeOne();
+      await until("an activity has called", () => order.length > 0);
     });
     await Promise.all([garbage, workflow].map(resultOf));
     assert.equal(order[0], "urgent");
   });
 
-  it("keep their own request id if they give a grant back for want of a slot", async (queue, t) => {
+  it("keep their own request id if they give a grant back for want of a seat", async (queue, t) => {
     const [one, turnstile] = [await paused(), observed(t, operator)];
     const call = () =>
       turnstile.throttle(one, ({ requestId }) => [requestId, activityInfo().attempt], {
         requestId: "invoice 7",
       });
-    const occupy = await withOneSlot(queue, call);
-    const workflow = await queue.start(["a"], { activity: { retry: { maximumAttempts: 1 } } });
+    const occupy = await withTwoSlots(queue, operator, call);
+    const workflow = await queue.start(["a"]);
     await operator.waiters(one, 1);
     await occupy(async () => {
       await operator.resume(one);
@@ -289,11 +314,11 @@ function seating({ operator, it }: Stage): void {
     await assert.rejects(again, { reason: "ALREADY_GRANTED" });
   });
 
-  for (const state of ["keep a grant", "await a slot"]) {
+  for (const state of ["keep a grant", "await a seat"]) {
     it(`cost no slot of the limit if they are cancelled while they ${state}`, async (queue, t) => {
       const [[one, permit], turnstile] = [await operator.blocked(), observed(t, operator)];
       const endings: unknown[] = [];
-      const occupy = await withOneSlot(queue, async () => {
+      const occupy = await withTwoSlots(queue, operator, async () => {
         endings.push(await turnstile.throttle(one, () => "called").catch((it: unknown) => it));
       });
       const activity = { cancellationType: "WAIT_CANCELLATION_COMPLETED" } as const;
@@ -302,14 +327,14 @@ function seating({ operator, it }: Stage): void {
       await occupy(async () => {
         await permit.giveBack();
         await until("it has a grant", () => turnstile.grants.length === 1);
-        if (state === "await a slot")
+        if (state === "await a seat")
           await until("the grant is given back", () => turnstile.endedGrants === 1);
         await workflow.cancel();
         await until("the wait has ended", () => endings.length === 1);
       });
       assert.ok(endings[0] instanceof CancelledFailure, String(endings[0]));
       await operator.client.acquire(one, { deferAfterSeconds: 60 });
-      // The slot of the worker is free again, too.
+      // Its seat is free again, too.
       await occupy(() => Promise.resolve());
     });
   }
@@ -321,15 +346,18 @@ function sharing({ operator, it }: Stage): void {
   it("leave room for another customer if they have called another connection", async (queue) => {
     const [[busy], roomy] = [await operator.blocked(), limited(1000)];
     const begun = new Set<string>();
+    let tickets = 0;
     const work = async (name: string) => {
-      await turnstile.throttle(roomy, () => begun.add(name));
+      begun.add(name);
+      if (name !== "urgent") await turnstile.throttle(roomy, () => tickets++);
       await turnstile.throttle(name === "urgent" ? limited(1) : busy, () => undefined);
     };
-    await queue.work(work, slots(1), { maxWaitingActivities: 4 });
+    await queue.work(work, slots(2));
     await queue.start(names(8));
     await until("all have begun", () => begun.size === 8);
     await resultOf(await queue.start(["urgent"]));
-    await operator.waiters(busy, 2);
+    await operator.waiters(busy, 3);
+    assert.equal(tickets, 3);
   });
 
   it("leave room for another customer if their waits are short", async (queue) => {
@@ -339,7 +367,7 @@ function sharing({ operator, it }: Stage): void {
       if (name === "urgent") return await turnstile.throttle(limited(1), () => called.size);
       return await turnstile.throttle(busy, () => called.add(name).size);
     };
-    await queue.work(work, slots(1), { maxWaitingActivities: 0 });
+    await queue.work(work, slots(2), { maxWaitingActivities: 0 });
     const backlog = await queue.start(names(count));
     await until("the backlog has begun", () => called.size > 0);
     const [before = count] = (await resultOf(await queue.start(["urgent"]))) as number[];
@@ -360,22 +388,28 @@ function slots(count: number): Partial<WorkerOptions> {
   return { maxConcurrentActivityTaskExecutions: count };
 }
 
-/** Starts a worker. The result runs a function while another activity works in its only slot. */
-async function withOneSlot(queue: TaskQueue, work: (name: string) => Promise<unknown>) {
-  let [hasBegun, ends] = [false, gate()];
+/**
+ * Starts a worker. The result runs a function while other activities have all seats. That function
+ * can free one of the seats.
+ */
+async function withTwoSlots(
+  queue: TaskQueue,
+  operator: Operator,
+  work: (name: string) => Promise<unknown>,
+) {
+  let gated = limited(1);
   const orOccupy = async (name: string) => {
     if (name !== "occupant") return await work(name);
-    hasBegun = true;
-    await ends.opened;
+    for (const one of [limited(1), gated]) await operator.client.throttle(one, () => undefined);
     return undefined;
   };
-  await queue.work(orOccupy, slots(1), { heartbeatSeconds: 0.1 });
-  return async (meanwhile: () => Promise<void>) => {
-    [hasBegun, ends] = [false, gate()];
-    const occupant = await queue.start(["occupant"]);
-    await until("the slot is occupied", () => hasBegun);
-    await meanwhile().finally(ends.open);
-    await resultOf(occupant);
+  await queue.work(orOccupy, slots(2), { heartbeatSeconds: 0.1 });
+  return async (meanwhile: (freeOne: () => Promise<void>) => Promise<void>) => {
+    [gated] = await operator.blocked();
+    const occupants = await queue.start(Array<string>(4).fill("occupant"));
+    await operator.waiters(gated, 4);
+    await meanwhile(() => operator.reset(gated)).finally(() => operator.raise(gated));
+    await resultOf(occupants);
   };
 }
 

@@ -19,6 +19,7 @@ const FORMS = {
   short: { slots: 5, lists: 21, countsAt: "sending", maxOvertakers: 20 },
 } as const;
 const [BUSY, IDLE, OTHERS] = ["acme", "globex", ["initech", "umbrella"]];
+const MAX_URGENT_SECONDS = 10;
 const { requestCount, windowSeconds } = crm(BUSY).rateLimit;
 
 const form = process.argv[2] ?? "long";
@@ -90,13 +91,23 @@ assert.deepEqual(stored, expected, "the stored pages are not those of the platfo
 assert.deepEqual(answered(401), [], "calls lacked the key of their customer");
 assert.deepEqual(answered(429), [], "the platform has refused calls");
 assert.ok(overtakers <= maxOvertakers, "garbage went before urgent calls that waited");
+if (form === "long") await timeWithoutHeartbeatTimeout();
 process.exit(0);
 
 /** Runs the urgent workflow for `count` lists. */
-async function fetchNewData(customer: string, firstId: number, count: number): Promise<void> {
+async function fetchNewData(
+  customer: string,
+  firstId: number,
+  count: number,
+  keepsSlots = false,
+): Promise<void> {
   const ids = idsFrom(firstId, count);
   expect(customer, "changes", ids);
-  const own = { workflowId: `fetch-${customer}`, args: [customer, ids], memo: { niceness: 0 } };
+  const own = {
+    workflowId: `fetch-${customer}`,
+    args: [customer, ids],
+    memo: { niceness: 0, keepsSlots },
+  };
   await client.workflow.execute("fetchNewData", { ...options, ...own });
 }
 
@@ -111,11 +122,26 @@ async function timeUrgentWork(): Promise<Record<string, string>> {
     fetchNewData(IDLE, 0, 1),
   ]);
   assert.ok(garbageCalls() < garbagePages, "the urgent workflow has not overtaken the backlog");
+  assert.ok(ended - began <= MAX_URGENT_SECONDS, `the urgent workflow took ${ended - began} s`);
   const since = (end = NaN) => `${(end - began).toFixed(2)} s`;
   return {
     "urgent workflow": since(ended),
     "call on an idle connection": since(callsOf(IDLE)[0]?.at),
   };
+}
+
+/** Such activities keep their slots, so urgent ones get the slots that become free. */
+async function timeWithoutHeartbeatTimeout(): Promise<void> {
+  console.log("\nStarting another backlog and urgent work, without a heartbeat timeout.");
+  const [before, memo] = [garbageCalls(), { niceness: 10, keepsSlots: true }];
+  const own = { workflowId: "more-garbage", args: [BUSY, idsFrom(lists, lists)], memo };
+  await client.workflow.start("collectGarbage", { ...options, ...own });
+  await until("the backlog has the limit", () => garbageCalls() >= before + 3 * requestCount);
+  const began = performance.now();
+  await fetchNewData(BUSY, 2 * requestCount, requestCount, true);
+  const seconds = (performance.now() - began) / 1000;
+  print({ "urgent workflow": `${seconds.toFixed(2)} s` });
+  assert.ok(seconds <= MAX_URGENT_SECONDS, "the urgent workflow took too long");
 }
 
 /** Adds the pages of some lists to the expected ones, and returns their number. */

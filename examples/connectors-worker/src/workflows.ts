@@ -1,10 +1,11 @@
-import { proxyActivities } from "@temporalio/workflow";
+import { proxyActivities, workflowInfo } from "@temporalio/workflow";
 
 import type * as activities from "./activities.js";
 
 const { importList } = proxyActivities<typeof activities>({
   startToCloseTimeout: "10 minutes",
-  heartbeatTimeout: "10 seconds",
+  // With a heartbeat timeout, a waiting activity lends its slot. The scenario also tries without.
+  ...(workflowInfo().memo?.["keepsSlots"] !== true && { heartbeatTimeout: "10 seconds" }),
 });
 
 /** Imports the lists of changes that a user waits for. */

@@ -9,3 +9,7 @@ class CannotKeep(Exception):
 
 class Refused(CannotKeep):
     """The broker lacks a feature, or its user a right. Other messages would fare the same."""
+
+
+class UnknownKombu(Refused):
+    """Kombu has changed a private method that keeping a message needs."""

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import logging
 import time
+from collections.abc import Callable
 from typing import Any
 from weakref import WeakKeyDictionary
 
@@ -35,24 +36,29 @@ def is_amqp(connection: Any) -> bool:
     return bool(connection.transport.driver_name == "py-amqp")
 
 
-def send_later(app: Any, signature: Any, delay: float) -> None:
-    """Sends a task to run after ``delay`` seconds. It can arrive earlier."""
+def send_later(
+    app: Any, signature: Any, delay: float, send: Callable[..., None] | None = None
+) -> None:
+    """Sends a task to run after ``delay`` seconds. It can arrive earlier. ``send`` takes the place
+    of the signature's ``apply_async``.
+    """
+    send = send or signature.apply_async
     has_own_broker = any(signature.options.get(name) for name in ("connection", "producer"))
     if delay > 0 and not has_own_broker and time.monotonic() >= _refused_until.get(app, 0):
         with app.producer_or_acquire() as pooled:
-            if _try_to_keep(app, pooled.connection, signature, delay):
+            if _try_to_keep(app, pooled.connection, send, delay):
                 return
     if 0 < delay < 1 and _has_quorum_queues(app):
         # Celery's own delay queues raise an error for less than a second.
         delay = 1
-    signature.apply_async(countdown=delay)
+    send(countdown=delay)
 
 
-def _try_to_keep(app: Any, connection: Any, signature: Any, delay: float) -> bool:
+def _try_to_keep(app: Any, connection: Any, send: Callable[..., None], delay: float) -> bool:
     if not (is_redis(connection) or is_amqp(connection)):
         return False
     try:
-        signature.apply_async(countdown=0, producer=_DelayingProducer(connection, delay))
+        send(countdown=0, producer=_DelayingProducer(connection, delay))
     except CannotKeep as error:
         if isinstance(error, Refused):
             _log.info("the broker does not keep deferred tasks: %s", error)
@@ -76,7 +82,7 @@ class _DelayingProducer(Producer):
     @property
     def channel(self) -> Any:
         kind = _RedisChannel if self._is_redis else _RabbitChannel
-        return kind(self._get_channel(), self._delay)  # type: ignore[no-untyped-call]
+        return kind(super().channel, self._delay)
 
 
 class _DelayingChannel:

@@ -23,13 +23,23 @@ option of the task.
 """
 
 
+def headers_of(request: Any) -> dict[str, Any]:
+    """A copy of the headers of a request.
+
+    Tracers such as Sentry add a header with the name ``headers``. Celery then shows only its
+    content in ``request.headers``, and all other headers as attributes of the request.
+    """
+    own = {name: it for name, it in vars(request).items() if name.startswith("turnstile_")}
+    return {**own, **(request.headers or {})}
+
+
 def inheritance(request: Any, *, is_subtask: bool, is_replacement: bool) -> dict[str, Any]:
     """The value of :data:`INHERITED_HEADER` for a message that the task of ``request`` causes.
 
     A subtask is sent by the task's code. It keeps its own option, because an urgent task may start
     a backlog.
     """
-    headers = request.headers or {}
+    headers = headers_of(request)
     passed = dict(_inherited(headers))
     # The last member of a chord sends its body, which must not depend on which member that is.
     ends_member = request.chord and not (request.chain or is_subtask or is_replacement)

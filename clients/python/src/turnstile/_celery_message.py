@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from typing import Any, NamedTuple
 
 import celery
-from celery.signals import task_received
+from celery.signals import before_task_publish, task_received
 from kombu import serialization
 
 _RECEIPT = "turnstile_receipt"
@@ -28,6 +28,18 @@ _KEPT_PROPERTIES = (
     "MessageGroupId",
 )
 """The other properties belong to one delivery, or make a broker refuse or drop a second message."""
+
+
+_unsent: set[str] = set()
+"""The ids of the tasks that a base class is asked to send."""
+
+
+def _note_sending(headers: Any, body: Any, **_: object) -> None:
+    # Version 1 of the protocol has the id in the body.
+    _unsent.discard((body if isinstance(body, Mapping) else headers).get("id", ""))
+
+
+before_task_publish.connect(_note_sending)
 
 
 class _Receipt(NamedTuple):
@@ -104,6 +116,26 @@ class Message:
         else:
             request.args, request.kwargs = self._arguments_of_retry(args, kwargs)
         return self._signature(request, queue, options)
+
+    def send(self, signature: Any, has_new_arguments: bool, **options: Any) -> None:
+        """Sends the result of :meth:`again` or :meth:`retried`.
+
+        A base class has seen the message when it was first sent. Its ``apply_async`` could encode
+        the arguments twice, or drop the message as a duplicate, as celery_once does. So that method
+        gets only new arguments, and cannot keep the message from being sent.
+        """
+        if has_new_arguments:
+            _unsent.add(task_id := signature.id)
+            try:
+                signature.apply_async(**options)
+            except Exception:
+                if task_id not in _unsent:
+                    raise
+            if task_id not in _unsent:
+                return
+            _unsent.discard(task_id)
+        options = {**signature.options, **options}
+        celery.Task.apply_async(self._task, signature.args, signature.kwargs, **options)
 
     def _unchanged(self) -> Any:
         request = copy.copy(self._request)

@@ -1,8 +1,11 @@
-"""How many slots of a Celery worker its tasks may occupy while they wait.
+"""Admission control for a Celery worker, which cannot lend its slots.
 
-Celery cannot lend a slot. So tasks that wait leave some free, and in a lane whose tasks wait long
-between their calls, no more begin than can stay. The processes of a prefork pool tell each other
-what they do through memory that they inherit.
+A task that has made a call keeps its slot until it ends. So where tasks wait long between their
+calls, fewer tasks begin. The *origin* of a task is the lane of its first call, and the *bottleneck*
+of an origin is the lane in which its tasks wait later. Lanes are named by their ids. The processes
+of a prefork pool share their records through memory that they inherit.
+
+Promises: the first task of an origin is always admitted, and so are tasks that do not wait long.
 """
 
 from __future__ import annotations
@@ -10,177 +13,184 @@ from __future__ import annotations
 import math
 import mmap
 import struct
-import threading
 import time
-import weakref
+from collections import deque
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
-from typing import Any, NamedTuple, Protocol
+from dataclasses import dataclass, field
+from typing import Any, NamedTuple
 
 import billiard  # type: ignore[import-untyped]
 from billiard.process import current_process  # type: ignore[import-untyped]
-from celery.signals import worker_init, worker_process_init, worker_shutting_down
+from celery.signals import worker_init, worker_process_init
 
-from ._lanes import Member
-from ._locks import new_lock
 from ._room import Room, leaves_room
-from ._threads import start_detached
 
 _BEGUN_SHARE = 0.75
-"""The part of the slots that tasks which have begun may occupy, whatever their lanes."""
+"""The part of the slots that :meth:`Occupant.may_stay` allows."""
 
-_CLOSING_SECONDS = 20.0
-"""How long a task that has begun still waits in a worker that stops. Kubernetes allows 30 s."""
+_LONG_WAIT_SECONDS = 1.0
+"""A shorter wait between two calls does not hold up other tasks noticeably."""
 
-_CHECK_SECONDS = 0.5
-"""How often a process with such a task looks whether its worker stops."""
+_RECENT_TASKS = 16
+"""Another lane counts as a bottleneck only if so many recent tasks have called the same lanes."""
+
+_MAX_LANES, _MAX_ROUTES = 8, 1000
+"""These bound the memory: the lanes that are remembered of a task, and the origins."""
 
 _LOCK_SECONDS = 2.0
 """A process that holds the pool's lock for this long counts as killed, and loses the lock."""
 
 _MAX_PROCESSES = 1024
 
-_CLOSING_AT = struct.Struct("d")
-_RECORD = struct.Struct("16s??I16sd")
+_RECORD = struct.Struct("17p17pd17pd")
 
 
 class _Record(NamedTuple):
-    """What one process of a pool does."""
+    """What the task in one slot does. Times are by ``time.monotonic``."""
 
-    lane: bytes = b""
-    is_waiting: bool = False
-    has_begun: bool = False
-    niceness: int = 0
-    slow_lane: bytes = b""
-    """The last lane in which it has waited long between two calls."""
+    origin: bytes = b""
+    """Empty until the task is admitted."""
+    waits_in: bytes = b""
+    since: float = math.inf
+    """Since when a later call waits."""
+    bottleneck: bytes = b""
     slow_until: float = 0
 
 
-class Reconsiders(Protocol):
-    """A run that can send its waiting requests again."""
+@dataclass(slots=True)
+class _Route:
+    """What the tasks of one origin have done in this process."""
 
-    def reconsider(self) -> None:
-        """Does so."""
+    recent: deque[list[str]] = field(default_factory=lambda: deque(maxlen=_RECENT_TASKS))
+    """The lanes of each recent task."""
+    bottleneck: bytes = b""
+    slow_until: float = 0
 
 
 ROOM = Room()
-"""The lanes of the tasks in this process."""
+"""The lanes of the tasks in this process. Its lock also guards the routes."""
 
+_routes: dict[bytes, _Route] = {}
+"""The latest comes last."""
+_of_threads: dict[Occupant, _Record] = {}
 # It must exist before the pool forks. The monotonic clock is the same in all processes.
-_shared = mmap.mmap(-1, _CLOSING_AT.size + _MAX_PROCESSES * _RECORD.size)
-_staying: weakref.WeakSet[Reconsiders] = weakref.WeakSet()
-_watcher: threading.Thread | None = None
-_lock = new_lock()
+_of_processes = mmap.mmap(-1, _MAX_PROCESSES * _RECORD.size)
 _between_processes: Any = None
 
 
-class Pool:
-    """The slots of the worker, as one run of a task sees them."""
+class Occupant:
+    """One run of a task in a slot of its worker."""
 
     def __init__(self, slots: int) -> None:
-        self._slots = slots
-        self._max_begun = max(int(slots * _BEGUN_SHARE), 1)
-        self._index = _index()
+        self.slots = slots
+        self._index, self._record = _index(), _Record()
 
-    def has_room_for(self, member: Member) -> bool:
-        """Whether a task may wait briefly. The last slot stays free, unless it is the only one."""
-        return leaves_room(*self._waiting_beside(member), max(self._slots - 1, 1))
+    def has_room_in(self, lane: str) -> bool:
+        """Whether the task may wait briefly. The last slot stays free, unless it's the only one."""
+        lanes = [it.waits_in for it in self._others() if it.waits_in]
+        return leaves_room(lanes.count(lane.encode()), len(lanes), max(self.slots - 1, 1))
 
-    def keeps(self, member: Member) -> bool:
-        """Whether a task that would repeat calls may wait for as long as it takes."""
-        return self._waiting_beside(member)[1] < self._max_begun or self.has_room_for(member)
+    def may_stay(self) -> bool:
+        """With ``defer_eagerly``: whether the task may stay between two calls of one lane."""
+        return sum(bool(it.waits_in) for it in self._others()) < int(self.slots * _BEGUN_SHARE)
 
-    def holds_back(self, member: Member) -> bool:
-        """Whether a task that began now would probably have to be deferred between its calls."""
-        lane, now = member.lane, time.monotonic()
-        if self._index is None:
-            if lane.slow_until <= now:
-                return False
+    def enter(self, lane: str) -> str | None:
+        """Admits the task, unless the tasks of its origin wait long, and have half of the slots
+        that others leave. Returns their bottleneck in that case.
+        """
+        if self._record.origin:
+            return None
+        with pool_lock():
+            origin, others, now = lane.encode(), self._others(), time.monotonic()
+            siblings, route = [it for it in others if it.origin == origin], _routes.get(origin)
+            known = [(it.slow_until, it.bottleneck) for it in siblings]
+            known += [(_slow_until(it.since, now), it.waits_in) for it in siblings]
+            until, bottleneck = max(
+                [*known, (route.slow_until, route.bottleneck) if route else (0, b"")]
+            )
+            recent = [] if route is None or bottleneck == origin else list(route.recent)
+            is_usual = all(it == recent[0] and bottleneck.decode() in it for it in recent)
+            taken = sum(
+                bool(it.waits_in) or it.slow_until > now or it.origin == origin for it in others
+            )
+            if until > now and is_usual and len(siblings) >= max(self.slots - taken, 1):
+                return bottleneck.decode()
+            self._publish(origin=origin, bottleneck=bottleneck, slow_until=until)
+        return None
+
+    def begin_wait(self, lane: str, *, has_begun: bool) -> None:
+        """Counts the task as waiting."""
+        since = min(self._record.since, time.monotonic() if has_begun else math.inf)
+        origin = self._record.origin or lane.encode()
+        self._publish(origin=origin, waits_in=lane.encode(), since=since)
+
+    def end_wait(self) -> None:
+        """Reverses :meth:`begin_wait`."""
+        record = self._record
+        if until := _slow_until(record.since, time.monotonic()):
             with ROOM.lock():
-                slow = [it for it in ROOM.occupied if it.slow_until > now]
-            begun = [(it is lane, it.niceness) for it in slow for _ in range(it.begun)]
+                route = _route_of(record.origin)
+                route.bottleneck, route.slow_until = record.waits_in, until
+            self._publish(bottleneck=record.waits_in, slow_until=until)
+        self._publish(waits_in=b"", since=math.inf)
+
+    def leave(self, lanes: list[str]) -> None:
+        """Frees the slot. ``lanes`` are those in which the task has called."""
+        with ROOM.lock():
+            if len(lanes) >= (1 if self._record.origin in _routes else 2):
+                _route_of(self._record.origin).recent.append(lanes[:_MAX_LANES])
+            self._publish(**_Record()._asdict())
+            _of_threads.pop(self, None)
+
+    def _publish(self, **changes: Any) -> None:
+        self._record = self._record._replace(**changes)
+        if self._index is None:
+            _of_threads[self] = self._record
         else:
-            records, own = self._records(), lane.id.encode()
-            ids = {it.slow_lane for it in records if it.slow_until > now}
-            if own not in ids:
-                return False
-            begun = [(i.lane == own, i.niceness) for i in records if i.has_begun and i.lane in ids]
-        is_urgent = any(niceness > lane.niceness for _, niceness in begun)
-        return len(begun) >= self._max_begun and (any(own for own, _ in begun) or not is_urgent)
+            # `pack_into` would first fill the record with zeros, which another process could read.
+            start = self._index * _RECORD.size
+            _of_processes[start : start + _RECORD.size] = _RECORD.pack(*self._record)
 
-    def publish(self, member: Member | None) -> None:
-        """Tells the other processes what this one does. ``None`` stands for the end of its run."""
+    def _others(self) -> list[_Record]:
         if self._index is None:
-            return
-        *_, slow_lane, slow_until = _RECORD.unpack_from(_shared, _offset(self._index))
-        record = _Record(slow_lane=slow_lane, slow_until=slow_until)
-        if member is not None:
-            lane = member.lane
-            own = (lane.id.encode(), member in lane.staying, member.has_begun, lane.niceness)
-            is_slow = lane.slow_until > time.monotonic()
-            record = _Record(*own, *((own[0], lane.slow_until) if is_slow else record[4:]))
-        _RECORD.pack_into(_shared, _offset(self._index), *record)
+            return [record for other, record in _of_threads.copy().items() if other is not self]
+        table = _RECORD.iter_unpack(_of_processes[: self.slots * _RECORD.size])
+        return [_Record._make(it) for index, it in enumerate(table) if index != self._index]
 
-    def _waiting_beside(self, member: Member) -> tuple[int, int]:
-        if self._index is None:
-            return ROOM.waiting_beside(member)
-        records = enumerate(self._records())
-        lanes = [it.lane for index, it in records if it.is_waiting and index != self._index]
-        return lanes.count(member.lane.id.encode()), len(lanes)
 
-    def _records(self) -> list[_Record]:
-        table = _shared[_offset(0) : _offset(min(self._slots, _MAX_PROCESSES))]
-        return list(map(_Record._make, _RECORD.iter_unpack(table)))
+def _slow_until(since: float, now: float) -> float:
+    """Half of the slots for twice the time of a wait lose no more work than the wait itself."""
+    return now + 2 * (now - since) if now - since > _LONG_WAIT_SECONDS else 0
+
+
+def _route_of(origin: bytes) -> _Route:
+    route = _routes[origin] = _routes.pop(origin, _Route())
+    if len(_routes) > _MAX_ROUTES:
+        del _routes[next(iter(_routes))]
+    return route
 
 
 @contextmanager
 def pool_lock() -> Iterator[None]:
-    """Excludes the other processes of a prefork pool. Does nothing in other pools."""
-    if _between_processes is None or _index() is None:
-        yield
-        return
-    _between_processes.acquire(True, _LOCK_SECONDS)
-    try:
-        yield
-    finally:
-        # After a timeout, the previous holder may have released the lock, too.
-        with suppress(ValueError):
-            _between_processes.release()
-
-
-def seconds_to_stay(run: Reconsiders) -> float:
-    """How long a run may still wait here. If that changes, it is told to reconsider."""
-    global _watcher
-    (closing_at,) = _CLOSING_AT.unpack_from(_shared)
-    if closing_at:
-        return max(float(closing_at) + _CLOSING_SECONDS - time.monotonic(), 0)
-    with _lock():
-        _staying.add(run)
-        if _watcher is None or not _watcher.is_alive():
-            _watcher = threading.Thread(target=_watch, name="turnstile-celery", daemon=True)
-            start_detached(_watcher)
-    return math.inf
-
-
-def _watch() -> None:
-    while True:
-        time.sleep(_CHECK_SECONDS)
-        if _CLOSING_AT.unpack_from(_shared)[0]:
-            with _lock():
-                runs = list(_staying)
-                _staying.clear()
-            for run in runs:
-                run.reconsider()
+    """Excludes the other tasks of the worker, also those in other processes."""
+    with ROOM.lock():
+        if _between_processes is None or _index() is None:
+            yield
+            return
+        _between_processes.acquire(True, _LOCK_SECONDS)
+        try:
+            yield
+        finally:
+            # After a timeout, the previous holder may have released the lock, too.
+            with suppress(ValueError):
+                _between_processes.release()
 
 
 def _index() -> int | None:
     """The number of this process in a prefork pool."""
     index = getattr(current_process(), "index", None)
     return index if isinstance(index, int) and index < _MAX_PROCESSES else None
-
-
-def _offset(index: int) -> int:
-    return _CLOSING_AT.size + index * _RECORD.size
 
 
 def _create_pool_lock(**_: object) -> None:
@@ -192,14 +202,8 @@ def _create_pool_lock(**_: object) -> None:
 
 def _clear_record(**_: object) -> None:
     """The process that had this number may have been killed during a wait."""
-    Pool(1).publish(None)
-
-
-def _note_closing(**_: object) -> None:
-    if not _CLOSING_AT.unpack_from(_shared)[0]:
-        _CLOSING_AT.pack_into(_shared, 0, time.monotonic())
+    Occupant(1).leave([])
 
 
 worker_init.connect(_create_pool_lock)
 worker_process_init.connect(_clear_record)
-worker_shutting_down.connect(_note_closing)

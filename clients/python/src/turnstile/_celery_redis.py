@@ -9,16 +9,27 @@ Promises: a message is either kept or in its queue, because each move is one scr
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from contextlib import contextmanager
 from typing import Any
 
 from kombu.utils import json
 
-from ._celery_broker import CannotKeep, Refused
+from ._celery_broker import CannotKeep, Refused, UnknownKombu
 
 REMEDY = (
     "Allow the broker's user to run scripts, and to use the key turnstile.deferred and the "
     "channels turnstile.deferred.*, each after the global_keyprefix."
 )
+
+_PRIVATE_METHODS = (
+    "_get_message_priority",
+    "_get_pool",
+    "_inplace_augment_message",
+    "_lookup",
+    "_q_for_pri",
+)
+"""Those of kombu's channel that have no public counterpart."""
 
 _NAME = "turnstile.deferred"
 _OVERDUE_SECONDS = 60
@@ -121,15 +132,27 @@ return true
 """
 
 
+@contextmanager
+def private_methods(channel: Any) -> Iterator[None]:
+    """Surrounds each use of them. Unless all exist, a task could be kept and never be moved."""
+    try:
+        for name in _PRIVATE_METHODS:
+            getattr(channel, name)
+        yield
+    except (AttributeError, TypeError) as error:
+        raise UnknownKombu(f"this version of kombu is not known: {error}") from error
+
+
 def keep(channel: Any, message: Any, exchange: str, routing_key: str, delay: float) -> None:
     """Publishes a message on a channel of kombu so that it arrives after ``delay`` seconds."""
     if exchange and channel.typeof(exchange).type == "fanout":
         raise CannotKeep("a broadcast has no queue in Redis")
-    channel._inplace_augment_message(message, exchange, routing_key)
-    tasks = KeptTasks(channel, channel.client)
-    priority = channel._get_message_priority(message, reverse=False)
-    for queue in channel._lookup(exchange, routing_key):
-        tasks.add(message, queue, priority, delay)
+    with private_methods(channel):
+        channel._inplace_augment_message(message, exchange, routing_key)
+        tasks = KeptTasks(channel, channel.client)
+        priority = channel._get_message_priority(message, reverse=False)
+        for queue in channel._lookup(exchange, routing_key):
+            tasks.add(message, queue, priority, delay)
 
 
 class KeptTasks:

@@ -19,7 +19,7 @@ from typing import Any
 import redis
 
 from ._celery_broker import Refused
-from ._celery_redis import KeptTasks
+from ._celery_redis import KeptTasks, private_methods
 
 _log = logging.getLogger("turnstile")
 
@@ -112,7 +112,8 @@ class _Link:
             connection.ensure_connection(max_retries=len(connection.alt), interval_start=0)
             channel = connection.default_channel
             # A forked child closes the channel's own pool, whose lock this thread might have held.
-            self._pool = channel._get_pool()
+            with private_methods(channel):
+                self._pool = channel._get_pool()
         options = self._pool.connection_kwargs
         for name in ("socket_timeout", "socket_connect_timeout"):
             if name in options:

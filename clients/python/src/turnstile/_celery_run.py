@@ -9,20 +9,24 @@ import json
 import math
 import time
 from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from contextlib import AbstractContextManager, contextmanager, suppress
+from functools import partial
 from typing import Any, NamedTuple
 
 from celery.exceptions import Ignore, Reject, Retry, SoftTimeLimitExceeded
 from kombu.exceptions import OperationalError
 
 from ._celery_delay import send_later
-from ._celery_inheritance import niceness_of
+from ._celery_inheritance import headers_of, niceness_of
 from ._celery_message import Message
-from ._celery_pool import ROOM, Pool, pool_lock, seconds_to_stay
+from ._celery_pool import ROOM, Occupant, pool_lock
+from ._celery_shutdown import seconds_to_stay
 from ._celery_state import store_retry
+from ._check import MAX_WAIT_SECONDS
 from ._deferrals import Deferral
 from ._job import Job, current_job, to_label
 from ._lanes import Member
+from ._wait import Wait
 from .errors import Closed, Deferred
 
 _TICKETS_HEADER = "turnstile_tickets"
@@ -40,11 +44,21 @@ _RETURNED_WAIT_SECONDS = 0.25
 _NEXT_CALL_WAIT_SECONDS = 1.0
 """How long a task may wait in the worker after a call, even if the worker has no room."""
 
+_LAST_SECONDS, _LAST_SHARE = 1.0, 0.2
+"""A task that stays in its worker is deferred this much before its time limit."""
+
+_ADMISSION_SECONDS, _ADMISSION_CHECK_SECONDS = 0.5, 0.01
+"""How long a task whose turn has come waits for its admission, and how often it checks."""
+
 _NOTABLE_WAIT_SECONDS = 0.25
 """A time limit that ends a shorter wait was used up by the task itself."""
 
 _DEFAULT_VISIBILITY_SECONDS = 1800
 """The default of Celery for SQS, and RabbitMQ's time for an acknowledgement. Redis has 3,600."""
+
+
+class DefaultSeconds(float):
+    """The value of an option that the user has not set."""
 
 
 class _Reason(NamedTuple):
@@ -60,12 +74,13 @@ class TaskRun(Job):
 
     def __init__(self, task: Any) -> None:
         request = task.request
-        headers = dict(request.headers or {})
+        headers = headers_of(request)
         stored, stays = headers.pop(_TICKETS_HEADER, None), headers.pop(_STAYS_HEADER, False)
         handover = None
-        if stored is not None:
+        if headers != (request.headers or {}):
             # Celery copies the headers to a retry, which must be a new request.
             request.headers = headers or None
+        if stored is not None:
             with suppress(TypeError, ValueError):
                 handover = json.loads(stored)
         self._message = Message(task)
@@ -78,11 +93,12 @@ class TaskRun(Job):
         self.can_run_again = not request.is_eager
         self.is_replacing = False
         self._task, self._request = task, request
-        self._pool = None if request.is_eager else Pool(self._message.slots)
+        self._slot = None if request.is_eager else Occupant(self._message.slots)
         self._has_begun_code = False
         self._retried: tuple[_Reason, Any] | None = None
         self._saves_progress = False
         self._repeats_calls = bool(stays)
+        self.defers_eagerly = task.defer_eagerly
         if not (stays or self.handover.stays):
             self.brief_seconds = max(task.defer_after, _NEXT_CALL_WAIT_SECONDS)
         self._ends_at = time.monotonic() + (self._message.time_limit() or math.inf)
@@ -100,7 +116,7 @@ class TaskRun(Job):
         return None
 
     @contextmanager
-    def waiting(self) -> Iterator[None]:
+    def waiting(self, wait: Wait) -> Iterator[None]:
         began = time.monotonic()
         try:
             yield
@@ -109,46 +125,69 @@ class TaskRun(Job):
                 self.record(error)
             raise
         finally:
-            if self._pool is not None and self.is_running:
-                self._pool.publish(None)
+            if self._slot is not None and self.is_running and not self._waiting:
+                self._slot.end_wait()
 
     @contextmanager
-    def deciding(self) -> Iterator[None]:
-        with super().deciding(), pool_lock():
-            yield
+    def running(self) -> Iterator[None]:
+        try:
+            with super().running():
+                yield
+        finally:
+            if self._slot is not None:
+                self._slot.leave(
+                    [it.lane.id for it in tuple(self._members.values()) if it.has_begun]
+                )
+
+    def deciding(self) -> AbstractContextManager[object]:
+        return pool_lock()
 
     def look_again(self) -> None:
         super().look_again()
+        look, until = self.handover.look, time.monotonic() + _ADMISSION_SECONDS
+        # The task waits before its code runs, which could take a lock that the admitted tasks need.
+        if self._slot is not None and look is not None and ROOM.probe_of(look.lane):
+            while self._slot.enter(look.origin or look.lane) and time.monotonic() < until:
+                time.sleep(_ADMISSION_CHECK_SECONDS)
         self._has_begun_code = True
 
+    def admit(self, member: Member) -> str | None:
+        if self._slot is None or not self.can_run_again or self._stays(self._slot, member):
+            return None
+        return self._slot.enter(member.lane.id)
+
     def on_wait(self, member: Member) -> None:
-        if self._pool is not None and self.is_running:
-            self._pool.publish(member)
-
-    def on_answer(self, member: Member, seconds: float) -> None:
-        if member.has_begun and seconds > _NEXT_CALL_WAIT_SECONDS:
-            member.lane.slow_until = time.monotonic() + 2 * seconds
-        self.on_wait(member)
-
-    def holds_back(self, member: Member) -> bool:
-        may_defer = self.can_run_again and self.calls == 0
-        return may_defer and self._pool is not None and self._pool.holds_back(member)
+        if self._slot is not None and self.is_running:
+            self._slot.begin_wait(member.lane.id, has_begun=self.calls > 0)
 
     def defer_after(self, member: Member) -> float | None:
-        if not self.can_run_again or self._pool is None:
+        if not self.can_run_again or self._slot is None:
             return None
-        # A call for another connection is repeated sooner than one that has waited in this lane.
-        has_room = (self._pool.keeps if member.has_begun else self._pool.has_room_for)(member)
+        left = max(self._ends_at - time.monotonic(), 0)
         wait = max(self._task.defer_after, _RETURNED_WAIT_SECONDS if self.tickets else 0)
-        wait = max(wait if has_room else 0, _NEXT_CALL_WAIT_SECONDS if member.has_begun else 0)
-        was_futile = self._repeats_calls or self.handover.stays
-        if (was_futile and self._has_begun_code and not self.is_early) or (self.calls and has_room):
-            # After an early acknowledgement, no visibility timeout applies.
-            longest = self._longest_countdown() if self._task.acks_late else math.inf
-            wait = max(wait, min(longest, seconds_to_stay(self)))
-        # The other half is for the call.
-        wait = min(wait, max(self._ends_at - time.monotonic(), 0) / 2)
-        return None if wait == math.inf else float(wait)
+        shortest = _NEXT_CALL_WAIT_SECONDS if member.has_begun else 0
+        if not self._stays(self._slot, member):
+            wait = wait if wait and self._slot.has_room_in(member.lane.id) else 0
+            # The other half is for the call.
+            return float(min(max(wait, shortest), left / 2))
+        # After an early acknowledgement, no visibility timeout applies.
+        longest = self._longest_countdown() if self._task.acks_late else math.inf
+        wait = max(wait, shortest, min(longest, seconds_to_stay(self)))
+        wait = min(
+            wait, left / 2 if self.defers_eagerly else left - min(_LAST_SECONDS, left * _LAST_SHARE)
+        )
+        return None if wait > MAX_WAIT_SECONDS else float(wait)
+
+    def _stays(self, slot: Occupant, member: Member) -> bool:
+        """Whether a call waits as it would without the integration, until a time limit."""
+        if self.handover.stays and self._has_begun_code:
+            return True
+        if self.calls == 0:
+            is_default = isinstance(self._task.defer_after, DefaultSeconds)
+            return is_default and not self.defers_eagerly and (slot.slots == 1 or member.is_serial)
+        if self._repeats_calls or not self.defers_eagerly:
+            return True
+        return slot.has_room_in(member.lane.id) or (member.has_begun and slot.may_stay())
 
     def take_retry(
         self,
@@ -187,8 +226,6 @@ class TaskRun(Job):
         """Sends the task back if it must run again, and then raises ``Retry``. ``error`` is what
         the task has raised, or ``None`` if it has returned.
         """
-        if self._pool is not None:
-            self._pool.publish(None)
         if isinstance(error, Reject) and isinstance(error.reason, Exception):
             error = error.reason if self.deferral_of(error.reason) else error
         if isinstance(error, (Ignore, Reject)) and self.deferral_of(error) is None:
@@ -201,10 +238,9 @@ class TaskRun(Job):
             signature = self._message.again(self._task.return_queue)
         countdown = self._countdown(reason)
         headers = signature.options["headers"]
-        headers[_TICKETS_HEADER] = json.dumps(self.hand_back(reason.deferral, countdown))
+        headers[_TICKETS_HEADER] = json.dumps(self.hand_back(reason.deferral))
         repeats_calls = not self._saves_progress if self.calls else self._repeats_calls
-        # Only a look can tell a run that comes back early from one whose turn it is.
-        if repeats_calls and (countdown == reason.delay or self.handover.look is not None):
+        if repeats_calls:
             # Otherwise each run could repeat the same calls, and be deferred at the same one.
             headers[_STAYS_HEADER] = True
         retry = Retry(exc=reason.error, when=countdown, sig=signature)
@@ -220,8 +256,6 @@ class TaskRun(Job):
             if isinstance(deferral.error, Deferred):
                 look_after = deferral.error.look_after or math.inf
                 delay = min(deferral.error.retry_after - _EARLY_SECONDS, look_after)
-                # Its turn may have come, but its worker has no room for it.
-                delay = deferral.longest_sleep if self.is_held_back else delay
             return _Reason(deferral.error, max(delay - deferral.age, 0), deferral)
         if self._retried is not None:
             return self._retried[0]
@@ -235,7 +269,8 @@ class TaskRun(Job):
     def _send(self, signature: Any) -> None:
         """Sends a message. If that fails, the task fails, unless another run may succeed."""
         try:
-            send_later(self._task.app, signature, signature.options["countdown"])
+            send = partial(self._message.send, signature, self._saves_progress)
+            send_later(self._task.app, signature, signature.options["countdown"], send)
         except (OperationalError, OSError) as error:
             # Only once, because a broker that delivers but accepts nothing would cause a loop.
             is_repeat = (self._request.delivery_info or {}).get("redelivered")

@@ -10,7 +10,7 @@ import traceback
 from contextlib import suppress
 from typing import Any
 
-_IS_STORED = "turnstile_retry_is_stored"
+_IS_STORED = "_turnstile_retry_is_stored"
 """An attribute of the request."""
 
 

@@ -9,7 +9,7 @@ from celery import bootsteps
 from celery.signals import task_received
 
 from . import _celery_rabbitmq, _celery_redis
-from ._celery_broker import Refused
+from ._celery_broker import Refused, UnknownKombu
 from ._celery_delay import is_amqp, is_redis
 
 if TYPE_CHECKING:
@@ -43,6 +43,7 @@ class DeferredTasks(bootsteps.StartStopStep):  # type: ignore[misc]
                 self._prepare(consumer, connection)
             except Refused as error:
                 remedy = (_celery_redis if is_redis(connection) else _celery_rabbitmq).REMEDY
+                remedy = "Upgrade turnstile-client." if isinstance(error, UnknownKombu) else remedy
                 harm = _harm_of_countdowns(consumer) or "they wait in this worker's memory"
                 _log.warning(
                     "the broker can't keep deferred tasks (%s), so %s. %s", error, harm, remedy

@@ -58,15 +58,10 @@ class Deferral:
         return cls(error, turn + random.random() * _BLIND_RETRY_SECONDS)
 
     @property
-    def longest_sleep(self) -> float:
-        """The time from the error until its estimate is too old to sleep on."""
-        seconds = self.error.look_after if isinstance(self.error, Deferred) else None
-        return self.turn if seconds is None else seconds
-
-    @property
     def delay(self) -> float:
-        """The time from the error until the job should run again."""
-        return min(self.turn, self.longest_sleep)
+        """The time from the error until its turn, or until the estimate is too old to sleep on."""
+        seconds = self.error.look_after if isinstance(self.error, Deferred) else None
+        return self.turn if seconds is None else min(self.turn, seconds)
 
     @property
     def age(self) -> float:

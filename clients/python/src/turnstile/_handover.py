@@ -33,8 +33,8 @@ class Look(NamedTuple):
     cost: tuple[int | None, ...]
     patience: float | None
     """The call's own ``defer_after``."""
-    is_early: bool = False
-    """Whether the job returns before its estimated turn."""
+    origin: str | None = None
+    """The id of the lane of the job's first call, if that is another lane."""
 
 
 class Handover:
@@ -62,7 +62,7 @@ class Handover:
         """The value of :attr:`stays` for the next run."""
         self.repeats_calls = state.get("repeats") is True
         """Whether the next run repeats calls that a former one has made."""
-        self.look = _parse_look(state.get("look"))
+        self.look = _parse_look(state.get("look"), state.get("origin"))
         text = granted if isinstance(granted, str) else ""
         self._granted_before = frozenset(
             text[start : start + _HASH_LENGTH] for start in range(0, len(text), _HASH_LENGTH)
@@ -102,16 +102,18 @@ class Handover:
         if self.repeats_calls:
             state["repeats"] = True
         if self.look is not None:
-            state["look"] = [self.look.lane, list(self.look.cost), *self.look[2:]]
+            # The previous release needs a fourth item.
+            state["look"] = [self.look.lane, list(self.look.cost), self.look.patience, False]
+            if self.look.origin is not None:
+                state["origin"] = self.look.origin
         return {**self.tickets, _STATE: state}
 
 
-def _parse_look(stored: object) -> Look | None:
+def _parse_look(stored: object, origin: object) -> Look | None:
     match stored:
-        case [str(lane), list(cost), None | int() | float() as patience, bool(is_early)]:
-            return (
-                Look(lane, tuple(cost), patience, is_early) if all(map(_is_amount, cost)) else None
-            )
+        case [str(lane), list(cost), None | int() | float() as patience, bool()]:
+            look = Look(lane, tuple(cost), patience, origin if isinstance(origin, str) else None)
+            return look if all(map(_is_amount, cost)) else None
     return None
 
 

@@ -49,9 +49,6 @@ from .permit import BasePermit, Slot
 
 P = TypeVar("P", bound=BasePermit)
 
-_EARLY_SECONDS = 1.0
-"""A run that begins this much before the job's turn is early."""
-
 _current: ContextVar[Job | None] = ContextVar("turnstile_job", default=None)
 
 
@@ -143,17 +140,16 @@ class Job:
         self.is_running = False
         self.room = room or Room()
         self.seat: Seat | None = None
-        """Set if the job gives up its right to work while it waits."""
-        self.saves_runs = False
-        """If so, a call uses all its time to wait, and the job then sleeps until its turn."""
+        """Bounds the jobs that have begun, in a worker that lends its slots."""
+        self.is_plain = False
+        """Whether later calls queue like first calls."""
+        self.defers_eagerly = False
         self.brief_seconds = math.inf
         """A call waits for longer than this only to spare its job a deferral, which would have come
         before a longer timeout. So no such timeout applies, and a cancellation defers the job.
         """
         self.calls = 0
-        """The number of waiting requests that got their slot in this run."""
-        self.is_held_back = False
-        """Whether it was deferred because of :meth:`holds_back`."""
+        """The number of requests that got their slot in this run."""
         self._members: dict[LaneKey, Member] = {}
         self.deferrals = Deferrals()
         self._waiting: set[Wait] = set()
@@ -170,13 +166,6 @@ class Job:
     def is_interrupted(self) -> bool:
         """Whether an imposed deferral or another interruption is on record."""
         return self.interruption is not None or bool(self.deferrals.imposed)
-
-    @property
-    def is_early(self) -> bool:
-        """Whether its code runs long before its turn, because this worker could not look for it. It
-        must not wait in the worker then, whatever the former run has asked for.
-        """
-        return self.handover.look is not None and self.handover.look.is_early
 
     def niceness_for(self, connection: Connection, niceness: int | None) -> int | None:
         """See :func:`niceness_for`."""
@@ -196,15 +185,20 @@ class Job:
         """Whether a call is deferred even if there is room."""
         return False
 
+    def admit(self, member: Member) -> str | None:
+        """Called before a first call. If the job must not begin now, returns the id of the lane in
+        which the job queues instead.
+        """
+        return None
+
+    def has_open_call(self) -> bool:
+        """Whether the job has a call that is neither granted nor deferred yet."""
+        return any(not wait.is_deferred for wait in self._waiting.copy())
+
     def on_wait(self, member: Member) -> None:
         """Called when a request is sent that may wait."""
 
-    def on_answer(self, member: Member, seconds: float) -> None:
-        """Called when a request has got its slot or was deferred. ``seconds`` is its wait, with the
-        estimated rest.
-        """
-
-    def waiting(self) -> AbstractContextManager[object]:
+    def waiting(self, wait: Wait) -> AbstractContextManager[object]:
         """Surrounds the wait of each request, in the caller's thread or task. It ends before the
         caller gets the slot. If it raises then, the slot is returned.
         """
@@ -270,7 +264,7 @@ class Job:
     def _probe(self) -> tuple[Probe, Look, str] | None:
         stored = self.handover.look
         probe = stored and self.room.probe_of(stored.lane)
-        if not stored or not probe or self.saves_runs or not self.can_run_again:
+        if not stored or not probe or not self.can_run_again:
             return None
         ticket = self.tickets.get(key_of(probe.connection))
         is_patient = self.defer_after(self.member_of(probe.lane.key)[1]) is None
@@ -282,19 +276,16 @@ class Job:
         key, (_, member) = key_of(probe.connection), self.member_of(probe.lane.key)
         self.tickets[key] = error.ticket
         patience = self.defer_after(member) if stored.patience is None else stored.patience
-        self.is_held_back = self.holds_back(member)
-        is_near = patience is None or error.retry_after <= patience + TOLERANCE_SECONDS
-        if is_near and not self.is_held_back:
-            self.handover.look = None
+        if patience is None or error.retry_after <= patience + TOLERANCE_SECONDS:
             return
-        self.deferrals.note(Deferral.of(error, patience or 0, stored), key)
+        self.deferrals.note(Deferral.of(error, patience, stored), key)
         raise error
 
     def delay_of(self, deferral: Deferral) -> float:
         """The time from now until the job should run again."""
-        return max((deferral.turn if self.saves_runs else deferral.delay) - deferral.age, 0)
+        return max(deferral.delay - deferral.age, 0)
 
-    def hand_back(self, deferral: Deferral | None = None, delay: float = 0) -> dict[str, object]:
+    def hand_back(self, deferral: Deferral | None = None) -> dict[str, object]:
         """Ends this run in favour of another, and returns the JSON object to store for that one.
 
         Threads and tasks of this run may still be alive. Their waits end, and their later requests
@@ -305,10 +296,7 @@ class Job:
         self.end_waits(asyncio.CancelledError("the job runs again"), is_imposed=False)
         handover = self.handover
         handover.next_stays |= handover.stays and self.calls == 0
-        handover.look = None
-        if deferral is not None and deferral.look is not None:
-            is_early = deferral.age + delay < deferral.turn - _EARLY_SECONDS
-            handover.look = deferral.look._replace(is_early=is_early)
+        handover.look = None if deferral is None else deferral.look
         return handover.to_json()
 
     def record(self, error: BaseException) -> None:
@@ -334,8 +322,8 @@ class Job:
             wait.interrupt(error)
 
     def reconsider(self) -> None:
-        """Lets the waiting calls of a job that has begun ask again, because :meth:`defer_after` has
-        changed. Any thread may call this.
+        """Lets the waiting calls ask again, because :meth:`defer_after` has changed. Any thread may
+        call this.
         """
         for wait in self._waiting.copy():
             wait.reconsider()
@@ -352,6 +340,8 @@ class Job:
                 # A loop of retries must let other threads run.
                 time.sleep(0)
                 raise error
+            if (held := call.hold_back()) is not None:
+                call.defer(look(*held))
             with call.sending() as wait:
                 call.slot = run(wait.steps(), acquire) if wait else acquire(call.pending)
             if call.slot is not None:
@@ -366,6 +356,8 @@ class Job:
             if (error := call.refusal()) is not None:
                 await asyncio.sleep(0)
                 raise error
+            if (held := call.hold_back()) is not None:
+                call.defer(await look_async(*held))
             with call.sending() as wait:
                 answer = run_async(wait.steps(), acquire) if wait else acquire(call.pending)
                 call.slot = await answer
@@ -398,6 +390,9 @@ class Job:
             yield
             if wait.interruption is not None:
                 raise wait.interruption from None
+            # Counted while the call is still open, so that a parallel call sees one of the two.
+            with wait.room.lock():
+                self.calls += 1
         finally:
             wait.room.end_wait(wait.member)
             self._waiting.discard(wait)

@@ -11,11 +11,11 @@ from typing import TYPE_CHECKING, Any
 
 from ._deferrals import Deferral, DeferralError
 from ._handover import Look
-from ._lanes import lane_key_of
+from ._lanes import Cost, cost_of, lane_key_of
 from ._pending import PendingAcquire
 from ._room import Probe
 from ._wait import TOLERANCE_SECONDS, Wait
-from .connection import Connection
+from .connection import Connection, all_limits
 from .errors import Closed, Deferred, InvalidInput, NotNow
 from .permit import Slot
 
@@ -51,6 +51,9 @@ class JobCall:
         if self._chosen_id is not None:
             self.pending.request_id = job.handover.id_to_send(self._key, self._chosen_id)
         self.slot: Slot | None = None
+        self._has_own_niceness = given.get("niceness") is not None or bool(connection.niceness)
+        self._room, self._member = job.member_of(lane_key_of(self.pending.message))
+        self._member.is_serial |= any(it.max_concurrent == 1 for it in all_limits(connection))
 
     def refusal(self) -> BaseException | None:
         """The error of a call that must not reach a node, because the next run repeats it."""
@@ -59,11 +62,40 @@ class JobCall:
             return job.deferrals.echo(key) or Closed(
                 "this run of the job has ended, and the next run repeats the call"
             )
-        if self.pending.is_try or key not in job.deferrals.imposed:
+        if job.calls == 0 and not job.defers_eagerly:
+            # Before its first call, a job has nothing to clean up.
+            key = next(iter(job.deferrals.imposed.copy()), key)
+        elif self.pending.is_try:
+            return None
+        if key not in job.deferrals.imposed:
             return None
         if (echo := job.deferrals.echo(key)) is None:
             job.handover.next_stays = True
         return echo
+
+    def hold_back(self) -> tuple[Probe, Cost, str | None] | None:
+        """The arguments of a look, if the job is not admitted. The job then queues at its
+        bottleneck, whose owner can estimate when the job should return.
+        """
+        job, own = self._job, self._member.lane
+        may_hold = not (job.calls or self._has_bound or job.deferrals.imposed)
+        if not may_hold or (lane := job.admit(self._member)) is None:
+            return None
+        if lane == own.id:
+            self._remember()
+        if (probe := self._room.probe_of(lane)) is None:
+            return None
+        key = key_of(probe.connection)
+        self._held_at = key, Look(lane, probe.cost, None, None if lane == own.id else own.id)
+        return probe, probe.cost, job.tickets.get(key)
+
+    def defer(self, error: Deferred | None) -> None:
+        """Raises the answer to :meth:`hold_back`, unless a parallel call was admitted meanwhile."""
+        job, (key, look) = self._job, self._held_at
+        if error is not None and not job.has_open_call() and not job.calls:
+            job.tickets[key] = error.ticket
+            job.deferrals.note(Deferral.of(error, 0, look), self._key)
+            raise error
 
     @contextmanager
     def sending(self) -> Iterator[Wait | None]:
@@ -72,10 +104,11 @@ class JobCall:
         """
         if self.pending.is_try:
             yield None
+            self._job.calls += self.slot is not None
         else:
             wait = self._wait()
             try:
-                with self._job.waiting(), self._job.interruptible(wait):
+                with self._job.waiting(wait), self._job.interruptible(wait):
                     yield wait
             except BaseException as error:
                 if self.slot is not None:
@@ -95,22 +128,24 @@ class JobCall:
         may_defer = not self._has_bound and self._key not in job.deferrals.imposed
         # A client has its handle in common with each of its views for asyncio.
         client = getattr(getattr(self._acquire, "__self__", None), "_handle", self._acquire)
-        room, member = job.member_of(lane_key_of(self.pending.message))
-        return Wait(self.pending, client, room, member, job, may_defer=may_defer)
+        wait = Wait(self.pending, client, self._room, self._member, job, may_defer=may_defer)
+        wait.has_own_niceness = self._has_own_niceness
+        if job.calls and not self._member.has_begun:
+            # This lane may become the bottleneck of other jobs.
+            self._remember()
+        return wait
 
-    def _remember(self, wait: Wait) -> None:
-        wait.room.remember(Probe(wait.member.lane, self.pending.connection, self._acquire))
+    def _remember(self) -> None:
+        connection, cost = self.pending.connection, cost_of(self.pending.message)
+        self._room.remember(Probe(self._member.lane, connection, self._acquire, cost))
 
     def _note_grant(self, wait: Wait) -> None:
         room, member = wait.room, wait.member
-        seconds = wait.seconds if member.has_begun else 0
         if not member.has_begun and room.has_probe(member.lane):
             # Looks must not go on stating limits that the code has changed.
-            self._remember(wait)
+            self._remember()
         with room.lock():
             member.lane.call(member, wait.cost)
-            self._job.calls += 1
-        self._job.on_answer(member, seconds)
 
     def _drops_ticket(self, wait: Wait, error: BaseException) -> bool:
         is_of_ticket = isinstance(error, InvalidInput) and error.field == "ticket"
@@ -128,7 +163,8 @@ class JobCall:
             # A process that shuts down may close its client before its jobs have ended.
             job.record(error)
         is_imposed = job.can_run_again and not self._has_bound
-        has_stayed = is_imposed and wait.seconds > job.brief_seconds + TOLERANCE_SECONDS
+        may_repeat = is_imposed and (job.calls == 0 or job.defers_eagerly)
+        has_stayed = may_repeat and wait.seconds > job.brief_seconds + TOLERANCE_SECONDS
         if has_stayed and isinstance(error, asyncio.CancelledError) and wait.interruption is None:
             cancelled = NotNow(0, "the call was cancelled while it waited")
             job.deferrals.note(Deferral.of(cancelled, 0), self._key)
@@ -136,9 +172,7 @@ class JobCall:
             return
         if isinstance(error, Deferred):
             job.tickets[self._key] = error.ticket
-            job.is_held_back |= wait.is_held_back
-            self._remember(wait)
-            job.on_answer(wait.member, wait.seconds + error.retry_after)
+            self._remember()
         patience = wait.pending.defer_after_seconds or 0
         look = Look(wait.member.lane.id, wait.cost, patience if self._has_bound else None)
         job.deferrals.note(Deferral.of(error, patience, look), self._key if is_imposed else None)

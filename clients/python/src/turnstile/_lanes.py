@@ -27,8 +27,10 @@ from .v1 import throttle_pb2 as v1
 _SAMPLE_WEIGHT = 0.125
 """The weight of a new sample in the usual time between two calls of a job."""
 
-_JITTER_SECONDS = 0.02
-"""A job that is silent for twice the usual time and this much more has probably made all calls."""
+_JITTER_SECONDS = 0.25
+"""A job that is silent for twice the usual time and this much more has probably made all calls. A
+CPU limit pauses a pod for up to 100 ms at a time.
+"""
 
 LaneKey: TypeAlias = tuple[str, str, int, str, tuple[str, ...]]
 Cost: TypeAlias = tuple[int | None, ...]
@@ -67,8 +69,8 @@ class Member:
     """The ticket for its later calls."""
     waits: int = 0
     """The number of its calls that wait."""
-    deferred: int = 0
-    """Those of them that a node has deferred."""
+    is_serial: bool = False
+    """Whether a limit allows only one concurrent call, so that the order of the calls matters."""
     called_at: float = 0
     cost: Cost = ()
     """That of its last call."""
@@ -77,11 +79,6 @@ class Member:
     def has_begun(self) -> bool:
         """Whether it has made a call in this lane."""
         return self.rank < math.inf
-
-    @property
-    def may_begin(self) -> bool:
-        """Whether one of its waiting calls may become its first."""
-        return not self.has_begun and self.waits > self.deferred
 
 
 @dataclass(slots=True, eq=False)
@@ -126,8 +123,6 @@ class Lane:
     """The members with a call that may wait for longer than a round trip."""
     begun: int = 0
     """The number of members that have begun."""
-    slow_until: float = 0
-    """Until when its jobs are likely to wait long between their calls, by ``time.monotonic``."""
     takers: set[Taker] = field(default_factory=set)
     """Those that wait at a node."""
     _offers: list[Offer] = field(default_factory=list)

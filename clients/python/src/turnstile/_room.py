@@ -6,7 +6,7 @@ import threading
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
-from ._lanes import Lane, LaneKey, Member
+from ._lanes import Cost, Lane, LaneKey, Member
 from ._locks import ProcessLock
 from ._pending import PendingAcquire
 from .connection import Connection
@@ -24,6 +24,7 @@ class Probe(NamedTuple):
     connection: Connection
     acquire: Callable[[PendingAcquire], Any]
     """The method of a client, which may be a coroutine function."""
+    cost: Cost
 
 
 def leaves_room(of_lane: int, in_all: int, size: int) -> bool:
@@ -39,8 +40,6 @@ class Room:
     def __init__(self) -> None:
         self.lock = ProcessLock(lambda: threading.RLock())
         """Also guards the lanes."""
-        self.occupied: set[Lane] = set()
-        """The lanes of the jobs that run."""
         self._lanes: dict[LaneKey, Lane] = {}
         self._probes: dict[str, Probe] = {}
         """By the ids of their lanes. The latest comes last."""
@@ -56,15 +55,12 @@ class Room:
         with self.lock():
             lane = self._lanes.get(key) or self._lanes.setdefault(key, Lane(key))
             lane.members.add(member := Member(lane))
-            self.occupied.add(lane)
             return member
 
     def leave(self, member: Member) -> None:
         """Reverses :meth:`join`."""
         with self.lock():
             member.lane.leave(member)
-            if not member.lane.members:
-                self.occupied.discard(member.lane)
             self._forget_if_unused(member.lane)
 
     def ask(self, member: Member) -> None:

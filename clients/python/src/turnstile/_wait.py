@@ -28,7 +28,6 @@ from typing import Any, Literal, Protocol, TypeAlias, TypeVar
 from ._alarm import Alarm
 from ._answer import Answer
 from ._check import NANOS, SHORTEST_SECONDS
-from ._deferrals import Deferral
 from ._ids import new_ids
 from ._lanes import Member, Offer, Taker, cost_of
 from ._pending import PendingAcquire
@@ -45,9 +44,6 @@ ROUND_TRIP_SECONDS = 0.05
 TOLERANCE_SECONDS = 0.2
 """A node lets a holder wait that is this much too early."""
 
-_SLOW_COMMIT_SECONDS = 2.0
-"""A request with room is granted within this time, even on a slow disk or in a failover."""
-
 _KEPT_PART = 1 / 40
 """An unused grant is kept for this part of its window, which is what the limit can lose by it."""
 
@@ -58,7 +54,7 @@ Steps: TypeAlias = Generator[PendingAcquire | Alarm, Any, _T]
 
 
 class Seat(Protocol):
-    """The permission of an activity to work, which it gives up while it waits."""
+    """The permission of an activity to make its first call."""
 
     @property
     def is_scarce(self) -> bool:
@@ -76,17 +72,20 @@ class Seat(Protocol):
     def cancel(self, on_taken: Callable[[], object]) -> None:
         """Reverses :meth:`request`."""
 
-    def miss_grant(self) -> float:
-        """Notes that the job has given up a grant. Returns until when it may wait for its seat."""
+    def miss_grant(self) -> None:
+        """Notes that the job has given up a grant."""
 
 
 class Policy(Protocol):
     """What a wait needs of its job."""
 
     seat: Seat | None
-    saves_runs: bool
+    is_plain: bool
     brief_seconds: float
     calls: int
+
+    def has_open_call(self) -> bool:
+        """Whether the job has a call that is neither granted nor deferred yet."""
 
     def deciding(self) -> AbstractContextManager[object]:
         """Excludes the other jobs of the worker from deciding whether they wait."""
@@ -116,13 +115,15 @@ class Wait:
     ) -> None:
         self.pending = first
         """The last request."""
-        self.is_held_back = False
-        """Whether the job was deferred because its worker holds it back."""
+        self._is_held_back = False
+        self.is_deferred = False
+        """Whether a node has deferred the last request."""
+        self.has_own_niceness = False
         self.interruption: BaseException | None = None
         self.room, self.member = room, member
         self.cost = cost_of(first.message)
         self._first, self._job, self._may_defer = dataclasses.replace(first), job, may_defer
-        self._client, self._ticket = client, first.message.ticket
+        self.client, self._ticket = client, first.message.ticket
         self._began_at = time.monotonic()
         bounds = (first.timeout_seconds, first.max_wait_seconds, first.defer_after_seconds)
         bound = min((it for it in bounds if it is not None), default=math.inf)
@@ -159,16 +160,17 @@ class Wait:
             if slot is None and (slot := (yield from self._ask())) is not None:
                 slot = yield from self._clear(slot)
             if slot is not None:
-                self.member.ticket = self.member.ticket or slot.grant.ticket
+                if not self._job.is_plain:
+                    self.member.ticket = self.member.ticket or slot.grant.ticket
                 if self._requests != 1:
                     slot.waited = self.seconds
                 return slot
 
     def _take(self) -> Slot | None:
-        member, seat = self.member, self._job.seat
-        if member.has_begun and not self._first.has_chosen_id and (not seat or seat.try_take()):
+        member = self.member
+        if member.has_begun and not self._first.has_chosen_id:
             with self.room.lock():
-                return member.lane.take(Taker(member, self.cost, self._client, self.reconsider))
+                return member.lane.take(Taker(member, self.cost, self.client, self.reconsider))
         return None
 
     def _ask(self) -> Steps[Slot | None]:
@@ -193,7 +195,7 @@ class Wait:
     @contextmanager
     def _as_taker(self) -> Iterator[None]:
         takers = self.member.lane.takers
-        taker = Taker(self.member, self.cost, self._client, self.reconsider)
+        taker = Taker(self.member, self.cost, self.client, self.reconsider)
         if self.member.ticket and self._may_defer and not self._first.has_chosen_id:
             with self.room.lock():
                 takers.add(taker)
@@ -221,6 +223,7 @@ class Wait:
                 answer=Answer(),
             )
         self._requests += 1
+        self.is_deferred = False
         # Set before the patience is read, so that a concurrent change of that is not missed.
         self.pending = pending
         pending.message.ticket = member.ticket or self._ticket
@@ -233,9 +236,9 @@ class Wait:
         """Sets how long a request may wait, and counts the job as waiting if it may."""
         first, member = self._first, self.member
         if self._may_defer:
-            self.is_held_back = self._job.holds_back(member)
-            pending.defer_after_seconds = 0.0 if self.is_held_back else self._patience()
-            if self.is_held_back:
+            self._is_held_back = self._job.holds_back(member)
+            pending.defer_after_seconds = 0.0 if self._is_held_back else self._patience()
+            if self._is_held_back:
                 pending.message.job_call = v1.JOB_CALL_LOOK
             timeout, patience = first.timeout_seconds or 0, pending.defer_after_seconds
             if self._job.brief_seconds < timeout and (patience is None or patience > timeout / 2):
@@ -278,7 +281,7 @@ class Wait:
 
     def _is_too_late(self) -> bool:
         # A former node grants a request that only looks, and the job can't be held back then.
-        return self._may_defer and not self.is_held_back and self._job.holds_back(self.member)
+        return self._may_defer and not self._is_held_back and self._job.holds_back(self.member)
 
     def _is_shareable(self, slot: Slot) -> bool:
         """A node remembers the grant of a chosen id. An unused place is lost time, and places bound
@@ -291,7 +294,7 @@ class Wait:
         """Keeps a grant while older jobs may take it, and until the job has a seat."""
         alarm, lane, seat = self._alarm, self.member.lane, self._job.seat
         until = min(time.monotonic() + self._kept_seconds(slot), self._force_at)
-        offer = Offer(self.member, slot, self.cost, self._client, until, alarm.ring, "due")
+        offer = Offer(self.member, slot, self.cost, self.client, until, alarm.ring, "due")
         is_used = False
         try:
             if self._is_too_late():
@@ -338,53 +341,34 @@ class Wait:
         if not (seat := self._job.seat):
             return
         self.room.stay(self.member)
-        until = max(seat.miss_grant(), time.monotonic() + ROUND_TRIP_SECONDS)
-        self._alarm.set(min(until if self._may_defer else math.inf, self._force_at))
+        seconds = self._job.defer_after(self.member) if self._may_defer else None
+        until = math.inf if seconds is None else time.monotonic() + seconds + ROUND_TRIP_SECONDS
+        self._alarm.set(min(until, self._force_at))
         seat.request(self._alarm.ring)
         try:
             self._check()
             if not seat.try_take():
+                seat.miss_grant()
                 yield self._alarm
         finally:
             seat.cancel(self._alarm.ring)
 
     def _asks_again(self, error: Deferred) -> Steps[bool]:
-        if not self._may_defer or self.is_held_back:
+        """Whether the call may wait after all, because of what has become known meanwhile."""
+        if not self._may_defer:
             return False
-        if self.member.waits > 1 or self.member.has_begun:
-            yield from self._await_grants()
-        if self._job.calls > 0:
-            seconds, former = self._job.defer_after(self.member), self.pending.defer_after_seconds
-            if seconds is None or seconds > max(error.retry_after + self.seconds, former or 0):
-                self._stays_until = math.inf
-                return True
-        if not self._job.saves_runs:
+        job, member, self.is_deferred = self._job, self.member, True
+        member.is_serial |= error._is_serial
+        # A deferral needs no commit, so it overtakes the grant of a parallel call.
+        while job.has_open_call() and job.calls == 0:
+            self._alarm.set(time.monotonic() + ROUND_TRIP_SECONDS)
+            self._check()
+            yield self._alarm
+        if job.calls == 0 and (self._is_held_back or not member.is_serial):
             return False
-        if (left := self._stays_until - time.monotonic()) <= TOLERANCE_SECONDS:
-            return False
-        yield from self._sleep(min(left, Deferral.of(error, left).delay))
-        return True
-
-    def _await_grants(self) -> Steps[None]:
-        """Deferrals need no commit, so they arrive before the grants of requests that were sent
-        with them. Those may begin the job, or leave the room that it has lacked.
-        """
-        until = min(time.monotonic() + _SLOW_COMMIT_SECONDS, self._stays_until)
-        with self.room.lock():
-            self.member.deferred += 1
-        try:
-            yield from self._sleep(2 * ROUND_TRIP_SECONDS)
-            while self.member.may_begin and time.monotonic() < until:
-                yield from self._sleep(2 * ROUND_TRIP_SECONDS)
-        finally:
-            with self.room.lock():
-                self.member.deferred -= 1
-
-    def _sleep(self, seconds: float) -> Steps[None]:
-        self._alarm.set(time.monotonic() + seconds)
-        self._check()
-        yield self._alarm
-        self._check()
+        self._stays_until, seconds = math.inf, job.defer_after(member)
+        needed = max(error.retry_after + self.seconds, self.pending.defer_after_seconds or 0)
+        return seconds is None or seconds > needed
 
     def _check(self) -> None:
         if self.interruption is not None:

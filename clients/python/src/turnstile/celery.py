@@ -13,6 +13,7 @@ from __future__ import annotations
 import re
 import sys
 from collections.abc import Mapping
+from functools import partial
 from typing import Any
 
 from . import _check
@@ -38,11 +39,12 @@ from celery.signals import before_task_publish, worker_process_shutdown  # noqa:
 from ._celery_inheritance import (  # noqa: E402
     INHERITED_HEADER,
     SCOPING_HEADER,
+    headers_of,
     inheritance,
     inherited_scoping,
 )
 from ._celery_message import attach_receipts  # noqa: E402
-from ._celery_run import TaskRun  # noqa: E402
+from ._celery_run import DefaultSeconds, TaskRun  # noqa: E402
 from ._celery_state import backend_for  # noqa: E402
 from ._celery_worker import prepare_workers  # noqa: E402
 
@@ -57,7 +59,7 @@ def _flush_holds(**_: object) -> None:
 def _inherited_headers(task_id: str | None, nesting: int | None) -> dict[str, object]:
     """The headers that the running task adds to a message with this id and depth of replacement."""
     task = celery.current_app.current_worker_task
-    if task is None or not (request := task.request).headers:
+    if task is None or not headers_of(request := task.request):
         return {}
     if task_id == request.id and (nesting or 0) == request.replaced_task_nesting:
         # A retry or a deferral has the headers of its former run.
@@ -82,8 +84,8 @@ before_task_publish.connect(_pass_on)
 class TurnstileTask(celery.Task):  # type: ignore[misc]
     """The base class of tasks that call ``throttle`` or ``acquire``.
 
-    If a call would wait longer than :attr:`defer_after`, the task goes back to the broker with a
-    ticket, and runs again from its start when it is its turn. This uses none of its retries.
+    If its first call would wait longer than :attr:`defer_after`, the task goes back to the broker
+    with a ticket, and runs again from its start at its turn. This uses none of its retries.
 
     Set the attributes in a subclass, or as options of ``@app.task``.
     """
@@ -94,13 +96,17 @@ class TurnstileTask(celery.Task):  # type: ignore[misc]
     """
     inherits: bool = True
     """Whether the task takes the niceness and the scoping of the task that has caused it."""
-    defer_after: float = 0
-    """The longest time for which a call waits in the worker, in seconds. It is at least 0.25 after
-    the task has returned. A task that has made a call waits for as long as its worker has room.
-    Each wait is at most half of what is left of the task's time limit.
+    defer_after: float = DefaultSeconds(0)
+    """The longest time for which a first call waits in the worker, in seconds. It is at least 0.25
+    after the task has returned, and at most half of what is left of the task's time limit.
 
-    The default is 0, because a backlog whose tasks each wait briefly is never deferred. It then
-    stays in the broker, ahead of urgent tasks.
+    The default is 0, because a backlog whose tasks each wait briefly would stay in the broker,
+    ahead of urgent tasks. But if the worker or the limit has a concurrency of 1, calls by default
+    wait in the worker, so that tasks keep their order.
+    """
+    defer_eagerly: bool = False
+    """Whether a task also leaves its slot where that repeats its calls, or changes the order of
+    tasks with a concurrency of 1.
     """
     return_queue: str | None = None
     """The queue to which deferred tasks are sent; workers must consume it. Default: the task's own
@@ -117,6 +123,7 @@ class TurnstileTask(celery.Task):  # type: ignore[misc]
         """Checks the attributes when Celery registers the task."""
         _check.optional_integer("niceness", cls.niceness, 0)
         _check.boolean("inherits", cls.inherits)
+        _check.boolean("defer_eagerly", cls.defer_eagerly)
         _check.seconds("defer_after", cls.defer_after, 0, _check.MAX_WAIT_SECONDS)
         _check.optional_seconds(
             "max_countdown", cls.max_countdown, _check.SHORTEST_SECONDS, _check.MAX_WAIT_SECONDS
@@ -224,6 +231,22 @@ class TurnstileTask(celery.Task):  # type: ignore[misc]
             raise
         finally:
             run.is_replacing = False
+
+    def delay_on_commit(self, *args: Any, **kwargs: Any) -> Any:
+        """Same as in Celery's class for Django, which this class takes the place of."""
+        return self._of_django("delay_on_commit")(*args, **kwargs)
+
+    def apply_async_on_commit(self, *args: Any, **kwargs: Any) -> Any:
+        """Same as in Celery's class for Django."""
+        return self._of_django("apply_async_on_commit")(*args, **kwargs)
+
+    def _of_django(self, name: str) -> Any:
+        if (inherited := getattr(super(), name, None)) is not None:
+            return inherited
+        # The module imports Django, which most programs do not have.
+        from celery.contrib.django.task import DjangoTask
+
+        return partial(getattr(DjangoTask, name), self)
 
     def apply(self, args: Any = None, kwargs: Any = None, *more: Any, **options: Any) -> Any:
         """Same as Celery's. The task inherits as if its message had passed through a broker."""

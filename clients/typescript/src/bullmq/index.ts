@@ -8,14 +8,13 @@ import { requireOfBundle } from "../bundled.js";
 import type { JobScoping } from "../connection.js";
 import { parseDeferAfter, parseOptions } from "../request.js";
 import { parseJobScoping } from "../scoping.js";
+import { boolean } from "../values.js";
 import { JobData, type QueueJob } from "./job_data.js";
 import { Run, type ProcessorState } from "./run.js";
 import bullmq from "./version.cjs";
 
 /** Before this version, a job that moves itself to the delayed jobs uses an attempt. */
 const MIN_MAJOR_VERSION = 5;
-
-const DEFAULT_DEFER_AFTER_SECONDS = 2;
 
 /** A processor of BullMQ. */
 export type Processor<J, R> = (job: J, token?: string, signal?: AbortSignal) => Promise<R>;
@@ -24,9 +23,15 @@ export type Processor<J, R> = (job: J, token?: string, signal?: AbortSignal) => 
 export interface ProcessorOptions<J = BullJob> {
   /**
    * Longest time for which a call waits in its worker, in seconds, 0 to 2,592,000 (30 days). If the
-   * wait is longer, the job is delayed until its turn, unless it would repeat calls. Default: 2.
+   * wait is longer, the job is delayed until its turn, unless it has made a call. Default: 2, but
+   * no bound if the worker or the limit has a concurrency of 1, so that jobs keep their order.
    */
   deferAfterSeconds?: number | undefined;
+  /**
+   * Whether a job also leaves its slot where that repeats its calls, or changes the order of jobs
+   * with a concurrency of 1. Default: false.
+   */
+  deferEagerly?: boolean | undefined;
   /**
    * Returns the niceness of a job's calls, unless a call or its connection has one. Default, also
    * for `undefined`: the job's `priority`, or 0 if it has none.
@@ -50,7 +55,7 @@ export function withTurnstile<J extends QueueJob = BullJob, R = unknown>(
 ): Processor<J, R> {
   checkArguments(processor, options);
   checkVersion(bullmq.installedVersion(requireOfBundle()));
-  const { deferAfterSeconds = DEFAULT_DEFER_AFTER_SECONDS, niceness, scoping } = options;
+  const { deferAfterSeconds, deferEagerly = false, niceness, scoping } = options;
   const shared: ProcessorState = {};
   // BullMQ creates a signal only for a processor with three parameters.
   return async function (this: unknown, job, token, signal) {
@@ -61,6 +66,7 @@ export function withTurnstile<J extends QueueJob = BullJob, R = unknown>(
       scoping: parseJobScoping("scoping", scoping?.(job)),
       cancellation: signal,
       deferAfterSeconds,
+      deferEagerly,
       shared,
       token,
     });
@@ -79,11 +85,13 @@ function checkArguments(processor: unknown, options: unknown): void {
       "processor must be a function: for a sandboxed processor, call withTurnstile in its file",
     );
   }
-  const { deferAfterSeconds, niceness, scoping } = parseOptions(options, [
+  const { deferAfterSeconds, deferEagerly, niceness, scoping } = parseOptions(options, [
     "deferAfterSeconds",
     "niceness",
     "scoping",
+    "deferEagerly",
   ]);
+  if (deferEagerly !== undefined) boolean("deferEagerly", deferEagerly);
   if (deferAfterSeconds !== undefined) parseDeferAfter(deferAfterSeconds);
   if (niceness !== undefined && typeof niceness !== "function") {
     throw new TypeError("niceness must be a function of the job, such as (job) => 10");

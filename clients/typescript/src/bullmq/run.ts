@@ -18,6 +18,8 @@ const MOVED = new Set(["DelayedError", "WaitingError", "WaitingChildrenError"]);
 /** A worker that takes jobs for longer than this after its client was closed is not shutting down. */
 const SHUTDOWN_SECONDS = 5;
 
+const DEFAULT_DEFER_AFTER_SECONDS = 2;
+
 /** What the runs of one processor share. */
 export interface ProcessorState {
   /** When a run first ended because its client was closed, by `performance.now`. */
@@ -25,7 +27,8 @@ export interface ProcessorState {
 }
 
 export interface RunOptions extends Pick<JobOptions, "niceness" | "scoping" | "cancellation"> {
-  readonly deferAfterSeconds: number;
+  readonly deferAfterSeconds: number | undefined;
+  readonly deferEagerly: boolean;
   readonly shared: ProcessorState;
   /** The token of the worker's lock on the job. */
   readonly token: string | undefined;
@@ -37,6 +40,9 @@ export class Run {
   readonly #job: QueueJob;
   readonly #worker: WorkerState;
   readonly #deferAfterSeconds: number;
+  readonly #isEager: boolean;
+  /** Whether jobs that run one after the other stay in their order. */
+  readonly #keepsOrder: boolean;
   #hasBegunCode = false;
   readonly #shared: ProcessorState;
   readonly #beganAt = performance.now();
@@ -46,7 +52,9 @@ export class Run {
     const { deferAfterSeconds, shared, token, ...ofJob } = options;
     this.#job = job;
     this.#worker = WorkerState.of(job);
-    this.#deferAfterSeconds = deferAfterSeconds;
+    this.#deferAfterSeconds = deferAfterSeconds ?? DEFAULT_DEFER_AFTER_SECONDS;
+    this.#isEager = options.deferEagerly;
+    this.#keepsOrder = deferAfterSeconds === undefined && !this.#isEager;
     this.#run = new Job({
       ...ofJob,
       label: labelOf(job),
@@ -54,9 +62,11 @@ export class Run {
       progress: () => this.#progress.latest,
       room: this.#worker.room,
       deferAfterSeconds: (member) => this.#patienceOf(member),
-      holdsBack: (member) => this.#run.calls === 0 && this.#worker.holdsBack(member),
-      briefSeconds: deferAfterSeconds,
-      sleepsIfHeldBack: true,
+      admission: this.#worker.admission,
+      briefSeconds: () => {
+        const mayRunAgain = (this.#run.calls === 0 || this.#isEager) && !this.#mustWait;
+        return mayRunAgain ? this.#deferAfterSeconds : Infinity;
+      },
       onAnswer: this.#onAnswer.bind(this),
     });
     this.#progress = new Progress(job, data, this.#run);
@@ -111,23 +121,24 @@ export class Run {
   }
 
   #patienceOf(member: Member): number | undefined {
+    if (!this.#stays(member))
+      return member.hasBegun || this.#worker.hasRoomFor(member) ? this.#deferAfterSeconds : 0;
+    const seconds = Math.max(this.#worker.secondsLeft, this.#deferAfterSeconds);
+    return seconds === Infinity ? undefined : seconds;
+  }
+
+  /** Whether a call waits as it would without the integration, until the worker closes. */
+  #stays(member: Member): boolean {
     const worker = this.#worker;
-    const repeatsCalls = this.#progress.repeatsCallsFrom(this.#progress.latest);
-    const mustWait = this.#mustWait && this.#hasBegunCode && !this.#run.isEarly;
-    // A call for another connection is repeated sooner than one that has waited in this lane.
-    const hasRoom = member.hasBegun ? worker.keeps(member) : worker.hasRoomFor(member);
-    if (mustWait || (repeatsCalls && hasRoom)) {
-      const seconds = Math.max(worker.secondsLeft, this.#deferAfterSeconds);
-      return seconds === Infinity ? undefined : seconds;
-    }
-    return hasRoom || (repeatsCalls && member.hasBegun) ? this.#deferAfterSeconds : 0;
+    if (this.#run.mustWait && this.#hasBegunCode) return true;
+    if (this.#run.calls === 0)
+      return this.#keepsOrder && (worker.concurrency === 1 || member.isSerial);
+    if (!this.#isEager || this.#mustWait) return true;
+    const hasRoom = worker.hasRoomFor(member) || (member.hasBegun && worker.keeps(member));
+    return hasRoom && this.#progress.repeatsCallsFrom(this.#progress.latest);
   }
 
   #onAnswer(member: Member, seconds: number, deferral?: DeferredError): void {
-    const waitSeconds = seconds + (deferral?.retryAfterSeconds ?? 0);
-    const losesCalls = member.hasBegun && this.#progress.repeatsCallsFrom(this.#progress.latest);
-    if (losesCalls && waitSeconds > this.#deferAfterSeconds)
-      member.lane.slowUntil = performance.now() + 2 * waitSeconds * 1000;
     if (deferral !== undefined || member.hasBegun) return;
     this.#worker.sleepers.remove(member.lane, this.#job);
     if (seconds * 1000 < ROUND_TRIP_MS) this.#wakeNext(member);
@@ -146,13 +157,9 @@ export class Run {
   }
 
   async #defer(outcome: Interrupted<Checkpoint>): Promise<never> {
-    const { delaySeconds, handover, rollback, withdrewCalls } = outcome;
+    const { delaySeconds, handover, rollback } = outcome;
     const dueAt = Date.now() + Math.ceil(delaySeconds * 1000);
-    await this.#progress.store(rollback, {
-      handover,
-      // The job's other waiting calls belong to its next run. Their grants may be on their way.
-      mustWait: this.#mustWait || withdrewCalls,
-    });
+    await this.#progress.store(rollback, { handover, mustWait: this.#mustWait });
     await this.#delay(dueAt);
     for (const { lane } of this.#run.members)
       if (lane.id === handover.look?.lane) this.#worker.sleepers.add(lane, this.#job);

@@ -1,16 +1,12 @@
-/**
- * What the jobs of one worker share, and how many of its slots they may occupy while they wait.
- *
- * BullMQ cannot lend a slot. So jobs that wait leave some free, and in a lane whose jobs wait long
- * between their calls, no more begin than can stay.
- */
+/** What the jobs of one worker share, and how many of its slots they may occupy while they wait. */
 import type { Job } from "../job.js";
+import { Admission } from "../jobs/admission.js";
 import type { Member } from "../jobs/lane.js";
 import { WaitingRoom } from "../jobs/waiting_room.js";
 import type { QueueJob } from "./job_data.js";
 import { Sleepers } from "./sleepers.js";
 
-/** The part of the slots that jobs which have begun may occupy, whatever their lanes. */
+/** The part of the slots that `keeps` allows. */
 const BEGUN_SHARE = 0.75;
 /** How long a job that has begun still waits in a worker that closes. Kubernetes allows 30 s. */
 const CLOSING_SECONDS = 20;
@@ -27,6 +23,7 @@ const SANDBOX = {};
 
 export class WorkerState {
   readonly room = new WaitingRoom();
+  readonly admission = new Admission(() => this.concurrency);
   readonly sleepers = new Sleepers();
   readonly jobs = new Set<Pick<Job, "reconsider">>();
   readonly #worker: QueueWorker;
@@ -54,28 +51,15 @@ export class WorkerState {
 
   /** Whether a job may wait briefly. The last slot stays free, unless it is the only one. */
   hasRoomFor(member: Member): boolean {
-    return this.room.hasRoomFor(member, Math.max(this.#concurrency - 1, 1));
+    return this.room.hasRoomFor(member, Math.max(this.concurrency - 1, 1));
   }
 
-  /** Whether a job that would repeat calls may wait for as long as it takes. */
+  /** With `deferEagerly`: whether a job may stay between two calls of one lane. */
   keeps(member: Member): boolean {
-    return this.room.waitingBeside(member) < this.#maxBegun || this.hasRoomFor(member);
+    return this.room.waitingBeside(member) < Math.floor(this.concurrency * BEGUN_SHARE);
   }
 
-  /** Whether a job that began now would probably have to be deferred between its calls. */
-  holdsBack({ lane, hasBegun }: Member): boolean {
-    const now = performance.now();
-    if (hasBegun || lane.slowUntil <= now) return false;
-    const slow = [...this.room.lanes].filter((other) => other.slowUntil > now && other.begun > 0);
-    const isFull = slow.reduce((sum, other) => sum + other.begun, 0) >= this.#maxBegun;
-    return isFull && (lane.begun > 0 || slow.every((other) => other.niceness <= lane.niceness));
-  }
-
-  get #concurrency(): number {
+  get concurrency(): number {
     return this.#worker.concurrency ?? this.#worker.opts?.concurrency ?? 1;
-  }
-
-  get #maxBegun(): number {
-    return Math.max(Math.floor(this.#concurrency * BEGUN_SHARE), 1);
   }
 }

@@ -76,13 +76,9 @@ export class Deferral {
     return secondsUntil(this.dueAt);
   }
 
-  /** The longest time for which the job may sleep on that estimate. */
-  get lookSeconds(): number {
-    return secondsUntil(this.lookAt ?? this.dueAt);
-  }
-
+  /** The time until then, or until the estimate is too old to sleep on. */
   get delaySeconds(): number {
-    return Math.min(this.turnSeconds, this.lookSeconds);
+    return Math.min(this.turnSeconds, secondsUntil(this.lookAt ?? this.dueAt));
   }
 
   /** Returns the same deferral with an error of its own, which an SDK is free to change. */

@@ -26,8 +26,8 @@ export interface Look {
   readonly cost: ParsedCost;
   /** Set if the call has its own `deferAfterSeconds`. */
   readonly patience?: number | undefined;
-  /** Whether the job returns before its estimated turn. */
-  readonly isEarly?: boolean;
+  /** The id of the lane of the job's first call, if that is another lane. */
+  readonly origin?: string | undefined;
 }
 
 /** The state that a job keeps between two runs. */
@@ -89,7 +89,7 @@ export function parseHandover(stored: unknown) {
 }
 
 function parseLook(stored: unknown): Look | undefined {
-  const { lane, cost, patience, isEarly } = fieldsOf(stored);
+  const { lane, cost, patience, origin } = fieldsOf(stored);
   const count = (name: keyof ParsedCost) => {
     const value = fieldsOf(cost)[name];
     return typeof value === "number" && value >>> 0 === value ? value : undefined;
@@ -101,7 +101,7 @@ function parseLook(stored: unknown): Look | undefined {
     lane,
     cost: { units, tokens, inputTokens, outputTokens },
     ...(typeof patience === "number" && patience >= 0 && { patience }),
-    isEarly: isEarly === true,
+    ...(typeof origin === "string" && { origin }),
   };
 }
 

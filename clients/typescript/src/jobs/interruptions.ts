@@ -56,8 +56,11 @@ export class Interruptions<P> {
     this.#add(ABORTED, reason, undefined);
   }
 
-  /** Returns the error for a call whose connection was deferred. The next run makes that call. */
-  echo(key: string): Error | undefined {
+  /**
+   * Returns the error for a call that the next run makes, because its connection was deferred.
+   * Without a `key`, the deferral of any connection counts.
+   */
+  echo(key = this.#open.keys().next().value ?? ""): Error | undefined {
     const { deferral, at = 0 } = this.#open.get(key) ?? {};
     if (deferral === undefined) return undefined;
     this.#wasEchoed = true;

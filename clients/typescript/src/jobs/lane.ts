@@ -15,8 +15,11 @@ import type { ParsedRequest } from "../request.js";
 
 /** The weight of a new sample in the usual time between two calls of a job. */
 const SAMPLE_WEIGHT = 0.125;
-/** A job that is silent for twice the usual time and this much more has probably made all calls. */
-const JITTER_MS = 20;
+/**
+ * A job that is silent for twice the usual time and this much more has probably made all calls. A
+ * CPU limit pauses a pod for up to 100 ms at a time.
+ */
+const JITTER_MS = 250;
 
 /** One run of a job in one lane. */
 export class Member {
@@ -26,8 +29,8 @@ export class Member {
   ticket: string | undefined;
   /** The number of its calls that wait. */
   waits = 0;
-  /** Those of them that a node has deferred. */
-  deferred = 0;
+  /** Whether a limit allows only one concurrent call, so that the order of the calls matters. */
+  isSerial = false;
   /** When its last call began, by `performance.now`, and what that has cost. */
   calledAt = 0;
   cost = "";
@@ -36,11 +39,6 @@ export class Member {
 
   get hasBegun(): boolean {
     return this.rank < Infinity;
-  }
-
-  /** Whether one of its waiting calls may become its first. */
-  get mayBegin(): boolean {
-    return !this.hasBegun && this.waits > this.deferred;
   }
 }
 
@@ -74,8 +72,6 @@ export class Lane {
   readonly staying = new Set<Member>();
   /** The number of members that have begun. */
   begun = 0;
-  /** Until when its jobs are likely to wait long between their calls, by `performance.now`. */
-  slowUntil = 0;
   readonly takers = new Set<Taker>();
   /** In the order of their grants. */
   readonly #offers: Offer[] = [];
@@ -83,10 +79,7 @@ export class Lane {
   #ranks = 0;
   #id: string | undefined;
 
-  constructor(
-    readonly key: string,
-    readonly niceness: number,
-  ) {}
+  constructor(readonly key: string) {}
 
   /** Names the lane in a handover, without its tenant and scopes. */
   get id(): string {

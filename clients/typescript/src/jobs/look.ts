@@ -21,8 +21,8 @@ export function probeRequestOf(request: ParsedRequest): ParsedRequest {
 export async function lookAgain(
   { request, sender }: Probe,
   { cost }: Look,
-  ticket: string,
-  signal: AbortSignal,
+  ticket: string | undefined,
+  signal: AbortSignal | undefined,
 ): Promise<DeferredError | undefined> {
   try {
     // A node of a former release grants the request if there is room.

@@ -5,38 +5,39 @@
  */
 import type { AcquireOptions } from "../connection.js";
 import { DeferredError } from "../errors.js";
-import type { ParsedRequest } from "../request.js";
+import { allLimits, type ParsedRequest } from "../request.js";
+import type { Admission, Occupant } from "./admission.js";
+import { Alarm } from "./alarm.js";
+import { blockingLimits } from "./blocker.js";
 import { Deferral } from "./deferral.js";
 import { keyOf, type Look } from "./handover.js";
 import { laneKeyOf, type Member } from "./lane.js";
 import { lookAgain, probeRequestOf } from "./look.js";
 import { TOLERANCE_SECONDS, Wait, type Seat } from "./wait.js";
-import { WaitingRoom, type Sender } from "./waiting_room.js";
+import { WaitingRoom, type Probe, type Sender } from "./waiting_room.js";
 
-/** A run that begins this much before the job's turn is early. */
-const EARLY_SECONDS = 1;
+/** How long a job whose turn has come waits for its admission, and how often it checks. */
+const ADMISSION_MS = 500;
+const ADMISSION_CHECK_MS = 10;
 
 /** How an integration lets the calls of a job wait. */
 export interface WaitPolicy {
   /** What the jobs of its worker share. */
   readonly room?: WaitingRoom | undefined;
-  /** Set if the job gives up its right to work while it waits. */
+  /** These bound the jobs that have begun, in a worker that lends slots and in one that cannot. */
   readonly seat?: Seat | undefined;
+  readonly admission?: Admission | undefined;
   /** Returns how long a request that begins now may wait; `undefined` means without end. */
   readonly deferAfterSeconds?: ((member: Member) => number | undefined) | undefined;
   /**
-   * Set if a call waits for longer than this only to spare its job a deferral. It is deferred after
-   * all if its timeout or its signal would end that wait.
+   * Returns the time after which a call waits only to spare its job a deferral. The call is deferred
+   * after all if its timeout or its signal would end that wait.
    */
-  readonly briefSeconds?: number | undefined;
+  readonly briefSeconds?: (() => number) | undefined;
   /** Whether a call is deferred even if there is room. */
   readonly holdsBack?: ((member: Member) => boolean) | undefined;
-  /**
-   * Set if runs are scarce. A call then uses its time to wait, and its job sleeps until its turn.
-   */
-  readonly savesRuns?: boolean | undefined;
-  /** Whether a job that is held back returns when it must look again, instead of at its turn. */
-  readonly sleepsIfHeldBack?: boolean | undefined;
+  /** Whether later calls queue like first calls. */
+  readonly isPlain?: boolean | undefined;
   /** Called when a request got its slot or was deferred, with the seconds that it has waited. */
   readonly onAnswer?:
     ((member: Member, seconds: number, error?: DeferredError) => void) | undefined;
@@ -47,13 +48,14 @@ export interface RunState {
   readonly isRunning: () => boolean;
   /** Whether a deferral would make the job run again. */
   readonly mayDefer: () => boolean;
-  /** Whether the job was deferred in vain before, so that this run waits whatever that costs. */
-  readonly isLastResort: boolean;
+  /** Whether the job has a call that is neither granted nor deferred yet. */
+  readonly hasOpenCall: () => boolean;
 }
 
 /** One call of a job while it waits. */
 export interface Call {
   readonly wait: Wait;
+  readonly member: Member;
   /** Ends the wait, however it has ended. */
   end(): void;
   /** Notes that the call begins. */
@@ -71,14 +73,16 @@ export class Standing {
   readonly tickets: Map<string, string>;
   /** The lanes in which it has asked or looked, by their keys. */
   readonly members = new Map<string, Member>();
-  /** Number of waiting requests that got their slot. */
+  /** Number of requests that got their slot. */
   calls = 0;
   readonly #policy: WaitPolicy;
   readonly #run: RunState;
   readonly #room: WaitingRoom;
-  /** What the former run was deferred at, until this one has found that its turn is near. */
-  #look: Look | undefined;
-  #isHeldBack = false;
+  /** The call at which the previous run was deferred. */
+  readonly #look: Look | undefined;
+  /** The id of the lane of the first call. */
+  #origin: string | undefined;
+  #occupant: Occupant | undefined;
 
   constructor(
     policy: WaitPolicy,
@@ -96,31 +100,55 @@ export class Standing {
     return this.#look !== undefined;
   }
 
-  get isEarly(): boolean {
-    return this.#look?.isEarly === true;
-  }
-
   /** Leaves all lanes at the end of the run. */
   leave(): void {
-    for (const member of this.members.values()) this.#room.leave(member);
+    const members = [...this.members.values()];
+    for (const member of members) this.#room.leave(member);
+    if (this.#occupant === undefined) return;
+    const called = members.filter((it) => it.hasBegun).map((it) => it.lane.id);
+    this.#policy.admission?.leave(this.#occupant, called);
+  }
+
+  /**
+   * Returns nothing if the job may make a call. A job that is not admitted queues at its bottleneck
+   * instead, whose owner can estimate when the job should return.
+   */
+  holdBack(request: ParsedRequest, sender: Sender): Promise<Deferral | undefined> | undefined {
+    const { admission, deferAfterSeconds } = this.#policy;
+    if (admission === undefined || this.#occupant || !this.#run.mayDefer()) return undefined;
+    const [, member] = this.#memberOf(request);
+    const origin = (this.#origin ??= member.lane.id);
+    const mayHold = this.calls === 0 && deferAfterSeconds?.(member) !== undefined;
+    const lane = mayHold ? admission.obstacleOf(origin) : undefined;
+    if (lane === undefined) return undefined;
+    if (lane === member.lane.id)
+      this.#room.remember(member.lane, { request: probeRequestOf(request), sender });
+    const probe = this.#room.probeOf(lane);
+    if (probe === undefined) return undefined;
+    const look = { lane, cost: probe.request.cost, ...(lane !== origin && { origin }) };
+    // A parallel call may be admitted meanwhile.
+    return this.#poll(probe, look, request.signal).then((error) =>
+      this.#occupant ? undefined : Deferral.of(error, 0, look),
+    );
   }
 
   /** Begins the wait of a request. `own` are the options of its caller. */
   call(request: ParsedRequest, own: AcquireOptions, sender: Sender): Call {
     const [room, member] = this.#memberOf(request);
     const [{ lane }, key] = [member, keyOf(request)];
-    const { seat, deferAfterSeconds, holdsBack, savesRuns = false, onAnswer } = this.#policy;
-    const { mayDefer, isLastResort } = this.#run;
+    const { seat, admission, deferAfterSeconds, holdsBack, onAnswer } = this.#policy;
+    const { briefSeconds, isPlain = false } = this.#policy;
+    const { mayDefer, hasOpenCall } = this.#run;
     const isPatient = (own.maxWaitSeconds ?? own.deferAfterSeconds) === undefined;
-    const brief = (isPatient && !isLastResort ? this.#policy.briefSeconds : undefined) ?? Infinity;
-    const longest = Math.max(brief, (own.timeoutSeconds ?? Infinity) / 2);
+    const brief = () => (isPatient ? briefSeconds?.() : undefined) ?? Infinity;
     const patience = () => {
       if (!mayDefer()) return undefined;
+      const longest = Math.max(brief(), (own.timeoutSeconds ?? Infinity) - 2 * TOLERANCE_SECONDS);
       const seconds = Math.min(deferAfterSeconds?.(member) ?? Infinity, longest);
       return seconds === Infinity ? undefined : seconds;
     };
     const wait = new Wait(request, {
-      ...{ room, member, sender, seat, savesRuns },
+      ...{ room, member, sender, seat, isPlain, hasOpenCall },
       patience: isPatient ? patience : undefined,
       holdsBack: () => mayDefer() && holdsBack?.(member) === true,
       calls: () => this.calls,
@@ -129,9 +157,20 @@ export class Standing {
       room.remember(lane, { request: probeRequestOf(request), sender });
     };
     lane.ask(member);
+    const occupant = this.#run.isRunning()
+      ? (this.#occupant ??= admission?.enter(lane.id))
+      : undefined;
+    if (occupant !== undefined) {
+      occupant.wait = { lane: lane.id, since: this.calls > 0 ? performance.now() : Infinity };
+      if (!member.hasBegun && lane.id !== occupant.origin) remember();
+    }
     return {
       wait,
-      end: room.endWait.bind(room, member),
+      member,
+      end: () => {
+        room.endWait(member);
+        if (occupant !== undefined) admission?.endWait(occupant);
+      },
       granted: () => {
         onAnswer?.(member, wait.seconds);
         // Looks must not go on stating limits that the code has changed.
@@ -148,13 +187,13 @@ export class Standing {
       deferralOf: (error) => {
         if (!(error instanceof DeferredError)) return Deferral.of(error);
         this.tickets.set(key, error.ticket);
-        this.#isHeldBack ||= wait.isHeldBack;
         remember();
+        request.causeWatcher?.blockedBy(blockingLimits.get(error));
         onAnswer?.(member, wait.seconds, error);
         const look = { lane: lane.id, cost: request.cost, patience: own.deferAfterSeconds };
         return Deferral.of(error, wait.patience ?? own.deferAfterSeconds, look);
       },
-      hasStayed: () => mayDefer() && wait.seconds > brief + TOLERANCE_SECONDS,
+      hasStayed: () => mayDefer() && wait.seconds > brief() + TOLERANCE_SECONDS,
     };
   }
 
@@ -165,33 +204,35 @@ export class Standing {
   async lookAgain(signal: AbortSignal): Promise<[string, Deferral] | undefined> {
     const look = this.#look;
     const probe = look && this.#room.probeOf(look.lane);
-    const ticket = probe && this.tickets.get(keyOf(probe.request));
-    if (look === undefined || probe === undefined || ticket === undefined) return undefined;
-    const { deferAfterSeconds, holdsBack, savesRuns, onAnswer } = this.#policy;
+    if (look === undefined || probe === undefined) return undefined;
+    const { deferAfterSeconds, admission, onAnswer } = this.#policy;
     const [[, member], key] = [this.#memberOf(probe.request), keyOf(probe.request)];
-    if (savesRuns === true || deferAfterSeconds?.(member) === undefined) return undefined;
-    const error = await lookAgain(probe, look, ticket, signal);
+    const patience = () => look.patience ?? deferAfterSeconds?.(member) ?? Infinity;
+    if (!this.tickets.has(key) || deferAfterSeconds?.(member) === undefined) return undefined;
+    const error = await this.#poll(probe, look, signal);
     if (error === undefined) return undefined;
-    this.tickets.set(key, error.ticket);
-    const patience = look.patience ?? deferAfterSeconds(member) ?? Infinity;
-    this.#isHeldBack = holdsBack?.(member) === true;
-    if (!this.#isHeldBack && error.retryAfterSeconds <= patience + TOLERANCE_SECONDS) {
-      this.#look = undefined;
-      return undefined;
+    const origin = look.origin ?? look.lane;
+    const isCrowded = () => admission?.obstacleOf(origin) !== undefined;
+    const seconds = isCrowded() ? 0 : patience();
+    if (error.retryAfterSeconds > seconds + TOLERANCE_SECONDS) {
+      onAnswer?.(member, 0, error);
+      const deferral = Deferral.of(error, seconds, look);
+      return deferral && [key, deferral];
     }
-    onAnswer?.(member, 0, error);
-    const deferral = Deferral.of(error, patience, look);
-    return deferral && [key, deferral];
+    // The job waits before its code runs, which could take a lock that the admitted jobs need.
+    const [alarm, until] = [new Alarm(signal), performance.now() + ADMISSION_MS];
+    while (isCrowded() && performance.now() < until && !signal.aborted)
+      await alarm.wait(performance.now() + ADMISSION_CHECK_MS);
+    if (!isCrowded()) this.#occupant = admission?.enter(origin);
+    return undefined;
   }
 
-  /** Returns when the job runs again after a deferral, and what it looks for then. */
-  returnAfter(deferral: Deferral): { delaySeconds: number; look: Look | undefined } {
-    const { savesRuns = false, sleepsIfHeldBack = false } = this.#policy;
-    const { turnSeconds, lookSeconds, look } = deferral;
-    const sleeps = this.#isHeldBack && sleepsIfHeldBack;
-    const delaySeconds = savesRuns ? turnSeconds : sleeps ? lookSeconds : deferral.delaySeconds;
-    const isEarly = delaySeconds < turnSeconds - EARLY_SECONDS;
-    return { delaySeconds, look: look && { ...look, isEarly } };
+  async #poll(probe: Probe, look: Look, signal?: AbortSignal): Promise<DeferredError | undefined> {
+    const key = keyOf(probe.request);
+    this.#memberOf(probe.request);
+    const error = await lookAgain(probe, look, this.tickets.get(key), signal);
+    if (error !== undefined) this.tickets.set(key, error.ticket);
+    return error;
   }
 
   /** Code that outlives its job does not count against the worker. */
@@ -202,6 +243,7 @@ export class Standing {
     }
     const key = laneKeyOf(request);
     const member = this.members.get(key) ?? this.#room.join(request);
+    member.isSerial ||= allLimits(request).some((it) => it.concurrency && it.count === 1);
     this.members.set(key, member);
     return [this.#room, member];
   }

@@ -19,14 +19,12 @@ import type { Permit } from "../permit.js";
 import { allLimits, type ParsedRequest } from "../request.js";
 import { SessionPermit } from "../session/session_permit.js";
 import { Alarm } from "./alarm.js";
-import { Deferral } from "./deferral.js";
+import { blockingLimits } from "./blocker.js";
 import { costOf, type Member } from "./lane.js";
 import type { Sender, WaitingRoom } from "./waiting_room.js";
 
 /** A shorter wait is only the round trip to a node. */
 export const ROUND_TRIP_MS = 50;
-/** A request with room is granted within this time, even on a slow disk or in a failover. */
-const SLOW_COMMIT_MS = 2000;
 /** An unused grant is kept for this part of its window, which is what the limit can lose by it. */
 const KEPT_PART = 1 / 40;
 const MAX_KEPT_MS = 2500;
@@ -36,7 +34,7 @@ export const TOLERANCE_SECONDS = 0.2;
 /** The reason for which a request is cancelled and sent again. */
 const RECONSIDER = new Error("the job asks again");
 
-/** The permission of an activity to work, which it gives up while it waits. */
+/** The permission of an activity to make its first call. */
 export interface Seat {
   /** Takes it if it is free. Returns whether the job has it. */
   tryTake(): boolean;
@@ -46,8 +44,8 @@ export interface Seat {
   request(onTaken: () => void): () => void;
   /** Whether a job before this one has given up a grant for want of a seat, and still waits. */
   readonly isScarce: boolean;
-  /** Notes that this job has done so. Returns until when it may wait, by `performance.now`. */
-  missGrant(): number;
+  /** Notes that this job has done so. */
+  missGrant(): void;
 }
 
 /** What a wait needs of its job. */
@@ -60,8 +58,10 @@ export interface WaitOptions {
   readonly patience: (() => number | undefined) | undefined;
   /** Whether the job must not begin now, even if there is room. */
   readonly holdsBack: () => boolean;
-  /** Whether the call spends its patience in the worker although its turn is estimated later. */
-  readonly savesRuns: boolean;
+  /** Whether later calls queue like first calls. */
+  readonly isPlain: boolean;
+  /** Whether the job has a call that is neither granted nor deferred yet. */
+  readonly hasOpenCall: () => boolean;
   /** The number of calls that the job has made. */
   readonly calls: () => number;
 }
@@ -69,8 +69,9 @@ export interface WaitOptions {
 export class Wait {
   /** The patience of the last request, if the job has set it. */
   patience: number | undefined;
-  /** Whether the job was deferred because its worker holds it back. */
-  isHeldBack = false;
+  /** Whether a node has deferred the last request. */
+  isDeferred = false;
+  #isHeldBack = false;
   readonly #request: ParsedRequest;
   readonly #options: WaitOptions;
   readonly #beganAt = performance.now();
@@ -98,17 +99,17 @@ export class Wait {
 
   /** Waits for a slot, and calls `start` with its permit. */
   async run<T>(start: (permit: Permit) => T): Promise<Awaited<T>> {
-    const { member, seat, sender } = this.#options;
+    const { member, sender } = this.#options;
     const begin = (permit: Permit) => {
       if (permit instanceof SessionPermit) {
-        member.ticket ??= permit.grant.ticket;
+        if (!this.#options.isPlain) member.ticket ??= permit.grant.ticket;
         if (this.#requests !== 1) permit.waitedNanos = nanosOf(this.seconds);
       }
       return start(permit);
     };
     for (;;) {
       this.#request.signal?.throwIfAborted();
-      const mayTake = member.hasBegun && this.#mayShare && seat?.tryTake() !== false;
+      const mayTake = member.hasBegun && this.#mayShare;
       const taken = mayTake ? member.lane.take(member, this.#request, sender.client) : undefined;
       if (taken !== undefined) return await begin(taken);
       const answer = await this.#ask(begin);
@@ -182,9 +183,10 @@ export class Wait {
   #next(): ParsedRequest {
     const { room, member, patience, holdsBack } = this.#options;
     const first = this.#request;
+    this.isDeferred = false;
     const isLater = member.ticket !== undefined;
-    this.isHeldBack = patience !== undefined && holdsBack();
-    const seconds = this.isHeldBack ? 0 : patience?.();
+    this.#isHeldBack = patience !== undefined && holdsBack();
+    const seconds = this.#isHeldBack ? 0 : patience?.();
     this.patience = seconds && Math.min(seconds, this.#secondsToStay);
     this.#staysUntil = performance.now() + (this.patience ?? Infinity) * 1000;
     if (this.patience !== 0) room.stay(member);
@@ -198,7 +200,7 @@ export class Wait {
     return {
       ...first,
       requestId: this.#requests === 1 || first.hasCallerId ? first.requestId : randomUUID(),
-      jobCall: this.isHeldBack ? "look" : isLater ? "later" : "first",
+      jobCall: this.#isHeldBack ? "look" : isLater ? "later" : "first",
       ticket: member.ticket ?? this.#ticket,
       signal: signals.length === 1 ? signals[0] : AbortSignal.any(signals),
       timeoutNanos: left(first.timeoutNanos),
@@ -223,7 +225,7 @@ export class Wait {
   /** A former node grants a request that only looks, and the job can't be held back then. */
   #isTooLate(): boolean {
     const { patience, holdsBack } = this.#options;
-    return !this.isHeldBack && patience !== undefined && holdsBack();
+    return !this.#isHeldBack && patience !== undefined && holdsBack();
   }
 
   /** An unused place is lost time, and places bound the number of begun jobs by themselves. */
@@ -276,41 +278,27 @@ export class Wait {
     const alarm = new Alarm(this.#request.signal);
     const cancelRequest = seat.request(alarm.ring);
     this.#options.room.stay(this.#options.member);
-    const latestAt = Math.max(seat.missGrant(), performance.now() + ROUND_TRIP_MS);
-    const until = patience?.() === undefined ? Infinity : latestAt;
-    if (!seat.tryTake()) await alarm.wait(Math.min(until, this.#forceAt));
+    const until = performance.now() + (patience?.() ?? Infinity) * 1000 + ROUND_TRIP_MS;
+    if (!seat.tryTake()) {
+      seat.missGrant();
+      await alarm.wait(Math.min(until, this.#forceAt));
+    }
     cancelRequest();
   }
 
+  /** Whether the call may wait after all, because of what has become known since it was sent. */
   async #asksAgain(deferral: DeferredError): Promise<boolean> {
-    const { member, patience, savesRuns, calls } = this.#options;
-    if (patience === undefined || this.isHeldBack) return false;
+    const { member, patience, hasOpenCall, calls } = this.#options;
+    if (patience === undefined) return false;
+    this.isDeferred = true;
+    member.isSerial ||= blockingLimits.get(deferral)?.maxConcurrent === 1;
+    // A deferral needs no commit, so it overtakes the grant of a parallel call that begins the job.
     const alarm = new Alarm(this.#request.signal);
-    if (member.waits > 1 || member.hasBegun) await this.#awaitGrants(alarm);
-    const longest = patience() ?? Infinity;
-    const hasGrown = calls() > 0 && longest > (this.patience ?? Infinity);
-    if (hasGrown && longest > deferral.retryAfterSeconds + this.seconds) {
-      this.#staysUntil = Infinity;
-      return true;
-    }
-    if (!savesRuns) return false;
-    const seconds = this.#secondsToStay;
-    if (seconds <= TOLERANCE_SECONDS) return false;
-    const sleep = Math.min(seconds, Deferral.of(deferral, seconds)?.delaySeconds ?? 0);
-    await alarm.wait(performance.now() + sleep * 1000);
-    return true;
-  }
-
-  /**
-   * Deferrals need no commit, so they arrive before the grants of requests that were sent with
-   * them. Those may begin the job, or leave the room that it has lacked.
-   */
-  async #awaitGrants(alarm: Alarm): Promise<void> {
-    const { member } = this.#options;
-    const until = Math.min(performance.now() + SLOW_COMMIT_MS, this.#staysUntil);
-    member.deferred += 1;
-    do await alarm.wait(performance.now() + 2 * ROUND_TRIP_MS);
-    while (member.mayBegin && performance.now() < until && alarm.signal?.aborted !== true);
-    member.deferred -= 1;
+    while (calls() === 0 && hasOpenCall() && alarm.signal?.aborted !== true)
+      await alarm.wait(performance.now() + ROUND_TRIP_MS);
+    if (calls() === 0 && (this.#isHeldBack || !member.isSerial)) return false;
+    this.#staysUntil = Infinity;
+    const needed = Math.max(this.patience ?? Infinity, deferral.retryAfterSeconds + this.seconds);
+    return (patience() ?? Infinity) > needed;
   }
 }

@@ -31,16 +31,10 @@ export class WaitingRoom {
   readonly #probes = new Map<string, Probe & { readonly lane: Lane }>();
   readonly #probed = new Set<Lane>();
   readonly #staying = new Set<Member>();
-  readonly #occupied = new Set<Lane>();
 
   /** The number of other jobs that wait. One that waits in two lanes counts twice. */
   waitingBeside(member: Member): number {
     return this.#staying.size - Number(this.#staying.has(member));
-  }
-
-  /** The lanes of the jobs that run. */
-  get lanes(): Iterable<Lane> {
-    return this.#occupied;
   }
 
   /** Whether the wait of a member leaves room for other lanes, if `size` jobs may wait. */
@@ -52,18 +46,16 @@ export class WaitingRoom {
   /** Adds a job to the lane of a request. */
   join(request: ParsedRequest): Member {
     const key = laneKeyOf(request);
-    const lane = this.#lanes.get(key) ?? new Lane(key, request.niceness);
+    const lane = this.#lanes.get(key) ?? new Lane(key);
     const member = new Member(lane);
     lane.members.add(member);
     this.#lanes.set(key, lane);
-    this.#occupied.add(lane);
     return member;
   }
 
   leave(member: Member): void {
     const { lane } = member;
     lane.leave(member);
-    if (lane.members.size === 0) this.#occupied.delete(lane);
     this.#forgetIfUnused(lane);
   }
 

@@ -2,6 +2,7 @@
 import {
   ApplicationFailure,
   ApplicationFailureCategory,
+  CancelledFailure,
   type Headers,
   type PayloadConverter,
 } from "@temporalio/common";
@@ -9,33 +10,36 @@ import {
 import { onAbort } from "../abort.js";
 import type { ThrottleError } from "../errors.js";
 import { Job, type Interrupted } from "../job.js";
-import { Alarm, MAX_TIMER_MS } from "../jobs/alarm.js";
+import { MAX_TIMER_MS } from "../jobs/alarm.js";
 import type { Member } from "../jobs/lane.js";
 import { ROUND_TRIP_MS } from "../jobs/wait.js";
 import type { WaitingRoom } from "../jobs/waiting_room.js";
+import { warnOnce, type ReserveWatcher } from "./advice.js";
+import type { ClosedWorkflows } from "./closed_workflows.js";
 import { nicenessOf, scopingOf, type Codecs } from "./headers.js";
 import { Heartbeats, type ActivityContext } from "./heartbeats.js";
+import { DEFERRED_TYPE, Patience } from "./patience.js";
 import { ActivitySeat, type Seats } from "./seats.js";
 
-/**
- * The part of the start-to-close time-out that is at least kept for the calls after a first wait.
- */
-const WORK_SHARE = 0.2;
-/** A first call may wait for this part of it, however long such activities take. */
-const WAIT_SHARE = 0.1;
-/** An activity that has begun is deferred only this much before its time-out. */
-const LAST_MS = 1000;
 /** An activity begins only if it has this many times as long as recent ones of its type took. */
 const DURATION_MARGIN = 1.25;
 /** The weight that the longest duration of a type keeps with each shorter one. */
 const DURATION_DECAY = 0.9;
 /** How long an activity may wait if its worker has cancelled it. */
 const BRIEF_WAIT_SECONDS = 2;
+/** A shorter wait in a slot is not worth a warning. */
+const NOTABLE_WAIT_MS = 1000;
+/** The bounds of the time after which an activity returns to a worker that had no room for it. */
+const MIN_RETURN_SECONDS = 2;
+const MAX_RETURN_SECONDS = 900;
 
 /** The state that the attempts of one worker share. */
 export interface WorkerState {
-  /** Not set if the SDK cannot lend slots. */
-  readonly seats: Seats | undefined;
+  /** Not set if the worker lends no slots. */
+  readonly lending: { readonly seats: Seats; readonly workflows: ClosedWorkflows } | undefined;
+  readonly deferEagerly: boolean;
+  /** Not set if the user has chosen the default niceness. */
+  readonly reserves: ReserveWatcher | undefined;
   readonly maxWaiting: number;
   readonly heartbeatMs: number;
   readonly defaultNiceness: number;
@@ -54,14 +58,14 @@ export class Attempt {
   readonly #worker: WorkerState;
   readonly #heartbeats: Heartbeats;
   readonly #cancellation = new AbortController();
-  /** When the attempt and the whole activity time out, by `performance.now`. */
-  readonly #attemptEndsAt: number;
-  readonly #activityEndsAt: number;
-  #lendTimer: NodeJS.Timeout | undefined;
+  readonly #patience: Patience;
+  /** Whether the attempt makes room for other activities, by lending its slot or by a deferral. */
+  readonly #yields: boolean;
   #seat: ActivitySeat | undefined;
-  /** When its present wait began, and how long the former ones took. */
   #waitBeganAt: number | undefined;
-  #waitedMs = 0;
+  #unwatchWait: (() => void) | undefined;
+  /** Whether it has found neither a seat nor room to wait for one. */
+  #isTurnedAway = false;
   #firstCallAt: number | undefined;
   /** Whether the grace time of the worker is over, and another one can take the activity. */
   #mustLeaveWorker = false;
@@ -70,34 +74,39 @@ export class Attempt {
     this.#context = context;
     this.#worker = worker;
     this.#heartbeats = new Heartbeats(context, worker.converter, worker.heartbeatMs);
-    const { startToCloseTimeoutMs, scheduleToCloseTimeoutMs, scheduledTimestampMs } = context.info;
-    const now = performance.now();
-    const ageMs = Math.max(Date.now() - scheduledTimestampMs, 0);
-    this.#attemptEndsAt = now + orInfinity(startToCloseTimeoutMs);
-    this.#activityEndsAt = now + orInfinity(scheduleToCloseTimeoutMs) - ageMs;
+    const { deferEagerly, lending } = worker;
+    this.#patience = new Patience(context.info, deferEagerly);
+    const isSafe = lending !== undefined && this.#patience.lacks.length === 0;
+    this.#yields = !context.info.isLocal && (isSafe || deferEagerly);
   }
 
   async run(headers: Headers, activity: () => Promise<unknown>): Promise<unknown> {
     const [context, heartbeats] = [this.#context, this.#heartbeats];
-    const { codecs, defaultNiceness } = this.#worker;
-    const niceness = (await nicenessOf(headers, context, codecs)) ?? defaultNiceness;
+    const { codecs, defaultNiceness, deferEagerly, lending, reserves, room } = this.#worker;
+    const stated = await nicenessOf(headers, context, codecs);
+    const [niceness, scoping] = [
+      stated ?? defaultNiceness,
+      await scopingOf(headers, context, codecs),
+    ];
+    if (lending && !context.info.isLocal) this.#seat = new ActivitySeat(lending.seats, niceness);
+    // Another order of the calls could make an attempt time out that cannot be spared.
+    const isPlain = this.#savesAttempts && !deferEagerly;
     const job: Job = new Job({
-      niceness,
-      scoping: await scopingOf(headers, context, codecs),
+      ...{ niceness, scoping, deferEagerly, isPlain },
       label: labelOf(context.info),
+      causeWatcher: stated === undefined ? reserves : undefined,
       cancellation: this.#cancellation.signal,
       handover: heartbeats.handover,
       progress: () => heartbeats.details,
       hasMoved: completesLater,
       // A local activity has slots of its own kind, and no heartbeats that could carry a ticket.
       ...(!context.info.isLocal && {
-        room: this.#worker.room,
-        seat: this.#createSeat(niceness),
+        room: isPlain ? undefined : room,
+        seat: this.#yields ? this.#seat : undefined,
         deferAfterSeconds: (member) => this.#deferAfterSeconds(job, member),
-        holdsBack: () => this.#holdsBack(job),
-        savesRuns: Number.isFinite(this.#attemptsLeft()),
+        holdsBack: (member) => this.#holdsBack(job, member),
         onAnswer: (_member, _seconds, error) => {
-          if (error === undefined) this.#firstCallAt ??= performance.now();
+          if (error === undefined) this.#begin();
         },
         onWaitBegin: this.#beginWait.bind(this),
         onWaitEnd: this.#endWait.bind(this),
@@ -105,10 +114,7 @@ export class Attempt {
     });
     heartbeats.rollback = () => job.rollback;
     const unwatch = this.#watchForEnd(job);
-    const outcome = await job.settle(async () => {
-      if (this.#seat?.tryTake() === false) await this.#awaitSeat(this.#seat);
-      return await activity();
-    });
+    const outcome = await job.settle(activity);
     unwatch();
     this.#seat?.end();
     this.#noteDuration();
@@ -130,10 +136,9 @@ export class Attempt {
       const reason: unknown = cancellationSignal.reason;
       if (reason instanceof Error && reason.message === "WORKER_SHUTDOWN") {
         // The last attempt cannot move to another worker, so its calls are made here or never.
-        if (this.#attemptsLeft() === 0) return;
+        if (this.#patience.attemptsLeft === 0) return;
         this.#mustLeaveWorker = true;
       }
-      this.#seat?.unbind();
       this.#cancellation.abort(reason);
     };
     if (cancellationSignal.aborted) cancel();
@@ -143,80 +148,52 @@ export class Attempt {
       const message = "the activity has timed out, so it makes no further call";
       job.stop(ApplicationFailure.retryable(message, "TurnstileTimedOut"));
     };
-    const leftMs = Math.min(this.#attemptEndsAt, this.#activityEndsAt) - performance.now();
-    const timer = leftMs > MAX_TIMER_MS ? undefined : setTimeout(timeOut, Math.max(leftMs, 0));
+    const timers = [
+      timerAt(this.#patience.endsAt, timeOut),
+      timerAt(this.#savesAttempts ? this.#patience.lastAt : Infinity, job.reconsider.bind(job)),
+    ];
     return () => {
       removeCallback();
-      clearTimeout(timer);
+      timers.forEach(clearTimeout);
     };
   }
 
-  #createSeat(niceness: number): ActivitySeat | undefined {
-    const { seats } = this.#worker;
-    this.#seat =
-      seats &&
-      new ActivitySeat(seats, {
-        niceness,
-        isFresh: () => this.#firstCallAt === undefined && this.#waitBeganAt !== undefined,
-        latestAt: () => this.#latestAt(),
-        onSeated: () => {
-          if (this.#waitBeganAt !== undefined) this.#lendSoon();
-        },
-      });
-    return this.#seat;
-  }
-
-  /** A poll that began while a seat was free can bring an activity when none is. */
-  async #awaitSeat(seat: ActivitySeat): Promise<void> {
-    const alarm = new Alarm(this.#cancellation.signal);
-    const patienceMs = orInfinity(this.#context.info.startToCloseTimeoutMs) * WAIT_SHARE;
-    this.#heartbeats.start();
-    seat.request(alarm.ring);
-    await alarm.wait(Math.min(performance.now() + patienceMs, this.#latestAt()));
-    seat.force();
-    this.#heartbeats.stop();
-    this.#heartbeats.renew();
+  /** Whether attempts are limited. An attempt then uses all its time, whatever a node estimates. */
+  get #savesAttempts(): boolean {
+    return this.#patience.attemptsLeft < Infinity;
   }
 
   #deferAfterSeconds(job: Job, member: Member): number | undefined {
-    if (this.#attemptsLeft() === 0) return undefined;
-    if (job.mustWait && !job.isEarly && !this.#mustLeaveWorker) return undefined;
-    const { room, maxWaiting } = this.#worker;
-    // Making room is not worth a limited attempt, or calls of a busy connection. Those of another
-    // one are repeated once.
-    const isProtected = member.hasBegun || (job.repeatsCalls && job.calls > 0 && !job.isEarly);
-    const isFreeToDefer = !isProtected && this.#attemptsLeft() === Infinity;
-    if (isFreeToDefer && !room.hasRoomFor(member, maxWaiting)) return 0;
-    const leftSeconds = Math.max(this.#latestAt() - performance.now(), 0) / 1000;
-    const seconds = Math.min(leftSeconds, this.#mustLeaveWorker ? BRIEF_WAIT_SECONDS : Infinity);
-    return seconds * 1000 > MAX_TIMER_MS ? undefined : seconds;
-  }
-
-  /** Whether waits have left too little time, so that another attempt must make the next call. */
-  #holdsBack(job: Job): boolean {
-    // A call that cleans up is served.
-    if (this.#cancellation.signal.aborted) return false;
     const now = performance.now();
-    const hasWaited = now - (this.#waitBeganAt ?? now) >= ROUND_TRIP_MS;
-    const isFree =
-      hasWaited && this.#firstCallAt === undefined && this.#attemptsLeft() === Infinity;
-    if (isFree && this.#worker.graceMs() < this.#usualDurationMs * DURATION_MARGIN) return true;
-    if (this.#attemptsLeft() === 0 || job.mustWait || now < this.#latestAt()) return false;
-    if (this.#seat?.hasMissedGrant === true) return true;
-    const timeoutMs = this.#context.info.startToCloseTimeoutMs;
-    const waitedMs = this.#waitedMs + now - (this.#waitBeganAt ?? now);
-    const isShort = this.#attemptEndsAt - now < this.#usualDurationMs;
-    return this.#firstCallAt === undefined && isShort && waitedMs > timeoutMs * WAIT_SHARE;
+    if (this.#mustLeaveWorker) return BRIEF_WAIT_SECONDS;
+    if (job.mustWait) return undefined;
+    if (this.#savesAttempts) return now + ROUND_TRIP_MS < this.#patience.lastAt ? undefined : 0;
+    const mayRepeat = this.#worker.deferEagerly && !member.hasBegun && !job.repeatsCalls;
+    if (this.#yields && (job.calls === 0 || mayRepeat) && !this.#hasRoomFor(member)) return 0;
+    const latestAt = this.#yields && job.calls === 0 ? this.#beginsBy : this.#patience.lastAt;
+    return latestAt - now > MAX_TIMER_MS ? undefined : Math.max(latestAt - now, 0) / 1000;
   }
 
-  /** Returns until when a request can wait before another attempt is the better chance. */
-  #latestAt(): number {
-    if (this.#activityEndsAt <= this.#attemptEndsAt) return Infinity;
-    const timeoutMs = this.#context.info.startToCloseTimeoutMs;
-    if (this.#firstCallAt !== undefined)
-      return this.#attemptEndsAt - Math.min(LAST_MS, timeoutMs * WORK_SHARE);
-    const workMs = Math.min(this.#usualDurationMs * DURATION_MARGIN, timeoutMs * (1 - WAIT_SHARE));
-    return this.#attemptEndsAt - Math.max(workMs, timeoutMs * WORK_SHARE);
+  /** Whether another attempt must make the first call, although the limit may have capacity. */
+  #holdsBack(job: Job, member: Member): boolean {
+    // A call that cleans up is served.
+    if (!this.#yields || job.calls > 0 || this.#cancellation.signal.aborted) return false;
+    const now = performance.now();
+    const waitedMs = now - (this.#waitBeganAt ?? now);
+    if (this.#savesAttempts || job.mustWait || waitedMs < ROUND_TRIP_MS) return false;
+    const hasNoSeat = this.#seat?.hasMissedGrant === true;
+    this.#isTurnedAway = hasNoSeat && !this.#hasRoomFor(member);
+    const isLate = now >= this.#beginsBy && (hasNoSeat || waitedMs > NOTABLE_WAIT_MS);
+    const outlastsWorker = this.#worker.graceMs() < this.#usualDurationMs * DURATION_MARGIN;
+    return this.#isTurnedAway || isLate || outlastsWorker;
+  }
+
+  #hasRoomFor(member: Member): boolean {
+    return this.#worker.room.hasRoomFor(member, this.#worker.maxWaiting);
+  }
+
+  get #beginsBy(): number {
+    return this.#patience.beginsBy(this.#usualDurationMs * DURATION_MARGIN);
   }
 
   get #usualDurationMs(): number {
@@ -232,41 +209,63 @@ export class Attempt {
     this.#worker.durationsMs.set(this.#context.info.activityType, ms);
   }
 
-  /** Returns `undefined` if the SDK does not report the retry policy. */
-  #attemptsLeft(): number | undefined {
-    const { retryPolicy, attempt } = this.#context.info;
-    return retryPolicy && Math.max(orInfinity(retryPolicy.maximumAttempts ?? 0) - attempt, 0);
+  #begin(): void {
+    this.#firstCallAt ??= performance.now();
+    if (!this.#yields) return;
+    this.#seat?.keep();
+    this.#unwatchWait?.();
   }
 
-  #beginWait(): void {
+  #beginWait({ lane }: Member): void {
     this.#waitBeganAt = performance.now();
     this.#heartbeats.start();
-    this.#lendSoon();
+    if (this.#seat === undefined) return;
+    if (!this.#yields) {
+      const timer = setTimeout(this.#warnOfKeptSlot.bind(this), NOTABLE_WAIT_MS);
+      this.#unwatchWait = clearTimeout.bind(undefined, timer);
+      return;
+    }
+    this.#seat.beginWait(lane);
+    // A cancelled attempt must be able to clean up.
+    if (this.#cancellation.signal.aborted) this.#seat.keep();
+    if (this.#firstCallAt !== undefined) return;
+    this.#unwatchWait = this.#worker.lending?.workflows.watch(this.#context, () => {
+      this.#cancellation.abort(new CancelledFailure("NOT_FOUND"));
+    });
   }
 
-  #lendSoon(): void {
-    clearTimeout(this.#lendTimer);
-    this.#lendTimer = setTimeout(() => this.#seat?.lend(), this.#seat?.keptMs);
+  #warnOfKeptSlot(): void {
+    warnOnce(
+      "TURNSTILE_KEPT_SLOT",
+      `the activity ${this.#context.info.activityType} keeps its slot of the worker while it ` +
+        `waits. To let other activities use the slot, give it ${this.#patience.lacks.join(" and ")}`,
+    );
   }
 
   #endWait(): void {
     const waitedMs = performance.now() - (this.#waitBeganAt ?? Infinity);
     this.#stopWaiting();
-    this.#seat?.endWait();
-    if (waitedMs < ROUND_TRIP_MS) return;
-    this.#waitedMs += waitedMs;
-    this.#heartbeats.renew();
+    if (this.#yields) this.#seat?.endWait();
+    if (waitedMs >= ROUND_TRIP_MS) this.#heartbeats.renew();
   }
 
   #stopWaiting(): void {
     this.#waitBeganAt = undefined;
     this.#heartbeats.stop();
-    clearTimeout(this.#lendTimer);
+    this.#unwatchWait?.();
+  }
+
+  #delaySeconds({ delaySeconds, turnSeconds }: Interrupted<unknown>): number {
+    if (this.#savesAttempts) return turnSeconds;
+    if (!this.#isTurnedAway) return delaySeconds;
+    // A node knows nothing of seats. The activity returns before their queue has run empty.
+    const seconds = Math.min((this.#seat?.queueMs ?? 0) / 1000, MAX_RETURN_SECONDS);
+    return Math.max(delaySeconds, MIN_RETURN_SECONDS + seconds * Math.random());
   }
 
   /** Returns the failure of an interrupted attempt. Temporal retries a deferral at its turn. */
   #handBack(job: Job, outcome: Interrupted<unknown>): unknown {
-    const { kind, error, delaySeconds, rollback } = outcome;
+    const { kind, error, rollback } = outcome;
     const isDeferred = kind === "deferred" || this.#mustLeaveWorker;
     // Parallel calls end after the deferral of their siblings, so every attempt would repeat them.
     const isFutile = kind === "deferred" && job.calls > 0 && this.#heartbeats.losesAll(rollback);
@@ -280,9 +279,9 @@ export class Attempt {
     if (!isDeferred) return error;
     return ApplicationFailure.create({
       message: this.#mustLeaveWorker ? "the worker is shutting down" : this.#messageOf(error),
-      type: "TurnstileDeferred",
+      type: DEFERRED_TYPE,
       // A delay of 0 would select the delay of the retry policy.
-      nextRetryDelay: Math.max(Math.round(delaySeconds * 1000), 1),
+      nextRetryDelay: Math.max(Math.round(this.#delaySeconds(outcome) * 1000), 1),
       category: ApplicationFailureCategory.BENIGN,
     });
   }
@@ -307,7 +306,8 @@ function labelOf(info: ActivityContext["info"]): string {
   return `${activityType} in ${workflowType}/${workflowId}`;
 }
 
-/** Temporal writes 0 for a bound that is not set. */
-function orInfinity(bound: number): number {
-  return bound > 0 ? bound : Infinity;
+/** `at` is by `performance.now`. */
+function timerAt(at: number, callback: () => void): NodeJS.Timeout | undefined {
+  const ms = at - performance.now();
+  return ms > MAX_TIMER_MS ? undefined : setTimeout(callback, Math.max(ms, 0));
 }

@@ -2,12 +2,15 @@
  * Amends the activities that workflows schedule, on their way from the sandbox to the server.
  *
  * An interceptor cannot do this: it has no access to the payload codecs, and a bundle may lack it.
- * The SDK has no public hook here, so this module wraps the method that encodes all commands.
+ * So this module wraps the private method that encodes all commands, but only for a worker that
+ * cannot do without: one with an older SDK, or with a payload codec and without `codecHeaders`.
  * Must not: add, remove or reorder commands, because histories would no longer replay.
  */
 import type { Payload, PayloadCodec, SerializationContext } from "@temporalio/common";
 
 import { requireOfBundle } from "../bundled.js";
+import { warnOnce } from "./advice.js";
+import type { Codecs } from "./headers.js";
 import { ENCODED_SCOPING_HEADER, SCOPING_HEADER } from "./scoping.js";
 import sdk from "./sdk.cjs";
 
@@ -50,6 +53,16 @@ export function amendCommands(): boolean {
   };
   isInstalled = true;
   return true;
+}
+
+/** Passes the scoping through the codecs. `codecHeaders` would also change all other headers. */
+export function protectHeaders({ list, coverHeaders }: Codecs): void {
+  if (list.length === 0 || coverHeaders || amendCommands()) return;
+  warnOnce(
+    "TURNSTILE_NO_CODEC",
+    "with this version of @temporalio/worker, the names of tenants and scopes do not pass the " +
+      "payload codec: set the worker's option codecHeaders, or upgrade @turnstile/client",
+  );
 }
 
 /**

@@ -6,9 +6,11 @@ import type { TunerHolder, WorkerOptions, WorkerPlugin } from "@temporalio/worke
 import { requireOfBundle } from "../bundled.js";
 import { WaitingRoom } from "../jobs/waiting_room.js";
 import { parseOptions } from "../request.js";
-import { optional } from "../values.js";
+import { boolean, optional } from "../values.js";
+import { ReserveWatcher, warnOnce } from "./advice.js";
 import { Attempt, type WorkerState } from "./attempt.js";
-import { amendCommands, avoidEagerDispatch } from "./commands.js";
+import { ClosedWorkflows } from "./closed_workflows.js";
+import { amendCommands, avoidEagerDispatch, protectHeaders } from "./commands.js";
 import { DEFAULT_NICENESS, isNiceness, MAX_NICENESS } from "./niceness.js";
 import sdk from "./sdk.cjs";
 import { Seats } from "./seats.js";
@@ -18,12 +20,11 @@ import { ActivitySlots } from "./slots.js";
 const MIN_SDK_MINOR = 12;
 /** The oldest one that lends slots. A safe supplier needs a plugin to turn eager dispatch off. */
 const MIN_LENDING_MINOR = 14;
+/** The oldest one that has an option for that, and so needs no private hook. */
+const MIN_EAGER_OPTION_MINOR = 22;
 const PLUGIN_NAME = "turnstile";
 /** How often a waiting activity hands a heartbeat to the SDK, which sends them at its own rate. */
 const HEARTBEAT_MS = 5000;
-
-/** The codes of the warnings that this process has emitted. */
-const warned = new Set<string>();
 
 /** The options of `withTurnstile`. */
 export interface TemporalOptions {
@@ -43,6 +44,12 @@ export interface TemporalOptions {
    * Default: 2, which matches Temporal's default key 3.
    */
   defaultNiceness?: number | undefined;
+  /**
+   * Whether every waiting activity lends its slot, also without a heartbeat time-out, with limited
+   * attempts, and in a worker with one slot. Activities can then time out or repeat calls where they
+   * would not with plain `throttle`. Default: false.
+   */
+  deferEagerly?: boolean | undefined;
 }
 
 /**
@@ -55,40 +62,35 @@ export const workflowInterceptorModule: string = sdk.workflowModulePath();
 
 /**
  * Returns the options for one `Worker.create`. The activities of that worker call `throttle` as any
- * other code does. While an activity waits, it leaves its slot to others and sends heartbeats. It
- * leaves the queue when it is cancelled or times out, or when the grace time of its worker ends. If
- * the wait would outlast its time-out, a later attempt takes its place in the queue.
+ * other code does. A waiting activity sends heartbeats, and leaves the queue when it is cancelled or
+ * times out. With a heartbeat time-out and unlimited attempts, it also lends its slot to others.
  *
  * @throws TypeError or RangeError if an option is not valid.
  * @throws Error if the version of `@temporalio/worker` is not supported.
  */
 export function withTurnstile(worker: WorkerOptions, options: TemporalOptions = {}): WorkerOptions {
   const version = sdk.sdkVersion(requireOfBundle());
-  const canLend = parseMinor(version) >= MIN_LENDING_MINOR;
-  const { maxWaiting, heartbeatMs, defaultNiceness } = parseTemporalOptions(options);
+  const minor = parseMinor(version);
+  const canLend =
+    minor >= MIN_EAGER_OPTION_MINOR || (minor >= MIN_LENDING_MINOR && amendCommands());
+  const { maxWaiting, heartbeatMs, defaultNiceness, deferEagerly } = parseTemporalOptions(options);
   if (worker.plugins?.some(({ name }) => name === PLUGIN_NAME) === true) {
     throw new TypeError("the options are a result of withTurnstile: call it only once");
   }
-  const { seats, rest } = canLend
-    ? withLending(worker, maxWaiting)
-    : { seats: undefined, rest: worker };
+  const { lending, rest = worker } =
+    (canLend ? withLending(worker, maxWaiting, deferEagerly) : undefined) ?? {};
   if (!canLend) {
     warnOnce(
       "TURNSTILE_NO_LENDING",
       `with @temporalio/worker ${version}, a waiting activity keeps its slot and can hold up ` +
-        `urgent ones: install 1.${MIN_LENDING_MINOR} or later, which lends that slot`,
+        `urgent ones: install 1.${MIN_EAGER_OPTION_MINOR} or later, which lends that slot`,
     );
   }
   const { payloadConverterPath, payloadCodecs = [] } = worker.dataConverter ?? {};
-  if (!amendCommands() && payloadCodecs.length > 0) {
-    warnOnce(
-      "TURNSTILE_NO_CODEC",
-      `with @temporalio/worker ${version}, the names of tenants and scopes do not pass the ` +
-        "payload codec: set the worker's option codecHeaders, or upgrade @turnstile/client",
-    );
-  }
   const state: WorkerState = {
-    seats,
+    lending,
+    deferEagerly,
+    reserves: options.defaultNiceness === undefined ? new ReserveWatcher() : undefined,
     maxWaiting,
     heartbeatMs: heartbeatMs ?? HEARTBEAT_MS,
     defaultNiceness,
@@ -100,8 +102,9 @@ export function withTurnstile(worker: WorkerOptions, options: TemporalOptions = 
       payloadConverterPath === undefined || canLend
         ? defaultPayloadConverter
         : (sdk.payloadConverterAt(payloadConverterPath, requireOfBundle()) as PayloadConverter),
-    codecs: { list: payloadCodecs, coverHeaders: false },
+    codecs: { list: payloadCodecs, coverHeaders: worker.codecHeaders === true },
   };
+  protectHeaders(state.codecs);
   const { activity = [], workflowModules = [] } = worker.interceptors ?? {};
   const ownModules = worker.workflowBundle === undefined ? [workflowInterceptorModule] : [];
   return {
@@ -111,7 +114,7 @@ export function withTurnstile(worker: WorkerOptions, options: TemporalOptions = 
       maxHeartbeatThrottleInterval: worker.maxHeartbeatThrottleInterval ?? heartbeatMs,
       defaultHeartbeatThrottleInterval: worker.defaultHeartbeatThrottleInterval ?? heartbeatMs,
     }),
-    plugins: [...(worker.plugins ?? []), followWorker(state)],
+    plugins: [...(worker.plugins ?? []), followWorker(state, minor)],
     interceptors: {
       ...worker.interceptors,
       activity: [
@@ -137,17 +140,18 @@ function parseMinor(version: string): number {
   );
 }
 
-function warnOnce(code: string, message: string): void {
-  if (!warned.has(code)) process.emitWarning(message, { type: "TurnstileWarning", code });
-  warned.add(code);
-}
-
 function parseTemporalOptions(options: unknown) {
   const {
     maxWaitingActivities = 1000,
     heartbeatSeconds,
     defaultNiceness = DEFAULT_NICENESS,
-  } = parseOptions(options, ["maxWaitingActivities", "heartbeatSeconds", "defaultNiceness"]);
+    deferEagerly = false,
+  } = parseOptions(options, [
+    "maxWaitingActivities",
+    "heartbeatSeconds",
+    "defaultNiceness",
+    "deferEagerly",
+  ]);
   const niceness = number("defaultNiceness", defaultNiceness);
   if (!isNiceness(niceness)) {
     throw new RangeError(
@@ -160,15 +164,22 @@ function parseTemporalOptions(options: unknown) {
   }
   const maxWaiting = count("maxWaitingActivities", maxWaitingActivities, 0);
   const heartbeatMs = seconds && Math.round(seconds * 1000);
-  return { maxWaiting, heartbeatMs, defaultNiceness: niceness };
+  return {
+    maxWaiting,
+    heartbeatMs,
+    defaultNiceness: niceness,
+    deferEagerly: boolean("deferEagerly", deferEagerly),
+  };
 }
 
 /** Returns activity slots that can be lent, and the options of a worker that uses them. */
-function withLending(worker: WorkerOptions, maxLent: number) {
+function withLending(worker: WorkerOptions, maxLent: number, isEager: boolean) {
   const { tuner, maxRunning, rest } = splitSlotOptions(worker);
-  const slots = new ActivitySlots({ maxRunning, maxLent });
+  // The activities of such a worker may rely on running one after the other.
+  if (maxRunning === 1 && !isEager) return undefined;
+  const slots = new ActivitySlots({ count: maxRunning, maxLent });
   return {
-    seats: new Seats(maxRunning, slots),
+    lending: { seats: new Seats(slots), workflows: new ClosedWorkflows(maxRunning) },
     rest: {
       ...rest,
       tuner: { ...tuner, activityTaskSlotSupplier: slots },
@@ -215,7 +226,7 @@ function splitSlotOptions(worker: WorkerOptions) {
 }
 
 /** Returns a plugin that learns the worker's options as other plugins have left them. */
-function followWorker(state: WorkerState): WorkerPlugin {
+function followWorker(state: WorkerState, minor: number): WorkerPlugin {
   let hasRun = false;
   return {
     name: PLUGIN_NAME,
@@ -236,7 +247,8 @@ function followWorker(state: WorkerState): WorkerPlugin {
         list: loadedDataConverter.payloadCodecs,
         coverHeaders: codecHeaders === true,
       };
-      if (state.seats !== undefined) avoidEagerDispatch(taskQueue);
+      protectHeaders(state.codecs);
+      if (state.lending && minor < MIN_EAGER_OPTION_MINOR) avoidEagerDispatch(taskQueue);
       await next(worker);
     },
   };

@@ -1,199 +1,214 @@
 /**
- * Bounds the number of activities that work. One that waits gives up its seat, and needs one again
- * before it goes on.
+ * Admission control for a worker that lends its slots. An activity takes a **seat** with its first
+ * call, and keeps the seat until it ends. A worker has twice as many seats as slots.
  *
- * Promises: seats go by niceness. Within one, activities that have begun or have just arrived go
- * before those that have waited for their first call, so that the worker keeps polling for urgent
- * ones.
+ * Promises: an activity that has made a call never waits for its worker. Seats go by niceness, and a
+ * backlog takes only half of the seats that other lanes leave.
  */
+import type { Lane } from "../jobs/lane.js";
 import { ROUND_TRIP_MS, type Seat } from "../jobs/wait.js";
 import type { ActivitySlots } from "./slots.js";
 
 /**
- * If no seat changes hands for this long, one more activity goes on, and the time doubles. Those in
- * the seats may all await something of one that has none, such as a new access token.
+ * If no seat becomes free for this long, one more activity goes on, and the time doubles. That ends
+ * a deadlock in which the seated activities need a lock of an activity without a seat.
  */
 const STALL_MS = 10_000;
+/** The longest time for which a seat is kept for a grant, even on a slow disk or in a failover. */
 const MAX_KEPT_MS = 2000;
 
-/** What a seat needs to know of its activity. */
-export interface Occupant {
-  readonly niceness: number;
-  /** Whether it waits for its first call. */
-  readonly isFresh: () => boolean;
-  /** Until when it can wait for a seat, by `performance.now`. */
-  readonly latestAt: () => number;
-  readonly onSeated: () => void;
+/** The numbers of the activities whose first call is in one lane. */
+class Group {
+  seated = 0;
+  waiting = 0;
+  /** The seated activities that wait. */
+  stalled = 0;
+  /** The activities that got a seat when the limit had no capacity left, and wait for it again. */
+  requeued = 0;
 }
 
 export class Seats {
-  readonly #count: number;
-  /** Those that wait, the next one first. */
-  readonly #queue: ActivitySeat[] = [];
-  #taken = 0;
+  /** The activities that wait for a seat, the next one first. */
+  readonly queue: ActivitySeat[] = [];
+  /** The number of activities in the worker. */
+  present = 0;
+  readonly #groups = new WeakMap<Lane, Group>();
   #stall: NodeJS.Timeout | undefined;
 
-  constructor(
-    count: number,
-    readonly slots: ActivitySlots,
-  ) {
-    this.#count = count;
+  constructor(readonly slots: ActivitySlots) {}
+
+  groupOf(lane: Lane): Group {
+    const group = this.#groups.get(lane) ?? new Group();
+    this.#groups.set(lane, group);
+    return group;
   }
 
-  get hasFree(): boolean {
-    return this.#taken < this.#count;
+  fits({ group, isLent }: ActivitySeat): boolean {
+    const [{ seated, lent }, count] = [this.slots.usage, 2 * this.slots.count];
+    const free = count - seated;
+    if (free <= 0 || (isLent && this.present - lent >= count)) return false;
+    // The only waiter of a lane is no backlog. The other activities may need its lock.
+    return group.seated === 0 || group.waiting <= 1 || (group.seated <= free && free > 1);
   }
 
-  /** The niceness of the activity that is seated next, or 0 if none waits. */
-  get nextNiceness(): number {
-    return Math.floor((this.#queue[0]?.rank ?? 0) / 2);
+  /** Seats the activities that fit, and then lets the worker poll. */
+  serve(): void {
+    for (const seat of [...this.queue]) if (seat.mayFindCapacity && this.fits(seat)) seat.force();
+    this.slots.servePollers();
   }
 
-  /** Whether an activity that would be seated before this rank has missed a grant. */
-  isScarceAt(rank: number): boolean {
-    return this.#queue.some((seat) => seat.rank <= rank && seat.hasMissedGrant);
-  }
-
-  take(): void {
-    this.#taken += 1;
-  }
-
-  free(): void {
-    this.#taken -= 1;
-    while (this.hasFree && this.#queue.length > 0) this.#queue[0]?.force();
-    this.#watch();
-  }
-
-  enqueue(seat: ActivitySeat): void {
-    const next = this.#queue.findIndex((other) => other.rank > seat.rank);
-    this.#queue.splice(next < 0 ? this.#queue.length : next, 0, seat);
-    if (this.#queue.length === 1) this.#watch();
-  }
-
-  dequeue(seat: ActivitySeat): void {
-    this.#queue.splice(this.#queue.indexOf(seat), 1);
-    if (this.#queue.length === 0) clearTimeout(this.#stall);
-  }
-
-  #watch(): void {
+  /** Begins the time of a stall anew. */
+  watch(ms = STALL_MS): void {
     clearTimeout(this.#stall);
-    if (this.#queue.length === 0) return;
-    const excess = Math.min(this.#taken - this.#count, 16);
+    if (this.queue.length === 0) return;
     const onStall = () => {
-      this.#queue[0]?.promise();
-      this.#watch();
+      const seat = this.queue.find((it) => it.group.stalled === 0 && it.mayFindCapacity);
+      seat?.keep();
+      this.watch(seat === undefined ? ms : 2 * ms);
     };
-    this.#stall = setTimeout(onStall, STALL_MS * 2 ** excess);
+    this.#stall = setTimeout(onStall, ms).unref();
   }
 }
 
-/** The seat of one attempt. It has none at first. */
+/** The slot and the seat of one attempt. */
 export class ActivitySeat implements Seat {
-  /** Its order in the queue, while it is there. */
-  rank = 0;
-  hasMissedGrant = false;
+  group = new Group();
   readonly #seats: Seats;
-  readonly #occupant: Occupant;
+  readonly #niceness: number;
   readonly #requests = new Set<() => void>();
-  #isTaken = false;
-  #isBound = true;
-  /** Whether its present wait ends with a seat in any case. */
-  #isPromised = false;
-  /** The number of grants that it has missed in its present wait. */
-  #misses = 0;
+  readonly #state = { isWaiting: false, isLent: false, isSeated: false, isRequeued: false };
+  #hasLane = false;
+  #isKept = false;
   #hasEnded = false;
-  #endLoan: (() => void) | undefined;
+  /** How many grants it has given back for want of a seat, and when, unless it was seated since. */
+  #misses = 0;
+  #missedAt: number | undefined;
+  #lendTimer: NodeJS.Timeout | undefined;
 
-  constructor(seats: Seats, occupant: Occupant) {
+  constructor(seats: Seats, niceness: number) {
     this.#seats = seats;
-    this.#occupant = occupant;
+    this.#niceness = niceness;
+    seats.present += 1;
+  }
+
+  get isLent(): boolean {
+    return this.#state.isLent;
+  }
+
+  get hasMissedGrant(): boolean {
+    return this.#missedAt !== undefined;
+  }
+
+  get mayFindCapacity(): boolean {
+    return !this.hasMissedGrant || this.group.requeued === 0;
   }
 
   get isScarce(): boolean {
-    return this.#seats.isScarceAt(this.#rankNow);
+    return this.queueMs > 0;
   }
 
-  /** How long it keeps its seat during a wait. Otherwise slow grants would always come too late. */
-  get keptMs(): number {
-    if (this.#misses > 0 && this.#seats.nextNiceness > this.#occupant.niceness) return MAX_KEPT_MS;
-    return Math.min(ROUND_TRIP_MS * 2 ** Math.max(this.#misses - 1, 0), MAX_KEPT_MS);
+  /** How long the first activity of its lane has waited for a seat without a grant. */
+  get queueMs(): number {
+    const first = this.#seats.queue.find((it) => it.group === this.group && it.hasMissedGrant);
+    return first === undefined ? 0 : performance.now() - (first.#missedAt ?? 0);
   }
 
-  get #rankNow(): number {
-    return this.#occupant.niceness * 2 + Number(this.#occupant.isFresh());
+  beginWait(lane: Lane): void {
+    if (!this.#hasLane && !this.#state.isSeated) this.group = this.#seats.groupOf(lane);
+    this.#hasLane = true;
+    this.#set({ isWaiting: true });
+    this.#lendSoon();
+  }
+
+  endWait(): void {
+    clearTimeout(this.#lendTimer);
+    this.#set({ isWaiting: false, isLent: false, isRequeued: false });
+    if (!this.#isKept) this.#seats.serve();
   }
 
   tryTake(): boolean {
-    if (this.#seats.hasFree || !this.#isBound || this.#isPromised) this.force();
-    return this.#isTaken || this.#hasEnded;
+    if (this.#seats.fits(this)) this.force();
+    return this.#state.isSeated || this.#hasEnded;
   }
 
   force(): void {
-    if (this.#isTaken || this.#hasEnded) return;
-    this.#isTaken = true;
-    this.hasMissedGrant = false;
-    this.#seats.take();
-    this.#stopWaiting();
-    this.#occupant.onSeated();
+    if (this.#state.isSeated || this.#hasEnded) return;
+    this.#missedAt = undefined;
+    this.#set({ isSeated: true, isLent: false, isRequeued: false });
+    this.#leaveQueue();
+    if (this.#state.isWaiting) this.#lendSoon();
+  }
+
+  /** Takes the seat until the end of the attempt. */
+  keep(): void {
+    [this.#isKept, this.#misses] = [true, 0];
+    this.force();
   }
 
   request(onTaken: () => void): () => void {
     if (this.tryTake()) return () => undefined;
-    this.#requests.add(onTaken);
-    if (this.#requests.size === 1) {
-      this.rank = this.#rankNow;
-      this.#seats.enqueue(this);
+    const { queue } = this.#seats;
+    if (this.#requests.add(onTaken).size === 1) {
+      this.#set({ isRequeued: false });
+      const next = queue.findIndex((other) => other.#niceness > this.#niceness);
+      queue.splice(next < 0 ? queue.length : next, 0, this);
+      if (queue.length === 1) this.#seats.watch();
     }
     return () => {
-      if (this.#requests.delete(onTaken) && this.#requests.size === 0) this.#seats.dequeue(this);
+      if (this.#requests.delete(onTaken) && this.#requests.size === 0)
+        queue.splice(queue.indexOf(this), 1);
     };
   }
 
-  missGrant(): number {
-    this.hasMissedGrant = !this.#isTaken;
+  missGrant(): void {
+    this.#missedAt ??= performance.now();
     this.#misses += 1;
-    return this.#occupant.latestAt();
-  }
-
-  /** Takes the seat now, and again at its next grant. */
-  promise(): void {
-    this.#isPromised = true;
-    this.force();
-  }
-
-  /** Takes the seat after a wait. Even the code that handles its error is not held back. */
-  endWait(): void {
-    this.force();
-    this.#isPromised = false;
-    this.#misses = 0;
-  }
-
-  /** Leaves the seat, and the worker's slot, to another activity. */
-  lend(): void {
-    if (!this.#isTaken) return;
-    this.#isTaken = false;
-    this.#endLoan = this.#seats.slots.lend();
-    this.#seats.free();
-  }
-
-  /** Lets an attempt that is cancelled clean up without waiting for a seat. */
-  unbind(): void {
-    this.#isBound = false;
   }
 
   end(): void {
+    if (this.#state.isSeated) this.#seats.watch();
+    clearTimeout(this.#lendTimer);
+    this.#set({ isWaiting: false, isLent: false, isSeated: false, isRequeued: false });
     this.#hasEnded = true;
-    this.#stopWaiting();
-    if (this.#isTaken) this.#seats.free();
-    this.#isTaken = false;
+    this.#seats.present -= 1;
+    this.#leaveQueue();
+    this.#seats.serve();
   }
 
-  #stopWaiting(): void {
-    this.#endLoan?.();
-    this.#endLoan = undefined;
+  /** The time doubles with each missed grant, because slow grants would always come too late. */
+  #lendSoon(): void {
+    const lend = () => {
+      const givesUpSeat = this.#state.isSeated && !this.#isKept;
+      this.#set({ isLent: true, ...(givesUpSeat && { isSeated: false, isRequeued: true }) });
+      this.#seats.serve();
+    };
+    clearTimeout(this.#lendTimer);
+    this.#lendTimer = setTimeout(lend, Math.min(ROUND_TRIP_MS * 2 ** this.#misses, MAX_KEPT_MS));
+  }
+
+  #leaveQueue(): void {
     if (this.#requests.size === 0) return;
-    this.#seats.dequeue(this);
+    this.#seats.queue.splice(this.#seats.queue.indexOf(this), 1);
     for (const onTaken of this.#requests) onTaken();
     this.#requests.clear();
+  }
+
+  #set(change: Partial<Record<"isWaiting" | "isLent" | "isSeated" | "isRequeued", boolean>>): void {
+    if (this.#hasEnded) return;
+    this.#count(-1);
+    Object.assign(this.#state, change);
+    this.#count(1);
+  }
+
+  #count(sign: number): void {
+    const [{ group }, { usage }] = [this, this.#seats.slots];
+    const { isWaiting, isLent, isSeated, isRequeued } = this.#state;
+    usage.lent += sign * Number(isLent);
+    usage.seated += sign * Number(isSeated);
+    usage.either += sign * Number(isLent || isSeated);
+    group.seated += sign * Number(isSeated);
+    group.waiting += sign * Number(isWaiting);
+    group.stalled += sign * Number(isWaiting && isSeated);
+    group.requeued += sign * Number(isRequeued);
   }
 }

@@ -2,33 +2,34 @@ import type { ActivitySlotInfo, CustomSlotSupplier, SlotPermit } from "@temporal
 
 import { onAbort } from "../abort.js";
 
+/** How many activities have lent their slots, have a seat, and have done at least one of these. */
+export interface Usage {
+  lent: number;
+  seated: number;
+  either: number;
+}
+
 /**
  * The activity slots of a worker. A waiting activity lends its slot to another one.
  *
- * The worker takes no new activity while `maxRunning` slots are in use and not lent. Slots are also
- * reserved for polls, so `Seats` bounds the activities that work.
+ * The worker takes no new activity while `count` slots are in use and not lent, or while new
+ * activities would find no seat. But it always goes on polling for one, which may be urgent.
  */
 export class ActivitySlots implements CustomSlotSupplier<ActivitySlotInfo> {
   readonly type = "custom";
-  readonly #maxRunning: number;
+  /** Call `servePollers` after a change. */
+  readonly usage: Usage = { lent: 0, seated: 0, either: 0 };
+  readonly count: number;
   readonly #maxLent: number;
   /** The pollers that wait for a slot, in order of arrival. */
   readonly #pollers = new Set<() => void>();
   #issued = 0;
-  #offered = 0;
+  /** Whether an activity has ended whose slot the waiting activities would otherwise use up. */
+  #owesPoll = false;
 
-  constructor({ maxRunning, maxLent }: { maxRunning: number; maxLent: number }) {
-    this.#maxRunning = maxRunning;
+  constructor({ count, maxLent }: { count: number; maxLent: number }) {
+    this.count = count;
     this.#maxLent = maxLent;
-  }
-
-  /** Lends a slot, as soon as fewer than `maxLent` are lent. The result takes it back. */
-  lend(): () => void {
-    this.#offered++;
-    this.#servePollers();
-    return () => {
-      this.#offered--;
-    };
   }
 
   async reserveSlot(_context: unknown, signal: AbortSignal): Promise<SlotPermit> {
@@ -43,7 +44,7 @@ export class ActivitySlots implements CustomSlotSupplier<ActivitySlotInfo> {
         reject(signal.reason as Error);
       });
       this.#pollers.add(serve);
-      this.#servePollers();
+      this.servePollers();
     });
   }
 
@@ -57,16 +58,23 @@ export class ActivitySlots implements CustomSlotSupplier<ActivitySlotInfo> {
 
   releaseSlot(): void {
     this.#issued--;
-    this.#servePollers();
+    this.#owesPoll = this.usage.lent > 0;
+    this.servePollers();
   }
 
   #take(): boolean {
-    if (this.#issued >= this.#maxRunning + Math.min(this.#offered, this.#maxLent)) return false;
+    const { lent, seated, either } = this.usage;
+    const isFree = this.#issued < this.count + Math.min(lent, this.#maxLent);
+    const arriving = this.#issued - either;
+    const mayPoll =
+      arriving <= 0 ? isFree || this.#owesPoll : isFree && arriving + seated < 2 * this.count;
+    if (!mayPoll) return false;
+    this.#owesPoll = false;
     this.#issued++;
     return true;
   }
 
-  #servePollers(): void {
+  servePollers(): void {
     for (const serve of this.#pollers) {
       if (!this.#take()) return;
       this.#pollers.delete(serve);

@@ -15,7 +15,7 @@ export const WITH_REDIS = {
 export interface Jobs {
   readonly port: number;
   readonly queue: Queue;
-  /** Starts a worker of the queue. */
+  /** Starts a worker of the queue. It has two slots, because a worker with one defers no job. */
   readonly work: (processor: Processor | string, options?: Partial<WorkerOptions>) => Worker;
   /** Waits until so many jobs are in a state. */
   readonly reach: (state: "completed" | "failed" | "delayed", count: number) => Promise<void>;
@@ -44,7 +44,7 @@ export async function startJobs(t: TestContext): Promise<Jobs> {
     port,
     queue,
     work: (processor, options = {}) => {
-      const worker = new Worker("imports", processor, { connection, ...options });
+      const worker = new Worker("imports", processor, { connection, concurrency: 2, ...options });
       workers.push(worker);
       return worker;
     },

@@ -9,10 +9,13 @@ const github = { platform: "github", connection: "acme", rateLimit };
 const fake = new FakeTurnstile();
 await fake.acquire(github);
 
-export default withTurnstile(async (job: SandboxedJob<unknown>) => {
-  try {
-    return await fake.throttle(github, () => job.data);
-  } finally {
-    await fake.advance(rateLimit.windowSeconds);
-  }
-});
+export default withTurnstile(
+  async (job: SandboxedJob<unknown>) => {
+    try {
+      return await fake.throttle(github, () => job.data);
+    } finally {
+      await fake.advance(rateLimit.windowSeconds);
+    }
+  },
+  { deferAfterSeconds: 2 },
+);

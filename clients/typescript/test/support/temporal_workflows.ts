@@ -12,9 +12,15 @@ interface Activities {
 
 /** It is longer than all windows of the tests, so no activity is deferred by default. */
 const startToCloseTimeout = "1 day";
+/** Without one, an activity would keep its slot. */
+const heartbeatTimeout = "1 day";
 
 export async function each(names: string[], options: ActivityOptions = {}): Promise<unknown[]> {
-  const { work } = proxyActivities<Activities>({ startToCloseTimeout, ...options });
+  const { work } = proxyActivities<Activities>({
+    startToCloseTimeout,
+    heartbeatTimeout,
+    ...options,
+  });
   return await Promise.all(names.map((name) => work(name)));
 }
 

@@ -18,9 +18,10 @@ from temporalio.worker import (
     ExecuteActivityInput,
 )
 
-from ._attempt import CANCELLATIONS, DEFERRED_ERROR_TYPE, Attempt, Settings, is_stopped_by_worker
+from ._attempt import CANCELLATIONS, Attempt, Settings, is_stopped_by_worker
 from ._heartbeats import Heartbeats
 from ._niceness import niceness_of
+from ._patience import DEFERRED_ERROR_TYPE
 from ._scoping import scoping_of
 
 _MIN_DELAY = timedelta(milliseconds=1)
@@ -41,16 +42,15 @@ class ActivityInterceptor(ActivityInboundInterceptor):
 
     async def execute_activity(self, input: ExecuteActivityInput) -> Any:
         """Runs the activity, and turns an interruption into a retry at the right time."""
-        attempt = Attempt(input, self._heartbeats, self._settings)
         info, codec = self._heartbeats.info(), self._settings.codec
         headers = await codec.decode(input.headers, info)
         niceness = niceness_of(headers, info.priority)
-        attempt.niceness = self._settings.default_niceness if niceness is None else niceness
-        attempt.scoping = scoping_of(headers, hides_names=codec.is_set)
+        scoping = scoping_of(headers, hides_names=codec.is_set)
+        attempt = Attempt(input, self._heartbeats, self._settings, niceness)
+        attempt.scoping = scoping
         try:
             with attempt.running():
                 await attempt.look_again_async()
-                await attempt.take_seat()
                 result = await super().execute_activity(input)
         except BaseException as error:
             # Others are the SDK's control flow, such as an asynchronous completion.
@@ -66,8 +66,7 @@ class ActivityInterceptor(ActivityInboundInterceptor):
                 raise replacement
             return result
         finally:
-            self._settings.watch.leave(attempt)
-            attempt.note_duration()
+            attempt.end()
 
     def _end(self, attempt: Attempt, error: BaseException | None) -> BaseException | None:
         """Sends the last heartbeat. Returns the error with which an interrupted attempt ends.
@@ -80,7 +79,7 @@ class ActivityInterceptor(ActivityInboundInterceptor):
         if replacement is not None:
             deferral = attempt.reason_to_rerun(error)
             attempt.handover.repeats_calls |= attempt.calls > 0 and deferral is not None
-            stored = attempt.hand_back(deferral, attempt.delay_of(deferral) if deferral else 0)
+            stored = attempt.hand_back(deferral)
         self._heartbeats.finish(keeps_progress, stored if attempt.handover.is_needed else None)
         return replacement
 

@@ -9,41 +9,37 @@ from __future__ import annotations
 import asyncio
 import contextvars
 import math
+import random
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass, field
-from datetime import timedelta
 
 from temporalio import activity
 from temporalio.activity import shield_thread_cancel_exception
-from temporalio.common import RetryPolicy
 from temporalio.exceptions import CancelledError
 from temporalio.worker import ExecuteActivityInput
 
-from .._alarm import Alarm
 from .._check import MAX_WAIT_SECONDS
-from .._deferrals import related
+from .._deferrals import Deferral, related
 from .._job import Job, to_label
 from .._lanes import Member
 from .._room import Room, leaves_room
-from .._wait import ROUND_TRIP_SECONDS
-from ..errors import DeadlineExceeded
+from .._wait import ROUND_TRIP_SECONDS, Wait
+from ..errors import DeadlineExceeded, Deferred
+from ._advice import Advice
+from ._closed_workflows import ClosedWorkflows
 from ._codec import HeaderCodec
 from ._heartbeats import Heartbeats
+from ._patience import Patience, seconds_of
 from ._seats import ActivitySeat, Seats
 from ._watch import Watch
 
-DEFERRED_ERROR_TYPE = "TurnstileDeferred"
-"""The ``type`` of the ``ApplicationError`` with which a deferred attempt ends."""
+_NOTABLE_WAIT_SECONDS = 1.0
+"""A shorter wait in a slot is not worth a warning."""
 
-_SHARE_FOR_WORK = 0.2
-"""The part of the timeout that is at least kept for the calls after a first wait."""
-
-_MIN_SECONDS_FOR_WORK = 1.0
-
-_SHARE_FOR_WAIT = 0.1
-"""A first call may wait for this part of the timeout, however long such activities take."""
+_MIN_RETURN_SECONDS, _MAX_RETURN_SECONDS = 2.0, 900.0
+"""The bounds of the time after which an activity returns to a worker that had no room for it."""
 
 _DURATION_MARGIN = 1.25
 """An activity begins only if it has this many times as long as recent ones of its type took."""
@@ -75,7 +71,12 @@ class Settings:
     """It has no local activities."""
     max_waiting: int
     seats: Seats | None
-    """``None`` if the SDK cannot lend slots."""
+    """``None`` if the worker lends no slots."""
+    is_serial: bool
+    """Whether the worker has one slot. Its activities may rely on running one after the other."""
+    defer_eagerly: bool
+    workflows: ClosedWorkflows
+    advice: Advice
     watch: Watch
     grace: Grace
     codec: HeaderCodec
@@ -90,10 +91,22 @@ class Attempt(Job):
     """One attempt of an activity. It is created in the worker's event loop."""
 
     def __init__(
-        self, input: ExecuteActivityInput, heartbeats: Heartbeats, settings: Settings
+        self,
+        input: ExecuteActivityInput,
+        heartbeats: Heartbeats,
+        settings: Settings,
+        niceness: int | None,
     ) -> None:
         info = heartbeats.info()
-        super().__init__(stored=heartbeats.stored, room=None if info.is_local else settings.room)
+        self._patience = patience = Patience(info)
+        # Another order of the calls could make an attempt time out that cannot be spared.
+        is_plain = patience.saves_attempts and not settings.defer_eagerly
+        self._has_priority = niceness is not None
+        niceness = settings.default_niceness if niceness is None else niceness
+        room = None if info.is_local or is_plain else settings.room
+        super().__init__(niceness, heartbeats.stored, room)
+        self.is_plain, self.defers_eagerly = is_plain, settings.defer_eagerly
+        self.can_run_again = patience.can_run_again
         self.handover.run = info.attempt
         self.label = _label_of(info)
         self.is_local = info.is_local
@@ -104,23 +117,21 @@ class Attempt(Job):
         heartbeats.is_interrupted = lambda: self.is_interrupted
         self._settings, self._type = settings, info.activity_type
         seats = None if info.is_local else settings.seats
-        self.seat = self.own_seat = None if seats is None else ActivitySeat(seats, self)
+        is_safe = not (patience.lacks or settings.is_serial)
+        self._yields = not info.is_local and (is_safe or settings.defer_eagerly)
+        """Whether it makes room for other activities, by lending its slot or by a deferral."""
+        self._slot = None if seats is None else ActivitySeat(seats, niceness)
+        self.seat = self.own_seat = self._slot if self._yields else None
+        if self.own_seat is not None:
+            settings.workflows.add(info, self)
         self._loop = asyncio.get_running_loop()
         self._context = contextvars.copy_context()
         self._heartbeat_interval = min(
-            settings.heartbeat_interval, _seconds(info.heartbeat_timeout) / 3
+            settings.heartbeat_interval, seconds_of(info.heartbeat_timeout) / 3
         )
-        self._longest_wait = settings.defer_after
-        timeout = _seconds(info.start_to_close_timeout)
-        # Both times are the server's, so the clock of this machine does not matter.
-        elapsed = (info.started_time - info.scheduled_time).total_seconds()
-        time_for_all = _seconds(info.schedule_to_close_timeout) - max(elapsed, 0)
-        self._attempts_left = _attempts_left(info)
-        self.can_run_again = self._attempts_left > 0
-        self.saves_runs = self._attempts_left < math.inf
-        self._has_time_for_retry = timeout < time_for_all
-        self._ends_at = time.monotonic() + min(timeout, time_for_all)
-        self._timeout = timeout
+        self._reconsiders_at = patience.last_at if patience.saves_attempts else math.inf
+        self._is_turned_away = False
+        """Whether it has found neither a seat nor room to wait for one."""
         self._first_call_at: float | None = None
         self._first_wait_at: float | None = None
         self._is_cancellation_known = False
@@ -139,72 +150,64 @@ class Attempt(Job):
         is_cancellation = any(isinstance(cause, CANCELLATIONS) for cause in related(error))
         return super().keeps_progress(error) and (is_cancellation or not self._is_cut_short())
 
-    @property
-    def rank(self) -> tuple[int, bool]:
-        """Its niceness, and whether it waits for its first call."""
-        return self.niceness or 0, self._first_call_at is None and self._first_wait_at is not None
-
-    async def take_seat(self) -> None:
-        """A poll that began while a seat was free can bring an activity when none is."""
-        if self.own_seat is None or self.own_seat.try_take():
-            return
-        alarm = Alarm()
-        patience = min(self._timeout, self._ends_at - time.monotonic()) * _SHARE_FOR_WAIT
-        alarm.set(time.monotonic() + patience)
-        with self._settings.watch.waiting(self, self._loop):
-            self.own_seat.request(alarm.ring)
-            await alarm.sleep_async()
-        self._heartbeats.renew()
-
     def defer_after(self, member: Member) -> float | None:
         """The time that this attempt can spend waiting."""
         if not self.can_run_again:
             return None
-        seconds = self.latest_at() - time.monotonic()
-        # Making room is not worth a limited attempt, or calls of a busy connection. Those of
-        # another one are repeated once.
-        is_repeat = self.handover.repeats_calls and self.calls > 0 and not self.is_early
-        if not (member.has_begun or is_repeat or self._stays):
-            counts, size = self.room.waiting_beside(member), self._settings.max_waiting
-            if not self.saves_runs and not leaves_room(*counts, size):
-                return 0
-            if self.calls == 0:
-                seconds = min(seconds, self._longest_wait)
+        patience, now = self._patience, time.monotonic()
+        seconds = patience.last_at - now
+        if patience.saves_attempts and seconds > 0:
+            seconds = math.inf
+        if not self.handover.stays:
+            may_repeat = self.defers_eagerly and not (
+                member.has_begun or self.handover.repeats_calls
+            )
+            if self._yields and not patience.saves_attempts:
+                if (self.calls == 0 or may_repeat) and not self._has_room_for(member):
+                    return 0
+                seconds = self._begins_by - now if self.calls == 0 else seconds
+            seconds = min(seconds, self._settings.defer_after) if self.calls == 0 else seconds
         return None if seconds == math.inf else min(max(seconds, 0), MAX_WAIT_SECONDS)
 
     def holds_back(self, member: Member) -> bool:
-        """Whether waits have left too little time, so that another attempt must make the call."""
-        if self._is_cancellation_known:
-            # A call that cleans up is served.
+        """Whether another attempt must make the first call, even if the limit has capacity."""
+        # A call that cleans up is served.
+        if not self._yields or self.calls or self._is_cancellation_known:
             return False
         now = time.monotonic()
         waited = now - (self._first_wait_at or now)
-        is_free = self.calls == 0 and waited >= ROUND_TRIP_SECONDS and not self.saves_runs
-        if is_free and self._settings.grace.left() < self._usual_duration * _DURATION_MARGIN:
-            return True
-        if now < self.latest_at():
+        if self._patience.saves_attempts or self.handover.stays or waited < ROUND_TRIP_SECONDS:
             return False
-        if self.own_seat is not None and self.own_seat.has_missed_grant:
-            return True
-        has_waited = waited > self._timeout * _SHARE_FOR_WAIT
-        is_short = self._ends_at - now < self._usual_duration
-        return self.calls == 0 and has_waited and is_short and not self._stays
+        has_no_seat = self.own_seat is not None and self.own_seat.missed_at is not None
+        has_room = self._has_room_for(member) and waited < self._settings.defer_after
+        self._is_turned_away = has_no_seat and not has_room
+        is_late = now >= self._begins_by and (has_no_seat or waited > _NOTABLE_WAIT_SECONDS)
+        outlasts_worker = self._settings.grace.left() < self._usual_duration * _DURATION_MARGIN
+        return self._is_turned_away or is_late or outlasts_worker
 
-    def latest_at(self) -> float:
-        """Until when a request can wait before another attempt is the better chance."""
-        if not (self.can_run_again and self._has_time_for_retry):
-            return math.inf
-        kept = min(_MIN_SECONDS_FOR_WORK, self._timeout / 2)
-        # The next attempt would repeat the calls of this one, and could be deferred at the same
-        # call forever. So after its first call, only the end of its time defers an attempt.
-        if self.calls == 0 and not self._stays:
-            usual = self._usual_duration * _DURATION_MARGIN
-            work = min(usual, self._timeout * (1 - _SHARE_FOR_WAIT))
-            kept = max(kept, work, self._timeout * _SHARE_FOR_WORK)
-        return self._ends_at - kept
+    def delay_of(self, deferral: Deferral) -> float:
+        """The time from now until the next attempt."""
+        if self._patience.saves_attempts:
+            return max(deferral.turn - deferral.age, 0)
+        if not self._is_turned_away or self.own_seat is None:
+            return super().delay_of(deferral)
+        # A node knows nothing of seats. The activity returns before their queue has run empty.
+        seconds = min(self.own_seat.queue_seconds, _MAX_RETURN_SECONDS) * random.random()
+        return max(super().delay_of(deferral), _MIN_RETURN_SECONDS + seconds)
 
-    def note_duration(self) -> None:
-        """Records how long this attempt has taken. Call it at its end."""
+    def _has_room_for(self, member: Member) -> bool:
+        return leaves_room(*self.room.waiting_beside(member), self._settings.max_waiting)
+
+    @property
+    def _begins_by(self) -> float:
+        return self._patience.begins_by(self._usual_duration * _DURATION_MARGIN)
+
+    def end(self) -> None:
+        """Leaves the worker, and records how long this attempt has taken."""
+        self._settings.watch.leave(self)
+        self._settings.workflows.remove(self._heartbeats.info(), self)
+        if self._slot is not None:
+            self._slot.end()
         if self._first_call_at is not None:
             own = time.monotonic() - self._first_call_at
             self._settings.durations[self._type] = max(own, self._usual_duration * _DURATION_DECAY)
@@ -213,25 +216,27 @@ class Attempt(Job):
     def _usual_duration(self) -> float:
         return self._settings.durations.get(self._type, 0)
 
-    @property
-    def _stays(self) -> bool:
-        return self.handover.stays and not self.is_early
-
     @contextmanager
-    def waiting(self) -> Iterator[None]:
+    def waiting(self, wait: Wait) -> Iterator[None]:
         """Lends the slot during a wait."""
         # A request that begins after the cancellation cleans up, and is served.
         self._is_cancellation_known = activity.is_cancelled()
         self._check_timeout()
         self._first_wait_at = self._first_wait_at or time.monotonic()
         if self._is_cancellation_known and self.own_seat is not None:
-            self.own_seat.is_bound = False
+            self.own_seat.keep()
         # The SDK cancels a thread by an exception at any point, which could lose a slot. After a
         # cancellation, each further shield would raise it again.
         shield = nullcontext if self._is_cancellation_known else shield_thread_cancel_exception
         try:
-            with shield(), self._settings.watch.waiting(self, self._loop):
+            with shield(), self._settings.watch.waiting(self, wait.member.lane, self._loop):
                 yield
+                if self.own_seat is not None:
+                    self.own_seat.keep()
+        except Deferred as error:
+            if not (self._has_priority or wait.has_own_niceness):
+                self._settings.advice.of_reserve(error._reserved_up_to)
+            raise
         except CANCELLATIONS:
             self._was_delayed = True
             raise
@@ -241,16 +246,31 @@ class Attempt(Job):
             self._was_checked = False
             self._loop.call_soon_threadsafe(self._renew_heartbeat, context=self._context)
 
-    def check(self, waited: float) -> None:
+    def check(self, waited: float) -> float:
         """Ends the waits that have no use any more, and sends a heartbeat if one is due."""
         self._was_delayed = self._was_delayed or waited >= ROUND_TRIP_SECONDS
         self._was_checked = True
         self._context.run(self._check)
+        if waited >= ROUND_TRIP_SECONDS:
+            self._advise(waited)
+        # Only these checks notice the cancellation of a thread.
+        if self._is_threaded:
+            return 0
+        left = min(self._reconsiders_at, self._patience.ends_at) - time.monotonic()
+        return min(waited, left, self._heartbeat_interval / 4)
+
+    def _advise(self, waited: float) -> None:
+        if waited >= _NOTABLE_WAIT_SECONDS and self._slot is not None and not self._yields:
+            self._settings.advice.of_kept_slot(self._type, self._patience.lacks)
+        for wait in () if self._has_priority else self._waiting.copy():
+            if not wait.has_own_niceness:
+                self._settings.advice.of_wait(wait)
 
     def _check(self) -> None:
-        if self.own_seat is not None and self._first_wait_at is None and activity.is_cancelled():
-            self.own_seat.force()
-        if time.monotonic() >= self._ends_at:
+        if time.monotonic() >= self._reconsiders_at:
+            self._reconsiders_at = math.inf
+            self.reconsider()
+        if time.monotonic() >= self._patience.ends_at:
             self.interrupt(_timed_out())
         # The SDK itself cancels the task of an async activity.
         elif self._is_threaded and activity.is_cancelled() and not self._is_cancellation_known:
@@ -274,7 +294,7 @@ class Attempt(Job):
             self._heartbeats.renew()
 
     def _check_timeout(self) -> None:
-        if time.monotonic() >= self._ends_at:
+        if time.monotonic() >= self._patience.ends_at:
             error = _timed_out()
             self.record(error)
             raise error
@@ -301,16 +321,3 @@ def _label_of(info: activity.Info) -> str:
 
 def _timed_out() -> DeadlineExceeded:
     return DeadlineExceeded("no slot within the timeout of the activity")
-
-
-def _seconds(timeout: timedelta | None) -> float:
-    """Converts a timeout of Temporal, for which 0 also means none."""
-    return timeout.total_seconds() if timeout else math.inf
-
-
-def _attempts_left(info: activity.Info) -> float:
-    """How many attempts could follow a deferral of this one, and get its tickets."""
-    policy = info.retry_policy or RetryPolicy()
-    if info.is_local or DEFERRED_ERROR_TYPE in (policy.non_retryable_error_types or ()):
-        return 0
-    return max((policy.maximum_attempts or math.inf) - info.attempt, 0)

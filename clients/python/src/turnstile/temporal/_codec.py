@@ -9,6 +9,7 @@ Promises: workers with a codec put no name into a history. Must not: add a comma
 
 from __future__ import annotations
 
+import logging
 from collections.abc import Mapping
 
 from temporalio import activity
@@ -42,8 +43,15 @@ class HeaderCodec:
     def install(self, worker: Worker) -> None:
         """Encodes the scoping header of each activity that the worker's workflows schedule."""
         # The SDK has no public async hook between a workflow's task and the server.
-        bridge = worker._bridge_worker
-        complete = bridge.complete_workflow_activation
+        try:
+            bridge = worker._bridge_worker
+            complete = bridge.complete_workflow_activation
+        except AttributeError:
+            logging.getLogger("turnstile").warning(
+                "with this version of temporalio, the names of tenants and scopes do not pass the "
+                "payload codec: set the client's header_codec_behavior, or upgrade turnstile-client"
+            )
+            return
 
         async def encode_and_complete(comp: WorkflowActivationCompletion) -> None:
             try:

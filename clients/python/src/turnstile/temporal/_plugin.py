@@ -16,7 +16,9 @@ from .. import _check
 from .._room import Room
 from ..errors import InvalidInput
 from ._activity import ActivityInterceptor
+from ._advice import DEFAULT_NICENESS, Advice
 from ._attempt import Grace, Settings
+from ._closed_workflows import ClosedWorkflows
 from ._codec import HeaderCodec
 from ._niceness import WorkflowNiceness
 from ._scoping import WorkflowScoping
@@ -29,6 +31,13 @@ _DEFAULT_SLOTS = 100
 
 _HEARTBEAT_SECONDS = 5.0
 """How often a waiting activity hands a heartbeat to the SDK, which sends them at its own rate."""
+
+
+class _Unset(int):
+    """The value of an option that the user has not set."""
+
+
+_UNSET_NICENESS = _Unset(DEFAULT_NICENESS)
 
 
 class TurnstilePlugin(worker.Plugin):
@@ -45,6 +54,9 @@ class TurnstilePlugin(worker.Plugin):
         rate.
     :param default_niceness: the niceness of activities without a priority key, and without a
         niceness in their workflow's memo. The default is that of Temporal's default key, 3.
+    :param defer_eagerly: whether every waiting activity lends its slot, also without a heartbeat
+        timeout, with limited attempts, and in a worker with one slot. Activities can then time out
+        or repeat calls where they would not with plain ``throttle``.
 
     Raises :class:`~turnstile.InvalidInput` for a wrong argument. ``Worker`` raises it if it has a
     ``tuner``, or too few threads for the waiting activities.
@@ -56,7 +68,8 @@ class TurnstilePlugin(worker.Plugin):
         max_waiting_activities: int = 1000,
         defer_after: float | None = None,
         heartbeat_interval: float | None = None,
-        default_niceness: int = 2,
+        default_niceness: int = _UNSET_NICENESS,
+        defer_eagerly: bool = False,
     ) -> None:
         self._max_waiting = _check.integer("max_waiting_activities", max_waiting_activities, 0)
         longest = _check.optional_seconds("defer_after", defer_after, 0, _check.MAX_WAIT_SECONDS)
@@ -65,6 +78,8 @@ class TurnstilePlugin(worker.Plugin):
             "heartbeat_interval", heartbeat_interval, 0.1, 60
         )
         self._default_niceness = _check.integer("default_niceness", default_niceness, 0)
+        self._watches_reserves = default_niceness is _UNSET_NICENESS
+        self._defer_eagerly = _check.boolean("defer_eagerly", defer_eagerly)
 
     def name(self) -> str:
         """The name that the worker reports to Temporal."""
@@ -80,24 +95,30 @@ class TurnstilePlugin(worker.Plugin):
         count = _check.integer("max_concurrent_activities", count or _DEFAULT_SLOTS, 1)
         self._check_threads(config.get("activity_executor"), count)
         _check_tuner(config)
-        if CAN_LEND:
-            slots = ActivitySlots(count)
+        if count == 1 and not self._defer_eagerly:
+            seats, max_waiting = None, 0
+        elif CAN_LEND:
+            slots = ActivitySlots(count, self._max_waiting)
             _set_tuner(config, slots)
-            seats, max_waiting = Seats(count, slots, self._max_waiting), self._max_waiting
+            seats, max_waiting = Seats(slots), self._max_waiting
         else:
             warn_of_kept_slots()
             # The other half of the slots is for activities that can run.
             seats, max_waiting = None, min(self._max_waiting, count // 2)
         settings = Settings(
-            Room(),
-            max_waiting,
-            seats,
-            Watch(seats),
-            Grace(config["graceful_shutdown_timeout"].total_seconds()),
-            HeaderCodec(config["client"]),
-            self._heartbeat_interval or _HEARTBEAT_SECONDS,
-            self._defer_after,
-            self._default_niceness,
+            room=Room(),
+            max_waiting=max_waiting,
+            seats=seats,
+            is_serial=count == 1,
+            defer_eagerly=self._defer_eagerly,
+            workflows=ClosedWorkflows(config["client"], count),
+            advice=Advice(watches_reserves=self._watches_reserves),
+            watch=Watch(seats),
+            grace=Grace(config["graceful_shutdown_timeout"].total_seconds()),
+            codec=HeaderCodec(config["client"]),
+            heartbeat_interval=self._heartbeat_interval or _HEARTBEAT_SECONDS,
+            defer_after=self._defer_after,
+            default_niceness=self._default_niceness,
         )
         # It comes first, so that the others run inside the job, and never see the tickets.
         own = _Interceptor(settings)

@@ -1,190 +1,230 @@
-"""Bounds the number of activities that work. One that waits gives up its seat, and needs one again
-before it goes on.
+"""Admission control for a worker that lends its slots. An activity takes a *seat* with its first
+call, and keeps the seat until it ends. A worker has twice as many seats as slots.
 
-Promises: seats go by niceness. Within one, activities that have begun or have just arrived go
-before those that have waited for their first call, so that the worker keeps polling for urgent
-ones.
+Promises: an activity that has made a call never waits for its worker. Seats go by niceness, and a
+backlog takes only half of the seats that other lanes leave.
 """
 
 from __future__ import annotations
 
 import bisect
-import threading
 import time
 from collections.abc import Callable
-from typing import Protocol
+from dataclasses import dataclass
+from typing import NamedTuple
+from weakref import WeakKeyDictionary
 
+from .._lanes import Lane
 from .._wait import ROUND_TRIP_SECONDS
 from ._slots import ActivitySlots
 
 _STALL_SECONDS = 10.0
-"""If no seat changes hands for this long, one more activity goes on, and the time doubles. Those in
-the seats may all await something of one that has none, such as a new access token.
+"""If no seat becomes free for this long, one more activity goes on, and the time doubles. That ends
+a deadlock in which the seated activities need a lock of an activity without a seat.
 """
 
 _MAX_KEPT_SECONDS = 2.0
+"""The longest time for which a seat is kept for a grant, even on a slow disk or in a failover."""
 
 
-class Occupant(Protocol):
-    """What a seat needs to know of its activity."""
+@dataclass(slots=True)
+class _Group:
+    """The numbers of the activities whose first call is in one lane."""
 
-    @property
-    def rank(self) -> tuple[int, bool]:
-        """Its niceness, and whether it waits for its first call."""
+    seated: int = 0
+    waiting: int = 0
+    stalled: int = 0
+    """The seated activities that wait."""
+    requeued: int = 0
+    """The activities that got a seat when the limit had no capacity left, and wait for it again."""
 
-    def latest_at(self) -> float:
-        """Until when it can wait for a seat, by ``time.monotonic``."""
+
+class _State(NamedTuple):
+    is_waiting: bool = False
+    is_lent: bool = False
+    is_seated: bool = False
+    is_requeued: bool = False
 
 
 class Seats:
-    """The seats of one worker. Up to ``max_lent`` activities without one also lend their slots."""
+    """The seats of one worker. The lock of its slots guards them."""
 
-    def __init__(self, count: int, slots: ActivitySlots, max_lent: int) -> None:
-        self.lock = threading.RLock()
-        """Guards the fields, and those of each seat."""
-        self.free = count
-        """Negative while more activities work than there are seats."""
+    def __init__(self, slots: ActivitySlots) -> None:
+        self.slots = slots
+        self.present = 0
+        """The number of activities in the worker."""
         self.queue: list[ActivitySeat] = []
-        """Those that wait, the next one first."""
-        self.changed_at = 0.0
-        self._slots, self._max_lent, self._away = slots, max_lent, 0
+        """The activities that wait for a seat, the next one first."""
+        self.groups: WeakKeyDictionary[Lane, _Group] = WeakKeyDictionary()
+        self.watch()
 
-    def release(self) -> None:
-        """Frees a seat."""
-        self.free += 1
-        self.changed_at = time.monotonic()
-        while self.free > 0 and self.queue:
-            self.queue[0].force()
+    def fits(self, seat: ActivitySeat) -> bool:
+        """Whether an activity may take a seat."""
+        group, count = seat.group, 2 * self.slots.count
+        free = count - self.slots.seated
+        if free <= 0 or (seat.state.is_lent and self.present - self.slots.lent >= count):
+            return False
+        # The only waiter of a lane is no backlog. The other activities may need its lock.
+        return group.seated == 0 or group.waiting <= 1 or (group.seated <= free and free > 1)
 
-    def lend_slot(self) -> None:
-        """Lets the worker take another activity."""
-        self._away += 1
-        if self._away <= self._max_lent:
-            self._slots.lend()
+    def serve(self) -> None:
+        """Seats the activities that fit, and then lets the worker poll."""
+        for seat in tuple(self.queue):
+            if seat.may_find_capacity and self.fits(seat):
+                seat.force()
+        self.slots.serve_pollers()
 
-    def take_slot_back(self) -> None:
-        """Reverses :meth:`lend_slot`."""
-        if self._away <= self._max_lent:
-            self._slots.take_back()
-        self._away -= 1
+    def watch(self, stalls: int = 0) -> None:
+        """Begins the time of a stall anew."""
+        self._stalls, self._stalls_at = stalls, time.monotonic() + _STALL_SECONDS * 2**stalls
 
     def check(self) -> None:
         """Ends a stall. Call this regularly while activities wait."""
-        with self.lock:
-            now = time.monotonic()
-            if self.queue and now - self.changed_at >= _STALL_SECONDS * 2 ** min(-self.free, 16):
-                self.changed_at = now
-                self.queue[0].promise()
+        with self.slots.lock:
+            if time.monotonic() >= self._stalls_at:
+                stuck = [it for it in self.queue if not it.group.stalled and it.may_find_capacity]
+                self.watch(self._stalls + bool(stuck))
+                if stuck:
+                    stuck[0].keep()
 
 
 class ActivitySeat:
-    """Implements :class:`~turnstile._wait.Seat` for one attempt. It has none at first."""
+    """The slot and the seat of one attempt. It implements :class:`~turnstile._wait.Seat`."""
 
-    def __init__(self, seats: Seats, occupant: Occupant) -> None:
-        self.has_missed_grant = False
-        self.is_bound = True
-        """If not, the attempt is cancelled, and cleans up without waiting for a seat."""
-        self.taken_at: float | None = None
-        """Since when it has its seat, by ``time.monotonic``."""
-        self._seats, self._occupant = seats, occupant
-        self._rank = (0, False)
+    def __init__(self, seats: Seats, niceness: int) -> None:
+        self.group, self.state = _Group(), _State()
+        self.missed_at: float | None = None
+        """When it gave a grant back for want of a seat, unless it was seated since."""
+        self._seats, self._lock, self._niceness = seats, seats.slots.lock, niceness
         self._requests: set[Callable[[], object]] = set()
-        self._has_ended = self._has_lent = False
-        self._is_promised = False
-        """Whether its present wait ends with a seat in any case."""
-        self._misses = 0
-        """The number of grants that it has missed in its present wait."""
+        self._has_lane = self._is_kept = self._has_ended = False
+        self._misses, self._changed_at = 0, 0.0
+        with self._lock:
+            seats.present += 1
 
     @property
-    def kept_seconds(self) -> float:
-        """How long it keeps its seat during a wait. If a round trip lent the seat, every request
-        would admit another activity, and slow grants would always come too late.
-        """
-        if self._misses and any(it._rank[0] > self._rank[0] for it in self._seats.queue[:1]):
-            return _MAX_KEPT_SECONDS
-        return min(ROUND_TRIP_SECONDS * 2.0 ** min(max(self._misses - 1, 0), 8), _MAX_KEPT_SECONDS)
+    def may_find_capacity(self) -> bool:
+        """Whether a seat would be of use now."""
+        return self.missed_at is None or not self.group.requeued
+
+    @property
+    def queue_seconds(self) -> float:
+        """How long the first activity of its lane has waited for a seat without a grant."""
+        with self._lock:
+            times = (it.missed_at for it in self._seats.queue if it.group is self.group)
+            return next((time.monotonic() - at for at in times if at is not None), 0)
 
     @property
     def is_scarce(self) -> bool:
-        """Whether an activity before this one has missed a grant."""
-        rank = self._occupant.rank
-        with self._seats.lock:
-            return any(it.has_missed_grant and it._rank <= rank for it in self._seats.queue)
+        """Whether an activity of its lane has missed a grant."""
+        return self.queue_seconds > 0
+
+    def begin_wait(self, lane: Lane) -> None:
+        """Counts the activity as waiting."""
+        with self._lock:
+            if not (self._has_lane or self.state.is_seated):
+                self.group = self._seats.groups.setdefault(lane, self.group)
+            self._has_lane = True
+            self._set(is_waiting=True)
+
+    def end_wait(self) -> None:
+        """Takes the slot back."""
+        with self._lock:
+            self._set(is_waiting=False, is_lent=False, is_requeued=False)
+            if not self._is_kept:
+                self._seats.serve()
+
+    def lend_if_due(self, now: float) -> bool:
+        """Lends the slot after a round trip, and returns whether it has just done so."""
+        if self.state.is_lent:
+            return False
+        # The time doubles with each missed grant, because slow grants would always come too late.
+        kept = min(ROUND_TRIP_SECONDS * 2.0 ** min(self._misses, 8), _MAX_KEPT_SECONDS)
+        if not self.state.is_waiting or now < self._changed_at + kept:
+            return False
+        if self.state.is_seated and not self._is_kept:
+            self._set(is_seated=False, is_requeued=True)
+        self._set(is_lent=True)
+        return True
 
     def try_take(self) -> bool:
         """Takes the seat if it is free."""
-        with self._seats.lock:
-            if self._seats.free > 0 or not self.is_bound or self._is_promised:
+        with self._lock:
+            if self._seats.fits(self):
                 self.force()
-            return self.taken_at is not None or self._has_ended
+            return self.state.is_seated or self._has_ended
 
     def force(self) -> None:
         """Takes the seat even if it is not free."""
-        with self._seats.lock:
-            if self.taken_at is None and not self._has_ended:
-                self.taken_at, self.has_missed_grant = time.monotonic(), False
-                self._seats.free -= 1
-                self._stop_waiting()
+        with self._lock:
+            if not self.state.is_seated:
+                self.missed_at = None
+                self._set(is_seated=True, is_lent=False, is_requeued=False)
+                self._leave_queue()
+
+    def keep(self) -> None:
+        """Takes the seat until the end of the attempt."""
+        with self._lock:
+            if not self._is_kept:
+                self._is_kept, self._misses = True, 0
+                self.force()
+                self._seats.serve()
 
     def request(self, on_taken: Callable[[], object]) -> None:
         """Queues for the seat."""
-        seats = self._seats
-        with seats.lock:
+        with self._lock:
             if self.try_take():
                 on_taken()
                 return
-            if not seats.queue:
-                seats.changed_at = time.monotonic()
+            if not self._seats.queue:
+                self._seats.watch()
             if not self._requests:
-                self._rank = self._occupant.rank
-                bisect.insort(seats.queue, self, key=lambda seat: seat._rank)
+                self._set(is_requeued=False)
+                bisect.insort(self._seats.queue, self, key=lambda seat: seat._niceness)
             self._requests.add(on_taken)
 
     def cancel(self, on_taken: Callable[[], object]) -> None:
         """Reverses :meth:`request`."""
-        with self._seats.lock:
+        with self._lock:
             if self._requests == {on_taken}:
                 self._seats.queue.remove(self)
             self._requests.discard(on_taken)
 
-    def miss_grant(self) -> float:
+    def miss_grant(self) -> None:
         """Notes that the attempt has given up a grant."""
-        self.has_missed_grant = self.taken_at is None
-        self._misses += 1
-        return self._occupant.latest_at()
-
-    def promise(self) -> None:
-        """Takes the seat now, and again at its next grant."""
-        self._is_promised = True
-        self.force()
-
-    def end_wait(self) -> None:
-        """Takes the seat after a wait. Even the code that handles its error is not held back."""
-        self.force()
-        self._is_promised, self._misses = False, 0
-
-    def lend(self) -> None:
-        """Leaves the seat, and the worker's slot, to another activity."""
-        with self._seats.lock:
-            if self.taken_at is not None:
-                self.taken_at, self._has_lent = None, True
-                self._seats.lend_slot()
-                self._seats.release()
+        with self._lock:
+            if not self.state.is_seated:
+                self.missed_at, self._misses = self.missed_at or time.monotonic(), self._misses + 1
 
     def end(self) -> None:
         """Frees the seat of an attempt that has ended."""
-        with self._seats.lock:
+        with self._lock:
+            if self.state.is_seated:
+                self._seats.watch()
+            self._set(**_State()._asdict())
             self._has_ended = True
-            self._stop_waiting()
-            if self.taken_at is not None:
-                self.taken_at = None
-                self._seats.release()
+            self._seats.present -= 1
+            self._leave_queue()
+            self._seats.serve()
 
-    def _stop_waiting(self) -> None:
-        if self._has_lent:
-            self._has_lent = False
-            self._seats.take_slot_back()
+    def _leave_queue(self) -> None:
         if self._requests:
             self._seats.queue.remove(self)
         while self._requests:
             self._requests.pop()()
+
+    def _set(self, **changes: bool) -> None:
+        if not self._has_ended:
+            self._count(-1)
+            self.state, self._changed_at = self.state._replace(**changes), time.monotonic()
+            self._count(1)
+
+    def _count(self, sign: int) -> None:
+        group, slots, state = self.group, self._seats.slots, self.state
+        slots.lent += sign * state.is_lent
+        slots.seated += sign * state.is_seated
+        slots.either += sign * (state.is_lent or state.is_seated)
+        group.seated += sign * state.is_seated
+        group.waiting += sign * state.is_waiting
+        group.stalled += sign * (state.is_waiting and state.is_seated)
+        group.requeued += sign * state.is_requeued

@@ -1,7 +1,7 @@
 """The activity slots of a worker, which waiting activities lend to others.
 
-Promises: a slot is issued only while fewer than ``count`` are in use and not lent. Slots are
-also reserved for polls, so ``Seats`` bounds the activities that work.
+The worker takes no new activity while all slots are in use and not lent, or while new activities
+would find no seat. But it always goes on polling for one, which may be urgent.
 """
 
 from __future__ import annotations
@@ -46,48 +46,55 @@ def warn_of_kept_slots() -> None:
 class ActivitySlots(CustomSlotSupplier):
     """A fixed number of slots, plus one for each lent slot. Any thread may call the methods."""
 
-    def __init__(self, count: int) -> None:
-        self._lock = threading.Lock()
-        self._free = count
-        """Negative while more activities run than the worker has slots."""
+    def __init__(self, count: int, max_lent: int) -> None:
+        self.count, self._max_lent = count, max_lent
+        self.lock = threading.RLock()
+        """Guards the fields, and those of the seats."""
+        self.lent = self.seated = self.either = 0
+        """How many activities have lent their slots, have a seat, and have done at least one of
+        these. Call :meth:`serve_pollers` after a change.
+        """
+        self._issued = 0
+        self._owes_poll = False
+        """Whether an activity has ended whose slot the waiting ones would otherwise use up."""
         self._pollers: set[asyncio.Future[None]] = set()
 
-    def lend(self) -> None:
-        """Lets the worker take another activity in place of one that waits."""
-        with self._lock:
-            self._free += 1
-            pollers = tuple(self._pollers) if self._free > 0 else ()
+    def serve_pollers(self) -> None:
+        """Lets the worker take another activity if it may."""
+        with self.lock:
+            pollers = tuple(self._pollers) if self._may_poll() else ()
         for poller in pollers:
             # The SDK may release its last slots after the event loop has closed.
             with suppress(RuntimeError):
                 poller.get_loop().call_soon_threadsafe(_wake, poller)
 
-    def take_back(self) -> None:
-        """Reverses :meth:`lend`."""
-        with self._lock:
-            self._free -= 1
+    def _may_poll(self) -> bool:
+        is_free = self._issued < self.count + min(self.lent, self._max_lent)
+        if (arriving := self._issued - self.either) <= 0:
+            return is_free or self._owes_poll
+        return is_free and arriving + self.seated < 2 * self.count
 
     async def reserve_slot(self, ctx: SlotReserveContext) -> SlotPermit:
         """Waits for a free slot."""
         while True:
             poller = asyncio.get_running_loop().create_future()
             # Added before the check, so that a concurrent release is not missed.
-            with self._lock:
+            with self.lock:
                 self._pollers.add(poller)
             try:
                 if (permit := self.try_reserve_slot(ctx)) is not None:
                     return permit
                 await poller
             finally:
-                with self._lock:
+                with self.lock:
                     self._pollers.discard(poller)
 
     def try_reserve_slot(self, ctx: SlotReserveContext) -> SlotPermit | None:
         """Takes a slot if one is free."""
-        with self._lock:
-            if self._free <= 0:
+        with self.lock:
+            if not self._may_poll():
                 return None
-            self._free -= 1
+            self._issued, self._owes_poll = self._issued + 1, False
         return SlotPermit()
 
     def mark_slot_used(self, ctx: SlotMarkUsedContext) -> None:
@@ -95,7 +102,9 @@ class ActivitySlots(CustomSlotSupplier):
 
     def release_slot(self, ctx: SlotReleaseContext) -> None:
         """Frees a slot."""
-        self.lend()
+        with self.lock:
+            self._issued, self._owes_poll = self._issued - 1, self.lent > 0
+        self.serve_pollers()
 
 
 def _wake(poller: asyncio.Future[None]) -> None:

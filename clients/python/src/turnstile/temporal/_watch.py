@@ -15,6 +15,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import Protocol
 
+from .._lanes import Lane
 from ._seats import ActivitySeat, Seats
 
 _log = logging.getLogger("turnstile")
@@ -27,10 +28,12 @@ class Waiter(Protocol):
 
     @property
     def own_seat(self) -> ActivitySeat | None:
-        """Local activities have slots of their own, and can't lend them."""
+        """``None`` if the activity keeps its slot."""
 
-    def check(self, waited: float) -> None:
-        """Called in the event loop while the activity waits, with the seconds waited so far."""
+    def check(self, waited: float) -> float:
+        """Called in the event loop while the activity waits, with the seconds waited so far.
+        Returns the seconds until the next call is needed.
+        """
 
 
 @dataclass(slots=True)
@@ -39,10 +42,11 @@ class _Wait:
 
     began_at: float
     requests: int = 0
+    check_at: float = 0
 
 
 class Watch:
-    """Lends the seats of waiting activities, and lets them check. Any thread may wait."""
+    """Lends the slots of waiting activities, and lets them check. Any thread may wait."""
 
     def __init__(self, seats: Seats | None) -> None:
         self._seats = seats
@@ -51,7 +55,9 @@ class Watch:
         self._is_checking = False
 
     @contextmanager
-    def waiting(self, waiter: Waiter, loop: asyncio.AbstractEventLoop) -> Iterator[None]:
+    def waiting(
+        self, waiter: Waiter, lane: Lane, loop: asyncio.AbstractEventLoop
+    ) -> Iterator[None]:
         """Surrounds the wait of one request. ``loop`` is the worker's."""
         with self._lock:
             if not self._is_checking:
@@ -59,6 +65,8 @@ class Watch:
                 self._is_checking = True
             wait = self._waits.setdefault(waiter, _Wait(time.monotonic()))
             wait.requests += 1
+            if wait.requests == 1 and waiter.own_seat is not None:
+                waiter.own_seat.begin_wait(lane)
         try:
             yield
         finally:
@@ -73,8 +81,6 @@ class Watch:
         """Removes an activity that has ended, even if a task that it started still waits."""
         with self._lock:
             self._waits.pop(waiter, None)
-        if waiter.own_seat is not None:
-            waiter.own_seat.end()
 
     def _check_later(self) -> None:
         asyncio.get_running_loop().call_later(_CHECK_INTERVAL_SECONDS, self._check)
@@ -84,19 +90,17 @@ class Watch:
         with self._lock:
             waits = tuple(self._waits.items())
             self._is_checking = bool(waits)
-            for waiter, wait in waits:
-                seat = waiter.own_seat
-                if seat is None or (taken_at := seat.taken_at) is None:
-                    continue
-                if now - max(wait.began_at, taken_at) >= seat.kept_seconds:
-                    seat.lend()
         if waits:
             self._check_later()
         if self._seats is not None:
+            with self._seats.slots.lock:
+                if sum(it.own_seat.lend_if_due(now) for it, _ in waits if it.own_seat is not None):
+                    self._seats.serve()
             self._seats.check()
         for waiter, wait in waits:
             try:
-                waiter.check(now - wait.began_at)
+                if now >= wait.check_at:
+                    wait.check_at = now + waiter.check(now - wait.began_at)
             except Exception:
                 # A heartbeat passes through other interceptors. Their errors must not affect
                 # other activities.

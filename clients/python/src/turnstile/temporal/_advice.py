@@ -1,0 +1,63 @@
+"""The warnings of a worker that name an option which the user could change. Each is logged once."""
+
+from __future__ import annotations
+
+import logging
+import time
+from concurrent.futures import Future
+
+from .._causes import explain_call
+from .._wait import Wait
+from ..v1 import throttle_pb2 as v1
+
+DEFAULT_NICENESS = 2
+"""That of Temporal's default priority key, 3."""
+
+_EXPLAIN_INTERVAL_SECONDS = 1.0
+
+_log = logging.getLogger("turnstile")
+
+
+class Advice:
+    """The warnings of one worker."""
+
+    def __init__(self, *, watches_reserves: bool) -> None:
+        self._watches_reserves, self._watches_slots = watches_reserves, True
+        self._explain_at = 0.0
+
+    def of_kept_slot(self, activity_type: str, lacks: list[str]) -> None:
+        """Warns of an activity whose options do not allow it to lend its slot."""
+        if self._watches_slots:
+            self._watches_slots = False
+            _log.warning(
+                "the activity %s keeps its slot of the worker while it waits. To let other "
+                "activities use the slot, give it %s",
+                activity_type,
+                " and ".join(lacks),
+            )
+
+    def of_wait(self, wait: Wait) -> None:
+        """Asks the node whether an activity without a priority waits beside a reserve."""
+        if self._watches_reserves and (now := time.monotonic()) >= self._explain_at:
+            self._explain_at = now + _EXPLAIN_INTERVAL_SECONDS
+            # A fake client has no session.
+            if (sessions := getattr(wait.client, "sessions", None)) is not None:
+                sessions.first.call(explain_call(wait.pending, now)).add_done_callback(self._read)
+
+    def of_reserve(self, up_to_niceness: int | None) -> None:
+        """Warns of such an activity, unless its limit has no reserve that is closed to it."""
+        if self._watches_reserves and up_to_niceness in range(DEFAULT_NICENESS):
+            self._watches_reserves = False
+            _log.warning(
+                "an activity without a priority has niceness %d, so it waits beside the reserve of "
+                "its limit. Set the option default_niceness of TurnstilePlugin to %d if such "
+                "activities are urgent, or to %d to end this warning",
+                *(DEFAULT_NICENESS, up_to_niceness, DEFAULT_NICENESS),
+            )
+
+    def _read(self, answer: Future[bytes]) -> None:
+        if answer.exception() is None:
+            cause = v1.ExplainResponse.FromString(answer.result()).cause
+            is_free = cause.kind in (v1.CAUSE_KIND_RESERVE, v1.CAUSE_KIND_PACE)
+            if is_free and cause.limit.headroom.reserve:
+                self.of_reserve(cause.limit.headroom.up_to_niceness)

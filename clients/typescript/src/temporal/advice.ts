@@ -1,0 +1,41 @@
+/** The warnings that name an option which the user could change. Each is emitted once. */
+import { CauseKind, type Cause, type RateLimit } from "../gen/turnstile/v1/throttle_pb.js";
+import type { CauseWatcher } from "../jobs/blocker.js";
+import { DEFAULT_NICENESS } from "./niceness.js";
+
+const RESERVE = "TURNSTILE_UNUSED_RESERVE";
+const EXPLAIN_INTERVAL_MS = 1000;
+
+/** The codes of the warnings that this process has emitted. */
+const warned = new Set<string>();
+
+export function warnOnce(code: string, message: string): void {
+  if (!warned.has(code)) process.emitWarning(message, { type: "TurnstileWarning", code });
+  warned.add(code);
+}
+
+/** Warns if an activity without a priority waits beside a reserve. */
+export class ReserveWatcher implements CauseWatcher {
+  #dueAt = 0;
+
+  isDue(): boolean {
+    if (warned.has(RESERVE) || performance.now() < this.#dueAt) return false;
+    this.#dueAt = performance.now() + EXPLAIN_INTERVAL_MS;
+    return true;
+  }
+
+  explain({ kind, limit }: Cause): void {
+    if (kind === CauseKind.RESERVE || kind === CauseKind.PACE) this.blockedBy(limit);
+  }
+
+  blockedBy(limit: RateLimit | undefined): void {
+    const { reserve = 0, upToNiceness = 0 } = limit?.headroom ?? {};
+    if (reserve === 0 || upToNiceness >= DEFAULT_NICENESS) return;
+    warnOnce(
+      RESERVE,
+      `an activity without a priority has niceness ${DEFAULT_NICENESS}, so it waits beside the ` +
+        `reserve of its limit. Set the option defaultNiceness of withTurnstile to ${upToNiceness} ` +
+        `if such activities are urgent, or to ${DEFAULT_NICENESS} to end this warning`,
+    );
+  }
+}

@@ -1,0 +1,58 @@
+/**
+ * Finds workflows that have ended while their backlog waits in the worker.
+ *
+ * Temporal drops the queued activities of such a workflow immediately, but a started activity learns
+ * of the end only from a later heartbeat. Promises: at most one request to the server a second.
+ */
+import type { ActivityContext } from "./heartbeats.js";
+
+const INTERVAL_MS = 1000;
+/** `HISTORY_EVENT_FILTER_TYPE_CLOSE_EVENT`. A running workflow has no such event. */
+const CLOSE_EVENT = 2;
+
+export class ClosedWorkflows {
+  /** The waiting activities of each run. The run to check next comes first. */
+  readonly #runs = new Map<string, Map<ActivityContext, () => void>>();
+  #isChecking = false;
+
+  /** As many activities as the worker has `slots` would also have started without lending. */
+  constructor(private readonly slots: number) {}
+
+  /** Calls `onClosed` if the workflow of an activity ends. The result cancels that. */
+  watch(context: ActivityContext, onClosed: () => void): () => void {
+    const runId = context.info.workflowExecution?.runId ?? "";
+    const waiting = this.#runs.get(runId) ?? new Map<ActivityContext, () => void>();
+    if (runId !== "") this.#runs.set(runId, waiting.set(context, onClosed));
+    if (waiting.size > this.slots && !this.#isChecking) this.#checkLater();
+    return () => {
+      if (waiting.delete(context) && waiting.size === 0) this.#runs.delete(runId);
+    };
+  }
+
+  #checkLater(): void {
+    this.#isChecking = true;
+    setTimeout(() => void this.#check(), INTERVAL_MS).unref();
+  }
+
+  async #check(): Promise<void> {
+    const [runId = "", waiting] = [...this.#runs].find(([, it]) => it.size > this.slots) ?? [];
+    const [context] = waiting?.keys() ?? [];
+    this.#isChecking = context !== undefined;
+    if (waiting === undefined || context === undefined) return;
+    this.#runs.delete(runId);
+    this.#runs.set(runId, waiting);
+    // If the server refuses the request, heartbeats still report the end.
+    if (await isClosed(context).catch(() => false))
+      for (const onClosed of waiting.values()) onClosed();
+    this.#checkLater();
+  }
+}
+
+async function isClosed({ client, info }: ActivityContext): Promise<boolean> {
+  const { history } = await client.workflowService.getWorkflowExecutionHistory({
+    namespace: client.options.namespace,
+    execution: info.workflowExecution ?? null,
+    historyEventFilterType: CLOSE_EVENT,
+  });
+  return (history?.events?.length ?? 0) > 0;
+}

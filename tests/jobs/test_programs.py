@@ -1,0 +1,131 @@
+"""Ordinary programs that an integration could harm, and the gain that it must keep."""
+
+import time
+import urllib.request
+
+import pytest
+from harness import IS_LONG, PATIENCE, labels, wait_until
+
+from comparison import compare
+from service import QUEUES, TEMPORAL, step
+
+HOUR = 3600
+SAFE = {"heartbeat_timeout": 5 * PATIENCE, "timeout": 1000 * HOUR}
+long = pytest.mark.long
+
+
+def systems(*names):
+    return pytest.mark.parametrize("system", names)
+
+
+@pytest.fixture
+def waiting(node):
+    return lambda service, connection: len(labels(node, f"{service.name}/{connection}"))
+
+
+@pytest.fixture
+def reset(node):
+    """Frees all slots of a connection, as the end of a window does."""
+
+    def post(service, connection):
+        url = f"http://{node}/v1/connections/{service.name}/{connection}/reset"
+        urllib.request.urlopen(urllib.request.Request(url, method="POST"), timeout=PATIENCE).close()
+
+    return post
+
+
+@long
+@systems(*TEMPORAL)
+def test_three_attempts_suffice_for_a_backlog(start):
+    compare(start, [[step("crm", 12, 2)] * 6] * 28, slots=2, attempts=3, timeout=6)
+
+
+@long
+@systems(*TEMPORAL)
+@pytest.mark.parametrize("options", [{}, SAFE], ids=["defaults", "lending"])
+def test_the_holder_of_a_lock_does_not_wait_for_the_slots_of_its_waiters(start, options):
+    compare(start, [[step("users", 3, 1, locks=True)] * 3] * 12, **options)
+
+
+@systems(*TEMPORAL)
+def test_without_a_heartbeat_timeout_a_kill_strands_only_the_activities_in_slots(start, waiting):
+    service = start(timeout=1000 * HOUR)
+    service.add(*[[step("crm", 2, HOUR, headroom={"reserve": 1})]] * 12)
+    wait_until(lambda: waiting(service, "crm") >= 4)
+    advice = ("keeps its slot", "waits beside the reserve")
+    wait_until(lambda: all(it in service.log.read_text() for it in advice), what="the warnings")
+    assert [service.log.read_text().count(it) for it in advice] == [1, 1]
+    service.replace_worker()
+    assert len(service.jobs("run") - service.jobs("done")) == 4
+
+
+@systems(*TEMPORAL)
+def test_the_backlog_of_a_terminated_workflow_leaves_before_its_next_heartbeat(start, waiting):
+    service = start(**SAFE)
+    service.add(*[[step("crm", 1, HOUR)]] * 12)
+    # The SDK sends the first heartbeat immediately, and the next one after a minute.
+    service.await_heartbeats(9)
+    assert waiting(service, "crm") > 4
+    service.terminate_workflow()
+    wait_until(lambda: waiting(service, "crm") <= 4, 45)
+
+
+@systems(*QUEUES, *(pytest.param(it, marks=long) for it in TEMPORAL))
+def test_a_job_creates_one_ticket_before_it_waits_for_another_platform(start):
+    jobs = [[step("tracker", 1000, 1), step("chat", 5, 3)]] * (40 if IS_LONG else 12)
+    compare(start, jobs, timeout=20 if IS_LONG else 600, heartbeat_timeout=10)
+
+
+@long
+@systems(*TEMPORAL, *QUEUES)
+def test_more_busy_customers_than_slots_repeat_no_call(start):
+    compare(start, [[step(f"crm-{job % 12}", 3, 3)] * 5 for job in range(24)], **SAFE)
+
+
+@systems(*QUEUES)
+def test_a_worker_with_one_slot_keeps_the_order_of_its_jobs(start, waiting, reset):
+    service = start(slots=1, timeout=1000 * HOUR)
+    service.add(*[[step("crm", 3, HOUR)]] * 4)
+    service.await_jobs("run", 4)
+    wait_until(lambda: waiting(service, "crm") == 1)
+    reset(service, "crm")
+    service.add(*[[step("crm", 3, HOUR)]] * 2)
+    assert not service.finish()
+    assert [call.job for call in service.events("call")] == list(range(6))
+
+
+@systems(*QUEUES)
+def test_jobs_that_share_one_concurrency_slot_start_in_their_order(start, waiting):
+    service = start()
+    for job in range(4):
+        service.add([step("crm", 1, seconds=0.1 if job else 1)])
+        wait_until(lambda: len(service.jobs("call")) + waiting(service, "crm") == service.count)
+    service.add([step("crm", 1)])
+    assert not service.finish()
+    assert [call.job for call in service.events("call")] == list(range(5))
+    assert len(service.events("run")) == 5
+
+
+BACKLOGS = {
+    "one_call": [step("crm", 10, 5)],
+    "pages": [step("crm", 10, 5)] * 4,
+    "two_platforms": [step("tracker", 1000, 1), step("crm", 5, 5)],
+}
+
+
+@long
+@systems(*TEMPORAL, *QUEUES)
+@pytest.mark.parametrize("backlog", BACKLOGS)
+def test_the_job_of_an_idle_customer_starts_soon_behind_a_backlog(start, backlog):
+    service = start(**SAFE)
+    began = service.add(*[BACKLOGS[backlog]] * 60)
+    waits = []
+    # In the first window, a worker cannot know yet that jobs wait between their calls.
+    for seconds in (11.5, 13, 16.5, 22):
+        wait_until(lambda seconds=seconds: time.monotonic() > began + seconds)
+        added = service.add([step("idle", 10, 1)])
+        wait_until(lambda: service.count - 1 in service.jobs("call"))
+        waits += [it.at - added for it in service.events("call") if it.job == service.count - 1]
+    print(f"{max(waits):.2f} s for the idle customer")
+    assert max(waits) < 2
+    assert service.repeats() == 0

@@ -1,0 +1,28 @@
+/** The code of a job in Node.js. `../service.py` describes its steps and its events. */
+import { openSync, readFileSync, writeSync } from "node:fs";
+import { createRequire } from "node:module";
+import { setTimeout } from "node:timers/promises";
+
+export const settings = JSON.parse(readFileSync("settings.json", "utf8"));
+export const load = createRequire(`${settings.clients}/typescript/package.json`);
+
+const { throttle } = load("@turnstile/client");
+const events = openSync("events.log", "a");
+let lock = Promise.resolve();
+
+export function record(kind, job, step = 0) {
+  writeSync(events, `${Number(process.hrtime.bigint()) / 1e9} ${kind} ${job} ${step}\n`);
+}
+
+export async function runJob({ id, steps }) {
+  record("run", id);
+  for (const [index, { connection, rateLimit, seconds, locks }] of steps.entries()) {
+    const call = () =>
+      throttle({ platform: settings.name, connection, rateLimit }, () => {
+        record("call", id, index);
+        return setTimeout(seconds * 1000);
+      });
+    await (locks ? (lock = lock.then(call, call)) : call());
+  }
+  record("done", id);
+}

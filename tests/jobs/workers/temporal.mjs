@@ -1,0 +1,22 @@
+/** A worker for the activities of Temporal. The test itself runs the workflows. */
+import { load, record, runJob, settings } from "./steps.mjs";
+
+const { heartbeat } = load("@temporalio/activity");
+const { NativeConnection, Worker } = load("@temporalio/worker");
+const { withTurnstile } = load("@turnstile/client/temporal");
+
+/** A program with a heartbeat timeout needs this timer, for its lock and for plain `throttle`. */
+async function job(message) {
+  const timer = settings.heartbeatTimeout && setInterval(heartbeat, 1000);
+  await runJob(message).finally(() => clearInterval(timer));
+}
+
+const options = {
+  connection: await NativeConnection.connect({ address: settings.server }),
+  taskQueue: settings.name,
+  activities: { job },
+  maxConcurrentActivityTaskExecutions: settings.slots,
+};
+const worker = await Worker.create(settings.isPlain ? options : withTurnstile(options));
+record("ready", process.pid);
+await worker.run();
