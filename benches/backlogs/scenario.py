@@ -11,7 +11,7 @@ SEED = 1
 SLOWER = max(1, int(os.environ.get("SLOWER") or 2))
 """Divides the rates of the busy customers, for a machine on which the processor would bind."""
 
-SETUPS = {"mixed": (2000, 50), "few-slots": (400, 4), "one-backlog": (2000, 50)}
+SETUPS = {"mixed": (2000, 50), "few-slots": (200, 4), "one-backlog": (1000, 50)}
 """The default number of jobs, and the slots of each worker."""
 SETUP = os.environ.get("SETUP") or "mixed"
 if SETUP not in SETUPS:
@@ -148,8 +148,12 @@ def make_jobs(backlog: int) -> list[Job]:
         ):
             add(kind, customer, MOST_URGENT_CALLS, seconds * rng.uniform(*URGENT_BETWEEN))
     room = {customer: _room(customer, seconds) for customer in BUSY}
-    for _ in range(backlog):
-        add("backlog", min(LARGE or BUSY, key=lambda it: calls[it] / room[it]), MOST_CALLS, 0)
+    # Few slots reach a customer's limit only if several of its jobs follow each other.
+    in_a_row = 5 if SETUP == "few-slots" else 1
+    for first in range(0, backlog, in_a_row):
+        customer = min(LARGE or BUSY, key=lambda it: calls[it] / room[it])
+        for _ in range(min(in_a_row, backlog - first)):
+            add("backlog", customer, MOST_CALLS, 0)
     return jobs
 
 

@@ -137,6 +137,7 @@ async function timeWithoutHeartbeatTimeout(): Promise<void> {
   const own = { workflowId: "more-garbage", args: [BUSY, idsFrom(lists, lists)], memo };
   await client.workflow.start("collectGarbage", { ...options, ...own });
   await until("the backlog has the limit", () => garbageCalls() >= before + 3 * requestCount);
+  assert.ok((await service.waiting(BUSY, 10)) <= 3 * slots, "the three pods have lent slots");
   const began = performance.now();
   await fetchNewData(BUSY, 2 * requestCount, requestCount, true);
   const seconds = (performance.now() - began) / 1000;
