@@ -185,7 +185,8 @@ def blocked_task(send: Any = None, **options: object) -> Any:
 
     app = Celery(broker="memory://", set_as_current=False)
     app.send_task = send
-    return app.task(base=TurnstileTask, shared=False, lazy=False, defer_after=0, **options)(call)
+    options.setdefault("defer_after", 0)
+    return app.task(base=TurnstileTask, shared=False, lazy=False, **options)(call)
 
 
 def test_a_task_without_a_worker_waits() -> None:

@@ -24,3 +24,10 @@ test("if the hook is gone, an older SDK lends no slot, and warnings name the rem
   assert.equal(withTurnstile(withCodec).tuner, undefined);
   assert.match(mock.calls.map((call) => call.arguments[0]).join(), /install 1.22.*codecHeaders/);
 });
+
+test("an activity whose context cannot be changed runs without the integration", (t) => {
+  const { mock } = t.mock.method(process, "emitWarning", () => undefined);
+  const [intercept] = withTurnstile(plain).interceptors?.activity ?? [];
+  assert.deepEqual(intercept?.(Object.freeze({ info: {} }) as never), {});
+  assert.match(String(mock.calls[0]?.arguments[0]), /upgrade @turnstile\/client/);
+});

@@ -23,6 +23,15 @@ interface Envelope extends Handover {
   readonly data: string;
 }
 
+/** Whether the SDK lets `Heartbeats` replace the members that it declares as read-only. */
+export function canIntercept(context: ActivityContext): boolean {
+  const { heartbeat, info } = context;
+  return (
+    Reflect.set(context, "heartbeat", heartbeat) &&
+    Reflect.set(info, "heartbeatDetails", info.heartbeatDetails)
+  );
+}
+
 export class Heartbeats {
   /** What a former attempt has left, if it was deferred. */
   readonly handover: Partial<Handover> | undefined;

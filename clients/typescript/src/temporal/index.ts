@@ -11,6 +11,7 @@ import { ReserveWatcher, warnOnce } from "./advice.js";
 import { Attempt, type WorkerState } from "./attempt.js";
 import { ClosedWorkflows } from "./closed_workflows.js";
 import { amendCommands, avoidEagerDispatch, protectHeaders } from "./commands.js";
+import { canIntercept } from "./heartbeats.js";
 import { DEFAULT_NICENESS, isNiceness, MAX_NICENESS } from "./niceness.js";
 import sdk from "./sdk.cjs";
 import { Seats } from "./seats.js";
@@ -119,6 +120,14 @@ export function withTurnstile(worker: WorkerOptions, options: TemporalOptions = 
       ...worker.interceptors,
       activity: [
         (context) => {
+          if (!canIntercept(context)) {
+            warnOnce(
+              "TURNSTILE_NO_HEARTBEATS",
+              `with @temporalio/worker ${version}, activities wait as without withTurnstile, and ` +
+                "send no heartbeats meanwhile: upgrade @turnstile/client",
+            );
+            return {};
+          }
           const attempt = new Attempt(context, state);
           return {
             inbound: { execute: (input, next) => attempt.run(input.headers, () => next(input)) },
