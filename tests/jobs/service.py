@@ -41,6 +41,8 @@ class Options:
     attempts: int = 0
     timeout: float = 600
     heartbeat_timeout: float = 0
+    pool: int = 1
+    """How many jobs can have the lock at once, as with a pool of connections. Celery has 1."""
     kills: bool = False
     is_plain: bool = False
 
@@ -87,13 +89,16 @@ class Service:
     def await_worker(self):
         wait_until(lambda: self._worker.pid in self.jobs("ready"), what=f"a worker: see {self.log}")
 
-    def add(self, *jobs):
-        """Enqueues jobs, which are numbered from 0. Returns when, by ``time.monotonic``."""
+    def add(self, *jobs, **options):
+        """Enqueues jobs, which are numbered from 0. Returns when, by ``time.monotonic``.
+
+        Activities may have their own ``attempts`` and ``timeout``.
+        """
         self.await_worker()
         messages = [{"id": self.count + index, "steps": steps} for index, steps in enumerate(jobs)]
         self.count, began = self.count + len(jobs), time.monotonic()
         if self._workflows:
-            self._workflow = self._workflows.start(messages, self._settings)
+            self._workflow = self._workflows.start(messages, self._settings | options)
             self._results.append(self._workflows.spawn(self._workflow.result()))
             self._stack.callback(self._results[-1].cancel)
         elif self.system == "celery":

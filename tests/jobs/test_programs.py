@@ -47,6 +47,30 @@ def test_the_holder_of_a_lock_does_not_wait_for_the_slots_of_its_waiters(start, 
     compare(start, [[step("users", 3, 1, locks=True)] * 3] * 12, **options)
 
 
+@long
+@systems(*TEMPORAL)
+@pytest.mark.parametrize("pool", [2, 8])
+def test_activities_that_have_not_begun_do_not_keep_the_pool_from_those_that_have(start, pool):
+    pooled, plain = step("crm", 16, 2, locks=True), step("crm", 16, 2)
+    compare(start, [[pooled, plain, plain, pooled]] * 45, pool=pool, **SAFE)
+
+
+@long
+@systems(*TEMPORAL)
+def test_an_activity_with_one_attempt_does_not_time_out_behind_a_lent_backlog(start):
+    service = start(**SAFE)
+    service.add(*[[step("crm", 4, 1)]] * 60)
+    service.await_jobs("run", 50)
+    service.add(*[[step("crm", 4, 1)]] * 8, attempts=1, timeout=5)
+    assert not service.finish()
+
+
+@long
+@systems(*TEMPORAL)
+def test_the_first_activities_of_a_worker_keep_their_time_for_long_work(start):
+    compare(start, [[step("crm", 2, 2, seconds=7)]] * 16, timeout=10, heartbeat_timeout=10)
+
+
 @systems(*TEMPORAL)
 def test_without_a_heartbeat_timeout_a_kill_strands_only_the_activities_in_slots(start, waiting):
     service = start(timeout=1000 * HOUR)
@@ -104,6 +128,12 @@ def test_jobs_that_share_one_concurrency_slot_start_in_their_order(start, waitin
     assert not service.finish()
     assert [call.job for call in service.events("call")] == list(range(5))
     assert len(service.events("run")) == 5
+
+
+@long
+@systems(*TEMPORAL, *QUEUES)
+def test_no_concurrency_slot_stays_idle_for_a_deferred_job(start):
+    compare(start, [[step("crm", 2, seconds=3)]] * 12, **SAFE)
 
 
 BACKLOGS = {

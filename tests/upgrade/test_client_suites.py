@@ -3,6 +3,8 @@
 A release lists the exceptions in ``client_tests_left_out.txt``, as ``LANGUAGE FILE`` or as
 ``LANGUAGE FILE::TEST``, where ``*`` stands for any text. Many of these tests bound real time, so
 each has three attempts, and the short form runs only files in which a stall rarely matters.
+
+The tests of jobs watch when a job is deferred, so they run with the option that restores that.
 """
 
 from __future__ import annotations
@@ -79,6 +81,16 @@ def assert_pass(
     pytest.fail("\n\n".join(f"{language} {name}\n{failures[name]}" for name in pending), False)
 
 
+def deferring_eagerly(folder: Path, copy: Path, default: str, eager: str) -> Path:
+    """Copies a client, and changes the default of the option in both of its integrations."""
+    shutil.copytree(folder, copy, ignore=shutil.ignore_patterns("__pycache__"))
+    files = [it for it in copy.rglob("*.*") if it.is_file() and default.encode() in it.read_bytes()]
+    assert len(files) >= 2
+    for file in files:
+        file.write_text(file.read_text().replace(default, eager))
+    return copy
+
+
 @pytest.fixture
 def variables(tmp_path: Path) -> dict[str, str]:
     """Keeps the tests away from the local node of the user."""
@@ -88,14 +100,16 @@ def variables(tmp_path: Path) -> dict[str, str]:
 
 @forms(SHORT_PYTHON)
 def test_the_python_tests_of_a_release_pass(
-    release: Release, selection: tuple[str, ...], variables: dict[str, str]
+    release: Release, selection: tuple[str, ...], variables: dict[str, str], tmp_path: Path
 ) -> None:
+    defaults = "defer_eagerly: bool = False", "defer_eagerly: bool = True"
+    package = deferring_eagerly(python_package(), tmp_path / "src", *defaults)
     tests = release.source / "clients/python/tests"
     flags = ["-q", "-rfE", "--tb=short", "-pno:cacheprovider", "--continue-on-collection-errors"]
     # The releases turn warnings into errors, but a deprecated name still works.
     flags.append("-Wignore::DeprecationWarning")
     # pytest cuts the lines of its summary to the width of the terminal.
-    variables |= {"PYTHONPATH": str(python_package()), "COLUMNS": "1000"}
+    variables |= {"PYTHONPATH": str(package), "COLUMNS": "1000"}
 
     def run(names: list[str]) -> Failures:
         ran = attempt(sys.executable, "-m", "pytest", *flags, *names, cwd=tests, **variables)
@@ -124,8 +138,12 @@ def compile_with_todays_package(release: Release, folder: Path) -> Path:
             shutil.copytree(source, project / name, ignore=shutil.ignore_patterns("*.json"))
     # The tests import the package by the path of its source.
     (project / "build").mkdir()
-    for place in (project, project / "build"):
-        (place / "src").symlink_to(package / "dist")
+    defaults = "deferEagerly = false", "deferEagerly = true"
+    eager = deferring_eagerly(package / "dist", folder / "eager/dist", *defaults)
+    for name in ("node_modules", "package.json"):
+        eager.with_name(name).symlink_to(package / name)
+    (project / "src").symlink_to(package / "dist")
+    (project / "build/src").symlink_to(eager)
     settings = json.dumps({"extends": "./tsconfig.json", "include": list(parts)})
     (project / "all.json").write_text(settings)
     ran = attempt("tsc", "-p", "all.json", "--declaration", "false", cwd=project)

@@ -281,6 +281,22 @@ async def test_a_worker_that_stops_begins_no_activity_that_would_outlast_it(rig:
     assert (rig.calls, [type(error) for error in rig.errors]) == ([], [Deferred])
 
 
+@partial(concurrent, kinds=("async",))
+async def test_a_worker_that_stops_does_not_begin_the_backlog_that_it_has_taken(rig: Rig) -> None:
+    rig.limit = RateLimit(100, HOUR)
+    rig.pause()
+    grace = timedelta(seconds=HOUR)
+    async with rig.worker(graceful_shutdown_timeout=grace, max_concurrent_activities=2) as worker:
+        await rig.start(*[Work("lends")] * 6)
+        await rig.until_waiting(6)
+        stopped, beats = asyncio.create_task(worker.shutdown()), len(rig.heartbeats)
+        await until(lambda: worker._activity_worker._worker_shutdown_event.is_set())
+        await until(lambda: len(rig.heartbeats) > beats + 6)
+        await rig.resume()
+        await stopped
+    assert len(rig.calls) <= 2
+
+
 @asynccontextmanager
 async def seats_taken(rig: Rig) -> AsyncIterator[Callable[[int], Awaitable[None]]]:
     """Fills the seats of a worker with two slots. The function lets one of the activities end."""

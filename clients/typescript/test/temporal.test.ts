@@ -19,6 +19,7 @@ import type { ParsedRequest } from "../src/request.js";
 import { withTurnstile, type TemporalOptions } from "../src/temporal/index.js";
 import sdk from "../src/temporal/sdk.cjs";
 import { FakeTurnstile } from "../src/testing/index.js";
+import { Operator } from "./support/backlog.js";
 import { freed, holdOf, isFull, places } from "./support/holds.js";
 import { despiteLostTasks } from "./support/lost_tasks.js";
 import { labelsOf, startNode, until, waitersOf } from "./support/processes.js";
@@ -283,6 +284,21 @@ test("activities of Temporal", { skip, concurrency: 6 }, async (suite) => {
     await queue.work(work("second"));
     await workflow.result();
     assert.deepEqual(calls, ["former in first", "long in second"]);
+  });
+
+  it("of a backlog do not all begin in a worker that stops", async (t) => {
+    const [[busy, permit], queue] = [await blocked(), taskQueue(t)];
+    let calls = 0;
+    const options = { shutdownGraceTime: "1h", maxConcurrentActivityTaskExecutions: 2 } as const;
+    const worker = await queue.work(() => pass(busy, () => calls++), options, FAST);
+    const workflow = await queue.start(Array<string>(5).fill("lends"));
+    await waiters(busy, 5);
+    await heartbeatsOf(workflow, 2);
+    worker.shutdown();
+    await permit.giveBack();
+    await new Operator(t, node.address).raise(busy as ConnectionWithLimit);
+    await until("the worker has stopped", () => worker.getState() === "STOPPED");
+    assert.ok(calls <= 2, `${calls} have begun`);
   });
 
   it("move to another worker after the grace time, even if they skip failures", async (t) => {

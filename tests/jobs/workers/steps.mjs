@@ -8,7 +8,16 @@ export const load = createRequire(`${settings.clients}/typescript/package.json`)
 
 const { throttle } = load("@turnstile/client");
 const events = openSync("events.log", "a");
-let lock = Promise.resolve();
+const waiters = [];
+let free = settings.pool;
+
+async function withLock(call) {
+  if (free-- <= 0) await new Promise((resolve) => waiters.push(resolve));
+  await call().finally(() => {
+    free++;
+    waiters.shift()?.();
+  });
+}
 
 export function record(kind, job, step = 0) {
   writeSync(events, `${Number(process.hrtime.bigint()) / 1e9} ${kind} ${job} ${step}\n`);
@@ -22,7 +31,7 @@ export async function runJob({ id, steps }) {
         record("call", id, index);
         return setTimeout(seconds * 1000);
       });
-    await (locks ? (lock = lock.then(call, call)) : call());
+    await (locks ? withLock(call) : call());
   }
   record("done", id);
 }

@@ -10,7 +10,7 @@ from temporalio import activity, client, worker
 from turnstile import AsyncTurnstile
 from turnstile.temporal import TurnstilePlugin
 
-turnstile, lock = AsyncTurnstile(), asyncio.Lock()
+turnstile, lock = AsyncTurnstile(), asyncio.Semaphore(SETTINGS["pool"])
 
 
 async def call(job, index, seconds):

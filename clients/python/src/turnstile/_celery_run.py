@@ -41,6 +41,9 @@ calls per second occupy one process.
 _RETURNED_WAIT_SECONDS = 0.25
 """How long a task may wait in the worker after it has returned for its turn."""
 
+_RETURNED_CONCURRENT_SECONDS = 10.0
+"""The same under a limit on concurrent calls, where a slot is idle unless a task already waits."""
+
 _NEXT_CALL_WAIT_SECONDS = 1.0
 """How long a task may wait in the worker after a call, even if the worker has no room."""
 
@@ -164,7 +167,8 @@ class TaskRun(Job):
         if not self.can_run_again or self._slot is None:
             return None
         left = max(self._ends_at - time.monotonic(), 0)
-        wait = max(self._task.defer_after, _RETURNED_WAIT_SECONDS if self.tickets else 0)
+        returned = _RETURNED_CONCURRENT_SECONDS if member.is_concurrent else _RETURNED_WAIT_SECONDS
+        wait = max(self._task.defer_after, returned if self.tickets else 0)
         shortest = _NEXT_CALL_WAIT_SECONDS if member.has_begun else 0
         if not self._stays(self._slot, member):
             wait = wait if wait and self._slot.has_room_in(member.lane.id) else 0

@@ -185,6 +185,10 @@ class Job:
         """Whether a call is deferred even if there is room."""
         return False
 
+    def passes_backlog(self, member: Member) -> bool:
+        """Whether even a first call goes before the first calls of other jobs."""
+        return False
+
     def admit(self, member: Member) -> str | None:
         """Called before a first call. If the job must not begin now, returns the id of the lane in
         which the job queues instead.
@@ -275,6 +279,7 @@ class Job:
             return
         key, (_, member) = key_of(probe.connection), self.member_of(probe.lane.key)
         self.tickets[key] = error.ticket
+        member.is_concurrent |= error._max_concurrent > 0
         patience = self.defer_after(member) if stored.patience is None else stored.patience
         if patience is None or error.retry_after <= patience + TOLERANCE_SECONDS:
             return

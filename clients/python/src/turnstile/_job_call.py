@@ -53,7 +53,9 @@ class JobCall:
         self.slot: Slot | None = None
         self._has_own_niceness = given.get("niceness") is not None or bool(connection.niceness)
         self._room, self._member = job.member_of(lane_key_of(self.pending.message))
-        self._member.is_serial |= any(it.max_concurrent == 1 for it in all_limits(connection))
+        counts = [it.max_concurrent for it in all_limits(connection)]
+        self._member.is_serial |= 1 in counts
+        self._member.is_concurrent |= any(counts)
 
     def refusal(self) -> BaseException | None:
         """The error of a call that must not reach a node, because the next run repeats it."""

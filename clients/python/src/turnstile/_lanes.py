@@ -69,6 +69,8 @@ class Member:
     """The ticket for its later calls."""
     waits: int = 0
     """The number of its calls that wait."""
+    is_concurrent: bool = False
+    """Whether a limit is on concurrent calls, whose ends no node can predict."""
     is_serial: bool = False
     """Whether a limit allows only one concurrent call, so that the order of the calls matters."""
     called_at: float = 0

@@ -280,7 +280,7 @@ def to_not_now(throttled: v1.Throttled) -> errors.NotNow:
     if throttled.ticket:
         deferred = errors.Deferred(retry_after, blocked_by, throttled.ticket, scope)
         limit = throttled.blocked_by.limit
-        deferred._is_serial = limit.max_concurrent == 1
+        deferred._max_concurrent = limit.max_concurrent
         deferred._reserved_up_to = limit.headroom.up_to_niceness if limit.headroom.reserve else None
         if throttled.HasField("look_after"):
             deferred.look_after = _duration_nanos(throttled.look_after) / NANOS

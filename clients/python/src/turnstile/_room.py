@@ -50,6 +50,10 @@ class Room:
         own = member in self._staying
         return len(member.lane.staying) - own, len(self._staying) - own
 
+    def waiting_in(self, key: LaneKey) -> int:
+        """The number of jobs that wait in a lane."""
+        return len(lane.staying) if (lane := self._lanes.get(key)) else 0
+
     def join(self, key: LaneKey) -> Member:
         """Adds a job to a lane."""
         with self.lock():

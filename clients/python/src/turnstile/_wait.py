@@ -96,6 +96,9 @@ class Policy(Protocol):
     def holds_back(self, member: Member) -> bool:
         """Whether a call is deferred even if there is room."""
 
+    def passes_backlog(self, member: Member) -> bool:
+        """Whether even a first call goes before the first calls of other jobs."""
+
     def on_wait(self, member: Member) -> None:
         """Called when a request is sent that may wait."""
 
@@ -132,6 +135,8 @@ class Wait:
         self._stays_until = math.inf
         """The end of its patience, which does not begin anew with a further request."""
         self._requests = 0
+        self._needs_ticket = may_defer and not member.ticket and job.passes_backlog(member)
+        """Whether the next request only asks for a ticket, to rank as a later call with that."""
         self._reconsidered: PendingAcquire | None = None
         self._alarm = Alarm()
 
@@ -237,7 +242,9 @@ class Wait:
         first, member = self._first, self.member
         if self._may_defer:
             self._is_held_back = self._job.holds_back(member)
-            pending.defer_after_seconds = 0.0 if self._is_held_back else self._patience()
+            pending.defer_after_seconds = (
+                0.0 if self._is_held_back or self._needs_ticket else self._patience()
+            )
             if self._is_held_back:
                 pending.message.job_call = v1.JOB_CALL_LOOK
             timeout, patience = first.timeout_seconds or 0, pending.defer_after_seconds
@@ -357,8 +364,11 @@ class Wait:
         """Whether the call may wait after all, because of what has become known meanwhile."""
         if not self._may_defer:
             return False
+        if self._needs_ticket:
+            self._needs_ticket, self.member.ticket = False, error.ticket
+            return True
         job, member, self.is_deferred = self._job, self.member, True
-        member.is_serial |= error._is_serial
+        member.is_serial |= error._max_concurrent == 1
         # A deferral needs no commit, so it overtakes the grant of a parallel call.
         while job.has_open_call() and job.calls == 0:
             self._alarm.set(time.monotonic() + ROUND_TRIP_SECONDS)

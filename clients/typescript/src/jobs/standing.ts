@@ -36,6 +36,8 @@ export interface WaitPolicy {
   readonly briefSeconds?: (() => number) | undefined;
   /** Whether a call is deferred even if there is room. */
   readonly holdsBack?: ((member: Member) => boolean) | undefined;
+  /** Whether even a first call goes before the first calls of other jobs. */
+  readonly passesBacklog?: ((member: Member) => boolean) | undefined;
   /** Whether later calls queue like first calls. */
   readonly isPlain?: boolean | undefined;
   /** Called when a request got its slot or was deferred, with the seconds that it has waited. */
@@ -151,6 +153,7 @@ export class Standing {
       ...{ room, member, sender, seat, isPlain, hasOpenCall },
       patience: isPatient ? patience : undefined,
       holdsBack: () => mayDefer() && holdsBack?.(member) === true,
+      passesBacklog: isPatient && this.#policy.passesBacklog?.(member) === true,
       calls: () => this.calls,
     });
     const remember = () => {

@@ -58,6 +58,8 @@ export interface WaitOptions {
   readonly patience: (() => number | undefined) | undefined;
   /** Whether the job must not begin now, even if there is room. */
   readonly holdsBack: () => boolean;
+  /** Whether the call ranks as a later call. It then first asks for the ticket that this needs. */
+  readonly passesBacklog: boolean;
   /** Whether later calls queue like first calls. */
   readonly isPlain: boolean;
   /** Whether the job has a call that is neither granted nor deferred yet. */
@@ -134,6 +136,10 @@ export class Wait {
     return (performance.now() - this.#beganAt) / 1000;
   }
 
+  get #needsTicket(): boolean {
+    return this.#options.passesBacklog && this.#requests === 0 && !this.#options.member.ticket;
+  }
+
   get #secondsToStay(): number {
     return Math.max(this.#staysUntil - performance.now(), 0) / 1000;
   }
@@ -186,7 +192,7 @@ export class Wait {
     this.isDeferred = false;
     const isLater = member.ticket !== undefined;
     this.#isHeldBack = patience !== undefined && holdsBack();
-    const seconds = this.#isHeldBack ? 0 : patience?.();
+    const seconds = this.#isHeldBack || this.#needsTicket ? 0 : patience?.();
     this.patience = seconds && Math.min(seconds, this.#secondsToStay);
     this.#staysUntil = performance.now() + (this.patience ?? Infinity) * 1000;
     if (this.patience !== 0) room.stay(member);
@@ -290,6 +296,11 @@ export class Wait {
   async #asksAgain(deferral: DeferredError): Promise<boolean> {
     const { member, patience, hasOpenCall, calls } = this.#options;
     if (patience === undefined) return false;
+    if (this.#options.passesBacklog && this.#requests === 1) {
+      member.ticket ??= deferral.ticket;
+      this.#staysUntil = Infinity;
+      return true;
+    }
     this.isDeferred = true;
     member.isSerial ||= blockingLimits.get(deferral)?.maxConcurrent === 1;
     // A deferral needs no commit, so it overtakes the grant of a parallel call that begins the job.

@@ -37,6 +37,10 @@ export class WaitingRoom {
     return this.#staying.size - Number(this.#staying.has(member));
   }
 
+  waitingIn(laneKey: string): number {
+    return this.#lanes.get(laneKey)?.staying.size ?? 0;
+  }
+
   /** Whether the wait of a member leaves room for other lanes, if `size` jobs may wait. */
   hasRoomFor(member: Member, size: number): boolean {
     const { staying } = member.lane;

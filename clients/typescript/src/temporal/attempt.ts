@@ -105,6 +105,9 @@ export class Attempt {
         seat: this.#yields ? this.#seat : undefined,
         deferAfterSeconds: (member) => this.#deferAfterSeconds(job, member),
         holdsBack: (member) => this.#holdsBack(job, member),
+        // The lent slots of that backlog have started the time-out of this attempt early.
+        passesBacklog: ({ lane }) =>
+          !this.#yields && room.waitingIn(lane.key) > (lending?.seats.slots.count ?? Infinity),
         onAnswer: (_member, _seconds, error) => {
           if (error === undefined) this.#begin();
         },
@@ -183,9 +186,18 @@ export class Attempt {
     if (this.#savesAttempts || job.mustWait || waitedMs < ROUND_TRIP_MS) return false;
     const hasNoSeat = this.#seat?.hasMissedGrant === true;
     this.#isTurnedAway = hasNoSeat && !this.#hasRoomFor(member);
-    const isLate = now >= this.#beginsBy && (hasNoSeat || waitedMs > NOTABLE_WAIT_MS);
-    const outlastsWorker = this.#worker.graceMs() < this.#usualDurationMs * DURATION_MARGIN;
-    return this.#isTurnedAway || isLate || outlastsWorker;
+    // Until one activity of its type has ended, it may need nearly all of its time.
+    const beginsBy = this.#usualDurationMs > 0 ? this.#beginsBy : this.#patience.beginsBy(Infinity);
+    const isLate = now >= beginsBy && (hasNoSeat || waitedMs > NOTABLE_WAIT_MS);
+    const isEvicted = hasNoSeat && this.#seat?.isEvicted === true;
+    return this.#isTurnedAway || isEvicted || isLate || this.#mayOutlastWorker;
+  }
+
+  /** Without lending, a worker that stops would not have more activities than slots. */
+  get #mayOutlastWorker(): boolean {
+    const { seats } = this.#worker.lending ?? {};
+    const isExtra = seats !== undefined && seats.present > seats.slots.count;
+    return this.#worker.graceMs() < (isExtra ? Infinity : this.#usualDurationMs * DURATION_MARGIN);
   }
 
   #hasRoomFor(member: Member): boolean {

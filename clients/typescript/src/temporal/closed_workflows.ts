@@ -2,7 +2,7 @@
  * Finds workflows that have ended while their backlog waits in the worker.
  *
  * Temporal drops the queued activities of such a workflow immediately, but a started activity learns
- * of the end only from a later heartbeat. Promises: at most one request to the server a second.
+ * of the end only from a later heartbeat. Promises: at most one request a second finds nothing.
  */
 import type { ActivityContext } from "./heartbeats.js";
 
@@ -13,6 +13,7 @@ const CLOSE_EVENT = 2;
 export class ClosedWorkflows {
   /** The waiting activities of each run. The run to check next comes first. */
   readonly #runs = new Map<string, Map<ActivityContext, () => void>>();
+  #count = 0;
   #isChecking = false;
 
   /** As many activities as the worker has `slots` would also have started without lending. */
@@ -22,10 +23,12 @@ export class ClosedWorkflows {
   watch(context: ActivityContext, onClosed: () => void): () => void {
     const runId = context.info.workflowExecution?.runId ?? "";
     const waiting = this.#runs.get(runId) ?? new Map<ActivityContext, () => void>();
-    if (runId !== "") this.#runs.set(runId, waiting.set(context, onClosed));
-    if (waiting.size > this.slots && !this.#isChecking) this.#checkLater();
+    this.#runs.set(runId, waiting.set(context, onClosed));
+    if (++this.#count > this.slots && !this.#isChecking) this.#checkLater();
     return () => {
-      if (waiting.delete(context) && waiting.size === 0) this.#runs.delete(runId);
+      if (!waiting.delete(context)) return;
+      this.#count -= 1;
+      if (waiting.size === 0) this.#runs.delete(runId);
     };
   }
 
@@ -35,16 +38,18 @@ export class ClosedWorkflows {
   }
 
   async #check(): Promise<void> {
-    const [runId = "", waiting] = [...this.#runs].find(([, it]) => it.size > this.slots) ?? [];
-    const [context] = waiting?.keys() ?? [];
-    this.#isChecking = context !== undefined;
-    if (waiting === undefined || context === undefined) return;
-    this.#runs.delete(runId);
-    this.#runs.set(runId, waiting);
-    // If the server refuses the request, heartbeats still report the end.
-    if (await isClosed(context).catch(() => false))
+    // Workflows are often terminated together, so the search goes on after each that has ended.
+    for (const [runId, waiting] of [...this.#runs]) {
+      const [context] = waiting.keys();
+      if (context === undefined || runId === "") continue;
+      this.#runs.delete(runId);
+      this.#runs.set(runId, waiting);
+      // If the server refuses the request, heartbeats still report the end.
+      if (!(await isClosed(context).catch(() => false))) break;
       for (const onClosed of waiting.values()) onClosed();
-    this.#checkLater();
+    }
+    this.#isChecking = false;
+    if (this.#count > this.slots) this.#checkLater();
   }
 }
 

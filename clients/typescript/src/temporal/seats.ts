@@ -10,10 +10,13 @@ import { ROUND_TRIP_MS, type Seat } from "../jobs/wait.js";
 import type { ActivitySlots } from "./slots.js";
 
 /**
- * If no seat becomes free for this long, one more activity goes on, and the time doubles. That ends
- * a deadlock in which the seated activities need a lock of an activity without a seat.
+ * Seated activities that neither call nor end may need a lock or a pooled connection that an
+ * activity without a seat holds. After this time, some of those are deferred, which frees what they
+ * hold. The time doubles while the stall lasts, because the seated activities may just be at work.
  */
-const STALL_MS = 10_000;
+const EVICTION_MS = 200;
+/** From this time on, an activity that cannot be deferred gets a further seat. */
+const STALL_MS = 6000;
 /** The longest time for which a seat is kept for a grant, even on a slow disk or in a failover. */
 const MAX_KEPT_MS = 2000;
 
@@ -58,13 +61,17 @@ export class Seats {
   }
 
   /** Begins the time of a stall anew. */
-  watch(ms = STALL_MS): void {
+  watch(ms = EVICTION_MS): void {
     clearTimeout(this.#stall);
     if (this.queue.length === 0) return;
     const onStall = () => {
-      const seat = this.queue.find((it) => it.group.stalled === 0 && it.mayFindCapacity);
-      seat?.keep();
-      this.watch(seat === undefined ? ms : 2 * ms);
+      const stuck = this.queue.filter((it) => it.group.stalled === 0);
+      const mayBeBlocked = this.slots.usage.either > this.slots.usage.lent;
+      // Other activities may await the very call of a lane's only waiter, and would get its error.
+      const evictable = stuck.filter((it) => mayBeBlocked && it.mayEvict && it.group.waiting > 1);
+      for (const seat of evictable.slice(-2 * this.slots.count)) seat.evict();
+      if (ms >= STALL_MS && evictable.length === 0) stuck[0]?.keep();
+      this.watch(stuck.length === 0 ? ms : 2 * ms);
     };
     this.#stall = setTimeout(onStall, ms).unref();
   }
@@ -73,6 +80,8 @@ export class Seats {
 /** The slot and the seat of one attempt. */
 export class ActivitySeat implements Seat {
   group = new Group();
+  /** Whether its attempt should be deferred instead of waiting for a seat. */
+  isEvicted = false;
   readonly #seats: Seats;
   readonly #niceness: number;
   readonly #requests = new Set<() => void>();
@@ -99,6 +108,10 @@ export class ActivitySeat implements Seat {
     return this.#missedAt !== undefined;
   }
 
+  get mayEvict(): boolean {
+    return this.hasMissedGrant && !this.isEvicted;
+  }
+
   get mayFindCapacity(): boolean {
     return !this.hasMissedGrant || this.group.requeued === 0;
   }
@@ -123,6 +136,7 @@ export class ActivitySeat implements Seat {
   endWait(): void {
     clearTimeout(this.#lendTimer);
     this.#set({ isWaiting: false, isLent: false, isRequeued: false });
+    if (this.#state.isSeated) this.#seats.watch();
     if (!this.#isKept) this.#seats.serve();
   }
 
@@ -163,6 +177,11 @@ export class ActivitySeat implements Seat {
   missGrant(): void {
     this.#missedAt ??= performance.now();
     this.#misses += 1;
+  }
+
+  evict(): void {
+    this.isEvicted = true;
+    this.#leaveQueue();
   }
 
   end(): void {

@@ -181,9 +181,24 @@ class Attempt(Job):
         has_no_seat = self.own_seat is not None and self.own_seat.missed_at is not None
         has_room = self._has_room_for(member) and waited < self._settings.defer_after
         self._is_turned_away = has_no_seat and not has_room
-        is_late = now >= self._begins_by and (has_no_seat or waited > _NOTABLE_WAIT_SECONDS)
-        outlasts_worker = self._settings.grace.left() < self._usual_duration * _DURATION_MARGIN
-        return self._is_turned_away or is_late or outlasts_worker
+        # Until one activity of its type has ended, it may need nearly all of its time.
+        begins_by = self._begins_by if self._usual_duration else self._patience.begins_by(math.inf)
+        is_late = now >= begins_by and (has_no_seat or waited > _NOTABLE_WAIT_SECONDS)
+        is_evicted = has_no_seat and self.own_seat is not None and self.own_seat.is_evicted
+        return self._is_turned_away or is_evicted or is_late or self._may_outlast_worker()
+
+    def _may_outlast_worker(self) -> bool:
+        """Without lending, a worker that stops would not have more activities than slots."""
+        seats = self._settings.seats
+        is_extra = seats is not None and seats.present > seats.slots.count
+        needed = math.inf if is_extra else self._usual_duration * _DURATION_MARGIN
+        return self._settings.grace.left() < needed
+
+    def passes_backlog(self, member: Member) -> bool:
+        """The lent slots of that backlog have started the timeout of this attempt early."""
+        if self._yields or self.is_local or (seats := self._settings.seats) is None:
+            return False
+        return self._settings.room.waiting_in(member.lane.key) > seats.slots.count
 
     def delay_of(self, deferral: Deferral) -> float:
         """The time from now until the next attempt."""

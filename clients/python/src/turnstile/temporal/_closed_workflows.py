@@ -1,7 +1,7 @@
 """Finds workflows that have ended while their backlog waits in the worker.
 
 Temporal drops the queued activities of such a workflow immediately, but a started activity learns
-of the end only from a later heartbeat. Promises: at most one request to the server a second.
+of the end only from a later heartbeat. Promises: at most one request a second finds nothing.
 """
 
 from __future__ import annotations
@@ -54,12 +54,19 @@ class ClosedWorkflows:
     async def _watch(self) -> None:
         while True:
             await asyncio.sleep(_INTERVAL_SECONDS)
-            if run := next((run for run, it in self._runs.items() if len(it) > self._slots), None):
-                attempts = self._runs[run] = self._runs.pop(run)
-                # If the server refuses the request, heartbeats still report the end.
+            if sum(not it.calls for each in self._runs.values() for it in each) > self._slots:
+                # If the server refuses a request, heartbeats still report the end.
                 with suppress(RPCError):
-                    if await self._is_closed(*run):
-                        _end_waits([attempt for attempt in attempts if attempt.calls == 0])
+                    await self._check()
+
+    async def _check(self) -> None:
+        """Workflows are often terminated together, so this goes on after each that has ended."""
+        for run, attempts in list(self._runs.items()):
+            if any(not attempt.calls for attempt in attempts):
+                self._runs[run] = self._runs.pop(run)
+                if not await self._is_closed(*run):
+                    return
+                _end_waits([attempt for attempt in attempts if not attempt.calls])
 
     async def _is_closed(self, workflow_id: str, run_id: str) -> bool:
         request = GetWorkflowExecutionHistoryRequest(

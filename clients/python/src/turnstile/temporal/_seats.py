@@ -18,10 +18,14 @@ from .._lanes import Lane
 from .._wait import ROUND_TRIP_SECONDS
 from ._slots import ActivitySlots
 
-_STALL_SECONDS = 10.0
-"""If no seat becomes free for this long, one more activity goes on, and the time doubles. That ends
-a deadlock in which the seated activities need a lock of an activity without a seat.
+_EVICTION_SECONDS = 0.2
+"""Seated activities that neither call nor end may need a lock or a pooled connection that an
+activity without a seat holds. After this time, some of those are deferred, which frees what they
+hold. The time doubles while the stall lasts, because the seated activities may just be at work.
 """
+
+_STALL_SECONDS = 6.0
+"""From this time on, an activity that cannot be deferred gets a further seat."""
 
 _MAX_KEPT_SECONDS = 2.0
 """The longest time for which a seat is kept for a grant, even on a slow disk or in a failover."""
@@ -74,18 +78,28 @@ class Seats:
                 seat.force()
         self.slots.serve_pollers()
 
-    def watch(self, stalls: int = 0) -> None:
+    def watch(self, seconds: float = 0) -> None:
         """Begins the time of a stall anew."""
-        self._stalls, self._stalls_at = stalls, time.monotonic() + _STALL_SECONDS * 2**stalls
+        self._seconds = seconds or _EVICTION_SECONDS
+        self._stalls_at = time.monotonic() + self._seconds
 
     def check(self) -> None:
         """Ends a stall. Call this regularly while activities wait."""
         with self.slots.lock:
-            if time.monotonic() >= self._stalls_at:
-                stuck = [it for it in self.queue if not it.group.stalled and it.may_find_capacity]
-                self.watch(self._stalls + bool(stuck))
-                if stuck:
-                    stuck[0].keep()
+            if time.monotonic() < self._stalls_at:
+                return
+            stuck = [it for it in self.queue if not it.group.stalled]
+            # Others may await the very call of a lane's only waiter, and would get its error.
+            evictable = [
+                it for it in stuck if it.missed_at and not it.is_evicted and it.group.waiting > 1
+            ]
+            # If all seated activities wait for a limit, none is blocked by another activity.
+            evictable = evictable if self.slots.either > self.slots.lent else []
+            for seat in evictable[-2 * self.slots.count :]:
+                seat.evict()
+            if self._seconds >= _STALL_SECONDS and stuck and not evictable:
+                stuck[0].keep()
+            self.watch(self._seconds * (2 if stuck else 1))
 
 
 class ActivitySeat:
@@ -93,6 +107,8 @@ class ActivitySeat:
 
     def __init__(self, seats: Seats, niceness: int) -> None:
         self.group, self.state = _Group(), _State()
+        self.is_evicted = False
+        """Whether its attempt should be deferred instead of waiting for a seat."""
         self.missed_at: float | None = None
         """When it gave a grant back for want of a seat, unless it was seated since."""
         self._seats, self._lock, self._niceness = seats, seats.slots.lock, niceness
@@ -131,7 +147,9 @@ class ActivitySeat:
         """Takes the slot back."""
         with self._lock:
             self._set(is_waiting=False, is_lent=False, is_requeued=False)
-            if not self._is_kept:
+            if self.state.is_seated:
+                self._seats.watch()
+            else:
                 self._seats.serve()
 
     def lend_if_due(self, now: float) -> bool:
@@ -195,6 +213,11 @@ class ActivitySeat:
         with self._lock:
             if not self.state.is_seated:
                 self.missed_at, self._misses = self.missed_at or time.monotonic(), self._misses + 1
+
+    def evict(self) -> None:
+        """Ends its wait for a seat."""
+        self.is_evicted = True
+        self._leave_queue()
 
     def end(self) -> None:
         """Frees the seat of an attempt that has ended."""
