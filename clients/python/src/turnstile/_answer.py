@@ -15,6 +15,11 @@ from typing import Any, Generic, TypeVar
 
 T = TypeVar("T")
 
+_SIGNAL_SECONDS = 1.0
+"""How often the main thread wakes. Only that thread runs signal handlers, such as that of Celery's
+time limit, and it is not woken if the kernel gives the signal to a thread of the client.
+"""
+
 
 class Answer(Generic[T]):
     """A result, an error or a cancellation. Any thread may set it, and one caller waits for it."""
@@ -68,8 +73,10 @@ class Answer(Generic[T]):
             asleep.acquire()
             self._notify = asleep.release
             # An outcome from before the last line has notified no caller.
-            if not self._outcomes:
-                asleep.acquire(timeout=seconds)
+            while not self._outcomes:
+                is_main = seconds < 0 and threading.get_ident() == threading.main_thread().ident
+                if asleep.acquire(timeout=_SIGNAL_SECONDS if is_main else seconds) or not is_main:
+                    break
 
     def result(self) -> T:
         """Waits for the outcome, and returns the result or raises the error."""
