@@ -126,7 +126,7 @@ def compile_with_todays_package(release: Release, folder: Path) -> Path:
     """Checks the types of a release's tests and examples, and returns the project with them."""
     package, client = typescript_package(), release.source / "clients/typescript"
     # Some tests read files of their repository, such as the cases of refusals.
-    for name in ("docs", "proto", "src", "tests"):
+    for name in ("docs", "examples", "proto", "src", "tests"):
         (folder / name).symlink_to(release.source / name)
     (folder / "clients").mkdir()
     project = typescript_project(package, folder / "clients")
@@ -161,10 +161,14 @@ def test_the_typescript_tests_and_examples_of_a_release_compile_and_pass(
 ) -> None:
     project = compile_with_todays_package(release, tmp_path)
 
+    bundler = project / "build/test/support/temporal_bundle.js"
+    if bundler.exists() and selection != SHORT_TYPESCRIPT:
+        assert attempt("node", bundler, cwd=project).returncode == 0
+
     def failures_of(file: str) -> Failures:
         built = Path("build", file).with_suffix(".js")
         node = ("node", "--disable-warning=TurnstileWarning", "--test-reporter=tap")
-        ran = attempt("timeout", "10m", *node, built, cwd=project, **variables)
+        ran = attempt("timeout", "--kill-after=10", "10m", *node, built, cwd=project, **variables)
         print(ran.stdout, ran.stderr)
         found = re.findall(r"^ *not ok \d+ - ([^\n]*)\n(.*?)^ *\.\.\.$", ran.stdout, re.M | re.S)
         # A test whose subtest has failed is reported, too.

@@ -117,14 +117,14 @@ class Message:
             request.args, request.kwargs = self._arguments_of_retry(args, kwargs)
         return self._signature(request, queue, options)
 
-    def send(self, signature: Any, has_new_arguments: bool, **options: Any) -> None:
+    def send(self, signature: Any, asks_base_class: bool, **options: Any) -> None:
         """Sends the result of :meth:`again` or :meth:`retried`.
 
         A base class has seen the message when it was first sent. Its ``apply_async`` could encode
         the arguments twice, or drop the message as a duplicate, as celery_once does. So that method
-        gets only new arguments, and cannot keep the message from being sent.
+        is asked only on demand, as for new arguments, and cannot keep the message from being sent.
         """
-        if has_new_arguments:
+        if asks_base_class:
             _unsent.add(task_id := signature.id)
             try:
                 signature.apply_async(**options)

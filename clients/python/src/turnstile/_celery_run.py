@@ -273,7 +273,8 @@ class TaskRun(Job):
     def _send(self, signature: Any) -> None:
         """Sends a message. If that fails, the task fails, unless another run may succeed."""
         try:
-            send = partial(self._message.send, signature, self._saves_progress)
+            asks_base_class = self._saves_progress or self.defers_eagerly
+            send = partial(self._message.send, signature, asks_base_class)
             send_later(self._task.app, signature, signature.options["countdown"], send)
         except (OperationalError, OSError) as error:
             # Only once, because a broker that delivers but accepts nothing would cause a loop.

@@ -130,10 +130,10 @@ export class Run {
   /** Whether a call waits as it would without the integration, until the worker closes. */
   #stays(member: Member): boolean {
     const worker = this.#worker;
-    if (this.#run.mustWait && this.#hasBegunCode) return true;
+    if (this.#hasBegunCode && (this.#isEager ? this.#mustWait : this.#run.mustWait)) return true;
     if (this.#run.calls === 0)
       return this.#keepsOrder && (worker.concurrency === 1 || member.isSerial);
-    if (!this.#isEager || this.#mustWait) return true;
+    if (!this.#isEager) return true;
     const hasRoom = worker.hasRoomFor(member) || (member.hasBegun && worker.keeps(member));
     return hasRoom && this.#progress.repeatsCallsFrom(this.#progress.latest);
   }
@@ -144,9 +144,10 @@ export class Run {
     if (seconds * 1000 < ROUND_TRIP_MS) this.#wakeNext(member);
   }
 
-  /** There may be room, unless another job of the lane waits for it. */
+  /** There may be room, unless another job of the lane waits for it, or the lane has its share. */
   #wakeNext({ lane }: Member): void {
-    if (lane.waiting === 0) void this.#worker.sleepers.wake(lane, this.#job);
+    if (lane.waiting > 0 || this.#worker.admission.obstacleOf(lane.id) !== undefined) return;
+    void this.#worker.sleepers.wake(lane, this.#job);
   }
 
   /** A client that stays closed is a mistake in the program, which must show as failed jobs. */

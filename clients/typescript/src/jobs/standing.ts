@@ -18,7 +18,7 @@ import { WaitingRoom, type Probe, type Sender } from "./waiting_room.js";
 
 /** How long a job whose turn has come waits for its admission, and how often it checks. */
 const ADMISSION_MS = 500;
-const ADMISSION_CHECK_MS = 10;
+const ADMISSION_CHECK_MS = 25;
 
 /** How an integration lets the calls of a job wait. */
 export interface WaitPolicy {
@@ -217,17 +217,19 @@ export class Standing {
     const origin = look.origin ?? look.lane;
     const isCrowded = () => admission?.obstacleOf(origin) !== undefined;
     const seconds = isCrowded() ? 0 : patience();
-    if (error.retryAfterSeconds > seconds + TOLERANCE_SECONDS) {
-      onAnswer?.(member, 0, error);
-      const deferral = Deferral.of(error, seconds, look);
-      return deferral && [key, deferral];
+    if (error.retryAfterSeconds <= seconds + TOLERANCE_SECONDS) {
+      // The job waits before its code runs, which could take a lock that the admitted jobs need.
+      const [alarm, until] = [new Alarm(signal), performance.now() + ADMISSION_MS];
+      while (isCrowded() && performance.now() < until && !signal.aborted)
+        await alarm.wait(performance.now() + ADMISSION_CHECK_MS);
+      if (!isCrowded()) {
+        this.#occupant = admission?.enter(origin);
+        return undefined;
+      }
     }
-    // The job waits before its code runs, which could take a lock that the admitted jobs need.
-    const [alarm, until] = [new Alarm(signal), performance.now() + ADMISSION_MS];
-    while (isCrowded() && performance.now() < until && !signal.aborted)
-      await alarm.wait(performance.now() + ADMISSION_CHECK_MS);
-    if (!isCrowded()) this.#occupant = admission?.enter(origin);
-    return undefined;
+    onAnswer?.(member, 0, error);
+    const deferral = Deferral.of(error, seconds, look);
+    return deferral && [key, deferral];
   }
 
   async #poll(probe: Probe, look: Look, signal?: AbortSignal): Promise<DeferredError | undefined> {

@@ -196,7 +196,7 @@ export class Attempt {
   /** Without lending, a worker that stops would not have more activities than slots. */
   get #mayOutlastWorker(): boolean {
     const { seats } = this.#worker.lending ?? {};
-    const isExtra = seats !== undefined && seats.present > seats.slots.count;
+    const isExtra = seats !== undefined && seats.slots.usage.present > seats.slots.count;
     return this.#worker.graceMs() < (isExtra ? Infinity : this.#usualDurationMs * DURATION_MARGIN);
   }
 

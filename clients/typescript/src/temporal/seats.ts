@@ -33,8 +33,6 @@ class Group {
 export class Seats {
   /** The activities that wait for a seat, the next one first. */
   readonly queue: ActivitySeat[] = [];
-  /** The number of activities in the worker. */
-  present = 0;
   readonly #groups = new WeakMap<Lane, Group>();
   #stall: NodeJS.Timeout | undefined;
 
@@ -47,9 +45,9 @@ export class Seats {
   }
 
   fits({ group, isLent }: ActivitySeat): boolean {
-    const [{ seated, lent }, count] = [this.slots.usage, 2 * this.slots.count];
+    const [{ present, seated, lent }, count] = [this.slots.usage, 2 * this.slots.count];
     const free = count - seated;
-    if (free <= 0 || (isLent && this.present - lent >= count)) return false;
+    if (free <= 0 || (isLent && present - lent >= count)) return false;
     // The only waiter of a lane is no backlog. The other activities may need its lock.
     return group.seated === 0 || group.waiting <= 1 || (group.seated <= free && free > 1);
   }
@@ -97,7 +95,7 @@ export class ActivitySeat implements Seat {
   constructor(seats: Seats, niceness: number) {
     this.#seats = seats;
     this.#niceness = niceness;
-    seats.present += 1;
+    seats.slots.usage.present += 1;
   }
 
   get isLent(): boolean {
@@ -189,7 +187,7 @@ export class ActivitySeat implements Seat {
     clearTimeout(this.#lendTimer);
     this.#set({ isWaiting: false, isLent: false, isSeated: false, isRequeued: false });
     this.#hasEnded = true;
-    this.#seats.present -= 1;
+    this.#seats.slots.usage.present -= 1;
     this.#leaveQueue();
     this.#seats.serve();
   }

@@ -1,9 +1,15 @@
-import type { ActivitySlotInfo, CustomSlotSupplier, SlotPermit } from "@temporalio/worker";
+import type {
+  ActivitySlotInfo,
+  CustomSlotSupplier,
+  SlotPermit,
+  SlotReleaseContext,
+} from "@temporalio/worker";
 
 import { onAbort } from "../abort.js";
 
-/** How many activities have lent their slots, have a seat, and have done at least one of these. */
+/** How many activities run, have lent their slots, have a seat, and have done either of these. */
 export interface Usage {
+  present: number;
   lent: number;
   seated: number;
   either: number;
@@ -18,12 +24,14 @@ export interface Usage {
 export class ActivitySlots implements CustomSlotSupplier<ActivitySlotInfo> {
   readonly type = "custom";
   /** Call `servePollers` after a change. */
-  readonly usage: Usage = { lent: 0, seated: 0, either: 0 };
+  readonly usage: Usage = { present: 0, lent: 0, seated: 0, either: 0 };
   readonly count: number;
   readonly #maxLent: number;
   /** The pollers that wait for a slot, in order of arrival. */
   readonly #pollers = new Set<() => void>();
   #issued = 0;
+  /** The issued slots that are not for polls. One stays in use until its result is reported. */
+  #used = 0;
   /** Whether an activity has ended whose slot the waiting activities would otherwise use up. */
   #owesPoll = false;
 
@@ -53,19 +61,20 @@ export class ActivitySlots implements CustomSlotSupplier<ActivitySlotInfo> {
   }
 
   markSlotUsed(): void {
-    // A slot counts from its reservation.
+    this.#used++;
   }
 
-  releaseSlot(): void {
+  releaseSlot({ slotInfo }: SlotReleaseContext<ActivitySlotInfo>): void {
+    if (slotInfo) this.#used--;
     this.#issued--;
     this.#owesPoll = this.usage.lent > 0;
     this.servePollers();
   }
 
   #take(): boolean {
-    const { lent, seated, either } = this.usage;
+    const { present, lent, seated, either } = this.usage;
     const isFree = this.#issued < this.count + Math.min(lent, this.#maxLent);
-    const arriving = this.#issued - either;
+    const arriving = this.#issued - this.#used + present - either;
     const mayPoll =
       arriving <= 0 ? isFree || this.#owesPoll : isFree && arriving + seated < 2 * this.count;
     if (!mayPoll) return false;

@@ -190,7 +190,7 @@ class Attempt(Job):
     def _may_outlast_worker(self) -> bool:
         """Without lending, a worker that stops would not have more activities than slots."""
         seats = self._settings.seats
-        is_extra = seats is not None and seats.present > seats.slots.count
+        is_extra = seats is not None and seats.slots.present > seats.slots.count
         needed = math.inf if is_extra else self._usual_duration * _DURATION_MARGIN
         return self._settings.grace.left() < needed
 

@@ -55,8 +55,6 @@ class Seats:
 
     def __init__(self, slots: ActivitySlots) -> None:
         self.slots = slots
-        self.present = 0
-        """The number of activities in the worker."""
         self.queue: list[ActivitySeat] = []
         """The activities that wait for a seat, the next one first."""
         self.groups: WeakKeyDictionary[Lane, _Group] = WeakKeyDictionary()
@@ -66,7 +64,7 @@ class Seats:
         """Whether an activity may take a seat."""
         group, count = seat.group, 2 * self.slots.count
         free = count - self.slots.seated
-        if free <= 0 or (seat.state.is_lent and self.present - self.slots.lent >= count):
+        if free <= 0 or (seat.state.is_lent and self.slots.present - self.slots.lent >= count):
             return False
         # The only waiter of a lane is no backlog. The other activities may need its lock.
         return group.seated == 0 or group.waiting <= 1 or (group.seated <= free and free > 1)
@@ -116,7 +114,7 @@ class ActivitySeat:
         self._has_lane = self._is_kept = self._has_ended = False
         self._misses, self._changed_at = 0, 0.0
         with self._lock:
-            seats.present += 1
+            seats.slots.present += 1
 
     @property
     def may_find_capacity(self) -> bool:
@@ -226,7 +224,7 @@ class ActivitySeat:
                 self._seats.watch()
             self._set(**_State()._asdict())
             self._has_ended = True
-            self._seats.present -= 1
+            self._seats.slots.present -= 1
             self._leave_queue()
             self._seats.serve()
 

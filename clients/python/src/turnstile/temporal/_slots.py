@@ -50,11 +50,13 @@ class ActivitySlots(CustomSlotSupplier):
         self.count, self._max_lent = count, max_lent
         self.lock = threading.RLock()
         """Guards the fields, and those of the seats."""
-        self.lent = self.seated = self.either = 0
-        """How many activities have lent their slots, have a seat, and have done at least one of
+        self.present = self.lent = self.seated = self.either = 0
+        """How many activities run, have lent their slots, have a seat, and have done either of
         these. Call :meth:`serve_pollers` after a change.
         """
         self._issued = 0
+        self._used = 0
+        """The issued slots that are not for polls. One is in use until its result is reported."""
         self._owes_poll = False
         """Whether an activity has ended whose slot the waiting ones would otherwise use up."""
         self._pollers: set[asyncio.Future[None]] = set()
@@ -70,7 +72,7 @@ class ActivitySlots(CustomSlotSupplier):
 
     def _may_poll(self) -> bool:
         is_free = self._issued < self.count + min(self.lent, self._max_lent)
-        if (arriving := self._issued - self.either) <= 0:
+        if (arriving := self._issued - self._used + self.present - self.either) <= 0:
             return is_free or self._owes_poll
         return is_free and arriving + self.seated < 2 * self.count
 
@@ -98,11 +100,14 @@ class ActivitySlots(CustomSlotSupplier):
         return SlotPermit()
 
     def mark_slot_used(self, ctx: SlotMarkUsedContext) -> None:
-        """Does nothing, because a slot counts from its reservation."""
+        """Notes that a poll has brought an activity."""
+        with self.lock:
+            self._used += 1
 
     def release_slot(self, ctx: SlotReleaseContext) -> None:
         """Frees a slot."""
         with self.lock:
+            self._used -= ctx.slot_info is not None
             self._issued, self._owes_poll = self._issued - 1, self.lent > 0
         self.serve_pollers()
 
