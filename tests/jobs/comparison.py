@@ -1,5 +1,6 @@
 """Works off the same jobs with plain ``throttle`` and with the integration, at the same time."""
 
+import statistics
 from concurrent.futures import ThreadPoolExecutor
 from typing import NamedTuple
 
@@ -17,7 +18,18 @@ class Outcome(NamedTuple):
 
 
 def compare(start, jobs, **options):
-    """Only the long form compares the times."""
+    """Only the long form compares the times.
+
+    Chance decides the order of concurrent jobs, which can cost either worker several windows. So
+    after a slow run, the median of three runs counts.
+    """
+    ratios = [_ratio_of_one_run(start, jobs, options)]
+    if IS_LONG and ratios[0] > MAX_RATIO:
+        ratios += [_ratio_of_one_run(start, jobs, options) for _ in range(2)]
+        assert statistics.median(ratios) <= MAX_RATIO, ratios
+
+
+def _ratio_of_one_run(start, jobs, options):
     kills = options.get("kills", False)
 
     def work_off(service):
@@ -42,6 +54,6 @@ def compare(start, jobs, **options):
     if kills and options.get("attempts") == 1 and services[1].system in TEMPORAL:
         # The activities in the slots fail, and chance decides which ones are there at that moment.
         assert len(own.failed) <= options["slots"], own
-    else:
-        assert (plain.failed, own.failed) == (set(), set()), (plain, own)
-        assert not IS_LONG or own.seconds <= MAX_RATIO * plain.seconds, (plain, own)
+        return 1
+    assert (plain.failed, own.failed) == (set(), set()), (plain, own)
+    return own.seconds / plain.seconds

@@ -57,7 +57,7 @@ class Service:
     def __init__(self, system, options, stack, folder, node, workflows):
         self.name, self.system, self.count = uuid.uuid4().hex, system, 0
         self._stack, self._folder, self._node, self._workflows = stack, folder, node, workflows
-        self._results = []
+        self._results, self._messages = [], []
         server = workflows.address if workflows else stack.enter_context(running_redis(folder))
         self._settings = {
             **vars(options),
@@ -102,14 +102,18 @@ class Service:
             self._results.append(self._workflows.spawn(self._workflow.result()))
             self._stack.callback(self._results[-1].cancel)
         elif self.system == "celery":
-            with celery.Celery(broker=self._settings["server"], set_as_current=False) as app:
-                for message in messages:
-                    app.send_task("job", [message])
+            self._messages += messages
+            self._send_tasks(messages)
         else:
             (draft := self._folder / "draft.json").write_text(json.dumps(messages))
             file = draft.rename(self._folder / "jobs.json")
             wait_until(lambda: not file.exists(), what="the new jobs")
         return began
+
+    def _send_tasks(self, messages):
+        with celery.Celery(broker=self._settings["server"], set_as_current=False) as app:
+            for message in messages:
+                app.send_task("job", [message], task_id=f"job-{message['id']}-")
 
     def await_heartbeats(self, count):
         def have_arrived():
@@ -136,6 +140,12 @@ class Service:
             for tag in store.zrevrange("unacked_index", 0, -1):
                 if store.zscore("turnstile.deferred", tag) is None:
                     store.rpush("celery", json.dumps(json.loads(store.hget("unacked", tag))[0]))
+            stored = str([store.lrange("celery", 0, -1), store.hvals("unacked")])
+        # Kombu takes a message and files it in two steps, so a kill can lose one of any task class.
+        left = [it for it in self._messages if it["id"] not in self.jobs("done")]
+        lost = [it for it in left if f"job-{it['id']}-" not in stored]
+        assert len(lost) <= 1, lost
+        self._send_tasks(lost)
 
     def events(self, kind):
         lines = map(str.split, (self._folder / "events.log").read_text().split("\n")[:-1])

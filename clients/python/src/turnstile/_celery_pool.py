@@ -14,6 +14,7 @@ import math
 import mmap
 import struct
 import time
+import zlib
 from collections import deque
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
@@ -43,7 +44,7 @@ _LOCK_SECONDS = 2.0
 
 _MAX_PROCESSES = 1024
 
-_RECORD = struct.Struct("17p17pd17pd")
+_RECORD = struct.Struct("17p17pd17pdq")
 
 
 class _Record(NamedTuple):
@@ -56,6 +57,8 @@ class _Record(NamedTuple):
     """Since when a later call waits."""
     bottleneck: bytes = b""
     slow_until: float = 0
+    path: int = 0
+    """:meth:`_Route.path` in its process, because each process sees only some of the tasks."""
 
 
 @dataclass(slots=True)
@@ -66,6 +69,11 @@ class _Route:
     """The lanes of each recent task."""
     bottleneck: bytes = b""
     slow_until: float = 0
+
+    def path(self) -> int:
+        """A checksum of the lanes of all recent tasks: 0 without any, and -1 if they differ."""
+        paths = {zlib.crc32("".join(lanes).encode()) for lanes in self.recent}
+        return -1 if len(paths) > 1 else max(paths, default=0)
 
 
 ROOM = Room()
@@ -103,20 +111,22 @@ class Occupant:
             return None
         with pool_lock():
             origin, others, now = lane.encode(), self._others(), time.monotonic()
-            siblings, route = [it for it in others if it.origin == origin], _routes.get(origin)
+            siblings, route = (
+                [it for it in others if it.origin == origin],
+                _routes.get(origin, _Route()),
+            )
             known = [(it.slow_until, it.bottleneck) for it in siblings]
             known += [(_slow_until(it.since, now), it.waits_in) for it in siblings]
-            until, bottleneck = max(
-                [*known, (route.slow_until, route.bottleneck) if route else (0, b"")]
-            )
-            recent = [] if route is None or bottleneck == origin else list(route.recent)
-            is_usual = all(it == recent[0] and bottleneck.decode() in it for it in recent)
+            until, bottleneck = max([*known, (route.slow_until, route.bottleneck)])
+            paths = {route.path(), *(it.path for it in siblings)} - {0}
+            is_on_path = all(bottleneck.decode() in lanes for lanes in route.recent)
+            is_usual = bottleneck == origin or (is_on_path and len(paths) <= 1 and -1 not in paths)
             taken = sum(
                 bool(it.waits_in) or it.slow_until > now or it.origin == origin for it in others
             )
             if until > now and is_usual and len(siblings) >= max(self.slots - taken, 1):
                 return bottleneck.decode()
-            self._publish(origin=origin, bottleneck=bottleneck, slow_until=until)
+            self._publish(origin=origin, bottleneck=bottleneck, slow_until=until, path=route.path())
         return None
 
     def begin_wait(self, lane: str, *, has_begun: bool) -> None:

@@ -34,7 +34,7 @@ from ._pending import PendingAcquire
 from ._room import Room
 from ._slot import SessionSlot
 from .connection import all_limits
-from .errors import Deferred
+from .errors import Deferred, Unavailable
 from .permit import Slot
 from .v1 import throttle_pb2 as v1
 
@@ -189,6 +189,11 @@ class Wait:
             self._check()
             if self._reconsidered is not pending or not pending.answer.done():
                 raise
+            return None
+        except Unavailable:
+            if not self._needs_ticket:
+                raise
+            self._needs_ticket = False
             return None
         except Deferred as error:
             if not (yield from self._asks_again(error)):

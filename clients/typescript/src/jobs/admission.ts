@@ -3,7 +3,7 @@
  *
  * A job that has made a call keeps its slot until it ends. So where jobs wait long between their
  * calls, fewer jobs begin. The **origin** of a job is the lane of its first call, and the
- * **bottleneck** of an origin is the lane in which its jobs wait later. Lanes are named by their ids.
+ * **bottleneck** of an origin is the lane in which its jobs wait later. Ids name the lanes.
  *
  * Promises: the first job of an origin is always admitted, and so are jobs that do not wait long.
  */

@@ -30,8 +30,8 @@ export interface WaitPolicy {
   /** Returns how long a request that begins now may wait; `undefined` means without end. */
   readonly deferAfterSeconds?: ((member: Member) => number | undefined) | undefined;
   /**
-   * Returns the time after which a call waits only to spare its job a deferral. The call is deferred
-   * after all if its timeout or its signal would end that wait.
+   * Returns the time after which a call waits only to spare its job a deferral. The call is
+   * deferred after all if its timeout or its signal would end that wait.
    */
   readonly briefSeconds?: (() => number) | undefined;
   /** Whether a call is deferred even if there is room. */

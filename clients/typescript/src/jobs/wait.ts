@@ -14,7 +14,7 @@
 import { randomUUID } from "node:crypto";
 
 import { nanosOf, secondsOf } from "../duration.js";
-import { DeferredError } from "../errors.js";
+import { DeferredError, UnavailableError } from "../errors.js";
 import type { Permit } from "../permit.js";
 import { allLimits, type ParsedRequest } from "../request.js";
 import { SessionPermit } from "../session/session_permit.js";
@@ -154,7 +154,7 @@ export class Wait {
     begin: (permit: Permit) => T,
   ): Promise<{ started: Awaited<T> } | { permit: Permit } | undefined> {
     const { member, sender } = this.#options;
-    const [request, sentAt] = [this.#next(), performance.now()];
+    const [needsTicket, request, sentAt] = [this.#needsTicket, this.#next(), performance.now()];
     const answer: { permit?: Permit; hasStarted?: true } = {};
     const recall = this.reconsider.bind(this);
     const taker = { member, cost: costOf(request), client: sender.client, recall };
@@ -180,6 +180,11 @@ export class Wait {
       onAnswer();
       if (answer.hasStarted) throw error;
       if (error === RECONSIDER) return undefined;
+      if (needsTicket && (error instanceof DeferredError || error instanceof UnavailableError)) {
+        if (error instanceof DeferredError) member.ticket ??= error.ticket;
+        this.#staysUntil = Infinity;
+        return undefined;
+      }
       if (!(error instanceof DeferredError) || !(await this.#asksAgain(error))) throw error;
       this.#ticket = error.ticket;
       return undefined;
@@ -296,11 +301,6 @@ export class Wait {
   async #asksAgain(deferral: DeferredError): Promise<boolean> {
     const { member, patience, hasOpenCall, calls } = this.#options;
     if (patience === undefined) return false;
-    if (this.#options.passesBacklog && this.#requests === 1) {
-      member.ticket ??= deferral.ticket;
-      this.#staysUntil = Infinity;
-      return true;
-    }
     this.isDeferred = true;
     member.isSerial ||= blockingLimits.get(deferral)?.maxConcurrent === 1;
     // A deferral needs no commit, so it overtakes the grant of a parallel call that begins the job.

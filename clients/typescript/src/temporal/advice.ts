@@ -34,8 +34,8 @@ export class ReserveWatcher implements CauseWatcher {
     warnOnce(
       RESERVE,
       `an activity without a priority has niceness ${DEFAULT_NICENESS}, so it waits beside the ` +
-        `reserve of its limit. Set the option defaultNiceness of withTurnstile to ${upToNiceness} ` +
-        `if such activities are urgent, or to ${DEFAULT_NICENESS} to end this warning`,
+        `reserve of its limit. Set the option defaultNiceness of withTurnstile to ` +
+        `${upToNiceness} if such activities are urgent, or to ${DEFAULT_NICENESS} if they are not`,
     );
   }
 }

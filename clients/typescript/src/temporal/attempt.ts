@@ -250,7 +250,8 @@ export class Attempt {
     warnOnce(
       "TURNSTILE_KEPT_SLOT",
       `the activity ${this.#context.info.activityType} keeps its slot of the worker while it ` +
-        `waits. To let other activities use the slot, give it ${this.#patience.lacks.join(" and ")}`,
+        `waits. To let other activities use the slot, give it ` +
+        this.#patience.lacks.join(" and "),
     );
   }
 

@@ -1,8 +1,10 @@
 /**
  * Finds workflows that have ended while their backlog waits in the worker.
  *
- * Temporal drops the queued activities of such a workflow immediately, but a started activity learns
- * of the end only from a later heartbeat. Promises: at most one request a second finds nothing.
+ * Temporal drops the queued activities of such a workflow immediately, but a started activity
+ * learns of the end only from a later heartbeat.
+ *
+ * Promises: at most one request a second finds a running workflow.
  */
 import type { ActivityContext } from "./heartbeats.js";
 

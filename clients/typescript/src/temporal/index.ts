@@ -47,8 +47,8 @@ export interface TemporalOptions {
   defaultNiceness?: number | undefined;
   /**
    * Whether every waiting activity lends its slot, also without a heartbeat time-out, with limited
-   * attempts, and in a worker with one slot. Activities can then time out or repeat calls where they
-   * would not with plain `throttle`. Default: false.
+   * attempts, and in a worker with one slot. Activities can then time out or repeat calls where
+   * they would not with plain `throttle`. Default: false.
    */
   deferEagerly?: boolean | undefined;
 }
@@ -63,8 +63,8 @@ export const workflowInterceptorModule: string = sdk.workflowModulePath();
 
 /**
  * Returns the options for one `Worker.create`. The activities of that worker call `throttle` as any
- * other code does. A waiting activity sends heartbeats, and leaves the queue when it is cancelled or
- * times out. With a heartbeat time-out and unlimited attempts, it also lends its slot to others.
+ * other code does. A waiting activity sends heartbeats, and leaves the queue when it is cancelled
+ * or times out. With a heartbeat time-out and unlimited attempts, it also lends its slot to others.
  *
  * @throws TypeError or RangeError if an option is not valid.
  * @throws Error if the version of `@temporalio/worker` is not supported.

@@ -3,7 +3,7 @@ import type { ActivityContext } from "./heartbeats.js";
 
 export const DEFERRED_TYPE = "TurnstileDeferred";
 
-/** The time in Temporal's queue is free, so a lent slot leaves most of the time-out for the work. */
+/** The time in Temporal's queue is free, so a lent slot leaves most of the time-out for work. */
 const MIN_WORK_SHARE = 0.5;
 const MAX_WORK_SHARE = 0.9;
 /** An attempt that keeps its slot is deferred this much before its time-out. */

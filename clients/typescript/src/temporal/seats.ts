@@ -2,8 +2,8 @@
  * Admission control for a worker that lends its slots. An activity takes a **seat** with its first
  * call, and keeps the seat until it ends. A worker has twice as many seats as slots.
  *
- * Promises: an activity that has made a call never waits for its worker. Seats go by niceness, and a
- * backlog takes only half of the seats that other lanes leave.
+ * Promises: an activity that has made a call never waits for its worker. Seats go by niceness, and
+ * a backlog takes only half of the seats that other lanes leave.
  */
 import type { Lane } from "../jobs/lane.js";
 import { ROUND_TRIP_MS, type Seat } from "../jobs/wait.js";

@@ -7,6 +7,9 @@ import type {
 
 import { onAbort } from "../abort.js";
 
+/** This share of the slots goes on polling, so that urgent activities do not arrive one by one. */
+const POLLING_SHARE = 0.25;
+
 /** How many activities run, have lent their slots, have a seat, and have done either of these. */
 export interface Usage {
   present: number;
@@ -19,7 +22,7 @@ export interface Usage {
  * The activity slots of a worker. A waiting activity lends its slot to another one.
  *
  * The worker takes no new activity while `count` slots are in use and not lent, or while new
- * activities would find no seat. But it always goes on polling for one, which may be urgent.
+ * activities would find no seat. But it always goes on polling for a few, which may be urgent.
  */
 export class ActivitySlots implements CustomSlotSupplier<ActivitySlotInfo> {
   readonly type = "custom";
@@ -75,9 +78,8 @@ export class ActivitySlots implements CustomSlotSupplier<ActivitySlotInfo> {
     const { present, lent, seated, either } = this.usage;
     const isFree = this.#issued < this.count + Math.min(lent, this.#maxLent);
     const arriving = this.#issued - this.#used + present - either;
-    const mayPoll =
-      arriving <= 0 ? isFree || this.#owesPoll : isFree && arriving + seated < 2 * this.count;
-    if (!mayPoll) return false;
+    const isOwed = this.#owesPoll && arriving < this.count * POLLING_SHARE;
+    if (!(isFree || isOwed) || (arriving > 0 && arriving + seated >= 2 * this.count)) return false;
     this.#owesPoll = false;
     this.#issued++;
     return true;

@@ -1,7 +1,7 @@
 """The activity slots of a worker, which waiting activities lend to others.
 
 The worker takes no new activity while all slots are in use and not lent, or while new activities
-would find no seat. But it always goes on polling for one, which may be urgent.
+would find no seat. But it always goes on polling for a few, which may be urgent.
 """
 
 from __future__ import annotations
@@ -27,6 +27,9 @@ _FIRST_SAFE_VERSION = (1, 31)
 ``mark_slot_used``, which needs the GIL, while it locks its table of activities. A heartbeat holds
 the GIL while it waits for that lock.
 """
+
+_POLLING_SHARE = 0.25
+"""This share of the slots goes on polling, so that urgent activities do not arrive one by one."""
 
 CAN_LEND = VERSION >= _FIRST_SAFE_VERSION
 """Whether a worker may use :class:`ActivitySlots`."""
@@ -72,9 +75,9 @@ class ActivitySlots(CustomSlotSupplier):
 
     def _may_poll(self) -> bool:
         is_free = self._issued < self.count + min(self.lent, self._max_lent)
-        if (arriving := self._issued - self._used + self.present - self.either) <= 0:
-            return is_free or self._owes_poll
-        return is_free and arriving + self.seated < 2 * self.count
+        arriving = self._issued - self._used + self.present - self.either
+        is_owed = self._owes_poll and arriving < self.count * _POLLING_SHARE
+        return (is_free or is_owed) and (arriving <= 0 or arriving + self.seated < 2 * self.count)
 
     async def reserve_slot(self, ctx: SlotReserveContext) -> SlotPermit:
         """Waits for a free slot."""
