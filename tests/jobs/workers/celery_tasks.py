@@ -3,6 +3,7 @@
 import fcntl
 import os
 import time
+from contextlib import contextmanager, nullcontext
 from functools import partial
 from pathlib import Path
 
@@ -13,6 +14,21 @@ from turnstile.celery import TurnstileTask
 
 app = Celery(broker=SETTINGS["server"])
 client = Turnstile()
+
+
+@contextmanager
+def fair_lock():
+    """Each waiter locks a file of its own, and waits for that of its predecessor. With a single
+    file, microseconds would decide the order of the jobs, and so how often they meet a limit.
+    """
+    with Path("locks").open("a") as counter:
+        fcntl.flock(counter, fcntl.LOCK_EX)
+        number = counter.seek(0, os.SEEK_END) + counter.write(".")
+        own = Path(f"lock-{number}").open("a")  # noqa: SIM115
+        fcntl.flock(own, fcntl.LOCK_EX)
+    with own, Path(f"lock-{number - 1}").open("a") as predecessor:
+        fcntl.flock(predecessor, fcntl.LOCK_EX)
+        yield
 
 
 def call(job, index, seconds):
@@ -33,9 +49,7 @@ def call(job, index, seconds):
 def job(message):
     record("run", message["id"])
     for index, step in enumerate(message["steps"]):
-        with Path("lock").open("a") as lock:
-            if step["locks"]:
-                fcntl.flock(lock, fcntl.LOCK_EX)
+        with fair_lock() if step["locks"] else nullcontext():
             client.throttle(
                 connection_of(step), partial(call, message["id"], index, step["seconds"])
             )

@@ -1,4 +1,6 @@
 /** A worker for the activities of Temporal. The test itself runs the workflows. */
+import { clearInterval, setInterval } from "node:timers";
+
 import { load, record, runJob, settings } from "./steps.mjs";
 
 const { heartbeat } = load("@temporalio/activity");

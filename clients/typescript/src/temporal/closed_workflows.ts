@@ -59,6 +59,7 @@ async function isClosed({ client, info }: ActivityContext): Promise<boolean> {
   const { history } = await client.workflowService.getWorkflowExecutionHistory({
     namespace: client.options.namespace,
     execution: info.workflowExecution ?? null,
+    // eslint-disable-next-line @typescript-eslint/no-unsafe-enum-assignment -- No peer has it.
     historyEventFilterType: CLOSE_EVENT,
   });
   return (history?.events?.length ?? 0) > 0;

@@ -40,7 +40,8 @@ export function processorOf(
     throttler.throttle(hasRoom ? roomy : tight, fn, { requestId });
   const processor = program({ url, call, fetch: throttledFetch(throttler, tight) });
   // Only the limit may defer a job, and not a stall of the machine.
-  return withTurnstile(processor, { deferAfterSeconds: 30 });
+  // These programs are about deferrals between calls, which by default only a shutdown causes.
+  return withTurnstile(processor, { deferAfterSeconds: 30, deferEagerly: true });
 }
 
 const currentKey = new AsyncLocalStorage<string>();
