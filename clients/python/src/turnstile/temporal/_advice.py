@@ -51,8 +51,9 @@ class Advice:
             _log.warning(
                 "an activity without a priority has niceness %d, so it waits beside the reserve of "
                 "its limit. Set the option default_niceness of TurnstilePlugin to %d if such "
-                "activities are urgent, or to %d if they are not",
-                *(DEFAULT_NICENESS, up_to_niceness, DEFAULT_NICENESS),
+                "activities are urgent",
+                DEFAULT_NICENESS,
+                up_to_niceness,
             )
 
     def _read(self, answer: Future[bytes]) -> None:

@@ -33,13 +33,6 @@ _HEARTBEAT_SECONDS = 5.0
 """How often a waiting activity hands a heartbeat to the SDK, which sends them at its own rate."""
 
 
-class _Unset(int):
-    """The value of an option that the user has not set."""
-
-
-_UNSET_NICENESS = _Unset(DEFAULT_NICENESS)
-
-
 class TurnstilePlugin(worker.Plugin):
     """A plugin for ``temporalio.worker.Worker``. Several workers may share one.
 
@@ -68,7 +61,7 @@ class TurnstilePlugin(worker.Plugin):
         max_waiting_activities: int = 1000,
         defer_after: float | None = None,
         heartbeat_interval: float | None = None,
-        default_niceness: int = _UNSET_NICENESS,
+        default_niceness: int = 2,
         defer_eagerly: bool = False,
     ) -> None:
         self._max_waiting = _check.integer("max_waiting_activities", max_waiting_activities, 0)
@@ -78,7 +71,6 @@ class TurnstilePlugin(worker.Plugin):
             "heartbeat_interval", heartbeat_interval, 0.1, 60
         )
         self._default_niceness = _check.integer("default_niceness", default_niceness, 0)
-        self._watches_reserves = default_niceness is _UNSET_NICENESS
         self._defer_eagerly = _check.boolean("defer_eagerly", defer_eagerly)
 
     def name(self) -> str:
@@ -112,7 +104,7 @@ class TurnstilePlugin(worker.Plugin):
             is_serial=count == 1,
             defer_eagerly=self._defer_eagerly,
             workflows=ClosedWorkflows(config["client"], count),
-            advice=Advice(watches_reserves=self._watches_reserves),
+            advice=Advice(watches_reserves=self._default_niceness == DEFAULT_NICENESS),
             watch=Watch(seats),
             grace=Grace(config["graceful_shutdown_timeout"].total_seconds()),
             codec=HeaderCodec(config["client"]),
