@@ -272,11 +272,15 @@ function seating({ operator, it }: Stage): void {
     });
   }
 
-  it("take a free seat in the order of their niceness", async (queue, t) => {
-    const [slow, urgent, turnstile] = [await paused(), await paused(), observed(t, operator)];
+  it("take a free seat in the order of their niceness, even if a grant is slow", async (queue, t) => {
+    const [slow, urgent] = [await paused(), await paused()];
+    const { address } = await startProxy(t, operator.address, 120);
+    const [near, far] = [observed(t, operator), new ObservedTurnstile(t, address)];
     const order: string[] = [];
     const occupy = await withTwoSlots(queue, operator, (name) =>
-      turnstile.throttle(name === "urgent" ? urgent : slow, () => order.push(name)),
+      name === "urgent"
+        ? far.throttle(urgent, () => order.push(name))
+        : near.throttle(slow, () => order.push(name)),
     );
     const garbage = await queue.start(names(3), { memo: { niceness: 10 } });
     await operator.waiters(slow, 3);
@@ -284,9 +288,9 @@ function seating({ operator, it }: Stage): void {
     await operator.waiters(urgent, 1);
     await occupy(async (freeOne) => {
       await operator.resume(slow);
-      await until("three grants are given back", () => turnstile.endedGrants >= 3);
+      await until("three grants are given back", () => near.endedGrants >= 3);
       await operator.resume(urgent);
-      await until("the fourth is given back", () => turnstile.endedGrants >= 4);
+      await until("the urgent grant is given back", () => far.endedGrants >= 1);
       assert.deepEqual(order, []);
       await freeOne();
       await until("an activity has called", () => order.length > 0);

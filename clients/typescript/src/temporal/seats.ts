@@ -192,7 +192,10 @@ export class ActivitySeat implements Seat {
     this.#seats.serve();
   }
 
-  /** The time doubles with each missed grant, because slow grants would always come too late. */
+  /**
+   * The time doubles with each missed grant, because slow grants would always come too late. A slow
+   * grant must not pass the seat to a less urgent activity.
+   */
   #lendSoon(): void {
     const lend = () => {
       const givesUpSeat = this.#state.isSeated && !this.#isKept;
@@ -200,7 +203,10 @@ export class ActivitySeat implements Seat {
       this.#seats.serve();
     };
     clearTimeout(this.#lendTimer);
-    this.#lendTimer = setTimeout(lend, Math.min(ROUND_TRIP_MS * 2 ** this.#misses, MAX_KEPT_MS));
+    const last = this.#misses > 0 ? this.#seats.queue.at(-1) : undefined;
+    const outranks = last !== undefined && last.#niceness > this.#niceness;
+    const ms = outranks ? Infinity : ROUND_TRIP_MS * 2 ** this.#misses;
+    this.#lendTimer = setTimeout(lend, Math.min(ms, MAX_KEPT_MS));
   }
 
   #leaveQueue(): void {

@@ -156,6 +156,9 @@ class ActivitySeat:
             return False
         # The time doubles with each missed grant, because slow grants would always come too late.
         kept = min(ROUND_TRIP_SECONDS * 2.0 ** min(self._misses, 8), _MAX_KEPT_SECONDS)
+        # A slow grant must not pass the seat to a less urgent activity.
+        if self._misses and any(it._niceness > self._niceness for it in self._seats.queue[-1:]):
+            kept = _MAX_KEPT_SECONDS
         if not self.state.is_waiting or now < self._changed_at + kept:
             return False
         if self.state.is_seated and not self._is_kept:
